@@ -4,7 +4,7 @@ import { cpSync, readdirSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { isMissing, suiteName } from '../support/programs.ts'
-import { builtRelease, findRelease } from '../support/releases.ts'
+import { builtRelease, findRelease, LAST_RELEASE } from '../support/releases.ts'
 import { temporaryDirectory } from '../support/storage.ts'
 import { until } from '../support/until.ts'
 import { LocalKubernetes } from './local-kubernetes.ts'
@@ -15,7 +15,6 @@ const PODS = ['quorate-0', 'quorate-1', 'quorate-2']
 const UPGRADE = { isUpgrade: true }
 
 const missing = missingTool('helm', 'version')
-const release = findRelease()
 
 interface MemberList {
   readonly header: { readonly cluster_id: string }
@@ -106,31 +105,37 @@ describe.skipIf(missing !== undefined)(`an installation${missing ?? ''}`, () => 
   })
 })
 
-test.skipIf(missing !== undefined || isMissing(release))(
-  suiteName('an installation of the last release keeps its ID and data in an upgrade', release),
-  { timeout: 900_000 },
-  async () => {
-    const old = builtRelease()
-    const shop = LocalKubernetes.forTest({ images: { 'quorate:old': old } })
-    await shop.apply(render({ image: { tag: 'old' } }, { chart: join(old, 'deploy/helm/quorate') }))
-    await shop.exec('quorate-0', 'put', 'color', 'blue')
-    const id = await idOf(shop)
+// The chart of 0.3.0 had one token for all namespaces.
+describe.for(['0.3.0', LAST_RELEASE] as const)('an installation of %s', (version) => {
+  const release = findRelease(version)
+  test.skipIf(missing !== undefined || isMissing(release))(
+    suiteName('keeps its ID and data in an upgrade', release),
+    { timeout: 900_000 },
+    async () => {
+      const old = builtRelease(version)
+      const shop = LocalKubernetes.forTest({ images: { 'quorate:old': old } })
+      await shop.apply(
+        render({ image: { tag: 'old' } }, { chart: join(old, 'deploy/helm/quorate') }),
+      )
+      await shop.exec('quorate-0', 'put', 'color', 'blue')
+      const id = await idOf(shop)
 
-    // With --reuse-values, the old chart's defaults replace the new ones.
-    const chart = await temporaryDirectory()
-    cpSync(CHART, chart, { recursive: true })
-    cpSync(join(old, 'deploy/helm/quorate/values.yaml'), join(chart, 'values.yaml'))
-    expect(render({}, { ...UPGRADE, chart })).toEqual(render({}, UPGRADE))
-    await shop.apply(render({}, UPGRADE))
-    expect(await idOf(shop)).toBe(id)
-    expect(shop.member('quorate-1').output).not.toContain('belongs to a different member')
+      // With --reuse-values, the old chart's defaults replace the new ones.
+      const chart = await temporaryDirectory()
+      cpSync(CHART, chart, { recursive: true })
+      cpSync(join(old, 'deploy/helm/quorate/values.yaml'), join(chart, 'values.yaml'))
+      expect(render({}, { ...UPGRADE, chart })).toEqual(render({}, UPGRADE))
+      await shop.apply(render({}, UPGRADE))
+      expect(await idOf(shop)).toBe(id)
+      expect(shop.member('quorate-1').output).not.toContain('belongs to a different member')
 
-    // An empty pod derives another ID from the new token, and still has to find its cluster.
-    await shop.member('quorate-0').kill9()
-    rmSync(shop.pathOf('quorate-0', '/data'), { recursive: true })
-    await shop.restart('quorate-0')
-    await shop.ready('quorate-0')
-    expect(await idOf(shop)).toBe(id)
-    for (const pod of PODS) expect(await colorIn(shop, pod)).toBe('blue\n')
-  },
-)
+      // An empty pod has to find its cluster, even if the new token gives it another ID.
+      await shop.member('quorate-0').kill9()
+      rmSync(shop.pathOf('quorate-0', '/data'), { recursive: true })
+      await shop.restart('quorate-0')
+      await shop.ready('quorate-0')
+      expect(await idOf(shop)).toBe(id)
+      for (const pod of PODS) expect(await colorIn(shop, pod)).toBe('blue\n')
+    },
+  )
+})

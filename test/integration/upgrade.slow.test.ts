@@ -18,74 +18,81 @@ const SHORT_LOG = ['--snapshot-count', '10', '--snapshot-catchup-entries', '5']
 const INSTALLED = /applied snapshot/
 
 const release = findRelease()
+const beforeSchemas = findRelease('0.3.0')
 
-describe.skipIf(isMissing(release))(suiteName('a rolling upgrade and back', release), () => {
-  const bed = new TestBed()
-  beforeAll(() => void builtRelease())
-  afterAll(() => bed.cleanUp())
-
-  /** Each member runs a link to its program, so a restart with the same command can change it. */
-  async function startRelease(test: TestContext, args: readonly string[]) {
-    const links = bed.temporaryDirectory()
-    const install = (name: string, program: string): string => {
-      rmSync(join(links, name), { force: true })
-      symlinkSync(program, join(links, name))
-      return join(links, name)
-    }
-    const old = programOf(release).path
-    const cluster = await bed.startCluster({
-      test,
-      args,
-      commandOf: (name) => [process.execPath, install(name, old)],
+describe.skipIf(isMissing(release, beforeSchemas))(
+  suiteName('a rolling upgrade and back', release, beforeSchemas),
+  () => {
+    const bed = new TestBed()
+    beforeAll(() => {
+      builtRelease()
+      builtRelease('0.3.0')
     })
-    const steps = [serverCommand()[1]!, old].flatMap((program) =>
-      cluster.members.map((member) => ({ member, replace: () => install(member.name, program) })),
-    )
-    return { cluster, steps }
-  }
+    afterAll(() => bed.cleanUp())
 
-  it('keeps keys, leases and users when members catch up from snapshots', async (test) => {
-    const { cluster, steps } = await startRelease(test, SHORT_LOG)
-    await addUsers(callOf(cluster.member(0)))
-    for (const { member, replace } of steps) {
-      await member.terminate()
-      await fill(callOf(await cluster.leader()))
-      replace()
-      await restartAsLeader(cluster, member)
-      expect(member.output).toMatch(INSTALLED)
-      await fill(callOf(cluster.other(member)))
-      const [first, ...others] = await Promise.all(cluster.members.map(stateOf))
-      expect(others).toEqual([first, first])
+    /** Each member runs a link to its program, so a restart with the same command can change it. */
+    async function startRelease(test: TestContext, args: readonly string[], from = release) {
+      const links = bed.temporaryDirectory()
+      const install = (name: string, program: string): string => {
+        rmSync(join(links, name), { force: true })
+        symlinkSync(program, join(links, name))
+        return join(links, name)
+      }
+      const old = programOf(from).path
+      const cluster = await bed.startCluster({
+        test,
+        args,
+        commandOf: (name) => [process.execPath, install(name, old)],
+      })
+      const steps = [serverCommand()[1]!, old].flatMap((program) =>
+        cluster.members.map((member) => ({ member, replace: () => install(member.name, program) })),
+      )
+      return { cluster, steps }
     }
-  })
 
-  it('names the members that cannot check a schema, until they are upgraded', async (test) => {
-    const { cluster, steps } = await startRelease(test, [])
-    const words = ['schema', 'set', '/n', '-', '--endpoints', cluster.member(0).clientUrl]
-    for (const [done, { member, replace }] of steps.slice(0, 3).entries()) {
-      await member.terminate()
-      replace()
-      await restartAsLeader(cluster, member)
-      const { code, stderr } = await runInProcess(words, '{"type": "integer"}')
-      const named = [...stderr.matchAll(/(\w+) runs a release before/g)].map(([, name]) => name!)
-      expect(named.toSorted()).toEqual(cluster.members.slice(done + 1).map(({ name }) => name))
-      expect(code).toBe(done === 2 ? 0 : 3)
-    }
-  })
+    it('keeps keys, leases and users when members catch up from snapshots', async (test) => {
+      const { cluster, steps } = await startRelease(test, SHORT_LOG)
+      await addUsers(callOf(cluster.member(0)))
+      for (const { member, replace } of steps) {
+        await member.terminate()
+        await fill(callOf(await cluster.leader()))
+        replace()
+        await restartAsLeader(cluster, member)
+        expect(member.output).toMatch(INSTALLED)
+        await fill(callOf(cluster.other(member)))
+        const [first, ...others] = await Promise.all(cluster.members.map(stateOf))
+        expect(others).toEqual([first, first])
+      }
+    })
 
-  it('keeps the history of clients and watches correct under load', async (test) => {
-    const { cluster, steps } = await startRelease(test, [])
-    const load = await CheckedLoad.start(cluster)
-    for (const { member, replace } of steps) {
-      await member.terminate()
-      await load.more()
-      replace()
-      await restartAsLeader(cluster, member)
-      await load.more()
-    }
-    await load.check()
-  })
-})
+    it('names the members that cannot check a schema, until they are upgraded', async (test) => {
+      const { cluster, steps } = await startRelease(test, [], beforeSchemas)
+      const words = ['schema', 'set', '/n', '-', '--endpoints', cluster.member(0).clientUrl]
+      for (const [done, { member, replace }] of steps.slice(0, 3).entries()) {
+        await member.terminate()
+        replace()
+        await restartAsLeader(cluster, member)
+        const { code, stderr } = await runInProcess(words, '{"type": "integer"}')
+        const named = [...stderr.matchAll(/(\w+) runs a release before/g)].map(([, name]) => name!)
+        expect(named.toSorted()).toEqual(cluster.members.slice(done + 1).map(({ name }) => name))
+        expect(code).toBe(done === 2 ? 0 : 3)
+      }
+    })
+
+    it('keeps the history of clients and watches correct under load', async (test) => {
+      const { cluster, steps } = await startRelease(test, [])
+      const load = await CheckedLoad.start(cluster)
+      for (const { member, replace } of steps) {
+        await member.terminate()
+        await load.more()
+        replace()
+        await restartAsLeader(cluster, member)
+        await load.more()
+      }
+      await load.check()
+    })
+  },
+)
 
 /** The next member then catches up from this one, so each version leads the other. */
 async function restartAsLeader(cluster: ProcessCluster, member: ClusterMember): Promise<void> {

@@ -8,7 +8,7 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { ROOT } from '../deploy/files.ts'
 import { CertificateFolder } from '../support/certificates.ts'
 import { isMissing, suiteName } from '../support/programs.ts'
-import { builtRelease, findRelease } from '../support/releases.ts'
+import { builtRelease, findRelease, LAST_RELEASE, type ReleaseName } from '../support/releases.ts'
 import { missingScratchRoot, scratchRoot, type Shell } from './scratch-root.ts'
 
 const BUILD_TIMEOUT_MS = 900_000
@@ -16,8 +16,7 @@ const PAGE = readFileSync(join(ROOT, 'docs/deployment.md'), 'utf8')
 const COLOR = 'quorate get color --print-value-only'
 
 const missing = missingScratchRoot()
-const release = findRelease()
-/** Holds the certificates, and the packages in `new` and `old`. */
+/** Holds the certificates, and the packages in `new` and in a folder for each release. */
 const inputs = new CertificateFolder()
 afterAll(() => inputs.remove())
 
@@ -33,7 +32,7 @@ async function buildPackages(checkout: string, name: string): Promise<void> {
   await promisify(execFile)(process.execPath, args)
 }
 
-async function installed(name: 'new' | 'old', before = ''): Promise<Shell> {
+async function installed(name: 'new' | ReleaseName, before = ''): Promise<Shell> {
   const shell = await scratchRoot(inputs.path)
   await shell(`${before}\ncd ${name}\n${recipe('Debian package')}`)
   await shell('quorate put color blue')
@@ -43,6 +42,15 @@ async function installed(name: 'new' | 'old', before = ''): Promise<Shell> {
 async function expectServiceUser(shell: Shell): Promise<void> {
   expect(await shell('stat -c %U /proc/$(cat /run/quorate.pid)')).toBe('quorate\n')
   expect(await shell('find /var/lib/quorate/ ! -user quorate')).toBe('')
+}
+
+/** The settings are edited, so dpkg would ask, and fail, if the package had changed them too. */
+async function upgrade(shell: Shell): Promise<void> {
+  const members = await shell('quorate member list')
+  await shell(`cd new\n${recipe('Upgrade')}`)
+  expect(await shell('quorate member list')).toBe(members)
+  expect(await shell(`quorate put size 1; ${COLOR}`)).toBe('OK\nblue\n')
+  await expectServiceUser(shell)
 }
 
 describe.skipIf(missing !== undefined)(`the Debian package${missing ?? ''}`, () => {
@@ -75,20 +83,21 @@ describe.skipIf(missing !== undefined)(`the Debian package${missing ?? ''}`, () 
     expect(await shell('ls /mnt/ssd')).toBe('lost+found\nmember\n')
   })
 
-  describe.skipIf(isMissing(release))(suiteName('over the last release', release), () => {
-    beforeAll(() => buildPackages(builtRelease(), 'old'), BUILD_TIMEOUT_MS)
+  const last = findRelease()
+  describe.skipIf(isMissing(last))(suiteName('over the last release', last), () => {
+    beforeAll(() => buildPackages(builtRelease(), LAST_RELEASE), BUILD_TIMEOUT_MS)
 
-    /** The settings are edited, so dpkg would ask, and fail, if the package had changed them too. */
-    async function upgrade(shell: Shell): Promise<void> {
-      const members = await shell('quorate member list')
-      await shell(`cd new\n${recipe('Upgrade')}`)
-      expect(await shell('quorate member list')).toBe(members)
-      expect(await shell(`quorate put size 1; ${COLOR}`)).toBe('OK\nblue\n')
-      await expectServiceUser(shell)
-    }
+    test('keeps the data and the settings', async () => {
+      await upgrade(await installed(LAST_RELEASE))
+    })
+  })
+
+  const dynamic = findRelease('0.3.0')
+  describe.skipIf(isMissing(dynamic))(suiteName('over a unit with a dynamic user', dynamic), () => {
+    beforeAll(() => buildPackages(builtRelease('0.3.0'), '0.3.0'), BUILD_TIMEOUT_MS)
 
     test('keeps the data and the settings, and leaves the private folder', async () => {
-      const shell = await installed('old')
+      const shell = await installed('0.3.0')
       await upgrade(shell)
       expect(await shell('realpath /var/{lib,log}/quorate')).toBe(
         '/var/lib/quorate\n/var/log/quorate\n',
@@ -97,7 +106,7 @@ describe.skipIf(missing !== undefined)(`the Debian package${missing ?? ''}`, () 
 
     test('keeps using a disk that is mounted in the private folder', async () => {
       const folder = '/var/lib/private/quorate'
-      const shell = await installed('old', `mkdir -p ${folder}; mount --bind /mnt/ssd ${folder}`)
+      const shell = await installed('0.3.0', `mkdir -p ${folder}; mount --bind /mnt/ssd ${folder}`)
       await upgrade(shell)
       expect(await shell('realpath /var/lib/quorate; ls /mnt/ssd')).toBe(`${folder}\nmember\n`)
     })
