@@ -7,15 +7,16 @@
  */
 
 import { sizeText } from '../base/amounts.ts'
-import { NO_PROGRESS, readingProgress, type ProgressPort } from '../base/progress.ts'
+import type { ProgressPort } from '../base/progress.ts'
 import { reasonOf } from '../base/reason.ts'
 import { headOf, listWithRecords, readCatalog, type Catalog } from './chain/catalog.ts'
-import { checksumOf, summarize } from './chain/chain-check.ts'
+import { checksumOf } from './chain/chain-check.ts'
 import { randomId } from './chain/chain-names.ts'
 import { parsePlainName, plainName, positionName, REASONS } from './chain/history-names.ts'
-import { adoptOldFiles, beginHistory, findRollback, tipOf, type Break } from './history-start.ts'
+import { adoptOldFiles, beginHistory, tipOf, type Break } from './history-start.ts'
 import type { BackupClock, BackupSource, BackupStatus, SavedSnapshot } from './ports.ts'
 import { Pruner, type PrunerParts } from './pruner.ts'
+import { withNewSnapshot } from './snapshot-intake.ts'
 import { isSnapshotOf } from './snapshot-members.ts'
 
 export interface BackupJobParts extends PrunerParts {
@@ -76,7 +77,7 @@ export class BackupJob {
     // The next backup reports why the source or the folder cannot be read.
     const lastMs = await this.#lastTimeMs().catch(() => 0)
     const timeMs = lastMs > clock.wallMs() ? 0 : lastMs
-    this.#snapshot = { timeMs, revision: 0, bytes: 0 }
+    this.#snapshot = { timeMs }
     for (let dueMs = timeMs + everyMs; ;) {
       await waitUntil(clock, dueMs, everyMs)
       const startMs = clock.wallMs()
@@ -84,7 +85,7 @@ export class BackupJob {
         await this.run()
         dueMs = startMs + everyMs
       } catch (error) {
-        report(`no backup was made: ${reasonOf(error)}`)
+        report(`no backup was made: ${reasonOf(error)}`, 'warning')
         dueMs = startMs + Math.min(everyMs, RETRY_MS)
       }
     }
@@ -94,28 +95,20 @@ export class BackupJob {
     const { source, store } = this.#parts
     const head = headOf(await readCatalog(store), (await source.position()).clusterId)
     const spans = head?.histories.flatMap((history) => history.spans)
-    return spans?.findLast(({ isPlain }) => isPlain === true)?.to.timeMs ?? 0
+    return spans?.findLast(({ kind }) => kind === 'plain')?.to.timeMs ?? 0
   }
 
   async #save(clusterId: string): Promise<void> {
-    const { source, store, report, warn, progress = NO_PROGRESS, newId = randomId } = this.#parts
+    const { source, store, report, warn, progress, newId = randomId } = this.#parts
     const timeMs = await this.#unusedSecond(clusterId)
     const name = plainName({ clusterId, timeMs })
-    await store.withScratch(name, async (path) => {
-      await store.removeAbandoned((other) =>
-        [clusterId, ''].includes(parsePlainName(other)?.clusterId ?? '-'),
-      )
-      const catalog = await readCatalog(store)
-      const last = headOf(catalog, clusterId)?.last
-      const tip = last && (await tipOf(store, last))
-      await source.saveSnapshot(path)
-      const summary = await progress.during((shown) =>
-        summarize(path, { probe: tip?.revision, onRead: readingProgress(shown, 'verifying') }),
-      )
+    await store.removeAbandoned((other) => isPlainNameOf(clusterId, other))
+    const catalog = await readCatalog(store)
+    const last = headOf(catalog, clusterId)?.last
+    const tip = last && (await tipOf(store, last))
+    const options = { source, store, clusterId, scratchName: name, tip, progress }
+    await withNewSnapshot(options, async ({ path, summary, rollback }) => {
       const { revision, bytes } = summary.state
-      if ((await source.position()).clusterId !== clusterId)
-        throw new Error('the source is now another cluster')
-      const rollback = tip && (await findRollback(source, tip, summary))
       const cause = rollback ?? clockBreak(catalog, clusterId, timeMs)
       await adoptOldFiles(store, catalog)
       const { chainId } =
@@ -123,15 +116,14 @@ export class BackupJob {
           ? last
           : await beginHistory(store, catalog, { clusterId, chainId: newId() }, revision, cause)
       const checksum = checksumOf(summary.lastRecords)
-      await store.write(
-        positionName({ clusterId, timeMs, chainId, revision, checksum }),
-        Buffer.alloc(0),
-      )
+      const position = { clusterId, timeMs, chainId, revision, checksum }
+      await store.write(positionName(position), Buffer.alloc(0))
       await store.store(name, path)
       this.#snapshot = { timeMs, revision, bytes }
-      if (rollback !== undefined)
+      if (rollback !== undefined) {
         warn?.(`warning: ${rollback.detail}; the backup starts a new history`)
-      report(`saved ${store.locationOf(name)}: revision ${revision}, ${sizeText(bytes)}`)
+      }
+      report(`saved ${store.locationOf(name)}: revision ${revision}, ${sizeText(bytes)}`, 'info')
     })
   }
 
@@ -144,6 +136,12 @@ export class BackupJob {
       if ((await listWithRecords(store, start)).length === 0) return timeMs
     }
   }
+}
+
+/** The names of release 0.1.0 have no cluster, so they may be any cluster's. */
+function isPlainNameOf(clusterId: string, name: string): boolean {
+  const owner = parsePlainName(name)?.clusterId
+  return owner === clusterId || owner === ''
 }
 
 /** Within a history, times only increase. */

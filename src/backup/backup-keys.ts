@@ -13,6 +13,7 @@ import type { StoreOptions } from './backup-store.ts'
 import { choosePoint } from './chain/point-choice.ts'
 import { readSnapshot, type PointSink } from './chain/point-reader.ts'
 import type { BackupTarget } from './chain/restore-plan.ts'
+import type { StampRun } from './ports.ts'
 import { openBackupStore } from './store-opening.ts'
 
 export interface BackupKeysOptions
@@ -29,6 +30,8 @@ export interface ChangesOptions extends BackupKeysOptions {
   /** 0 means whole values. */
   readonly maxValueBytes: number
 }
+
+type Author = Pick<Change, 'timeMs' | 'user' | 'origin'>
 
 const { UNKNOWN, REQUEST, LEASE_EXPIRY } = Change_Origin
 
@@ -60,15 +63,14 @@ export async function readBackupChanges(
 ): Promise<{ readonly changes: readonly Change[]; readonly compactRevision: number }> {
   const limit = options.limit || Infinity
   const values = new Map<Key, Value | undefined>()
-  const stamps = new Map<number, Pick<Change, 'timeMs' | 'user' | 'origin'>>()
+  const stamps = new Map<number, Author>()
   let changes: Change[] = []
   let snapshotMs: number | undefined
   const onRevision: PointSink['onRevision'] = (revision, receivedMs, stamp) => {
     // An upper bound stays true when it is shown in seconds.
     const boundMs = Math.ceil(receivedMs / 1000) * 1000
-    const [, , timeMs = boundMs, user] = stamp ?? []
-    const origin = stamp === undefined ? UNKNOWN : user === null ? LEASE_EXPIRY : REQUEST
-    stamps.set(revision, { timeMs, user: user ?? '', origin })
+    stamps.set(revision, authorOf(stamp, boundMs))
+    // The first call is for the snapshot, whose own revisions have no stamps.
     snapshotMs ??= boundMs
   }
   const collect = inRange(range, (key, record, revision, subRevision) => {
@@ -98,6 +100,14 @@ export async function readBackupChanges(
     .slice(-limit)
     .map((one) => ({ ...one, timeMs: one.timeMs || (snapshotMs ?? 0) }))
   return { changes: dated.toReversed(), compactRevision: state.compactedRevision }
+}
+
+/** A revision without a stamp is only known to have been written by `boundMs`. */
+function authorOf(stamp: StampRun | undefined, boundMs: number): Author {
+  if (stamp === undefined) return { timeMs: boundMs, user: '', origin: UNKNOWN }
+  const [, , timeMs, user] = stamp
+  if (user === null) return { timeMs, user: '', origin: LEASE_EXPIRY }
+  return { timeMs, user, origin: REQUEST }
 }
 
 function inRange(

@@ -13,7 +13,7 @@ import { FolderStore } from './folder-store.ts'
 import type { MemberPolls } from './member-polls.ts'
 import { ownFeed } from './own-feed.ts'
 import { callsOver } from './port-calls.ts'
-import type { BackupSource, BackupStatus } from './ports.ts'
+import type { BackupSource, BackupStatus, Report } from './ports.ts'
 import { remoteSource } from './remote-source.ts'
 import { openBackupStore } from './store-opening.ts'
 import { SYSTEM_CLOCK as clock } from './system-clock.ts'
@@ -56,11 +56,8 @@ async function keepBackup(settings: BackupSettings): Promise<void> {
     grantedTtls: (ids) => poll('grantedTtls', [...ids]),
     usersVersion: () => poll('usersVersion'),
   }
-  const isFailure = (text: string): boolean =>
-    backup.status.log?.problems.some((problem) => text.startsWith(problem)) === true
-  // A failure is reported before the status has it.
-  const report = (text: string): void =>
-    queueMicrotask(() => post({ type: 'report', text, isFailure: isFailure(text) }))
+  const report: Report = (text, level) =>
+    post({ type: 'report', text, isFailure: level === 'warning' })
   const backup: ContinuousBackup = new ContinuousBackup({
     ...settings,
     source,

@@ -19,7 +19,7 @@ import type { BackupSource } from './ports.ts'
 export interface Tip {
   readonly revision: number
   /** See `checksumOf`. */
-  readonly checksum: number
+  readonly checksum: number | undefined
 }
 
 /** Says why a history cannot go on. */
@@ -28,8 +28,8 @@ export interface Break {
   readonly detail: string
 }
 
-export async function tipOf(store: BackupStore, { newest, plain, end }: History): Promise<Tip> {
-  const { revision } = newest.isPlain === true ? end : newest.to
+export async function tipOf(store: BackupStore, { newest, plain }: History): Promise<Tip> {
+  const { revision } = newest.to
   const known = plain.findLast((one) => one.revision === revision)?.checksum
   return {
     revision,
@@ -61,7 +61,8 @@ export async function findRollback(
 ): Promise<Break | undefined> {
   const reason = 'rolled-back'
   if (revision >= tip.revision) {
-    if (probed === tip.checksum || probed === 0 || tip.checksum === 0) return undefined
+    if (probed === undefined || tip.checksum === undefined) return undefined
+    if (probed === tip.checksum) return undefined
     return {
       reason,
       detail: `the source has gone back and written another revision ${tip.revision}`,
@@ -80,7 +81,7 @@ export function laggingMember(revision: number, tip: Pick<Tip, 'revision'>): Err
 /** Stores what the catalog has inferred about the files of earlier releases. */
 export async function adoptOldFiles(store: BackupStore, catalog: Catalog): Promise<void> {
   const { records, positions, names } = catalog
-  const missing = [...records, ...positions.filter(({ revision }) => revision > 0)]
+  const missing = [...records, ...positions.filter(({ revision }) => revision !== undefined)]
     .filter(({ clusterId }) => clusterId !== '')
     .map((one) => ('number' in one ? recordName(one) : positionName(one)))
     .filter((name) => !names.has(name))
@@ -98,25 +99,38 @@ export async function beginHistory(
   revision: number,
   cause: Break | undefined,
 ): Promise<HistoryRecord> {
-  const last = headOf(catalog, clusterId)?.last
-  const restoredFrom = catalog.notes.find((note) => note.clusterId === clusterId)?.parent
-  const parent = last
-    ? { clusterId, chainId: last.chainId, revision: Math.min(revision, last.end.revision), bump: 0 }
-    : restoredFrom
-  const reason = last ? (cause?.reason ?? 'damaged') : parent ? 'restored' : 'first'
-  // An attempt that failed after this step has left a record that serves again.
+  const { reason, parent, detail } = beginningOf(catalog, clusterId, revision, cause)
   const newest = catalog.records.at(-1)
-  const isSame = newest?.clusterId === clusterId && newest.parent?.chainId === parent?.chainId
+  // An attempt that failed after this step has left a record that serves again.
+  const isRepeated =
+    newest?.clusterId === clusterId &&
+    newest.reason === reason &&
+    newest.parent?.chainId === parent?.chainId
   const number = (newest?.number ?? 0) + 1
-  const record =
-    isSame && newest.reason === reason ? newest : { clusterId, chainId, number, reason, parent }
-  const text = (last && cause?.detail) ?? REASONS[reason]
-  await store.write(recordName(record), Buffer.from(`${text}\n`))
+  const record = isRepeated ? newest : { clusterId, chainId, number, reason, parent }
+  await store.write(recordName(record), Buffer.from(`${detail}\n`))
   if (reason === 'restored') await closeFamily(store, catalog, record)
   return record
 }
 
-/** The operator has chosen among the earlier timelines. The marks say how far each had come. */
+function beginningOf(
+  catalog: Catalog,
+  clusterId: string,
+  revision: number,
+  cause: Break | undefined,
+): Break & Pick<HistoryRecord, 'parent'> {
+  const last = headOf(catalog, clusterId)?.last
+  if (last === undefined) {
+    const parent = catalog.notes.find((note) => note.clusterId === clusterId)?.parent
+    const reason = parent === undefined ? 'first' : 'restored'
+    return { reason, detail: REASONS[reason], parent }
+  }
+  const { reason, detail } = cause ?? { reason: 'damaged', detail: REASONS.damaged }
+  const shared = Math.min(revision, last.end.revision)
+  return { reason, detail, parent: { clusterId, chainId: last.chainId, revision: shared, bump: 0 } }
+}
+
+/** The operator has chosen among the earlier timelines. The closings say how far each had come. */
 async function closeFamily(
   store: BackupStore,
   { timelines }: Catalog,

@@ -63,11 +63,14 @@ export interface BackupClock {
   sleep(ms: number, signal?: AbortSignal): Promise<void>
 }
 
+/** Passes on a message for the operator. A warning is about a failure or a loss. */
+export type Report = (text: string, level: 'info' | 'warning') => void
+
 /** Plain data, so that it can be posted to another thread. */
 export interface BackupStatus {
   /** The time between two snapshots. */
   readonly everyMs: number
-  /** The newest snapshot. Its revision and size are 0 if an earlier process saved it. */
+  /** The newest snapshot. */
   readonly snapshot: SavedSnapshot | undefined
   readonly failures: number
   /** Only a continuous backup has it. */
@@ -76,8 +79,9 @@ export interface BackupStatus {
 
 export interface SavedSnapshot {
   readonly timeMs: number
-  readonly revision: number
-  readonly bytes: number
+  /** Absent, like the size, if an earlier process saved it. */
+  readonly revision?: number
+  readonly bytes?: number
 }
 
 export interface LogStatus {

@@ -2,13 +2,13 @@
 
 import type { BackupStore } from './backup-store.ts'
 import type { Catalog, Timeline } from './chain/catalog.ts'
+import type { Report } from './ports.ts'
 import { expiredFiles, type Retention } from './retention.ts'
 
 export interface PrunerParts {
   readonly store: BackupStore
   readonly retention: Retention
-  /** Prints a message for the operator. */
-  readonly report: (text: string) => void
+  readonly report: Report
 }
 
 export class Pruner {
@@ -25,12 +25,12 @@ export class Pruner {
     for (const name of own === undefined ? [] : expiredFiles(catalog, own, retention)) {
       if (!(await store.remove(name))) {
         const advice = 'expire old files with a lifecycle rule'
-        if (!this.isForbidden) report(`${store.location} forbids removals; ${advice}`)
+        if (!this.isForbidden) report(`${store.location} forbids removals; ${advice}`, 'warning')
         this.isForbidden = true
         return
       }
       this.isForbidden = false
-      if (name.endsWith('.db')) report(`removed ${store.locationOf(name)}`)
+      if (name.endsWith('.db')) report(`removed ${store.locationOf(name)}`, 'info')
     }
   }
 }

@@ -4,10 +4,12 @@
  * deletes nothing, and neither does a clock that jumps ahead.
  */
 
-import type { Catalog, History, Timeline } from './chain/catalog.ts'
+import { assert } from '../base/assert.ts'
+import { headOf, keyOf, type Catalog, type History, type Timeline } from './chain/catalog.ts'
 import { noteName, plainName, positionName, recordName } from './chain/history-names.ts'
 import { isBeyond } from './chain/position.ts'
-import type { Snapshot } from './chain/spans.ts'
+import { planNewest } from './chain/restore-planner.ts'
+import type { Snapshot, Span } from './chain/spans.ts'
 
 export interface Retention {
   readonly hourly: number
@@ -61,7 +63,12 @@ function lastOfEach(
  */
 export function expiredFiles(catalog: Catalog, own: Timeline, retention: Retention): string[] {
   const family = catalog.timelines.filter((timeline) => timeline.family === own.family)
+  assert(
+    headOf(catalog, own.root.clusterId) === own,
+    "a writer continues its cluster's last timeline",
+  )
   const expired = family.flatMap((timeline, index) => {
+    // A timeline is ended by a restore, or by the next timeline of its own cluster.
     const { root, closedBy = Infinity } = timeline
     const next = family.slice(index + 1).find((one) => one.root.clusterId === root.clusterId)
     const endedBy = Math.min(closedBy, next?.root.number ?? Infinity)
@@ -75,7 +82,18 @@ export function expiredFiles(catalog: Catalog, own: Timeline, retention: Retenti
       ? timeline.histories.flatMap((history) => unneeded(history, new Set(), Infinity, retention))
       : thinned(timeline, outlived, retention)
   })
-  return [...expired, ...leftovers(catalog, own)].filter((name) => catalog.names.has(name))
+  const names = [...expired, ...leftovers(catalog, own)].filter((name) => catalog.names.has(name))
+  assertNewestIsKept(own, new Set(names))
+  return names
+}
+
+/** A timeline that nothing has replaced keeps every file that its newest state needs. */
+function assertNewestIsKept(own: Timeline, expired: ReadonlySet<string>): void {
+  const plan = planNewest(own.histories, own.last)
+  if (own.closedBy !== undefined || plan.kind === 'broken') return
+  const needed = [...plan.snapshots.slice(0, 1).map(({ name }) => name), ...(plan.log ?? [])]
+  const lost = needed.find((name) => expired.has(name))
+  assert(lost === undefined, 'retention keeps the newest state', { file: lost })
 }
 
 /**
@@ -107,9 +125,11 @@ function thinned({ histories }: Timeline, outlived: History[], retention: Retent
   })
 }
 
+/** Returns the snapshots of the kind of backup that the retention is for. */
 function snapshotsOf({ spans }: History, { revisionsMs }: Retention): Snapshot[] {
-  const isPlain = revisionsMs === undefined
-  return spans.flatMap((span) => ((span.isPlain === true) === isPlain ? span.snapshots : []))
+  const isForPlain = revisionsMs === undefined
+  const own = spans.filter(({ kind }) => (isForPlain ? kind === 'plain' : kind !== 'plain'))
+  return own.flatMap(({ snapshots }) => snapshots)
 }
 
 /** Goes back from the end of a history's log by `leftMs` of recorded time. Silences do not count. */
@@ -134,49 +154,73 @@ function unneeded(
   const { revisionsMs } = retention
   const surplus = snapshotsOf(history, retention).filter((snapshot) => !kept.has(snapshot))
   if (revisionsMs === undefined) return surplus.toReversed().map(({ name }) => name)
-  const bases = history.spans.flatMap(({ snapshots, extent, isPlain }) => {
-    if (isPlain === true || extent.timeMs < startMs) return []
-    const first = Math.max(
-      0,
-      snapshots.findLastIndex(({ at }) => at.timeMs <= startMs),
-    )
-    const step = (timeMs: number): number => Math.floor((timeMs * LOG_STEPS) / revisionsMs)
-    return [...snapshots.slice(first, first + 1), ...lastOfEach(snapshots.slice(first), step)]
-  })
+  const bases = history.spans.flatMap((span) => basesOf(span, startMs, revisionsMs))
   const log = history.log.filter(
     ({ to }) => to.timeMs <= startMs && !bases.some(({ at }) => isBeyond(to, at)),
   )
-  const rejections = history.marks.filter(
+  const rejections = history.verdicts.filter(
     ({ kind }) => kind === 'rejected' && log.length === history.log.length,
   )
   const snapshots = surplus.filter((snapshot) => !bases.includes(snapshot))
   return [...log.toReversed(), ...rejections, ...snapshots].map(({ name }) => name)
 }
 
+/**
+ * Returns the snapshots from which a span's log is read from `startMs` on: the last one before that
+ * time, and one for each later step, so that the log can expire in steps too.
+ */
+function basesOf(span: Span, startMs: number, revisionsMs: number): Snapshot[] {
+  if (span.kind === 'plain' || span.extent.timeMs < startMs) return []
+  const before = span.snapshots.findLastIndex(({ at }) => at.timeMs <= startMs)
+  const needed = span.snapshots.slice(Math.max(0, before))
+  const stepOf = (timeMs: number): number => Math.floor((timeMs * LOG_STEPS) / revisionsMs)
+  return [...needed.slice(0, 1), ...lastOfEach(needed, stepOf)]
+}
+
 /** Returns the small files that describe data which is gone. */
 function leftovers(catalog: Catalog, own: Timeline): string[] {
   const { timelines, records, notes, positions, names } = catalog
   const histories = timelines.flatMap((one) => (one.family === own.family ? one.histories : []))
-  const clusters = new Set([own.family, ...histories.map(({ clusterId }) => clusterId)])
+  const clusters = clustersOf(own.family, histories, records)
+
+  // A later record without files may still be waiting for its first snapshot.
+  const firstNumber = Math.min(...histories.map(({ number }) => number))
+  const saved = new Set(timelines.flatMap((timeline) => timeline.histories.map(keyOf)))
+  const gone = records.filter(
+    (one) => clusters.has(one.clusterId) && one.number < firstNumber && !saved.has(keyOf(one)),
+  )
+  const prefixes = gone.map((record) => `quorate-${keyOf(record)}-`)
+  const verdicts = [...names].filter((name) => prefixes.some((prefix) => name.includes(prefix)))
+  // The records of restores hold a family together.
+  const oldRecords = gone.filter(({ reason }) => reason !== 'restored')
+
+  // A note has the time of the restored state, rounded down to a second.
+  const times = histories.flatMap(({ spans }) => spans.map(({ from }) => from.timeMs))
+  const firstMs = Math.min(...times) - 1000
+  const oldNotes = notes.filter((one) => clusters.has(one.parent.clusterId) && one.timeMs < firstMs)
+
+  // A position is written before its snapshot, so the newest may still be waiting for it.
+  const oldPositions = positions
+    .filter((one) => clusters.has(one.clusterId) && one.timeMs < own.last.end.timeMs)
+    .filter((one) => !names.has(plainName(one)))
+
+  return [
+    ...verdicts,
+    ...oldRecords.map(recordName),
+    ...oldNotes.map(noteName),
+    ...oldPositions.map(positionName),
+  ]
+}
+
+/** Returns the ids of a family's clusters, including those of which only records are left. */
+function clustersOf(
+  family: string,
+  histories: readonly History[],
+  records: Catalog['records'],
+): Set<string> {
+  const clusters = new Set([family, ...histories.map(({ clusterId }) => clusterId)])
   for (const { clusterId, parent } of records) {
     if (parent !== undefined && clusters.has(parent.clusterId)) clusters.add(clusterId)
   }
-  const firstNumber = Math.min(...histories.map(({ number }) => number))
-  const gone = records.filter((one) => clusters.has(one.clusterId) && one.number < firstNumber)
-  const times = histories.flatMap(({ spans }) => spans.map(({ from }) => from.timeMs))
-  const firstMs = Math.min(...times) - 1000
-  const prefixes = gone.map(({ clusterId, chainId }) => `quorate-${clusterId}-${chainId}-`)
-  return [
-    ...[...names].filter((name) => prefixes.some((prefix) => name.includes(prefix))),
-    // The records of restores hold a family together.
-    ...gone.filter(({ reason }) => reason !== 'restored').map(recordName),
-    ...notes
-      .filter((one) => clusters.has(one.parent.clusterId) && one.timeMs < firstMs)
-      .map(noteName),
-    // A position is written before its snapshot, so the newest may still be waiting for it.
-    ...positions
-      .filter((one) => clusters.has(one.clusterId) && one.timeMs < own.last.end.timeMs)
-      .filter((one) => !names.has(plainName(one)))
-      .map(positionName),
-  ]
+  return clusters
 }

@@ -8,7 +8,7 @@ import type { BackupStore } from './backup-store.ts'
 import type { History } from './chain/catalog.ts'
 import { checkLog, summarize } from './chain/chain-check.ts'
 import { readLog } from './chain/point-reader.ts'
-import { endOf, type Span } from './chain/spans.ts'
+import { hasLog, type Span } from './chain/spans.ts'
 
 export interface Verified {
   /** The newest state, unless there are problems. */
@@ -34,7 +34,7 @@ export async function verifyHistory(
 async function verifySpan(store: BackupStore, span: Span, onRead?: OnRead): Promise<Verified> {
   const { chain, snapshots } = span
   const problems =
-    snapshots.length > 0 ? [] : [`the log from revision ${span.from.revision} has no snapshot`]
+    span.kind === 'orphaned' ? [`the log from revision ${span.from.revision} has no snapshot`] : []
   const failed = (error: unknown): undefined => void problems.push(reasonOf(error))
   let check = new HistoryCheck()
   const add: AddHistory = async (records, compactedRevision) => {
@@ -57,9 +57,9 @@ async function verifySpan(store: BackupStore, span: Span, onRead?: OnRead): Prom
     }
   }
   let revision = base?.at.revision ?? 0
-  if (base !== undefined && span.hasLog) {
+  if (base !== undefined && hasLog(span)) {
     const log = chain.log.filter(({ to }) => to.timeMs <= span.extent.timeMs)
-    const last = span.isRejected === true ? endOf(span).revision : Infinity
+    const last = span.kind === 'rejected' ? span.to.revision : Infinity
     revision = (await readLog(store, { ...chain, log }, base.at, last, add).catch(failed)) ?? 0
   }
   return { revision, keys: check.liveCount, problems }

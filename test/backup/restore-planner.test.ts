@@ -133,7 +133,7 @@ describe('a refusal', () => {
     expect(await plan()).toMatchObject({ obstacle: { kind: 'missing', name: first.name } })
   })
 
-  test('names the mark that rejects the later log', async () => {
+  test('names the file that rejects the later log', async () => {
     const { store, second, plan } = await newPlace()
     const { name } = pointFile(CHAIN, 'rejected', second.at)
     await store.write(name, EMPTY)

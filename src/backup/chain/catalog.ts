@@ -27,12 +27,13 @@ export interface History extends HistoryRecord, SavedChain {}
 
 /** Histories that continue one another, so that a revision means the same in all of them. */
 export interface Timeline {
-  /** The record with which it began. */
+  /** The record with which it began. That history's files may be gone. */
   readonly root: HistoryRecord
-  /** In the order of their last revisions, and then of their numbers. */
+  /** In the order of their last revisions, and then of their numbers. Never empty. */
   readonly histories: readonly History[]
+  /** The last of the histories, which has the timeline's newest state. */
   readonly last: History
-  /** The cluster from which its own descends through restores. */
+  /** The id of the first cluster from which its own descends through restores, or else its own. */
   readonly family: string
   /** The number of the restored history that has replaced it, unless it has grown since. */
   readonly closedBy: number | undefined
@@ -46,6 +47,7 @@ export interface Catalog {
   readonly notes: readonly RestoreNote[]
   /** Includes those whose snapshots are gone. */
   readonly positions: readonly PlainPosition[]
+  /** The names of all files that were listed. */
   readonly names: ReadonlySet<string>
 }
 
@@ -70,6 +72,8 @@ export async function readCatalog(
   for (const position of positions) {
     const file = plainByName.get(plainName(position))
     if (file === undefined) continue
+    // Two writers may have stored a position each for the same second.
+    plainByName.delete(plainName(position))
     const chain = chainIn(chains, position)
     chain.plain.push({ ...position, name: file.name })
     chain.bytes += file.bytes
@@ -77,10 +81,11 @@ export async function readCatalog(
   const saved = [...chains.values()].flatMap((chain) => {
     const spans = spansOf(chain)
     const newest = spans.at(-1)
-    return newest === undefined ? [] : [Object.assign(chain, { spans, newest, end: endOf(newest) })]
+    return newest === undefined ? [] : [{ ...chain, spans, newest, end: endOf(newest) }]
   })
   const records = names.flatMap((name) => parseRecord(name) ?? [])
-  records.sort((a, b) => a.number - b.number).push(...inferRecords(saved, records))
+  records.sort((a, b) => a.number - b.number)
+  records.push(...inferRecords(saved, records))
   const notes = names.flatMap((name) => parseNote(name) ?? [])
   return {
     timelines: timelinesOf(records, saved),
@@ -152,7 +157,8 @@ function chainsOf(files: readonly StoredFile[]): Map<string, Chain> {
     const chain = chainIn(chains, file)
     chain.bytes += bytes
     if ('from' in file) chain.log.push({ ...file, bytes })
-    else (file.kind === 'db' ? chain.snapshots : chain.marks).push(file)
+    else if (file.kind === 'db') chain.snapshots.push(file)
+    else chain.verdicts.push(file)
   }
   for (const { log, snapshots } of chains.values()) {
     // A merged file comes before its parts.
@@ -164,45 +170,91 @@ function chainsOf(files: readonly StoredFile[]): Map<string, Chain> {
 
 function chainIn(chains: Map<string, Chain>, id: ChainId): Chain {
   const { clusterId, chainId } = id
-  const empty = { clusterId, chainId, snapshots: [], log: [], marks: [], plain: [], bytes: 0 }
+  const empty = { clusterId, chainId, snapshots: [], log: [], verdicts: [], plain: [], bytes: 0 }
   const chain = chains.get(keyOf(id)) ?? empty
   chains.set(keyOf(id), chain)
   return chain
 }
 
+type OpenTimeline = Omit<Timeline, 'closedBy'>
+
+/** Takes the records by number, and one for every chain. */
 function timelinesOf(records: readonly HistoryRecord[], chains: readonly SavedChain[]): Timeline[] {
   const chainsByKey = new Map(chains.map((chain) => [keyOf(chain), chain]))
-  const families = new Map<string, string>()
-  const groups = new Map<string, { root: HistoryRecord; histories: History[] }>()
-  const groupKeys = new Map<string, string>()
-  for (const record of records) {
-    const { clusterId, reason, parent } = record
-    const ancestor = parent?.clusterId ?? clusterId
-    families.set(clusterId, families.get(clusterId) ?? families.get(ancestor) ?? ancestor)
-    // Two writers may begin the same timeline at once, from the same parent.
-    const from = parent === undefined ? '' : keyOf(parent)
-    const branches = reason === 'rolled-back' || reason === 'restored'
-    const key = branches ? `${clusterId} ${from}` : (groupKeys.get(from) ?? (from || clusterId))
-    const group = groups.get(key) ?? { root: record, histories: [] }
-    const chain = chainsByKey.get(keyOf(record))
-    if (chain !== undefined && !groupKeys.has(keyOf(record))) {
-      group.histories.push(Object.assign(chain, record))
-    }
-    groupKeys.set(keyOf(record), key)
-    groups.set(key, group)
-  }
-  const timelines = [...groups.values()].flatMap(({ root, histories }) => {
+  const families = familiesOf(records)
+  const timelines = recordsByTimeline(records).flatMap(({ root, members }): OpenTimeline[] => {
+    const histories = members.flatMap((record) => {
+      const chain = chainsByKey.get(keyOf(record))
+      return chain === undefined ? [] : [{ ...chain, ...record }]
+    })
     const last = histories.sort((a, b) => a.end.revision - b.end.revision).at(-1)
-    const family = families.get(root.clusterId) ?? ''
+    const family = families.get(root.clusterId) ?? root.clusterId
     return last === undefined ? [] : [{ root, histories, last, family }]
   })
-  return timelines.map((timeline) => {
-    const { last, family } = timeline
-    const by = last.marks.find(({ closedBy, at }) => closedBy && !isBeyond(last.end, at))?.closedBy
-    // The mark is written before the restored cluster's first snapshot.
-    const isSaved = timelines.some(
-      (one) => one.family === family && one.last.number >= (by ?? Infinity),
-    )
-    return { ...timeline, closedBy: isSaved ? by : undefined }
-  })
+  const count = timelines.reduce((sum, { histories }) => sum + histories.length, 0)
+  assert(count === chains.length, 'every chain is in exactly one timeline')
+  return timelines.map((timeline) => ({ ...timeline, closedBy: closerOf(timeline, timelines) }))
+}
+
+/** Maps each cluster to its family. A cluster's first record decides. */
+function familiesOf(records: readonly HistoryRecord[]): Map<string, string> {
+  const families = new Map<string, string>()
+  for (const { clusterId, parent } of records) {
+    if (families.has(clusterId)) continue
+    const ancestor = parent?.clusterId ?? clusterId
+    families.set(clusterId, families.get(ancestor) ?? ancestor)
+  }
+  return families
+}
+
+interface RecordGroup {
+  readonly root: HistoryRecord
+  readonly members: HistoryRecord[]
+}
+
+/** If a chain has several records, only the first counts. */
+function recordsByTimeline(records: readonly HistoryRecord[]): RecordGroup[] {
+  const groups = new Map<string, RecordGroup>()
+  const groupKeysByChain = new Map<string, string>()
+  for (const record of records) {
+    if (groupKeysByChain.has(keyOf(record))) continue
+    const key = groupKeyOf(record, groupKeysByChain)
+    const group = groups.get(key) ?? { root: record, members: [] }
+    group.members.push(record)
+    groups.set(key, group)
+    groupKeysByChain.set(keyOf(record), key)
+  }
+  return [...groups.values()]
+}
+
+/**
+ * A timeline is identified by where it began, and not by its first chain: two writers may begin the
+ * same timeline at once, each with a chain of its own.
+ */
+function groupKeyOf(
+  { clusterId, reason, parent }: HistoryRecord,
+  groupKeysByChain: ReadonlyMap<string, string>,
+): string {
+  if (reason === 'rolled-back' || reason === 'restored') {
+    return `branch of ${clusterId} from ${parent === undefined ? 'nowhere' : keyOf(parent)}`
+  }
+  if (parent === undefined) return `start of ${clusterId}`
+  // Retention removes the parent's record together with its last file.
+  return groupKeysByChain.get(keyOf(parent)) ?? `rest of ${keyOf(parent)}`
+}
+
+/** Returns the number of the restored history that has replaced a timeline. */
+function closerOf(
+  { last, family }: OpenTimeline,
+  timelines: readonly OpenTimeline[],
+): number | undefined {
+  // A timeline that has grown beyond its closing belongs to a cluster that still runs.
+  const closing = last.verdicts.find(
+    ({ closedBy, at }) => closedBy !== undefined && !isBeyond(last.end, at),
+  )
+  const number = closing?.closedBy
+  if (number === undefined) return undefined
+  // The closing is written before the restored cluster's first snapshot, which may never come.
+  const isReplaced = timelines.some((one) => one.family === family && one.last.number >= number)
+  return isReplaced ? number : undefined
 }

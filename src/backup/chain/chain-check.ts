@@ -21,8 +21,8 @@ export interface SnapshotSummary {
   readonly digest: string
   /** The records of its last revision, unless a compaction may have removed some. */
   readonly lastRecords: readonly Uint8Array[] | undefined
-  /** The `checksumOf` the records of the probed revision. */
-  readonly probed: number
+  /** The `checksumOf` the records of the probed revision, unless a compaction may have removed some. */
+  readonly probed: number | undefined
 }
 
 export interface SummaryOptions extends Partial<Pick<PointSink, 'add' | 'onRead'>> {
@@ -32,20 +32,20 @@ export interface SummaryOptions extends Partial<Pick<PointSink, 'add' | 'onRead'
   readonly signal?: AbortSignal | undefined
 }
 
-/** Identifies a revision by its last record. Returns 0 if the records are not known. */
-export function checksumOf(records: readonly Uint8Array[] | undefined): number {
+/** Identifies a revision by its last record. Returns undefined if the records are not known. */
+export function checksumOf(records: readonly Uint8Array[] | undefined): number | undefined {
   const last = records?.at(-1)
-  return last === undefined ? 0 : crc32c(last) >>> 0
+  return last === undefined ? undefined : crc32c(last) >>> 0
 }
 
 /** Reads a whole snapshot in slices. Throws a ChainDamage if it is damaged. */
 export async function summarize(
   path: string,
-  { after = Infinity, probe = 0, signal, add: pass, onRead }: SummaryOptions = {},
+  { after = Infinity, probe, signal, add: pass, onRead }: SummaryOptions = {},
 ): Promise<SnapshotSummary> {
   const digest = new HistoryDigest(after)
   let last: Uint8Array[] = []
-  let probed = 0
+  let probed: number | undefined
   const add: AddHistory = async (records, compactedRevision) => {
     signal?.throwIfAborted()
     for (const { key, value } of records) {

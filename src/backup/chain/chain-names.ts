@@ -69,25 +69,37 @@ export function nameStart({ clusterId, chainId }: ChainId, position: Position): 
 
 /** Returns undefined for any other name. */
 export function parseChainName(name: string): PointFile | LogFile | undefined {
-  const log = LOG_NAME.exec(name)
-  const [, clusterId = '', chainId = '', ...rest] = log ?? POINT_NAME.exec(name) ?? []
-  const [first = '', second = '', writer = '', kind] = rest
-  const [from, to] = [positionOf(first), positionOf(log === null ? first : second)]
-  if (Number.isNaN(from.timeMs + to.timeMs)) return undefined
-  if (log === null) {
-    const [, number, ending] = rest
-    const file = { clusterId, chainId, name, at: from, kind: ending as PointFile['kind'] }
-    return number === undefined ? file : { ...file, closedBy: Number(number) }
-  }
+  return parseLogName(name) ?? parsePointName(name)
+}
+
+function parseLogName(name: string): LogFile | undefined {
+  const match = LOG_NAME.exec(name)
+  if (match === null) return undefined
+  const [, clusterId = '', chainId = '', fromText = '', toText = '', writer = '', kind] = match
+  const from = positionOf(fromText)
+  const to = positionOf(toText)
+  if (from === undefined || to === undefined) return undefined
   return { clusterId, chainId, name, from, to, writer, kind: kind as LogFile['kind'] }
+}
+
+function parsePointName(name: string): PointFile | undefined {
+  const match = POINT_NAME.exec(name)
+  if (match === null) return undefined
+  const [, clusterId = '', chainId = '', atText = '', closedBy, kind] = match
+  const at = positionOf(atText)
+  if (at === undefined) return undefined
+  const file = { clusterId, chainId, name, at, kind: kind as PointFile['kind'] }
+  return closedBy === undefined ? file : { ...file, closedBy: Number(closedBy) }
 }
 
 function positionText({ revision, timeMs }: Position): string {
   return `${new Date(timeMs).toISOString().replaceAll(/[-:.]/g, '')}-r${revision}`
 }
 
-function positionOf(text: string): Position {
+/** Returns undefined for a date that does not exist. */
+function positionOf(text: string): Position | undefined {
   const [time = '', revision] = text.split('-r')
   const iso = time.replace(/^(.{4})(..)(..)T(..)(..)(..)/, '$1-$2-$3T$4:$5:$6.')
-  return { revision: Number(revision), timeMs: Date.parse(iso) }
+  const timeMs = Date.parse(iso)
+  return Number.isNaN(timeMs) ? undefined : { revision: Number(revision), timeMs }
 }

@@ -56,13 +56,15 @@ export interface PlainName {
 }
 
 export interface PlainPosition extends PlainName, ChainId {
-  /** 0 if it is not known. */
-  readonly revision: number
-  /** The checksum of the revision's last record, or 0 if it is not known. */
-  readonly checksum: number
+  /** Undefined for a snapshot without a `.position` file that is damaged or has not been read. */
+  readonly revision: number | undefined
+  /** See `checksumOf`. */
+  readonly checksum: number | undefined
 }
 
-const [CLUSTER, CHAIN, TIME] = ['([0-9a-f]{16})', '([0-9a-f]{8})', String.raw`(\d{8}T\d{6}Z)`]
+const CLUSTER = '([0-9a-f]{16})'
+const CHAIN = '([0-9a-f]{8})'
+const TIME = String.raw`(\d{8}T\d{6}Z)`
 const ORIGIN = String.raw`${CLUSTER}-${CHAIN}-r(\d{1,16})-plus(\d{1,16})`
 const hidden = (pattern: string): RegExp => new RegExp(`^[.]quorate-${pattern}$`)
 const RECORD = hidden(String.raw`${CLUSTER}-(\d{6,15})-${CHAIN}-([a-z-]+?)(?:-${ORIGIN})?\.history`)
@@ -83,8 +85,9 @@ export function plainName({ clusterId, timeMs }: PlainName): string {
   return `quorate-${clusterId}-${secondText(timeMs)}.db`
 }
 
+/** The name has 0 for a value that is not known. */
 export function positionName(position: PlainPosition): string {
-  const { clusterId, timeMs, chainId, revision, checksum } = position
+  const { clusterId, timeMs, chainId, revision = 0, checksum = 0 } = position
   return `.quorate-${clusterId}-${secondText(timeMs)}-${chainId}-r${revision}-${checksum}.position`
 }
 
@@ -108,8 +111,10 @@ export function parsePlainName(name: string): PlainName | undefined {
 }
 
 export function parsePosition(name: string): PlainPosition | undefined {
-  const [, clusterId = '', time, chainId = '', revision, sum] = POSITION.exec(name) ?? []
-  return withTime(time, { clusterId, chainId, revision: Number(revision), checksum: Number(sum) })
+  const [, clusterId = '', time, chainId = '', revisionText, sumText] = POSITION.exec(name) ?? []
+  const revision = Number(revisionText) || undefined
+  const checksum = Number(sumText) || undefined
+  return withTime(time, { clusterId, chainId, revision, checksum })
 }
 
 function originText({ clusterId, chainId, revision, bump }: HistoryOrigin): string {

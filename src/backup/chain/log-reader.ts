@@ -61,6 +61,7 @@ export class LogReader {
 
   async *#readListed(): AsyncGenerator<readonly LogEntry[], void> {
     const files = this.#chain.log.filter((file) => this.#isNew(file))
+    // The files from index i on can only repeat the revisions after `repeatedAfter[i]`.
     const repeatedAfter = files.map(({ from }) => from.revision).concat(Infinity)
     for (let i = files.length - 1; i >= 0; i--) {
       repeatedAfter[i] = Math.min(repeatedAfter[i] ?? 0, repeatedAfter[i + 1] ?? 0)
@@ -132,8 +133,11 @@ export class LogReader {
       this.#reached = { revision: first + revisions.length - 1, timeMs: this.#reached.timeMs }
       if (revisions.length > 0) accepted.push({ ...entry, first, revisions })
       if (rejection !== undefined && revisions !== fresh) {
-        const mark = this.#store.locationOf(rejection.name)
-        throw new ChainDamage(`the later revisions failed a check, as ${mark} says`, rejection.at)
+        const location = this.#store.locationOf(rejection.name)
+        throw new ChainDamage(
+          `the later revisions failed a check, as ${location} says`,
+          rejection.at,
+        )
       }
     }
     this.#reached = furthest(this.#reached, file.to)

@@ -200,7 +200,8 @@ class Replay {
 
   constructor(base: Position, compacted: number, target: Target, sink: PointSink, ledger?: Ledger) {
     this.revision = base.revision
-    this.revisionMs = this.readUntilMs = base.timeMs
+    this.revisionMs = base.timeMs
+    this.readUntilMs = base.timeMs
     this.#compactedRevision = compacted
     this.#target = target
     this.#sink = sink
@@ -220,7 +221,9 @@ class Replay {
       const stamps = stampsOf(entry)
       for (const [offset, records] of entry.revisions.entries()) {
         const stamp = stamps[offset]
-        const revisionMs = Math.min(entry.time, stamp?.[2] ?? Infinity)
+        // A stamp has the time of the write, and the entry the time at which the backup received it.
+        const [, , stampMs = Infinity] = stamp ?? []
+        const revisionMs = Math.min(entry.time, stampMs)
         if (this.revision === last || revisionMs > timeMs) return entries.slice(index)
         this.revisionMs = revisionMs
         this.readUntilMs = Math.max(this.readUntilMs, revisionMs)

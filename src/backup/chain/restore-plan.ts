@@ -125,7 +125,7 @@ export interface BrokenPlan {
 
 export interface Obstacle {
   readonly kind: 'missing' | 'rejected'
-  /** The missing file, or the mark that rejects the log. */
+  /** The missing file, or the `.rejected` file. */
   readonly name: string
   /** The last state that can be restored instead. */
   readonly before: SavedRevision | undefined

@@ -22,7 +22,7 @@ import type {
   SnapshotSearch,
   Target,
 } from './restore-plan.ts'
-import { endOf, holesOf, silencesOf, type Snapshot, type Span } from './spans.ts'
+import { endOf, hasKnownRevision, holesOf, silencesOf, type Snapshot, type Span } from './spans.ts'
 
 /** An idle backup logs its progress every 10 seconds, so a shorter distance is no news. */
 const STALE_MS = 15_000
@@ -105,7 +105,7 @@ function hasPassed({ root, last }: Timeline, revision: number): boolean {
     const firstOwn = root.parent.revision + Math.max(root.parent.bump, 1)
     if (revision < firstOwn) return false
   }
-  return revision <= last.end.revision || last.end.revision === 0
+  return revision <= last.end.revision || !hasKnownRevision(last.newest)
 }
 
 /** A time means the last timeline that had begun by then, unless an earlier one was still growing. */
@@ -153,11 +153,11 @@ function planRevision(
   timeMs: number | undefined,
 ): RestorePlan | SnapshotSearch | Refusal {
   const spans = spansIn(histories)
-  const exact = spans.find(({ isPlain, from }) => isPlain === true && from.timeMs === timeMs)
+  const exact = spans.find(({ kind, from }) => kind === 'plain' && from.timeMs === timeMs)
   const logged = spans.findLast(
     (span) =>
-      span.isPlain !== true &&
-      span.snapshots.length > 0 &&
+      span.kind !== 'plain' &&
+      span.kind !== 'orphaned' &&
       span.from.revision <= revision &&
       revision <= span.to.revision,
   )
@@ -166,7 +166,7 @@ function planRevision(
   }
   const candidates = (exact === undefined ? spans : [exact]).flatMap((span) =>
     span.snapshots
-      .filter(({ at }) => at.revision === 0 || at.revision >= revision)
+      .filter(({ at }) => !hasKnownRevision(span) || at.revision >= revision)
       .map((snapshot) => planOf(histories, span, atRevision({ revision }), [snapshot], undefined)),
   )
   const otherwise = lackingRevision(histories, revision)
@@ -177,19 +177,19 @@ function planRevision(
 function lackingRevision(histories: readonly History[], revision: number): RestorePlan | Refusal {
   const spans = spansIn(histories)
   const broken = spans.findLast(
-    ({ isPlain, from, extent }) =>
-      isPlain !== true && from.revision <= revision && revision <= extent.revision,
+    ({ kind, from, extent }) =>
+      kind !== 'plain' && from.revision <= revision && revision <= extent.revision,
   )
   if (broken !== undefined) return planInSpan(histories, broken, atRevision({ revision }))
-  const before = spans.findLast(({ to }) => to.revision > 0 && to.revision < revision)
+  const before = spans.findLast((span) => hasKnownRevision(span) && span.to.revision < revision)
   return { kind: 'no-revision', revision, before: before && lastRevisionOf(histories, before) }
 }
 
 function planTime({ histories }: Timeline, targetMs: number): RestorePlan | Refusal {
   const spans = spansIn(histories)
   const started = spans.filter(({ from }) => from.timeMs <= targetMs)
-  const span = started.findLast(({ isPlain }) => isPlain !== true)
-  const plain = started.findLast(({ isPlain }) => isPlain === true)
+  const span = started.findLast(({ kind }) => kind !== 'plain')
+  const plain = started.findLast(({ kind }) => kind === 'plain')
 
   if (plain !== undefined && plain.to.timeMs > (span?.to.timeMs ?? 0)) {
     const stateMs = plain.to.timeMs
@@ -264,7 +264,7 @@ function planInSpan(
   span: Span,
   goal: Goal,
 ): RestorePlan | BrokenPlan {
-  if (span.isPlain === true) return planOf(histories, span, goal, span.snapshots, undefined)
+  if (span.kind === 'plain') return planOf(histories, span, goal, span.snapshots, undefined)
 
   const limit = limitOf(goal.until)
   const snapshots = span.snapshots.filter(({ at }) => !isBeyond(at, limit)).toReversed()
@@ -294,7 +294,7 @@ function planOf(
   const spans = spansIn(histories)
   const earlier = spans
     .slice(0, spans.indexOf(span))
-    .findLast((one) => one.snapshots.length > 0 && one.to.revision > 0)
+    .findLast((one) => one.kind !== 'orphaned' && hasKnownRevision(one))
   return {
     kind: 'plan',
     clusterId,

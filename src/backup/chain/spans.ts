@@ -1,5 +1,6 @@
 /** Works out from the names of one history's files which times and revisions it can restore. */
 
+import { assert } from '../../base/assert.ts'
 import type { ChainId, LogFile, PointFile } from './chain-names.ts'
 import type { PlainPosition } from './history-names.ts'
 import { furthest, isBeyond, type Position } from './position.ts'
@@ -8,17 +9,21 @@ import { furthest, isBeyond, type Position } from './position.ts'
 export interface Chain extends ChainId {
   /** The snapshots of a continuous backup, which the log connects. */
   readonly snapshots: PointFile[]
+  /** The files of two writers may overlap, and a merged file comes before its parts. */
   readonly log: (LogFile & { readonly bytes: number })[]
-  /** The rejections and closings. */
-  readonly marks: PointFile[]
+  /** The `.rejected` and `.closed` files. */
+  readonly verdicts: PointFile[]
   readonly plain: (PlainPosition & { readonly name: string })[]
   bytes: number
 }
 
 /** A chain that has at least one span. */
 export interface SavedChain extends Chain {
+  /** In the order of their last revisions. */
   readonly spans: readonly Span[]
+  /** The last of the spans. */
   readonly newest: Span
+  /** The `endOf` the newest span. */
   readonly end: Position
 }
 
@@ -27,19 +32,64 @@ export interface Snapshot {
   readonly at: Position
 }
 
-/** A stretch of a history without a missing file. A plain snapshot is one of its own. */
-export interface Span {
+/**
+ * A stretch of a history without a missing file.
+ *
+ *     S──────S─────   ─────   S──
+ *     from        to  extent  the next span
+ */
+export type Span = PlainSpan | SnapshotSpan | LoggedSpan | RejectedSpan | OrphanedSpan
+
+interface SpanFields {
   readonly chain: Chain
-  /** Empty if the log's first snapshot is missing. Nothing can be restored then. */
-  readonly snapshots: Snapshot[]
+  /**
+   * The snapshots from which a restore can start, oldest first. The first is at `from`, and none is
+   * beyond `to`. Every snapshot of a chain is in exactly one span.
+   */
+  readonly snapshots: readonly Snapshot[]
+  /** The first position that can be restored. */
   readonly from: Position
+  /**
+   * The last position that can be restored. It is never the end of a silence, because the source
+   * may have changed during one.
+   */
   readonly to: Position
-  /** The end of the files before the chain's next span. Beyond `to`, a file is missing. */
-  extent: Position
-  /** False for a snapshot whose log has expired. */
-  hasLog: boolean
-  readonly isRejected?: boolean
-  readonly isPlain?: boolean
+  /**
+   * The end of the log files that lie between `from` and the chain's next span. It is never before
+   * `to`. If it is beyond `to`, a file is missing or rejected there.
+   */
+  readonly extent: Position
+}
+
+/** One snapshot of a plain backup. No log leads to it or from it, so its positions are all equal. */
+export interface PlainSpan extends SpanFields {
+  readonly kind: 'plain'
+  /**
+   * Undefined for a snapshot without a `.position` file that is damaged or has not been read. Its
+   * positions then have revision 0, which sorts it before the others.
+   */
+  readonly revision: number | undefined
+}
+
+/** A snapshot of a continuous backup whose log has expired or not begun. Its positions are all equal. */
+export interface SnapshotSpan extends SpanFields {
+  readonly kind: 'snapshot'
+}
+
+/** At least one snapshot, and the log after it. */
+export interface LoggedSpan extends SpanFields {
+  readonly kind: 'logged'
+}
+
+/** A logged span that failed a check. `to` is the position of its `.rejected` file. */
+export interface RejectedSpan extends SpanFields {
+  readonly kind: 'rejected'
+}
+
+/** A log whose snapshot is gone. Nothing can be restored from it, and `to` equals `from`. */
+export interface OrphanedSpan extends SpanFields {
+  readonly kind: 'orphaned'
+  readonly snapshots: readonly []
 }
 
 /** A time that the backup should cover, but does not. */
@@ -49,27 +99,37 @@ export interface Hole {
 }
 
 /** Returns the last position that a span claims to restore. */
-export function endOf({ isRejected, to, extent }: Span): Position {
-  return isRejected === true ? to : extent
+export function endOf(span: Span): Position {
+  return span.kind === 'rejected' ? span.to : span.extent
+}
+
+export function hasKnownRevision(span: Span): boolean {
+  return span.kind !== 'plain' || span.revision !== undefined
+}
+
+export function hasLog({ kind }: Span): boolean {
+  return kind !== 'plain' && kind !== 'snapshot'
 }
 
 /** Whether a restore reaches the span's last file, as far as the names show. */
-export function isSound({ snapshots, to, extent, isRejected }: Span): boolean {
-  return snapshots.length > 0 && isRejected !== true && !isBeyond(extent, to)
+export function isSound({ kind, to, extent }: Span): boolean {
+  return kind !== 'orphaned' && kind !== 'rejected' && !isBeyond(extent, to)
 }
 
-/** Returns the mark at which the log after a snapshot can no longer be trusted. */
-export function rejectionAfter({ marks }: Chain, base: Position): PointFile | undefined {
-  return marks.find(({ kind, at }) => kind === 'rejected' && at.timeMs >= base.timeMs)
+/** Returns the file at whose position the log after a snapshot can no longer be trusted. */
+export function rejectionAfter({ verdicts }: Chain, base: Position): PointFile | undefined {
+  return verdicts.find(({ kind, at }) => kind === 'rejected' && at.timeMs >= base.timeMs)
 }
 
-/** Takes the spans of one cluster, oldest first. */
+/** Takes the spans of one cluster, oldest first. The time after an expired log is not a hole. */
 export function holesOf(spans: readonly Span[]): Hole[] {
   const holes: Hole[] = []
   let last: Span | undefined
-  for (const span of spans.filter(({ isPlain }) => isPlain !== true)) {
-    if (last?.hasLog === true && isBeyond(span.from, last.to)) {
-      holes.push({ from: last.to, to: furthest(span.from, { ...last.to, revision: 0 }) })
+  for (const span of spans.filter(({ kind }) => kind !== 'plain')) {
+    if (last !== undefined && hasLog(last) && isBeyond(span.from, last.to)) {
+      // The next span has an earlier time if the clock was set back.
+      const timeMs = Math.max(span.from.timeMs, last.to.timeMs)
+      holes.push({ from: last.to, to: { revision: span.from.revision, timeMs } })
     }
     last = span
   }
@@ -93,42 +153,67 @@ export function silencesOf({ chain: { log }, from, to }: Span): Hole[] {
 
 /** Returns the spans in the order of their last revisions. */
 export function spansOf(chain: Chain): Span[] {
-  const spans: Span[] = []
-  for (const snapshot of chain.snapshots) {
-    const last = spans.at(-1)
-    if (last !== undefined && !isBeyond(snapshot.at, last.to)) last.snapshots.push(snapshot)
-    else spans.push(spanFrom(chain, snapshot))
-  }
-  for (const file of chain.log) {
-    let span = spans.findLast(({ from }) => isBeyond(file.to, from))
-    if (span === undefined) {
-      const { from } = file
-      span = { chain, snapshots: [], from, to: from, extent: from, hasLog: true }
-      spans.unshift(span)
-    }
-    span.hasLog = true
-    if (file.kind === 'revisions') span.extent = furthest(span.extent, file.to)
-  }
-  for (const { name, revision, timeMs } of chain.plain) {
-    const at = { revision, timeMs }
-    const snapshots = [{ name, at }]
-    spans.push({ chain, snapshots, from: at, to: at, extent: at, hasLog: false, isPlain: true })
-  }
+  const spans = [...continuousSpansOf(chain), ...chain.plain.map((file) => plainSpan(chain, file))]
+  const snapshots = spans.reduce((count, span) => count + span.snapshots.length, 0)
+  assert(snapshots === chain.snapshots.length + chain.plain.length, 'a snapshot is in one span')
+  assert(
+    spans.every(({ to, extent }) => !isBeyond(to, extent)),
+    'a span ends within its files',
+  )
   return spans.sort((a, b) => endOf(a).revision - endOf(b).revision || a.to.timeMs - b.to.timeMs)
 }
 
-function spanFrom(chain: Chain, snapshot: Snapshot): Span {
+function plainSpan(chain: Chain, { name, revision, timeMs }: Chain['plain'][number]): PlainSpan {
+  const at = { revision: revision ?? 0, timeMs }
+  return { kind: 'plain', revision, chain, snapshots: [{ name, at }], from: at, to: at, extent: at }
+}
+
+/** A span of a continuous backup, while its files are being collected. */
+interface Draft {
+  kind: Exclude<Span['kind'], 'plain'>
+  readonly snapshots: Snapshot[]
+  readonly from: Position
+  readonly to: Position
+  extent: Position
+}
+
+function continuousSpansOf(chain: Chain): Span[] {
+  const drafts: Draft[] = []
+  for (const snapshot of chain.snapshots) {
+    const last = drafts.at(-1)
+    if (last !== undefined && !isBeyond(snapshot.at, last.to)) last.snapshots.push(snapshot)
+    else drafts.push(draftFrom(chain, snapshot))
+  }
+  // A log file belongs to the last span that begins before the file ends, even across a gap.
+  for (const file of chain.log) {
+    let draft = drafts.findLast(({ from }) => isBeyond(file.to, from))
+    if (draft === undefined) {
+      const { from } = file
+      draft = { kind: 'orphaned', snapshots: [], from, to: from, extent: from }
+      drafts.unshift(draft)
+    }
+    if (draft.kind === 'snapshot') draft.kind = 'logged'
+    if (file.kind === 'revisions') draft.extent = furthest(draft.extent, file.to)
+  }
+  return drafts.map(({ kind, ...fields }) =>
+    kind === 'orphaned' ? { ...fields, kind, chain, snapshots: [] } : { ...fields, kind, chain },
+  )
+}
+
+/** Follows the log from a snapshot up to the first missing or rejected file. */
+function draftFrom(chain: Chain, snapshot: Snapshot): Draft {
   const from = snapshot.at
-  let [reached, to] = [from, from]
+  let reached = from
+  let to = from
   for (const file of chain.log) {
     if (isBeyond(file.from, reached)) continue
     reached = furthest(reached, file.to)
-    // The source may have changed during a silence, so the span does not end with one.
     if (file.kind === 'revisions') to = furthest(to, file.to)
   }
+  const snapshots = [snapshot]
   const rejection = rejectionAfter(chain, from)
-  const isRejected = rejection !== undefined && !isBeyond(rejection.at, to)
-  if (isRejected) to = rejection.at
-  const hasLog = isBeyond(reached, from)
-  return { chain, snapshots: [snapshot], from, to, extent: to, hasLog, isRejected }
+  if (rejection !== undefined && !isBeyond(rejection.at, to)) {
+    return { kind: 'rejected', snapshots, from, to: rejection.at, extent: rejection.at }
+  }
+  return { kind: isBeyond(reached, from) ? 'logged' : 'snapshot', snapshots, from, to, extent: to }
 }

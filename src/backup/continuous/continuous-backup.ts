@@ -20,17 +20,11 @@ import { parseChainName, pointFile, randomId, type ChainId } from '../chain/chai
 import { ChainDamage } from '../chain/log-reader.ts'
 import { timeText, type Position } from '../chain/position.ts'
 import { holesOf, isSound, type Snapshot } from '../chain/spans.ts'
-import {
-  adoptOldFiles,
-  beginHistory,
-  findRollback,
-  laggingMember,
-  tipOf,
-  type Break,
-} from '../history-start.ts'
+import { adoptOldFiles, beginHistory, laggingMember, tipOf, type Break } from '../history-start.ts'
 import type { BackupClock, BackupSource, BackupStatus, SavedSnapshot } from '../ports.ts'
 import { Pruner, type PrunerParts } from '../pruner.ts'
 import type { Retention } from '../retention.ts'
+import { withNewSnapshot } from '../snapshot-intake.ts'
 import { FailureLog } from './failure-log.ts'
 import { mergeLog } from './log-merging.ts'
 import { withRecentFiles } from './recent-files.ts'
@@ -155,7 +149,10 @@ export class ContinuousBackup {
       const version = await this.#parts.source.usersVersion()
       if (version !== undefined) return version
       this.#reportsUsers = false
-      this.#parts.report('the source does not report changes of users; each snapshot has them')
+      this.#parts.report(
+        'the source does not report changes of users; each snapshot has them',
+        'info',
+      )
     } catch {
       // The recorder reports an outage.
     }
@@ -195,9 +192,9 @@ export class ContinuousBackup {
     await old?.stop(false)
     signal.throwIfAborted()
     this.#schedule.onResumed(clock.wallMs() - start.snapshotMs, clock.nowMs())
-    this.#saved = { timeMs: start.snapshotMs, revision: 0, bytes: 0 }
+    this.#saved = { timeMs: start.snapshotMs }
     const { revision, timeMs } = start.position
-    report(`continuing after revision ${revision} of ${timeText(timeMs)}`)
+    report(`continuing after revision ${revision} of ${timeText(timeMs)}`, 'info')
     this.#record(start)
     return undefined
   }
@@ -205,12 +202,12 @@ export class ContinuousBackup {
   #record(start: RecorderStart): void {
     const { source, clock, store } = this.#parts
     const { clusterId, chainId } = start.chain
-    const pace = { pollMs: this.#pollMs, writeIntervalMs: store.writeIntervalMs }
     this.#recorder = new Recorder(
       {
         source,
         clock,
-        ...pace,
+        pollMs: this.#pollMs,
+        writeIntervalMs: store.writeIntervalMs,
         store: this.#files,
         writer: this.#newId(),
         failures: this.#failures,
@@ -233,24 +230,26 @@ export class ContinuousBackup {
     const last = running ? undefined : headOf(await readCatalog(store), clusterId)?.last
     const tip = running?.tip ?? (last && (await tipOf(store, last)))
     const fresh = { clusterId, chainId: this.#newId() }
-    const [startMs, started] = [clock.wallMs(), clock.nowMs()]
-    const scratch = pointFile(fresh, 'db', { revision: 0, timeMs: startMs })
-    await store.withScratch(scratch.name, async (path) => {
-      await source.saveSnapshot(path)
-      const timeMs = clock.wallMs()
-      this.#schedule.onDownloaded(started, clock.nowMs())
-      if ((await source.position()).clusterId !== clusterId)
-        throw new Error('the source is now another cluster')
-      const summary = await summarize(path, {
-        after: base?.at.revision,
-        probe: tip?.revision,
-        signal,
-      })
+    const startMs = clock.wallMs()
+    const monotonicStartMs = clock.nowMs()
+    let downloadedMs = startMs
+    const options = {
+      source,
+      store,
+      clusterId,
+      scratchName: pointFile(fresh, 'db', { revision: 0, timeMs: startMs }).name,
+      // A rollback outweighs any other cause, because it makes a restore ask.
+      tip: cause?.reason === 'rolled-back' ? undefined : tip,
+      after: base?.at.revision,
+      signal,
+      onDownloaded: () => {
+        downloadedMs = clock.wallMs()
+        this.#schedule.onDownloaded(monotonicStartMs, clock.nowMs())
+      },
+    }
+    await withNewSnapshot(options, async ({ path, summary, rollback }) => {
       const { revision, bytes } = summary.state
-      const at = { revision, timeMs }
-      // A rollback outweighs any other reason, because it makes a restore ask.
-      const isKnown = cause?.reason === 'rolled-back' || tip === undefined
-      const rollback = isKnown ? undefined : await findRollback(source, tip, summary)
+      const at = { revision, timeMs: downloadedMs }
       let failed: FailedCheck | undefined = rollback ?? cause
       if (running) failed ??= await this.#check(running, base, at, summary, usersVersion)
       signal.throwIfAborted()
@@ -264,8 +263,8 @@ export class ContinuousBackup {
         this.#record({ chain, position: at, records: summary.lastRecords, usersVersion })
         if (old !== undefined) await this.#abandon(old, failed)
       }
-      const checked = failed === undefined ? ', matches the revisions before it' : ''
-      report(`saved ${store.locationOf(name)}: revision ${revision}, ${sizeText(bytes)}${checked}`)
+      const saved = `saved ${store.locationOf(name)}: revision ${revision}, ${sizeText(bytes)}`
+      report(failed === undefined ? `${saved}, matches the revisions before it` : saved, 'info')
     })
   }
 
@@ -325,7 +324,10 @@ export class ContinuousBackup {
     } finally {
       // Until the file is written, a restore may still choose the old chain.
       const why = recorder.break?.detail ?? detail
-      report(`the backup has a hole after revision ${revision}, and starts a new chain: ${why}`)
+      report(
+        `the backup has a hole after revision ${revision}, and starts a new chain: ${why}`,
+        'warning',
+      )
     }
   }
 
@@ -344,16 +346,14 @@ export class ContinuousBackup {
     const { clusterId, chainId } = recorder.chain
     await store.removeAbandoned((name) => parseChainName(name)?.clusterId === clusterId)
     const spans = spansOfCluster(await this.#prune(clusterId), clusterId)
-    const span = spans.findLast(
-      ({ chain, isPlain }) => chain.chainId === chainId && isPlain !== true,
-    )
+    const span = spans.findLast(({ chain, kind }) => chain.chainId === chainId && kind !== 'plain')
     if (span === undefined || !isSound(span)) this.#isSuspect = true
     if (span === undefined || this.#pruner.isForbidden) return
     const files = (await readChain(store, recorder.chain)).log.filter(
       ({ name, writer }) => writer === recorder.writer && !this.#damaged.has(name),
     )
     await mergeLog(this.#files, files, recorder.log.received.timeMs, (name, phrase) => {
-      report(`${store.locationOf(name)} ${phrase}`)
+      report(`${store.locationOf(name)} ${phrase}`, 'warning')
       this.#damaged.add(name)
       this.#isSuspect = true
     })

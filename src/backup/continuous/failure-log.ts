@@ -1,6 +1,7 @@
 /** Reports each failure of a continuous backup once, however often it repeats, and then its end. */
 
 import { reasonOf } from '../../base/reason.ts'
+import type { Report } from '../ports.ts'
 
 const TEXTS = {
   follow: ['cannot follow the source', 'following the source again'],
@@ -16,9 +17,9 @@ export class FailureLog {
   /** Counts every failed attempt. */
   count = 0
   readonly #failing = new Map<Activity, string>()
-  readonly #report: (text: string) => void
+  readonly #report: Report
 
-  constructor(report: (text: string) => void) {
+  constructor(report: Report) {
     this.#report = report
   }
 
@@ -35,13 +36,13 @@ export class FailureLog {
   set(activity: Activity, error: unknown): void {
     const [failure, recovery] = TEXTS[activity]
     if (error === undefined) {
-      if (this.#failing.delete(activity)) this.#report(recovery)
+      if (this.#failing.delete(activity)) this.#report(recovery, 'info')
       return
     }
     this.count++
     const text = `${failure}: ${reasonOf(error)}`
     if (kindOf(this.#failing.get(activity) ?? '') !== kindOf(text))
-      this.#report(`${text}; retrying`)
+      this.#report(`${text}; retrying`, 'warning')
     this.#failing.set(activity, text)
   }
 }

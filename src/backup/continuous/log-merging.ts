@@ -24,7 +24,8 @@ export async function mergeLog(
   onDamage: OnDamage,
 ): Promise<void> {
   const groups: Files[] = []
-  let [untilMs, groupBytes] = [0, 0]
+  let untilMs = 0
+  let groupBytes = 0
   let lastPeriod: number | undefined
   for (const file of files) {
     if (file.to.timeMs <= untilMs) {
@@ -57,7 +58,8 @@ function periodOf(timeMs: number, nowMs: number): number | undefined {
 }
 
 async function merge(store: SmallFiles, files: Files, onDamage: OnDamage): Promise<void> {
-  const [first, last] = [files[0], files.at(-1)]
+  const first = files[0]
+  const last = files.at(-1)
   if (first === undefined || last === undefined || first === last) return
   const bodies: LogBody[] = []
   for (let at = 0; at < files.length; at += READS_AT_ONCE) {

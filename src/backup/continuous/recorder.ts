@@ -65,14 +65,18 @@ export class Recorder {
   readonly #leases: LeaseTracker
   readonly #stop = new AbortController()
   readonly #loops: Promise<unknown>
+  /** The records of the last revision received, which a new watch must repeat. */
   #records: readonly Uint8Array[] | undefined
   /** The revision of `#records`. The log is ahead of it while it takes a batch. */
   #recordsAt: number
   #sourceRevision = 0
   /** The last time at which everything that the source had was received. */
   #inStepMs: number
-  /** The last such time at which it was stored too. An idle source's last file may be older. */
-  #idleMs = 0
+  /**
+   * The last `#inStepMs` at which nothing was waiting to be written. An idle source gets a file only
+   * every ten polls, so the log's end understates how long the backup was complete.
+   */
+  #completeMs = 0
   #hasFollowed = false
   /** The current watch has shown that the source continues this chain. */
   #isConfirmed = false
@@ -96,8 +100,9 @@ export class Recorder {
 
   /** The time up to which the backup has everything durably. */
   get safeUntilMs(): number {
-    const storedMs = Math.max(this.log.stored.timeMs, this.#idleMs)
-    return Math.min(this.#inStepMs, this.log.hasPending ? storedMs : Infinity)
+    if (!this.log.hasPending) return this.#inStepMs
+    const storedMs = Math.max(this.log.stored.timeMs, this.#completeMs)
+    return Math.min(this.#inStepMs, storedMs)
   }
 
   /** Whether the source has sent a revision after the start. */
@@ -181,7 +186,7 @@ export class Recorder {
       failures.set('follow', undefined)
       this.#sourceRevision = batch.sourceRevision
       this.#hasFollowed ||= batch.revision > this.#recordsAt
-      if (!this.log.hasPending) this.#idleMs = this.#inStepMs
+      if (!this.log.hasPending) this.#completeMs = this.#inStepMs
       this.#leases.notice(batch.revisions, batch.packed?.leases)
       await this.log.addRevisions(batch)
       if (signal.aborted) return

@@ -18,7 +18,7 @@ export interface Resumption extends RecorderStart {
 
 /** Returns the span that a continuous backup wrote last. */
 export function lastSpanOf({ histories }: Timeline): Span | undefined {
-  return histories.flatMap(({ spans }) => spans).findLast(({ isPlain }) => isPlain !== true)
+  return histories.flatMap(({ spans }) => spans).findLast(({ kind }) => kind !== 'plain')
 }
 
 export async function findResumption(

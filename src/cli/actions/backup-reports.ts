@@ -105,7 +105,7 @@ function jsonOf(catalog: Catalog, history: History): object {
     parent: parentOf(catalog, history),
     bytes,
     restorable: spans
-      .filter(({ snapshots }) => snapshots.length > 0)
+      .filter(({ kind }) => kind !== 'orphaned')
       .map(({ from, to }) => ({ from: pointOf(from), to: pointOf(to) })),
   }
 }
@@ -119,8 +119,8 @@ function rowsOf(spans: readonly Span[]): Row[] {
 }
 
 function spanRows(span: Span): Row[] {
-  if (span.snapshots.length === 0) return []
-  if (span.isPlain === true) return [{ ...stretch(span.from, span.to), revisions: '' }]
+  if (span.kind === 'orphaned') return []
+  if (span.kind === 'plain') return [{ ...stretch(span.from, span.to), revisions: '' }]
   const rows: Row[] = []
   let start = span.from
   for (const { from, to } of silencesOf(span)) {

@@ -73,7 +73,11 @@ function reading<Result>(
 ): Promise<Result> {
   return new Progress().during((progress) =>
     read({
-      ...{ revision: rev > 0 ? rev : undefined, timeMs, history, clusterId, s3Endpoint },
+      revision: rev > 0 ? rev : undefined,
+      timeMs,
+      history,
+      clusterId,
+      s3Endpoint,
       onRead: readingProgress(progress, 'reading'),
       warn: (text) => warn(visible(text)),
     }),

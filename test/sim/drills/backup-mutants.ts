@@ -49,7 +49,7 @@ export const BACKUP_MUTANTS: readonly (Mutant & { readonly seed: number })[] = [
     seed: 7,
     bug: 'a long log never expires, because its snapshots are thinned first',
     file: 'backup/retention.ts',
-    was: '...lastOfEach(snapshots.slice(first), step)]',
+    was: '...lastOfEach(needed, stepOf)]',
     is: ']',
   },
 ]
