@@ -1,6 +1,12 @@
 /** A growing buffer for MessagePack that is put together from parts, which msgpackr cannot do. */
 
-const [FIXARRAY, ARRAY_32, BIN_32] = [0x90, 0xdd, 0xc6]
+const FIXMAP = 0x80
+const FIXARRAY = 0x90
+const BIN_32 = 0xc6
+const ARRAY_32 = 0xdd
+const MAP_32 = 0xdf
+/** The length that fits in the first byte of an array or a map. */
+const LONGEST_FIX = 15
 const LONG_BYTES = 4096
 
 export class PackBuffer {
@@ -9,7 +15,7 @@ export class PackBuffer {
   readonly #allocate: (length: number) => ArrayBufferLike
   #memory: Buffer = Buffer.alloc(0)
 
-  constructor(allocate: (length: number) => ArrayBufferLike) {
+  constructor(allocate = (length: number): ArrayBufferLike => new ArrayBuffer(length)) {
     this.#allocate = allocate
   }
 
@@ -28,14 +34,24 @@ export class PackBuffer {
 
   /** Starts an array, whose items must follow. */
   arrayHead(length: number): void {
-    if (length >= 16) return this.#head(ARRAY_32, length)
-    this.#reserve(1)
-    this.#memory[this.size++] = FIXARRAY + length
+    if (length > LONGEST_FIX) this.#head(ARRAY_32, length)
+    else this.#byte(FIXARRAY + length)
+  }
+
+  /** Starts a map, whose keys and values must follow. */
+  mapHead(length: number): void {
+    if (length > LONGEST_FIX) this.#head(MAP_32, length)
+    else this.#byte(FIXMAP + length)
   }
 
   binary(bytes: Uint8Array): void {
     this.#head(BIN_32, bytes.length)
     this.append(bytes)
+  }
+
+  #byte(value: number): void {
+    this.#reserve(1)
+    this.#memory[this.size++] = value
   }
 
   #head(type: number, length: number): void {

@@ -7,7 +7,7 @@ import { describe, expect, test } from 'vitest'
 import { prefixRange } from '../../src/base/key-range.ts'
 import { keyFromText } from '../../src/base/key.ts'
 import { readBackupKeys } from '../../src/backup/backup-keys.ts'
-import { decodeLog } from '../../src/backup/chain/log-format.ts'
+import { decodeLog, encodeLog } from '../../src/backup/chain/log-format.ts'
 import { FolderStore } from '../../src/backup/folder-store.ts'
 import { keyOf } from '../../src/mvcc/kv.ts'
 import { temporaryDirectory } from '../support/storage.ts'
@@ -324,7 +324,7 @@ test('the keys of a backup come sorted, from a folder or from one snapshot', asy
   await expect(keysOf(file, 5)).rejects.toThrow('it ends at revision 4')
 })
 
-test('a file of format 1 stays readable', () => {
+test('a file of format 1 stays readable, and is written as release 0.3.0 wrote it', () => {
   const bytes = Buffer.from(
     'cXVvcmF0ZSByZXZpc2lvbnMgMQqDpG5hbWWkbmFtZax1c2Vyc1ZlcnNpb26lMSBvZmanZW50cmllc5KEpHR5cGWp' +
       'cmV2aXNpb25zpHRpbWXLQnlVDvEoAAClZmlyc3QCqXJldmlzaW9uc5GRxAMKAWGEpHR5cGWmbGVhc2VzpHRpbWXL' +
@@ -340,4 +340,5 @@ test('a file of format 1 stays readable', () => {
       { type: 'leases', time: NINE, granted: [[7n, 60]], ended: 'others' },
     ],
   })
+  expect(encodeLog(decodeLog('name', bytes))).toEqual(bytes)
 })

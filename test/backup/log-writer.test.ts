@@ -49,7 +49,7 @@ function revisionsIn({ files }: MemoryStore): unknown[] {
     .flatMap(({ first, revisions }) => revisions.map((records, at) => [first + at, records]))
 }
 
-test('the files have every revision, although batches and files reuse their memory', async () => {
+test('the files have every revision, although batches reuse their memory', async () => {
   const record = fc.tuple(fc.constantFrom(1, 300, 5000), fc.nat(255))
   const revisions = fc.array(fc.array(record, { minLength: 1, maxLength: 2 }), {
     minLength: 1,

@@ -6,7 +6,6 @@
 
 import { createHash } from 'node:crypto'
 import { Packr } from 'msgpackr'
-import { alignedZeros } from '../../storage/leveldb/last-pages.ts'
 import { PackBuffer } from '../pack-buffer.ts'
 import type { PackedRevisions, StampRun } from '../ports.ts'
 
@@ -58,55 +57,57 @@ export class LogFormatError extends Error {
 const VERSION = 1
 const HEAD = Buffer.from(`quorate revisions ${VERSION}\n`)
 const HASH_BYTES = 32
-const MAP_OF_3 = 0x83
 const packer = new Packr({ useRecords: false, variableMapSize: true })
 
-/** Encodes each entry at once, and can reuse its memory for the next file. */
+/** Collects the entries of one file. It encodes each at once, because the source reuses its memory. */
 export class LogEncoder {
-  /** The number of entries. */
-  count = 0
-  /** A folder can write aligned memory past the page cache. */
-  readonly #output = new PackBuffer((length) => alignedZeros(length).buffer)
-  readonly #countAt: number
+  readonly #entries = new PackBuffer()
+  #count = 0
 
-  constructor() {
-    this.#output.append(HEAD)
-    this.#output.append(Buffer.of(MAP_OF_3))
-    this.#output.append(packer.pack('entries'))
-    // This reserves four bytes, in which `finish` stores the number of entries.
-    this.#output.arrayHead(2 ** 32 - 1)
-    this.#countAt = this.#output.size - 4
+  /** The number of entries. */
+  get count(): number {
+    return this.#count
   }
 
+  /** The bytes of the entries. */
   get size(): number {
-    return this.#output.size
+    return this.#entries.size
   }
 
   add(entry: NewEntry): void {
-    const output = this.#output
-    this.count++
+    const output = this.#entries
+    this.#count++
     if (entry.type !== 'revisions' || !('bytes' in entry.revisions)) {
-      return output.append(packer.pack(entry))
+      output.append(packer.pack(entry))
+      return
     }
     const { revisions, ...fields } = entry
-    // The map ends with the one byte of an empty array.
-    output.append(packer.pack({ ...fields, revisions: [] }).subarray(0, -1))
-    output.arrayHead(revisions.length)
+    startMap(output, fields, 'revisions', revisions.length)
     output.append(revisions.bytes)
   }
 
-  /** Returns the file, which is valid until the next `add`. */
+  /** Returns the whole file. */
   finish(name: string, usersVersion: string): Buffer {
-    const output = this.#output
-    output.bytes.writeUInt32BE(this.count, this.#countAt)
-    for (const text of ['name', name, 'usersVersion', usersVersion])
-      output.append(packer.pack(text))
-    output.append(createHash('sha256').update(output.bytes).digest())
-    const { bytes } = output
-    output.size = this.#countAt + 4
-    this.count = 0
-    return bytes
+    const start = new PackBuffer()
+    start.append(HEAD)
+    startMap(start, { name, usersVersion }, 'entries', this.#count)
+    const parts = [start.bytes, this.#entries.bytes]
+    const hash = createHash('sha256')
+    for (const part of parts) hash.update(part)
+    return Buffer.concat([...parts, hash.digest()])
   }
+}
+
+/** Starts a map of `fields` and one more field: an array, whose encoded items must follow. */
+function startMap(output: PackBuffer, fields: object, arrayName: string, length: number): void {
+  const pairs = Object.entries(fields)
+  output.mapHead(pairs.length + 1)
+  for (const [name, value] of pairs) {
+    output.append(packer.pack(name))
+    output.append(packer.pack(value))
+  }
+  output.append(packer.pack(arrayName))
+  output.arrayHead(length)
 }
 
 export function encodeLog({ name, usersVersion, entries }: LogBody): Buffer {

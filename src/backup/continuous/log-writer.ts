@@ -44,16 +44,17 @@ export class LogWriter {
   /** The start of the file that is being filled. */
   #from: Position
   #encoder = new LogEncoder()
-  /** The encoder of a written file. Reusing its memory saves page faults and full GCs. */
-  #spare: LogEncoder | undefined
-  readonly #sealed: { file: LogFile; bytes: Uint8Array; encoder: LogEncoder }[] = []
+  /** The files that are complete but not yet written, in order. */
+  readonly #sealed: { file: LogFile; bytes: Uint8Array }[] = []
   #writing: Promise<void> = Promise.resolve()
 
   constructor(parts: LogWriterParts, from: Position, usersVersion: string) {
     this.#parts = parts
     this.#paceMs = Math.max(parts.pollMs, 1000)
     this.usersVersion = usersVersion
-    this.stored = this.received = this.#from = from
+    this.stored = from
+    this.received = from
+    this.#from = from
   }
 
   /** Whether anything but idle time is not durable yet. */
@@ -70,11 +71,13 @@ export class LogWriter {
     const { revisions: whole, packed, stamps } = batch
     const stamped = stamps && { stampRuns: stamps }
     const append = async (last: number, revisions: Uint8Array[][] | PackedRevisions) => {
-      const [time, first] = [this.#entryTime(), last + 1 - revisions.length]
+      const time = this.#entryTime()
+      const first = last + 1 - revisions.length
       this.#encoder.add({ type: 'revisions', time, first, revisions, ...stamped })
       this.received = { revision: last, timeMs: time }
       if (this.isFull) await this.flush()
     }
+    // Even a batch without revisions shows that the source was in contact.
     this.#entryTime()
     if (packed !== undefined) return append(batch.revision, packed)
     const revisions: Uint8Array[][] = []
@@ -133,11 +136,9 @@ export class LogWriter {
     if (this.received.timeMs === this.#from.timeMs) return
     const { chain, writer } = this.#parts
     const file = logFile({ ...chain, writer, kind, from: this.#from, to: this.received })
-    const encoder = this.#encoder
-    this.#sealed.push({ file, bytes: encoder.finish(file.name, this.usersVersion), encoder })
+    this.#sealed.push({ file, bytes: this.#encoder.finish(file.name, this.usersVersion) })
     this.#from = this.received
-    this.#encoder = this.#spare ?? new LogEncoder()
-    this.#spare = undefined
+    this.#encoder = new LogEncoder()
   }
 
   async #drain(): Promise<void> {
@@ -147,7 +148,6 @@ export class LogWriter {
         await store.write(next.file.name, next.bytes)
         this.#sealed.shift()
         this.stored = next.file.to
-        if (next.bytes.length < 2 * FILE_BYTES) this.#spare = next.encoder
         onWrite(undefined)
       } catch (error) {
         onWrite(error)
