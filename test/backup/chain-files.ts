@@ -41,6 +41,16 @@ export class ChainFiles {
     ])
   }
 
+  /** Like `put`, for a revision that the source wrote at `writtenMs`, long before it was received. */
+  latePut(afterMs: number, key: string, writtenMs: number): Promise<string> {
+    const first = this.position.revision + 1
+    const record = encodeFields(keyFromText(key), first, first, 1, Buffer.alloc(0), 0n)
+    const stampRuns = [[first, first, writtenMs, '']] as const
+    return this.#append(afterMs, 1, (time) => [
+      { type: 'revisions', time, first, revisions: [[record]], stampRuns },
+    ])
+  }
+
   leases(
     afterMs: number,
     granted: readonly (readonly [bigint, number])[],

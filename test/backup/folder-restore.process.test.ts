@@ -9,6 +9,7 @@ import { keyFromText } from '../../src/base/key.ts'
 import { readBackupKeys } from '../../src/backup/backup-keys.ts'
 import { decodeLog, encodeLog } from '../../src/backup/chain/log-format.ts'
 import { FolderStore } from '../../src/backup/folder-store.ts'
+import { instantText } from '../../src/client/local-time.ts'
 import { keyOf } from '../../src/mvcc/kv.ts'
 import { temporaryDirectory } from '../support/storage.ts'
 import { until } from '../support/until.ts'
@@ -116,6 +117,24 @@ describe('restore FOLDER', () => {
       '09:13:01Z  09:30:00Z 6 to 8 nothing: a hole',
       '09:30:00Z  09:30:00Z 9 one snapshot',
     ])
+  })
+
+  test('prints the time of the state that it read for a time in an outage of the backup', async () => {
+    const { folder, chain } = await newFolder()
+    await chain.leases(MINUTE, [])
+    await chain.silence(10 * MINUTE)
+    await chain.latePut(1, 'd', NINE + 6 * MINUTE)
+    await chain.latePut(1, 'e', NINE + 12 * MINUTE)
+    for (const [at, revision, state] of [
+      ['09:05', 4, '09:04'],
+      ['09:10', 5, '09:06'],
+    ] as const) {
+      const { stdout, stderr } = await tryRestore(folder, '--at', `2025-03-01T${at}:00Z`)
+      expect(stdout).toContain(`restored revision ${revision} `)
+      expect(stderr).toContain(`is that of 2025-03-01T${state}:00Z`)
+      const shown = instantText(Date.parse(`2025-03-01T${state}:00Z`), Date.now())
+      expect(stderr).toContain(`this is the state of ${shown}`)
+    }
   })
 
   test('restores the leases of that moment with their TTLs, however late those were logged', async () => {

@@ -38,11 +38,15 @@ export async function readPlan(
   sink: PointSink,
   isFromStart = false,
 ): Promise<PointState> {
-  for (const warning of plan.warnings) sink.warn?.(warningText(warning))
   const bases = isFromStart ? plan.snapshots.toReversed() : plan.snapshots
   const chain = plan.log === undefined ? undefined : historyIn(catalog, plan)
   try {
-    return await readPoint(store, { ...plan.until, bases, chain }, sink)
+    const state = await readPoint(store, { ...plan.until, bases, chain }, sink)
+    // The state is known to have lasted until a silence began, unless it was written during it.
+    const silence = plan.warnings.find((warning) => warning.kind === 'silence')
+    const revisionMs = Math.max(state.revisionMs, silence?.sinceMs ?? 0)
+    for (const warning of plan.warnings) sink.warn?.(warningText(warning, revisionMs))
+    return { ...state, revisionMs }
   } catch (error) {
     if (!(error instanceof ChainDamage)) throw error
     const { reached } = error

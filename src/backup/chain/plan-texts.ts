@@ -50,12 +50,13 @@ export function refusalText(
   }
 }
 
-export function warningText(warning: PlanWarning): string {
+/** `readMs` is the time of the state that was read. */
+export function warningText(warning: PlanWarning, readMs: number): string {
   switch (warning.kind) {
     case 'stale':
       return staleText(warning.targetMs, warning.stateMs)
     case 'silence':
-      return `the backup had no contact to the source: ${staleText(warning.targetMs, warning.sinceMs)}`
+      return `the backup had no contact to the source: ${staleText(warning.targetMs, readMs)}`
     case 'later-snapshot':
       return `the users and leases are those of ${timeText(warning.at.timeMs)}, at revision ${warning.at.revision}`
     default:

@@ -220,7 +220,8 @@ function planTimeWithin(
   return planInSpan(histories, span, {
     until: { timeMs: targetMs },
     revision: span.from.revision,
-    timeMs: silence?.from.timeMs ?? targetMs,
+    // The revisions written during a silence may have been logged later, with their own times.
+    timeMs: silence === undefined ? targetMs : undefined,
     warnings: silence ? [{ kind: 'silence', targetMs, sinceMs: silence.from.timeMs }] : [],
   })
 }
