@@ -70,6 +70,7 @@ async function keepBackup(settings: BackupSettings): Promise<void> {
     const endMs = clock.nowMs() + CATCH_UP_MS
     const isBehind = (): boolean => received < revision && clock.nowMs() < endMs
     while (isBehind()) await clock.sleep(10)
+    await Promise.race([backup.finish(), clock.sleep(Math.max(0, endMs - clock.nowMs()))])
     stop.abort()
     // This ends a snapshot in progress.
     await client.close()

@@ -93,6 +93,16 @@ export interface LogStatus {
   readonly holes: number
   /** One sentence for each activity that is failing now. */
   readonly problems: readonly string[]
-  /** Says what a stop would lose now, if anything. */
+  /** Says what a stop would lose now, as far as the backup knows. After `finish`, it knows all. */
   readonly unsaved: string | undefined
+  /** Absent until the first snapshot is saved or a chain is continued, and while a chain is replaced. */
+  readonly recorder?: RecorderStatus | undefined
+}
+
+export interface RecorderStatus {
+  /** The names of its log files have both ids. */
+  readonly chainId: string
+  readonly writerId: string
+  /** The place has the users that the source had at the last poll. */
+  readonly areUsersSaved: boolean
 }

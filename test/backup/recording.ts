@@ -10,6 +10,7 @@ import {
   type ContinuousParts,
 } from '../../src/backup/continuous/continuous-backup.ts'
 import { FolderStore } from '../../src/backup/folder-store.ts'
+import type { BackupSource } from '../../src/backup/ports.ts'
 import { remoteSource } from '../../src/backup/remote-source.ts'
 import { SYSTEM_CLOCK } from '../../src/backup/system-clock.ts'
 import { EtcdClient, type ClientOptions } from '../../src/client/etcd-client.ts'
@@ -73,6 +74,12 @@ export function fastStore(folder: string): BackupStore {
   return Object.assign(new FolderStore(folder), { writeIntervalMs: 5 })
 }
 
+interface RecordingParts extends Partial<ContinuousParts> {
+  readonly client?: ClientOptions
+  /** Replaces some of the source's methods. */
+  readonly adapt?: (remote: BackupSource) => BackupSource
+}
+
 export class Recording {
   readonly messages: string[] = []
   readonly backup: ContinuousBackup
@@ -80,14 +87,11 @@ export class Recording {
   readonly #stop = new AbortController()
   readonly #running: Promise<void>
 
-  constructor(
-    { endpoints }: Source,
-    folder: string,
-    parts: Partial<ContinuousParts> & { readonly client?: ClientOptions } = {},
-  ) {
+  constructor({ endpoints }: Source, folder: string, parts: RecordingParts = {}) {
     this.#client = new EtcdClient(parts.client ?? clientOptions(endpoints))
+    const remote = remoteSource(this.#client)
     this.backup = new ContinuousBackup({
-      source: remoteSource(this.#client),
+      source: parts.adapt?.(remote) ?? remote,
       clock: SYSTEM_CLOCK,
       store: fastStore(folder),
       everyMs: HOUR_MS,

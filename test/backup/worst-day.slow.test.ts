@@ -25,6 +25,7 @@ import {
   HOUR_MS,
   quorate,
   Recording,
+  restore,
   Source,
   startSource,
   tryRestore,
@@ -282,6 +283,18 @@ test.for([
   expect(child.stderr).toMatch(stderr)
 })
 
+test('a stopped backup saves a change of users that it has not polled yet', async () => {
+  const source = await startSource()
+  const folder = await temporaryDirectory()
+  const words = ['backup', folder, '--continuous', '--endpoints', source.endpoints.join()]
+  const child = new Child(process.execPath, ['dist/server', ...words])
+  onTestFinished(() => child.signal('SIGKILL'))
+  await until('the first snapshot', () => child.stdout.includes('saved'))
+  await source.client.ok('Auth.RoleAdd', { name: 'last' })
+  expect((await child.stop()).code).toBe(0)
+  expect((await (await restore(folder)).client.ok('Auth.RoleList', {}))['roles']).toEqual(['last'])
+})
+
 test('a restore shows the age of its state, and --verify finds a cut file', async () => {
   const { folder, recording } = await newBackup(clockAt(-3 * DAY_MS))
   await recording.stop()
@@ -304,13 +317,13 @@ test('a restore shows the age of its state, and --verify finds a cut file', asyn
   }
 })
 
-test('a continuous backup checks its snapshots without downloading anything', async () => {
+test('a continuous backup checks a snapshot without downloading the one before it', async () => {
   const [source, folder] = [await startSource(), await temporaryDirectory()]
   const store = fastStore(folder)
-  const reads = [vi.spyOn(store, 'withFile'), vi.spyOn(store, 'read')]
+  const downloads = vi.spyOn(store, 'withFile')
   const recording = await Recording.start(source, folder, { store, everyMs: 50 })
   await source.put('a')
   await source.client.ok('KV.DeleteRange', { key: Buffer.from('a') })
   await recording.says(/revision 3, .*matches the revisions before it$/)
-  expect(reads.flatMap(({ mock }) => mock.calls.map(([name]) => name))).toEqual([])
+  expect(downloads).not.toHaveBeenCalled()
 })

@@ -6,6 +6,7 @@
  */
 
 import { sizeText } from '../../base/amounts.ts'
+import { assert } from '../../base/assert.ts'
 import type { SmallFiles } from '../backup-store.ts'
 import {
   headOf,
@@ -53,6 +54,8 @@ interface FailedCheck extends Break {
 
 /** etcd reads the whole backlog for every 1,000 revisions, and holds up its writers meanwhile. */
 const FAR_BEHIND_REVISIONS = 100_000
+/** The steps that a stop may need: one to continue a chain, and one to take a snapshot. */
+const FINAL_STEPS = 2
 
 export class ContinuousBackup {
   readonly #parts: ContinuousParts
@@ -69,8 +72,18 @@ export class ContinuousBackup {
   #saved: (SavedSnapshot & { readonly name?: string; readonly keys?: number }) | undefined
   #holes = 0
   #reportsUsers = true
-  /** Upkeep has found that a file of the chain is missing or damaged. */
-  #isSuspect = false
+  /** The source's, at the last poll that it answered. */
+  #usersVersion: string | undefined
+  /** Counts the calls of `requestSnapshot`. A snapshot serves those made before it began. */
+  #requests = 0
+  #servedRequests = 0
+  /** The signal of `run`. */
+  #signal: AbortSignal | undefined
+  /** The last step. Steps run one at a time. */
+  #stepping = Promise.resolve(true)
+  #isFinishing = false
+  /** The source's revision when `finish` began. */
+  #finalRevision: number | undefined
 
   constructor(parts: ContinuousParts) {
     this.#parts = parts
@@ -85,47 +98,124 @@ export class ContinuousBackup {
 
   get status(): BackupStatus {
     const recorder = this.#recorder
-    const revision = recorder?.log.stored.revision ?? 0
-    const isRecording = recorder !== undefined && recorder.break === undefined
-    const isLosing =
-      (recorder?.log.received.revision ?? 0) > revision ||
-      this.#failures.has('write') ||
-      (!isRecording && this.#failures.has('snapshot'))
-    const last = revision === 0 ? 'nothing was saved' : `the last saved revision is ${revision}`
-    const problems = this.#failures.current
+    const running = recorder?.break === undefined ? recorder : undefined
     const log = {
       safeUntilMs: recorder?.safeUntilMs ?? this.#startMs,
-      revision,
+      revision: recorder?.log.stored.revision ?? 0,
       holes: this.#holes,
-      problems,
-      unsaved: isLosing ? [...problems, last].join('; ') : undefined,
+      problems: this.#failures.current,
+      unsaved: this.#unsaved(),
+      recorder: running && {
+        chainId: running.chain.chainId,
+        writerId: running.writer,
+        areUsersSaved: !this.#differsFromUsers(running.log.storedUsersVersion),
+      },
     }
     const { everyMs } = this.#parts
     return { everyMs, snapshot: this.#saved, failures: this.#failures.count, log }
   }
 
-  /** Outlasts every failure. Once `signal` aborts, it writes the last revisions and resolves. */
+  /**
+   * Outlasts every failure. Once `signal` aborts, it writes what it has received and resolves, without
+   * asking the source for more. A clean stop calls `finish` first.
+   */
   async run(signal: AbortSignal): Promise<void> {
+    this.#signal = signal
     signal.addEventListener('abort', () => void this.#recorder?.stop(false), { once: true })
     await Promise.all([this.#snapshotLoop(signal), this.#upkeepLoop(signal)])
+    await this.#stepping
     await this.#recorder?.stop(false)
   }
 
-  async #snapshotLoop(signal: AbortSignal): Promise<void> {
-    const { clock } = this.#parts
-    while (!signal.aborted) {
-      const error: unknown = await this.#step(signal).catch((failure: unknown) => failure)
-      this.#schedule.onAttempt(error !== undefined)
-      if (!signal.aborted) this.#failures.set('snapshot', error)
-      await clock.sleep(this.#schedule.pauseMs, signal)
+  /**
+   * Saves all that the source has now: its revisions, its leases, and a last snapshot if the users
+   * have changed. It gives up at the first failure, and never rejects. The caller bounds the wait,
+   * then aborts the signal of `run`, and finds in `status.log.unsaved` what is missing.
+   */
+  async finish(): Promise<void> {
+    const signal = this.#signal
+    assert(signal !== undefined, 'a backup finishes while it runs')
+    this.#isFinishing = true
+    // A source that is out of reach would only use up the caller's time.
+    if (this.#failures.has('follow') && this.#recorder?.break === undefined) return
+    const [position] = await Promise.all([
+      this.#parts.source.position().catch(() => undefined),
+      this.#pollUsers(),
+    ])
+    if (position === undefined) return
+    this.#finalRevision = position.revision
+    // The log comes first, because a snapshot may take longer than the caller waits.
+    await this.#recorder?.saveUpTo(position.revision)
+    for (let steps = 0; steps < FINAL_STEPS && this.#needsFinalSnapshot(); steps++) {
+      if (!(await this.#attemptStep(signal, true))) return
+      await this.#recorder?.saveUpTo(position.revision)
     }
   }
 
-  async #step(signal: AbortSignal): Promise<void> {
+  /** Asks for a snapshot ahead of the schedule, which checks the log and replaces a damaged chain. */
+  requestSnapshot(): void {
+    this.#requests++
+  }
+
+  #needsFinalSnapshot(): boolean {
+    const recorder = this.#recorder
+    if (recorder === undefined || recorder.break !== undefined) return true
+    return this.#differsFromUsers(recorder.log.usersVersion)
+  }
+
+  /** Whether the source is known to have other users than those of a version. */
+  #differsFromUsers(version: string): boolean {
+    return this.#usersVersion !== undefined && this.#usersVersion !== version
+  }
+
+  #unsaved(): string | undefined {
+    const recorder = this.#recorder
+    const stored = recorder?.log.stored.revision ?? 0
+    const received = recorder?.log.received.revision ?? 0
+    // Revisions that are written after a stop has begun do not count against it.
+    const wanted = this.#finalRevision ?? recorder?.sourceRevision ?? 0
+    const gaps: string[] = []
+    if (wanted > received) gaps.push(`the source has revision ${wanted}`)
+    if (recorder !== undefined && this.#differsFromUsers(recorder.log.storedUsersVersion)) {
+      gaps.push('the last change of users is not saved')
+    }
+    const isRecording = recorder !== undefined && recorder.break === undefined
+    const isFailing =
+      this.#failures.has('write') || (!isRecording && this.#failures.has('snapshot'))
+    if (gaps.length === 0 && received <= stored && !isFailing) return undefined
+    const last =
+      recorder === undefined ? 'nothing was saved' : `the last saved revision is ${stored}`
+    return [...this.#failures.current, ...gaps, last].join('; ')
+  }
+
+  async #snapshotLoop(signal: AbortSignal): Promise<void> {
+    while (!signal.aborted && !this.#isFinishing) {
+      await this.#attemptStep(signal, false)
+      await this.#parts.clock.sleep(this.#schedule.pauseMs, signal)
+    }
+  }
+
+  /** Runs a step after the one in progress, and resolves with whether it succeeded. */
+  #attemptStep(signal: AbortSignal, isFinal: boolean): Promise<boolean> {
+    this.#stepping = this.#stepping.then(async () => {
+      const error: unknown = await this.#step(signal, isFinal).catch((failure: unknown) => failure)
+      this.#schedule.onAttempt(error !== undefined)
+      if (!signal.aborted) this.#failures.set('snapshot', error)
+      return error === undefined
+    })
+    return this.#stepping
+  }
+
+  /** Continues a chain or takes a snapshot, if either is due. */
+  async #step(signal: AbortSignal, isFinal: boolean): Promise<void> {
     const { source, clock } = this.#parts
-    const usersVersion = await this.#usersVersion()
-    const log = this.#logState(usersVersion)
-    if (signal.aborted || !this.#schedule.isDue(log, clock.nowMs())) return
+    if (signal.aborted) return
+    const usersVersion = await this.#pollUsers()
+    const log = this.#logState()
+    const isDue = isFinal
+      ? log !== 'blocked' && this.#needsFinalSnapshot()
+      : this.#schedule.isDue(log, clock.nowMs())
+    if (signal.aborted || !isDue) return
     const { clusterId, revision } = await source.position()
     const recorder = this.#recorder
     let cause: Break | undefined
@@ -137,16 +227,19 @@ export class ContinuousBackup {
       throw laggingMember(revision, recorder.tip)
     }
     const startMs = clock.nowMs()
+    const requests = this.#requests
     await this.#snapshot(clusterId, cause, usersVersion ?? '', signal)
+    this.#servedRequests = requests
     this.#schedule.onSaved(log, startMs, clock.nowMs())
-    await this.#prune(clusterId)
+    if (!isFinal) await this.#prune(clusterId)
   }
 
   /** Returns undefined if the source does not say. Password hashes are only in snapshots. */
-  async #usersVersion(): Promise<string | undefined> {
+  async #pollUsers(): Promise<string | undefined> {
     if (!this.#reportsUsers) return undefined
     try {
       const version = await this.#parts.source.usersVersion()
+      this.#usersVersion = version
       if (version !== undefined) return version
       this.#reportsUsers = false
       this.#parts.report(
@@ -159,14 +252,15 @@ export class ContinuousBackup {
     return undefined
   }
 
-  #logState(usersVersion: string | undefined): LogState {
+  #logState(): LogState {
     const recorder = this.#recorder
     if (recorder === undefined) return 'missing'
     if (this.#failures.has('write')) return 'blocked'
     if (recorder.break !== undefined) return recorder.hasFollowed ? 'missing' : 'false-start'
-    const hasOldUsers = usersVersion !== undefined && usersVersion !== recorder.log.usersVersion
+    const hasOldUsers = this.#differsFromUsers(recorder.log.usersVersion)
     const isFarBehind = recorder.revisionsBehind > FAR_BEHIND_REVISIONS
-    return hasOldUsers || isFarBehind || this.#isSuspect ? 'insufficient' : 'sufficient'
+    const isRequested = this.#requests > this.#servedRequests
+    return hasOldUsers || isFarBehind || isRequested ? 'insufficient' : 'sufficient'
   }
 
   /** Continues the cluster's last history, which another writer may have begun, or says why not. */
@@ -257,7 +351,6 @@ export class ContinuousBackup {
         running && failed === undefined ? running.chain : await this.#begin(fresh, revision, failed)
       const { name } = pointFile(chain, 'db', at)
       await store.store(name, path)
-      this.#isSuspect = false
       this.#saved = { timeMs: startMs, revision, bytes, name, keys: summary.keys }
       if (failed !== undefined) {
         this.#record({ chain, position: at, records: summary.lastRecords, usersVersion })
@@ -298,12 +391,8 @@ export class ContinuousBackup {
       // Only the first check after a takeover has to read the earlier snapshot.
       const known = this.#saved?.name === base.name ? this.#saved.keys : undefined
       const keys = known ?? (await store.withFile(base.name, summarize)).keys
-      await checkLog(
-        this.#files,
-        await readChain(store, recorder.chain),
-        { ...base, keys },
-        summary,
-      )
+      // The check reads the place, and not the remembered files: a restore can only read the place.
+      await checkLog(store, await readChain(store, recorder.chain), { ...base, keys }, summary)
       return undefined
     } catch (error) {
       if (!(error instanceof ChainDamage)) throw error
@@ -347,7 +436,7 @@ export class ContinuousBackup {
     await store.removeAbandoned((name) => parseChainName(name)?.clusterId === clusterId)
     const spans = spansOfCluster(await this.#prune(clusterId), clusterId)
     const span = spans.findLast(({ chain, kind }) => chain.chainId === chainId && kind !== 'plain')
-    if (span === undefined || !isSound(span)) this.#isSuspect = true
+    if (span === undefined || !isSound(span)) this.requestSnapshot()
     if (span === undefined || this.#pruner.isForbidden) return
     const files = (await readChain(store, recorder.chain)).log.filter(
       ({ name, writer }) => writer === recorder.writer && !this.#damaged.has(name),
@@ -355,7 +444,7 @@ export class ContinuousBackup {
     await mergeLog(this.#files, files, recorder.log.received.timeMs, (name, phrase) => {
       report(`${store.locationOf(name)} ${phrase}`, 'warning')
       this.#damaged.add(name)
-      this.#isSuspect = true
+      this.requestSnapshot()
     })
   }
 

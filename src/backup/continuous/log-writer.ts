@@ -35,6 +35,8 @@ const IDLE_POLLS = 10
 export class LogWriter {
   /** Goes into each file; see `LogBody`. */
   usersVersion: string
+  /** The `usersVersion` of the last durable file, or of the snapshot before the first. */
+  storedUsersVersion: string
   /** Everything up to here is durable. */
   stored: Position
   received: Position
@@ -45,13 +47,14 @@ export class LogWriter {
   #from: Position
   #encoder = new LogEncoder()
   /** The files that are complete but not yet written, in order. */
-  readonly #sealed: { file: LogFile; bytes: Uint8Array }[] = []
+  readonly #sealed: { file: LogFile; bytes: Uint8Array; usersVersion: string }[] = []
   #writing: Promise<void> = Promise.resolve()
 
   constructor(parts: LogWriterParts, from: Position, usersVersion: string) {
     this.#parts = parts
     this.#paceMs = Math.max(parts.pollMs, 1000)
     this.usersVersion = usersVersion
+    this.storedUsersVersion = usersVersion
     this.stored = from
     this.received = from
     this.#from = from
@@ -136,7 +139,8 @@ export class LogWriter {
     if (this.received.timeMs === this.#from.timeMs) return
     const { chain, writer } = this.#parts
     const file = logFile({ ...chain, writer, kind, from: this.#from, to: this.received })
-    this.#sealed.push({ file, bytes: this.#encoder.finish(file.name, this.usersVersion) })
+    const { usersVersion } = this
+    this.#sealed.push({ file, bytes: this.#encoder.finish(file.name, usersVersion), usersVersion })
     this.#from = this.received
     this.#encoder = new LogEncoder()
   }
@@ -148,6 +152,7 @@ export class LogWriter {
         await store.write(next.file.name, next.bytes)
         this.#sealed.shift()
         this.stored = next.file.to
+        this.storedUsersVersion = next.usersVersion
         onWrite(undefined)
       } catch (error) {
         onWrite(error)

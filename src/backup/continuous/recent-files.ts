@@ -1,4 +1,4 @@
-/** Remembers a writer's newest small log files, so that merging and checking them downloads nothing. */
+/** Remembers a writer's newest small log files, so that merging them downloads nothing. */
 
 import type { BackupStore, SmallFiles } from '../backup-store.ts'
 import { FILE_BYTES, SMALL_BYTES } from './log-writer.ts'

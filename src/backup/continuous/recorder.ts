@@ -39,6 +39,9 @@ const CATCH_UP_POLLS = 30
 /** The log's times never go back: they stand still for a clock that is behind by up to this much. */
 const STANDSTILL_MS = 60_000
 
+/** The pause between two looks at the log, while a stop waits for it. */
+const FINISH_PAUSE_MS = 10
+
 /** It ends the recorder, but its history can go on if the cluster returns. */
 export const OTHER_CLUSTER = { reason: 'first', detail: 'the source is another cluster' } as const
 
@@ -115,6 +118,11 @@ export class Recorder {
     return { revision: this.#recordsAt, checksum: checksumOf(this.#records) }
   }
 
+  /** The source's revision when it last sent something. */
+  get sourceRevision(): number {
+    return this.#sourceRevision
+  }
+
   get revisionsBehind(): number {
     return Math.max(0, this.#sourceRevision - this.log.received.revision)
   }
@@ -140,6 +148,28 @@ export class Recorder {
         void this.log.flush()
       }
       await clock.sleep(paceMs / 50, signal)
+    }
+    return false
+  }
+
+  /** Makes the revisions up to `revision` and the current leases durable, unless a failure prevents it. */
+  async saveUpTo(revision: number): Promise<void> {
+    if (!(await this.#waitFor(() => this.#isConfirmed && this.log.received.revision >= revision)))
+      return
+    await this.#pollLeases()
+    const { received } = this.log
+    void this.log.flush()
+    await this.#waitFor(() => !isBeyond(received, this.log.stored))
+  }
+
+  /** Resolves with false once the recorder has ended, or cannot follow or write. */
+  async #waitFor(isDone: () => boolean): Promise<boolean> {
+    const { clock, failures } = this.#parts
+    const { signal } = this.#stop
+    while (!signal.aborted && this.break === undefined) {
+      if (failures.has('follow') || failures.has('write')) return false
+      if (isDone()) return true
+      await clock.sleep(FINISH_PAUSE_MS, signal)
     }
     return false
   }
@@ -212,8 +242,13 @@ export class Recorder {
       if (signal.aborted || this.break !== undefined) return
       // A restore takes the time of any entry as proof that no revision was missing then.
       if (this.log.isFull || !this.#isConfirmed || failures.has('follow')) continue
-      const error: unknown = await this.#leases.poll().catch((failure: unknown) => failure)
-      if (!signal.aborted && !failures.has('follow')) failures.set('leases', error)
+      await this.#pollLeases()
     }
+  }
+
+  async #pollLeases(): Promise<void> {
+    const { failures } = this.#parts
+    const error: unknown = await this.#leases.poll().catch((failure: unknown) => failure)
+    if (!this.#stop.signal.aborted && !failures.has('follow')) failures.set('leases', error)
   }
 }

@@ -31,7 +31,9 @@ interface Flags extends StoreOptions {
 }
 
 const HOUR_MS = 3_600_000
-/** A stop waits this long for the last revisions to be written. */
+/** A stop waits this long for the source's last changes, which may take a snapshot. */
+const FINISH_MS = 10_000
+/** It then waits this long for the last revisions to be written. */
 const STOP_MS = 10_000
 
 export async function backup(invocation: Invocation<[folder: string], Flags>): Promise<void> {
@@ -73,6 +75,7 @@ function record(job: ContinuousBackup, client: EtcdClient): Promise<void> {
   return withInterruption(async (interrupted) => {
     const running = job.run(stop.signal)
     await Promise.race([running, interrupted])
+    await Promise.race([job.finish(), elapse(FINISH_MS, undefined, { ref: false })])
     stop.abort()
     // This ends a download, and calls that wait for a dead member.
     await client.close()
