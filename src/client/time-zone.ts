@@ -16,6 +16,8 @@ const DAY_MS = 24 * HOUR_MS
 /** The largest zone file has about 4 kB. */
 const FILE_BYTES_MAX = 1 << 20
 const HEADER_BYTES = 44
+/** The database's names of three letters, except those of UTC. */
+const SHORT_NAMES = ['CET', 'EET', 'EST', 'HST', 'MET', 'MST', 'PRC', 'ROC', 'ROK', 'WET']
 
 const NAME = String.raw`(?:[a-z]{3,}|<[\w+-]{3,}>)`
 const OFFSET = String.raw`([+-]?\d{1,3}(?::\d\d?){0,2})`
@@ -27,7 +29,7 @@ const RULE = new RegExp(`^${NAME}${OFFSET}(?:${NAME}${OFFSET}?${CHANGE}${CHANGE}
 export function systemZone(tz: string | undefined, file = '/etc/localtime'): TimeZone | undefined {
   if (tz !== undefined) {
     const name = tz.replace(/^:/, '')
-    return name === '' ? () => 0 : (namedZone(name) ?? zoneOfRule(name))
+    return name === '' ? () => 0 : (zoneOfVariable(name) ?? zoneOfRule(name))
   }
   if (statSync(file, { throwIfNoEntry: false })?.isFile() === true) return zoneOfFile(file)
   return (timeMs) => -new Date(timeMs).getTimezoneOffset() * 60_000
@@ -35,8 +37,28 @@ export function systemZone(tz: string | undefined, file = '/etc/localtime'): Tim
 
 /** Takes a name such as `Asia/Tokyo`, or a file's path. */
 export function namedZone(name: string): TimeZone | undefined {
-  const path = resolve(process.env['TZDIR'] ?? '/usr/share/zoneinfo', name)
-  return zoneOfFile(path) ?? zoneOfNode(name)
+  return zoneOfFile(pathOf(name)) ?? zoneOfNode(name)
+}
+
+/** Node also knows names that no zone file has, such as `JST` and `europe/berlin`. `date` uses UTC. */
+function zoneOfVariable(name: string): TimeZone | undefined {
+  const ofFile = zoneOfFile(pathOf(name))
+  if (ofFile !== undefined) return ofFile
+  const ofNode = zoneOfNode(name)
+  return ofNode === undefined || isFileName(name) ? ofNode : () => 0
+}
+
+/** Whether a name that Node knows is spelt as in the time zone database. */
+function isFileName(timeZone: string): boolean {
+  if (timeZone.length === 3) return SHORT_NAMES.includes(timeZone)
+  const known = new Intl.DateTimeFormat('en', { timeZone }).resolvedOptions().timeZone
+  // Node gives another name for an alias, so only its initials can be checked.
+  const isAlias = known.toLowerCase() !== timeZone.toLowerCase()
+  return isAlias ? timeZone.split('/').every((part) => /^[A-Z]/.test(part)) : known === timeZone
+}
+
+function pathOf(name: string): string {
+  return resolve(process.env['TZDIR'] ?? '/usr/share/zoneinfo', name)
 }
 
 /** Small container images have no zone files, but Node has its own copy. */

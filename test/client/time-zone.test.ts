@@ -57,7 +57,13 @@ it('finds a zone by name on a system without zone files', () => {
   vi.stubEnv('TZDIR', folder)
   expect(systemZone(':Asia/Kolkata')?.(JULY)).toBe(5.5 * HOUR_MS)
   expect(systemZone('America/New_York')?.(JULY)).toBe(-4 * HOUR_MS)
+  expect(systemZone('CET')?.(JULY)).toBe(2 * HOUR_MS)
 })
+
+it.each(['JST', 'PST', 'europe/berlin', 'Europe/BERLIN', 'asia/kolkata'])(
+  'takes TZ=%s for UTC, as date does',
+  (tz) => expect(systemZone(tz)?.(JULY)).toBe(0),
+)
 
 describe.skipIf(!existsSync(ZONES))('a zone file (needs tzdata)', () => {
   const copyOf = (name: string, length?: number): string => {
