@@ -2,11 +2,18 @@
 
 import type { SecureContextOptions } from 'node:tls'
 
+type NoOptions = { readonly [Name in keyof SecureContextOptions]?: never }
+
+/** It declares the options as absent, so that a program can read `tls?.ca` without narrowing the type. */
+interface TlsFunction extends NoOptions {
+  (): SecureContextOptions
+}
+
 /** The cluster to connect to, and the credentials. */
 export interface ClusterAddress {
   /** `host:port` or URLs; the next is used when one fails. Defaults to 127.0.0.1:2379. */
   readonly endpoints?: string | readonly string[] | undefined
   readonly user?: { readonly name: string; readonly password: string } | undefined
   /** A function is called for each connection, so it can read a certificate that gets renewed. */
-  readonly tls?: SecureContextOptions | (() => SecureContextOptions) | undefined
+  readonly tls?: SecureContextOptions | TlsFunction | undefined
 }

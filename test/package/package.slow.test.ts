@@ -1,6 +1,6 @@
 /** The installed package: its files, its entry points, and everything earlier releases offered. */
 
-import { readdirSync, readFileSync, writeFileSync } from 'node:fs'
+import { copyFileSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { Installation, ROOT } from './installation.ts'
@@ -9,8 +9,18 @@ import { surfaceOf, type Surface } from './surface.ts'
 const FIXTURES = join(ROOT, 'test/fixtures')
 
 let installed: Installation
-beforeAll(() => void (installed = new Installation()))
+beforeAll(() => {
+  installed = new Installation()
+  installed.link('@types/node')
+  installed.link('undici-types')
+})
 afterAll(() => installed.remove())
+
+function typeCheck(...args: string[]): string {
+  const compiler = join(ROOT, 'node_modules', 'typescript', 'bin', 'tsc')
+  const options = ['--noEmit', '--strict', '--types', 'node', '--target', 'es2023']
+  return installed.node(compiler, ...options, '--skipLibCheck', ...args)
+}
 
 describe('the package', () => {
   test('includes the bundled licences, and no tests, source maps or build records', () => {
@@ -52,18 +62,21 @@ describe('the package', () => {
   })
 
   test('provides types for both import and require', () => {
-    installed.link('@types/node')
-    installed.link('undici-types')
     const code = `import { startServer } from 'quorate'
       export const endpoints: Promise<string[]> = startServer().then((server) => server.endpoints)
       // @ts-expect-error: a port is a number
       void startServer({ port: 'x' })\n`
     for (const name of ['a.mts', 'b.cts']) writeFileSync(join(installed.project, name), code)
-    const compiler = join(ROOT, 'node_modules', 'typescript', 'bin', 'tsc')
-    const args = ['--noEmit', '--strict', '--types', 'node', '--target', 'es2023']
-    installed.node(compiler, ...args, '--skipLibCheck', '--module', 'node16', 'a.mts', 'b.cts')
-    const bundled = ['--module', 'esnext', '--moduleResolution', 'bundler']
-    installed.node(compiler, ...args, '--skipLibCheck', ...bundled, 'a.mts')
+    typeCheck('--module', 'node16', 'a.mts', 'b.cts')
+    typeCheck('--module', 'esnext', '--moduleResolution', 'bundler', 'a.mts')
+  })
+
+  test.each(['0.3.0', '0.4.0'])('compiles a program for the types of %s', (version) => {
+    const program = join(FIXTURES, `release-${version}`, 'program.mts.txt')
+    copyFileSync(program, join(installed.project, 'program.mts'))
+    for (const flags of [[], ['--exactOptionalPropertyTypes']]) {
+      expect(typeCheck('--module', 'node16', ...flags, 'program.mts')).toBe('')
+    }
   })
 })
 
