@@ -3,7 +3,7 @@
  *
  *     etcdctl get -w json     { "header": {…}, "kvs": [{ "key": BASE64, "value": BASE64 }] }
  *     consul kv export        [{ "key": TEXT, "flags": 0, "value": BASE64 }]
- *     the console of 0.3.0    [{ "key": TEXT, "value": TEXT }], or "base64" in place of "value"
+ *     the console             [{ "key": TEXT, "value": TEXT }], or "base64" in place of "value"
  */
 
 import { fromShown, toText, type Bytes } from './byte-text.ts'
@@ -13,7 +13,7 @@ import { TreeWalk, type Tree } from './value-tree.ts'
 type Fields = (name: string) => Tree | undefined
 
 /**
- * The console's old files do not record leases. A lock's key ends in its lease's id, in hex or in
+ * The files of 0.3.0's console include keys with a lease. A lock's key ends in its lease's id, in hex or in
  * decimal, and would block that lock forever if it came back without the lease.
  */
 const LOCK_KEY = /\/(?:[\da-f]{13,16}|\d{17,19})$/

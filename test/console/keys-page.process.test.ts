@@ -247,6 +247,29 @@ describe.skipIf(isMissing(chromium))(suiteName('the Keys page', chromium), () =>
       .locator('input[type=file]')
       .setInputFiles({ name, mimeType: 'text/plain', buffer: Buffer.from(text) })
 
+  test('exports a folder as a JSON list of keys on request, and imports that file', async () => {
+    await client.put('/listed/é', '010')
+    await client.call('v3/kv/put', { key: base64('/listed/raw'), value: '/wA=' })
+    await person.goTo('#keys?folder=/listed/')
+    await person.link('é').waitFor()
+    await person.page.getByRole('combobox', { name: 'Export format' }).selectOption('JSON')
+    await person.isAccessible()
+    const started = person.page.waitForEvent('download')
+    await person.button('Export').click()
+    const download = await started
+    expect(download.suggestedFilename()).toMatch(/^listed-[\d-]{15}\.json$/)
+    const file = readFileSync(await download.path(), 'utf8')
+    expect(JSON.parse(file)).toEqual([
+      { key: '/listed/raw', base64: '/wA=' },
+      { key: '/listed/é', value: '010' },
+    ])
+
+    await choose('keys.json', file.replace('010', '011'))
+    await person.sees('1 key will get a new value')
+    await inDialog('Cancel').click()
+    await person.page.getByRole('combobox', { name: 'Export format' }).selectOption('YAML')
+  })
+
   test('exports a folder without its lock, and imports only the difference after a preview', async () => {
     const { ID: lease } = await client.call('v3/lease/grant', { TTL: 600 })
     await client.put('/moved/lock/1', '', { lease })

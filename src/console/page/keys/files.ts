@@ -2,25 +2,49 @@
 
 import { BYTES_MAX, tooLarge } from '../../../transfer/file-keys.ts'
 import { formatOfName, placeKeys, readKeys, writeKeys } from '../../../transfer/formats.ts'
-import { shown, toText, type Bytes } from '../bytes.ts'
+import { shown, toBase64, toText, type Bytes } from '../bytes.ts'
 import { readFolder } from '../key-value.ts'
 import { mayReadPrefix } from '../own-permissions.ts'
 import { showToast } from '../ui/toast.tsx'
 import { openUndo } from '../undo/undo-button.tsx'
 import { t } from './texts.ts'
 
-export async function exportFolder(folder: Bytes): Promise<void> {
+export type ExportFormat = 'yaml' | 'json'
+
+interface Entry {
+  readonly key: Bytes
+  readonly value: Bytes
+}
+
+export async function exportFolder(folder: Bytes, format: ExportFormat): Promise<void> {
   const all = await readFolder(folder)
-  const entries = all
-    .filter(({ lease }) => lease === '')
-    .map(({ key, value }) => ({ key: key.slice(folder.length) as Bytes, value }))
+  const entries = all.filter(({ lease }) => lease === '')
+  const file = format === 'json' ? jsonOf(entries) : yamlOf(entries, folder)
   const link = document.createElement('a')
-  link.href = URL.createObjectURL(new Blob([writeKeys(entries, 'yaml')]))
-  link.download = exportName(folder, new Date())
+  link.href = URL.createObjectURL(new Blob([file]))
+  link.download = `${exportName(folder, new Date())}.${format}`
   link.click()
   URL.revokeObjectURL(link.href)
   const count = all.length - entries.length
   if (count > 0) showToast({ text: t('leasedSkipped', { count }) })
+}
+
+function yamlOf(entries: readonly Entry[], folder: Bytes): BlobPart {
+  const inside = entries.map(({ key, value }) => ({
+    key: key.slice(folder.length) as Bytes,
+    value,
+  }))
+  return writeKeys(inside, 'yaml')
+}
+
+/** Lists the keys by their full names. Programs read this format, and key-dumps.ts imports it. */
+function jsonOf(entries: readonly Entry[]): BlobPart {
+  const lines = entries.map(({ key, value }) => {
+    const text = toText(value)
+    const content = text === undefined ? { base64: toBase64(value) } : { value: text }
+    return `  ${JSON.stringify({ key: shown(key), ...content })}`
+  })
+  return `[\n${lines.join(',\n')}\n]\n`
 }
 
 /** Opens the preview. Nothing is written until the user confirms it. */
@@ -42,10 +66,10 @@ export async function importFile(file: File, folder: Bytes): Promise<void> {
   openUndo({ name: folder, isFolder: true, source: file.name, entries, surplus, note })
 }
 
-/** Names the file after the folder and the local time, as in `config-prod-2026-01-31-0941.yaml`. */
+/** Names the file after the folder and the local time, as in `config-prod-2026-01-31-0941`. */
 function exportName(folder: Bytes, now: Date): string {
   const words = (toText(folder) ?? '').match(/[\p{L}\p{N}_]+/gu) ?? ['keys']
   const local = new Date(now.getTime() - now.getTimezoneOffset() * 60_000).toISOString()
   const time = local.slice(0, 16).replace('T', '-').replace(':', '')
-  return `${Array.from(words.join('-')).slice(0, 60).join('')}-${time}.yaml`
+  return `${Array.from(words.join('-')).slice(0, 60).join('')}-${time}`
 }

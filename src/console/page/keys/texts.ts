@@ -142,6 +142,7 @@ export const t = translator({
   deletedKeys: ['Deleted {count} {count|key|keys}.', '已删除 {count} 个键。'],
 
   export: ['Export', '导出'],
+  exportFormat: ['Export format', '导出格式'],
   leasedSkipped: [
     'Left out {count} {count|key|keys} with a lease.',
     '已略过 {count} 个带租约的键。',

@@ -1,20 +1,36 @@
 /** The buttons that export a folder to a file, and import one. */
 
+import { signal } from '@preact/signals'
 import type { JSX } from 'preact'
 import { useRef } from 'preact/hooks'
 import type { Bytes } from '../bytes.ts'
 import { Problem } from '../ui/problem.tsx'
+import type { ExportFormat } from './files.ts'
 import { useTask } from './task.ts'
 import { t } from './texts.ts'
 
+/** The choice lasts from one folder to the next. */
+const format = signal<ExportFormat>('yaml')
+
 export function Export({ folder }: { readonly folder: Bytes }): JSX.Element {
   const { isBusy, error, start } = useTask()
-  const save = async (): Promise<void> => (await import('./files.ts')).exportFolder(folder)
+  const save = async (): Promise<void> =>
+    (await import('./files.ts')).exportFolder(folder, format.value)
   return (
     <>
-      <button type="button" aria-busy={isBusy} onClick={() => start(save)}>
-        {t(isBusy ? 'loading' : 'export')}
-      </button>
+      <span class="export">
+        <button type="button" aria-busy={isBusy} onClick={() => start(save)}>
+          {t(isBusy ? 'loading' : 'export')}
+        </button>
+        <select
+          aria-label={t('exportFormat')}
+          value={format.value}
+          onChange={(event) => (format.value = event.currentTarget.value as ExportFormat)}
+        >
+          <option value="yaml">YAML</option>
+          <option value="json">JSON</option>
+        </select>
+      </span>
       <Problem error={error} />
     </>
   )
