@@ -256,7 +256,8 @@ export interface DiagnosisResponse {
 export interface Finding {
   readonly check:
     | ('reachability' | 'identity' | 'leader' | 'voters' | 'lag' | 'versions' | 'standby')
-    | ('alarms' | 'quota' | 'compaction' | 'disk' | 'jobs' | 'certificates' | 'access')
+    | ('alarms' | 'quota' | 'compaction' | 'disk' | 'jobs' | 'schemas')
+    | ('certificates' | 'access')
   readonly severity: 'warning' | 'critical'
   readonly problem: string
   readonly advice: string

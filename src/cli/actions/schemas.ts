@@ -6,7 +6,7 @@ import type { Key } from '../../base/key.ts'
 import { keyPattern, SCHEMA_PREFIX } from '../../base/schema-keys.ts'
 import type { EtcdClient } from '../../client/etcd-client.ts'
 import { RemoteKeys } from '../../client/revert/remote-keys.ts'
-import { schemaProblems } from '../../client/schema-check.ts'
+import { findInvalidSchemas, schemaProblems } from '../../client/schema-check.ts'
 import { decodeKeyValue } from '../../codec/mvccpb.ts'
 import { MissingMember_Reason as Reason, SettingsService } from '../../codec/settingspb.ts'
 import { visible } from '../../config/texts.ts'
@@ -74,9 +74,12 @@ export async function checkSchemas({
     (one) => pattern === undefined || one === keyOfText(pattern),
   )
   if (pattern !== undefined && patterns.length === 0) throw noSchema(pattern)
+  const invalid = await findInvalidSchemas(client)
   let isSound = true
   for (const one of patterns) {
-    if (!(await checkStored(client, one))) isSound = false
+    const problem = invalid.find(({ key }) => key === SCHEMA_PREFIX + one)?.problem
+    if (problem !== undefined) print([visible(problem)])
+    if (!(await checkStored(client, one)) || problem !== undefined) isSound = false
   }
   return isSound ? 0 : EXIT_INCOMPLETE
 }

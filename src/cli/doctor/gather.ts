@@ -15,10 +15,12 @@ import { withClient, withEndpoint } from '../../client/endpoints.ts'
 import type { ClientOptions } from '../../client/etcd-client.ts'
 import { readPage } from '../../client/page.ts'
 import { isRefusal } from '../../client/refusals.ts'
+import { findInvalidSchemas } from '../../client/schema-check.ts'
 import { standbyPhaseOf } from '../../client/standby-phase.ts'
 import type * as pb from '../../codec/etcdserverpb.ts'
 import { STATUS } from '../../rpc/status.ts'
 import { activeAlarms, alarmName } from '../actions/maintenance.ts'
+import { textOfKey } from '../raw-text.ts'
 import { readCertificates, usesTls } from './certificates.ts'
 import { metricFacts } from './metric-facts.ts'
 
@@ -49,9 +51,10 @@ export async function gatherFacts(options: ClientOptions): Promise<ClusterFacts>
     ...[...given, ...found].map(({ endpoint }) => endpoint).filter((one) => usesTls(one, options)),
     ...listed.flatMap(({ peerUrls }) => peerUrls).filter((url) => url.startsWith('https:')),
   ])
-  const [servers, alarms, certificates] = await Promise.all([
+  const [servers, alarms, invalidSchemas, certificates] = await Promise.all([
     Promise.all(first.map((server) => withNewStatus(server, options))),
     fromAny(first, options, (reachable) => readAlarms(first, reachable)),
+    readInvalidSchemas(first, options),
     Promise.all(
       [...tlsUrls].map(async (url) => ({
         url,
@@ -63,7 +66,15 @@ export async function gatherFacts(options: ClientOptions): Promise<ClusterFacts>
   const clusters = new Set(first.flatMap(({ status }) => (status.ok ? status.value.clusterId : [])))
   // The indexes of different clusters cannot be compared.
   const committedIndex = clusters.size > 1 ? 0 : Math.max(0, ...indexes)
-  return { nowMs: Date.now(), members, alarms, servers, committedIndex, certificates }
+  return {
+    nowMs: Date.now(),
+    members,
+    alarms,
+    servers,
+    committedIndex,
+    certificates,
+    invalidSchemas,
+  }
 }
 
 function isSame(a: Server, b: Server): boolean {
@@ -164,6 +175,18 @@ async function readAlarms(servers: readonly Server[], options: ClientOptions) {
     throw new Error('listing them needs a leader')
   const alarms = await withClient(options, activeAlarms)
   return alarms.map((alarm) => ({ memberId: alarm.memberId, name: alarmName(alarm) }))
+}
+
+/** etcd has no schemas, and the check needs a leader. */
+async function readInvalidSchemas(servers: readonly Server[], options: ClientOptions) {
+  const able = servers.filter(
+    (server) =>
+      hasLeader(server) === true && (!server.metrics.ok || server.metrics.value.isQuorate),
+  )
+  if (able.length === 0) return undefined
+  return fromAny(able, options, async (reachable) =>
+    (await withClient(reachable, findInvalidSchemas)).map(({ key }) => textOfKey(key)),
+  )
 }
 
 /** Runs `read` with the servers that respond. Those with a leader come first. */

@@ -4,13 +4,13 @@ import type { ClusterFacts } from './facts.ts'
 import { jobs } from './job-rules.ts'
 import { identity, lag, leader, reachability, standby, versions, voters } from './member-rules.ts'
 import { access, certificates } from './security-rules.ts'
-import { alarms, compaction, disk, quota } from './storage-rules.ts'
+import { alarms, compaction, disk, quota, schemas } from './storage-rules.ts'
 import type { Gap, Problem } from './verdict.ts'
 
 /** Scripts rely on these names. */
 const RULES = {
   ...{ reachability, identity, leader, voters, lag, versions, standby },
-  ...{ alarms, quota, compaction, disk, jobs },
+  ...{ alarms, quota, compaction, disk, jobs, schemas },
   ...{ certificates, access },
 }
 

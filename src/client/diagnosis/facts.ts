@@ -16,6 +16,8 @@ export interface ClusterFacts {
   /** The highest commit index, read before any `appliedIndex`, so that new writes are not lag. */
   readonly committedIndex: number
   readonly certificates: readonly PortCertificates[]
+  /** The keys of schemas whose values are no schemas. Undefined where that is not checked. */
+  readonly invalidSchemas?: Seen<readonly string[]> | undefined
 }
 
 export interface MemberFacts {

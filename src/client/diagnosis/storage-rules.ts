@@ -1,6 +1,6 @@
 /** The rules about disks, space and alarms. */
 
-import { grouped } from '../../base/amounts.ts'
+import { grouped, keysText } from '../../base/amounts.ts'
 import { AlarmType } from '../../codec/etcdserverpb.ts'
 import { isFence } from '../fence.ts'
 import { SLOW_SYNC_MS, type ClusterFacts } from './facts.ts'
@@ -112,4 +112,20 @@ export function alarms(facts: ClusterFacts): Verdict[] {
     return critical(`The ${alarm} alarm is active for ${listed(names)}.`, advice)
   })
   return [...fenced, ...others]
+}
+
+export function schemas({ invalidSchemas }: ClusterFacts): Verdict[] {
+  if (invalidSchemas === undefined) return []
+  if (!invalidSchemas.ok) return [{ reason: invalidSchemas.reason }]
+  const [first, ...others] = invalidSchemas.value
+  if (first === undefined) return []
+  const more =
+    others.length === 0 ? '' : ` The same holds for ${keysText(others.length)} beside it.`
+  return [
+    warning(
+      `The value of ${JSON.stringify(first)} is not a valid schema, so it guards nothing.${more}`,
+      'Keys below quorate/schemas/ are reserved for schemas. Run "quorate schema check" for the ' +
+        'reasons. Move your own data to other keys, and then run "quorate schema delete".',
+    ),
+  ]
 }

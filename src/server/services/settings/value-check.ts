@@ -42,6 +42,7 @@ const NO_TYPE = 'the schema has no "type", so values of other types pass its rul
 const DOCUMENT_NAME = /\.(?:json|ya?ml)"$/i
 
 const compiled = new Map<string, Compiled>()
+const invalid = new Set<string>()
 
 export function checkValues({ schemas, values }: CheckTask): ValueCheckResult {
   const result: ValueCheckResult = { problems: [], warnings: [] }
@@ -50,8 +51,8 @@ export function checkValues({ schemas, values }: CheckTask): ValueCheckResult {
     try {
       if (indexes === undefined) result.warnings.push(...compile(textOf(value)).warnings)
       for (const { pattern, text } of indexes?.flatMap((index) => schemas[index] ?? []) ?? []) {
-        subject = `the schema ${pattern}, which covers ${name}, is invalid`
-        const { validate } = compile(text)
+        const validate = validatorOf(text)
+        if (validate === undefined) continue
         subject = `${name} breaks the schema ${pattern}`
         if (!admits(validate, name, value)) throw new Error(describe(validate.errors ?? []))
       }
@@ -61,6 +62,18 @@ export function checkValues({ schemas, values }: CheckTask): ValueCheckResult {
     }
   }
   return result
+}
+
+/** Releases before 0.4.0 let anybody store anything under a schema's key. Such a value guards nothing. */
+function validatorOf(text: string): ValidateFunction | undefined {
+  if (invalid.has(text)) return undefined
+  try {
+    return compile(text).validate
+  } catch {
+    if (invalid.size === COMPILED_MAX) invalid.clear()
+    invalid.add(text)
+    return undefined
+  }
 }
 
 /** Throws for a syntax error. Without an extension, the value is text if the schema asks for that. */
