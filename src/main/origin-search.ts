@@ -93,19 +93,24 @@ export class OriginSearch {
     const { clusterId, memberId, membership } = checkpoint
     const restoredHash = restoredHashOf(checkpoint)
     if (restoredHash === undefined) return undefined
-    const question = { type: 'restored', clusterId, restoredHash } as const
+    const compare = async (url: string, hash: number): Promise<'equal' | 'differs' | undefined> => {
+      const question = { type: 'restored', clusterId, restoredHash: hash } as const
+      const answer = await this.#surroundings.newcomers?.ask(url, question, COMPARE_TIMEOUT_MS)
+      if (answer?.type !== 'restored') return undefined
+      return answer.differs ? 'differs' : 'equal'
+    }
     const others = membership.members.filter(({ id }) => id !== memberId)
     const asked = others.flatMap(({ name, peerUrls }) =>
       peerUrls.map(async (url) => {
-        const answer = await this.#surroundings.newcomers?.ask(url, question, COMPARE_TIMEOUT_MS)
-        return answer?.type === 'restored' && answer.differs ? name : undefined
+        if ((await compare(url, restoredHash)) !== 'differs') return undefined
+        // Releases up to 0.3.0 start the state hash at 0, and later ones at a checksum of the keys.
+        if (checkpoint.stateHash === 0) return otherRestore('this member', name)
+        const oldHash = restoredHashOf({ ...checkpoint, stateHash: 0 }) ?? restoredHash
+        if ((await compare(url, oldHash)) === 'equal') return otherRestore(name, 'this member')
+        return `this member and ${name} were restored from different data: restore all from one file, with one --bump-revision`
       }),
     )
-    const other = (await Promise.all(asked)).find((name) => name !== undefined)
-    return (
-      other &&
-      `this member and ${other} were restored from different data: restore all from one file, with one --bump-revision`
-    )
+    return (await Promise.all(asked)).find((sentence) => sentence !== undefined)
   }
 
   /** Stops searching, and frees the peer ports for the transport. */
@@ -123,4 +128,12 @@ export class OriginSearch {
     const { resolve } = this.#surroundings
     return findMembers(config, { resolve, signal: this.#abort.signal, logger: this.#logger })
   }
+}
+
+/** A member of 0.3.0 has no checksum of its keys, so the data may differ too. */
+function otherRestore(older: string, newer: string): string {
+  return (
+    `${older} was restored by release 0.3.0 or earlier, and ${newer} by a later one, or they were ` +
+    'restored from different data: restore all with one release, from one file, with one --bump-revision'
+  )
 }
