@@ -130,7 +130,9 @@ spec:
             failureThreshold: 6
           # The response waits for the leader, hence the long timeout.
           readinessProbe:
-            httpGet: { path: /readyz, port: metrics }
+            # A standby has to stay in the service when its source is gone. The values
+            # do not show one that "quorate standby" feeds.
+            httpGet: { path: '/readyz?exclude=standby', port: metrics }
             periodSeconds: 5
             timeoutSeconds: 5
           resources:

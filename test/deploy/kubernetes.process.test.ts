@@ -29,6 +29,10 @@ test('members start together and find each other before they are ready', () => {
   expect(members.spec.podManagementPolicy).toBe('Parallel')
 })
 
+test('a standby stays in its service without its source, however it was set up', () => {
+  expect(container.readinessProbe.httpGet.path).toBe('/readyz?exclude=standby')
+})
+
 test('a node drain leaves a majority running', () => {
   const { maxUnavailable } = only(manifests, 'PodDisruptionBudget').spec
   expect(replicas - maxUnavailable).toBeGreaterThan(replicas / 2)

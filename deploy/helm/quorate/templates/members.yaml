@@ -114,12 +114,9 @@ spec:
             failureThreshold: 6
           # The response waits for the leader, hence the long timeout.
           readinessProbe:
-            {{- if include "quorate.standbyOf" . }}
-            # A standby has to stay in the service when its source is gone.
+            # A standby has to stay in the service when its source is gone. The values
+            # do not show one that "quorate standby" feeds.
             httpGet: { path: '/readyz?exclude=standby', port: metrics }
-            {{- else }}
-            httpGet: { path: /readyz, port: metrics }
-            {{- end }}
             periodSeconds: 5
             timeoutSeconds: 5
           resources:
