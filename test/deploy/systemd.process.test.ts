@@ -20,6 +20,12 @@ test("the unit's settings are valid and keep the data in a folder that it may wr
   expect(dataDirectory).toBe(`/var/lib/${valuesOf('StateDirectory')[0]}`)
 })
 
+test('the unit waits for the mounts of its data and its backup', () => {
+  const [, backup] = /^#ETCD_BACKUP_TO=(\/.*)$/m.exec(readDeployed('debian/recovery.env')) ?? []
+  const data = `/var/lib/${valuesOf('StateDirectory')[0]}`
+  expect(valuesOf('RequiresMountsFor').flatMap((paths) => paths.split(' '))).toEqual([data, backup])
+})
+
 test("the package's examples for a backup and a standby are valid settings", () => {
   const examples = [...readDeployed('debian/recovery.env').matchAll(/^#(ETCD_\w+)=(.*)$/gm)]
   const variables = Object.fromEntries(examples.map(([, name, value]) => [name, value || 'secret']))
@@ -52,4 +58,5 @@ test('logrotate covers the log folder and signals the service to reopen its logs
 
 test("the unit says what to set for etcd's data directory", () => {
   expect(unit).toMatch(/^# +User=etcd\n# +ReadWritePaths=\/var\/lib\/etcd$/m)
+  expect(unit).toMatch(/^# +\[Unit]\n# +RequiresMountsFor=\/var\/lib\/etcd$/m)
 })
