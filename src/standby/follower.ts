@@ -12,7 +12,7 @@ import { Lag } from '../mirror/lag.ts'
 import { problemOf, type StandbyFigures } from '../server/monitoring/standby-health.ts'
 import { BrokenStandby } from './comparison.ts'
 import { isFenced, isRace, mayRetry, statusIfStandby, type StandbyPorts } from './ports.ts'
-import { Replicator } from './replicator.ts'
+import { Replicator, StandbyWentBack } from './replicator.ts'
 
 const COMPARE_EVERY_MS = 600_000
 const POLL_MS = 1000
@@ -119,7 +119,8 @@ export class Follower {
         this.#follow(replicator, { signal: ended.signal, fail: reject }).then(resolve, reject)
       }).finally(end)
     } catch (error) {
-      await this.#onEnded(replicator, error)
+      if (error instanceof StandbyWentBack) this.#ports.report(`${error.message}; catching up`)
+      else await this.#onEnded(replicator, error)
     } finally {
       stopped.removeEventListener('abort', end)
     }

@@ -32,14 +32,19 @@ const LEASES_PER_REQUEST = 5000
 /** The source is read this far ahead while the standby writes. */
 const READ_AHEAD_BYTES = 16 * 1024 * 1024
 
+/** The standby has lost revisions, as after a start from an older copy of its data. */
+export class StandbyWentBack extends Error {}
+
 export class Replicator {
-  /** The standby's revision, as far as it is known. */
+  /** The standby's revision, as far as it is known. It only grows while the replicator works. */
   revision = 0
   /** The source has reached at least this revision. */
   sourceRevision = 0
   readonly #ports: StandbyPorts
   readonly #signal: AbortSignal
   #hasComparedUsers = false
+  /** Ends this replicator's work, because its watch is past the revisions that the standby lacks. */
+  #wentBack: StandbyWentBack | undefined
   /** Leases that the standby probably has. */
   #leases = new Set<bigint>()
   /** Appends run one at a time, because each names the revision that the last one left. */
@@ -51,20 +56,27 @@ export class Replicator {
     this.#signal = signal
   }
 
-  /** Throws unless the source is the standby's own. Returns the source's revision. */
-  async checkIdentity(): Promise<number> {
-    const { source: expected } = await this.#status()
-    const { source } = this.#ports
-    const { clusterId, revision } = await source.position()
-    if (clusterId === expected) return revision
-    const name = source.endpoints.join()
-    throw new Error(`${name} is cluster ${clusterId}, but this standby follows ${expected}`)
+  /** Throws unless the source is the standby's own. */
+  async checkIdentity(): Promise<void> {
+    const status = await this.#status()
+    const { clusterId } = await this.#ports.source.position()
+    if (clusterId !== status.source) throw new Error(this.#otherCluster(status, clusterId))
   }
 
-  /** Also throws if the source has gone back in time. */
+  /** Throws a BrokenStandby if the source has gone back in time, or has been replaced. */
   async checkSource(): Promise<void> {
-    const { revision } = await this.#status()
-    this.#noteSource(await this.checkIdentity(), revision)
+    const { source } = this.#ports
+    const status = await this.#status()
+    const { clusterId, revision } = await source.position()
+    if (clusterId !== status.source) {
+      const reason = this.#otherCluster(status, clusterId)
+      // A restore gives the source a new id at its old addresses. Any other address is a mistake
+      // in a flag, which must not break the standby.
+      const isOldAddress = source.endpoints.every((url) => status.record?.urls.includes(url))
+      if (!isOldAddress || clusterId === status.clusterId) throw new Error(reason)
+      throw new BrokenStandby(`${reason}: the source was restored or replaced`)
+    }
+    this.#noteSource(revision, status.revision)
   }
 
   /** Returns the source's revision, which may show that it has gone back. */
@@ -225,6 +237,11 @@ export class Replicator {
     await this.record(() => ({ isFollowed: true, broken: error.reason }))
   }
 
+  #otherCluster(status: StandbyStatus, clusterId: string): string {
+    const name = this.#ports.source.endpoints.join()
+    return `${name} is cluster ${clusterId}, but this standby follows ${status.source}`
+  }
+
   /** Whether to download the source's users, which costs a whole snapshot. */
   #needsUsers(mark: AuthMark | undefined, own: StandbyStatus, isThorough: boolean): boolean {
     // etcd 3.4 has no mark, so only a download can show a change.
@@ -238,11 +255,19 @@ export class Replicator {
   }
 
   async #status(request: StatusRequestInput = {}): Promise<StandbyStatus> {
+    const known = this.revision
     const status = await this.#ports.standby.status(request)
     // Its revisions are its own now, so they say nothing about the source.
     if (status.isPromoted) {
       throw new CallFailure('standby', REFUSAL_TEXTS['not-standby'], STATUS.FAILED_PRECONDITION)
     }
+    // The call is linearizable, so no member that merely lags returns less than was known before.
+    if (status.revision < known) {
+      const text = `the standby has gone back from revision ${known} to ${status.revision}`
+      this.#wentBack = new StandbyWentBack(text)
+      this.revision = status.revision
+    }
+    if (this.#wentBack !== undefined) throw this.#wentBack
     this.revision = Math.max(this.revision, status.revision)
     if (request.withLeases) this.#leases = new Set(status.leases.map(({ id }) => id))
     return status
@@ -282,8 +307,7 @@ export class Replicator {
           )
         }
         if (!isRefusal(error, 'standby-moved', 'lease-not-found')) throw error
-        // A standby that was created again may be further back.
-        if ((await this.#status({ withLeases: true })).revision < before) throw error
+        await this.#status({ withLeases: true })
       }
     }
   }
@@ -291,6 +315,7 @@ export class Replicator {
   /** Sends as many revisions from `start` as fit in a request. */
   async #writeNext(revisions: readonly WholeRevision[], start: number): Promise<void> {
     const { source, standby, limits = REQUEST_LIMITS } = this.#ports
+    if (this.#wentBack !== undefined) throw this.#wentBack
     assert(start >= 0, 'the standby has every revision before those in the queue')
     const first = revisions[start]
     if (first === undefined) return

@@ -1,5 +1,7 @@
 /** The follower, between clusters in this process. */
 
+import { cpSync } from 'node:fs'
+import { join } from 'node:path'
 import { expect, onTestFinished, test, vi } from 'vitest'
 import { Follower } from '../../src/standby/follower.ts'
 import type { Source, StandbyPorts } from '../../src/standby/ports.ts'
@@ -16,11 +18,15 @@ import { until } from '../support/until.ts'
 import { runInProcess } from '../cli/in-process.ts'
 import {
   clientOf,
+  expectEqual,
   hashOf,
   NEVER,
+  newFolder,
   portsOf,
   put,
   run,
+  start,
+  startAt,
   startStandby,
   stoppedWithTest,
   UNHURRIED,
@@ -185,6 +191,31 @@ test('copies nothing from another history, and goes on once it is shown the same
   void rewrite('abc')
   await expect.poll(() => hashOf(to), { timeout: PATIENCE_MS }).toMatchObject({ revision: '4' })
   expect(await isReady()).toBe(true)
+})
+
+test('catches up a standby that returns from an older copy while the source is quiet', async () => {
+  const source = await start({})
+  const dataDir = join(newFolder(), 'standby')
+  const older = newFolder()
+  await run(`standby --from ${source.endpoints.join()} --create ${dataDir}`, source)
+  cpSync(dataDir, older, { recursive: true })
+  const standby = await start({ dataDir })
+  const ports = portsOf(source, standby)
+  let mayAppend = true
+  const append: StandbyPorts['standby']['append'] = (request) =>
+    mayAppend || !request.revisions?.length
+      ? ports.standby.append(request)
+      : Promise.reject(new CallError(STATUS.UNAVAILABLE, 'the request was lost'))
+  const { follower } = follow({ ...ports, standby: { ...ports.standby, append } })
+  for (const key of 'abcde') await put(clientOf(source), key)
+  await until('it has caught up', () => follower.figures.marginRevisions === 6)
+  await standby.stop()
+  mayAppend = false
+  const returned = await startAt(standby, { dataDir: older })
+  await until('it shows the lag', () => follower.figures.lagRevisions === 5)
+  mayAppend = true
+  await expectEqual(returned, source)
+  expect(ports.reports).toContain('the standby has gone back from revision 6 to 1; catching up')
 })
 
 test('stops when the hashes keep differing', async () => {

@@ -119,6 +119,11 @@ export function start(options: ServerOptions): Promise<Server> {
   return stoppedWithTest(startServer(options))
 }
 
+/** Starts a server at the client address of one that has stopped. */
+export function startAt({ endpoints }: Reachable, options: ServerOptions): Promise<Server> {
+  return start({ ...options, listenClientUrls: endpoints, advertiseClientUrls: endpoints })
+}
+
 export async function run(
   line: string,
   { endpoints }: Reachable,

@@ -7,7 +7,17 @@ import { startCluster, startServer, type ServerOptions } from '../../src/embed.t
 import { CertificateFolder } from '../support/certificates.ts'
 import { freePort } from '../support/free-port.ts'
 import { until } from '../support/until.ts'
-import { clientOf, expectEqual, newFolder, page, portsOf, put, run, start } from './sides.ts'
+import {
+  clientOf,
+  expectEqual,
+  newFolder,
+  page,
+  portsOf,
+  put,
+  run,
+  start,
+  startAt,
+} from './sides.ts'
 
 async function pair() {
   const source = await start({})
@@ -73,6 +83,17 @@ test("promotes with the member's certificates, which the command lacks", async (
   }
   const standby = await start({ standbyOf: source.endpoints, dataDir: newFolder(), ...tls })
   expect(await run('promote', standby)).toMatch(/^0 promoted at revision 1/)
+})
+
+test("is broken, with advice, once another cluster has the source's address", async () => {
+  const { source, standby } = await pair()
+  await source.stop()
+  // A source that restores itself gets a new id too.
+  await startAt(source, { initialClusterToken: 'restored' })
+  await until('it knows', async () => (await page(standby, '/metrics')).includes('_broken 1\n'))
+  expect(await run('doctor', standby)).toMatch(
+    /broken: .* is cluster \w+, but this standby follows .*Set a broken standby up again/s,
+  )
 })
 
 test('a break shows everywhere, also after a restart', async () => {
