@@ -517,6 +517,7 @@ export const MESSAGES: Readonly<Record<string, readonly FieldRow[]>> = {
     [10, 'users_digest', 'uint32'],
     [11, 'record', 'standbypb.SourceRecord'],
     [12, 'now_ms', 'int64'],
+    [13, 'member_addresses', 'standbypb.MemberAddresses'],
   ],
   'standbypb.LeaseTtl': [
     [1, 'ID', 'int64'],
@@ -532,6 +533,7 @@ export const MESSAGES: Readonly<Record<string, readonly FieldRow[]>> = {
     [7, 'is_comparison_overdue', 'bool'],
     [8, 'broken', 'string'],
   ],
+  'standbypb.MemberAddresses': [[1, 'urls', 'string', 'repeated']],
   'standbypb.AppendRequest': [
     [1, 'after_revision', 'int64'],
     [2, 'leases', 'standbypb.LeaseTtl', 'repeated'],
@@ -579,6 +581,7 @@ export const MESSAGES: Readonly<Record<string, readonly FieldRow[]>> = {
     [2, 'auth_revision', 'uint64'],
     [3, 'auth_enabled', 'bool'],
     [4, 'lease_digest', 'uint32'],
+    [5, 'member_addresses', 'standbypb.MemberAddresses'],
   ],
   'standbypb.ReleaseLeasesRequest': [],
   'standbypb.PromotionRequest': [

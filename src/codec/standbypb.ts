@@ -315,6 +315,7 @@ export interface StandbyStatus {
   readonly usersDigest: number
   readonly record: SourceRecord | undefined
   readonly nowMs: number
+  readonly memberAddresses: MemberAddresses | undefined
 }
 
 export interface StandbyStatusInput {
@@ -330,6 +331,7 @@ export interface StandbyStatusInput {
   usersDigest?: number | undefined
   record?: SourceRecordInput | undefined
   nowMs?: number | undefined
+  memberAddresses?: MemberAddressesInput | undefined
 }
 
 export function readStandbyStatus(reader: Reader): StandbyStatus {
@@ -345,6 +347,7 @@ export function readStandbyStatus(reader: Reader): StandbyStatus {
   let usersDigest = 0
   let record: SourceRecord | undefined
   let nowMs = 0
+  let memberAddresses: MemberAddresses | undefined
   while (reader.pos < reader.end) {
     const tag = reader.tag()
     switch (tag) {
@@ -390,6 +393,12 @@ export function readStandbyStatus(reader: Reader): StandbyStatus {
       case 0x60:
         nowMs = reader.int64()
         break
+      case 0x6a: {
+        const outer = reader.enter()
+        memberAddresses = readMemberAddresses(reader)
+        reader.leave(outer)
+        break
+      }
       default:
         reader.skip(tag)
     }
@@ -407,6 +416,7 @@ export function readStandbyStatus(reader: Reader): StandbyStatus {
     usersDigest,
     record,
     nowMs,
+    memberAddresses,
   }
 }
 
@@ -424,6 +434,7 @@ export function sizeOfStandbyStatus(message: StandbyStatusInput): number {
     usersDigest,
     record,
     nowMs,
+    memberAddresses,
   } = message
   let size = 0
   if (clusterId !== undefined && !isNoId(clusterId)) {
@@ -462,6 +473,9 @@ export function sizeOfStandbyStatus(message: StandbyStatusInput): number {
   if (nowMs !== undefined && nowMs !== 0) {
     size += 1 + sizeOfInt(nowMs)
   }
+  if (memberAddresses !== undefined) {
+    size += 1 + sizeOfDelimited(sizeOfMemberAddresses(memberAddresses))
+  }
   return size
 }
 
@@ -483,8 +497,16 @@ export function writeStandbyStatus(
     usersDigest,
     record,
     nowMs,
+    memberAddresses,
   } = message
   let pos = end
+  if (memberAddresses !== undefined) {
+    {
+      const start = writeMemberAddresses(buffer, pos, memberAddresses)
+      pos = writeLength(buffer, start, pos - start)
+      buffer[--pos] = 0x6a
+    }
+  }
   if (nowMs !== undefined && nowMs !== 0) {
     pos = writeInt(buffer, pos, nowMs)
     buffer[--pos] = 0x60
@@ -1632,6 +1654,7 @@ export interface FencedSource {
   readonly authRevision: number
   readonly authEnabled: boolean
   readonly leaseDigest: number
+  readonly memberAddresses: MemberAddresses | undefined
 }
 
 export interface FencedSourceInput {
@@ -1639,6 +1662,7 @@ export interface FencedSourceInput {
   authRevision?: number | undefined
   authEnabled?: boolean | undefined
   leaseDigest?: number | undefined
+  memberAddresses?: MemberAddressesInput | undefined
 }
 
 export function readFencedSource(reader: Reader): FencedSource {
@@ -1646,6 +1670,7 @@ export function readFencedSource(reader: Reader): FencedSource {
   let authRevision = 0
   let authEnabled = false
   let leaseDigest = 0
+  let memberAddresses: MemberAddresses | undefined
   while (reader.pos < reader.end) {
     const tag = reader.tag()
     switch (tag) {
@@ -1661,15 +1686,21 @@ export function readFencedSource(reader: Reader): FencedSource {
       case 0x20:
         leaseDigest = reader.uint32()
         break
+      case 0x2a: {
+        const outer = reader.enter()
+        memberAddresses = readMemberAddresses(reader)
+        reader.leave(outer)
+        break
+      }
       default:
         reader.skip(tag)
     }
   }
-  return { revision, authRevision, authEnabled, leaseDigest }
+  return { revision, authRevision, authEnabled, leaseDigest, memberAddresses }
 }
 
 export function sizeOfFencedSource(message: FencedSourceInput): number {
-  const { revision, authRevision, authEnabled, leaseDigest } = message
+  const { revision, authRevision, authEnabled, leaseDigest, memberAddresses } = message
   let size = 0
   if (revision !== undefined && revision !== 0) {
     size += 1 + sizeOfInt(revision)
@@ -1683,12 +1714,22 @@ export function sizeOfFencedSource(message: FencedSourceInput): number {
   if (leaseDigest !== undefined && leaseDigest !== 0) {
     size += 1 + sizeOfInt(leaseDigest)
   }
+  if (memberAddresses !== undefined) {
+    size += 1 + sizeOfDelimited(sizeOfMemberAddresses(memberAddresses))
+  }
   return size
 }
 
 export function writeFencedSource(buffer: Buffer, end: number, message: FencedSourceInput): number {
-  const { revision, authRevision, authEnabled, leaseDigest } = message
+  const { revision, authRevision, authEnabled, leaseDigest, memberAddresses } = message
   let pos = end
+  if (memberAddresses !== undefined) {
+    {
+      const start = writeMemberAddresses(buffer, pos, memberAddresses)
+      pos = writeLength(buffer, start, pos - start)
+      buffer[--pos] = 0x2a
+    }
+  }
   if (leaseDigest !== undefined && leaseDigest !== 0) {
     pos = writeInt(buffer, pos, leaseDigest)
     buffer[--pos] = 0x20
@@ -1716,6 +1757,65 @@ export function encodeFencedSource(message: FencedSourceInput): Uint8Array {
   const size = sizeOfFencedSource(message)
   const buffer = Buffer.allocUnsafe(size)
   return finish(buffer, writeFencedSource(buffer, size, message))
+}
+
+export interface MemberAddresses {
+  readonly urls: readonly string[]
+}
+
+export interface MemberAddressesInput {
+  urls?: readonly string[] | undefined
+}
+
+export function readMemberAddresses(reader: Reader): MemberAddresses {
+  const urls: string[] = []
+  while (reader.pos < reader.end) {
+    const tag = reader.tag()
+    switch (tag) {
+      case 0x0a:
+        urls.push(reader.string())
+        break
+      default:
+        reader.skip(tag)
+    }
+  }
+  return { urls }
+}
+
+export function sizeOfMemberAddresses(message: MemberAddressesInput): number {
+  const { urls } = message
+  let size = 0
+  if (urls !== undefined) {
+    for (const value of urls) size += 1 + sizeOfString(value)
+  }
+  return size
+}
+
+export function writeMemberAddresses(
+  buffer: Buffer,
+  end: number,
+  message: MemberAddressesInput,
+): number {
+  const { urls } = message
+  let pos = end
+  if (urls !== undefined) {
+    for (let i = urls.length - 1; i >= 0; i--) {
+      const value = urls[i]!
+      pos = writeString(buffer, pos, value)
+      buffer[--pos] = 0x0a
+    }
+  }
+  return pos
+}
+
+export function decodeMemberAddresses(bytes: Uint8Array): MemberAddresses {
+  return readMemberAddresses(new Reader(bytes))
+}
+
+export function encodeMemberAddresses(message: MemberAddressesInput): Uint8Array {
+  const size = sizeOfMemberAddresses(message)
+  const buffer = Buffer.allocUnsafe(size)
+  return finish(buffer, writeMemberAddresses(buffer, size, message))
 }
 
 export type ReleaseLeasesRequest = Readonly<Record<never, never>>

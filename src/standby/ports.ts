@@ -43,7 +43,10 @@ export interface AuthMark {
 }
 
 export type Probe =
+  /** The host has refused the connection. A balancer without a ready member does that too. */
   | { readonly port: 'closed' }
+  /** The name does not resolve, or the host does not respond. This shows nothing. */
+  | { readonly port: 'unreachable'; readonly reason: string }
   /** Something accepts connections, but does not name its cluster. */
   | { readonly port: 'open'; readonly reason: string }
   | { readonly port: 'serving'; readonly clusterId: string }
@@ -62,6 +65,8 @@ export interface Source extends Comparable {
   position(): Promise<SourceState>
   /** Returns the endpoints and the client URLs of all members. */
   urls(): Promise<readonly string[]>
+  /** Returns the client URLs of each member. */
+  memberUrls(): Promise<readonly (readonly string[])[]>
   /** Whether the source is a standby too, or still holds the leases of its own source. */
   hasOwnSource(): Promise<boolean>
   /** Cheaper than `position`, and linearizable too. */
@@ -80,6 +85,11 @@ export interface Source extends Comparable {
   /** Raises or disarms a CORRUPT alarm with this member id. The request is sent only once. */
   setFence(id: string, isRaised: boolean): Promise<void>
   probe(url: string): Promise<Probe>
+  /** Lends `use` the same source at other endpoints. */
+  through<Result>(
+    urls: readonly string[],
+    use: (source: Source) => Promise<Result>,
+  ): Promise<Result>
 }
 
 /** The calls of `proto/standby.proto`, and some reads. */

@@ -3,6 +3,7 @@
 import { counted } from '../base/amounts.ts'
 import { isRefusal } from '../client/refusals.ts'
 import { PromotionRequest_Action as Action, type PromotionRequest } from '../codec/standbypb.ts'
+import { withDirectSource } from './member-addresses.ts'
 import type { StandbyPorts } from './ports.ts'
 import { abortPromotion, promote } from './promotion.ts'
 import { forcePromotion, releaseLeases } from './stopped-source.ts'
@@ -15,7 +16,9 @@ type Step = (
 
 const STEPS: Readonly<Record<number, Step>> = {
   [Action.FENCED]: async (ports, request, signal) => {
-    const { revision, fencedMs = 0 } = await promote(ports, request, signal)
+    const { revision, fencedMs = 0 } = await pastBalancer(ports, (direct) =>
+      promote(direct, request, signal),
+    )
     ports.warn(
       'stop the source before you move the clients: a fenced etcd still serves stale reads',
     )
@@ -40,7 +43,7 @@ const STEPS: Readonly<Record<number, Step>> = {
     return [wereHeld ? 'released the leases, each with its full TTL' : 'no leases are held']
   },
   [Action.ABORT]: async (ports) => {
-    const count = await abortPromotion(ports).catch((error: unknown) => {
+    const count = await pastBalancer(ports, abortPromotion).catch((error: unknown) => {
       if (!isRefusal(error, 'not-standby')) throw error
       throw new Error('this cluster accepts writes, so its source must stay fenced')
     })
@@ -48,6 +51,16 @@ const STEPS: Readonly<Record<number, Step>> = {
       count === 0 ? 'the source has no fence of this standby' : `lifted ${counted(count, 'fence')}`
     return [`${lifted}; nothing was promoted`]
   },
+}
+
+/** Runs a step that must reach the source behind its fence. */
+async function pastBalancer<Result>(
+  ports: StandbyPorts,
+  step: (ports: StandbyPorts) => Promise<Result>,
+): Promise<Result> {
+  // The step asks the standby again, and knows which failures to retry.
+  const status = await ports.standby.status().catch(() => undefined)
+  return status === undefined ? step(ports) : withDirectSource(ports, status, step)
 }
 
 export async function runPromotionStep(

@@ -13,14 +13,17 @@ import { assert } from '../base/assert.ts'
 import { reasonOf } from '../base/reason.ts'
 import { fenceOf, isFenceOf } from '../client/fence.ts'
 import { isRefusal } from '../client/refusals.ts'
-import type { FencedSource, StandbyStatus } from '../codec/standbypb.ts'
+import type { FencedSource, MemberAddresses, StandbyStatus } from '../codec/standbypb.ts'
 import { leaseDigest } from '../lease/lease-digest.ts'
+import { findMemberAddresses } from './member-addresses.ts'
 import { isFenced, mayRetry, statusIfStandby, type StandbyPorts } from './ports.ts'
 import { Replicator } from './replicator.ts'
 import { runningMembers } from './stopped-source.ts'
 
 const TRIES_MAX = 8
 const RETRY_MS = 250
+const BALANCER_ADVICE =
+  'a load balancer drops a fenced source, so name a member of the source itself with --from'
 
 export interface FencedOptions {
   /** The promotion gives up when writes have paused for this long. */
@@ -91,7 +94,9 @@ class Attempt {
   readonly #ended = new AbortController()
   readonly #signal: AbortSignal
   #clusterId = ''
+  #sourceId = ''
   #number = 0
+  #memberAddresses: MemberAddresses | undefined
   #hasAskedForFence = false
   /** Requests for the fence that got no response, and may still arrive. */
   #unansweredFences = 0
@@ -133,13 +138,17 @@ class Attempt {
   async abort(): Promise<number> {
     await this.#retry(() => this.#prepare())
     // Another cluster has none of these fences, which would look like success.
-    await this.#retry(() => this.#replicator.checkIdentity())
+    await this.#retry(() => this.#replicator.checkIdentity()).catch((error: unknown) => {
+      if (!mayRetry(error)) throw error
+      throw new Error(`${reasonOf(error)}; ${BALANCER_ADVICE}`, { cause: error })
+    })
     return this.#retry(() => this.#liftFences())
   }
 
   async #prepare(): Promise<void> {
-    const { clusterId, attempt } = await this.#ports.standby.prepare()
+    const { clusterId, source, attempt } = await this.#ports.standby.prepare()
     this.#clusterId = clusterId
+    this.#sourceId = source
     this.#number = attempt
   }
 
@@ -151,6 +160,7 @@ class Attempt {
     if (await this.#ports.source.hasOwnSource()) {
       throw new Error('the source is a standby too: promote it and release its leases first')
     }
+    this.#memberAddresses = await findMemberAddresses(this.#ports.source, this.#sourceId)
     await replicator.verify()
     await replicator.copyUsers(true)
     await replicator.copyRevisions(await this.#sourceRevision())
@@ -208,7 +218,13 @@ class Attempt {
     if ((await this.#sourceRevision(true)) !== revision) {
       throw new Error('the source accepted a write behind its fence')
     }
-    return { revision, authRevision, authEnabled: enabled, leaseDigest: leaseDigest(leases) }
+    return {
+      revision,
+      authRevision,
+      authEnabled: enabled,
+      leaseDigest: leaseDigest(leases),
+      memberAddresses: this.#memberAddresses,
+    }
   }
 
   async #giveUp(error: unknown): Promise<Promoted> {

@@ -5,6 +5,7 @@ import { withTemporaryFile } from '../backup/temporary-file.ts'
 import { ZERO_KEY } from '../base/key.ts'
 import { NO_PROGRESS, type ProgressPort } from '../base/progress.ts'
 import { hasCode } from '../client/client-call.ts'
+import { withClient } from '../client/endpoints.ts'
 import type { ClientOptions, EtcdClient } from '../client/etcd-client.ts'
 import { grantedTtls, listLeases } from '../client/lease-queries.ts'
 import { isRefusal } from '../client/refusals.ts'
@@ -30,9 +31,10 @@ export function sourceOver(client: EtcdClient, options: ClientOptions, folder?: 
     const { clusterId, revision } = header ?? (await headerOf(client))
     return { clusterId, revision, fences: alarms.map(({ memberId }) => memberId) }
   }
-  const calls = withFailures<Omit<Source, 'follow' | 'endpoints'>>('source', {
+  const calls = withFailures<Omit<Source, 'follow' | 'endpoints' | 'through'>>('source', {
     position,
     urls: () => sourceUrls(client, options),
+    memberUrls: () => memberUrlsOf(client),
     hasOwnSource: async () => standbyPhaseOf(await client.maintenance.status({})) !== undefined,
     revision: () => currentRevision(client),
     compactedRevision: (known) => compactedRevisionOf(client, known),
@@ -64,12 +66,20 @@ export function sourceOver(client: EtcdClient, options: ClientOptions, folder?: 
       throw failureOf('source', error)
     }
   }
-  return { ...calls, endpoints, follow }
+  const through: Source['through'] = (urls, use) => {
+    const moved = { ...options, endpoints: urls }
+    return withClient(moved, (other) => use(sourceOver(other, moved, folder)))
+  }
+  return { ...calls, endpoints, follow, through }
 }
 
 export async function sourceUrls(client: EtcdClient, options: ClientOptions): Promise<string[]> {
+  return [...new Set([...options.endpoints, ...(await memberUrlsOf(client)).flat()])]
+}
+
+async function memberUrlsOf(client: EtcdClient): ReturnType<Source['memberUrls']> {
   const { members } = await client.cluster.memberList({})
-  return [...new Set([...options.endpoints, ...members.flatMap(({ clientUrls }) => clientUrls)])]
+  return members.map(({ clientUrls }) => clientUrls)
 }
 
 /** Ends a download at its next piece once `signal` aborts. */

@@ -2,6 +2,7 @@
 
 import { counted, roughDurationText } from '../base/amounts.ts'
 import type { StandbyStatus } from '../codec/standbypb.ts'
+import { probeAll, serves, type Probed } from './member-addresses.ts'
 import { statusIfStandby, type StandbyPorts } from './ports.ts'
 
 const CHECK_MS = 1000
@@ -9,7 +10,7 @@ const CHECK_MS = 1000
 export interface ForceOptions {
   readonly bump: number
   readonly lockTtlMs: number
-  /** Addresses at which an open port does not mean a running member. */
+  /** Addresses at which, by the operator's word, no member runs. */
   readonly ignoredPorts: readonly string[]
 }
 
@@ -27,7 +28,8 @@ export async function forcePromotion(
   const status = await standby.status()
   if (status.isPromoted) return undefined
   const advice = 'stop all its members first, or promote without --force'
-  await checkStopped(ports, status, ignoredPorts, advice)
+  const probed = await checkNotRunning(ports, status, ignoredPorts, advice)
+  checkLost(ports, status, probed, ignoredPorts)
   for (const doubt of doubtsAbout(status)) warn(doubt)
   if (lockTtlMs > 0) {
     report(`waiting ${lockTtlMs / 1000} s, until the source's clients have given up their locks`)
@@ -35,11 +37,30 @@ export async function forcePromotion(
   // A member that runs for a moment in between could grant a lock.
   for (const endMs = nowMs() + lockTtlMs; nowMs() < endMs && !signal.aborted;) {
     await sleep(Math.min(CHECK_MS, endMs - nowMs()), signal)
-    await checkStopped(ports, status, ignoredPorts, advice)
+    await checkNotRunning(ports, status, ignoredPorts, advice)
   }
   signal.throwIfAborted()
   const { attempt } = await standby.prepare()
   return (await standby.promote({ attempt, proof: { case: 'bump', value: bump } })).revision
+}
+
+/**
+ * A lost region shows nothing, so --force itself is the operator's word that it has stopped. But a
+ * closed port after an attempt to promote may be a balancer that has dropped a fenced source.
+ */
+function checkLost(
+  { warn }: StandbyPorts,
+  status: StandbyStatus,
+  probed: readonly Probed[],
+  ignoredPorts: readonly string[],
+): void {
+  const unseen = notIgnored(probed.filter(isUnreachable), ignoredPorts)
+  if (unseen.length === 0) return
+  const mayBeFenced = status.attempt > 0 && probed.some(({ probe }) => probe.port === 'closed')
+  if (mayBeFenced) throw unprovenStop(unseen)
+  warn(
+    `cannot reach ${unseen.map(({ url }) => url).join(', ')}: make sure that no member runs there`,
+  )
 }
 
 function doubtsAbout({ record, nowMs }: StandbyStatus): string[] {
@@ -70,47 +91,101 @@ export async function releaseLeases(
     throw new Error('this cluster is still a standby: run "quorate promote" first')
   }
   const advice = 'it confirms keep-alives, so stop all its members first'
-  await checkStopped(ports, status, ignoredPorts, advice)
+  const probed = await checkNotRunning(ports, status, ignoredPorts, advice)
+  const unproven = notIgnored(withoutProof(status, probed), ignoredPorts)
+  if (unproven.length > 0) throw unprovenStop(unproven)
   await ports.standby.releaseLeases()
   return true
 }
 
-async function checkStopped(
+/** Returns the addresses behind which a member may run unseen. */
+function withoutProof(
+  { memberAddresses }: StandbyStatus,
+  probed: readonly Probed[],
+): readonly Probed[] {
+  // An older release has promoted the standby, so any of the addresses may be a member's.
+  if (memberAddresses === undefined) return probed.filter(isUnreachable)
+  if (memberAddresses.urls.length === 0) return probed
+  const own = new Set(memberAddresses.urls.map(addressOf))
+  return probed.filter((one) => own.has(addressOf(one.url)) && isUnreachable(one))
+}
+
+function unprovenStop(unproven: readonly Probed[]): Error {
+  const places = unproven.map(({ url, probe }) => {
+    return `${url} (${probe.port === 'unreachable' ? probe.reason : "not known to be a member's own address"})`
+  })
+  return new Error(
+    `cannot tell whether the source has stopped at ${places.join(', ')}: a fenced source confirms ` +
+      'keep-alives, even if its load balancer refuses connections; once you are sure that all its ' +
+      `members have stopped, add --ignore-open-ports ${unproven.map(({ url }) => url).join()}`,
+  )
+}
+
+/** Throws if a member is seen to run. Returns what it found, which need not prove the opposite. */
+async function checkNotRunning(
   ports: StandbyPorts,
   status: StandbyStatus,
   ignoredPorts: readonly string[],
   advice: string,
-): Promise<void> {
-  const running = await runningMembers(ports, status, ignoredPorts)
-  if (running.length === 0) return
+): Promise<readonly Probed[]> {
+  const probed = await probeSource(ports, status)
+  const running = runningAmong(probed, status, ignoredPorts)
+  if (running.length === 0) return probed
   const places = running.map(({ url, doubt }) => (doubt === undefined ? url : `${url} (${doubt})`))
   const doubtful = running.flatMap(({ url, doubt }) => (doubt === undefined ? [] : [url])).join()
   const override = doubtful && `; if no member is behind it, add --ignore-open-ports ${doubtful}`
   throw new Error(`the source is still running at ${places.join(', ')}: ${advice}${override}`)
 }
 
-/**
- * Probes the given and the recorded addresses. A member that is starting or frozen only has an open
- * port, so every open port counts, unless it is ignored or the standby has taken over the address.
- */
+interface RunningMember {
+  readonly url: string
+  /** The reason why something else may own the port. */
+  readonly doubt?: string
+}
+
 export async function runningMembers(
-  { source }: StandbyPorts,
+  ports: StandbyPorts,
   status: StandbyStatus,
   ignoredPorts: readonly string[],
-): Promise<{ readonly url: string; readonly doubt?: string }[]> {
-  const urls = [...(status.record?.urls ?? []), ...source.endpoints]
-  const found = Array.from(
-    new Map(urls.map((url) => [addressOf(url), url])),
-    async ([address, url]) => {
-      const probe = await source.probe(url)
-      const clusterId = probe.port === 'serving' ? probe.clusterId : undefined
-      if (clusterId === status.source) return [{ url }]
-      if (probe.port === 'closed' || clusterId === status.clusterId) return []
-      if (ignoredPorts.map(addressOf).includes(address)) return []
-      return [{ url, doubt: probe.port === 'open' ? probe.reason : `as cluster ${clusterId}` }]
-    },
-  )
-  return (await Promise.all(found)).flat()
+): Promise<RunningMember[]> {
+  return runningAmong(await probeSource(ports, status), status, ignoredPorts)
+}
+
+/**
+ * A member that is starting or frozen only has an open port, so every open port counts, unless it is
+ * ignored or the standby has taken over the address.
+ */
+function runningAmong(
+  probed: readonly Probed[],
+  status: StandbyStatus,
+  ignoredPorts: readonly string[],
+): RunningMember[] {
+  return probed.flatMap(({ url, probe }) => {
+    if (serves(probe, status.source)) return [{ url }]
+    if (serves(probe, status.clusterId) || isIgnored(url, ignoredPorts)) return []
+    if (probe.port === 'open') return [{ url, doubt: probe.reason }]
+    if (probe.port === 'serving') return [{ url, doubt: `as cluster ${probe.clusterId}` }]
+    return []
+  })
+}
+
+/** Probes the recorded and the given addresses, each once. */
+function probeSource({ source }: StandbyPorts, status: StandbyStatus): Promise<Probed[]> {
+  const { record, memberAddresses } = status
+  const urls = [...(record?.urls ?? []), ...(memberAddresses?.urls ?? []), ...source.endpoints]
+  return probeAll(source, [...new Map(urls.map((url) => [addressOf(url), url])).values()])
+}
+
+function isUnreachable({ probe }: Probed): boolean {
+  return probe.port === 'unreachable'
+}
+
+function notIgnored(probed: readonly Probed[], ignoredPorts: readonly string[]): Probed[] {
+  return probed.filter(({ url }) => !isIgnored(url, ignoredPorts))
+}
+
+function isIgnored(url: string, ignoredPorts: readonly string[]): boolean {
+  return ignoredPorts.map(addressOf).includes(addressOf(url))
 }
 
 function addressOf(url: string): string {

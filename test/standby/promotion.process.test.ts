@@ -269,6 +269,19 @@ describe('a lock never has two holders', () => {
   })
 })
 
+test('a promotion by an older release needs every recorded address to be closed', async () => {
+  const { source, ports, run } = await pair()
+  await run()
+  await source.stop()
+  const status = async () => ({ ...(await ports.standby.status()), memberAddresses: undefined })
+  const older = { ...ports, standby: { ...ports.standby, status } }
+  const probe: Source['probe'] = async () => ({ port: 'unreachable', reason: 'no route' })
+  await expect(releaseLeases({ ...older, source: { ...ports.source, probe } }, [])).rejects.toThrow(
+    /cannot tell whether the source has stopped at .* \(no route\)/,
+  )
+  expect(await releaseLeases(older, [])).toBe(true)
+})
+
 describe('the check that the source has stopped', () => {
   const STATUS = { ...decodeStandbyStatus(NO_BYTES), source: '0000000000000001' }
 

@@ -86,7 +86,7 @@ export const PROMOTE: CommandSpec = {
     },
     {
       syntax: '--ignore-open-ports <addresses>',
-      help: "addresses of the source whose open port is not a member's, such as a load balancer",
+      help: 'addresses of the source where you know that no member runs, such as a load balancer',
       parse: parseEndpoints,
     },
     ...sourceFlags('standby', false),

@@ -130,8 +130,14 @@ function promote(
   if (attempt !== state.attempt) return 'standby-superseded'
   if (proof.case === 'fenced') {
     if (!equals(parts, proof.value)) return 'standby-moved'
+    const { memberAddresses } = proof.value
     if (leases.size === 0) standby.end()
-    else standby.state = { ...state, promotedIndex: index }
+    else
+      standby.state = {
+        ...state,
+        promotedIndex: index,
+        ...(memberAddresses && { memberAddresses }),
+      }
     return undefined
   }
   const revision = store.currentRevision + proof.value

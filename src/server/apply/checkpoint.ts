@@ -6,7 +6,7 @@
 import { pack, unpack } from 'msgpackr'
 import { assert } from '../../base/assert.ts'
 import { INITIAL_AUTH_STATE, isAuthState, type AuthState } from '../../auth/auth-state.ts'
-import type { SourceRecord } from '../../codec/standbypb.ts'
+import type { MemberAddresses, SourceRecord } from '../../codec/standbypb.ts'
 import type { LeaseState } from '../../lease/lease-table.ts'
 import {
   type Fields,
@@ -203,9 +203,19 @@ function isLease({ id, ttl, grantIndex, remainingTtl }: Fields<LeaseState>): boo
   return typeof id === 'bigint' && [ttl, grantIndex, remainingTtl].every(isCount)
 }
 
-function isStandby({ source, attempt, promotedIndex, record }: Fields<StandbyState>): boolean {
+function isStandby(state: Fields<StandbyState>): boolean {
+  const { source, attempt, promotedIndex, record, memberAddresses } = state
   const hasValidRecord = record === undefined || isObject(record, isSourceRecord)
-  return isHexId(source) && isCount(attempt) && isCount(promotedIndex) && hasValidRecord
+  const hasValidAddresses =
+    memberAddresses === undefined ||
+    isObject<MemberAddresses>(memberAddresses, ({ urls }) => isTexts(urls))
+  return (
+    isHexId(source) &&
+    isCount(attempt) &&
+    isCount(promotedIndex) &&
+    hasValidRecord &&
+    hasValidAddresses
+  )
 }
 
 /** Admits any number, because the applier stores a follower's figures unchecked. */

@@ -8,7 +8,7 @@
  * as the source runs. Its lease must not expire here until then.
  */
 
-import type { SourceRecord } from '../../codec/standbypb.ts'
+import type { MemberAddresses, SourceRecord } from '../../codec/standbypb.ts'
 
 export interface StandbyState {
   /** The source's cluster id. */
@@ -19,6 +19,8 @@ export interface StandbyState {
   readonly promotedIndex: number
   /** Members of version 0.3.0 do not update it, so it must not decide the outcome of an entry. */
   readonly record?: SourceRecord
+  /** Set by the promotion. Members of version 0.4.0 skip it, so the same holds here. */
+  readonly memberAddresses?: MemberAddresses
 }
 
 export class Standby {

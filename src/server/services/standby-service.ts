@@ -100,9 +100,11 @@ export class StandbyService {
     const { applier, readIndex, time } = this.#parts
     const read = await readIndex.wait()
     if (read !== 'ready') throw etcdError(read)
+    const { record, memberAddresses } = this.#checkStandby()
     return {
       ...applier.standbyStatus,
-      record: this.#checkStandby().record,
+      record,
+      memberAddresses,
       nowMs: time.nowMs(),
       leases: withLeases ? applier.leases.state() : [],
       usersDigest: withUsers ? usersDigest(applier.auth.state()) : 0,

@@ -74,6 +74,15 @@ export class DrillCluster {
     return this.machines.map((_, i) => `http://${this.id}-${i}:2379`)
   }
 
+  get balancerUrl(): string {
+    return `http://${this.id}:2379`
+  }
+
+  /** Whether /readyz succeeds, apart from the check of a standby. A fence fails it. */
+  get isReady(): boolean {
+    return this.serves && !this.applier.alarms.isActive(AlarmType.CORRUPT)
+  }
+
   get revision(): number {
     return this.applier.store.currentRevision
   }

@@ -15,11 +15,19 @@ import { SeededRandom } from '../../support/seeded-random.ts'
 import { World } from '../world.ts'
 import { DrillCluster } from './standby-cluster.ts'
 import { Laws, TICK_MS, Violation } from './standby-laws.ts'
-import { DrillProcess, type Site } from './standby-ports.ts'
+import { DrillProcess, type Route, type Site } from './standby-ports.ts'
 
 const SECOND = 1000
 const DAY = 86_400_000
 const DISASTERS = 14
+const ROUTES: readonly Route[] = ['a member', 'a balancer', 'only a balancer']
+
+interface CommandOptions {
+  /** The command may be killed or interrupted. */
+  readonly mayDisturb?: boolean
+  /** The operator has seen all machines stop, and names their addresses in --ignore-open-ports. */
+  readonly confirmsStop?: boolean
+}
 
 /** Puts a fault back into the product. */
 export interface Fault {
@@ -50,6 +58,7 @@ export async function runStandbyDrill(seed: number, fault: Fault = {}): Promise<
 class Drill implements Site {
   readonly world: World
   readonly draws: SeededRandom
+  readonly route: Route
   readonly laws = new Laws(this)
   readonly timeline: string[] = []
   source: DrillCluster
@@ -69,6 +78,7 @@ class Drill implements Site {
   constructor(seed: number, fault: Fault) {
     this.world = new World(seed)
     this.draws = new SeededRandom(seed, 'standby drill')
+    this.route = ROUTES[(seed - 1) % ROUTES.length]!
     this.#fault = fault
     this.source = this.#address = this.#add(new DrillCluster(this.world, this.#newId()))
     this.standby = this.#add(this.source.newStandby(this.#newId()))
@@ -196,7 +206,7 @@ class Drill implements Site {
   async #move(): Promise<void> {
     const { source, standby, draws } = this
     this.lateShare = draws.pick([0, 0.02, 0.1])
-    for (let runs = 0; !(await this.#command(Action.FENCED, runs < 3)); runs++) {
+    for (let runs = 0; !(await this.#command(Action.FENCED, { mayDisturb: runs < 3 })); runs++) {
       if (runs === 3) this.lateShare = 0
       if (runs > 10) throw new Violation('stuck', 'promote keeps failing')
       if (draws.chance(0.7)) continue
@@ -214,8 +224,11 @@ class Drill implements Site {
       await this.#wait(0, 70)
       source.machines[i] = false
     }
-    if (!(await this.#command(Action.RELEASE_LEASES))) throw new Violation('stuck', 'no release')
-    this.laws.count('promoted behind a fence')
+    const confirmsStop = this.route === 'only a balancer'
+    if (!(await this.#command(Action.RELEASE_LEASES, { confirmsStop }))) {
+      throw new Violation('stuck', 'no release')
+    }
+    this.laws.count(`promoted behind a fence, through ${this.route}`)
     this.#turnAround()
   }
 
@@ -236,7 +249,11 @@ class Drill implements Site {
     const returned = comeBack()
     void this.#wait(0, 30).then(() => (source.isKeptDown = !source.machines.includes(true)))
     while (!source.serves && standby.applier.standby.isFollowing) {
-      await this.#command(Action.FORCED, draws.chance(0.3))
+      const mayDisturb = draws.chance(0.3)
+      // The command cannot see these members, so the operator has to.
+      if (this.route !== 'only a balancer') await this.#command(Action.FORCED, { mayDisturb })
+      else if (source.isKeptDown)
+        await this.#command(Action.FORCED, { mayDisturb, confirmsStop: true })
       await this.#wait(0, 5)
     }
     if (standby.applier.standby.isFollowing) {
@@ -249,13 +266,18 @@ class Drill implements Site {
     this.#turnAround()
   }
 
-  /** Returns whether the command succeeded. A disturbed one may be killed or interrupted. */
-  async #command(action: number, mayDisturb = false): Promise<boolean> {
-    const { draws } = this
-    const process = new DrillProcess(this, 'promote')
+  /** Returns whether the command succeeded. */
+  async #command(action: number, options: CommandOptions = {}): Promise<boolean> {
+    const { mayDisturb = false, confirmsStop = false } = options
+    const { draws, source } = this
+    // If a fence has closed the only way, the operator runs the command beside the source.
+    const needsSource = action === Action.FENCED || action === Action.ABORT
+    const isShutOut = this.route === 'only a balancer' && needsSource && !source.isReady
+    const process = new DrillProcess(this, 'promote', isShutOut ? 'a member' : this.route)
     const interrupt = new AbortController()
     const { lockTtlMs = 60 * SECOND } = this.#fault
-    const request = { action, fenceTimeoutMs: 60 * SECOND, lockTtlMs, bump: 1e9, ignoredPorts: [] }
+    const ignoredPorts = confirmsStop ? [source.balancerUrl, ...source.urls] : []
+    const request = { action, fenceTimeoutMs: 60 * SECOND, lockTtlMs, bump: 1e9, ignoredPorts }
     const ended = runPromotionStep(this.#portsOf(process), request, interrupt.signal).then(
       () => true,
       (error: unknown) => {

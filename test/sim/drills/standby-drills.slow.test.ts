@@ -24,7 +24,10 @@ test.each(Array.from({ length: SEEDS }, (_, i) => i + 1))(
 test('the drills reach every outcome', () => {
   const outcomes = [
     ...['healthy', 'unhealthy', 'lock taken', 'command killed', 'broken standby set up again'],
-    ...['promoted behind a fence', 'promotion aborted', 'promoted by force'],
+    ...['a member', 'a balancer', 'only a balancer'].map(
+      (route) => `promoted behind a fence, through ${route}`,
+    ),
+    ...['promotion aborted', 'promoted by force'],
     '--force refused for a returning region',
   ]
   expect(outcomes.filter((event) => !seen.has(event))).toEqual([])
@@ -57,8 +60,32 @@ const FAULTS: [name: string, fault: Fault, laws: Law[]][] = [
   ],
   [
     'only the named member is checked',
-    changing(({ source }) => ({ urls: async () => source.endpoints })),
+    changing(({ source }) => ({
+      urls: async () => source.endpoints,
+      memberUrls: async () => [source.endpoints],
+    })),
     ['two writers', 'two holders'],
+  ],
+  [
+    'a closed balancer and a name that does not resolve count as stopped',
+    changing(
+      ({ source }) => ({
+        probe: (url) =>
+          source.probe(url).then((one) => (one.port === 'unreachable' ? { port: 'closed' } : one)),
+      }),
+      ({ standby }) => ({
+        status: async (request) => ({
+          ...(await standby.status(request)),
+          memberAddresses: undefined,
+        }),
+      }),
+    ),
+    ['two holders'],
+  ],
+  [
+    'a fenced source is called only through its balancer',
+    changing(({ source }) => ({ through: (_urls, use) => use(source) })),
+    ['stuck'],
   ],
   ['--force does not wait for locks', { lockTtlMs: 0 }, ['two holders']],
   [

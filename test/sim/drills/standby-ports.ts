@@ -10,6 +10,7 @@ import { SERVER, type ClientCall } from '../../../src/server/caller.ts'
 import { etcdError } from '../../../src/server/errors.ts'
 import {
   CallFailure,
+  type Probe,
   type Source,
   type StandbyCluster,
   type StandbyPorts,
@@ -23,7 +24,14 @@ const LATENCY_MS = 10
 const TIMEOUT_MS = 5000
 const FEED_MS = 500
 
+/**
+ * The way to the source: a member's address, or a balancer that refuses connections while the source
+ * is not ready. With 'only a balancer', the members' names do not resolve at the standby.
+ */
+export type Route = 'a member' | 'a balancer' | 'only a balancer'
+
 export interface Site {
+  readonly route: Route
   readonly world: World
   readonly draws: SeededRandom
   /** The cluster at the source's addresses, which a restore replaces. */
@@ -42,10 +50,12 @@ export class DrillProcess {
   isKilled = false
   readonly ports: StandbyPorts
   readonly #site: Site
+  readonly #route: Route
 
-  constructor(site: Site, name: string) {
+  constructor(site: Site, name: string, route = site.route) {
     const { world } = site
     this.#site = site
+    this.#route = route
     const report = (text: string): void => site.log(`${name}: ${text}`)
     const sleep: StandbyPorts['sleep'] = (ms, signal) =>
       new Promise((resolve) => {
@@ -57,7 +67,10 @@ export class DrillProcess {
         signal?.addEventListener('abort', wake)
         world.after(world.outside, ms, 'sleep', wake)
       })
-    const sides = { source: this.#source(), standby: this.#standby(site.standby) }
+    // The operator has named only one address.
+    const endpoints =
+      route === 'a member' ? site.source.urls.slice(0, 1) : [site.source.balancerUrl]
+    const sides = { source: this.#source(endpoints), standby: this.#standby(site.standby) }
     this.ports = { ...sides, sleep, nowMs: () => world.nowMs, report, warn: report }
   }
 
@@ -86,29 +99,37 @@ export class DrillProcess {
     throw new CallFailure(side, 'context deadline exceeded')
   }
 
-  #source(): Source {
+  #source(endpoints: readonly string[]): Source {
     const site = this.#site
     const ask = <Result>(handle: (cluster: DrillCluster) => Result) =>
-      this.#call('source', () => site.source, handle)
+      this.#call(
+        'source',
+        () => site.source,
+        (cluster) => {
+          this.#checkRoute(endpoints)
+          return handle(cluster)
+        },
+      )
     const read = <Result>(handle: (cluster: DrillCluster) => Result) =>
       ask((cluster) => {
         if (cluster.applier.alarms.isActive(AlarmType.CORRUPT)) throw etcdError('corrupt')
         return handle(cluster)
       })
     return {
-      // The operator has named only one member.
-      endpoints: site.source.urls.slice(0, 1),
+      endpoints,
+      through: (urls, use) => use(this.#source(urls)),
       position: () =>
         ask(({ id, revision, applier }) => {
           const fences = applier.alarms.list(AlarmType.CORRUPT).map(({ memberId }) => memberId)
           return { clusterId: id, revision, fences }
         }),
-      urls: () => ask(({ urls }) => urls),
+      urls: () => ask(({ urls }) => [...new Set([...endpoints, ...urls])]),
+      memberUrls: () => ask(({ urls }) => urls.map((url) => [url])),
       hasOwnSource: () => ask(({ applier }) => applier.standby.state !== undefined),
       revision: () => read(({ revision }) => revision),
       compactedRevision: (known) =>
         read(({ applier }) => Math.max(known, applier.store.compactedRevision)),
-      follow: (from, signal) => this.#follow(from, signal),
+      follow: (from, signal) => this.#follow(endpoints, from, signal),
       leaseIds: () => ask(({ applier }) => applier.leases.state().map(({ id }) => id)),
       grantedTtls: (ids) =>
         ask(({ applier }) => {
@@ -126,14 +147,32 @@ export class DrillProcess {
         }),
       probe: async (url) => {
         await site.world.sleep(LATENCY_MS)
-        const { machines, urls, serves, id } = site.source
-        if (site.isLinkCut || machines[urls.indexOf(url)] !== true) return { port: 'closed' }
-        return serves ? { port: 'serving', clusterId: id } : { port: 'open', reason: 'no leader' }
+        return this.#probe(url)
       },
     }
   }
 
-  async *#follow({ revision }: FeedPosition, signal: AbortSignal): AsyncGenerator<FeedBatch> {
+  #probe(url: string): Probe {
+    const { isLinkCut, source } = this.#site
+    const serving = { port: 'serving', clusterId: source.id } as const
+    if (isLinkCut) return { port: 'unreachable', reason: 'no response' }
+    if (url === source.balancerUrl) return source.isReady ? serving : { port: 'closed' }
+    if (this.#route === 'only a balancer') return { port: 'unreachable', reason: 'no such name' }
+    if (source.machines[source.urls.indexOf(url)] !== true) return { port: 'closed' }
+    return source.serves ? serving : { port: 'open', reason: 'no leader' }
+  }
+
+  #checkRoute(endpoints: readonly string[]): void {
+    const { balancerUrl, isReady } = this.#site.source
+    if (isReady || endpoints.some((url) => url !== balancerUrl)) return
+    throw new CallFailure('source', 'connection refused')
+  }
+
+  async *#follow(
+    endpoints: readonly string[],
+    { revision }: FeedPosition,
+    signal: AbortSignal,
+  ): AsyncGenerator<FeedBatch> {
     const site = this.#site
     const watched = await this.#call(
       'source',
@@ -147,6 +186,7 @@ export class DrillProcess {
       if (site.source !== watched || site.isLinkCut || !watched.serves) {
         throw new CallFailure('source', 'the watch was lost')
       }
+      this.#checkRoute(endpoints)
       const revisions = []
       while (revision < watched.revision) revisions.push(watched.revisions.get(++revision)!)
       yield { revisions, revision, sourceRevision: watched.revision }
