@@ -19,6 +19,7 @@ export const LAYERS = [
   ['backup'],
   ['mirror'],
   ['standby'],
+  ['recovery'],
   ['console', 'cli'],
   ['main'],
   ['embed'],

@@ -11,11 +11,11 @@ import { Supervisor, type SupervisedJob } from '../server/supervisor.ts'
 export async function startJobs(server: MemberServer, config: Config, log: Log): Promise<void> {
   const jobs: SupervisedJob[] = []
   if (config.backup !== undefined) {
-    const { backupJobs } = await import('./backup-jobs.ts')
+    const { backupJobs } = await import('../recovery/backup-jobs.ts')
     jobs.push(...backupJobs(server, config.backup, log.logger('backup')))
   }
   if (config.standbyOf !== undefined) {
-    const { MemberStandby } = await import('./member-standby.ts')
+    const { MemberStandby } = await import('../recovery/member-standby.ts')
     const standby = new MemberStandby(config, config.standbyOf, log.logger('standby'))
     jobs.push(standby.job(server))
     server.promoteWith(standby.promoter(server))

@@ -48,7 +48,7 @@ export class OriginSearch {
     if (!origin.ok || origin.type === 'joined' || config.backup?.restoresIfEmpty !== false) {
       return origin
     }
-    const { refusalToFound } = await import('./backup-start.ts')
+    const { refusalToFound } = await import('../recovery/backup-seed.ts')
     const message = await refusalToFound(config.backup, origin, this.#surroundings.query)
     return message === undefined ? origin : { ok: false, message }
   }
@@ -76,12 +76,12 @@ export class OriginSearch {
   /** Returns the data that a new cluster starts with, if the settings name any. */
   async #seedOf(config: Config): Promise<Seed | undefined> {
     if (config.standbyOf !== undefined) {
-      const { MemberStandby } = await import('./member-standby.ts')
+      const { MemberStandby } = await import('../recovery/member-standby.ts')
       const standby = new MemberStandby(config, config.standbyOf, this.#logger)
       return standby.seed(this.#abort.signal, this.#surroundings.query)
     }
     if (config.backup?.restoresIfEmpty !== true) return undefined
-    const { backupSeed } = await import('./backup-start.ts')
+    const { backupSeed } = await import('../recovery/backup-seed.ts')
     return backupSeed(config, config.backup, this.#logger)
   }
 

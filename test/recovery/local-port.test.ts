@@ -2,7 +2,7 @@ import { expect, onTestFinished, test } from 'vitest'
 import { keyFromText } from '../../src/base/key.ts'
 import { EtcdClient } from '../../src/client/etcd-client.ts'
 import { localClientOptions } from '../../src/client/local-client.ts'
-import { localPort } from '../../src/main/local-port.ts'
+import { localPort } from '../../src/recovery/local-port.ts'
 import { newMemoryServer } from '../support/memory-server.ts'
 
 const ignore = (): void => undefined

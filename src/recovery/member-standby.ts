@@ -54,7 +54,7 @@ export class MemberStandby {
       const { backup } = this.#config
       if (backup !== undefined) {
         // The backup may hold what this cluster wrote after its promotion.
-        const { refusalToFound } = await import('./backup-start.ts')
+        const { refusalToFound } = await import('./backup-seed.ts')
         const refusal = await refusalToFound(
           backup,
           { ...identity, ok: true, type: 'founded' },
