@@ -2378,6 +2378,7 @@ export interface MemberReport {
   readonly progress: readonly ProgressReport[]
   readonly holders: readonly HolderReport[]
   readonly jobs: readonly JobReport[]
+  readonly backup: BackupReport | undefined
   readonly hasSettings: boolean
   readonly watches: readonly KeyWatch[]
   readonly watchCount: number
@@ -2397,6 +2398,7 @@ export interface MemberReportInput {
   progress?: readonly ProgressReportInput[] | undefined
   holders?: readonly HolderReportInput[] | undefined
   jobs?: readonly JobReportInput[] | undefined
+  backup?: BackupReportInput | undefined
   hasSettings?: boolean | undefined
   watches?: readonly KeyWatchInput[] | undefined
   watchCount?: number | undefined
@@ -2416,6 +2418,7 @@ export function readMemberReport(reader: Reader): MemberReport {
   const progress: ProgressReport[] = []
   const holders: HolderReport[] = []
   const jobs: JobReport[] = []
+  let backup: BackupReport | undefined
   let hasSettings = false
   const watches: KeyWatch[] = []
   let watchCount = 0
@@ -2470,6 +2473,12 @@ export function readMemberReport(reader: Reader): MemberReport {
         reader.leave(outer)
         break
       }
+      case 0x72: {
+        const outer = reader.enter()
+        backup = readBackupReport(reader)
+        reader.leave(outer)
+        break
+      }
       case 0xa0:
         hasSettings = reader.bool()
         break
@@ -2500,6 +2509,7 @@ export function readMemberReport(reader: Reader): MemberReport {
     progress,
     holders,
     jobs,
+    backup,
     hasSettings,
     watches,
     watchCount,
@@ -2521,6 +2531,7 @@ export function sizeOfMemberReport(message: MemberReportInput): number {
     progress,
     holders,
     jobs,
+    backup,
     hasSettings,
     watches,
     watchCount,
@@ -2565,6 +2576,9 @@ export function sizeOfMemberReport(message: MemberReportInput): number {
   if (jobs !== undefined) {
     for (const value of jobs) size += 1 + sizeOfDelimited(sizeOfJobReport(value))
   }
+  if (backup !== undefined) {
+    size += 1 + sizeOfDelimited(sizeOfBackupReport(backup))
+  }
   if (hasSettings === true) {
     size += 2 + 1
   }
@@ -2592,6 +2606,7 @@ export function writeMemberReport(buffer: Buffer, end: number, message: MemberRe
     progress,
     holders,
     jobs,
+    backup,
     hasSettings,
     watches,
     watchCount,
@@ -2617,6 +2632,13 @@ export function writeMemberReport(buffer: Buffer, end: number, message: MemberRe
     buffer[--pos] = 1
     buffer[--pos] = 0x01
     buffer[--pos] = 0xa0
+  }
+  if (backup !== undefined) {
+    {
+      const start = writeBackupReport(buffer, pos, backup)
+      pos = writeLength(buffer, start, pos - start)
+      buffer[--pos] = 0x72
+    }
   }
   if (jobs !== undefined) {
     for (let i = jobs.length - 1; i >= 0; i--) {
@@ -2791,6 +2813,222 @@ export function encodeJobReport(message: JobReportInput): Uint8Array {
   const buffer = Buffer.allocUnsafe(size)
   return finish(buffer, writeJobReport(buffer, size, message))
 }
+
+export interface BackupReport {
+  readonly location: string
+  readonly placeId: string
+  readonly isSoleWriter: boolean
+  readonly contestedId: string
+  readonly sharers: readonly string[]
+  readonly offer: string
+  readonly listed: readonly string[]
+  readonly foundingId: string
+  readonly lagMs: number
+  readonly restorability: BackupReport_Restorability
+}
+
+export interface BackupReportInput {
+  location?: string | undefined
+  placeId?: string | undefined
+  isSoleWriter?: boolean | undefined
+  contestedId?: string | undefined
+  sharers?: readonly string[] | undefined
+  offer?: string | undefined
+  listed?: readonly string[] | undefined
+  foundingId?: string | undefined
+  lagMs?: number | undefined
+  restorability?: BackupReport_Restorability | undefined
+}
+
+export function readBackupReport(reader: Reader): BackupReport {
+  let location = ''
+  let placeId = ''
+  let isSoleWriter = false
+  let contestedId = ''
+  const sharers: string[] = []
+  let offer = ''
+  const listed: string[] = []
+  let foundingId = ''
+  let lagMs = 0
+  let restorability: BackupReport_Restorability = 0
+  while (reader.pos < reader.end) {
+    const tag = reader.tag()
+    switch (tag) {
+      case 0x0a:
+        location = reader.string()
+        break
+      case 0x12:
+        placeId = reader.string()
+        break
+      case 0x18:
+        isSoleWriter = reader.bool()
+        break
+      case 0x22:
+        contestedId = reader.string()
+        break
+      case 0x2a:
+        sharers.push(reader.string())
+        break
+      case 0x32:
+        offer = reader.string()
+        break
+      case 0x3a:
+        listed.push(reader.string())
+        break
+      case 0x42:
+        foundingId = reader.string()
+        break
+      case 0x48:
+        lagMs = reader.uint64()
+        break
+      case 0x50:
+        restorability = reader.int32()
+        break
+      default:
+        reader.skip(tag)
+    }
+  }
+  return {
+    location,
+    placeId,
+    isSoleWriter,
+    contestedId,
+    sharers,
+    offer,
+    listed,
+    foundingId,
+    lagMs,
+    restorability,
+  }
+}
+
+export function sizeOfBackupReport(message: BackupReportInput): number {
+  const {
+    location,
+    placeId,
+    isSoleWriter,
+    contestedId,
+    sharers,
+    offer,
+    listed,
+    foundingId,
+    lagMs,
+    restorability,
+  } = message
+  let size = 0
+  if (location !== undefined && location.length !== 0) {
+    size += 1 + sizeOfString(location)
+  }
+  if (placeId !== undefined && placeId.length !== 0) {
+    size += 1 + sizeOfString(placeId)
+  }
+  if (isSoleWriter === true) {
+    size += 1 + 1
+  }
+  if (contestedId !== undefined && contestedId.length !== 0) {
+    size += 1 + sizeOfString(contestedId)
+  }
+  if (sharers !== undefined) {
+    for (const value of sharers) size += 1 + sizeOfString(value)
+  }
+  if (offer !== undefined && offer.length !== 0) {
+    size += 1 + sizeOfString(offer)
+  }
+  if (listed !== undefined) {
+    for (const value of listed) size += 1 + sizeOfString(value)
+  }
+  if (foundingId !== undefined && foundingId.length !== 0) {
+    size += 1 + sizeOfString(foundingId)
+  }
+  if (lagMs !== undefined && lagMs !== 0) {
+    size += 1 + sizeOfInt(lagMs)
+  }
+  if (restorability !== undefined && restorability !== 0) {
+    size += 1 + sizeOfInt(restorability)
+  }
+  return size
+}
+
+export function writeBackupReport(buffer: Buffer, end: number, message: BackupReportInput): number {
+  const {
+    location,
+    placeId,
+    isSoleWriter,
+    contestedId,
+    sharers,
+    offer,
+    listed,
+    foundingId,
+    lagMs,
+    restorability,
+  } = message
+  let pos = end
+  if (restorability !== undefined && restorability !== 0) {
+    pos = writeInt(buffer, pos, restorability)
+    buffer[--pos] = 0x50
+  }
+  if (lagMs !== undefined && lagMs !== 0) {
+    pos = writeInt(buffer, pos, lagMs)
+    buffer[--pos] = 0x48
+  }
+  if (foundingId !== undefined && foundingId.length !== 0) {
+    pos = writeString(buffer, pos, foundingId)
+    buffer[--pos] = 0x42
+  }
+  if (listed !== undefined) {
+    for (let i = listed.length - 1; i >= 0; i--) {
+      const value = listed[i]!
+      pos = writeString(buffer, pos, value)
+      buffer[--pos] = 0x3a
+    }
+  }
+  if (offer !== undefined && offer.length !== 0) {
+    pos = writeString(buffer, pos, offer)
+    buffer[--pos] = 0x32
+  }
+  if (sharers !== undefined) {
+    for (let i = sharers.length - 1; i >= 0; i--) {
+      const value = sharers[i]!
+      pos = writeString(buffer, pos, value)
+      buffer[--pos] = 0x2a
+    }
+  }
+  if (contestedId !== undefined && contestedId.length !== 0) {
+    pos = writeString(buffer, pos, contestedId)
+    buffer[--pos] = 0x22
+  }
+  if (isSoleWriter === true) {
+    buffer[--pos] = 1
+    buffer[--pos] = 0x18
+  }
+  if (placeId !== undefined && placeId.length !== 0) {
+    pos = writeString(buffer, pos, placeId)
+    buffer[--pos] = 0x12
+  }
+  if (location !== undefined && location.length !== 0) {
+    pos = writeString(buffer, pos, location)
+    buffer[--pos] = 0x0a
+  }
+  return pos
+}
+
+export function decodeBackupReport(bytes: Uint8Array): BackupReport {
+  return readBackupReport(new Reader(bytes, LOG_NESTING_MAX))
+}
+
+export function encodeBackupReport(message: BackupReportInput): Uint8Array {
+  const size = sizeOfBackupReport(message)
+  const buffer = Buffer.allocUnsafe(size)
+  return finish(buffer, writeBackupReport(buffer, size, message))
+}
+
+export const BackupReport_Restorability = {
+  UNKNOWN: 0,
+  RESTORABLE: 1,
+  REFUSED: 2,
+} as const
+/** One of the constants, or a number that this version does not know. */
+export type BackupReport_Restorability = number
 
 export interface ProgressReport {
   readonly memberId: string

@@ -1,5 +1,6 @@
 /** One member, from start to stop. It connects the events of its parts, and ticks them. */
 
+import type { BackupReport } from '../codec/quoratepb.ts'
 import type { MemberOptions } from '../config/server-options.ts'
 import type { Commit } from '../mvcc/store.ts'
 import type { MemberId } from '../raft/types.ts'
@@ -140,6 +141,11 @@ export class MemberServer {
     this.#parts.services.standby.promoter = promoter
   }
 
+  /** Adds the state of this member's backup to its reports. */
+  reportBackupWith(report: () => BackupReport): void {
+    this.#parts.reports.backupOf = report
+  }
+
   /** Some leases have expired, and their revocation is not applied yet. */
   get hasExpiredLeases(): boolean {
     return this.#parts.leaseLoop.hasExpired
@@ -150,7 +156,7 @@ export class MemberServer {
     return this.#parts.consensus.leadership.handOver('the member stops', HAND_OVER_LIMIT_MS)
   }
 
-  /** Closes open-ended streams, so that the calls in flight can drain. */
+  /** Closes the clients' open-ended streams, so that the calls in flight can drain. */
   endStreams(): void {
     this.#parts.services.endStreams()
   }

@@ -19,6 +19,13 @@ export interface SupervisedJob {
   readonly isDue: () => boolean
   /** After a rejection, the job counts as failing until a later run clears the problem or resolves. */
   readonly run: (signal: AbortSignal, setProblem: SetProblem) => Promise<void>
+  /**
+   * Called when the member begins to stop. A job that has it gets a last run if it is due at the end,
+   * however short its turn was.
+   */
+  readonly onStopping?: () => void
+  /** Frees the job's resources after its last run. */
+  readonly onStopped?: () => Promise<void>
 }
 
 /** An aborted run may take this long to finish, such as a backup that writes its last revisions. */
@@ -52,11 +59,20 @@ export class Supervisor {
     return { name, isDue: isDue(), problem, failingMs }
   }
 
+  onStopping(): void {
+    this.#job.onStopping?.()
+  }
+
   /** Resolves when the run has ended. */
   async stop(): Promise<void> {
     clearInterval(this.#timer)
+    if (this.#job.onStopping !== undefined) {
+      if (this.#run?.abort.signal.aborted === true) await this.#run.ended
+      this.#check()
+    }
     this.#run?.abort.abort()
     await this.#run?.ended
+    await this.#job.onStopped?.()
   }
 
   #check(): void {

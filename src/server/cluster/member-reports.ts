@@ -6,7 +6,12 @@
 import { EMPTY_KEY, type Key } from '../../base/key.ts'
 import type { Clock } from '../../base/ports.ts'
 import { SLOW_SYNC_MS } from '../../client/diagnosis/facts.ts'
-import type { HolderReport, MemberReport, ReportRequest } from '../../codec/quoratepb.ts'
+import type {
+  BackupReport,
+  HolderReport,
+  MemberReport,
+  ReportRequest,
+} from '../../codec/quoratepb.ts'
 import type { KeyWatch } from '../../codec/settingspb.ts'
 import { packageVersion } from '../../config/version.ts'
 import type { LeaseHolders } from '../../lease/lease-holders.ts'
@@ -38,6 +43,8 @@ const WATCHES_MAX = 1000
 export class MemberReports {
   /** The watch service sets this; it is built later. */
   watchesOf: (key: Key, revision: number) => KeyWatch[] = () => []
+  /** The jobs of --backup-to set this. */
+  backupOf: () => BackupReport | undefined = () => undefined
   readonly #ports: MemberReportsPorts
   /** When each unreachable member was first found unreachable, on the monotonic clock. */
   #absentSinceMs: ReadonlyMap<MemberId, number> = new Map()
@@ -94,6 +101,7 @@ export class MemberReports {
       watchCount: watches.length,
       holders: leases.flatMap(({ lease, grantIndex }) => this.#holderOf(lease, grantIndex)),
       jobs: this.#ports.jobs.map(({ report }) => report),
+      backup: this.backupOf(),
     }
   }
 

@@ -135,13 +135,14 @@ export class ClientServices {
 
   /** Ends the calls that would otherwise never end. */
   endStreams(): void {
-    this.watch.stop()
+    this.watch.endClientStreams()
     this.#lease.stop()
     this.#recipes.stop()
   }
 
-  /** Stops the worker threads. */
+  /** Ends the watches of the member's own jobs, and stops the worker threads. */
   stop(): void {
+    this.watch.stop()
     this.authentication.stop()
     this.#schemaGuard.stop()
   }

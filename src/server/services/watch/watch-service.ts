@@ -38,7 +38,9 @@ export class WatchService {
   readonly #dirty = new Set<WatchCall>()
   readonly #progressTimers = new Map<WatchCall, NodeJS.Timeout>()
   #isFlushPlanned = false
-  #stopped = false
+  /** The calls of the member's own jobs, which outlast those of its clients. */
+  readonly #ownCalls = new Set<WatchCall>()
+  #admits: 'all' | 'own' | 'none' = 'all'
   /** Events sent since the start of the process. */
   sentEvents = 0
 
@@ -73,9 +75,11 @@ export class WatchService {
     responses: ResponseStream<Uint8Array>,
     client: ClientCall,
   ): void {
-    if (this.#stopped) throw etcdError('stopped')
+    const isOwn = client.identity.type === 'server'
+    if (this.#admits === 'none' || (this.#admits === 'own' && !isOwn)) throw etcdError('stopped')
     const call = new WatchCall(this.#parts, client, requests, responses)
     this.#calls.add(call)
+    if (isOwn) this.#ownCalls.add(call)
     requests.onMessage((bytes) => {
       if (!call.receive(bytes)) this.#forget(call)
     })
@@ -94,10 +98,19 @@ export class WatchService {
     for (const call of this.#calls) call.onPermissionsChanged()
   }
 
-  /** Ends all streams, so that their clients try another member, and rejects new ones. */
+  /** Ends the clients' streams, so that they try another member, and rejects new ones. */
+  endClientStreams(): void {
+    if (this.#admits === 'all') this.#admits = 'own'
+    this.#end([...this.#calls].filter((call) => !this.#ownCalls.has(call)))
+  }
+
   stop(): void {
-    this.#stopped = true
-    for (const call of this.#calls) {
+    this.#admits = 'none'
+    this.#end(this.#calls)
+  }
+
+  #end(calls: Iterable<WatchCall>): void {
+    for (const call of calls) {
       call.flush()
       call.fail(etcdError('stopped'))
       this.#forget(call)
@@ -106,6 +119,7 @@ export class WatchService {
 
   #forget(call: WatchCall): void {
     this.#calls.delete(call)
+    this.#ownCalls.delete(call)
     this.#dirty.delete(call)
     clearInterval(this.#progressTimers.get(call))
     this.#progressTimers.delete(call)
