@@ -3,20 +3,31 @@
 import { Counter, Gauge, Registry } from 'prom-client'
 import type { BackupClock, BackupStatus } from './ports.ts'
 
-/** Calls `status` at each scrape. Its first result decides whether the log's metrics exist. */
+/** Returns the metrics of a command. Calls `status` at each scrape. */
 export function backupMetrics(
   status: () => BackupStatus,
   clock: Pick<BackupClock, 'wallMs'>,
 ): Registry {
   const registry = new Registry()
+  registerBackupMetrics(registry, status, clock, status().log !== undefined)
+  return registry
+}
+
+/** While `status` returns undefined, the metrics have no values. Alerts would take 0 for a failure. */
+export function registerBackupMetrics(
+  registry: Registry,
+  status: () => BackupStatus | undefined,
+  clock: Pick<BackupClock, 'wallMs'>,
+  isContinuous: boolean,
+): void {
   const registers = [registry]
   const gauge = (name: string, help: string, read: (now: BackupStatus) => number | undefined) => {
-    const metric: Gauge = new Gauge({
-      name,
-      help,
-      registers,
-      collect: () => metric.set(read(status()) ?? 0),
-    })
+    const collect = (): void => {
+      const now = status()
+      if (now === undefined) metric.remove()
+      else metric.set(read(now) ?? 0)
+    }
+    const metric: Gauge = new Gauge({ name, help, registers, collect })
   }
   gauge(
     'quorate_backup_last_success_timestamp_seconds',
@@ -43,8 +54,9 @@ export function backupMetrics(
     help: 'The number of failed backups.',
     registers,
     collect() {
-      failures.reset()
-      failures.inc(status().failures)
+      const now = status()
+      failures.remove()
+      if (now !== undefined) failures.inc(now.failures)
     },
   })
   gauge(
@@ -52,7 +64,7 @@ export function backupMetrics(
     'The number of periods that a continuous backup cannot restore.',
     ({ log }) => log?.holes,
   )
-  if (status().log === undefined) return registry
+  if (!isContinuous) return
   gauge(
     'quorate_backup_lag_seconds',
     'The time since the continuous backup last had everything that the source had.',
@@ -63,5 +75,4 @@ export function backupMetrics(
     'The last revision that the continuous backup has stored.',
     ({ log }) => log?.revision,
   )
-  return registry
 }

@@ -14,20 +14,25 @@ import {
 } from '../server/etcd-files/etcd-restore.ts'
 import type { AddHistory } from '../server/etcd-files/etcd-state.ts'
 import type { BackupStore } from './backup-store.ts'
-import { headOf } from './chain/catalog.ts'
+import { headOf, type Catalog } from './chain/catalog.ts'
 import { noteName, type RestoreNote } from './chain/history-names.ts'
 import { usersEntry } from './chain/ledger.ts'
 import { choosePoint, type ChosenPoint } from './chain/point-choice.ts'
 import type { PointState } from './chain/point-reader.ts'
 import type { BackupTarget } from './chain/restore-plan.ts'
-import { membersOf, readNotes } from './member-notes.ts'
+import { latestNote, membersOf, readNotes, type MemberNote } from './member-notes.ts'
 
 export interface FolderRestoreOptions
   extends BackupTarget, Omit<HistoryOptions, 'file' | 'bumpRevision' | 'identityOf'> {
   /** By default, the revision is raised beyond any that clients can have seen. */
   readonly bumpRevision: number | undefined
-  /** The caller has compared the places of all members. */
-  readonly isNewestPlace?: boolean
+  /** Set if members restore by themselves, and have compared their places. */
+  readonly unattended?: {
+    /** The highest that any of those places knows of. */
+    readonly highestRevision: number
+  }
+  /** The new cluster will run beside the original, so the place is only read. */
+  readonly isCopy?: boolean | undefined
   /** Derives the new cluster's ids from its token with this suffix. */
   readonly identityOf: (tokenSuffix: string) => RestoredIdentity
 }
@@ -68,27 +73,54 @@ export async function restoreFolder(
     plan = planOf(point, found, history.checksum, options)
     const { revisionMs: _revisionMs, readUntilMs: _readUntilMs, ...state } = found
     const by = plan.exact.bumpRevision
+    // The note comes first: no cluster may start whose revisions a later restore could use again.
+    if (options.unattended !== undefined) await leaveNote(store, point, plan)
     return by === 0 ? state : bump(state, by, (records) => add(records, Infinity))
   }
   const identityOf = (): RestoredIdentity => plan?.identity ?? options.identityOf('')
   const restored = await build(read, { ...options, file, bumpRevision: 0, identityOf }, logger)
   if (!restored.ok) return restored
   assert(plan !== undefined, 'a restore reads its point')
-  const { clusterId, timeMs, sourceRevision: revision, exact } = plan
-  const earlier = headOf(point.catalog, clusterId)?.last.end.revision
-  if (earlier !== undefined) {
-    warn(
-      `this cluster has already run, up to revision ${earlier}; ` +
-        'unless this member is to join it, restore with another --initial-cluster-token',
-    )
-  }
-  if (options.isDryRun !== true && point.clusterId !== '') {
-    const parent = { ...point.history, revision, bump: exact.bumpRevision }
-    await leaveNote(store, { clusterId, timeMs, parent }).catch((error: unknown) => {
+  const notes = await readNotes(store, point.catalog.names).catch(() => [])
+  for (const text of warningsAbout(point, plan.clusterId, notes)) warn(text)
+  if (options.isDryRun !== true && options.isCopy !== true && options.unattended === undefined) {
+    await leaveNote(store, point, plan).catch((error: unknown) => {
       warn(`the new cluster's backups will not be linked to their origin: ${reasonOf(error)}`)
     })
   }
   return { ...restored, ...plan }
+}
+
+/** Returns the highest revision that a place shows to have been used. A note outlasts a lost cluster. */
+export function highestRevision({ timelines, notes }: Catalog): number {
+  const saved = timelines.map(({ last }) => last.end.revision)
+  const raised = notes.map(({ parent }) => parent.revision + parent.bump)
+  return Math.max(0, ...saved, ...raised)
+}
+
+function warningsAbout(
+  point: ChosenPoint,
+  newClusterId: string,
+  notes: readonly MemberNote[],
+): string[] {
+  const warnings: string[] = []
+  const role = latestNote(notes, point.clusterId)?.role
+  if (role === 'fenced')
+    warnings.push(
+      'this cluster was fenced for a promotion; do not start it if its standby has taken over',
+    )
+  if (role === 'standby')
+    warnings.push(
+      'this is the backup of a standby; the new cluster accepts writes, so its source must be gone',
+    )
+  const saved = headOf(point.catalog, newClusterId)?.last.end.revision
+  if (saved !== undefined || latestNote(notes, newClusterId) !== undefined) {
+    warnings.push(
+      `this cluster has already run${saved === undefined ? '' : `, up to revision ${saved}`}; ` +
+        'unless this member is to join it, restore with another --initial-cluster-token',
+    )
+  }
+  return warnings
 }
 
 async function chooseRestorePoint(
@@ -97,7 +129,7 @@ async function chooseRestorePoint(
 ): Promise<ChosenPoint> {
   const point = await choosePoint(store, options)
   const isChosen = (options.history ?? options.revision ?? options.timeMs) !== undefined
-  if (isChosen || options.isNewestPlace === true) return point
+  if (isChosen || options.unattended !== undefined) return point
   const { elsewhere } = membersOf(await readNotes(store), point.clusterId)
   if (elsewhere.length === 0) return point
   throw new Error(
@@ -114,8 +146,10 @@ function planOf(
   options: FolderRestoreOptions,
 ): RestoredState & { readonly identity: RestoredIdentity } {
   const { revision, readUntilMs, revisionMs } = state
+  // A copy must not get the id of a real restore, whose note would let it take the place over.
+  const copySuffix = options.isCopy === true ? ' copy' : ''
   const identityWith = (by: number): RestoredIdentity =>
-    options.identityOf(fingerprintOf(history.clusterId, state, digest, by))
+    options.identityOf(fingerprintOf(history.clusterId, state, digest, by) + copySuffix)
   // A member that is restored late takes the bump of the others, whose backups may have begun.
   const shared = catalog.notes.find(({ clusterId, parent }) => {
     if (parent.revision !== revision || parent.bump === 0) return false
@@ -123,7 +157,11 @@ function planOf(
     return identity.clusterId === clusterId && identity.members.length > 1
   })
   // Clients may have seen the revisions of an earlier restore, which had a bump of its own.
-  const highest = Math.max(revision, ...catalog.timelines.map(({ last }) => last.end.revision))
+  const highest = Math.max(
+    revision,
+    highestRevision(catalog),
+    options.unattended?.highestRevision ?? 0,
+  )
   const bumpRevision =
     options.bumpRevision ??
     shared?.parent.bump ??
@@ -150,7 +188,15 @@ function fingerprintOf(sourceId: string, state: PointState, digest: number, by: 
 }
 
 /** Tells the new cluster's first backup where it comes from. Every member leaves the same note. */
-async function leaveNote(store: BackupStore, note: RestoreNote): Promise<void> {
+async function leaveNote(
+  store: BackupStore,
+  { history }: ChosenPoint,
+  { clusterId, timeMs, sourceRevision, exact }: RestoredState,
+): Promise<void> {
+  // The snapshots of release 0.1.0 name no cluster.
+  if (history.clusterId === '') return
+  const parent = { ...history, revision: sourceRevision, bump: exact.bumpRevision }
+  const note: RestoreNote = { clusterId, timeMs, parent }
   const isThere = async (): Promise<boolean> => (await store.list(noteName(note))).length > 0
   try {
     if (!(await isThere())) await store.write(noteName(note), Buffer.alloc(0))

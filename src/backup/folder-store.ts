@@ -83,7 +83,7 @@ export class FolderStore implements BackupStore {
   }
 
   async store(name: string, scratchPath: string): Promise<void> {
-    await shareWithGroup(scratchPath, this.location)
+    await followFolder(scratchPath, this.location)
     await rename(scratchPath, this.locationOf(name))
     this.#sizes.delete(name)
     await syncPath(this.location)
@@ -136,11 +136,15 @@ export class FolderStore implements BackupStore {
 
 /**
  * Lets the folder's group read a file, if that group may write to the folder. Backups hold password
- * hashes, so the default mode 755 shares nothing, and neither does a sticky folder such as /tmp.
+ * hashes, so the default mode 755 shares nothing, and neither does a sticky folder such as /tmp. A
+ * file that root writes, as with `sudo quorate backup --claim`, goes to the folder's owner.
  */
-async function shareWithGroup(path: string, folder: string): Promise<void> {
-  const { mode, gid } = await stat(folder)
-  if ((mode & GROUP_RIGHTS) !== GROUP_RIGHTS || (mode & STICKY) !== 0) return
+async function followFolder(path: string, folder: string): Promise<void> {
+  const { mode, uid, gid } = await stat(folder)
+  if ((mode & STICKY) !== 0) return
+  // A mount that maps root to another user refuses this.
+  if (process.getuid?.() === 0 && uid !== 0) await chown(path, uid, gid).catch(() => undefined)
+  if ((mode & GROUP_RIGHTS) !== GROUP_RIGHTS) return
   try {
     if ((await stat(path)).gid !== gid) await chown(path, -1, gid)
     await chmod(path, 0o640)

@@ -1,11 +1,23 @@
 /**
- * Every member with --backup-to leaves a note in its place, which lists the cluster's members. Only
- * the leader writes revisions, so a place that lacks a member's note may lack the newest ones.
+ * Every member with --backup-to leaves a note in its place. The notes tell a restore which members
+ * the cluster had, whether they all wrote here, and whether the cluster may accept writes at all.
  *
  *     quorate-CLUSTER-MEMBER.member
  */
 
-import type { BackupStore } from './backup-store.ts'
+import { isNotFound } from '../storage/failure.ts'
+import type { SmallFiles, StoredFile } from './backup-store.ts'
+
+/** The settings by which a member without data recognizes the notes of its own cluster. */
+export interface Signature {
+  /** --initial-cluster-token. */
+  readonly token: string
+  /** --initial-advertise-peer-urls, as given. */
+  readonly peerUrls: readonly string[]
+}
+
+/** A `standby` follows its source, and a `fenced` cluster has been replaced by its standby. */
+export type ClusterRole = 'primary' | 'standby' | 'fenced'
 
 export interface MemberNote {
   readonly clusterId: string
@@ -14,34 +26,64 @@ export interface MemberNote {
   /** The names of the members that had started by `appliedIndex`. */
   readonly members: readonly string[]
   readonly appliedIndex: number
+  /** The notes of release 0.4.0 lack these three. */
+  readonly signature?: Signature
+  readonly role?: ClusterRole
+  readonly placeId?: string
+  /** The id in the log files of a cluster's only member, after a clean stop. No successor follows it. */
+  readonly stoppedWriter?: string
 }
 
 const NAME = /^quorate-[0-9a-f]{16}-[0-9a-f]{16}\.member$/
 
-export function writeNote(store: BackupStore, note: MemberNote): Promise<void> {
-  const name = `quorate-${note.clusterId}-${note.memberId}.member`
-  return store.write(name, Buffer.from(`${JSON.stringify(note)}\n`))
+export function memberNoteName(note: Pick<MemberNote, 'clusterId' | 'memberId'>): string {
+  return `quorate-${note.clusterId}-${note.memberId}.member`
 }
 
-export async function readNotes(store: BackupStore): Promise<MemberNote[]> {
+export function writeNote(store: SmallFiles, note: MemberNote): Promise<void> {
+  return store.write(memberNoteName(note), Buffer.from(`${JSON.stringify(note)}\n`))
+}
+
+/** `names` saves a listing, if the caller has one. */
+export async function readNotes(
+  store: SmallFiles,
+  names?: Iterable<StoredFile['name']>,
+): Promise<MemberNote[]> {
   const notes: MemberNote[] = []
-  for (const { name } of await store.list('quorate-')) {
+  for (const name of names ?? (await store.list('quorate-')).map((file) => file.name)) {
     if (!NAME.test(name)) continue
-    const note = parseNote(String(await store.read(name)))
+    const bytes = await store.read(name).catch((error: unknown) => {
+      // The leader may have pruned it since the listing.
+      if (!isNotFound(error)) throw error
+    })
+    if (bytes === undefined) continue
+    const note = parseNote(String(bytes))
     if (note === undefined) throw new Error(`${store.locationOf(name)} is damaged; remove it`)
     notes.push(note)
   }
   return notes
 }
 
-/** Returns a cluster's last known members, and those of them that do not write to this place. */
+/** Returns the note that has the latest view of a cluster. */
+export function latestNote(
+  notes: readonly MemberNote[],
+  clusterId: string,
+): MemberNote | undefined {
+  const own = notes.filter((note) => note.clusterId === clusterId)
+  return own.toSorted((a, b) => b.appliedIndex - a.appliedIndex)[0]
+}
+
+/**
+ * Returns a cluster's last known members, and those of them that do not write to this place. Only the
+ * leader writes revisions, so the place of such a member may have newer ones.
+ */
 export function membersOf(
   notes: readonly MemberNote[],
   clusterId: string,
 ): { readonly members: readonly string[]; readonly elsewhere: readonly string[] } {
-  const own = notes.filter((note) => note.clusterId === clusterId)
-  const { members = [] } = own.toSorted((a, b) => b.appliedIndex - a.appliedIndex)[0] ?? {}
-  return { members, elsewhere: members.filter((name) => !own.some((note) => note.name === name)) }
+  const { members = [] } = latestNote(notes, clusterId) ?? {}
+  const writers = notes.filter((note) => note.clusterId === clusterId).map(({ name }) => name)
+  return { members, elsewhere: members.filter((name) => !writers.includes(name)) }
 }
 
 function parseNote(text: string): MemberNote | undefined {

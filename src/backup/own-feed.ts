@@ -3,59 +3,62 @@
  * watch proves that the history continues and catches up; then the member's `RevisionTail` takes over.
  */
 
-import { MessageChannel, type MessagePort } from 'node:worker_threads'
 import { unpack } from 'msgpackr'
 import type { FeedOptions } from '../client/revision-feed.ts'
-import { callsOver, type CallPort } from './port-calls.ts'
-import { lastRecordsOf, type BackupSource, type SourceBatch } from './ports.ts'
-import type { RevisionTail, Tail } from './revision-tail.ts'
-import { SYSTEM_CLOCK } from './system-clock.ts'
+import type { Remote } from './port-calls.ts'
+import { lastRecordsOf, type BackupClock, type BackupSource, type SourceBatch } from './ports.ts'
+import type { Tail, TailCalls } from './revision-tail.ts'
 
 const TAKE_MS = 250
 
-/** `openTail` hands a port to a new `RevisionTail`. */
 export function ownFeed(
   watch: BackupSource['follow'],
-  openTail: (port: MessagePort) => void,
+  tails: Remote<TailCalls>,
+  clock: BackupClock,
 ): BackupSource['follow'] {
   return async function* (from, options) {
-    const { port1: port, port2 } = new MessageChannel()
-    openTail(port2)
-    const call = callsOver<RevisionTail>(port)
+    const id = await tails.openTail()
+    const tail = { id, tails, clock }
     try {
       for (let position = from; options.signal?.aborted !== true;) {
-        for await (const batch of followOnce(watch(position, options), call, options)) {
+        for await (const batch of followOnce(watch(position, options), tail, options)) {
           yield batch
           const records = lastRecordsOf(batch) ?? position.records
           position = { ...position, revision: batch.revision, records }
         }
       }
     } finally {
-      port.close()
+      await tails.closeTail(id)
     }
   }
+}
+
+interface OpenTail {
+  readonly id: number
+  readonly tails: Remote<TailCalls>
+  readonly clock: BackupClock
 }
 
 /** Ends when the tail has dropped revisions. */
 async function* followOnce(
   watched: AsyncIterable<SourceBatch>,
-  call: CallPort<RevisionTail>,
+  { id, tails, clock }: OpenTail,
   { signal }: FeedOptions,
 ): AsyncGenerator<SourceBatch> {
   let tailStart = Infinity
   for await (const batch of watched) {
     const [first] = batch.revisions
-    if (first && tailStart === Infinity) tailStart = (await call('take')).last
+    if (first && tailStart === Infinity) tailStart = (await tails.takeTail(id)).last
     const last = Math.min(batch.revision, tailStart)
     const revisions = batch.revisions.filter(({ revision }) => revision <= last)
-    const stamps = first ? await call('stamps', first.revision, last) : []
+    const stamps = first ? await tails.stamps(id, first.revision, last) : []
     yield { ...batch, revision: last, revisions, stamps }
     if (last === tailStart) break
   }
   for (;;) {
-    await SYSTEM_CLOCK.sleep(TAKE_MS, signal)
+    await clock.sleep(TAKE_MS, signal)
     if (signal?.aborted === true) return
-    const tail = await call('take')
+    const tail = await tails.takeTail(id)
     if (tail.start !== tailStart) return
     tailStart = tail.last
     yield batchOf(tail)

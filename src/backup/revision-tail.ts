@@ -26,8 +26,62 @@ export interface Tail {
 /** A backup that falls further behind catches up with a watch. */
 const MAX_BYTES = 16 * 1024 * 1024
 
-export class RevisionTail {
-  readonly #state: Pick<AppliedState, 'store' | 'stamps' | 'leases'>
+/** Each feed has a tail of its own: a new history's recorder starts before the old one has ended. */
+export interface TailCalls {
+  /** Returns the id for the other calls. */
+  openTail(): number
+  takeTail(id: number): Tail
+  stamps(id: number, first: number, last: number): StampRun[]
+  closeTail(id: number): void
+}
+
+type TailState = Pick<AppliedState, 'store' | 'stamps' | 'leases'>
+
+export class RevisionTails implements TailCalls {
+  readonly #state: TailState
+  readonly #tails = new Map<number, RevisionTail>()
+  #lastId = 0
+
+  constructor(state: TailState) {
+    this.#state = state
+  }
+
+  onCommit(commit: Commit): void {
+    if (this.#tails.size === 0) return
+    for (const tail of this.#tails.values()) tail.onCommit(commit)
+  }
+
+  openTail(): number {
+    this.#tails.set(++this.#lastId, new RevisionTail(this.#state))
+    return this.#lastId
+  }
+
+  takeTail(id: number): Tail {
+    return this.#tailOf(id).take()
+  }
+
+  stamps(id: number, first: number, last: number): StampRun[] {
+    return this.#tailOf(id).stamps(first, last)
+  }
+
+  closeTail(id: number): void {
+    this.#tails.delete(id)
+  }
+
+  /** Drops the tails of a thread that has ended. */
+  clear(): void {
+    this.#tails.clear()
+  }
+
+  #tailOf(id: number): RevisionTail {
+    const tail = this.#tails.get(id)
+    if (tail === undefined) throw new Error('the feed of revisions has been closed')
+    return tail
+  }
+}
+
+class RevisionTail {
+  readonly #state: TailState
   readonly #leases = new Set<bigint>()
   readonly #output = new PackBuffer((length) => new ArrayBuffer(length))
   /** Takes all bytes at once, because V8 copies a record into shared memory byte by byte. */
@@ -36,7 +90,7 @@ export class RevisionTail {
   #start = 0
   #last = 0
 
-  constructor(state: Pick<AppliedState, 'store' | 'stamps' | 'leases'>) {
+  constructor(state: TailState) {
     this.#state = state
   }
 
@@ -61,7 +115,9 @@ export class RevisionTail {
     // A snapshot from the leader, or a bump, changes the revision without a commit.
     const { currentRevision } = this.#state.store
     if (currentRevision !== this.#last) this.#restart(currentRevision)
-    const [start, last, lastAt] = [this.#start, this.#last, this.#lastAt]
+    const start = this.#start
+    const last = this.#last
+    const lastAt = this.#lastAt
     this.#shared.size = 0
     this.#shared.append(this.#output.bytes)
     const { bytes } = this.#shared

@@ -192,7 +192,7 @@ export class EmbeddedMember {
       ownsProcess: false,
       keepsAlive: !isInMemory,
       pause: this.#pause,
-      ...(isInMemory && { prepareIfVacant: undefined }),
+      ...(isInMemory && { prepareIfVacant: undefined, memberFolder: undefined }),
       openStorage: (onFatal: (error: Error) => void) => this.#disk.open(onFatal),
     }
     if (hasPeerPort) return own

@@ -40,10 +40,13 @@ const refuse: OnConnection = (socket) => void socket.destroy()
 export class Addresses {
   /** The settings, with each port 0 replaced by the bound port. */
   readonly config: Config
+  /** The settings as given. */
+  readonly asked: Config
   /** The listeners that have not been handed over yet, by address. */
   readonly #servers: Map<string, Server>
 
-  private constructor(config: Config, servers: Map<string, Server>) {
+  private constructor(asked: Config, config: Config, servers: Map<string, Server>) {
+    this.asked = asked
     this.config = config
     this.#servers = servers
   }
@@ -73,7 +76,7 @@ export class Addresses {
       }
       bound = { ...bound, [name]: urls }
     }
-    return { ok: true, addresses: new Addresses(advertised(bound), servers) }
+    return { ok: true, addresses: new Addresses(config, advertised(bound), servers) }
   }
 
   /**

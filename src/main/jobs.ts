@@ -2,17 +2,25 @@
 
 import { Gauge } from 'prom-client'
 import type { JobReport } from '../codec/quoratepb.ts'
-import type { Config } from '../config/config.ts'
 import type { Log } from '../server/monitoring/logger.ts'
 import type { MemberServer } from '../server/server.ts'
 import { Supervisor, type SupervisedJob } from '../server/supervisor.ts'
+import type { Addresses } from './addresses.ts'
+import type { Surroundings } from './surroundings.ts'
 
 /** Starts the jobs that the settings ask for, and shows them in the metrics and to other members. */
-export async function startJobs(server: MemberServer, config: Config, log: Log): Promise<void> {
+export async function startJobs(
+  server: MemberServer,
+  { config, asked }: Addresses,
+  surroundings: Surroundings,
+  log: Log,
+): Promise<void> {
   const jobs: SupervisedJob[] = []
   if (config.backup !== undefined) {
-    const { backupJobs } = await import('../recovery/backup-jobs.ts')
-    jobs.push(...backupJobs(server, config.backup, log.logger('backup')))
+    const { threadedBackupJobs } = await import('./backup-thread.ts')
+    const memberFolder = await surroundings.memberFolder?.()
+    const member = { server, config, asked, memberFolder }
+    jobs.push(...threadedBackupJobs(member, config.backup, log.logger('backup')))
   }
   if (config.standbyOf !== undefined) {
     const { MemberStandby } = await import('../recovery/member-standby.ts')

@@ -14,7 +14,11 @@ import {
   type BootstrapResult,
   type OpenedStorage,
 } from '../server/bootstrap/bootstrap.ts'
-import { isStillNew, restoredHashOf } from '../server/bootstrap/founding-witness.ts'
+import {
+  isStillNew,
+  restoredHashOf,
+  type FoundingWitness,
+} from '../server/bootstrap/founding-witness.ts'
 import { identityBySettings } from '../server/bootstrap/origin.ts'
 import { PeerGateway } from '../server/cluster/peer-gateway.ts'
 import type { Log } from '../server/monitoring/logger.ts'
@@ -23,11 +27,11 @@ import { ProcessMetrics } from '../server/monitoring/process-metrics.ts'
 import { MemberServer } from '../server/server.ts'
 import { JOB_STOP_MS } from '../server/supervisor.ts'
 import { delay } from '../server/turn.ts'
+import { OriginSearch } from '../recovery/origin-search.ts'
 import { Addresses } from './addresses.ts'
 import { clientApi } from './client-api.ts'
 import { ClientSockets } from './client-sockets.ts'
 import type { DnsSockets } from './dns-sockets.ts'
-import { OriginSearch } from './origin-search.ts'
 import { StartupProbes } from './startup-probes.ts'
 import { realSurroundings, type Surroundings } from './surroundings.ts'
 
@@ -110,7 +114,7 @@ export class RunningServer {
     const checkpoint = attempt.recoveredCheckpoint
     if (started.ok || started.code !== 'ERR_CLUSTER' || checkpoint === undefined) return started
     if (!config.rejoinAfterLoss || surroundings.newcomers === undefined) return started
-    const { setAsideIfReplaced } = await import('./replaced-member.ts')
+    const { setAsideIfReplaced } = await import('../recovery/replaced-member.ts')
     const isEmpty = await setAsideIfReplaced(config, checkpoint, surroundings, log.logger('server'))
     return isEmpty ? new StartAttempt(log, events, surroundings).run(config) : started
   }
@@ -142,11 +146,12 @@ export class RunningServer {
   }
 
   async #stop(handsOver: boolean): Promise<void> {
-    const jobsEnded = stopJobs(this.server)
+    for (const job of this.server.jobs) job.onStopping()
     const hasSuccessor = handsOver && (await this.server.handOver())
-    await jobsEnded
     this.server.endStreams()
     await this.#closeSockets(DRAIN_LIMIT_MS)
+    // The backup ends after the last write that a client was told of.
+    await stopJobs(this.server)
     // Another stopping leader may have chosen this member in the meantime.
     if (hasSuccessor) await this.server.handOver()
     await this.server.stop()
@@ -170,7 +175,6 @@ class StartAttempt {
   readonly #log: Log
   readonly #events: ServerEvents
   readonly #surroundings: Surroundings
-  readonly #search: OriginSearch
   /** One for each open resource, in the order of opening. */
   #closers: (() => Promise<void>)[] = []
   /** Resolves when an event, not a failed step, ends the start. */
@@ -183,7 +187,6 @@ class StartAttempt {
     this.#log = log
     this.#events = events
     this.#surroundings = surroundings
-    this.#search = new OriginSearch(surroundings, log.logger('server'))
     this.#interrupted = new Promise((resolve) => {
       this.#interrupt = (code, message) => resolve({ ok: false, code, message })
     })
@@ -211,10 +214,11 @@ class StartAttempt {
       probes.close()
       return addresses.release()
     }
-    this.#closers = [release, () => this.#search.close()]
+    const search = this.#searchAt(addresses)
+    this.#closers = [release, () => search.close()]
     // A seed needs a vacant directory, and so does a restore by hand after a refusal.
     if (hasJobs(config) && (await this.#surroundings.prepareIfVacant?.())) {
-      const origin = await this.#search.find(addresses)
+      const origin = await search.find()
       if (!origin.ok) return { ...origin, code: 'ERR_CLUSTER' }
       if (this.#isOver) return this.#interrupted
     }
@@ -223,27 +227,27 @@ class StartAttempt {
     const { storage } = opened
     this.recoveredCheckpoint = storage.recoveredCheckpoint
     this.#closers.push(() => closeStorage(storage))
-    const booted = await this.#bootstrap(addresses, storage)
+    const booted = await this.#bootstrap(config, search, storage)
     if (!booted.ok) return { ...booted, code: 'ERR_CLUSTER' }
     const { checkpoint, raw } = booted.member
     const { clusterId } = checkpoint
-    const { witness } = this.#search
+    const { witness } = search
     const restoredHash = restoredHashOf(checkpoint)
     witness.watch(() => ({ clusterId, restoredHash, isNew: isStillNew(checkpoint, raw.status()) }))
-    await this.#search.close()
+    await search.close()
     const gateway = new PeerGateway()
     const observer = new PeerMetrics(checkpoint.memberId)
     const local = { identity: checkpoint, config, addresses, gateway, witness, observer }
     const peers = await this.#surroundings.openTransport(local)
     if (!peers.ok) return { ...peers, code: 'EADDRINUSE' }
     this.#closers.push(() => peers.transport.stop())
-    const difference = await this.#search.compareRestores(checkpoint)
+    const difference = await search.compareRestores(checkpoint)
     if (difference !== undefined) return { ok: false, code: 'ERR_CLUSTER', message: difference }
     if (this.#isOver) return this.#interrupted
     const server = new MemberServer(
       storage,
       booted.member,
-      this.#serverOptions(config, peers.transport),
+      this.#serverOptions(config, peers.transport, witness),
     )
     // From here on the member closes its transport and its disk.
     const stop = (): Promise<void> =>
@@ -290,7 +294,7 @@ class StartAttempt {
       return { ok: false, code: 'ERR_CLUSTER', message: NO_STANDBY }
     }
     if (hasJobs(config)) {
-      await (await import('./jobs.ts')).startJobs(server, config, log)
+      await (await import('./jobs.ts')).startJobs(server, addresses, this.#surroundings, log)
       // An interrupted start has already closed everything else.
       if (this.#isOver) await stopJobs(server)
     }
@@ -305,11 +309,28 @@ class StartAttempt {
     this.#events.onFatal(error)
   }
 
-  #bootstrap(addresses: Addresses, storage: OpenedStorage): Promise<BootstrapResult> {
+  #searchAt(addresses: Addresses): OriginSearch {
+    const { query, resolve, newcomers } = this.#surroundings
+    return new OriginSearch(addresses.config, {
+      query,
+      resolve,
+      newcomers: newcomers && {
+        ask: newcomers.ask,
+        listen: (answer) => newcomers.listenForNewcomers(addresses, answer),
+      },
+      backup: async () => (await import('./backup-ports.ts')).backupPorts(addresses.asked),
+      logger: this.#log.logger('server'),
+    })
+  }
+
+  #bootstrap(
+    config: Config,
+    search: OriginSearch,
+    storage: OpenedStorage,
+  ): Promise<BootstrapResult> {
     const { query, clock, random } = this.#surroundings
-    const { config } = addresses
     return bootstrap(storage, {
-      origin: () => this.#search.find(addresses),
+      origin: () => search.find(),
       // A member that may rejoin need not have the ids that its settings derive.
       expected: config.rejoinAfterLoss ? undefined : identityBySettings(config),
       discovers: config.discovery !== undefined,
@@ -324,7 +345,7 @@ class StartAttempt {
     })
   }
 
-  #serverOptions(config: Config, transport: Transport): MemberOptions {
+  #serverOptions(config: Config, transport: Transport, witness: FoundingWitness): MemberOptions {
     const { clock, ageClock, wallMs, random, pause, ownsProcess } = this.#surroundings
     return {
       ...config,
@@ -343,7 +364,7 @@ class StartAttempt {
         else this.#interrupt('ERR_CLUSTER', REMOVED)
       },
       onForeign: () => {
-        this.#interrupt('ERR_CLUSTER', this.#search.witness.isNew ? FOREIGN_FOUNDERS : FOREIGN)
+        this.#interrupt('ERR_CLUSTER', witness.isNew ? FOREIGN_FOUNDERS : FOREIGN)
       },
     }
   }

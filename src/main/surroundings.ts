@@ -29,7 +29,7 @@ import type { Config } from '../config/config.ts'
 import type { Log } from '../server/monitoring/logger.ts'
 import type { PeerMetrics } from '../server/monitoring/peer-metrics.ts'
 import type { Pause } from './pause.ts'
-import { findDataPlace, holdsMember } from '../server/etcd-files/data-place.ts'
+import { findDataPlace, holdsMember, memberFolderIn } from '../server/etcd-files/data-place.ts'
 import type { StorageFailure } from '../storage/failure.ts'
 
 export interface Surroundings {
@@ -51,6 +51,8 @@ export interface Surroundings {
    * search for the cluster needs. Undefined without a directory.
    */
   readonly prepareIfVacant: (() => Promise<boolean>) | undefined
+  /** Returns the folder of an opened member, for its own small files. Undefined without a directory. */
+  readonly memberFolder: (() => Promise<string>) | undefined
   readonly openStorage: (onFatal: (error: Error) => void) => Promise<StorageResult>
   readonly openTransport: (local: LocalMember) => Promise<OpenedTransport>
   /** Asks the member at a peer URL to describe its cluster. */
@@ -102,6 +104,7 @@ export function realSurroundings(config: Config, log: Log): Surroundings {
     keepsAlive: true,
     prepareIfVacant: async () =>
       !(await holdsMember(config.dataDirectory)) && !(await makeCertificates(config, log)),
+    memberFolder: () => memberFolderIn(config.dataDirectory),
     openStorage: (onFatal) => openStorage(config, log, onFatal),
     openTransport: (local) => listenForPeers(local, dialer, log),
     query: (url, timeoutMs) => askForCluster(url, timeoutMs, dialer),

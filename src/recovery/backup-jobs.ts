@@ -1,137 +1,255 @@
-/** --backup-to: the leader's backup, which runs in a thread, and every member's note in its place. */
+/**
+ * The two supervised jobs of --backup-to: every member's check of its place, and the leader's backup.
+ * They run on the main thread, and only start, watch and stop a `MemberBackup`.
+ */
 
-import { once } from 'node:events'
-import { Worker, type MessagePort } from 'node:worker_threads'
-import { backupMetrics } from '../backup/backup-metrics.ts'
-import type { BackupStore } from '../backup/backup-store.ts'
-import type { WorkerMessage } from '../backup/backup-worker.ts'
-import { writeNote } from '../backup/member-notes.ts'
-import { memberPolls } from '../backup/member-polls.ts'
-import { answerCalls } from '../backup/port-calls.ts'
+import { Gauge } from 'prom-client'
+import { registerBackupMetrics } from '../backup/backup-metrics.ts'
+import type { Remote } from '../backup/port-calls.ts'
 import type { BackupStatus } from '../backup/ports.ts'
-import { RevisionTail } from '../backup/revision-tail.ts'
-import { openBackupStore } from '../backup/store-opening.ts'
+import { RevisionTails } from '../backup/revision-tail.ts'
 import type { Logger } from '../base/ports.ts'
+import {
+  BackupReport_Restorability as Restorability,
+  type BackupReport,
+} from '../codec/quoratepb.ts'
 import type { BackupSettings } from '../config/backup-settings.ts'
 import type { MemberServer } from '../server/server.ts'
 import { JOB_STOP_MS, type SetProblem, type SupervisedJob } from '../server/supervisor.ts'
-import { localPort } from './local-port.ts'
+import { delay } from '../server/turn.ts'
+import type { LeaderStatus } from './leader-backup.ts'
+import type { MemberBackup } from './member-backup.ts'
+import { memberCalls, type MemberSettings } from './member-calls.ts'
+import type { CheckResult } from './place-keeper.ts'
+import { locationKeyOf } from './place-memory.ts'
+import { versionOf, type MemberCalls } from './ports.ts'
 
-/** A backup that is this far behind is failing, even without an error: a write may hang. */
-const LONGEST_LAG_MS = 60_000
-/** Writing the note again shows a follower's expired credentials before it leads. */
-const NOTE_MS = 3_600_000
+/** Starts a `MemberBackup` that asks these calls about its member. */
+export type StartBackup = (member: MemberCalls) => RunningBackup
 
-export function backupJobs(
-  server: MemberServer,
-  settings: BackupSettings,
-  logger: Logger,
-): SupervisedJob[] {
-  return [new LeaderBackup(server, settings, logger), noteJob(server, settings)]
+export interface RunningBackup {
+  /** The calls reject once it has crashed or has been killed. */
+  readonly calls: Remote<MemberBackup>
+  /** Resolves when it has crashed or has been killed. */
+  readonly ended: Promise<void>
+  kill(): void
 }
 
-class LeaderBackup implements SupervisedJob {
-  readonly name = 'backup'
-  readonly #server: MemberServer
-  readonly #settings: BackupSettings
-  readonly #logger: Logger
-  readonly #accept: (port: MessagePort) => void
-  #tails: readonly RevisionTail[] = []
-  #status: BackupStatus
+export interface BackupJobParts extends MemberSettings {
+  readonly server: MemberServer
+  readonly settings: BackupSettings
+  readonly start: StartBackup
+  readonly logger: Logger
+}
+
+/** A backup or a check that takes this long is failing, even without an error: a call may hang. */
+const LONGEST_LAG_MS = 60_000
+const STATUS_MS = 500
+/** Leaves the supervisor time to end the job. */
+const KILL_AFTER_MS = JOB_STOP_MS - 200
+const CHECKING = { kind: 'checking' } as const
+
+export function backupJobs(parts: BackupJobParts): SupervisedJob[] {
+  const jobs = new BackupJobs(parts)
+  return [jobs.backup, jobs.check]
+}
+
+class BackupJobs {
+  readonly backup: SupervisedJob = {
+    name: 'backup',
+    isDue: () => this.#isWriter(),
+    run: (signal, setProblem) => this.#lead(signal, setProblem),
+    onStopping: () => {
+      this.#phase = 'stopping'
+      this.#isWriter()
+    },
+    onStopped: () => this.#close(),
+  }
+
+  readonly check: SupervisedJob = {
+    name: 'backup-check',
+    isDue: () => this.#isCheckDue(),
+    run: (signal, setProblem) => this.#checkPlace(signal, setProblem),
+  }
+
+  readonly #parts: BackupJobParts
+  readonly #tails: RevisionTails
+  readonly #member: MemberCalls
+  #running: RunningBackup | undefined
+  /** A member that leads while it stops becomes `finishing`, and saves what it has acknowledged. */
+  #phase: 'serving' | 'stopping' | 'finishing' | 'stopped' = 'serving'
+  #checked: CheckResult | undefined
+  /** The facts at the last good check, and the time of the next. */
+  #nextCheck = { version: '', atMs: 0 }
+  #leader: LeaderStatus | undefined
+  /** The Unix time at which this member's turn as the writer began. */
+  #leadingSinceMs = 0
   #hasCrashed = false
 
-  constructor(server: MemberServer, settings: BackupSettings, logger: Logger) {
-    this.#server = server
-    this.#settings = settings
-    this.#logger = logger
-    this.#accept = localPort(server, logger)
-    server.view.onCommit((commit) => {
-      for (const tail of this.#tails) tail.onCommit(commit)
+  constructor(parts: BackupJobParts) {
+    const { server } = parts
+    this.#parts = parts
+    this.#tails = new RevisionTails(server.view.applier)
+    this.#member = memberCalls({ ...parts, tails: this.#tails, isWriter: () => this.#isWriter() })
+    server.view.onCommit((commit) => this.#tails.onCommit(commit))
+    server.reportBackupWith(() => this.#report())
+    this.#registerMetrics()
+  }
+
+  #isWriter(): boolean {
+    const { isLeading } = this.#parts.server
+    if (isLeading && this.#phase === 'stopping') this.#phase = 'finishing'
+    return isLeading || this.#phase === 'finishing'
+  }
+
+  #isCheckDue(): boolean {
+    const { version, atMs } = this.#nextCheck
+    return this.#nowMs() >= atMs || version !== versionOf(this.#member.facts())
+  }
+
+  async #checkPlace(signal: AbortSignal, setProblem: SetProblem): Promise<void> {
+    const { location } = this.#parts.settings
+    const aborted = new Promise<undefined>((resolve) => {
+      signal.addEventListener('abort', () => resolve(undefined))
     })
-    this.#status = this.#firstStatus()
-    // Followers have no values, which alerts would take for a backup that has stopped.
-    for (const metric of backupMetrics(() => this.#status, server.view).getMetricsAsArray()) {
-      const own = metric as unknown as { get(): Promise<object> }
-      const get = own.get.bind(own)
-      own.get = async () => ({ ...(await get()), ...(!this.isDue() && { values: [] }) })
-      server.metrics.registry.registerMetric(own as never)
+    // It stays due until it succeeds.
+    this.#nextCheck = { version: '', atMs: 0 }
+    while (!signal.aborted) {
+      const version = versionOf(this.#member.facts())
+      const hung = setTimeout(() => setProblem(`${location} does not respond`), LONGEST_LAG_MS)
+      const checking = Promise.race([this.#backup().calls.check(), aborted])
+      const result = await checking.finally(() => clearTimeout(hung))
+      if (result === undefined) return
+      this.#checked = result
+      if (result.state.kind === 'failing') throw new Error(result.state.reason)
+      if (result.state.kind !== 'pending') {
+        this.#nextCheck = { version, atMs: this.#nowMs() + result.pauseMs }
+        return
+      }
+      await delay(result.pauseMs)
     }
   }
 
-  readonly isDue = (): boolean => this.#server.isLeading
-
-  readonly run = async (signal: AbortSignal, setProblem: SetProblem): Promise<void> => {
-    const { applier, clock } = this.#server.view
-    // This is the file's name after the build.
-    const url = new URL('./backup-worker.js', import.meta.url)
-    const worker = new Worker(url, { workerData: this.#settings, execArgv: [] })
-    this.#status = this.#firstStatus()
-    worker.on('message', (message: WorkerMessage) => this.#onMessage(message))
+  async #lead(signal: AbortSignal, setProblem: SetProblem): Promise<void> {
+    const { server, logger } = this.#parts
+    const running = this.#backup()
+    this.#leader = undefined
+    this.#leadingSinceMs = server.view.wallMs()
     // A thread that crashes again and again must not look healthy in between.
-    const healthyFromMs = clock.nowMs() + (this.#hasCrashed ? LONGEST_LAG_MS : 0)
-    const check = (): void => {
-      if (clock.nowMs() >= healthyFromMs) setProblem(this.#problem())
+    const healthyFromMs = this.#nowMs() + (this.#hasCrashed ? LONGEST_LAG_MS : 0)
+    let isAsking = false
+    const refresh = (): void => {
+      if (this.#nowMs() >= healthyFromMs) setProblem(this.#problem())
+      if (isAsking) return
+      isAsking = true
+      void running.calls
+        .leaderStatus()
+        .then((status) => (this.#leader = status ?? this.#leader))
+        // `lead` reports a crash.
+        .catch(() => undefined)
+        .finally(() => (isAsking = false))
     }
-    const timers = [setInterval(check, 1000)]
+    const timers = [setInterval(refresh, STATUS_MS)]
+    const leading = running.calls.lead()
     signal.addEventListener('abort', () => {
-      worker.postMessage(applier.store.currentRevision, [])
-      timers.push(setTimeout(() => void worker.terminate(), JOB_STOP_MS).unref())
+      running.calls.stopLeading().catch(() => undefined)
+      timers.push(setTimeout(() => running.kill(), KILL_AFTER_MS))
     })
-    await once(worker, 'exit').finally(() => {
+    try {
+      const unsaved = await leading.catch((error: unknown) => {
+        if (!signal.aborted) throw error
+        // A snapshot in progress may outlast the limit, although the log is complete.
+        const log = this.#leader?.backup?.log
+        return log === undefined ? 'it did not finish in time' : log.unsaved
+      })
+      if (unsaved !== undefined)
+        logger.warn(`the backup has stopped, and is incomplete: ${unsaved}`)
+    } finally {
       for (const timer of timers) clearTimeout(timer)
       this.#hasCrashed = !signal.aborted
+    }
+  }
+
+  /** Starts another if the last one has ended. */
+  #backup(): RunningBackup {
+    if (this.#running !== undefined) return this.#running
+    if (this.#phase === 'stopped') throw new Error('the member has stopped')
+    const running = this.#parts.start(this.#member)
+    this.#running = running
+    void running.ended.then(() => {
+      this.#running = undefined
+      this.#tails.clear()
+      // The next one knows nothing about the place.
+      this.#nextCheck = { version: '', atMs: 0 }
     })
-    if (!signal.aborted) throw new Error("the backup's thread has ended")
+    return running
   }
 
-  #firstStatus(): BackupStatus {
-    const safeUntilMs = this.#server.view.wallMs()
+  async #close(): Promise<void> {
+    this.#phase = 'stopped'
+    this.#running?.kill()
+    await this.#running?.ended
+  }
+
+  #status(): BackupStatus {
+    const { everyMs } = this.#parts.settings
+    const safeUntilMs = this.#leadingSinceMs || this.#parts.server.view.wallMs()
     const log = { safeUntilMs, revision: 0, holes: 0, problems: [], unsaved: undefined }
-    return { everyMs: this.#settings.everyMs, snapshot: undefined, failures: 0, log }
+    return this.#leader?.backup ?? { everyMs, snapshot: undefined, failures: 0, log }
   }
 
-  #onMessage(message: WorkerMessage): void {
-    if (message.type === 'connection') this.#accept(message.port)
-    else if (message.type === 'status') this.#status = message.status
-    else if (message.type === 'report')
-      this.#logger[message.isFailure ? 'warn' : 'info'](message.text)
-    else if (message.type === 'polls')
-      answerCalls(message.port, memberPolls(this.#server.view.applier))
-    else this.#addTail(message.port)
-  }
-
-  #addTail(port: MessagePort): void {
-    const tail = new RevisionTail(this.#server.view.applier)
-    answerCalls(port, tail)
-    this.#tails = [...this.#tails, tail]
-    port.on('close', () => (this.#tails = this.#tails.filter((other) => other !== tail)))
+  #lagMs(): number {
+    return Math.max(0, this.#parts.server.view.wallMs() - (this.#status().log?.safeUntilMs ?? 0))
   }
 
   #problem(): string | undefined {
-    const { problems = [], safeUntilMs = 0 } = this.#status.log ?? {}
-    const isLate = this.#server.view.wallMs() - safeUntilMs > LONGEST_LAG_MS
-    return problems[0] ?? (isLate ? 'it is more than a minute behind' : undefined)
+    const isLate = this.#lagMs() > LONGEST_LAG_MS
+    return this.#leader?.problem ?? (isLate ? 'it is more than a minute behind' : undefined)
   }
-}
 
-/** Writes the note at the start, whenever the members change, and once an hour. */
-function noteJob({ view, identity }: MemberServer, settings: BackupSettings): SupervisedJob {
-  const { applier, clock } = view
-  const { clusterId, memberId } = identity
-  const started = () => applier.membership.members.filter(({ clientUrls }) => clientUrls.length > 0)
-  const version = (): string =>
-    [Math.floor(clock.nowMs() / NOTE_MS), ...started().map(({ id }) => id)].join()
-  let written = ''
-  let store: BackupStore | undefined
-  const run = async (): Promise<void> => {
-    const [writing, { appliedIndex }] = [version(), applier]
-    const members = started()
-      .map((member) => member.name)
-      .sort()
-    const name = applier.membership.get(memberId)?.name ?? ''
-    store ??= await openBackupStore(settings.location, settings)
-    await writeNote(store, { clusterId, memberId, name, members, appliedIndex })
-    written = writing
+  /** A place that the leader cannot use counts against a restore, whatever the last answer was. */
+  #restorability(): Restorability {
+    if (!this.#isWriter()) return Restorability.UNKNOWN
+    const { kind } = this.#leader?.verdict ?? CHECKING
+    if (kind === 'refused' || this.#checked?.state.kind === 'failing') return Restorability.REFUSED
+    return kind === 'restorable' ? Restorability.RESTORABLE : Restorability.UNKNOWN
   }
-  return { name: 'backup-check', isDue: () => written !== version(), run }
+
+  #report(): BackupReport {
+    const { settings, restart } = this.#parts
+    const { state, isSoleWriter = false, contestedId = '' } = this.#checked ?? {}
+    const { placeId = '', sharers = [], offer = '' } = state?.kind === 'ready' ? state : {}
+    return {
+      location: locationKeyOf(settings),
+      placeId,
+      isSoleWriter,
+      contestedId,
+      sharers: [...sharers],
+      offer,
+      listed: [...(restart?.listed ?? [])],
+      foundingId: restart?.foundingId ?? '',
+      lagMs: this.#isWriter() ? Math.round(this.#lagMs()) : 0,
+      restorability: this.#restorability(),
+    }
+  }
+
+  #registerMetrics(): void {
+    const { view, metrics } = this.#parts.server
+    const status = (): BackupStatus | undefined => (this.#isWriter() ? this.#status() : undefined)
+    registerBackupMetrics(metrics.registry, status, view, true)
+    const restorable: Gauge = new Gauge({
+      name: 'quorate_backup_restorable',
+      help: 'Whether a restore from the backup would work now. Only the leader has it, once it knows.',
+      registers: [metrics.registry],
+      collect: () => {
+        const restorability = this.#restorability()
+        if (restorability === Restorability.UNKNOWN) restorable.remove()
+        else restorable.set(Number(restorability === Restorability.RESTORABLE))
+      },
+    })
+  }
+
+  #nowMs(): number {
+    return this.#parts.server.view.clock.nowMs()
+  }
 }

@@ -11,7 +11,6 @@ import { localClientOptions } from '../client/local-client.ts'
 import type { Config } from '../config/config.ts'
 import { GRPC_OVERHEAD_BYTES } from '../config/server-options.ts'
 import type { StandbySettings } from '../config/standby-settings.ts'
-import type { QueryCluster } from '../server/bootstrap/origin.ts'
 import type { Seed } from '../server/bootstrap/seed.ts'
 import type { RestoredIdentity } from '../server/etcd-files/etcd-restore.ts'
 import type { MemberServer } from '../server/server.ts'
@@ -24,6 +23,7 @@ import { BrokenStandby } from '../standby/comparison.ts'
 import { Follower } from '../standby/follower.ts'
 import type { StandbyPorts } from '../standby/ports.ts'
 import { runPromotionStep } from '../standby/promotion-steps.ts'
+import type { StartParts } from './backup-seed.ts'
 import { localPort } from './local-port.ts'
 
 const OFFER = 'standby'
@@ -41,25 +41,22 @@ export class MemberStandby {
     this.#logger = logger
     const context = tls && clientContext(tls.caFile, tls.certFile, tls.keyFile, logger)
     this.#from = {
-      ...{ endpoints, user, dialTimeoutMs: 2000, callTimeoutMs: 5000 },
+      endpoints,
+      user,
+      dialTimeoutMs: 2000,
+      callTimeoutMs: 5000,
       tls: context && { context, rejectUnauthorized: true },
       flagNames: { endpoints: '--standby-of', prefix: '--standby-' },
     }
   }
 
   /** The first member copies the source once all are empty, and waits for it as long as it takes. */
-  seed(signal: AbortSignal, query: QueryCluster): Seed {
+  seed(signal: AbortSignal, backup: StartParts | undefined): Seed {
     const fill: Seed['fill'] = async (identityOf) => {
       const identity = identityOf(randomUUID())
-      const { backup } = this.#config
       if (backup !== undefined) {
-        // The backup may hold what this cluster wrote after its promotion.
-        const { refusalToFound } = await import('./backup-seed.ts')
-        const refusal = await refusalToFound(
-          backup,
-          { ...identity, ok: true, type: 'founded' },
-          query,
-        )
+        const { refusalToFollow } = await import('./founding-check.ts')
+        const refusal = await refusalToFollow(backup)
         if (refusal !== undefined) return refusal
       }
       for (let logged = ''; !signal.aborted; await REAL_TIME.sleep(CREATION_RETRY_MS, signal)) {
@@ -75,7 +72,8 @@ export class MemberStandby {
     }
     const choose: Seed['choose'] = (offers) =>
       [...offers.values()].every((offer) => offer === OFFER) ? [...offers.keys()][0] : undefined
-    return { offer: OFFER, mayFoundEmpty: false, choose, fill }
+    const awaited = 'all members to have --standby-of'
+    return { offer: OFFER, mayFoundEmpty: false, awaited, look: () => undefined, choose, fill }
   }
 
   job(server: MemberServer): SupervisedJob {
@@ -104,7 +102,8 @@ export class MemberStandby {
 
   async #create(identity: RestoredIdentity, signal: AbortSignal): Promise<string | undefined> {
     const { dataDirectory, walDirectory } = this.#config
-    const [from, logger] = [this.#from, this.#logger]
+    const from = this.#from
+    const logger = this.#logger
     const { fences } = await withClient(from, (client) => sourceOver(client, from).position())
     if (fences.length > 0) {
       throw new Error(

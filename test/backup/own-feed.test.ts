@@ -1,5 +1,6 @@
 /** The feed of a member's own backup, against an in-memory member and the client's watch. */
 
+import { MessageChannel } from 'node:worker_threads'
 import { expect, onTestFinished, test } from 'vitest'
 import {
   decodeLog,
@@ -8,10 +9,11 @@ import {
   type RevisionsEntry,
 } from '../../src/backup/chain/log-format.ts'
 import { ownFeed } from '../../src/backup/own-feed.ts'
-import { answerCalls } from '../../src/backup/port-calls.ts'
+import { answerCalls, callsOver } from '../../src/backup/port-calls.ts'
 import { lastRecordsOf, type SourceBatch } from '../../src/backup/ports.ts'
 import { remoteSource } from '../../src/backup/remote-source.ts'
-import { RevisionTail } from '../../src/backup/revision-tail.ts'
+import { RevisionTails, type TailCalls } from '../../src/backup/revision-tail.ts'
+import { SYSTEM_CLOCK } from '../../src/backup/system-clock.ts'
 import { keyFromText as keyOf } from '../../src/base/key.ts'
 import { EtcdClient } from '../../src/client/etcd-client.ts'
 import { localClientOptions } from '../../src/client/local-client.ts'
@@ -53,13 +55,15 @@ test('the feed gives what a watch gives, with times, across sweeps and overflows
   })
   const remote = remoteSource(client)
   let watches = 0
+  const tails = new RevisionTails(applier)
+  onCommit((commit) => tails.onCommit(commit))
+  const { port1, port2 } = new MessageChannel()
+  answerCalls(port1, tails)
+  onTestFinished(() => port1.close())
   const feed = ownFeed(
     (...args) => (watches++, remote.follow(...args)),
-    (port) => {
-      const tail = new RevisionTail(applier)
-      answerCalls(port, tail)
-      onCommit((commit) => tail.onCommit(commit))
-    },
+    callsOver<TailCalls>(port2),
+    SYSTEM_CLOCK,
   )
   const [own, watched] = [feed, remote.follow.bind(remote)].map((follow) => {
     const batches = follow({ revision: 1 }, { signal: stop.signal })[Symbol.asyncIterator]()

@@ -1,14 +1,16 @@
 /** --backup-to, with real processes and a folder. */
 
-import { mkdirSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
+import { mkdirSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import type { Worker } from 'node:worker_threads'
+import { MessagePort, type Worker } from 'node:worker_threads'
 import { afterAll, expect, onTestFinished, test } from 'vitest'
+import { Source } from '../backup/recording.ts'
 import { builtEmbed } from '../console/built-embed.ts'
 import { start, stoppedWithTest } from '../standby/sides.ts'
 import { readyToServe } from '../support/cluster.ts'
 import { TestBed } from '../support/test-bed.ts'
 import { until } from '../support/until.ts'
+import { lostWrites, WriteLoad } from '../support/write-load.ts'
 import { keysOf, loseVolumes, metricOf, noted, put, saved } from './own-backup.ts'
 
 const bed = new TestBed()
@@ -22,7 +24,7 @@ async function run(...args: string[]): Promise<[code: number | null, output: str
   return [result.code, child.output]
 }
 
-test('a member needs no login for its backup, saves its last write, and never starts over it', async (test) => {
+test('a member needs no login for its backup, and never starts over it', async (test) => {
   const place = newPlace()
   const member = (await bed.startCluster({ test, size: 1, args: ['--backup-to', place] })).member(0)
   await member.ok('Auth.UserAdd', { name: 'root', password: 'secret' })
@@ -96,6 +98,10 @@ test('a failing backup shows in the metrics, the doctor and the console, and rec
   expect(await keysOf(member)).toEqual(['before', 'during'])
   rmSync(place)
   mkdirSync(place)
+  expect(await run('backup', place, '--claim', '--endpoints', member.endpoint)).toEqual([
+    0,
+    expect.stringContaining('now belongs to cluster'),
+  ])
   await saved(member, revision)
   await until('a recovery', async () => (await metricOf(member, FAILING)) === 0)
 })
@@ -111,8 +117,9 @@ test('a backup thread that keeps crashing shows in the metrics, and the server s
 test('a backup continues after a crash of its thread, but does not look healthy at once', async () => {
   let thread: Worker | undefined
   const onWorker = (worker: Worker): void => {
-    worker.on('message', (message: { type?: string }) => {
-      if (message.type === 'status') thread = worker
+    // Only the backup's thread sends ports, for its connections to the member.
+    worker.on('message', (message: unknown) => {
+      if (message instanceof MessagePort) thread = worker
     })
   }
   process.on('worker', onWorker)
@@ -198,5 +205,108 @@ test('a standby backs itself up across its promotion, and is then never created 
     expect.stringMatching(/own.*copied/s),
   ])
   rmSync(dataDir, { recursive: true })
-  await expect(startServer(options)).rejects.toThrow(/has no data, but a cluster has used/)
+  await expect(startServer(options)).rejects.toThrow(/may have accepted writes/)
+})
+
+test('a standby that has lost its volume becomes a standby again, and keeps its place', async () => {
+  const { startServer } = builtEmbed()
+  const source = await stoppedWithTest(startServer())
+  const backupTo = newPlace()
+  const startEmpty = async (options: object) => {
+    const dataDir = bed.temporaryDirectory()
+    const server = await stoppedWithTest(startServer({ dataDir, backupTo, ...options }))
+    return { server, name: 'the standby', clientUrl: server.endpoints.join() }
+  }
+  const first = await startEmpty({ standbyOf: source.endpoints })
+  await run('put', 'key', 'first', '--endpoints', source.endpoints.join())
+  await saved(first, 2)
+  await first.server.stop()
+
+  await expect(startEmpty({ restoreIfEmpty: true })).rejects.toThrow(/is the backup of a standby/)
+  await expect(startEmpty({})).rejects.toThrow(
+    /was a standby: check --data-dir, or add --standby-of/,
+  )
+  const second = await startEmpty({ standbyOf: source.endpoints })
+  await run('put', 'key', 'second', '--endpoints', source.endpoints.join())
+  await saved(second, 3)
+  expect(await run('put', 'key', 'own', '--endpoints', second.clientUrl)).toEqual([
+    1,
+    expect.stringContaining('standby'),
+  ])
+  expect(await run('get', 'key', '--from', backupTo)).toEqual([
+    0,
+    expect.stringContaining('second'),
+  ])
+})
+
+test('a fenced source does not restore itself, and can follow its successor', async () => {
+  const { startServer } = builtEmbed()
+  const backupTo = newPlace()
+  const startEmpty = (options: object) =>
+    stoppedWithTest(startServer({ dataDir: bed.temporaryDirectory(), backupTo, ...options }))
+  const source = await startEmpty({ restoreIfEmpty: true })
+  await saved({ name: 'the source', clientUrl: source.endpoints.join() }, 1)
+  const dataDir = bed.temporaryDirectory()
+  const standby = await stoppedWithTest(startServer({ dataDir, standbyOf: source.endpoints }))
+  expect(await run('promote', '--endpoints', standby.endpoints.join())).toEqual([
+    0,
+    expect.any(String),
+  ])
+  await until('the note of the fence', () =>
+    readdirSync(backupTo)
+      .filter((name) => name.endsWith('.member'))
+      .some((name) => readFileSync(join(backupTo, name), 'utf8').includes('fenced')),
+  )
+  await source.stop()
+
+  await expect(startEmpty({ restoreIfEmpty: true })).rejects.toThrow(/was fenced for the promotion/)
+  expect(await run('restore', backupTo, '--dry-run')).toEqual([
+    0,
+    expect.stringContaining('do not start it if its standby has taken over'),
+  ])
+  await run('promote', '--release-leases', '--endpoints', standby.endpoints.join())
+  await run('put', 'key', 'value', '--endpoints', standby.endpoints.join())
+  const follower = await startEmpty({ standbyOf: standby.endpoints })
+  await saved({ name: 'the former source', clientUrl: follower.endpoints.join() }, 2)
+})
+
+test.for([1, 3])(
+  'a clean stop of %i saves every acknowledged write, and the users',
+  async (size, test) => {
+    const place = newPlace()
+    const cluster = await bed.startCluster({ test, size, args: ['--backup-to', place] })
+    const leader = await cluster.leader()
+    await saved(leader, 1)
+    await noted(cluster.members)
+    const load = new WriteLoad(leader.client, { writers: 8, round: 'r' })
+    await load.reach(200)
+    await leader.ok('Auth.UserAdd', { name: 'ann', password: 'secret' })
+    await Promise.all(cluster.members.map((member) => member.terminate()))
+    await load.end()
+    expect(cluster.log).not.toContain('incomplete')
+
+    const dataDir = join(bed.temporaryDirectory(), 'restored')
+    expect(await run('restore', place, '--data-dir', dataDir)).toEqual([0, expect.any(String)])
+    const restored = await stoppedWithTest(builtEmbed().startServer({ dataDir }))
+    const { client } = new Source(restored.endpoints)
+    expect(await lostWrites(client, load.acknowledged)).toEqual([])
+    expect(await client.ok('Auth.UserList', {})).toMatchObject({ users: ['ann'] })
+  },
+)
+
+test('a stop that cannot save says so, and a restart after a clean one continues at once', async (test) => {
+  const place = newPlace()
+  const member = (await bed.startCluster({ test, size: 1, args: ['--backup-to', place] })).member(0)
+  await saved(member, await put(member, 'saved'))
+  await member.terminate()
+  member.relaunch()
+  await readyToServe(member)
+  await saved(member, await put(member, 'after the restart'))
+  expect(member.output).not.toContain('watching')
+  renameSync(place, `${place}.unmounted`)
+  await put(member, 'unsaved')
+  expect(await member.terminate()).toMatchObject({ code: 0 })
+  expect(member.output).toMatch(
+    /the backup has stopped, and is incomplete: .*last saved revision is 3/,
+  )
 })

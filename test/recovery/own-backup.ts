@@ -37,6 +37,28 @@ export async function noted(members: readonly ClusterMember[]): Promise<void> {
   }
 }
 
+/** Resolves once the leader has found that a restore would work, or that it would not. */
+export async function restorable(leader: ClusterMember, expected = true): Promise<void> {
+  await until(`the backup is ${expected ? '' : 'not '}restorable`, async () => {
+    return (await metricOf(leader, 'quorate_backup_restorable')) === Number(expected)
+  })
+}
+
+export async function failing(member: ClusterMember, job: string, expected = true): Promise<void> {
+  await until(`the ${job} job of ${member.name} ${expected ? 'fails' : 'recovers'}`, async () => {
+    const seconds = await metricOf(member, `quorate_job_failing_seconds{name="${job}"}`)
+    return seconds !== undefined && seconds > 0 === expected
+  })
+}
+
+/** Returns the words of the last command that the member has advised and that matches. */
+export function advisedCommand(member: ClusterMember, pattern: RegExp): string[] {
+  const commands = [...member.output.matchAll(/"quorate ([^"\\]+)/g)].map(([, words = '']) => words)
+  const command = commands.findLast((words) => pattern.test(words))
+  if (command === undefined) throw new Error(`no advice matches ${pattern}:\n${member.output}`)
+  return command.split(' ')
+}
+
 export async function keysOf(member: ClusterMember): Promise<string[]> {
   const all = { key: Buffer.from([0]), range_end: Buffer.from([0]), keys_only: true }
   const { kvs } = await member.ok('KV.Range', all)

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { isReplaced } from '../../src/main/replaced-member.ts'
+import { isReplaced } from '../../src/recovery/replaced-member.ts'
 import type { ClusterMember } from '../../src/server/apply/membership.ts'
 import type { RemoteCluster } from '../../src/server/bootstrap/origin.ts'
 import { configOf } from '../deploy/files.ts'

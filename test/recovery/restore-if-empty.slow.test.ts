@@ -1,6 +1,8 @@
 /** --restore-if-empty with three real processes, which lose their volumes. */
 
-import { rmSync } from 'node:fs'
+import { once } from 'node:events'
+import { readdirSync, renameSync, rmSync } from 'node:fs'
+import { createServer, type AddressInfo, type Socket } from 'node:net'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, test, type TestContext } from 'vitest'
 import type { ClusterMember } from '../support/cluster-member.ts'
@@ -10,7 +12,7 @@ import { BUCKET, SeaweedFs, stubS3Environment, WEED } from '../support/seaweedfs
 import { TestBed } from '../support/test-bed.ts'
 import { until } from '../support/until.ts'
 import { lostWrites, WriteLoad } from '../support/write-load.ts'
-import { keysOf, loseVolumes, metricOf, noted, put, saved } from './own-backup.ts'
+import { keysOf, loseVolumes, metricOf, noted, put, restorable, saved } from './own-backup.ts'
 
 const bed = new TestBed()
 afterAll(() => bed.cleanUp())
@@ -158,4 +160,116 @@ test('members with their own folders restore the newest copy, and never a stale 
   for (const member of cluster.members) member.relaunch()
   const refusing = await until('a refusal', () => cluster.members.find((one) => !one.isRunning))
   expect(refusing.output).toMatch(/may be stale, because the backups of m3 went to a place that/)
+})
+
+test.concurrent('members with their own folders come back with logins on', async (test) => {
+  const disks = bed.temporaryDirectory()
+  const cluster = await startCluster(test, (name) => join(disks, name))
+  const [first, last] = [cluster.member(0), cluster.member(2)]
+  await cluster.moveLeaderTo(first)
+  await first.ok('Auth.UserAdd', { name: 'root', password: 'secret' })
+  await first.ok('Auth.UserGrantRole', { user: 'root', role: 'root' })
+  const revision = await put(first, 'key')
+  await saved(first, revision)
+  await cluster.moveLeaderTo(last)
+  await saved(last, revision)
+  await restorable(last)
+  await last.ok('Auth.AuthEnable', {})
+  await until('a snapshot with logins', () => last.output.includes('matches the revisions'))
+  await last.terminate()
+  await loseVolumes(cluster.members)
+  for (const member of cluster.members) member.relaunch()
+  await until('a refusal of a read without a login', async () => {
+    const read = await last.call('KV.Range', { key: Buffer.from('key') }, 1000)
+    return !read.ok && read.message.includes('user name is empty')
+  })
+})
+
+test.concurrent(
+  'a second restore has higher revisions, even if the first saved nothing',
+  async (test) => {
+    const place = bed.temporaryDirectory()
+    const args = ['--backup-to', place, '--restore-if-empty']
+    const member = (await bed.startCluster({ test, size: 1, args })).member(0)
+    await saved(member, await put(member, 'key'))
+    const restoreAndWrite = async (): Promise<number> => {
+      await loseVolumes([member])
+      member.relaunch()
+      await readyToServe(member)
+      return put(member, 'key')
+    }
+    const first = await restoreAndWrite()
+    const { clusterId } = await member.status()
+    await member.kill9()
+    for (const name of readdirSync(place)) {
+      if (name.includes(`quorate-${clusterId}-`) && !name.endsWith('.restored'))
+        rmSync(join(place, name))
+    }
+    expect(await restoreAndWrite()).toBeGreaterThan(first)
+  },
+)
+
+test.concurrent(
+  'members that were told to join restore, and wait for a late mount',
+  async (test) => {
+    const place = join(bed.temporaryDirectory(), 'backups')
+    const cluster = await startCluster(test, () => place)
+    expect(cluster.log).toContain('founding an empty cluster, because the backup place is empty')
+    const leader = await cluster.leader()
+    await saved(leader, await put(leader, 'key'))
+    await restorable(leader)
+    await loseVolumes(cluster.members)
+    renameSync(place, `${place}.unmounted`)
+    for (const member of cluster.members)
+      member.launch([...member.arguments, '--initial-cluster-state', 'existing'])
+    await leader.waitForOutput(/waiting for a backup in .*, which is empty or not mounted/)
+    renameSync(`${place}.unmounted`, place)
+    await readyToServe(leader)
+    expect(await keysOf(leader)).toEqual(['key'])
+  },
+)
+
+test.concurrent('a member that lists only itself is told to list the others', async (test) => {
+  const place = bed.temporaryDirectory()
+  const cluster = await bed.startCluster({
+    test,
+    size: 1,
+    args: ['--backup-to', place, '--restore-if-empty'],
+  })
+  const founder = cluster.member(0)
+  await saved(founder, 1)
+  await readyToServe(await cluster.add())
+  await cluster.moveLeaderTo(founder)
+  await founder.waitForOutput(
+    /a restore would not work: --initial-cluster of m1 lists m1: restart it/,
+  )
+  await loseVolumes([founder])
+  const flags = founder.arguments
+  for (const args of [flags, flags.filter((flag) => flag !== '--restore-if-empty')]) {
+    founder.launch(args)
+    expect(await founder.exited()).toMatchObject({ code: 1 })
+    expect(founder.output).toContain('may still run on m2: add the others to --initial-cluster')
+    expect(founder.output).not.toContain('quorate restore')
+  }
+})
+
+test('an empty member rejoins its cluster without waiting for its place', async (test) => {
+  const connections: Socket[] = []
+  const silent = createServer((socket) => connections.push(socket)).listen(0, '127.0.0.1')
+  await once(silent, 'listening')
+  test.onTestFinished(() => {
+    for (const socket of connections) socket.destroy()
+    silent.close()
+  })
+  const endpoint = `http://127.0.0.1:${(silent.address() as AddressInfo).port}`
+  stubS3Environment(endpoint)
+  const cluster = await bed.startCluster({ test })
+  const member = cluster.other(await cluster.leader())
+  await loseVolumes([member])
+  member.launch([...member.arguments, '--backup-to', 's3://bucket/prefix', '--restore-if-empty'])
+  await member.waitForOutput(/starting local member/)
+  const joinedAfter = connections.length
+  await readyToServe(member)
+  // Its check of the place may begin at once, but no request has timed out before it joined.
+  expect(joinedAfter).toBeLessThanOrEqual(1)
 })

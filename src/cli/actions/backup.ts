@@ -15,6 +15,7 @@ import { exitOnSignal } from '../client-command.ts'
 import type { Invocation } from '../command-spec.ts'
 import { print, warn } from '../output.ts'
 import { Progress } from '../progress.ts'
+import { claim, ownedBy } from './backup-owner.ts'
 import { list, verify } from './backup-reports.ts'
 import { withInterruption } from './interruption.ts'
 
@@ -22,6 +23,7 @@ interface Flags extends StoreOptions {
   readonly continuous?: boolean
   readonly list?: boolean
   readonly verify?: boolean
+  readonly claim?: boolean
   readonly keepRevisions?: number
   readonly every?: number
   readonly keepHourly: number
@@ -47,6 +49,7 @@ export async function backup(invocation: Invocation<[folder: string], Flags>): P
   const store = await openBackupStore(args[0], flags)
   if (flags.list === true) return list(store, isJson)
   if (flags.verify === true) return verify(store)
+  if (flags.claim === true) return claim(store, client)
   const retention = {
     hourly: flags.keepHourly,
     daily: flags.keepDaily,
@@ -55,7 +58,7 @@ export async function backup(invocation: Invocation<[folder: string], Flags>): P
   }
   const progress = new Progress()
   const report = (text: string): void => print([text])
-  const parts = { source: remoteSource(client, progress), store, clock, retention, report }
+  const parts = { ...ownedBy(remoteSource(client, progress), store), clock, retention, report }
   const job = continuous
     ? new ContinuousBackup({ ...parts, everyMs: every ?? HOUR_MS })
     : new BackupJob({ ...parts, progress, warn })

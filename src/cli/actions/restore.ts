@@ -42,6 +42,7 @@ interface Flags extends StoreOptions {
   readonly clusterId?: string
   readonly history?: number
   readonly dryRun?: boolean
+  readonly copy?: boolean
 }
 
 type Restore = Invocation<[location: string], Flags>
@@ -106,7 +107,7 @@ async function restoreFile(
 }
 
 async function restorePoint(location: string, flags: Flags): Promise<number> {
-  const { rev: revision, at: timeMs, clusterId, history, bumpRevision } = flags
+  const { rev: revision, at: timeMs, clusterId, history, bumpRevision, copy: isCopy } = flags
   // The three together are the exact point that a restore prints for the other members.
   if (revision !== undefined && timeMs !== undefined && history === undefined)
     return fail('use --rev or --at, not both', 2)
@@ -116,7 +117,7 @@ async function restorePoint(location: string, flags: Flags): Promise<number> {
   if (typeof destination === 'string') return fail(destination, 2)
   const { restoreFolder } = await import('../../backup/folder-restore.ts')
   const store = await openBackupStore(location, flags)
-  const options = { ...destination, revision, timeMs, clusterId, history, bumpRevision }
+  const options = { ...destination, revision, timeMs, clusterId, history, bumpRevision, isCopy }
   if (timeMs !== undefined && revision === undefined) showTime('--at', timeMs)
   const restored = await new Progress().during((progress) =>
     restoreFolder(store, { ...options, onRead: readingProgress(progress, 'restoring') }, LOGGER),
@@ -149,7 +150,13 @@ async function restorePoint(location: string, flags: Flags): Promise<number> {
     '--at': new Date(exact.timeMs).toISOString(),
     '--bump-revision': exact.bumpRevision,
   })
-  showOthers([location, ...wordsOf(point)], destination, flags)
+  if (isCopy === true)
+    warn('this is a copy: start it without --backup-to, or with a place of its own')
+  showOthers(
+    [location, ...wordsOf(point), ...(isCopy === true ? ['--copy'] : [])],
+    destination,
+    flags,
+  )
   return 0
 }
 

@@ -31,6 +31,11 @@ export const BACKUP: CommandSpec = {
       conflicts: ['continuous', 'every', 'list'],
     },
     {
+      syntax: '--claim',
+      help: "give the place to the cluster at --endpoints, for its members' --backup-to",
+      conflicts: ['continuous', 'every', 'list', 'verify'],
+    },
+    {
       syntax: '--every <duration>',
       help: 'keep running and save a snapshot at this interval: 30m, 6h (with --continuous: 1h)',
       parse: parsePeriod,

@@ -107,6 +107,10 @@ export const RESTORE: CommandSpec = {
     },
     ...PLACE_FLAGS,
     { syntax: '--dry-run', help: 'read the backup and show the state, but create nothing' },
+    {
+      syntax: '--copy',
+      help: 'make a second cluster, for a rehearsal or for staging; the backup is only read',
+    },
     ...MEMBER_FLAGS,
     { ...BUMP, help: `${BUMP.help} (default: 1000000000 for a folder, 0 for a file)` },
     ...FILE_FLAGS,

@@ -64,6 +64,8 @@ const QUERY_TIMEOUT_MS = 5000
 const READMISSION_TIMEOUT_MS = 20_000
 /** Polling rounds between two log lines about the wait. */
 const LOG_ROUNDS = 40
+/** Members that all respond agree within this many rounds, unless something is wrong. */
+const PATIENT_ROUNDS = 8
 
 const NAMESAKE =
   'that cluster has another ID, and its member advertises another host to clients; if it is this ' +
@@ -75,6 +77,8 @@ export class Rejoin {
   /** This member's previous id, once the cluster has reported it. */
   #formerId: MemberId | undefined
   #loggedReason = ''
+  /** A member described its cluster in the last round. */
+  #hasFoundCluster = false
 
   constructor(config: RejoinConfig, ports: RejoinPorts) {
     this.#config = config
@@ -87,18 +91,20 @@ export class Rejoin {
     const problem = await advertisingProblem(initialCluster, this.#ports.resolve)
     if (problem !== undefined) return { ok: false, message: problem }
     const founded = founding(name, initialCluster.members, initialClusterToken)
-    const seed = initialClusterState === 'new' ? this.#ports.seed : undefined
+    const { seed } = this.#ports
     const seeding = seed && new Seeding(seed, name, initialCluster.members, initialClusterToken)
-    const mayFound = initialClusterState === 'new' && seed?.mayFoundEmpty !== false
+    const isFounder = initialClusterState === 'new'
+    const mayFound = (): boolean => isFounder && seed?.mayFoundEmpty !== false
     const { clusterId } = founded
-    this.#ports.witness.watch(() => ({ clusterId, isNew: mayFound, offer: seeding?.offer }))
+    this.#ports.witness.watch(() => ({ clusterId, isNew: mayFound(), offer: seeding?.offer }))
     const others = initialCluster.members.filter((member) => member.name !== name)
     let before: readonly string[] = []
     for (let round = 0; ; round++) {
       const reports = await this.#poll(others, clusterId)
       const founders = foundersAmong(reports, others.length, this.#ports.witness.nonce)
       const wereNew = founders !== undefined && founders.join() === before.join()
-      if (mayFound && (wereNew || reports.some(({ answer }) => answer.knowsAsker))) {
+      const isAwaited = isFounder && reports.some(({ answer }) => answer.knowsAsker)
+      if (isAwaited || (wereNew && mayFound())) {
         this.#ports.witness.onFounded(founders ?? [])
         return founded
       }
@@ -107,7 +113,9 @@ export class Rejoin {
       const offers = new Map(reports.map(({ url, answer }) => [url, answer.offer]))
       const origin = (await seeding?.onRound(offers)) ?? (await this.#returnTo(running, founded))
       if (origin !== undefined) return origin
-      if (round % LOG_ROUNDS === 1) this.#logWait(others, reports)
+      if (!this.#hasFoundCluster) seed?.look()
+      if (round % LOG_ROUNDS === 1) this.#logSilence(others, reports)
+      if (round % LOG_ROUNDS === PATIENT_ROUNDS) this.#logWait(others, reports, seeding?.chosen)
       if (!(await this.#ports.pause())) return { ok: false, message: 'startup was aborted' }
     }
   }
@@ -132,10 +140,12 @@ export class Rejoin {
     const { query } = this.#ports
     const { peerUrls = [] } = founded.members.find(({ id }) => id === founded.memberId) ?? {}
     let strangers = 0
+    this.#hasFoundCluster = false
     for (const { url } of running) {
       const described = await query(url, QUERY_TIMEOUT_MS)
       if (!described.ok) continue
       const { cluster } = described
+      this.#hasFoundCluster = true
       const former = await this.#formerIn(cluster, founded.memberId, peerUrls)
       if (former === undefined) {
         strangers++
@@ -228,26 +238,59 @@ export class Rejoin {
     })
   }
 
-  #logWait(others: readonly InitialMember[], reports: readonly Report[]): void {
-    const answering = reports.map(({ url }) => url)
-    const silent = others.filter(({ peerUrls }) => !peerUrls.some((url) => answering.includes(url)))
-    const { logger, seed } = this.#ports
-    const unlike = reports.filter(({ answer }) => answer.isNew && !answer.offer)
-    if (seed?.mayFoundEmpty === false && unlike.length > 0) {
-      logger.warn(
-        'waiting for members that would found an empty cluster: give all members the same flags',
-        {
-          urls: unlike.map(({ url }) => url),
-        },
-      )
-    }
+  #logSilence(others: readonly InitialMember[], reports: readonly Report[]): void {
+    const silent = others.filter((member) => reportOf(member, reports) === undefined)
     if (silent.length === 0) return
-    logger.warn(
+    this.#ports.logger.warn(
       'this member has no data: waiting for all other members to create a new cluster, or for a ' +
         'majority of its existing cluster',
       { silent: silent.map(({ name }) => name) },
     )
   }
+
+  /** Explains every wait that is not for a silent member, or for a running cluster's response. */
+  #logWait(
+    others: readonly InitialMember[],
+    reports: readonly Report[],
+    chosen: string | undefined,
+  ): void {
+    const { logger, seed } = this.#ports
+    if (this.#hasFoundCluster) return
+    const warnOf = (text: string, fits: (answer: Report['answer']) => boolean): boolean => {
+      const found = others.filter((member) => {
+        const report = reportOf(member, reports)
+        return report !== undefined && fits(report.answer)
+      })
+      if (found.length > 0) logger.warn(text, { members: found.map(({ name }) => name) })
+      return found.length > 0
+    }
+    const isRestoring = warnOf(
+      'waiting for another member to create the cluster from its data',
+      ({ offer }) => offer?.isClaiming === true,
+    )
+    if (isRestoring || chosen !== undefined) return
+    const isUnlike =
+      seed?.mayFoundEmpty === false &&
+      warnOf(
+        'waiting for members that would found an empty cluster: give all members the same flags',
+        ({ isNew, offer }) => isNew && offer === undefined,
+      )
+    const isHeld = warnOf(
+      'waiting for members that have no cluster, and do not agree to create one: check their logs, ' +
+        'and give all the same --initial-cluster, --initial-cluster-token and flags',
+      ({ isNew, offer }) => !isNew && (offer === undefined || seed?.mayFoundEmpty !== false),
+    )
+    if (isUnlike || isHeld) return
+    const isAlone = reports.length < others.length
+    if (seed !== undefined && (seed.offer === undefined || !isAlone))
+      logger.warn(`this member has no data: waiting for ${seed.awaited}`)
+    else if (!isAlone)
+      logger.warn('waiting for a cluster to join: --initial-cluster-state is existing')
+  }
+}
+
+function reportOf({ peerUrls }: InitialMember, reports: readonly Report[]): Report | undefined {
+  return reports.find(({ url }) => peerUrls.includes(url))
 }
 
 function hostNamesIn(urls: readonly string[]): string[] {

@@ -13,26 +13,32 @@ import type { RestoredIdentity } from '../etcd-files/etcd-restore.ts'
 import { founding, type Origin } from './origin.ts'
 
 /** The offers of all members of --initial-cluster, by name and in the order of names. */
-export type Offers = ReadonlyMap<string, string>
+export type OfferTexts = ReadonlyMap<string, string>
 
 export interface Seed {
-  /** Tells the other members what this one could start with. */
-  readonly offer: string
+  /** Tells the other members what this one could start with. Undefined until it has looked. */
+  readonly offer: string | undefined
   /** Whether this member has nothing to offer, and agrees to found an empty cluster. */
   readonly mayFoundEmpty: boolean
+  /** Completes "waiting for", if the seed itself holds up the start. */
+  readonly awaited: string
+  /** Starts to find or renew the offer. It is called only while no cluster is known to run. */
+  look(): void
   /** Names the member that fills its directory, if any. It must depend only on the offers. */
-  choose(offers: Offers): string | undefined
+  choose(offers: OfferTexts): string | undefined
   /**
    * Creates this member's data directory. The ids derive from the cluster token and the suffix.
    * Resolves with a sentence for the operator if it cannot.
    */
   fill(
     identityOf: (tokenSuffix: string) => RestoredIdentity,
-    offers: Offers,
+    offers: OfferTexts,
   ): Promise<string | undefined>
 }
 
 export class Seeding {
+  /** The member that should fill its directory, by the last round's offers. */
+  chosen: string | undefined
   readonly #seed: Seed
   readonly #name: string
   readonly #members: readonly InitialMember[]
@@ -46,25 +52,26 @@ export class Seeding {
     this.#token = token
   }
 
-  get offer(): SeedOffer {
-    return { text: this.#seed.offer, isClaiming: this.#isClaiming }
+  get offer(): SeedOffer | undefined {
+    const text = this.#seed.offer
+    return text === undefined ? undefined : { text, isClaiming: this.#isClaiming }
   }
 
   /** Takes one round of offers by peer URL. Returns undefined unless this member has tried to fill. */
   async onRound(byUrl: ReadonlyMap<string, SeedOffer | undefined>): Promise<Origin | undefined> {
     const offers = new Map<string, string>()
     for (const { name, peerUrls } of this.#members.toSorted((a, b) => (a.name < b.name ? -1 : 1))) {
-      const offer = peerUrls.map((url) => byUrl.get(url)).find(Boolean)
-      if (name === this.#name) offers.set(name, this.#seed.offer)
-      else if (offer?.isClaiming === false) offers.set(name, offer.text)
+      const isOwn = name === this.#name
+      const offer = isOwn ? this.offer : peerUrls.map((url) => byUrl.get(url)).find(Boolean)
+      if (offer !== undefined && (isOwn || !offer.isClaiming)) offers.set(name, offer.text)
     }
     const hadClaimed = this.#isClaiming
-    this.#isClaiming =
-      offers.size === this.#members.length && this.#seed.choose(offers) === this.#name
+    this.chosen = offers.size === this.#members.length ? this.#seed.choose(offers) : undefined
+    this.#isClaiming = this.chosen === this.#name
     return hadClaimed && this.#isClaiming ? this.#fill(offers) : undefined
   }
 
-  async #fill(offers: Offers): Promise<Origin> {
+  async #fill(offers: OfferTexts): Promise<Origin> {
     const own = this.#members.filter(({ name }) => name === this.#name)
     const { members, memberId } = founding(this.#name, this.#members, this.#token)
     const removed = members.map(({ id }) => id).filter((id) => id !== memberId)

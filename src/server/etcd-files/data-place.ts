@@ -73,6 +73,12 @@ export async function findDataPlace(
   }
 }
 
+/** Returns the folder of the member that `findDataPlace` has found. */
+export async function memberFolderIn(dataDirectory: string): Promise<string> {
+  const root = resolve(dataDirectory)
+  return (await isTakenOver(root)) ? join(root, BESIDE_ETCD, MEMBER) : join(root, MEMBER)
+}
+
 /** Without the mark, a `quorate` folder is just another server's data directory. */
 async function isTakenOver(root: string): Promise<boolean> {
   return (await statOf(join(root, BESIDE_ETCD, MEMBER, TAKEN_OVER_FILE))) !== undefined

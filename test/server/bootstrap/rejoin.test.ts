@@ -135,6 +135,9 @@ describe('members that are all new', () => {
 })
 
 describe('members with a seed', () => {
+  /** A seed whose offer needs no look. */
+  const AT_HAND = { awaited: 'the seed', look: () => undefined }
+
   /** Chooses the member with the highest offer. Returns the identities of the new directories. */
   function seed(
     processes: Processes,
@@ -145,6 +148,7 @@ describe('members with a seed', () => {
       processes.seeds.set(name as Name, {
         offer: String(offer),
         mayFoundEmpty: offer === 0,
+        ...AT_HAND,
         choose: (all) =>
           [...all].toSorted((a, b) => +b[1] - +a[1]).find(([, one]) => +one > 0)?.[0],
         fill: async (identityOf) => void filled.push(identityOf('suffix')),
@@ -190,7 +194,13 @@ describe('members with a seed', () => {
         }
         const fill = async () => void fills++
         for (const name of NAMES) {
-          processes.seeds.set(name, { offer: '', mayFoundEmpty: false, choose: () => name, fill })
+          processes.seeds.set(name, {
+            ...AT_HAND,
+            offer: '',
+            mayFoundEmpty: false,
+            choose: () => name,
+            fill,
+          })
         }
         await Promise.all(NAMES.map((name) => processes.start(name)))
         expect(fills).toBeLessThan(2)

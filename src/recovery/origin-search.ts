@@ -3,68 +3,92 @@
 import { randomUUID } from 'node:crypto'
 import type { Logger } from '../base/ports.ts'
 import type { Config } from '../config/config.ts'
-import type { NewcomerListener } from '../peer/newcomer-listener.ts'
+import type { NewcomerAnswer, NewcomerQuestion } from '../peer/newcomer-codec.ts'
+import type { NewcomerListener, NewcomerListenResult } from '../peer/newcomer-listener.ts'
 import type { Checkpoint } from '../server/apply/checkpoint.ts'
 import { FoundingWitness, restoredHashOf } from '../server/bootstrap/founding-witness.ts'
 import type { SearchResult } from '../server/bootstrap/member-search.ts'
-import { resolveOrigin, type Origin } from '../server/bootstrap/origin.ts'
-import { Rejoin } from '../server/bootstrap/rejoin.ts'
+import { resolveOrigin, type Origin, type QueryCluster } from '../server/bootstrap/origin.ts'
+import type { ResolveHost } from '../server/bootstrap/peer-places.ts'
+import { Rejoin, type AskAsNewcomer } from '../server/bootstrap/rejoin.ts'
 import type { Seed } from '../server/bootstrap/seed.ts'
 import { NOT_READY } from '../server/cluster/peers.ts'
 import { delay } from '../server/turn.ts'
-import type { Addresses } from './addresses.ts'
-import type { Surroundings } from './surroundings.ts'
+import type { StartParts } from './backup-seed.ts'
 
 /** The pause between two rounds of polling the other members. */
 const REJOIN_PAUSE_MS = 250
 const COMPARE_TIMEOUT_MS = 1000
 
+export interface SearchPorts {
+  readonly query: QueryCluster
+  readonly resolve: ResolveHost
+  /** Undefined if data cannot be lost. */
+  readonly newcomers:
+    | {
+        readonly ask: AskAsNewcomer
+        /** Listens for other members' requests until this one has become a member. */
+        readonly listen: (
+          answer: (question: NewcomerQuestion) => Promise<NewcomerAnswer>,
+        ) => Promise<NewcomerListenResult>
+      }
+    | undefined
+  /** Called only with --backup-to. */
+  readonly backup: () => Promise<BackupPorts>
+  readonly logger: Logger
+}
+
+export type BackupPorts = Omit<StartParts, 'config' | 'logger' | 'signal'>
+
 export class OriginSearch {
   /** Answers other members that ask whether this one has data. */
   readonly witness = new FoundingWitness(randomUUID())
-  readonly #surroundings: Surroundings
-  readonly #logger: Logger
+  readonly #config: Config
+  readonly #ports: SearchPorts
   readonly #abort = new AbortController()
   #listener: NewcomerListener | undefined
   #origin: Promise<Origin> | undefined
 
-  constructor(surroundings: Surroundings, logger: Logger) {
-    this.#surroundings = surroundings
-    this.#logger = logger
+  constructor(config: Config, ports: SearchPorts) {
+    this.#config = config
+    this.#ports = ports
   }
 
   /** Searches only once. With a seed, it may also create the data directory. */
-  find(addresses: Addresses): Promise<Origin> {
-    return (this.#origin ??= this.#find(addresses))
+  find(): Promise<Origin> {
+    return (this.#origin ??= this.#find())
   }
 
-  async #find(addresses: Addresses): Promise<Origin> {
-    const found = await this.#discoverMembers(addresses.config)
+  async #find(): Promise<Origin> {
+    const found = await this.#discoverMembers(this.#config)
     if (!found.ok) return found
     const { config } = found
-    const origin = await this.#resolve(addresses, config)
-    // A standby's seed has checked the backup before it filled the directory.
-    if (config.standbyOf !== undefined) return origin
-    if (!origin.ok || origin.type === 'joined' || config.backup?.restoresIfEmpty !== false) {
+    const backup = await this.#startParts(config)
+    const seed = await this.#seedOf(config, backup)
+    const origin = await this.#resolve(config, seed)
+    const isFounding = origin.ok && origin.type === 'founded'
+    // A seed that has filled the directory founds a cluster too, but not an empty one.
+    if (backup === undefined || !isFounding || seed?.mayFoundEmpty === false) return origin
+    const { refusalToFound, warnOfFounding } = await import('./founding-check.ts')
+    if (seed !== undefined) {
+      warnOfFounding(backup)
       return origin
     }
-    const { refusalToFound } = await import('../recovery/backup-seed.ts')
-    const message = await refusalToFound(config.backup, origin, this.#surroundings.query)
+    const message = await refusalToFound(backup, origin, this.#ports.query)
     return message === undefined ? origin : { ok: false, message }
   }
 
-  async #resolve(addresses: Addresses, config: Config): Promise<Origin> {
-    const { query, resolve, newcomers } = this.#surroundings
+  async #resolve(config: Config, seed: Seed | undefined): Promise<Origin> {
+    const { query, resolve, newcomers, logger } = this.#ports
     const pause = async (): Promise<boolean> => {
       await delay(REJOIN_PAUSE_MS)
       return !this.#abort.signal.aborted
     }
-    const ports = { query, resolve, pause, logger: this.#logger }
-    const seed = await this.#seedOf(config)
+    const ports = { query, resolve, pause, logger }
     const mayRejoin = config.rejoinAfterLoss && newcomers !== undefined
     if (seed === undefined && !mayRejoin) return resolveOrigin(config, ports)
     const { witness } = this
-    const opened = await newcomers?.listenForNewcomers(addresses, async (question) =>
+    const opened = await newcomers?.listen(async (question) =>
       question.type === 'founding' ? witness.answer(question) : NOT_READY,
     )
     if (opened?.ok === false) return opened
@@ -73,16 +97,22 @@ export class OriginSearch {
     return new Rejoin(config, { ...ports, ask, witness, seed }).resolve()
   }
 
+  async #startParts(config: Config): Promise<StartParts | undefined> {
+    if (config.backup === undefined) return undefined
+    const { logger } = this.#ports
+    return { ...(await this.#ports.backup()), config, logger, signal: this.#abort.signal }
+  }
+
   /** Returns the data that a new cluster starts with, if the settings name any. */
-  async #seedOf(config: Config): Promise<Seed | undefined> {
+  async #seedOf(config: Config, backup: StartParts | undefined): Promise<Seed | undefined> {
     if (config.standbyOf !== undefined) {
-      const { MemberStandby } = await import('../recovery/member-standby.ts')
-      const standby = new MemberStandby(config, config.standbyOf, this.#logger)
-      return standby.seed(this.#abort.signal, this.#surroundings.query)
+      const { MemberStandby } = await import('./member-standby.ts')
+      const standby = new MemberStandby(config, config.standbyOf, this.#ports.logger)
+      return standby.seed(this.#abort.signal, backup)
     }
-    if (config.backup?.restoresIfEmpty !== true) return undefined
-    const { backupSeed } = await import('../recovery/backup-seed.ts')
-    return backupSeed(config, config.backup, this.#logger)
+    if (backup === undefined || config.backup?.restoresIfEmpty !== true) return undefined
+    const { BackupSeed } = await import('./backup-seed.ts')
+    return new BackupSeed(backup)
   }
 
   /**
@@ -95,7 +125,7 @@ export class OriginSearch {
     if (restoredHash === undefined) return undefined
     const compare = async (url: string, hash: number): Promise<'equal' | 'differs' | undefined> => {
       const question = { type: 'restored', clusterId, restoredHash: hash } as const
-      const answer = await this.#surroundings.newcomers?.ask(url, question, COMPARE_TIMEOUT_MS)
+      const answer = await this.#ports.newcomers?.ask(url, question, COMPARE_TIMEOUT_MS)
       if (answer?.type !== 'restored') return undefined
       return answer.differs ? 'differs' : 'equal'
     }
@@ -125,8 +155,8 @@ export class OriginSearch {
   async #discoverMembers(config: Config): Promise<SearchResult> {
     if (config.discovery === undefined) return { ok: true, config }
     const { findMembers } = await import('../server/bootstrap/member-search.ts')
-    const { resolve } = this.#surroundings
-    return findMembers(config, { resolve, signal: this.#abort.signal, logger: this.#logger })
+    const { resolve, logger } = this.#ports
+    return findMembers(config, { resolve, signal: this.#abort.signal, logger })
   }
 }
 

@@ -1,0 +1,90 @@
+/**
+ * The record that gives a server's backup place its id and its owner. A place that only the `backup`
+ * command writes has none.
+ */
+
+import { randomBytes } from 'node:crypto'
+import { isFlag, isId, isTexts, type Fields } from '../base/field.ts'
+import { isNotFound } from '../storage/failure.ts'
+import type { SmallFiles } from './backup-store.ts'
+
+export interface PlaceRecord {
+  /** Each member remembers it, and so notices a missing mount or an emptied bucket. */
+  readonly id: string
+  /** The only cluster that may write and prune here. */
+  readonly owner: string
+  /** The clusters that the owner has replaced, newest first. None of them takes the place back. */
+  readonly formerOwners: readonly string[]
+  /** The operator has named this place, so members accept its id instead of the one they remember. */
+  readonly isClaimed: boolean
+}
+
+export const PLACE_RECORD = 'quorate-place.json'
+const FORMER_OWNERS_MAX = 16
+
+export class DamagedRecord extends Error {
+  override readonly name = 'DamagedRecord'
+}
+
+export function newPlaceId(): string {
+  return randomBytes(8).toString('hex')
+}
+
+export async function readPlaceRecord(store: SmallFiles): Promise<PlaceRecord | undefined> {
+  const text = await readIfPresent(store, PLACE_RECORD)
+  if (text === undefined) return undefined
+  const record = parseRecord(text)
+  if (record !== undefined) return record
+  throw new DamagedRecord(
+    `${store.locationOf(PLACE_RECORD)} is damaged; "quorate backup PLACE --claim" writes it again`,
+  )
+}
+
+export function writePlaceRecord(store: SmallFiles, record: PlaceRecord): Promise<void> {
+  return store.write(PLACE_RECORD, Buffer.from(`${JSON.stringify(record)}\n`))
+}
+
+/** Returns the owner and its predecessors, newest first. */
+export function ownersOf({ owner, formerOwners }: PlaceRecord): string[] {
+  return [owner, ...formerOwners]
+}
+
+/** Returns the `formerOwners` of a record in which `owner` follows these clusters. */
+export function predecessorsOf(owner: string, clusters: readonly string[]): string[] {
+  return [...new Set(clusters)].filter((id) => id !== owner).slice(0, FORMER_OWNERS_MAX)
+}
+
+/** Gives the place to a running cluster, whatever it holds and whatever the members remember. */
+export async function claimPlace(
+  store: SmallFiles,
+  owner: string,
+): Promise<PlaceRecord | undefined> {
+  const earlier = await readPlaceRecord(store).catch((error: unknown) => {
+    if (!(error instanceof DamagedRecord)) throw error
+    return undefined
+  })
+  const formerOwners = predecessorsOf(owner, earlier === undefined ? [] : ownersOf(earlier))
+  await writePlaceRecord(store, { id: newPlaceId(), owner, formerOwners, isClaimed: true })
+  return earlier
+}
+
+/** Amazon denies the read of a missing file if the policy limits listings to a prefix. */
+async function readIfPresent(store: SmallFiles, name: string): Promise<string | undefined> {
+  try {
+    return String(await store.read(name))
+  } catch (error) {
+    if (isNotFound(error) || (await store.list(name)).length === 0) return undefined
+    throw error
+  }
+}
+
+function parseRecord(text: string): PlaceRecord | undefined {
+  try {
+    const fields = JSON.parse(text) as Fields<PlaceRecord>
+    const { id, owner, formerOwners, isClaimed } = fields
+    const isRecord = isId(id) && isId(owner) && isTexts(formerOwners) && isFlag(isClaimed)
+    return isRecord ? (fields as PlaceRecord) : undefined
+  } catch {
+    return undefined
+  }
+}

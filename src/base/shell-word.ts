@@ -1,0 +1,6 @@
+/** Quotes words for the commands that messages advise. */
+
+/** The text must be printable. */
+export function shellWord(text: string): string {
+  return /^[\w/.,:@%+=-]+$/.test(text) ? text : `'${text.replaceAll("'", "'\\''")}'`
+}

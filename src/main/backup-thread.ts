@@ -1,0 +1,87 @@
+/** Runs a member's backup in a thread, and answers that thread's calls. */
+
+import { createHash, randomUUID } from 'node:crypto'
+import { rm } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { MessageChannel, Worker, type MessagePort } from 'node:worker_threads'
+import { answerCalls, callsOver } from '../backup/port-calls.ts'
+import type { Logger } from '../base/ports.ts'
+import type { BackupSettings } from '../config/backup-settings.ts'
+import type { Config } from '../config/config.ts'
+import { backupJobs, type RunningBackup } from '../recovery/backup-jobs.ts'
+import { localPort } from '../recovery/local-port.ts'
+import type { MemberBackup } from '../recovery/member-backup.ts'
+import { restartSettingsOf } from '../recovery/member-calls.ts'
+import type { MemberCalls } from '../recovery/ports.ts'
+import { signatureOf } from '../recovery/signature.ts'
+import type { MemberServer } from '../server/server.ts'
+import type { SupervisedJob } from '../server/supervisor.ts'
+import type { ThreadData } from './backup-worker.ts'
+
+export interface BackedUpMember {
+  readonly server: MemberServer
+  readonly config: Config
+  /** The settings before their ports were bound. */
+  readonly asked: Config
+  /** Undefined for a member in memory. */
+  readonly memberFolder: string | undefined
+}
+
+export function threadedBackupJobs(
+  member: BackedUpMember,
+  settings: BackupSettings,
+  logger: Logger,
+): SupervisedJob[] {
+  const { server, config, asked, memberFolder } = member
+  const accept = localPort(server, logger)
+  const files = {
+    memoryPath: memberFolder && join(memberFolder, 'backup-place.json'),
+    scratchFolder: scratchFolderOf(member),
+  }
+  return backupJobs({
+    server,
+    settings,
+    logger,
+    signature: signatureOf(asked),
+    restart: restartSettingsOf(config),
+    start: (calls) => startThread({ settings, ...files }, calls, accept),
+  })
+}
+
+/** The system's temporary folder is often memory, so a member uses it only if told to. */
+function scratchFolderOf({ memberFolder }: BackedUpMember): string {
+  if (memberFolder !== undefined && !process.env['TMPDIR'])
+    return join(memberFolder, 'backup-scratch')
+  // The next start finds the remains of a crash under the same name.
+  const id = memberFolder ? createHash('sha256').update(memberFolder).digest('hex') : randomUUID()
+  return join(tmpdir(), `quorate-backup-${id.slice(0, 16)}`)
+}
+
+function startThread(
+  data: Omit<ThreadData, 'memberPort' | 'backupPort'>,
+  member: MemberCalls,
+  accept: (port: MessagePort) => void,
+): RunningBackup {
+  const toMember = new MessageChannel()
+  const toBackup = new MessageChannel()
+  const workerData: ThreadData = { ...data, memberPort: toMember.port2, backupPort: toBackup.port2 }
+  // This is the file's name after the build.
+  const url = new URL('./backup-worker.js', import.meta.url)
+  const transferList = [toMember.port2, toBackup.port2]
+  const worker = new Worker(url, { workerData, transferList, execArgv: [] })
+  const exit = new AbortController()
+  answerCalls(toMember.port1, member)
+  worker.on('message', accept)
+  worker.on('error', (error) => exit.abort(error))
+  const ended = new Promise((resolve) => worker.once('exit', resolve)).then(async () => {
+    exit.abort(new Error("the backup's thread has ended"))
+    // A thread that is stopped leaves its snapshot behind.
+    await rm(data.scratchFolder, { recursive: true, force: true }).catch(() => undefined)
+  })
+  return {
+    calls: callsOver<MemberBackup>(toBackup.port1, exit.signal),
+    ended,
+    kill: () => void worker.terminate(),
+  }
+}

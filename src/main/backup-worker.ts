@@ -1,0 +1,77 @@
+/**
+ * The thread in which a member checks its place, and keeps the backup while it leads. Here, checksums,
+ * encoding and S3 never delay a request, and a bug ends only the thread.
+ */
+
+import { rm } from 'node:fs/promises'
+import { parentPort, workerData, type MessagePort } from 'node:worker_threads'
+import { schemeOf } from '../backup/backup-store.ts'
+import { FolderStore } from '../backup/folder-store.ts'
+import { answerCalls, callsOver } from '../backup/port-calls.ts'
+import { remoteSource } from '../backup/remote-source.ts'
+import { openBackupStore } from '../backup/store-opening.ts'
+import { SYSTEM_CLOCK } from '../backup/system-clock.ts'
+import { EtcdClient } from '../client/etcd-client.ts'
+import { localClientOptions } from '../client/local-client.ts'
+import type { BackupSettings } from '../config/backup-settings.ts'
+import { MemberBackup } from '../recovery/member-backup.ts'
+import type { MemberCalls, MemoryFile } from '../recovery/ports.ts'
+import { textOf } from '../storage/paths.ts'
+import { writeSmallFile } from '../storage/whole-file.ts'
+
+/** The thread's only messages to its parent are the ports of new client connections. */
+export interface ThreadData {
+  readonly settings: BackupSettings
+  /** Undefined for a member in memory. */
+  readonly memoryPath: string | undefined
+  readonly scratchFolder: string
+  /** Carries the calls to the member. */
+  readonly memberPort: MessagePort
+  /** Carries the calls from the member. */
+  readonly backupPort: MessagePort
+}
+
+async function serve(data: ThreadData): Promise<void> {
+  const { settings, scratchFolder } = data
+  const { location } = settings
+  await rm(scratchFolder, { recursive: true, force: true })
+  const store =
+    schemeOf(location) === undefined
+      ? new QueuedFolder(location)
+      : await openBackupStore(location, { ...settings, scratchFolder })
+  const client = new EtcdClient(localClientOptions((port) => parentPort?.postMessage(port, [port])))
+  const backup = new MemberBackup({
+    settings,
+    place: settings,
+    store,
+    clock: SYSTEM_CLOCK,
+    source: remoteSource(client),
+    member: callsOver<MemberCalls>(data.memberPort),
+    memory: memoryFileAt(data.memoryPath),
+  })
+  answerCalls(data.backupPort, backup)
+}
+
+/** Without a path, the memory lasts as long as the thread. */
+function memoryFileAt(path: string | undefined): MemoryFile {
+  if (path === undefined) return { read: async () => undefined, write: async () => undefined }
+  return { read: () => textOf(path), write: (text) => writeSmallFile(path, text) }
+}
+
+/** A folder on a dead NFS server must not block all of libuv's threads, which the Raft log needs. */
+class QueuedFolder extends FolderStore {
+  #last: Promise<unknown> = Promise.resolve()
+  override list = (prefix?: string) => this.#queue(() => super.list(prefix))
+  override read = (name: string) => this.#queue(() => super.read(name))
+  override write = (name: string, bytes: Uint8Array) => this.#queue(() => super.write(name, bytes))
+  override remove = (name: string) => this.#queue(() => super.remove(name))
+
+  #queue<Result>(call: () => Promise<Result>): Promise<Result> {
+    const result = this.#last.then(call)
+    this.#last = result.catch(() => undefined)
+    return result
+  }
+}
+
+// A rejection becomes the thread's error event.
+void serve(workerData as ThreadData)

@@ -1,0 +1,62 @@
+/** A running member, as its backup sees it. In a server, the calls cross from another thread. */
+
+import type { ClusterRole, Signature } from '../backup/member-notes.ts'
+import type { MemberPolls } from '../backup/member-polls.ts'
+import type { Remote } from '../backup/port-calls.ts'
+import type { TailCalls } from '../backup/revision-tail.ts'
+import type { BackupReport } from '../codec/quoratepb.ts'
+
+export interface MemberCalls extends MemberPolls, TailCalls {
+  facts(): MemberFacts
+  /** Asks the other members that have started. */
+  peers(): Promise<Peer[]>
+  log(level: 'info' | 'warn', text: string): void
+}
+
+export type MemberPort = Remote<MemberCalls>
+
+export interface MemberFacts {
+  readonly clusterId: string
+  readonly memberId: string
+  readonly name: string
+  /** For the commands that messages advise. */
+  readonly clientUrl: string
+  readonly signature: Signature
+  /** The sorted names of the members that have started. */
+  readonly members: readonly string[]
+  readonly role: ClusterRole
+  /** It leads, or it is stopping and still has to save the revisions that it acknowledged. */
+  readonly isWriter: boolean
+  readonly appliedIndex: number
+  readonly revision: number
+  /** Undefined without --restore-if-empty, and if discovery finds the members. */
+  readonly restart: RestartSettings | undefined
+}
+
+/** Changes whenever the member's note, or its part in the backup, changes. */
+export function versionOf({ members, role, isWriter }: MemberFacts): string {
+  return JSON.stringify([members, role, isWriter])
+}
+
+/** The settings with which a member looks for the others after a total loss. */
+export interface RestartSettings {
+  /** The sorted names in --initial-cluster. */
+  readonly listed: readonly string[]
+  /** Empty members talk to each other only if their settings give the same id. */
+  readonly foundingId: string
+}
+
+export interface Peer {
+  readonly name: string
+  readonly isLeader: boolean
+  readonly responds: boolean
+  /** Undefined if it lacks --backup-to, or runs release 0.4.0 or older. */
+  readonly backup: BackupReport | undefined
+}
+
+/** A small file among the member's own data. */
+export interface MemoryFile {
+  read(): Promise<string | undefined>
+  /** Resolves when the text is durable. */
+  write(text: string): Promise<void>
+}
