@@ -123,6 +123,14 @@ groups:
         annotations:
           summary: 'the backups of {{ $labels.instance }} keep failing'
 
+      - alert: QuorateBackupNotRestorable
+        # The answer moves with the leadership.
+        expr: min by (job) (quorate_backup_restorable) == 0
+        for: 5m
+        labels: { severity: critical }
+        annotations:
+          summary: "a restore of {{ $labels.job }} would not work; the leader's log says why"
+
       - alert: QuorateBackupStale
         # Release 0.3.0 does not report its interval, so it is allowed a day.
         expr: >-

@@ -251,6 +251,13 @@ export interface DiagnosisResponse {
     readonly subject?: string
     readonly reason: string
   }[]
+  /** Undefined if a member could not be asked. */
+  readonly backup:
+    | {
+        readonly state: 'none' | 'unchecked' | 'restorable' | 'refused'
+        readonly ageSeconds?: number
+      }
+    | undefined
 }
 
 export interface Finding {

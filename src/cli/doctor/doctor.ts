@@ -1,11 +1,12 @@
 /** `quorate doctor`: examines a running cluster, and prints what is wrong and what to do. */
 
 import { counted } from '../../base/amounts.ts'
+import { backupSummaryText } from '../../client/diagnosis/backup-summary.ts'
 import { diagnose, type Diagnosis } from '../../client/diagnosis/diagnose.ts'
 import { listed } from '../../client/diagnosis/verdict.ts'
 import { visible } from '../../config/texts.ts'
 import type { Invocation } from '../command-spec.ts'
-import { print } from '../output.ts'
+import { print, warn } from '../output.ts'
 import { gatherFacts } from './gather.ts'
 
 /** 2 means wrong usage, as in every command. */
@@ -14,6 +15,9 @@ const EXIT_CODES = { healthy: 0, unknown: 1, warning: 3, critical: 4 } as const
 export async function doctor({ options, flags }: Invocation): Promise<number> {
   const diagnosis = diagnose(await gatherFacts(options))
   print(flags.writeOut === 'json' ? [JSON.stringify(diagnosis)] : linesOf(diagnosis).map(visible))
+  // Scripts compare the standard output.
+  if (flags.writeOut !== 'json' && diagnosis.backup !== undefined)
+    warn(backupSummaryText(diagnosis.backup))
   return EXIT_CODES[diagnosis.health]
 }
 

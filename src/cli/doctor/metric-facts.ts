@@ -17,6 +17,9 @@ export function metricFacts(page: string): MetricFacts & { readonly memberId: st
   if (peers === undefined) throw new Error('the page is not that of a member')
   const count = valueOf(`${SYNCS}_count`)
   const fast = valueOf(`${SYNCS}_bucket{le="${SLOW_SYNC_MS / 1000}"}`)
+  const lagSeconds = valueOf('quorate_backup_lag_seconds')
+  const restorable = valueOf('quorate_backup_restorable')
+  const isRestorable = restorable === undefined ? undefined : restorable === 1
   return {
     memberId: /^etcd_server_id\{server_id="([\da-f]+)"/m.exec(page)?.[1]?.padStart(16, '0'),
     isQuorate: /^quorate_/m.test(page),
@@ -26,6 +29,7 @@ export function metricFacts(page: string): MetricFacts & { readonly memberId: st
     compactedRevision: valueOf('etcd_debugging_mvcc_compact_revision'),
     standbyLagSeconds: valueOf('quorate_standby_lag_seconds'),
     syncs: count === undefined || fast === undefined ? undefined : { count, slow: count - fast },
+    backup: lagSeconds === undefined ? undefined : { lagSeconds, isRestorable },
     jobs: [...page.matchAll(JOBS)].map(([, name = '', seconds]) => {
       return { name, failingMs: 1000 * Number(seconds) }
     }),

@@ -1,5 +1,6 @@
 /** Turns the facts about a cluster into findings. It does no I/O and reads no clock. */
 
+import { backupSummary, type BackupSummary } from './backup-summary.ts'
 import type { ClusterFacts } from './facts.ts'
 import { jobs } from './job-rules.ts'
 import { identity, lag, leader, reachability, standby, versions, voters } from './member-rules.ts'
@@ -22,6 +23,7 @@ export interface Diagnosis {
   /** Critical findings come first. */
   readonly findings: readonly (Problem & { readonly check: Check })[]
   readonly unchecked: readonly (Gap & { readonly check: Check })[]
+  readonly backup: BackupSummary | undefined
 }
 
 export function diagnose(facts: ClusterFacts): Diagnosis {
@@ -37,5 +39,6 @@ export function diagnose(facts: ClusterFacts): Diagnosis {
     health: findings[0]?.severity ?? (hasStatus ? 'healthy' : 'unknown'),
     findings,
     unchecked: verdicts.filter((one) => 'reason' in one),
+    backup: backupSummary(facts),
   }
 }

@@ -71,6 +71,14 @@ export interface MetricFacts {
   /** The log's syncs since the server started, and how many took longer than SLOW_SYNC_MS. */
   readonly syncs: { readonly count: number; readonly slow: number } | undefined
   readonly jobs?: readonly JobFacts[]
+  /** Only the leader has it, with --backup-to. */
+  readonly backup?: BackupFacts | undefined
+}
+
+export interface BackupFacts {
+  readonly lagSeconds: number
+  /** Undefined until the leader has checked. */
+  readonly isRestorable: boolean | undefined
 }
 
 /** A background job of a member, such as its backup. */

@@ -1,6 +1,6 @@
 /** The rules about the jobs that members run by themselves, such as the one of --backup-to. */
 
-import type { ClusterFacts } from './facts.ts'
+import type { ClusterFacts, JobFacts } from './facts.ts'
 import { critical, listed, serverName, warning, type Verdict } from './verdict.ts'
 
 /** A job that fails for less time may only be waiting for a remote server to restart. */
@@ -9,19 +9,18 @@ const CRITICAL_MS = 60_000
 export function jobs(facts: ClusterFacts): Verdict[] {
   const members = facts.servers.flatMap((server) => {
     const { metrics } = server
-    return metrics.ok ? { name: serverName(facts, server), jobs: metrics.value.jobs ?? [] } : []
+    if (!metrics.ok) return []
+    const { jobs: reported = [], backup } = metrics.value
+    return { name: serverName(facts, server), jobs: reported, backup }
   })
-  const failures = members.flatMap((member) =>
-    member.jobs
-      .filter(({ failingMs }) => failingMs > 0)
-      .map(({ name, failingMs, problem }) =>
-        (failingMs < CRITICAL_MS ? warning : critical)(
-          `The ${name} job of ${member.name} has been failing for ${Math.ceil(failingMs / 1000)} s` +
-            (problem ? `: ${problem}.` : '.'),
-          `The member keeps serving, and retries by itself. Its log ${problem ? 'has more' : 'and the console give the reason'}.`,
-        ),
-      ),
-  )
+  const failures = members.flatMap(({ name, jobs: reported, backup }) => {
+    const failing = reported.filter(({ failingMs }) => failingMs > 0)
+    // The leader's backup fails with its check of the place, and for the same reason.
+    const isBackupFailing = failing.some((job) => job.name === 'backup')
+    return failing
+      .filter((job) => job.name !== 'backup-check' || !isBackupFailing)
+      .map((job) => failureOf(name, job, job.name === 'backup' && backup?.isRestorable === false))
+  })
   const without = members.filter((member) => !member.jobs.some(({ name }) => name === 'backup'))
   if (without.length === 0 || without.length === members.length) return failures
   const uneven = warning(
@@ -29,4 +28,17 @@ export function jobs(facts: ClusterFacts): Verdict[] {
     'Only the leader makes the backup, so give every member the flag.',
   )
   return [...failures, uneven]
+}
+
+function failureOf(member: string, job: JobFacts, isRefused: boolean): Verdict {
+  const { name, failingMs, problem } = job
+  const failure = `The ${name} job of ${member} has been failing for ${Math.ceil(failingMs / 1000)} s`
+  const effect = isRefused
+    ? 'The backup would not restore the cluster now.'
+    : 'The member keeps serving, and retries by itself.'
+  const pointer = problem
+    ? 'Its log has more.'
+    : `The log of ${member} and the console give the reason.`
+  const verdict = failingMs < CRITICAL_MS ? warning : critical
+  return verdict(problem ? `${failure}: ${problem}.` : `${failure}.`, `${effect} ${pointer}`)
 }

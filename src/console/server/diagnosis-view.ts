@@ -6,13 +6,17 @@ import type { DiagnosisResponse } from '../api-types.ts'
 import { diagnose } from '../../client/diagnosis/diagnose.ts'
 import {
   TIMED_OUT,
+  type BackupFacts,
   type CertificateFacts,
   type PortCertificates,
   type Seen,
   type ServerFacts,
 } from '../../client/diagnosis/facts.ts'
 import { AlarmType } from '../../codec/etcdserverpb.ts'
-import type { MemberReport } from '../../codec/quoratepb.ts'
+import {
+  BackupReport_Restorability as Restorability,
+  type MemberReport,
+} from '../../codec/quoratepb.ts'
 import type { Config } from '../../config/config.ts'
 import { exposedUrls } from '../../config/exposure.ts'
 import { isSecure, type ServerUrl } from '../../config/server-url.ts'
@@ -43,7 +47,7 @@ export async function viewDiagnosis(
     .filter(({ id }) => id !== ownId)
     .flatMap(({ clientUrls, peerUrls }) => [...clientUrls, ...peerUrls])
     .filter((url) => url.startsWith('https:'))
-  const { findings, unchecked } = diagnose({
+  const { findings, unchecked, backup } = diagnose({
     nowMs: wallMs(),
     members: seen(members),
     alarms: seen(
@@ -61,7 +65,7 @@ export async function viewDiagnosis(
       ...othersWithTls.map((url) => ({ url, certificates: unseen(OWN_ONLY) })),
     ],
   })
-  return { findings, unchecked }
+  return { findings, unchecked, backup }
 }
 
 async function serverFacts(
@@ -109,8 +113,18 @@ function reportedFacts(
       isQuorate: true,
       syncs,
       standbyLagSeconds: figures && figures.lagMs / 1000,
+      backup: backupFacts(report),
     }),
   }
+}
+
+function backupFacts({ backup, jobs }: MemberReport): BackupFacts | undefined {
+  const isWriter = jobs.some(({ name, isDue }) => name === 'backup' && isDue)
+  if (backup === undefined || !isWriter) return undefined
+  const { lagMs, restorability } = backup
+  const isKnown = restorability !== Restorability.UNKNOWN
+  const isRestorable = isKnown ? restorability === Restorability.RESTORABLE : undefined
+  return { lagSeconds: lagMs / 1000, isRestorable }
 }
 
 async function ownCertificates(

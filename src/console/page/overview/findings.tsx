@@ -18,11 +18,12 @@ export function Findings(): JSX.Element {
   // The findings must not contradict the health sentence, which is polled more often.
   const health = useComputed(() => member.value && healthOf(member.value).text)
   useEffect(() => health.subscribe(pollNow), [])
-  const { findings = [], unchecked = [] } = polled.response ?? {}
+  const { findings = [], unchecked = [], backup } = polled.response ?? {}
   const isWell = useComputed(() => member.value && healthOf(member.value).level === 'good').value
   return (
     <>
       <PollStatus of={polled} />
+      {backup && <Backup backup={backup} />}
       {findings.map((finding) => (
         <Row key={finding.problem} finding={finding} />
       ))}
@@ -44,6 +45,23 @@ export function Findings(): JSX.Element {
         </details>
       )}
     </>
+  )
+}
+
+const BACKUP_BADGES = { unchecked: 'plain', restorable: 'good', refused: 'bad' } as const
+
+function Backup({
+  backup,
+}: {
+  readonly backup: NonNullable<DiagnosisResponse['backup']>
+}): JSX.Element {
+  const { state, ageSeconds } = backup
+  if (state === 'none') return <p class="backup quiet">{t('noBackup')}</p>
+  return (
+    <p class="backup">
+      {ageSeconds === undefined ? t('backup') : t('backupAge', { seconds: ageSeconds })}{' '}
+      <span class={`badge ${BACKUP_BADGES[state]}`}>{t(`${state}Backup`)}</span>
+    </p>
   )
 }
 

@@ -23,6 +23,13 @@ export const t = translator({
   recentChanges: ['Recent changes', '最近变更'],
   allChanges: ['All changes', '全部变更'],
 
+  noBackup: ['No backup: the members have no --backup-to.', '没有备份：成员未设置 --backup-to。'],
+  backup: ['Backup:', '备份：'],
+  backupAge: ['Backup: {seconds} s ago,', '备份：{seconds} 秒前，'],
+  restorableBackup: ['restorable', '可恢复'],
+  refusedBackup: ['not restorable', '无法恢复'],
+  uncheckedBackup: ['not checked yet', '尚未检查'],
+
   warning: ['warning', '警告'],
   critical: ['critical', '严重'],
   noFindings: ['No problems found.', '检查没有发现问题。'],

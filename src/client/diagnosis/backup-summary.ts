@@ -1,0 +1,40 @@
+/** Sums up the cluster's own backup, for `quorate doctor` and the console. */
+
+import type { ClusterFacts } from './facts.ts'
+
+export type BackupSummary =
+  /** No member has --backup-to. */
+  | { readonly state: 'none' }
+  /** The leader has not answered yet, or runs release 0.4.0, which does not ask. */
+  | { readonly state: 'unchecked'; readonly ageSeconds?: number }
+  /** `ageSeconds` is the time since the backup last had everything. */
+  | { readonly state: 'restorable' | 'refused'; readonly ageSeconds: number }
+
+/** Returns undefined for etcd, and unless the facts show it. */
+export function backupSummary({ servers }: ClusterFacts): BackupSummary | undefined {
+  const seen = servers.flatMap(({ metrics }) => (metrics.ok ? [metrics.value] : []))
+  // A former leader may still be finishing its backup.
+  const backups = seen.flatMap(({ backup }) => backup ?? [])
+  const backup = backups.find(({ isRestorable }) => isRestorable !== undefined) ?? backups[0]
+  if (backup !== undefined) {
+    const ageSeconds = Math.round(backup.lagSeconds)
+    if (backup.isRestorable === undefined) return { state: 'unchecked', ageSeconds }
+    return { state: backup.isRestorable ? 'restorable' : 'refused', ageSeconds }
+  }
+  if (seen.some(({ jobs }) => jobs?.some(({ name }) => name === 'backup')))
+    return { state: 'unchecked' }
+  const hasSeenAll = seen.length > 0 && seen.length === servers.length
+  return hasSeenAll && seen.every(({ isQuorate }) => isQuorate) ? { state: 'none' } : undefined
+}
+
+export function backupSummaryText(summary: BackupSummary): string {
+  if (summary.state === 'none') return 'No backup: the members have no --backup-to.'
+  const age = summary.ageSeconds === undefined ? '' : `${summary.ageSeconds} s ago, `
+  return `Backup: ${age}${STATES[summary.state]}.`
+}
+
+const STATES = {
+  restorable: 'restorable',
+  refused: 'NOT restorable',
+  unchecked: 'not checked yet',
+} as const
