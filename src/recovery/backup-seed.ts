@@ -65,6 +65,7 @@ export class BackupSeed implements Seed {
   get awaited(): string {
     const { location } = this.#parts.place
     if (this.#offer === undefined) return `${location} to respond`
+    if (this.#offer.kind !== 'empty') return 'all members to have --restore-if-empty'
     return `a backup in ${location}, which is empty or not mounted`
   }
 

@@ -278,7 +278,7 @@ export class Rejoin {
     const isHeld = warnOf(
       'waiting for members that have no cluster, and do not agree to create one: check their logs, ' +
         'and give all the same --initial-cluster, --initial-cluster-token and flags',
-      ({ isNew, offer }) => !isNew && (offer === undefined || seed?.mayFoundEmpty !== false),
+      ({ isNew, offer }) => !isNew && offer === undefined,
     )
     if (isUnlike || isHeld) return
     const isAlone = reports.length < others.length
