@@ -4,10 +4,11 @@ import { createHash } from 'node:crypto'
 import { readFile } from 'node:fs/promises'
 import { Agent } from 'node:https'
 import { S3Client, type S3ServiceException } from '@aws-sdk/client-s3'
-import { loadConfig } from '@smithy/core/config'
+import { loadConfig, type SharedConfigInit } from '@smithy/core/config'
 import { reasonOf } from '../base/reason.ts'
 import { UsageError } from '../base/usage-error.ts'
 import { parseBoolean } from '../config/texts.ts'
+import { refusesKeys } from './s3-errors.ts'
 
 export interface S3Options {
   readonly endpoint?: string | undefined
@@ -21,6 +22,7 @@ export interface S3Connection {
   readonly server: string
 }
 
+type Credentials = Awaited<ReturnType<S3Client['config']['credentials']>>
 type Section = Readonly<Record<string, string | undefined>>
 type ProfileReader = (
   profile: Section,
@@ -31,6 +33,8 @@ const CONNECT_TIMEOUT_MS = 5000
 const SILENCE_MS = 20_000
 /** Amazon redirects from here to the bucket's region, and most other servers accept any region. */
 const DEFAULT_REGION = 'us-east-1'
+/** The client passes this on to its credential providers, which would read each file only once. */
+const UNCACHED_FILES: SharedConfigInit = { ignoreCache: true }
 
 export async function connectS3(options: S3Options): Promise<S3Connection> {
   // The warning asks users of Node 20 to upgrade for the sake of later SDKs, but ours is bundled.
@@ -40,6 +44,7 @@ export async function connectS3(options: S3Options): Promise<S3Connection> {
   let region = await setting(['AWS_REGION', 'AWS_DEFAULT_REGION'], (found) => found['region'])
   const client = new S3Client({
     region: async () => region ?? DEFAULT_REGION,
+    ...UNCACHED_FILES,
     requestHandler: {
       connectionTimeout: CONNECT_TIMEOUT_MS,
       socketTimeout: options.silenceMs ?? SILENCE_MS,
@@ -58,6 +63,7 @@ export async function connectS3(options: S3Options): Promise<S3Connection> {
     }),
   })
   followRedirects(client, (found) => (region = found))
+  reloadRefusedKeys(client)
   if (endpoint !== undefined) sendDigests(client)
   return { client, server }
 }
@@ -74,6 +80,28 @@ function followRedirects(client: S3Client, moveTo: (region: string) => void): vo
       }),
     { step: 'initialize' },
   )
+}
+
+/** The SDK renews only credentials with an expiry time, which keys in a file do not have. */
+function reloadRefusedKeys(client: S3Client): void {
+  client.middlewareStack.add(
+    (next) => async (request) => {
+      const used = await client.config.credentials()
+      return next(request).catch(async (error: unknown) => {
+        if (!refusesKeys(error) || used.expiration !== undefined) throw error
+        // The file may be half written. The next refusal reads it again.
+        const loaded = await client.config.credentials({ forceRefresh: true }).catch(() => used)
+        if (hasSameKeys(loaded, used)) throw error
+        return next(request)
+      })
+    },
+    { step: 'initialize' },
+  )
+}
+
+function hasSameKeys(a: Credentials, b: Credentials): boolean {
+  const parts = ['accessKeyId', 'secretAccessKey', 'sessionToken'] as const
+  return parts.every((part) => a[part] === b[part])
 }
 
 /** A bucket with Object Lock demands a checksum of each upload, and all servers know this one. */

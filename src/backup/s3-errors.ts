@@ -37,6 +37,12 @@ export function isMissingFile(error: unknown): boolean {
   return error instanceof Error && error.name === 'NoSuchKey'
 }
 
+/** Whether other keys might get the request accepted. */
+export function refusesKeys(error: unknown): boolean {
+  if (!(error instanceof S3ServiceException)) return false
+  return statusOf(error) === 403 || ['ExpiredToken', 'InvalidToken'].includes(error.name)
+}
+
 export function isDenied(error: unknown): boolean {
   return error instanceof Error && ['AccessDenied', 'MethodNotAllowed'].includes(error.name)
 }

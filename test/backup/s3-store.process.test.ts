@@ -106,6 +106,26 @@ describe('the settings of an S3 store', () => {
     expect(requests[0]?.headers.authorization).toMatch(/=from-file\/\d+\/eu-north-1\//)
   })
 
+  test('read the credentials file again when the server refuses the keys', async () => {
+    let valid = 'first'
+    const { url, requests } = await serve((response, { headers }) => {
+      const isValid = headers.authorization?.includes(`=${valid}/`) === true
+      return isValid ? accept(response) : refuse(response, 400, 'ExpiredToken')
+    })
+    const keys = (id: string) => `[default]\naws_access_key_id = ${id}\naws_secret_access_key = s\n`
+    const file = await newFile(keys('first'))
+    stubS3Environment(url, { ...NO_KEYS, AWS_SHARED_CREDENTIALS_FILE: file })
+    const store = await openBackupStore(LOCATION)
+    await store.write('f', TEXT)
+    valid = 'second'
+    await expect(store.write('f', TEXT)).rejects.toThrow('has expired')
+    expect(requests).toHaveLength(2)
+    writeFileSync(file, keys('second'))
+    await store.write('f', TEXT)
+    await store.write('f', TEXT)
+    expect(requests).toHaveLength(5)
+  })
+
   test.each([
     ['itself', '[default]\nendpoint_url = https://localhost:1\n'],
     [
