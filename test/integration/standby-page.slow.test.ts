@@ -1,4 +1,4 @@
-/** Runs the commands of docs/standby.md as written. */
+/** Runs the commands of docs/standby.md, and those for a standby in docs/migration.md, as written. */
 
 import { afterAll, afterEach, beforeEach, describe, expect, it } from 'vitest'
 import { sectionOf } from '../docs/pages.ts'
@@ -59,7 +59,10 @@ it('follows from a separate process, and takes over when the region is gone', as
   const source = await shell.startServer('quorate --data-dir source.etcd', SOURCE)
   const [from, to] = [shell.client(SOURCE), shell.client()]
   await put(from, 'before')
-  const [create = '', server = '', follow = ''] = commandsIn(PAGE, 'Follow from a separate process')
+  const [create = '', server = '', follow = ''] = commandsIn(
+    'docs/migration.md',
+    'Follow etcd from a separate process',
+  )
   await shell.run([create, server])
   const killed = shell.start(follow)
   await killed.waitForOutput(/hashes are equal/)
