@@ -59,6 +59,16 @@ describe.skipIf(missing !== undefined)(`the chart${missing ?? ''}`, () => {
     }
   })
 
+  test.each([
+    ['512Mi', {}],
+    ['768Mi', { backup: { to: 's3://a' } }],
+    ['512Mi', { backup: { to: 's3://a' }, resources: { limits: { memory: '600Mi' } } }],
+    ['2Gi', { backup: { to: 's3://a' }, resources: { requests: { memory: '2Gi' } } }],
+  ])('requests %s of memory with the values %j', (memory, values) => {
+    const [member] = only(render(values), 'StatefulSet').spec.template.spec.containers
+    expect(member).toMatchObject({ resources: { requests: { cpu: '500m', memory } } })
+  })
+
   test.each([20250301, 1.5, 0, '1.10'])('takes the image tag %j', (tag) => {
     const [{ image }] = only(render({ image: { tag } }), 'StatefulSet').spec.template.spec
       .containers

@@ -13,8 +13,9 @@ storage:
   size: 10Gi
   className: ''
 
+# Unless you set it, the memory request is 512Mi, or 768Mi with backup.to and no memory limit.
 resources:
-  requests: { cpu: 500m, memory: 512Mi }
+  requests: { cpu: 500m }
 
 # These apply to all pods. The service account has to exist.
 serviceAccountName: ''

@@ -112,3 +112,15 @@ storageClassName: {{ quote . }}
 resources:
   requests: { storage: {{ .size }} }
 {{- end }}
+
+{{/* A member's resources. The backup's thread needs memory, but a request must not exceed a limit. */}}
+{{- define "quorate.resources" -}}
+{{- $resources := deepCopy (.Values.resources | default dict) }}
+{{- $requests := $resources.requests }}
+{{- if and $requests (not (hasKey $requests "memory")) }}
+{{- $backsUp := (.Values.backup | default dict).to }}
+{{- $limit := ($resources.limits | default dict).memory }}
+{{- $_ := set $requests "memory" (and (not (empty $backsUp)) (empty $limit) | ternary "768Mi" "512Mi") }}
+{{- end }}
+{{- toYaml $resources }}
+{{- end }}

@@ -120,7 +120,7 @@ spec:
             periodSeconds: 5
             timeoutSeconds: 5
           resources:
-            {{- toYaml .Values.resources | nindent 12 }}
+            {{- include "quorate.resources" . | nindent 12 }}
           volumeMounts:
             - { name: data, mountPath: /data }
             {{- range $volumes }}
