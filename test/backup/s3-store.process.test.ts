@@ -370,10 +370,13 @@ describe('an S3 store', () => {
 })
 
 test('the built program backs up to S3, and prints no warnings of the SDK', async () => {
-  const { url, requests, bodies } = await serve((response, { method }) => {
-    return method === 'GET'
-      ? response.end('<Result><Name>bucket</Name></Result>')
-      : accept(response)
+  const objects = new Map<string, Buffer | undefined>()
+  const { url, requests, bodies }: Scripted = await serve((response, request, count) => {
+    const [path = '', query = ''] = (request.url ?? '').split('?')
+    if (request.method === 'PUT') objects.set(path, bodies[count - 1])
+    if (request.method !== 'GET') return accept(response)
+    if (!query.includes('GetObject')) return response.end('<Result><Name>bucket</Name></Result>')
+    return objects.has(path) ? response.end(objects.get(path)) : refuse(response, 404, 'NoSuchKey')
   })
   const source = await startServer()
   onTestFinished(() => source.stop())
