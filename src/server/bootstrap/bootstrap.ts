@@ -26,10 +26,11 @@ import {
   type Checkpoint,
 } from '../apply/checkpoint.ts'
 import type { ClusterMember } from '../apply/membership.ts'
-import { removedMessage, standAlone } from './forced-cluster.ts'
+import { removedMessage, standAlone, type Survivor } from './forced-cluster.ts'
 import { FOUNDING_TERM, foundingEntries, unsettledEnd } from './founding-entries.ts'
 import type { ClusterIdentity, Origin, QueryCluster } from './origin.ts'
 import { membershipAtEnd } from './log-membership.ts'
+import { revisionAtEnd } from './log-revision.ts'
 import { RecountingBackend } from '../snapshot/recounting-backend.ts'
 import { findImage } from '../snapshot/index-image.ts'
 import { restoreState } from '../snapshot/restore-state.ts'
@@ -47,6 +48,8 @@ export interface BootstrapOptions {
   readonly forceNewCluster: boolean
   /** Lets a forced start check whether other members are running. Without it, there is no check. */
   readonly query?: QueryCluster
+  /** Asked before a forced start removes other members. It refuses the start with a sentence. */
+  readonly checkSurvivor?: ((survivor: Survivor) => Promise<string | undefined>) | undefined
   readonly electionTicks: number
   readonly heartbeatTicks: number
   readonly preVote: boolean
@@ -193,11 +196,11 @@ async function create(
 }
 
 async function restart(
-  { log, recoveredLog }: OpenedStorage,
+  { log, recoveredLog, state }: OpenedStorage,
   checkpoint: Checkpoint,
   options: BootstrapOptions,
 ): Promise<Loaded> {
-  const { logger, expected, discovers, forceNewCluster } = options
+  const { logger, expected, discovers, forceNewCluster, query, checkSurvivor } = options
   const found = checkpoint.installed
     ? await followInstalled(log, recoveredLog, checkpoint)
     : recoveredLog
@@ -209,7 +212,12 @@ async function restart(
     logStart(logger, 'restarting local member', checkpoint, found.hardState.commit)
     return { ok: true, checkpoint, log: found }
   }
-  const alone = await standAlone(log, found, checkpoint, options.query)
+  const refusal = async (): Promise<string | undefined> => {
+    if (checkSurvivor === undefined) return undefined
+    const revision = await revisionAtEnd(state, checkpoint, found.entries, logger)
+    return checkSurvivor({ clusterId: checkpoint.clusterId, revision })
+  }
+  const alone = await standAlone(log, found, checkpoint, { query, refusal })
   if (!alone.ok) return alone
   logStart(logger, 'forcing restart member', checkpoint, alone.log.hardState.commit)
   return { ok: true, checkpoint, log: alone.log }

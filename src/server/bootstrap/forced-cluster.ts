@@ -17,6 +17,19 @@ export type StoodAlone =
   /** One sentence for the operator; nothing was written. */
   | { readonly ok: false; readonly message: string }
 
+export interface Survivor {
+  readonly clusterId: string
+  /** The revision after its whole log. */
+  readonly revision: number
+}
+
+/** The checks before other members are removed. */
+export interface ForceChecks {
+  readonly query: QueryCluster | undefined
+  /** Returns a sentence to refuse the start. */
+  readonly refusal: () => Promise<string | undefined>
+}
+
 /**
  * Keeps the whole log: no member is left to say which entries were committed, and clients may have
  * been told that they were. etcd drops entries not known to be committed. That would lose more
@@ -26,7 +39,7 @@ export async function standAlone(
   log: RaftLogStore,
   recovered: RecoveredLog,
   checkpoint: Checkpoint,
-  query: QueryCluster | undefined,
+  { query, refusal }: ForceChecks,
 ): Promise<StoodAlone> {
   const { memberId, clusterId, appliedIndex } = checkpoint
   const { hardState, entries } = recovered
@@ -43,6 +56,9 @@ export async function standAlone(
   const others = atEnd.members.filter(({ id }) => id !== memberId)
   const running = query === undefined ? undefined : await findRunning(others, clusterId, query)
   if (running !== undefined) return { ok: false, message: runningMessage(running) }
+  // A member that is already alone gives nothing up, so a flag left in its unit blocks no restart.
+  const refused = others.length === 0 ? undefined : await refusal()
+  if (refused !== undefined) return { ok: false, message: refused }
   const commit = forced.entries.at(-1)?.index ?? last.index
   const all = [...entries, ...forced.entries]
   const found = { ...recovered, entries: all, hardState: { ...hardState, commit } }

@@ -1,7 +1,7 @@
 /** --force-new-cluster, checked by applying the resulting log as the server does. */
 
 import fc from 'fast-check'
-import { describe, expect, test } from 'vitest'
+import { describe, expect, test, vi } from 'vitest'
 
 import type { Entry } from '../../../src/raft/types.ts'
 import {
@@ -10,9 +10,10 @@ import {
 } from '../../../src/codec/quoratepb.ts'
 import { Applier } from '../../../src/server/apply/applier.ts'
 import { bootstrap, type Bootstrapped } from '../../../src/server/bootstrap/bootstrap.ts'
+import type { Survivor } from '../../../src/server/bootstrap/forced-cluster.ts'
 import { encodeCheckpoint } from '../../../src/server/apply/checkpoint.ts'
 import { Membership } from '../../../src/server/apply/membership.ts'
-import { changeEntry, requestEntry } from '../support/arbitrary-entries.ts'
+import { changeEntry, entryDraft, requestEntry, toEntry } from '../support/arbitrary-entries.ts'
 import { recordingLogger } from '../support/doubles.ts'
 import { CLUSTER_ID, MEMBER_ID } from '../support/member.ts'
 import { k, putRequest } from '../support/requests.ts'
@@ -195,6 +196,55 @@ describe('the survivor of a cluster', () => {
       index,
     )
   }
+})
+
+describe('the check of a survivor', () => {
+  async function force(disks: Disks, refusal?: string) {
+    const asked: Survivor[] = []
+    const checkSurvivor = async (survivor: Survivor) => {
+      asked.push(survivor)
+      return refusal
+    }
+    const storage = await disks.open()
+    const writes = [vi.spyOn(storage.state, 'put'), vi.spyOn(storage.state, 'delete')]
+    const options = bootstrapOptions({ forceNewCluster: true, checkSurvivor })
+    return { result: await bootstrap(storage, options), asked, writes }
+  }
+
+  test('refuses the start before anything is written', async () => {
+    const disks = await history([put(4), put(5), put(6)], 4, 5)
+    const before = await disks.readLog()
+    const { result, asked, writes } = await force(disks, 'too old')
+    expect(result).toEqual({ ok: false, message: 'too old' })
+    expect(asked).toEqual([{ clusterId: CLUSTER_ID, revision: 4 }])
+    expect(await disks.readLog()).toEqual(before)
+    for (const write of writes) expect(write).not.toHaveBeenCalled()
+  })
+
+  test('is skipped once the member is alone', async () => {
+    const disks = await history([put(4)], 3, 4)
+    expect(await force(disks)).toMatchObject({ result: { ok: true }, asked: { length: 1 } })
+    expect(await force(disks, 'too old')).toMatchObject({ result: { ok: true }, asked: [] })
+  })
+
+  test('gets the revision that the member has after any log', async () => {
+    const requests = entryDraft.filter(({ type }) => type === 'request')
+    const share = fc.double({ min: 0, max: 1, noNaN: true })
+    const drafts = fc.array(requests, { maxLength: 40, size: 'max' })
+    await fc.assert(
+      fc.asyncProperty(drafts, share, async (all, appliedShare) => {
+        const tail = all.map((draft, i) => {
+          const marks = { current: 1 + Math.floor(i / 2), compacted: -1 }
+          return toEntry(draft, FOUNDERS.length + 1 + i, 1, marks)
+        })
+        const applied = FOUNDERS.length + Math.floor(appliedShare * tail.length)
+        const { result, asked } = await force(await history(tail, applied, applied))
+        if (!result.ok) throw new Error(result.message)
+        const revision = settle(result.member).store.currentRevision
+        expect(asked).toEqual([{ clusterId: CLUSTER_ID, revision }])
+      }),
+    )
+  })
 })
 
 test('refuses to start if its log does not list it as a member', async () => {
