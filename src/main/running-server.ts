@@ -11,6 +11,7 @@ import { HttpApi } from '../gateway/http-api.ts'
 import type { Transport } from '../peer/ports.ts'
 import {
   bootstrap,
+  type BootstrapOptions,
   type BootstrapResult,
   type OpenedStorage,
 } from '../server/bootstrap/bootstrap.ts'
@@ -335,6 +336,7 @@ class StartAttempt {
       expected: config.rejoinAfterLoss ? undefined : identityBySettings(config),
       discovers: config.discovery !== undefined,
       forceNewCluster: config.forceNewCluster,
+      checkSurvivor: survivorCheckOf(config),
       query,
       electionTicks: Math.ceil(config.electionTimeoutMs / config.heartbeatIntervalMs),
       heartbeatTicks: 1,
@@ -372,6 +374,13 @@ class StartAttempt {
 
 function hasJobs({ backup, standbyOf }: Config): boolean {
   return (backup ?? standbyOf) !== undefined
+}
+
+function survivorCheckOf(config: Config): BootstrapOptions['checkSurvivor'] {
+  const { backup } = config
+  if (backup === undefined) return undefined
+  return async (survivor) =>
+    (await import('../recovery/survivor-check.ts')).refusalToForce(survivor, config, backup)
 }
 
 function logConsoleUrl(config: Config, log: Log): void {

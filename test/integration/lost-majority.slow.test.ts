@@ -43,7 +43,7 @@ test.for([
   await expect.poll(async () => (output = await run(line))).toContain('No leader is known')
   expect(output).toContain('There is no connection to m2 and m3.')
   expect(output).toMatch(
-    /--force-new-cluster, which loses the least data\. Restore a backup only if/,
+    /--force-new-cluster\. Keep its --backup-to, .* Restore a backup only if that is newer/,
   )
   expect(output).not.toContain('quorate health')
   expect(output).toMatch(new RegExp(`exit ${code}$`))

@@ -97,8 +97,8 @@ export function noLeader(servers: string, missing: readonly string[]): Problem {
     `No leader is known to ${servers}, so writes and logins there fail.${absence}`,
     'An election takes seconds. If this lasts, start the stopped voters or repair the network ' +
       'between them. If a majority is lost for good, restart the most current survivor with ' +
-      '--force-new-cluster, which loses the least data. Restore a backup only if no member ' +
-      'has its data.',
+      '--force-new-cluster. Keep its --backup-to, so that it refuses if its backup is newer. Restore ' +
+      'a backup only if that is newer than every survivor, or no member has its data.',
   )
 }
 

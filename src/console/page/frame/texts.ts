@@ -57,8 +57,8 @@ export const t = translator({
     '此成员没有领导者，因此无法登录。',
   ],
   loginMissing: [
-    'There is no connection to {names}. If a majority is lost for good, restart a survivor with --force-new-cluster.',
-    '无法连接到 {names}。如果多数成员已永久丢失，请用 --force-new-cluster 重启一个幸存的成员。',
+    'There is no connection to {names}. If a majority is lost for good, restart the most current survivor with --force-new-cluster, or restore a backup if that is newer.',
+    '无法连接到 {names}。如果多数成员已永久丢失，请用 --force-new-cluster 重启数据最新的幸存成员；如果备份更新，则恢复备份。',
   ],
   loginTimeout: ['The login timed out. Try again in a moment.', '登录超时，请稍后重试。'],
   loginAsked: ['This server requires you to log in.', '此服务器需要登录。'],
