@@ -336,7 +336,7 @@ class StartAttempt {
       expected: config.rejoinAfterLoss ? undefined : identityBySettings(config),
       discovers: config.discovery !== undefined,
       forceNewCluster: config.forceNewCluster,
-      checkSurvivor: survivorCheckOf(config),
+      checkSurvivor: survivorCheckOf(config, this.#surroundings),
       query,
       electionTicks: Math.ceil(config.electionTimeoutMs / config.heartbeatIntervalMs),
       heartbeatTicks: 1,
@@ -376,11 +376,16 @@ function hasJobs({ backup, standbyOf }: Config): boolean {
   return (backup ?? standbyOf) !== undefined
 }
 
-function survivorCheckOf(config: Config): BootstrapOptions['checkSurvivor'] {
+function survivorCheckOf(
+  config: Config,
+  { memberFolder }: Surroundings,
+): BootstrapOptions['checkSurvivor'] {
   const { backup } = config
   if (backup === undefined) return undefined
-  return async (survivor) =>
-    (await import('../recovery/survivor-check.ts')).refusalToForce(survivor, config, backup)
+  return async (survivor) => {
+    const { refusalToForce, survivorPorts } = await import('../recovery/survivor-check.ts')
+    return refusalToForce(survivor, config, backup, survivorPorts(backup, await memberFolder?.()))
+  }
 }
 
 function logConsoleUrl(config: Config, log: Log): void {

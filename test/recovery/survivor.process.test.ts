@@ -38,7 +38,7 @@ async function lostCluster(context: TestContext) {
 async function refusalOf(member: ClusterMember, flags: readonly string[]): Promise<string> {
   member.launch(flags)
   expect(await member.exited()).toMatchObject({ code: 1 })
-  const line = member.output.split('\n').find((one) => one.includes('would lose writes'))
+  const line = member.output.split('\n').find((one) => one.includes(FORCE))
   return (JSON.parse(line ?? '') as { readonly msg: string }).msg
 }
 
@@ -58,7 +58,7 @@ test('a stale survivor refuses, and the command that it prints restores the newe
   // A member that had removed the others would not compare again.
   expect(await refusalOf(stale, [...usual, FORCE])).toContain('ends at revision 3')
 
-  const [, command] = /run: quorate (restore .*)/.exec(refusal) ?? []
+  const [, command] = /run "quorate (restore .*?)"/.exec(refusal) ?? []
   renameSync(stale.dataDirectory, `${stale.dataDirectory}.old`)
   execFileSync('sh', ['-c', `"$@" ${command}`, 'sh', ...serverCommand()], { stdio: 'pipe' })
   expect(await countAfter(stale, usual)).toBe('5')
@@ -72,7 +72,11 @@ test('a stale survivor starts without --backup-to, and then with both flags', as
   expect(await countAfter(stale, forced)).toBe('2')
 })
 
-test('a survivor whose log has all that the backup has starts', async (context) => {
-  const { current } = await lostCluster(context)
-  expect(await countAfter(current, [...current.arguments, FORCE])).toBe('5')
+test('a current survivor refuses while its place is not mounted, and then starts', async (context) => {
+  const { place, current } = await lostCluster(context)
+  const forced = [...current.arguments, FORCE]
+  renameSync(place, `${place}.unmounted`)
+  expect(await refusalOf(current, forced)).toContain('check its mount')
+  renameSync(`${place}.unmounted`, place)
+  expect(await countAfter(current, forced)).toBe('5')
 })
