@@ -8,7 +8,7 @@
 
 import { assert } from '../../base/assert.ts'
 import type { BackupStore, SmallFiles, StoredFile } from '../backup-store.ts'
-import { parseChainName, type ChainId } from './chain-names.ts'
+import { parseChainName, type ChainId, type PointFile } from './chain-names.ts'
 import {
   parseNote,
   parsePlainName,
@@ -19,7 +19,7 @@ import {
   type PlainPosition,
   type RestoreNote,
 } from './history-names.ts'
-import { inferPositions, inferRecords, type PlainFile } from './old-backups.ts'
+import { inferPositions, withInferredRecords, type PlainFile } from './old-backups.ts'
 import { isBeyond } from './position.ts'
 import { endOf, spansOf, type Chain, type SavedChain, type Span } from './spans.ts'
 
@@ -65,8 +65,9 @@ export async function readCatalog(
     const clusterId = parts.clusterId || ((await clusterOf?.(file.name)) ?? '')
     plain.push({ ...file, ...parts, clusterId })
   }
+  const stored = names.flatMap((name) => parseRecord(name) ?? [])
   const recorded = names.flatMap((name) => parsePosition(name) ?? [])
-  const positions = [...recorded, ...(await inferPositions(store, plain, recorded))]
+  const positions = [...recorded, ...(await inferPositions(store, plain, recorded, stored))]
   const chains = chainsOf(files)
   const plainByName = new Map(plain.map((file) => [plainName(file), file]))
   for (const position of positions) {
@@ -83,12 +84,12 @@ export async function readCatalog(
     const newest = spans.at(-1)
     return newest === undefined ? [] : [{ ...chain, spans, newest, end: endOf(newest) }]
   })
-  const records = names.flatMap((name) => parseRecord(name) ?? [])
-  records.sort((a, b) => a.number - b.number)
-  records.push(...inferRecords(saved, records))
+  const records = withInferredRecords(saved, stored)
+  const verdicts = [...chains.values()].flatMap((chain) => chain.verdicts)
+  const closings = verdicts.filter(({ closedBy }) => closedBy !== undefined)
   const notes = names.flatMap((name) => parseNote(name) ?? [])
   return {
-    timelines: timelinesOf(records, saved),
+    timelines: timelinesOf(records, saved, closings),
     records,
     notes,
     positions,
@@ -179,7 +180,11 @@ function chainIn(chains: Map<string, Chain>, id: ChainId): Chain {
 type OpenTimeline = Omit<Timeline, 'closedBy'>
 
 /** Takes the records by number, and one for every chain. */
-function timelinesOf(records: readonly HistoryRecord[], chains: readonly SavedChain[]): Timeline[] {
+function timelinesOf(
+  records: readonly HistoryRecord[],
+  chains: readonly SavedChain[],
+  closings: readonly PointFile[],
+): Timeline[] {
   const chainsByKey = new Map(chains.map((chain) => [keyOf(chain), chain]))
   const families = familiesOf(records)
   const timelines = recordsByTimeline(records).flatMap(({ root, members }): OpenTimeline[] => {
@@ -193,7 +198,9 @@ function timelinesOf(records: readonly HistoryRecord[], chains: readonly SavedCh
   })
   const count = timelines.reduce((sum, { histories }) => sum + histories.length, 0)
   assert(count === chains.length, 'every chain is in exactly one timeline')
-  return timelines.map((timeline) => ({ ...timeline, closedBy: closerOf(timeline, timelines) }))
+  return timelines.map((timeline) => {
+    return { ...timeline, closedBy: closerOf(timeline, timelines, closings) }
+  })
 }
 
 /** Maps each cluster to its family. A cluster's first record decides. */
@@ -247,14 +254,18 @@ function groupKeyOf(
 function closerOf(
   { last, family }: OpenTimeline,
   timelines: readonly OpenTimeline[],
+  closings: readonly PointFile[],
 ): number | undefined {
-  // A timeline that has grown beyond its closing belongs to a cluster that still runs.
-  const closing = last.verdicts.find(
-    ({ closedBy, at }) => closedBy !== undefined && !isBeyond(last.end, at),
-  )
-  const number = closing?.closedBy
+  const number = closings.find((closing) => closes(closing, last))?.closedBy
   if (number === undefined) return undefined
   // The closing is written before the restored cluster's first snapshot, which may never come.
   const isReplaced = timelines.some((one) => one.family === family && one.last.number >= number)
   return isReplaced ? number : undefined
+}
+
+function closes(closing: PointFile, history: History): boolean {
+  // A history that has grown beyond its closing belongs to a cluster that still runs.
+  if (closing.clusterId !== history.clusterId || isBeyond(history.end, closing.at)) return false
+  // A plain snapshot whose position has expired no longer names its chain, but its time matches.
+  return closing.chainId === history.chainId || closing.at.timeMs === history.end.timeMs
 }

@@ -1,12 +1,14 @@
 /**
- * Works out the records that releases up to 0.3.0 did not write. Their files have no order but the
- * times in their names, so every step back in revisions counts as a rollback, and a restore asks.
- * The next writer stores the results, which fixes them.
+ * Works out the records that a place lacks: releases up to 0.3.0 wrote none, and a bucket's lifecycle
+ * rule removes a record before the files that it describes. Such files have no order but the times
+ * in their names, so every step back in revisions counts as a rollback, and a restore asks. The next
+ * writer stores the results, which fixes them.
  */
 
 import { checkSnapshot } from '../../server/etcd-files/snapshot-check.ts'
 import { isNotFound } from '../../storage/failure.ts'
 import type { BackupStore, StoredFile } from '../backup-store.ts'
+import type { ChainId } from './chain-names.ts'
 import {
   plainName,
   type HistoryRecord,
@@ -29,6 +31,7 @@ export async function inferPositions(
   store: BackupStore,
   files: readonly PlainFile[],
   recorded: readonly PlainPosition[],
+  records: readonly HistoryRecord[],
 ): Promise<PlainPosition[]> {
   const known = new Map(recorded.map((position) => [plainName(position), position]))
   const inferred: PlainPosition[] = []
@@ -42,9 +45,22 @@ export async function inferPositions(
       revisions.set(file, await revisionOf(store, file.name))
       bytes += file.bytes
     }
-    inferred.push(...positionsOf(own, known, revisions))
+    const next = own.flatMap((file) => known.get(plainName(file)) ?? [])[0]
+    inferred.push(...positionsOf(own, known, revisions, chainBefore(next, records)))
   }
   return inferred
+}
+
+/**
+ * Returns the chain of the snapshots before a cluster's first position. A record is written before its
+ * history's positions, so a snapshot that has lost its position is older than any record that is left.
+ */
+function chainBefore(next: PlainPosition | undefined, records: readonly HistoryRecord[]): string {
+  if (next === undefined) return FIRST_CHAIN_ID
+  const own = records.filter(({ clusterId }) => clusterId === next.clusterId)
+  if (own.some(({ chainId }) => chainId === FIRST_CHAIN_ID)) return FIRST_CHAIN_ID
+  const parent = own.find(({ chainId }) => chainId === next.chainId)?.parent
+  return parent?.clusterId === next.clusterId ? parent.chainId : next.chainId
 }
 
 /** Takes one cluster's files by time. Each continues the chain of the one before, unless it went back. */
@@ -52,9 +68,10 @@ function positionsOf(
   files: readonly PlainFile[],
   known: ReadonlyMap<string, PlainPosition>,
   revisions: ReadonlyMap<PlainFile, number | undefined>,
+  firstChainId: string,
 ): PlainPosition[] {
   const inferred: PlainPosition[] = []
-  let chainId = FIRST_CHAIN_ID
+  let chainId = firstChainId
   let reached: number | undefined
   for (const file of files) {
     const { clusterId, timeMs } = file
@@ -93,34 +110,87 @@ export async function revisionOf(store: BackupStore, name: string): Promise<numb
   return known.get(name)
 }
 
-/** Returns a record for each chain that has none. `recorded` is sorted by number. */
-export function inferRecords(
+/** Returns all records by number, with one added for each chain that has none. */
+export function withInferredRecords(
   chains: readonly SavedChain[],
   recorded: readonly HistoryRecord[],
 ): HistoryRecord[] {
-  const records = [...recorded]
-  const chainOf = ({ clusterId, chainId }: HistoryRecord): SavedChain | undefined =>
-    chains.find((chain) => chain.chainId === chainId && chain.clusterId === clusterId)
-  const known = new Set(recorded.map(chainOf))
-  const unknown = chains.filter((chain) => !known.has(chain))
-  for (const chain of unknown.sort((a, b) => a.newest.to.timeMs - b.newest.to.timeMs)) {
-    const { clusterId, chainId } = chain
-    const number = (records.at(-1)?.number ?? 0) + 1
-    const own = records.filter((record) => record.clusterId === clusterId)
-    const before = own.flatMap((record) => chainOf(record) ?? []).at(-1)
-    if (before === undefined) {
-      records.push({ clusterId, chainId, number, reason: 'first', parent: undefined })
-      continue
-    }
-    // Plain and continuous backups may have run side by side, so only their ends compare.
-    const start = isPlain(chain) === isPlain(before) ? firstRevision(chain) : lastRevision(chain)
-    const reached = before.newest.to.revision
-    const reason = start !== undefined && start < reached ? 'rolled-back' : 'unrecorded'
-    const revision = Math.min(start ?? 0, reached)
-    const parent = { clusterId, chainId: before.chainId, revision, bump: 0 }
-    records.push({ clusterId, chainId, number, reason, parent })
+  const records = recorded.toSorted((a, b) => a.number - b.number)
+  const unknown = chains.filter((chain) => !recorded.some((record) => isSame(record, chain)))
+  unknown.sort((a, b) => a.newest.to.timeMs - b.newest.to.timeMs)
+  const numbers = earlierNumbers(unknown, chains, records)
+  for (const chain of unknown) {
+    const number = numbers.get(chain) ?? (records.at(-1)?.number ?? 0) + 1
+    const earlier = records.filter((record) => record.number < number)
+    const before = earlier
+      .filter(({ clusterId }) => clusterId === chain.clusterId)
+      .flatMap((record) => chains.find((one) => isSame(one, record)) ?? [])
+      .at(-1)
+    records.splice(earlier.length, 0, recordAfter(before, chain, number))
   }
-  return records.slice(recorded.length)
+  return records
+}
+
+/**
+ * Numbers the chains that came before a recorded history, so their own records must have expired.
+ * They get the unused numbers below that history's, which are usually the ones that they had.
+ */
+function earlierNumbers(
+  unknown: readonly SavedChain[],
+  chains: readonly SavedChain[],
+  records: readonly HistoryRecord[],
+): Map<SavedChain, number> {
+  const numbers = new Map<SavedChain, number>()
+  const used = new Set(records.map(({ number }) => number))
+  let limit = Infinity
+  for (const chain of unknown.toReversed()) {
+    const successor = records.find((record) => follows(record, chain, chains))
+    if (successor === undefined) continue
+    let number = Math.min(limit, successor.number) - 1
+    while (used.has(number)) number--
+    if (number < 1) continue
+    numbers.set(chain, number)
+    limit = number
+  }
+  return numbers
+}
+
+/** Whether a recorded history began after a chain that has no record. */
+function follows(record: HistoryRecord, chain: SavedChain, chains: readonly SavedChain[]): boolean {
+  const { parent } = record
+  if (parent?.clusterId !== chain.clusterId) return false
+  if (parent.chainId === chain.chainId) return true
+  // The last log files of an earlier ancestor may outlast its child's record. A release that writes no
+  // records may also have run later, which only the times show.
+  const isRemnant = chain.spans.every(({ kind }) => kind === 'orphaned')
+  const own = chains.find((one) => isSame(one, record))
+  return isRemnant && own !== undefined && chain.newest.to.timeMs < own.end.timeMs
+}
+
+/** `before` is the previous chain of the same cluster. */
+function recordAfter(
+  before: SavedChain | undefined,
+  chain: SavedChain,
+  number: number,
+): HistoryRecord {
+  const { clusterId, chainId } = chain
+  if (before === undefined)
+    return { clusterId, chainId, number, reason: 'first', parent: undefined }
+  // Plain and continuous backups may have run side by side, so only their ends compare.
+  const start = isPlain(chain) === isPlain(before) ? firstRevision(chain) : lastRevision(chain)
+  const reached = before.newest.to.revision
+  const reason = start !== undefined && start < reached ? 'rolled-back' : 'unrecorded'
+  const parent = {
+    clusterId,
+    chainId: before.chainId,
+    revision: Math.min(start ?? 0, reached),
+    bump: 0,
+  }
+  return { clusterId, chainId, number, reason, parent }
+}
+
+function isSame(a: ChainId, b: ChainId): boolean {
+  return a.clusterId === b.clusterId && a.chainId === b.chainId
 }
 
 function isPlain({ newest }: SavedChain): boolean {

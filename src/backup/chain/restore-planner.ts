@@ -94,8 +94,18 @@ function timelinesWith(timelines: Timeline[], { revision, timeMs }: Target): Tim
     return passed.length > 0 ? passed : timelines.slice(-1)
   }
   if (timeMs !== undefined) return timelinesAt(timelines, timeMs)
-  const open = timelines.filter(({ closedBy }) => closedBy === undefined)
+  const open = timelines.filter(
+    (timeline, index) => !isSettled(timeline, timelines.slice(index + 1)),
+  )
   return open.length > 0 ? open : timelines
+}
+
+/** Whether a timeline no longer competes with the later ones for the newest state. */
+function isSettled(timeline: Timeline, later: readonly Timeline[]): boolean {
+  if (timeline.closedBy !== undefined) return true
+  // A lifecycle rule removes the snapshots of a timeline before its last log files.
+  const hasExpired = spansIn(timeline.histories).every(({ kind }) => kind === 'orphaned')
+  return hasExpired && later.length > 0
 }
 
 /** Whether the timeline's cluster has written the revision itself, or may have. */
