@@ -17,6 +17,7 @@ import { print, warn } from '../output.ts'
 import { Progress } from '../progress.ts'
 import { claim, ownedBy } from './backup-owner.ts'
 import { list, verify } from './backup-reports.ts'
+import { dropHistory } from './history-drop.ts'
 import { withInterruption } from './interruption.ts'
 
 interface Flags extends StoreOptions {
@@ -24,6 +25,8 @@ interface Flags extends StoreOptions {
   readonly list?: boolean
   readonly verify?: boolean
   readonly claim?: boolean
+  readonly dropHistory?: number
+  readonly yes?: boolean
   readonly keepRevisions?: number
   readonly every?: number
   readonly keepHourly: number
@@ -46,10 +49,14 @@ export async function backup(invocation: Invocation<[folder: string], Flags>): P
     throw new UsageError('--keep-revisions needs --continuous')
   }
   if (isJson && flags.list !== true) throw new UsageError('--write-out needs --list')
+  if (flags.yes === true && flags.dropHistory === undefined) {
+    throw new UsageError('--yes needs --drop-history')
+  }
   const store = await openBackupStore(args[0], flags)
   if (flags.list === true) return list(store, isJson)
   if (flags.verify === true) return verify(store)
   if (flags.claim === true) return claim(store, client)
+  if (flags.dropHistory !== undefined) return dropHistory(invocation, store, flags.dropHistory)
   const retention = {
     hourly: flags.keepHourly,
     daily: flags.keepDaily,

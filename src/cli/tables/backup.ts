@@ -1,4 +1,4 @@
-/** The command that makes, lists and verifies backups. */
+/** The command that makes, lists, verifies and drops backups. */
 
 import type { CommandSpec, FlagSpec } from '../command-spec.ts'
 import { parsePeriod, parseWholeNumber } from '../value-parsers.ts'
@@ -35,6 +35,13 @@ export const BACKUP: CommandSpec = {
       help: "give the place to the cluster at --endpoints, for its members' --backup-to",
       conflicts: ['continuous', 'every', 'list', 'verify'],
     },
+    {
+      syntax: '--drop-history <number>',
+      help: 'remove a history, such as that of a rehearsal, so that a restore has one choice again',
+      parse: parseWholeNumber,
+      conflicts: ['continuous', 'every', 'list', 'verify', 'claim'],
+    },
+    { syntax: '-y, --yes', help: 'with --drop-history, do not ask; required without a terminal' },
     {
       syntax: '--every <duration>',
       help: 'keep running and save a snapshot at this interval: 30m, 6h (with --continuous: 1h)',

@@ -1,0 +1,116 @@
+/**
+ * Removes histories from a place at the operator's request. Their records stay: they hold a
+ * family together, and keep a later history from getting the same number. So do the notes of
+ * restores, from which a later restore learns which revisions have been used.
+ */
+
+import type { BackupStore } from './backup-store.ts'
+import { keyOf, type Catalog, type History, type Timeline } from './chain/catalog.ts'
+import { parseChainName, type ChainId } from './chain/chain-names.ts'
+import { positionName } from './chain/history-names.ts'
+import { adoptOldFiles } from './history-start.ts'
+
+export interface DropPlan {
+  /** The names of the closings that stop counting. */
+  readonly closings: readonly string[]
+  /** In the order of removal, which ends with the history that was asked for. */
+  readonly histories: readonly DroppedHistory[]
+}
+
+export interface DroppedHistory {
+  readonly number: number
+  /** Undefined if its snapshots and its log are gone already. */
+  readonly saved: History | undefined
+  /** In the order of removal. */
+  readonly files: readonly string[]
+}
+
+/** Throws one sentence if the place has no such history, or would be left without a snapshot. */
+export function planDrop(catalog: Catalog, number: number): DropPlan {
+  const records = catalog.records.filter((record) => record.number === number)
+  if (records.length === 0) {
+    throw new Error(`it has no history ${number}; see "quorate backup FOLDER --list"`)
+  }
+  const saved = catalog.timelines
+    .flatMap(({ histories }) => histories)
+    .findLast((history) => history.number === number)
+  const timeline = catalog.timelines.find(({ histories }) => saved && histories.includes(saved))
+  if (saved === undefined || timeline === undefined) {
+    const files = records.flatMap((record) => filesOf(catalog, record))
+    return { closings: [], histories: [{ number, saved: undefined, files }] }
+  }
+
+  // Without its last history, a competing timeline would offer the one before it instead.
+  const others = catalog.timelines.filter(
+    (one) => one !== timeline && one.family === timeline.family,
+  )
+  const isWhole = saved === timeline.last && others.length > 0
+  const dropped = isWhole ? timeline.histories : [saved]
+  const kept = catalog.timelines
+    .flatMap(({ histories }) => histories)
+    .filter((history) => !dropped.includes(history))
+  if (!kept.some(({ spans }) => spans.some(({ kind }) => kind !== 'orphaned'))) {
+    throw new Error(`history ${number} is the only one that can be restored`)
+  }
+  return {
+    closings: isWhole ? closingsBy(timeline, others) : [],
+    histories: dropped.map((one) => ({
+      number: one.number,
+      saved: one,
+      files: filesOf(catalog, one, one),
+    })),
+  }
+}
+
+/**
+ * At no point does the place offer an earlier state of a dropped history as its newest, so this may
+ * be interrupted, and then planned again.
+ */
+export async function dropHistories(
+  store: BackupStore,
+  catalog: Catalog,
+  { closings, histories }: DropPlan,
+  onDropped: (history: DroppedHistory) => void,
+): Promise<void> {
+  // The numbers of histories without records would shift.
+  await adoptOldFiles(store, catalog)
+  const remove = async (name: string): Promise<void> => {
+    if (!(await store.remove(name))) throw new Error('it forbids removals')
+  }
+  for (const name of closings) await remove(name)
+  for (const history of histories) {
+    for (const name of history.files) await remove(name)
+    onDropped(history)
+  }
+}
+
+/** Returns the closings that a timeline has written, unless a later one relies on them. */
+function closingsBy({ root }: Timeline, others: readonly Timeline[]): string[] {
+  // A later restore has closed only the timelines that were still open.
+  const hasSuccessor = others.some(
+    (one) =>
+      one.root.number > root.number &&
+      (one.root.reason === 'restored' || one.root.clusterId === root.clusterId),
+  )
+  if (hasSuccessor) return []
+  const verdicts = others.flatMap(({ histories }) => histories.flatMap((one) => one.verdicts))
+  return verdicts.filter(({ closedBy }) => closedBy === root.number).map(({ name }) => name)
+}
+
+/** The data goes oldest first, so the history claims its last revision until its last file is gone. */
+function filesOf(catalog: Catalog, chain: ChainId, saved?: History): string[] {
+  const isOwn = (id: ChainId | undefined): boolean => id !== undefined && keyOf(id) === keyOf(chain)
+  const data = [
+    ...(saved?.spans ?? []).flatMap(({ snapshots }) => snapshots),
+    ...(saved?.log ?? []),
+  ]
+  const names = [
+    ...data.map(({ name }) => name),
+    ...[...catalog.names].filter((name) => isOwn(parseChainName(name))),
+    // Includes the positions that are only inferred so far, and are stored before the removal.
+    ...catalog.positions
+      .filter((one) => isOwn(one) && one.revision !== undefined)
+      .map(positionName),
+  ]
+  return [...new Set(names)]
+}

@@ -1,0 +1,175 @@
+/** Drops histories from places that a rehearsal or a rollback has left with two choices. */
+
+import { readdirSync, readFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { describe, expect, test } from 'vitest'
+import type { BackupStore } from '../../src/backup/backup-store.ts'
+import { readCatalog } from '../../src/backup/chain/catalog.ts'
+import type { ChainId } from '../../src/backup/chain/chain-names.ts'
+import { noteName, type Reason } from '../../src/backup/chain/history-names.ts'
+import { planRestore } from '../../src/backup/chain/restore-planner.ts'
+import { FolderStore } from '../../src/backup/folder-store.ts'
+import { dropHistories, planDrop } from '../../src/backup/history-drop.ts'
+import { beginHistory } from '../../src/backup/history-start.ts'
+import { temporaryDirectory } from '../support/storage.ts'
+import { CHAIN, ChainFiles, NINE } from './chain-files.ts'
+import { MemoryStore } from './memory-store.ts'
+import { quorate, startSource, tryRestore } from './recording.ts'
+
+const MINUTE = 60_000
+const REHEARSAL = '00000000000000c2'
+let emptySnapshot: Buffer | undefined
+
+async function snapshotBytes(): Promise<Buffer> {
+  if (emptySnapshot !== undefined) return emptySnapshot
+  const path = join(await temporaryDirectory(), 'saved.db')
+  await quorate('snapshot', 'save', path, '--endpoints', (await startSource()).endpoints.join())
+  emptySnapshot = readFileSync(path)
+  return emptySnapshot
+}
+
+/** Adds a history that starts empty, and has one revision for each key. */
+async function addHistory(store: BackupStore, clusterId: string, reason: Reason, keys: string) {
+  const count = (await readCatalog(store)).records.length
+  const chain: ChainId = { clusterId, chainId: `0000000${count + 1}` }
+  const timeMs = NINE + 60 * MINUTE * count
+  if (reason === 'restored') {
+    const parent = { clusterId: CHAIN.clusterId, chainId: '00000001', revision: 1, bump: 0 }
+    await store.write(noteName({ clusterId, timeMs, parent }), Buffer.alloc(0))
+  }
+  await beginHistory(store, await readCatalog(store), chain, 1, { reason, detail: '' })
+  const files = new ChainFiles(store, { chain, timeMs })
+  await files.snapshot(await snapshotBytes())
+  for (const key of keys) await files.put(MINUTE, key)
+  return files
+}
+
+async function newFolder() {
+  const folder = await temporaryDirectory()
+  const store = new FolderStore(folder)
+  const production = await addHistory(store, CHAIN.clusterId, 'first', 'abc')
+  const drop = (number: number) => quorate('backup', folder, '--drop-history', `${number}`, '--yes')
+  const newest = async (): Promise<string> => {
+    const { stdout, stderr } = await tryRestore(folder)
+    return /^restored (revision \d+)/.exec(stdout)?.[1] ?? stderr
+  }
+  return { folder, store, production, drop, newest }
+}
+
+describe('backup --drop-history', () => {
+  test('settles the disagreement that --verify reports after a rehearsal', async () => {
+    const { folder, store, production, drop, newest } = await newFolder()
+    await addHistory(store, REHEARSAL, 'restored', 'x')
+    await production.put(MINUTE, 'd')
+    expect(await quorate('backup', folder, '--verify')).toMatchObject({
+      code: 1,
+      stdout: expect.stringMatching(/^history 1: restores .*\nhistory 2: restores .*\n$/),
+      stderr: expect.stringMatching(/histories 1 and 2 disagree.* --drop-history N/s),
+    })
+    expect(await drop(2)).toMatchObject({
+      code: 0,
+      stdout: expect.stringMatching(/^removed history 2: \d files, \d+ kB\n$/),
+    })
+    expect(await newest()).toBe('revision 5')
+    expect((await quorate('backup', folder, '--verify')).code).toBe(0)
+    expect((await readCatalog(store)).notes.map(({ clusterId }) => clusterId)).toContain(REHEARSAL)
+  })
+
+  test('reopens the history that the dropped one had closed, for good', async () => {
+    const { folder, store, drop, newest } = await newFolder()
+    await addHistory(store, REHEARSAL, 'restored', 'x')
+    expect(await newest()).toBe('revision 2')
+    await drop(2)
+    expect(await newest()).toBe('revision 4')
+    await addHistory(store, CHAIN.clusterId, 'rolled-back', '')
+    expect(await newest()).toMatch(/choose --history 1 .* or --history 3 /)
+    expect(readdirSync(folder).filter((name) => name.endsWith('.closed'))).toEqual([])
+  })
+
+  test('keeps a history closed that a later restore has replaced too', async () => {
+    const { store, drop, newest } = await newFolder()
+    await addHistory(store, REHEARSAL, 'restored', 'x')
+    await addHistory(store, '00000000000000c3', 'restored', 'yz')
+    await drop(2)
+    expect(await newest()).toBe('revision 3')
+  })
+
+  test('takes the histories that lead to a competing one along, and no others', async () => {
+    const { store, drop, newest } = await newFolder()
+    await addHistory(store, CHAIN.clusterId, 'rolled-back', '')
+    for (const keys of ['x', 'xy']) await addHistory(store, CHAIN.clusterId, 'damaged', keys)
+    expect((await drop(2)).stdout).toMatch(/^removed history 2: .*\n$/)
+    const { stdout, stderr } = await drop(4)
+    expect(stderr).toMatch(/^history 3, .*\nhistory 4, /m)
+    expect(stdout).toMatch(/^removed history 3: .*\nremoved history 4: .*\n$/)
+    expect(await newest()).toBe('revision 4')
+  })
+
+  test('can be repeated, and never reaches a later history', async () => {
+    const { store, drop, newest } = await newFolder()
+    await addHistory(store, REHEARSAL, 'restored', 'x')
+    await drop(2)
+    await addHistory(store, CHAIN.clusterId, 'damaged', 'abcd')
+    expect(await drop(2)).toMatchObject({ code: 0, stdout: 'history 2 has no files left\n' })
+    expect(await newest()).toBe('revision 5')
+  })
+
+  test('refuses an unknown number, the only history, and to act without confirmation', async () => {
+    const { folder, store, drop } = await newFolder()
+    expect(await drop(7)).toMatchObject({
+      code: 1,
+      stderr: expect.stringContaining('no history 7'),
+    })
+    expect(await drop(1)).toMatchObject({ code: 1, stderr: expect.stringContaining('only') })
+    await addHistory(store, REHEARSAL, 'restored', 'x')
+    const before = readdirSync(folder)
+    expect(await quorate('backup', folder, '--drop-history', '2')).toMatchObject({
+      code: 2,
+      stderr: expect.stringContaining('confirm with --yes'),
+    })
+    expect((await quorate('backup', folder, '--yes')).stderr).toContain('needs --drop-history')
+    expect(readdirSync(folder)).toEqual(before)
+  })
+})
+
+describe('dropping a history', () => {
+  async function newPlace(): Promise<MemoryStore> {
+    const store = new MemoryStore()
+    await addHistory(store, CHAIN.clusterId, 'first', 'abc')
+    await addHistory(store, REHEARSAL, 'restored', 'x')
+    await addHistory(store, REHEARSAL, 'damaged', 'xy')
+    await store.write('quorate-place.json', Buffer.from('{}'))
+    return store
+  }
+
+  async function drop(store: BackupStore): Promise<void> {
+    const catalog = await readCatalog(store)
+    await dropHistories(store, catalog, planDrop(catalog, 3), () => undefined)
+  }
+
+  test('offers no part of it when interrupted, and ends the same when repeated', async () => {
+    const whole = await newPlace()
+    const count = whole.files.size
+    await drop(whole)
+    expect(whole.files.has('quorate-place.json')).toBe(true)
+    for (let limit = 1; limit < count - whole.files.size; limit++) {
+      const store = await newPlace()
+      const failing = new MemoryStore('', store.files)
+      failing.remove = async (name) => {
+        if (store.files.size === count - limit) throw new Error('interrupted')
+        return store.remove(name)
+      }
+      await expect(drop(failing)).rejects.toThrow('interrupted')
+      const outcome = planRestore(await readCatalog(store), {})
+      expect(outcome.kind === 'plan' ? outcome.history : 1).toBe(1)
+      await drop(store)
+      expect([...store.files.keys()]).toEqual([...whole.files.keys()])
+    }
+  })
+
+  test('fails in a place that forbids removals', async () => {
+    const store = await newPlace()
+    store.remove = async () => false
+    await expect(drop(store)).rejects.toThrow('forbids removals')
+  })
+})
