@@ -3,11 +3,15 @@
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import type { BackupStore } from '../../src/backup/backup-store.ts'
-import { readCatalog, readChain } from '../../src/backup/chain/catalog.ts'
+import { headOf, readCatalog, readChain } from '../../src/backup/chain/catalog.ts'
+import { closingName, logFile, pointFile } from '../../src/backup/chain/chain-names.ts'
+import { plainName, positionName, recordName } from '../../src/backup/chain/history-names.ts'
 import { LogReader } from '../../src/backup/chain/log-reader.ts'
+import { planRestore } from '../../src/backup/chain/restore-planner.ts'
 import { holesOf } from '../../src/backup/chain/spans.ts'
 import { mergeLog } from '../../src/backup/continuous/log-merging.ts'
 import { expiredFiles, type Retention } from '../../src/backup/retention.ts'
+import { TEST_FACTOR } from '../support/test-factor.ts'
 import { CHAIN, ChainFiles, NINE } from './chain-files.ts'
 import { MemoryStore } from './memory-store.ts'
 
@@ -124,4 +128,51 @@ test('pruning keeps the whole period restorable, makes no hole, and removes olde
     }
   })
   await fc.assert(law)
+})
+
+test('no mix of file names breaks an invariant of the catalog, a plan or retention', async () => {
+  const chain = fc.record({
+    clusterId: fc.constantFrom(CHAIN.clusterId, '00000000000000c2'),
+    chainId: fc.constantFrom('00000000', '000000aa', '000000bb'),
+  })
+  const revision = fc.nat(4)
+  const timeMs = fc.nat(4).map((hours) => NINE + hours * HOUR)
+  const at = fc.record({ revision, timeMs })
+  const number = fc.nat(3)
+  const parent = fc.tuple(chain, revision).map(([id, of]) => ({ ...id, revision: of, bump: 0 }))
+  const reason = fc.constantFrom('first', 'restored', 'rolled-back', 'compacted')
+  const name = fc.oneof(
+    fc
+      .tuple(chain, fc.constantFrom('db', 'db', 'rejected'), at)
+      .map((parts) => pointFile(...parts).name),
+    fc
+      .tuple(chain, fc.constantFrom('revisions', 'silence'), at, at)
+      .map(([id, kind, from, to]) => logFile({ ...id, kind, from, to, writer: '000000f1' }).name),
+    fc.tuple(chain, at, number).map((parts) => closingName(...parts)),
+    fc
+      .tuple(chain, fc.record({ number, reason, parent: fc.option(parent, { nil: undefined }) }))
+      .map(([id, fields]) => recordName({ ...id, ...fields })),
+    fc.tuple(chain, at).map(([id, position]) => plainName({ ...id, ...position })),
+    fc.tuple(chain, at).map(([id, position]) => positionName({ ...id, ...position, checksum: 1 })),
+  )
+  const law = fc.asyncProperty(fc.array(name, { maxLength: 25 }), at, async (names, target) => {
+    const store = new MemoryStore()
+    // No plain snapshot can be read.
+    store.withFile = () => store.read('missing') as Promise<never>
+    for (const one of names) await store.write(one, Buffer.alloc(0))
+    const catalog = await readCatalog(store)
+    for (const one of [{}, target, { revision: target.revision }, { timeMs: target.timeMs }]) {
+      const outcome = planRestore(catalog, { ...one, clusterId: CHAIN.clusterId })
+      if (outcome.kind !== 'plan') continue
+      const files = [...outcome.snapshots.map((file) => file.name), ...(outcome.log ?? [])]
+      expect(names).toEqual(expect.arrayContaining(files))
+    }
+    const own = headOf(catalog, CHAIN.clusterId)
+    const none = { hourly: 0, daily: 0, weekly: 0 }
+    for (const retention of [none, { ...none, revisionsMs: 1 }, { ...none, revisionsMs: HOUR }]) {
+      const expired = own === undefined ? [] : expiredFiles(catalog, own, retention)
+      expect(names).toEqual(expect.arrayContaining(expired))
+    }
+  })
+  await fc.assert(law, { numRuns: 500 * TEST_FACTOR })
 })
