@@ -1,18 +1,27 @@
 /**
  * Makes plain backups, once or repeatedly. They form histories without a log.
  *
- *     snapshot ─► *.part ─► verify ─► record its history ─► rename ─► prune older backups
+ *     snapshot ─► *.part ─► verify ─► record its history, if needed ─► rename ─► prune older backups
  *
  * A failure at any step leaves the existing backups in place.
  */
 
+import { utimesSync } from 'node:fs'
 import { sizeText } from '../base/amounts.ts'
 import type { ProgressPort } from '../base/progress.ts'
 import { reasonOf } from '../base/reason.ts'
+import { schemeOf, type BackupStore } from './backup-store.ts'
 import { headOf, listWithRecords, readCatalog, type Catalog } from './chain/catalog.ts'
 import { checksumOf } from './chain/chain-check.ts'
 import { randomId } from './chain/chain-names.ts'
-import { parsePlainName, plainName, positionName, REASONS } from './chain/history-names.ts'
+import {
+  parsePlainName,
+  plainName,
+  positionName,
+  REASONS,
+  recordName,
+} from './chain/history-names.ts'
+import { FIRST_CHAIN_ID } from './chain/old-backups.ts'
 import { adoptOldFiles, beginHistory, tipOf, type Break } from './history-start.ts'
 import type { BackupClock, BackupSource, BackupStatus, SavedSnapshot } from './ports.ts'
 import { Pruner, type PrunerParts } from './pruner.ts'
@@ -110,14 +119,17 @@ export class BackupJob {
     await withNewSnapshot(options, async ({ path, summary, rollback }) => {
       const { revision, bytes } = summary.state
       const cause = rollback ?? clockBreak(catalog, clusterId, timeMs)
-      await adoptOldFiles(store, catalog)
-      const { chainId } =
-        last !== undefined && cause === undefined
-          ? last
-          : await beginHistory(store, catalog, { clusterId, chainId: newId() }, revision, cause)
-      const checksum = checksumOf(summary.lastRecords)
-      const position = { clusterId, timeMs, chainId, revision, checksum }
-      await store.write(positionName(position), Buffer.alloc(0))
+      if (cause !== undefined || needsRecords(store, catalog, clusterId)) {
+        await adoptOldFiles(store, catalog)
+        const { chainId } =
+          last !== undefined && cause === undefined
+            ? last
+            : await beginHistory(store, catalog, { clusterId, chainId: newId() }, revision, cause)
+        const checksum = checksumOf(summary.lastRecords)
+        const position = { clusterId, timeMs, chainId, revision, checksum }
+        await store.write(positionName(position), Buffer.alloc(0))
+        touch(path)
+      }
       await store.store(name, path)
       this.#snapshot = { timeMs, revision, bytes }
       if (rollback !== undefined) {
@@ -136,6 +148,32 @@ export class BackupJob {
       if ((await listWithRecords(store, start)).length === 0) return timeMs
     }
   }
+}
+
+/**
+ * A folder with one history has only snapshots, because programs take any file in it for one. Its
+ * snapshots say all that records would. A bucket always has records, which save downloads.
+ */
+function needsRecords(store: BackupStore, catalog: Catalog, clusterId: string): boolean {
+  const { notes, positions, names } = catalog
+  if (schemeOf(store.location) !== undefined) return true
+  if (notes.some((note) => note.clusterId === clusterId)) return true
+  if (positions.some((position) => names.has(positionName(position)))) return true
+  // The snapshots of release 0.1.0 name no cluster, and never get a record.
+  const records = catalog.records.filter((record) => record.clusterId !== '')
+  return records.some(
+    (record) =>
+      record.clusterId !== clusterId ||
+      record.chainId !== FIRST_CHAIN_ID ||
+      names.has(recordName(record)),
+  )
+}
+
+/** Makes a snapshot newer than its records, for programs that take a folder's newest file. */
+function touch(path: string): void {
+  // The clock is rounded down to a millisecond, and the time of a file is not.
+  const now = new Date(Date.now() + 1)
+  utimesSync(path, now, now)
 }
 
 /** The names of release 0.1.0 have no cluster, so they may be any cluster's. */

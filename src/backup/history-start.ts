@@ -2,7 +2,7 @@
 
 import type { BackupStore } from './backup-store.ts'
 import { headOf, type Catalog, type History } from './chain/catalog.ts'
-import { checksumOf, type SnapshotSummary } from './chain/chain-check.ts'
+import { checksumOf, summarize, type SnapshotSummary } from './chain/chain-check.ts'
 import { closingName, type ChainId } from './chain/chain-names.ts'
 import { decodeLog } from './chain/log-format.ts'
 import {
@@ -28,13 +28,22 @@ export interface Break {
   readonly detail: string
 }
 
-export async function tipOf(store: BackupStore, { newest, plain }: History): Promise<Tip> {
-  const { revision } = newest.to
-  const known = plain.findLast((one) => one.revision === revision)?.checksum
-  return {
-    revision,
-    checksum: known ?? checksumOf(await lastLogged(store, newest).catch(() => [])),
-  }
+export async function tipOf(store: BackupStore, history: History): Promise<Tip> {
+  const { revision } = history.newest.to
+  const recorded = history.plain.findLast((one) => one.revision === revision)?.checksum
+  // A damaged file must not stop the next backup.
+  const checksum =
+    recorded ?? checksumOf(await lastRecordsIn(store, history.newest).catch(() => []))
+  return { revision, checksum }
+}
+
+async function lastRecordsIn(
+  store: BackupStore,
+  span: Span,
+): Promise<readonly Uint8Array[] | undefined> {
+  const [snapshot] = span.snapshots
+  if (span.kind !== 'plain' || snapshot === undefined) return lastLogged(store, span)
+  return (await store.withFile(snapshot.name, summarize)).lastRecords
 }
 
 /** Returns the records of a span's last revision, if its log has them. */

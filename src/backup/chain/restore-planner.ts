@@ -26,6 +26,7 @@ import { endOf, hasKnownRevision, holesOf, silencesOf, type Snapshot, type Span 
 
 /** An idle backup logs its progress every 10 seconds, so a shorter distance is no news. */
 const STALE_MS = 15_000
+const DAY_MS = 86_400_000
 
 export function planRestore(
   catalog: Catalog,
@@ -105,7 +106,24 @@ function isSettled(timeline: Timeline, later: readonly Timeline[]): boolean {
   if (timeline.closedBy !== undefined) return true
   // A lifecycle rule removes the snapshots of a timeline before its last log files.
   const hasExpired = spansIn(timeline.histories).every(({ kind }) => kind === 'orphaned')
-  return hasExpired && later.length > 0
+  if (hasExpired && later.length > 0) return true
+  return later.some((one) => hasOvertaken(one, timeline))
+}
+
+/**
+ * Whether plain backups show that a cluster went on after its rollback: it has passed the lost
+ * revisions, was saved over at least a day, and was still running a week after the earlier timeline
+ * ended. Nothing watches plain backups, so nobody has been told to settle the choice.
+ */
+function hasOvertaken(later: Timeline, earlier: Timeline): boolean {
+  const { end, newest } = later.last
+  if (newest.kind !== 'plain' || later.root.clusterId !== earlier.root.clusterId) return false
+  const lost = earlier.last.end
+  return (
+    end.revision > lost.revision &&
+    end.timeMs - startMsOf(later) >= DAY_MS &&
+    end.timeMs - lost.timeMs >= 7 * DAY_MS
+  )
 }
 
 /** Whether the timeline's cluster has written the revision itself, or may have. */

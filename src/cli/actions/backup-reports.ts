@@ -1,6 +1,6 @@
 /** `quorate backup FOLDER --list` and `--verify`. */
 
-import type { BackupStore } from '../../backup/backup-store.ts'
+import { schemeOf, type BackupStore } from '../../backup/backup-store.ts'
 import {
   keyOf,
   readCatalog,
@@ -9,8 +9,10 @@ import {
   type History,
 } from '../../backup/chain/catalog.ts'
 import { REASONS } from '../../backup/chain/history-names.ts'
+import { revisionOf } from '../../backup/chain/old-backups.ts'
 import { timeText, type Position } from '../../backup/chain/position.ts'
-import { holesOf, silencesOf, type Span } from '../../backup/chain/spans.ts'
+import { planRestore } from '../../backup/chain/restore-planner.ts'
+import { hasKnownRevision, holesOf, silencesOf, type Span } from '../../backup/chain/spans.ts'
 import { verifyHistory } from '../../backup/verification.ts'
 import { counted, keysText, sizeText } from '../../base/amounts.ts'
 import { readingProgress } from '../../base/progress.ts'
@@ -32,8 +34,11 @@ const HEADINGS = ['FROM', 'TO', 'REVISIONS', 'CAN BE RESTORED']
 export async function list(store: BackupStore, isJson: boolean): Promise<void> {
   const catalog = await catalogOf(store)
   const histories = historiesOf(catalog)
-  if (isJson)
-    return print([JSON.stringify({ histories: histories.map((one) => jsonOf(catalog, one)) })])
+  if (isJson) {
+    const objects: object[] = []
+    for (const history of histories) objects.push(await jsonOf(store, catalog, history))
+    return print([JSON.stringify({ histories: objects })])
+  }
   for (const id of [...new Set(histories.map(({ clusterId }) => clusterId))].toSorted()) {
     const rows = rowsOf(spansOfCluster(catalog, id)).map(
       ({ fromMs, toMs, revisions, restorable }) => {
@@ -59,8 +64,9 @@ export async function list(store: BackupStore, isJson: boolean): Promise<void> {
 }
 
 export async function verify(store: BackupStore): Promise<void> {
+  const catalog = await catalogOf(store)
   let failures = 0
-  for (const history of historiesOf(await catalogOf(store))) {
+  for (const history of historiesOf(catalog)) {
     const { revision, keys, problems } = await new Progress().during((progress) =>
       verifyHistory(store, history, readingProgress(progress, 'verifying')),
     )
@@ -70,7 +76,25 @@ export async function verify(store: BackupStore): Promise<void> {
     print(results.map((text) => `history ${history.number}: ${text}`))
     failures += problems.length
   }
+  for (const text of disagreementsIn(catalog)) {
+    warn(text)
+    failures++
+  }
   if (failures > 0) throw new Error(`${store.location} has ${counted(failures, 'problem')}`)
+}
+
+/** Returns a sentence for each family whose newest state a restore would refuse to choose. */
+function disagreementsIn(catalog: Catalog): string[] {
+  const clusterByFamily = new Map(catalog.timelines.map((one) => [one.family, one.root.clusterId]))
+  return [...clusterByFamily.values()].flatMap((family) => {
+    const outcome = planRestore(catalog, { family })
+    if (outcome.kind !== 'disagreement') return []
+    const numbers = outcome.candidates.map(({ history }) => `${history}`)
+    return (
+      `histories ${new Intl.ListFormat('en-GB').format(numbers)} disagree on the newest state, so a ` +
+      'restore needs --history; remove the unwanted one with "quorate backup FOLDER --drop-history N"'
+    )
+  })
 }
 
 async function catalogOf(store: BackupStore): Promise<Catalog> {
@@ -92,22 +116,27 @@ function parentOf(
   return parent && found && { number: found.number, revision: parent.revision }
 }
 
-function jsonOf(catalog: Catalog, history: History): object {
+async function jsonOf(store: BackupStore, catalog: Catalog, history: History): Promise<object> {
   const { number, clusterId, reason, bytes, spans } = history
-  const pointOf = ({ revision, timeMs }: Position) => ({
-    revision: revision || undefined,
-    time: new Date(timeMs),
-  })
-  return {
-    number,
-    cluster_id: clusterId,
-    reason,
-    parent: parentOf(catalog, history),
-    bytes,
-    restorable: spans
-      .filter(({ kind }) => kind !== 'orphaned')
-      .map(({ from, to }) => ({ from: pointOf(from), to: pointOf(to) })),
+  const restorable: object[] = []
+  for (const span of spans.filter(({ kind }) => kind !== 'orphaned')) {
+    const { from, to } = span
+    const first = hasKnownRevision(span) ? from.revision : await revisionIn(store, span)
+    const last = hasKnownRevision(span) ? to.revision : first
+    restorable.push({
+      from: { revision: first, time: new Date(from.timeMs) },
+      to: { revision: last, time: new Date(to.timeMs) },
+    })
   }
+  const parent = parentOf(catalog, history)
+  return { number, cluster_id: clusterId, reason, parent, bytes, restorable }
+}
+
+/** Reads a plain snapshot that the catalog has not, unless that would take a download. */
+async function revisionIn(store: BackupStore, { snapshots }: Span): Promise<number | undefined> {
+  const [snapshot] = snapshots
+  const isFolder = schemeOf(store.location) === undefined
+  return snapshot !== undefined && isFolder ? revisionOf(store, snapshot.name) : undefined
 }
 
 function rowsOf(spans: readonly Span[]): Row[] {

@@ -50,6 +50,7 @@ export class BackupLaws {
   /** The ends that the cluster has lost, since the operator last restored it. */
   #lost: { readonly end: End; readonly isEvident: boolean }[] = []
   #logged: { readonly state: State; readonly atMs: number }[] = []
+  #wrongClockMs = -1
   readonly #dataByCluster = new Map<string, string>()
 
   constructor(site: Site) {
@@ -72,6 +73,7 @@ export class BackupLaws {
 
   /** A wrong clock can date a snapshot in a week of its own, which retention then counts. */
   onWrongClock(): void {
+    this.#wrongClockMs = this.#site.world.nowMs
     for (const end of this.#ends) end.untilMs -= WEEK_MS
   }
 
@@ -169,10 +171,19 @@ export class BackupLaws {
       throw new LawBreach(1, `${text}, not the newest saved state, of revision ${state.revision}`)
     }
     const rival = this.#lost.find(
-      ({ end, isEvident }) => isEvident && end.untilMs > this.#site.world.nowMs,
+      ({ end, isEvident }) =>
+        isEvident && end.untilMs > this.#site.world.nowMs && !this.#mayHaveOvertaken(state, end),
     )
     if (rival === undefined) return
     throw new LawBreach(1, `the restore ignored lost revision ${rival.end.state.revision}`)
+  }
+
+  /** Plain backups settle a rollback once the cluster has passed the lost state, a week later. */
+  #mayHaveOvertaken(state: State, { state: lost }: End): boolean {
+    const { isPlain, world } = this.#site
+    const writtenMs = this.states.get(lost.id)?.atMs ?? 0
+    const isOld = world.nowMs - writtenMs >= WEEK_MS || this.#wrongClockMs >= writtenMs
+    return isPlain && state.revision > lost.revision && isOld
   }
 
   /** Tries each history that has passed the revision, which also puts law 3 to the test. */
