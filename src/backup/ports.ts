@@ -64,7 +64,7 @@ export interface BackupClock {
 }
 
 /** Passes on a message for the operator. A warning is about a failure or a loss. */
-export type Report = (text: string, level: 'info' | 'warning') => void
+export type ReportText = (text: string, level: 'info' | 'warning') => void
 
 /** Plain data, so that it can be posted to another thread. */
 export interface BackupStatus {

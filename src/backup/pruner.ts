@@ -2,13 +2,13 @@
 
 import type { BackupStore } from './backup-store.ts'
 import type { Catalog, Timeline } from './chain/catalog.ts'
-import type { Report } from './ports.ts'
+import type { ReportText } from './ports.ts'
 import { expiredFiles, type Retention } from './retention.ts'
 
 export interface PrunerParts {
   readonly store: BackupStore
   readonly retention: Retention
-  readonly report: Report
+  readonly report: ReportText
 }
 
 export class Pruner {

@@ -13,6 +13,7 @@ import { backupJobs, type RunningBackup } from '../recovery/backup-jobs.ts'
 import { localPort } from '../recovery/local-port.ts'
 import type { MemberBackup } from '../recovery/member-backup.ts'
 import { restartSettingsOf } from '../recovery/member-calls.ts'
+import { MEMORY_FILE } from '../recovery/place-memory.ts'
 import type { MemberCalls } from '../recovery/ports.ts'
 import { signatureOf } from '../recovery/signature.ts'
 import type { MemberServer } from '../server/server.ts'
@@ -36,7 +37,7 @@ export function threadedBackupJobs(
   const { server, config, asked, memberFolder } = member
   const accept = localPort(server, logger)
   const files = {
-    memoryPath: memberFolder && join(memberFolder, 'backup-place.json'),
+    memoryPath: memberFolder && join(memberFolder, MEMORY_FILE),
     scratchFolder: scratchFolderOf(member),
   }
   return backupJobs({

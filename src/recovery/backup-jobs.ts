@@ -19,8 +19,8 @@ import { JOB_STOP_MS, type SetProblem, type SupervisedJob } from '../server/supe
 import { delay } from '../server/turn.ts'
 import type { LeaderStatus } from './leader-backup.ts'
 import type { MemberBackup } from './member-backup.ts'
-import { memberCalls, type MemberSettings } from './member-calls.ts'
-import type { CheckResult } from './place-keeper.ts'
+import { memberCalls, type IdentitySettings } from './member-calls.ts'
+import type { PlaceCheck } from './place-keeper.ts'
 import { locationKeyOf } from './place-memory.ts'
 import { versionOf, type MemberCalls } from './ports.ts'
 
@@ -35,7 +35,7 @@ export interface RunningBackup {
   kill(): void
 }
 
-export interface BackupJobParts extends MemberSettings {
+export interface MemberJobParts extends IdentitySettings {
   readonly server: MemberServer
   readonly settings: BackupSettings
   readonly start: StartBackup
@@ -49,7 +49,7 @@ const STATUS_MS = 500
 const KILL_AFTER_MS = JOB_STOP_MS - 200
 const CHECKING = { kind: 'checking' } as const
 
-export function backupJobs(parts: BackupJobParts): SupervisedJob[] {
+export function backupJobs(parts: MemberJobParts): SupervisedJob[] {
   const jobs = new BackupJobs(parts)
   return [jobs.backup, jobs.check]
 }
@@ -72,13 +72,13 @@ class BackupJobs {
     run: (signal, setProblem) => this.#checkPlace(signal, setProblem),
   }
 
-  readonly #parts: BackupJobParts
+  readonly #parts: MemberJobParts
   readonly #tails: RevisionTails
   readonly #member: MemberCalls
   #running: RunningBackup | undefined
   /** A member that leads while it stops becomes `finishing`, and saves what it has acknowledged. */
   #phase: 'serving' | 'stopping' | 'finishing' | 'stopped' = 'serving'
-  #checked: CheckResult | undefined
+  #checked: PlaceCheck | undefined
   /** The facts at the last good check, and the time of the next. */
   #nextCheck = { version: '', atMs: 0 }
   #leader: LeaderStatus | undefined
@@ -86,7 +86,7 @@ class BackupJobs {
   #leadingSinceMs = 0
   #hasCrashed = false
 
-  constructor(parts: BackupJobParts) {
+  constructor(parts: MemberJobParts) {
     const { server } = parts
     this.#parts = parts
     this.#tails = new RevisionTails(server.view.applier)

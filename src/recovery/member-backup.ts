@@ -2,12 +2,12 @@
 
 import { assert } from '../base/assert.ts'
 import { LeaderBackup, type BackupParts, type LeaderStatus } from './leader-backup.ts'
-import { PlaceKeeper, type CheckResult } from './place-keeper.ts'
+import { PlaceKeeper, type PlaceCheck } from './place-keeper.ts'
 
 export class MemberBackup {
   readonly #parts: BackupParts
   readonly #keeper: PlaceKeeper
-  #checking: Promise<CheckResult> | undefined
+  #checking: Promise<PlaceCheck> | undefined
   #leader: LeaderBackup | undefined
 
   constructor(parts: BackupParts) {
@@ -16,7 +16,7 @@ export class MemberBackup {
   }
 
   /** Joins a check that is still running. */
-  check(): Promise<CheckResult> {
+  check(): Promise<PlaceCheck> {
     return (this.#checking ??= this.#keeper.check().finally(() => (this.#checking = undefined)))
   }
 

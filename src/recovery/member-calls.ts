@@ -11,14 +11,14 @@ import type { ClusterMember } from '../server/apply/membership.ts'
 import { founding } from '../server/bootstrap/origin.ts'
 import type { AppliedState } from '../server/member-view.ts'
 import type { MemberServer } from '../server/server.ts'
-import type { MemberCalls, MemberFacts, Peer, RestartSettings } from './ports.ts'
+import type { MemberCalls, OwnFacts, OtherMember, RestartSettings } from './ports.ts'
 
-export interface MemberSettings {
+export interface IdentitySettings {
   readonly signature: Signature
   readonly restart: RestartSettings | undefined
 }
 
-export interface MemberCallParts extends MemberSettings {
+export interface MemberCallParts extends IdentitySettings {
   readonly server: MemberServer
   readonly tails: RevisionTails
   readonly isWriter: () => boolean
@@ -48,7 +48,7 @@ export function restartSettingsOf(config: Config): RestartSettings | undefined {
   return { listed, foundingId: founding(name, members, initialClusterToken).clusterId }
 }
 
-function factsOf({ server, signature, restart, isWriter }: MemberCallParts): MemberFacts {
+function factsOf({ server, signature, restart, isWriter }: MemberCallParts): OwnFacts {
   const { applier } = server.view
   const { clusterId, memberId } = server.identity
   const { name = '', clientUrls = [] } = applier.membership.get(memberId) ?? {}
@@ -69,7 +69,7 @@ function factsOf({ server, signature, restart, isWriter }: MemberCallParts): Mem
   }
 }
 
-function peersOf({ view, identity }: MemberServer): Promise<Peer[]> {
+function peersOf({ view, identity }: MemberServer): Promise<OtherMember[]> {
   const others = startedMembers(view.applier).filter(({ id }) => id !== identity.memberId)
   return Promise.all(
     others.map(async ({ id, name }) => {

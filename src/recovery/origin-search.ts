@@ -20,7 +20,7 @@ import type { StartParts } from './backup-seed.ts'
 const REJOIN_PAUSE_MS = 250
 const COMPARE_TIMEOUT_MS = 1000
 
-export interface SearchPorts {
+export interface OriginSearchPorts {
   readonly query: QueryCluster
   readonly resolve: ResolveHost
   /** Undefined if data cannot be lost. */
@@ -44,12 +44,12 @@ export class OriginSearch {
   /** Answers other members that ask whether this one has data. */
   readonly witness = new FoundingWitness(randomUUID())
   readonly #config: Config
-  readonly #ports: SearchPorts
+  readonly #ports: OriginSearchPorts
   readonly #abort = new AbortController()
   #listener: NewcomerListener | undefined
   #origin: Promise<Origin> | undefined
 
-  constructor(config: Config, ports: SearchPorts) {
+  constructor(config: Config, ports: OriginSearchPorts) {
     this.#config = config
     this.#ports = ports
   }

@@ -41,10 +41,10 @@ import { surveyPlace, type Survey } from './place-survey.ts'
 import { placeRefusalText, type PlaceName } from './place-texts.ts'
 import {
   versionOf,
-  type MemberFacts,
+  type OwnFacts,
   type MemberPort,
   type MemoryFile,
-  type Peer,
+  type OtherMember,
 } from './ports.ts'
 
 export interface KeeperParts {
@@ -72,7 +72,7 @@ export interface ReadyPlace {
   readonly offer: string
 }
 
-export interface CheckResult {
+export interface PlaceCheck {
   readonly state: PlaceState
   readonly isSoleWriter: boolean
   readonly contestedId: string | undefined
@@ -116,7 +116,7 @@ export class PlaceKeeper {
   }
 
   /** Calls must not overlap. */
-  async check(): Promise<CheckResult> {
+  async check(): Promise<PlaceCheck> {
     const { member, store } = this.#parts
     const facts = await member.facts()
     const peers = await member.peers()
@@ -153,7 +153,7 @@ export class PlaceKeeper {
     await this.#writeNote(facts, { placeId, stoppedWriter })
   }
 
-  async #examine(facts: MemberFacts, peers: readonly Peer[]): Promise<PlaceState> {
+  async #examine(facts: OwnFacts, peers: readonly OtherMember[]): Promise<PlaceState> {
     const { store, clock } = this.#parts
     const memory = await this.#recall()
     if (await this.#isUnchanged({ facts, peers, memory })) return this.#state
@@ -270,10 +270,7 @@ export class PlaceKeeper {
     await this.#parts.store.write(noteName({ clusterId, timeMs, parent }), Buffer.alloc(0))
   }
 
-  #writeNote(
-    facts: MemberFacts,
-    more: Pick<MemberNote, 'placeId' | 'stoppedWriter'>,
-  ): Promise<void> {
+  #writeNote(facts: OwnFacts, more: Pick<MemberNote, 'placeId' | 'stoppedWriter'>): Promise<void> {
     const { clusterId, memberId, name, members, appliedIndex, signature, role } = facts
     const note = { clusterId, memberId, name, members, appliedIndex, signature, role }
     return writeNote(this.#parts.store, { ...note, ...more })
@@ -281,7 +278,7 @@ export class PlaceKeeper {
 
   /** Removes the notes of replaced members, and of former owners whose backups have expired. */
   async #pruneNotes(
-    facts: MemberFacts,
+    facts: OwnFacts,
     { notes, catalog }: Survey,
     { formerOwners }: PlaceRecord,
   ): Promise<void> {
@@ -312,7 +309,7 @@ export class PlaceKeeper {
     this.#memory = memory
   }
 
-  #refusal(refusal: PlaceRefusal, { clientUrl }: MemberFacts): Error {
+  #refusal(refusal: PlaceRefusal, { clientUrl }: OwnFacts): Error {
     return new Error(placeRefusalText(refusal, this.#parts.place, clientUrl))
   }
 }
@@ -322,12 +319,12 @@ function isSameRecord(a: PlaceRecord | undefined, b: PlaceRecord | undefined): b
 }
 
 /** Whether the leader responds without a report of its backup, and so will never check the place. */
-function hasOlderLeader(peers: readonly Peer[]): boolean {
+function hasOlderLeader(peers: readonly OtherMember[]): boolean {
   return peers.some(({ isLeader, responds, backup }) => isLeader && responds && !backup)
 }
 
 /** `survey` was made before the member wrote its note. */
-function readyPlace(facts: MemberFacts, survey: Survey & { record: PlaceRecord }): ReadyPlace {
+function readyPlace(facts: OwnFacts, survey: Survey & { record: PlaceRecord }): ReadyPlace {
   const notes = [...survey.notes, facts]
   const sharers = [...new Set(notes.map(({ name }) => name))].toSorted()
   const offer = encodeOffer(offerOf({ ...survey, notes }, facts.name))

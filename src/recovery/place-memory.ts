@@ -13,6 +13,8 @@ export interface PlaceMemory {
   readonly contestedId?: string | undefined
 }
 
+/** The file's name in the member's folder. */
+export const MEMORY_FILE = 'backup-place.json'
 const FORMER_IDS_MAX = 16
 
 /** Returns the location in the form in which members remember and compare it. */

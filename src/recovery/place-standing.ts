@@ -8,13 +8,13 @@ import { familyOf, headOf, type Catalog } from '../backup/chain/catalog.ts'
 import type { MemberNote } from '../backup/member-notes.ts'
 import { ownersOf, predecessorsOf, type PlaceRecord } from '../backup/place-record.ts'
 import type { PlaceMemory } from './place-memory.ts'
-import type { MemberFacts, Peer } from './ports.ts'
+import type { OwnFacts, OtherMember } from './ports.ts'
 import { hasSigned } from './signature.ts'
 
 export interface Evidence {
-  readonly facts: MemberFacts
+  readonly facts: OwnFacts
   readonly memory: PlaceMemory
-  readonly peers: readonly Peer[]
+  readonly peers: readonly OtherMember[]
   readonly record: PlaceRecord | undefined
   readonly notes: readonly MemberNote[]
   readonly catalog: Catalog
@@ -114,7 +114,7 @@ function isSuccessor({ facts, notes, catalog }: Evidence, owner: string): boolea
   return hasSigned(owners.length > 0 ? owners : notes, facts.signature)
 }
 
-function ownNote(facts: MemberFacts, notes: readonly MemberNote[]): MemberNote | undefined {
+function ownNote(facts: OwnFacts, notes: readonly MemberNote[]): MemberNote | undefined {
   return notes.find(
     ({ clusterId, memberId }) => clusterId === facts.clusterId && memberId === facts.memberId,
   )

@@ -7,15 +7,15 @@ import type { TailCalls } from '../backup/revision-tail.ts'
 import type { BackupReport } from '../codec/quoratepb.ts'
 
 export interface MemberCalls extends MemberPolls, TailCalls {
-  facts(): MemberFacts
+  facts(): OwnFacts
   /** Asks the other members that have started. */
-  peers(): Promise<Peer[]>
+  peers(): Promise<OtherMember[]>
   log(level: 'info' | 'warn', text: string): void
 }
 
 export type MemberPort = Remote<MemberCalls>
 
-export interface MemberFacts {
+export interface OwnFacts {
   readonly clusterId: string
   readonly memberId: string
   readonly name: string
@@ -34,7 +34,7 @@ export interface MemberFacts {
 }
 
 /** Changes whenever the member's note, or its part in the backup, changes. */
-export function versionOf({ members, role, isWriter }: MemberFacts): string {
+export function versionOf({ members, role, isWriter }: OwnFacts): string {
   return JSON.stringify([members, role, isWriter])
 }
 
@@ -46,7 +46,7 @@ export interface RestartSettings {
   readonly foundingId: string
 }
 
-export interface Peer {
+export interface OtherMember {
   readonly name: string
   readonly isLeader: boolean
   readonly responds: boolean

@@ -13,9 +13,9 @@ import { resolveToSameAddresses } from '../server/bootstrap/peer-places.ts'
 import { syncPath } from '../storage/fsync.ts'
 import { FORMAT_FILE, MEMBER } from '../storage/member-folder.ts'
 import { statOf } from '../storage/paths.ts'
-import type { SearchPorts } from './origin-search.ts'
+import type { OriginSearchPorts } from './origin-search.ts'
 
-type Peers = Pick<SearchPorts, 'query' | 'resolve'>
+type Peers = Pick<OriginSearchPorts, 'query' | 'resolve'>
 
 const QUERY_TIMEOUT_MS = 5000
 

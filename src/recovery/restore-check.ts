@@ -8,7 +8,7 @@ import type { BackupReport } from '../codec/quoratepb.ts'
 import { quietMsOf } from './live-writer.ts'
 import { surveyPlace } from './place-survey.ts'
 import type { PlaceName } from './place-texts.ts'
-import type { MemberFacts, MemberPort } from './ports.ts'
+import type { OwnFacts, MemberPort } from './ports.ts'
 import { restoreProblem, type RestoreProblem } from './restore-problem.ts'
 
 export type RestoreVerdict =
@@ -105,7 +105,7 @@ export class RestoreCheck {
     }
   }
 
-  #watchForRival(catalog: Catalog, { clusterId, revision }: MemberFacts): void {
+  #watchForRival(catalog: Catalog, { clusterId, revision }: OwnFacts): void {
     const { backup } = this.#parts
     const ends = new Map<string, number>()
     let isAhead = false

@@ -8,7 +8,7 @@ import type { BackupReport } from '../codec/quoratepb.ts'
 import { decodeOffer, offerOf, type Offer } from './offer.ts'
 import type { Survey } from './place-survey.ts'
 import { commandText, type PlaceName } from './place-texts.ts'
-import type { MemberFacts } from './ports.ts'
+import type { OwnFacts } from './ports.ts'
 import { chooseMember, doubtAbout } from './restore-choice.ts'
 import { doubtText, runningRemedies, unusableText } from './restore-texts.ts'
 
@@ -21,7 +21,7 @@ export interface RestoreProblem {
 export interface Outlook {
   readonly place: PlaceName
   /** Read after the survey, so that the place cannot have a later revision of this cluster. */
-  readonly facts: MemberFacts
+  readonly facts: OwnFacts
   readonly survey: Survey
   /** The last report of each other member that has checked its place. */
   readonly reports: ReadonlyMap<string, BackupReport>

@@ -13,7 +13,7 @@ import type { BackupSettings } from '../config/backup-settings.ts'
 import type { Config } from '../config/config.ts'
 import type { Survivor } from '../server/bootstrap/forced-cluster.ts'
 import { textOf } from '../storage/paths.ts'
-import { locationKeyOf, recallPlace } from './place-memory.ts'
+import { locationKeyOf, MEMORY_FILE, recallPlace } from './place-memory.ts'
 import { commandText } from './place-texts.ts'
 
 export type SurvivorSettings = Pick<
@@ -36,7 +36,7 @@ export function survivorPorts(
 ): SurvivorPorts {
   return {
     openStore: () => openBackupStore(place.location, place),
-    readMemory: async () => memberFolder && textOf(join(memberFolder, 'backup-place.json')),
+    readMemory: async () => memberFolder && textOf(join(memberFolder, MEMORY_FILE)),
   }
 }
 

@@ -7,7 +7,7 @@ import type { MemberNote } from '../../src/backup/member-notes.ts'
 import type { PlaceRecord } from '../../src/backup/place-record.ts'
 import { decodeBackupReport, type BackupReport } from '../../src/codec/quoratepb.ts'
 import { standingIn, type Evidence } from '../../src/recovery/place-standing.ts'
-import type { MemberFacts, Peer } from '../../src/recovery/ports.ts'
+import type { OwnFacts, OtherMember } from '../../src/recovery/ports.ts'
 import { MemoryStore } from '../backup/memory-store.ts'
 
 const OWN = '00000000000000c1'
@@ -18,7 +18,7 @@ const FACTS = {
   memberId: 'a',
   name: 'a',
   signature: SIGNATURE,
-} as unknown as MemberFacts
+} as unknown as OwnFacts
 const FRESH = { location: 'place', formerIds: [] }
 const KNOWING = { ...FRESH, placeId: 'known', formerIds: ['former'] }
 
@@ -30,7 +30,7 @@ function note(clusterId: string, more: Partial<MemberNote> = {}): MemberNote {
   return { clusterId, memberId: 'a', name: 'a', members: ['a'], appliedIndex: 1, ...more }
 }
 
-function peer(report: Partial<BackupReport>): Peer {
+function peer(report: Partial<BackupReport>): OtherMember {
   const backup = { ...decodeBackupReport(new Uint8Array()), location: 'place', ...report }
   return { name: 'b', isLeader: true, responds: true, backup }
 }

@@ -1,7 +1,7 @@
 /** Reports each failure of a continuous backup once, however often it repeats, and then its end. */
 
 import { reasonOf } from '../../base/reason.ts'
-import type { Report } from '../ports.ts'
+import type { ReportText } from '../ports.ts'
 
 const TEXTS = {
   follow: ['cannot follow the source', 'following the source again'],
@@ -17,9 +17,9 @@ export class FailureLog {
   /** Counts every failed attempt. */
   count = 0
   readonly #failing = new Map<Activity, string>()
-  readonly #report: Report
+  readonly #report: ReportText
 
-  constructor(report: Report) {
+  constructor(report: ReportText) {
     this.#report = report
   }
 
