@@ -76,3 +76,20 @@ export function registerBackupMetrics(
     ({ log }) => log?.revision,
   )
 }
+
+/** The metric has no value while `isRestorable` returns undefined. */
+export function registerRestorable(
+  registry: Registry,
+  isRestorable: () => boolean | undefined,
+): void {
+  const metric: Gauge = new Gauge({
+    name: 'quorate_backup_restorable',
+    help: 'Whether a restore from the backup would work now. Only the leader has it, once it knows.',
+    registers: [registry],
+    collect: () => {
+      const value = isRestorable()
+      if (value === undefined) metric.remove()
+      else metric.set(Number(value))
+    },
+  })
+}

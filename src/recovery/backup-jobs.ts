@@ -3,8 +3,7 @@
  * They run on the main thread, and only start, watch and stop a `MemberBackup`.
  */
 
-import { Gauge } from 'prom-client'
-import { registerBackupMetrics } from '../backup/backup-metrics.ts'
+import { registerBackupMetrics, registerRestorable } from '../backup/backup-metrics.ts'
 import type { Remote } from '../backup/port-calls.ts'
 import type { BackupStatus } from '../backup/ports.ts'
 import { RevisionTails } from '../backup/revision-tail.ts'
@@ -237,15 +236,10 @@ class BackupJobs {
     const { view, metrics } = this.#parts.server
     const status = (): BackupStatus | undefined => (this.#isWriter() ? this.#status() : undefined)
     registerBackupMetrics(metrics.registry, status, view, true)
-    const restorable: Gauge = new Gauge({
-      name: 'quorate_backup_restorable',
-      help: 'Whether a restore from the backup would work now. Only the leader has it, once it knows.',
-      registers: [metrics.registry],
-      collect: () => {
-        const restorability = this.#restorability()
-        if (restorability === Restorability.UNKNOWN) restorable.remove()
-        else restorable.set(Number(restorability === Restorability.RESTORABLE))
-      },
+    registerRestorable(metrics.registry, () => {
+      const restorability = this.#restorability()
+      const isKnown = restorability !== Restorability.UNKNOWN
+      return isKnown ? restorability === Restorability.RESTORABLE : undefined
     })
   }
 

@@ -1,7 +1,7 @@
 /** docs/metrics.md lists exactly the metrics that Quorate defines. */
 
 import { expect, test } from 'vitest'
-import { backupMetrics } from '../../src/backup/backup-metrics.ts'
+import { backupMetrics, registerRestorable } from '../../src/backup/backup-metrics.ts'
 import { registerJobMetrics } from '../../src/main/jobs.ts'
 import { ImportMetrics } from '../../src/mirror/import-metrics.ts'
 import { Lag } from '../../src/mirror/lag.ts'
@@ -24,6 +24,7 @@ const { registry } = view.metrics
 new PeerMetrics('8e9e05c52164694d').register(registry)
 new Datacenters(view.applier.store, view.wallMs).register(registry)
 view.metrics.process = new ProcessMetrics(registry)
+registerRestorable(registry, () => true)
 new DnsCounts().register(registry)
 const log = { safeUntilMs: 0, revision: 0, holes: 0, problems: [], unsaved: undefined }
 const backup = () => ({ everyMs: 0, snapshot: undefined, failures: 0, log })
