@@ -65,7 +65,7 @@ describe('the listing of a backup folder', () => {
     ])
   })
 
-  test('of many files renews every size in turn, and that of a file once it is read', async () => {
+  test('renews the sizes of many files in turn, and that of a file once it is read', async () => {
     const folder = await temporaryDirectory()
     const names = Array.from({ length: 1500 }, (_, index) => `file-${1000 + index}`)
     for (const name of names) writeFileSync(join(folder, name), TEXT)

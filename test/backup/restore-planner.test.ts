@@ -49,7 +49,7 @@ describe('a plan', () => {
     expect(await plan({ timeMs: NINE + 1 })).toMatchObject({ snapshots: [first], log: [log[0]] })
   })
 
-  test('has a merged file in the place of its parts', async () => {
+  test('lists a merged file instead of its parts', async () => {
     const { store, plan } = await newPlace()
     const { log } = (await readCatalog(store)).timelines[0]!.last
     await mergeLog(store, log, NINE + 120 * MINUTE, () => undefined)

@@ -34,7 +34,7 @@ describe.skipIf(isMissing(older, newer))(suiteName('restored members', older, ne
     }
   }
 
-  test('of 0.3.0 refuse one of a later release by name, and admit another of 0.3.0', async () => {
+  test('refuse a later release by name if 0.3.0 restored them, and admit 0.3.0', async () => {
     const [restored, old] = [await founders(), programOf(older).path]
     await Promise.all([restored('a', old), restored('b', old)])
     await expect(restored('c', programOf(newer).path)).rejects.toThrow(
@@ -43,7 +43,7 @@ describe.skipIf(isMissing(older, newer))(suiteName('restored members', older, ne
     expect(await run('get key', await restored('c', old))).toBe('0 key\nvalue\n')
   })
 
-  test('of 0.4.0 and today form a cluster, and refuse one of 0.3.0 by name', async () => {
+  test('form a cluster across 0.4.0 and today, and refuse one of 0.3.0 by name', async () => {
     const [restored, today] = [await founders(), serverCommand()[1]!]
     await Promise.all([restored('a', programOf(newer).path), restored('b', today)])
     await expect(restored('c', programOf(older).path)).rejects.toThrow(

@@ -85,7 +85,7 @@ test("promotes with the member's certificates, which the command lacks", async (
   expect(await run('promote', standby)).toMatch(/^0 promoted at revision 1/)
 })
 
-test("is broken, with advice, once another cluster has the source's address", async () => {
+test("counts as broken, with advice, once another cluster has the source's address", async () => {
   const { source, standby } = await pair()
   await source.stop()
   // A source that restores itself gets a new id too.

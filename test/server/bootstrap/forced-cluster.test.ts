@@ -221,7 +221,7 @@ describe('the check of a survivor', () => {
     for (const write of writes) expect(write).not.toHaveBeenCalled()
   })
 
-  test('is skipped once the member is alone', async () => {
+  test('does not run once the member is alone', async () => {
     const disks = await history([put(4)], 3, 4)
     expect(await force(disks)).toMatchObject({ result: { ok: true }, asked: { length: 1 } })
     expect(await force(disks, 'too old')).toMatchObject({ result: { ok: true }, asked: [] })
