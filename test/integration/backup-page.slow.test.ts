@@ -3,7 +3,7 @@
  * to its own loopback addresses, and the ports to free ones.
  */
 
-import { readdirSync } from 'node:fs'
+import { readdirSync, renameSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, afterEach, beforeEach, describe, expect, it } from 'vitest'
 import { commandsIn, Shell } from '../docs/shell.ts'
@@ -14,7 +14,7 @@ import { TestBed } from '../support/test-bed.ts'
 import { until } from '../support/until.ts'
 
 const PAGE = 'docs/backup.md'
-const OUTSIDE = 'Back up from outside'
+const OUTSIDE = 'Back up etcd'
 const etcd = findEtcd()
 const etcdctl = findEtcdctl()
 
@@ -58,7 +58,7 @@ describe('the commands of docs/backup.md', () => {
     const client = shell.client()
     await fill(client)
     const contents = await contentsOf(client)
-    await shell.run([commandsOf(OUTSIDE)[0]!, ...commandsOf('Restore', 2)])
+    await shell.run([migrationCommands(OUTSIDE)[0]!, ...commandsOf('Restore', 2)])
     await server.stop()
 
     const alone = await shell.startServer('quorate --data-dir new.etcd')
@@ -89,9 +89,30 @@ describe('the commands of docs/backup.md', () => {
     client.close()
   })
 
+  it("rehearse a restore without touching the cluster's place, and claim an emptied one", async () => {
+    const place = join(shell.folder, 'backups')
+    const server = await shell.startServer('quorate --data-dir old.etcd --backup-to backups')
+    const client = shell.client()
+    await fill(client)
+    const contents = await contentsOf(client)
+    await server.waitForOutput(/saved /)
+    renameSync(place, `${place}.lost`)
+    await shell.run(commandsOf('Move to a new place'))
+    await server.waitForOutput(/saved [^]*saved /)
+    await server.stop()
+
+    const before = readdirSync(place)
+    const [restore = '', start = ''] = commandsOf('Rehearse a restore, or seed staging')
+    await shell.run([restore])
+    await shell.startServer(start)
+    expect(await contentsOf(client)).toEqual(contents)
+    expect(readdirSync(place)).toEqual(before)
+    client.close()
+  })
+
   it('save regularly, continue after a failure, and report the age of the last backup', async () => {
     const server = await shell.startServer('quorate --data-dir old.etcd')
-    const command = `${commandsOf(OUTSIDE)[1]} --listen-metrics-url http://127.0.0.1:9379`
+    const command = `${migrationCommands(OUTSIDE)[1]} --listen-metrics-url http://127.0.0.1:9379`
     // Keeps one per period, because an hour may end between two backups.
     const keepOne = '--keep-hourly 1 --keep-daily 1 --keep-weekly 1'
     const often = shell.start(`${command.replace('1h', '1s')} ${keepOne}`)
@@ -110,7 +131,7 @@ describe('the commands of docs/backup.md', () => {
   it('save every revision across a kill -9, and restore to a time before a deletion', async () => {
     const server = await shell.startServer('quorate --data-dir old.etcd')
     const client = shell.client()
-    const [, , command = ''] = commandsOf(OUTSIDE)
+    const [, , command = ''] = migrationCommands(OUTSIDE)
     const first = shell.start(command)
     await first.waitForOutput(/saved /)
     await fill(client)
