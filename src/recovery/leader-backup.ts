@@ -35,6 +35,7 @@ const FINISH_MS = 4000
 const POLL_MS = 100
 /** A writer that is older than this many has long stopped adding files. */
 const OWN_IDS_MAX = 1000
+const CHECKING = { kind: 'checking' } as const
 
 export class LeaderBackup {
   readonly #parts: BackupParts
@@ -52,7 +53,10 @@ export class LeaderBackup {
 
   get status(): LeaderStatus {
     const backup = this.#recording?.backup.status
-    const verdict = this.#recording?.check.verdict ?? { kind: 'checking' }
+    const checked = this.#recording?.check.verdict ?? CHECKING
+    // Only a snapshot saves a change of users, and the lag does not show that one is missing.
+    const lacksUsers = backup?.log?.recorder?.areUsersSaved === false
+    const verdict = checked.kind === 'restorable' && lacksUsers ? CHECKING : checked
     const refusal = verdict.kind === 'refused' ? verdict.reason : undefined
     return { backup, verdict, problem: this.#keeper.problem ?? backup?.log?.problems[0] ?? refusal }
   }
