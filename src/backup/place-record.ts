@@ -58,13 +58,14 @@ export function predecessorsOf(owner: string, clusters: readonly string[]): stri
 export async function claimPlace(
   store: SmallFiles,
   owner: string,
+  id = newPlaceId(),
 ): Promise<PlaceRecord | undefined> {
   const earlier = await readPlaceRecord(store).catch((error: unknown) => {
     if (!(error instanceof DamagedRecord)) throw error
     return undefined
   })
   const formerOwners = predecessorsOf(owner, earlier === undefined ? [] : ownersOf(earlier))
-  await writePlaceRecord(store, { id: newPlaceId(), owner, formerOwners, isClaimed: true })
+  await writePlaceRecord(store, { id, owner, formerOwners, isClaimed: true })
   return earlier
 }
 
