@@ -1,12 +1,47 @@
-/** `npm run sim -- drills`: runs any number of backup drills, or checks that they find known faults. */
+/** `npm run sim -- drills`: runs any number of drills, or checks that they find known faults. */
 
 import { parseArgs } from 'node:util'
 import { mutatedBuild } from '../mutants/mutated-build.ts'
-import { runBackupDrill } from './backup-drill.ts'
+import type * as BackupDrill from './backup-drill.ts'
 import { BACKUP_MUTANTS } from './backup-mutants.ts'
+import type * as RecoveryDrill from './recovery/recovery-drill.ts'
+import { RECOVERY_MUTANTS } from './recovery/recovery-mutants.ts'
+
+interface Outcome extends Omit<BackupDrill.DrillResult, 'days'> {
+  /** The virtual time that has passed, in the unit of its kind. */
+  readonly time: number
+}
+
+interface DrillKind {
+  readonly unit: string
+  readonly mutants: typeof BACKUP_MUTANTS
+  /** `locate` chooses the real build, or a mutated one. */
+  readonly run: (seed: number, locate: (module: URL) => URL) => Promise<Outcome>
+}
+
+const BACKUP: DrillKind = {
+  unit: 'day',
+  mutants: BACKUP_MUTANTS,
+  async run(seed, locate) {
+    const url = locate(new URL('backup-drill.js', import.meta.url))
+    const result = await ((await import(url.href)) as typeof BackupDrill).runBackupDrill(seed)
+    return { ...result, time: result.days }
+  },
+}
+
+const RECOVERY: DrillKind = {
+  unit: 'second',
+  mutants: RECOVERY_MUTANTS,
+  async run(seed, locate) {
+    const url = locate(new URL('recovery/recovery-drill.js', import.meta.url))
+    const result = await ((await import(url.href)) as typeof RecoveryDrill).runRecoveryDrill(seed)
+    return { ...result, time: result.seconds }
+  },
+}
 
 const HELP = `npm run sim -- drills [options]
 
+  --recovery     run recovery drills instead of backup drills
   --count N      the number of drills (default 100)
   --from SEED    the first seed (default 1)
   --seed SEED    run one drill, and print its events
@@ -15,6 +50,7 @@ Exit code 1 if a drill fails, or a mutant survives.`
 
 const { values } = parseArgs({
   options: {
+    recovery: { type: 'boolean', default: false },
     count: { type: 'string', default: '100' },
     from: { type: 'string', default: '1' },
     seed: { type: 'string' },
@@ -22,6 +58,7 @@ const { values } = parseArgs({
     help: { type: 'boolean', default: false },
   },
 })
+const kind = values.recovery ? RECOVERY : BACKUP
 const first = Number(values.seed ?? values.from)
 const count = values.seed === undefined ? Number(values.count) : 1
 const seeds = Array.from({ length: count }, (_, index) => first + index)
@@ -33,10 +70,11 @@ function print(line: string): void {
 async function runDrills(): Promise<boolean> {
   const totals: Record<string, number> = { drills: count, failed: 0 }
   for (const seed of seeds) {
-    const { problem, days, counts, log } = await runBackupDrill(seed)
+    const { problem, time, counts, log } = await kind.run(seed, (module) => module)
     if (values.seed !== undefined) log.forEach(print)
-    if (problem !== undefined) print(`seed ${seed}, day ${days}: ${problem}`)
-    for (const [name, amount] of Object.entries({ days, failed: problem ? 1 : 0, ...counts })) {
+    if (problem !== undefined) print(`seed ${seed}, ${kind.unit} ${time}: ${problem}`)
+    const amounts = { [`${kind.unit}s`]: time, failed: problem ? 1 : 0, ...counts }
+    for (const [name, amount] of Object.entries(amounts)) {
       totals[name] = (totals[name] ?? 0) + amount
     }
   }
@@ -50,14 +88,12 @@ async function runDrills(): Promise<boolean> {
 
 async function tryMutants(): Promise<boolean> {
   let survivors = 0
-  for (const mutant of BACKUP_MUTANTS) {
+  for (const mutant of kind.mutants) {
     const build = mutatedBuild(mutant)
     try {
-      const url = build.locate(new URL('backup-drill.js', import.meta.url))
-      const mutated = (await import(url.href)) as { runBackupDrill: typeof runBackupDrill }
       let caught: string | undefined
       for (const seed of [mutant.seed, ...seeds]) {
-        const { problem } = await mutated.runBackupDrill(seed)
+        const { problem } = await kind.run(seed, build.locate)
         if (problem?.startsWith('law ') !== true) continue
         caught = `caught by seed ${seed}, ${problem}`
         break

@@ -39,7 +39,7 @@ function link(from: string, to: string): void {
     const source = path.join(from, entry.name)
     const target = path.join(to, entry.name)
     if (entry.isDirectory()) link(source, target)
-    else if (entry.name.endsWith('.js')) linkSync(source, target)
+    else if (entry.name.endsWith('.js') || entry.name === 'package.json') linkSync(source, target)
   }
 }
 

@@ -1,0 +1,60 @@
+/** Starts a member's backup as `src/main/backup-worker.ts` does, in a virtual thread. */
+
+import { setMaxListeners } from 'node:events'
+import { writeFileSync } from 'node:fs'
+import type { BackupStore } from '../../../../src/backup/backup-store.ts'
+import { remoteSource } from '../../../../src/backup/remote-source.ts'
+import type { EtcdClient } from '../../../../src/client/etcd-client.ts'
+import type { BackupSettings } from '../../../../src/config/backup-settings.ts'
+import type { RunningBackup } from '../../../../src/recovery/backup-jobs.ts'
+import { MemberBackup } from '../../../../src/recovery/member-backup.ts'
+import type { MemberCalls } from '../../../../src/recovery/ports.ts'
+import type { MemberServer } from '../../../../src/server/server.ts'
+import { MemberClient } from './member-client.ts'
+import type { DrillProcess } from './process.ts'
+import type { Stage } from './stage.ts'
+import type { Volume } from './volume.ts'
+
+export interface ThreadParts {
+  readonly stage: Stage
+  readonly process: DrillProcess
+  readonly server: MemberServer
+  readonly volume: Volume
+  readonly settings: BackupSettings
+  readonly storeFor: (thread: DrillProcess) => BackupStore
+}
+
+export function startBackupThread(parts: ThreadParts, member: MemberCalls): RunningBackup {
+  const { stage, process, server, volume, settings } = parts
+  const thread = process.spawn('backup')
+  const methods = server.ownMethods()
+  const client = new MemberClient({ client: thread, server: process, methods, timeoutMs: 30_000 })
+  const backup = new MemberBackup({
+    settings,
+    place: settings,
+    store: parts.storeFor(thread),
+    clock: thread,
+    source: { ...remoteSource(client), saveSnapshot: (path) => saveSnapshot(client, path) },
+    member: thread.remote(process, member),
+    memory: volume.memoryFile(thread),
+    newId: () => stage.hex(8),
+    newPlaceId: () => stage.hex(16),
+  })
+  const exit = new AbortController()
+  setMaxListeners(0, exit.signal)
+  return {
+    calls: process.remote(thread, backup, exit.signal),
+    ended: new Promise((resolve) => exit.signal.addEventListener('abort', () => resolve())),
+    kill: () => {
+      thread.kill()
+      process.post(() => exit.abort(new Error("the backup's thread has ended")))
+    },
+  }
+}
+
+/** The product's download waits for real I/O, during which virtual time would pass at random. */
+async function saveSnapshot(client: EtcdClient, path: string): Promise<void> {
+  const blobs: Uint8Array[] = []
+  for await (const { blob } of client.maintenance.snapshot({})) blobs.push(blob)
+  writeFileSync(path, Buffer.concat(blobs))
+}

@@ -1,0 +1,267 @@
+/** The disasters of a recovery drill. Each ends its own cause, and leaves the rest to the operator. */
+
+import { PLACE_RECORD } from '../../../../src/backup/place-record.ts'
+import { FLAGS } from '../../../../src/config/flags.ts'
+import type { LossProbe } from './loss-probe.ts'
+import type { Machine } from './machine.ts'
+import type { Operator } from './operator.ts'
+import { Mount, Place } from './place.ts'
+import type { RecoveryLaws } from './recovery-laws.ts'
+import { Site, type Flags } from './site.ts'
+import type { Stage } from './stage.ts'
+import { Workload } from './workload.ts'
+
+export const DEFAULT_TOKEN = FLAGS['initial-cluster-token'].default
+
+export interface Scene {
+  readonly stage: Stage
+  readonly laws: RecoveryLaws
+  readonly site: Site
+  readonly workload: Workload
+  readonly operator: Operator
+  readonly probe: LossProbe
+}
+
+export const DISASTERS = {
+  upsets,
+  lostVolume,
+  totalLoss,
+  lossDuringRecovery,
+  missingMount,
+  lateMount,
+  usersChangeLast,
+  copiedFlags,
+  copiedToken,
+  copiedVolumes,
+  expiry,
+}
+
+/** Kills or stops the leader or any member, moves the leadership, or ends the backup's thread. */
+async function upset({ stage, site, operator }: Scene): Promise<void> {
+  const { random } = stage
+  const machine = victimOf(stage, site)
+  const kind = random.pick(['kill', 'stop', 'move', 'thread', 'power cut'] as const)
+  stage.log(`upset: ${kind}, ${machine.name}`)
+  if (kind === 'move') return operator.moveLeadership()
+  if (kind === 'thread') return machine.run?.crashBackupThread()
+  if (kind === 'stop') await machine.stop()
+  else if (kind === 'kill') machine.kill()
+  else site.kill()
+  await stage.pass(0, 8)
+  return startInTurn(stage, site)
+}
+
+async function upsets(scene: Scene): Promise<void> {
+  for (let left = scene.stage.random.between(1, 5); left > 0; left--) {
+    await upset(scene)
+    await scene.stage.pass(0, 8)
+  }
+}
+
+async function lostVolume({ stage, site }: Scene): Promise<void> {
+  const machine = victimOf(stage, site)
+  machine.loseVolume()
+  await stage.pass(0, 10)
+  machine.start()
+}
+
+async function totalLoss(scene: Scene): Promise<void> {
+  const { stage, site } = scene
+  if (stage.random.oneIn(2)) await upsets(scene)
+  if (stage.random.oneIn(4)) await Promise.all(site.machines.map((machine) => machine.stop()))
+  await loseAll(scene)
+}
+
+/** The second disaster strikes before the restore, right after it, or while the others rejoin. */
+async function lossDuringRecovery(scene: Scene): Promise<void> {
+  const { stage, site } = scene
+  const { random } = stage
+  await loseAll(scene)
+  for (let left = random.between(1, 2); left > 0; left--) {
+    if (random.oneIn(4)) await stage.pass(0, 20)
+    else await stage.until(() => site.generation !== undefined, 40)
+    await stage.pass(0, random.pick([0, 1, 5]))
+    await (random.oneIn(3) ? upset(scene) : loseAll(scene))
+  }
+}
+
+/** Some members run without their mount, and one of them leads. */
+async function missingMount(scene: Scene): Promise<void> {
+  const { stage, site, operator, probe } = scene
+  const { random } = stage
+  const machines = random.oneIn(3) ? site.machines : [victimOf(stage, site)]
+  // With a folder on each disk, a member without data takes an empty folder for a new disk.
+  const mayLoseVolume = machines.length < site.machines.length && new Set(site.places).size === 1
+  probe.onDamage()
+  for (const machine of machines) {
+    if (mayLoseVolume && random.oneIn(3)) machine.loseVolume()
+    else if (random.chance(0.7)) machine.kill()
+    machine.mount.isMounted = false
+    machine.start()
+  }
+  await stage.pass(2, 10)
+  for (let moves = 0; moves < 2 && !machines.some((one) => one === site.leader); moves++) {
+    await operator.moveLeadership()
+    await stage.pass(1)
+  }
+  if (random.oneIn(3)) await upset(scene)
+  await stage.pass(5, random.pick([20, 100]))
+  const isLost = random.oneIn(3)
+  if (isLost) site.loseVolumes()
+  mountAll(scene)
+  if (isLost) await startInTurn(stage, site)
+}
+
+/** After a total loss, the mounts of some or all members come late. */
+async function lateMount(scene: Scene): Promise<void> {
+  const { stage, site, laws, probe } = scene
+  const machines = stage.random.oneIn(2) ? site.machines : [victimOf(stage, site)]
+  for (const { mount } of machines) mount.isMounted = false
+  await loseAll(scene)
+  await stage.pass(5, 40)
+  const isEmpty = site.generation !== undefined && site.generation.line !== laws.lineOf(site)
+  mountAll(scene)
+  if (!isEmpty) return
+  await stage.pass(0, 45)
+  stage.log('the operator reads the warning, and removes the new data')
+  for (const { mount } of site.machines) mount.point.files.clear()
+  probe.onDamage()
+  await loseAll(scene)
+}
+
+/** Each member's folder has the last revision, and only one has the last change of users. */
+async function usersChangeLast(scene: Scene): Promise<void> {
+  const { stage, site, workload, operator } = scene
+  workload.isPaused = true
+  for (let left = stage.random.between(1, site.machines.length); left > 0; left--) {
+    await stage.pass(2, 5)
+    await operator.moveLeadership()
+  }
+  await stage.pass(0, 4)
+  await workload.change('users')
+  await stage.pass(0, 8)
+  await loseAll(scene)
+  workload.isPaused = false
+}
+
+/** Another cluster has the backup flags, with other addresses and, unless it is the default, another token. */
+async function copiedFlags(scene: Scene): Promise<void> {
+  const { stage, site } = scene
+  const { random } = stage
+  const token = site.flags.token === DEFAULT_TOKEN && random.oneIn(2) ? DEFAULT_TOKEN : 'staging'
+  const staging = secondSite(scene, { subnet: '10.0.2', token, restoresIfEmpty: !random.oneIn(4) })
+  await beside(scene, staging, async () => {
+    if (random.oneIn(2)) await foundElsewhere(stage, staging)
+    if (random.oneIn(2)) {
+      site.loseVolumes()
+      staging.start()
+      await stage.pass(5, 40)
+      await startInTurn(stage, site)
+    } else staging.start()
+    await stage.pass(20, 50)
+  })
+}
+
+/** A cluster with the same token starts without data while the original runs. */
+async function copiedToken(scene: Scene): Promise<void> {
+  const { site } = scene
+  const isNamed = site.flags.token !== DEFAULT_TOKEN
+  const staging = secondSite(scene, isNamed ? { subnet: '10.0.2' } : {})
+  await beside(scene, staging, async () => {
+    staging.start()
+    await passWithOriginal(scene)
+  })
+}
+
+/** A cluster starts from copies of the volumes while the original runs, and outlasts its next disaster. */
+async function copiedVolumes(scene: Scene): Promise<void> {
+  const { stage, site, laws } = scene
+  const staging = secondSite(scene, {})
+  const generation = site.generation?.copyTo(laws.lineOf(staging))
+  for (const [index, machine] of staging.machines.entries()) {
+    const original = site.machines[index]?.volume
+    if (original && generation) machine.volume = original.copy(generation)
+  }
+  await beside(scene, staging, async () => {
+    await stage.pass(0, 10)
+    staging.start()
+    await passWithOriginal(scene)
+    await stage.random.pick([upsets, totalLoss])(scene)
+    await stage.pass(10, 40)
+  })
+}
+
+/** A bucket removes its oldest objects. A running cluster keeps its record and its notes young. */
+async function expiry(scene: Scene): Promise<void> {
+  const { stage, site, probe } = scene
+  const { random } = stage
+  const { files } = victimOf(stage, site).mount.place
+  const clusterId = site.generation?.clusterId ?? ''
+  const fate = random.pick(['running', 'stopped', 'lost'] as const)
+  if (fate !== 'running') site.kill()
+  const names = [...files.keys()]
+  const snapshots = names.filter((name) => name.endsWith('.db') && name.includes(clusterId))
+  // A lost cluster needs a snapshot, and the log file that was being written at that time.
+  const limit = fate === 'lost' ? Math.max(0, names.indexOf(snapshots.at(-2) ?? '')) : names.length
+  const isYoung = (name: string): boolean =>
+    name === PLACE_RECORD || (name.endsWith('.member') && name.includes(clusterId))
+  const expired = names.slice(0, random.between(0, limit))
+  for (const name of expired) if (fate !== 'running' || !isYoung(name)) files.delete(name)
+  stage.log(`${expired.length} of ${names.length} objects expire, and the cluster is ${fate}`)
+  probe.onDamage()
+  await (fate === 'lost' ? loseAll(scene) : startInTurn(stage, site))
+}
+
+async function loseAll({ stage, site }: Scene): Promise<void> {
+  stage.log('all volumes are lost')
+  site.loseVolumes()
+  await stage.pass(0, 5)
+  await startInTurn(stage, site)
+}
+
+async function startInTurn(stage: Stage, site: Site): Promise<void> {
+  const spread = stage.random.pick([0.1, 3])
+  await Promise.all(site.machines.map((one) => stage.pass(0, spread).then(() => one.start())))
+}
+
+function victimOf({ random }: Stage, site: Site): Machine {
+  return (random.oneIn(2) ? site.leader : undefined) ?? random.pick(site.machines)
+}
+
+function mountAll({ stage, site }: Scene): void {
+  stage.log('all places are mounted')
+  for (const { mount } of site.machines) mount.isMounted = true
+}
+
+function secondSite({ stage, laws, site }: Scene, changes: Partial<Flags>): Site {
+  return new Site(stage, laws, 'staging', { ...site.flags, state: 'new', ...changes }, site.places)
+}
+
+/** Gives the second cluster clients during `work`, and then removes it. */
+async function beside({ stage }: Scene, staging: Site, work: () => Promise<void>): Promise<void> {
+  const workload = new Workload(stage, staging)
+  await work()
+  stage.log('the operator removes staging')
+  workload.stop()
+  staging.kill()
+}
+
+/** Runs the cluster with a place of its own, and leaves it stopped with its former flags. */
+async function foundElsewhere(stage: Stage, site: Site): Promise<void> {
+  const { flags } = site
+  const mounts = new Map(site.machines.map((machine) => [machine, machine.mount]))
+  const place = new Place(stage, 'folder')
+  site.flags = { ...flags, location: '/staging' }
+  for (const machine of site.machines) machine.mount = new Mount(stage, place)
+  site.start()
+  await stage.pass(5, 10)
+  site.kill()
+  site.flags = flags
+  for (const [machine, mount] of mounts) machine.mount = mount
+}
+
+/** A copy is recognized only by the original's writes, so the original may only change its leader. */
+async function passWithOriginal({ stage, operator }: Scene): Promise<void> {
+  const moved = stage.pass(0, 30).then(() => operator.moveLeadership())
+  await Promise.all([moved, stage.pass(50, 60)])
+}

@@ -1,0 +1,105 @@
+/** A backup place, and the mount through which one machine sees it. */
+
+import { readFileSync } from 'node:fs'
+import { MemoryStore } from '../../../backup/memory-store.ts'
+import type { DrillProcess } from './process.ts'
+import type { Stage } from './stage.ts'
+
+export type PlaceKind = 'folder' | 'bucket'
+
+export class Place extends MemoryStore {
+  readonly kind: PlaceKind
+
+  constructor(stage: Stage, kind: PlaceKind, files = new Map<string, Buffer>()) {
+    super(stage.scratch, files)
+    this.kind = kind
+    this.writeIntervalMs = kind === 'bucket' ? 5000 : 500
+  }
+
+  /** Keeps `files` in the order of their age. */
+  override write(name: string, bytes: Uint8Array): Promise<void> {
+    this.files.delete(name)
+    return super.write(name, bytes)
+  }
+}
+
+export class Mount {
+  readonly place: Place
+  /** The empty folder on which the place is mounted. */
+  readonly point: Place
+  isMounted = true
+
+  constructor(stage: Stage, place: Place) {
+    this.place = place
+    this.point = new Place(stage, place.kind)
+  }
+
+  get visible(): Place {
+    return this.isMounted ? this.place : this.point
+  }
+}
+
+export interface PlaceChange {
+  readonly place: Place
+  readonly name: string
+  /** Undefined for a removal. */
+  readonly bytes: Buffer | undefined
+  /** The local file of a snapshot. */
+  readonly path?: string
+}
+
+/** One process's view of its mount. Each call takes time, so disasters strike between two of them. */
+export class MountedStore extends MemoryStore {
+  readonly #stage: Stage
+  readonly #mount: Mount
+  readonly #process: DrillProcess
+  readonly #onChange: (change: PlaceChange) => void
+
+  constructor(
+    stage: Stage,
+    mount: Mount,
+    process: DrillProcess,
+    onChange: (change: PlaceChange) => void,
+  ) {
+    super(stage.scratch)
+    this.#stage = stage
+    this.#mount = mount
+    this.#process = process
+    this.#onChange = onChange
+    this.writeIntervalMs = mount.place.writeIntervalMs
+  }
+
+  override async list(prefix?: string): ReturnType<Place['list']> {
+    return (await this.#reach()).list(prefix)
+  }
+
+  override async read(name: string): Promise<Buffer> {
+    return (await this.#reach()).read(name)
+  }
+
+  override write(name: string, bytes: Uint8Array): Promise<void> {
+    return this.#put({ name, bytes: Buffer.from(bytes) })
+  }
+
+  override store(name: string, path: string): Promise<void> {
+    return this.#put({ name, bytes: readFileSync(path), path })
+  }
+
+  override async remove(name: string): Promise<boolean> {
+    const place = await this.#reach()
+    this.#onChange({ place, name, bytes: undefined })
+    return place.remove(name)
+  }
+
+  async #put(file: Omit<PlaceChange, 'place'> & { readonly bytes: Buffer }): Promise<void> {
+    const place = await this.#reach()
+    this.#onChange({ ...file, place })
+    await place.write(file.name, file.bytes)
+  }
+
+  async #reach(): Promise<Place> {
+    const meanMs = this.#mount.place.kind === 'bucket' ? 30 : 3
+    await this.#process.sleep(this.#stage.random.exponential(meanMs))
+    return this.#mount.visible
+  }
+}

@@ -1,0 +1,13 @@
+import { expect, test } from 'vitest'
+import { runRecoveryDrill } from './recovery-drill.ts'
+
+const SEED = 1
+
+test('the laws of places and restores hold in a drill, which repeats exactly', async () => {
+  const { problem, counts, traceHash } = await runRecoveryDrill(SEED)
+  expect(problem, `npm run sim -- drills --recovery --seed ${SEED}`).toBeUndefined()
+  expect(counts['restores']).toBeGreaterThan(1)
+  expect(counts['probes']).toBeGreaterThan(3)
+  expect(counts['stamped files']).toBeGreaterThan(10)
+  expect((await runRecoveryDrill(SEED)).traceHash).toBe(traceHash)
+})

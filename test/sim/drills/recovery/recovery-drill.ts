@@ -1,0 +1,119 @@
+/**
+ * A drill of places and restores: real members start, back up and restore themselves through some
+ * minutes of disasters in virtual time. The seed decides everything.
+ */
+
+import { rmSync } from 'node:fs'
+import { installGlobals } from '../../virtual-globals.ts'
+import { LawBreach } from '../backup-laws.ts'
+import { DEFAULT_TOKEN, DISASTERS, type Scene } from './disasters.ts'
+import { LossProbe } from './loss-probe.ts'
+import { Operator } from './operator.ts'
+import { Place } from './place.ts'
+import { RecoveryLaws } from './recovery-laws.ts'
+import { problemsOf, Site } from './site.ts'
+import { Stage } from './stage.ts'
+import { Workload } from './workload.ts'
+
+export interface RecoveryResult {
+  /** The first breach of a law, or an unexpected error. */
+  readonly problem: string | undefined
+  readonly seconds: number
+  /** How often each disaster, restore and piece of advice happened. */
+  readonly counts: Readonly<Record<string, number>>
+  readonly log: readonly string[]
+  /** Equal for equal runs. */
+  readonly traceHash: string
+}
+
+const ANYWHERE = { upsets: 1, lostVolume: 1, totalLoss: 2, lossDuringRecovery: 3 }
+const MOUNTED = { missingMount: 3, lateMount: 3 }
+const SHARED = { copiedFlags: 2, copiedToken: 1, copiedVolumes: 2 }
+/** The weights of the disasters that each kind of place can meet. */
+const LAYOUTS = {
+  'one folder': { ...ANYWHERE, ...MOUNTED, ...SHARED },
+  'one bucket': { ...ANYWHERE, ...SHARED, expiry: 4 },
+  'a folder on each disk': { ...ANYWHERE, ...MOUNTED, usersChangeLast: 4 },
+}
+type Layout = keyof typeof LAYOUTS
+
+const DISASTERS_PER_DRILL = 4
+/** The operator waits this long before each step, since members retry every half minute. */
+const PATIENCE_SECONDS = 45
+const OPERATOR_STEPS = 8
+
+export async function runRecoveryDrill(seed: number): Promise<RecoveryResult> {
+  // A start loads these on demand, and virtual time would pass while it waits for the files.
+  await import('../../../../src/recovery/backup-seed.ts')
+  await import('../../../../src/recovery/founding-check.ts')
+  const stage = new Stage(seed)
+  const { world, lines, counts } = stage
+  const restoreGlobals = installGlobals(world)
+  world.onError = (_owner, error) => stage.fail(error)
+  let problem: string | undefined
+  try {
+    await world.run(Promise.race([drill(stage), stage.failed]))
+  } catch (error) {
+    problem = error instanceof LawBreach ? error.message : String((error as Error).stack)
+  } finally {
+    restoreGlobals()
+    rmSync(stage.scratch, { recursive: true, force: true })
+  }
+  const seconds = Math.round(world.nowMs / 1000)
+  return { problem, seconds, counts, log: lines, traceHash: world.traceHash }
+}
+
+async function drill(stage: Stage): Promise<void> {
+  const { random } = stage
+  const layout = random.pick(Object.keys(LAYOUTS) as Layout[])
+  const scene = sceneOf(stage, layout)
+  const { site, probe } = scene
+  stage.log(`${site.machines.length} members and ${layout}, with the token ${site.flags.token}`)
+  site.start()
+  void probe.keepProbing()
+  await calmDown(scene)
+  if (random.oneIn(3)) site.flags = { ...site.flags, state: 'existing' }
+  for (let left = DISASTERS_PER_DRILL; left > 0; left--) {
+    await stage.pass(0, 15)
+    const name = random.weighted<keyof typeof DISASTERS>(LAYOUTS[layout])
+    stage.count(name)
+    stage.log(`disaster: ${name}`)
+    await DISASTERS[name](scene)
+    await calmDown(scene)
+  }
+  await probe.probe()
+}
+
+function sceneOf(stage: Stage, layout: Layout): Scene {
+  const { random } = stage
+  const isShared = layout !== 'a folder on each disk'
+  const shared = new Place(stage, layout === 'one bucket' ? 'bucket' : 'folder')
+  const length = isShared ? random.pick([1, 3]) : 3
+  const places = Array.from({ length }, () => (isShared ? shared : new Place(stage, 'folder')))
+  const flags = {
+    subnet: '10.0.1',
+    token: random.pick([DEFAULT_TOKEN, 'production']),
+    state: 'new',
+    location: shared.kind === 'bucket' ? 's3://backups/quorate' : '/backups',
+    restoresIfEmpty: true,
+  } as const
+  const laws = new RecoveryLaws(stage)
+  const site = new Site(stage, laws, 'production', flags, places)
+  const workload = new Workload(stage, site)
+  const operator = new Operator(stage, laws, site)
+  return { stage, laws, site, workload, operator, probe: new LossProbe(stage, laws, site) }
+}
+
+/** The converse of law 7: with the advice followed, every check turns green. */
+async function calmDown({ stage, site, operator, probe }: Scene): Promise<void> {
+  for (let steps = 0; steps < OPERATOR_STEPS; steps++) {
+    await stage.pass(1)
+    if (await stage.until(() => probe.isGreen, PATIENCE_SECONDS)) return
+    await operator.attend()
+  }
+  const states = site.machines.map((machine) => {
+    const state = machine.serving ? problemsOf(machine).join('; ') : (machine.refusal ?? 'it waits')
+    return `${machine.name}: ${state || 'no problem'}`
+  })
+  throw new LawBreach(7, `the checks do not turn green. ${states.join('. ')}`)
+}

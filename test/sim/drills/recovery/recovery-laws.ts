@@ -1,0 +1,155 @@
+/**
+ * The laws of places and restores. They compare each start of a cluster with the states that the drill
+ * saw it commit, and its places store. `loss-probe.ts` checks law 7.
+ *
+ * 6. A cluster never serves another cluster's data, or an older state than its backup has, unless the
+ *    operator chose that. It never changes another cluster's backup.
+ * 7. If every check is green, a total loss at that moment restores.
+ * 8. No revision is used twice for different data.
+ */
+
+import { parseChainName } from '../../../../src/backup/chain/chain-names.ts'
+import { decodeLog } from '../../../../src/backup/chain/log-format.ts'
+import { usersIn } from '../../../../src/server/etcd-files/snapshot-users.ts'
+import { digestOf, Generation, Line, usersRankOf, type SavedPoint } from './generation.ts'
+import type { Machine } from './machine.ts'
+import type { Place, PlaceChange } from './place.ts'
+import { START_WALL_MS } from './process.ts'
+import type { Site, SiteEvents } from './site.ts'
+import type { Stage } from './stage.ts'
+import type { RestoredData } from './volume.ts'
+
+/** A stamp is the time of the proposal, by a clock that is a little off. */
+const STAMP_ERROR_MS = 30_000
+
+export class RecoveryLaws implements SiteEvents {
+  readonly #stage: Stage
+  readonly #lines = new Map<Site, Line>()
+  /** The first site that has written to each place. */
+  readonly #owners = new Map<Place, Site>()
+
+  constructor(stage: Stage) {
+    this.#stage = stage
+  }
+
+  lineOf(site: Site): Line {
+    const line = this.#lines.get(site) ?? new Line(site.name)
+    this.#lines.set(site, line)
+    return line
+  }
+
+  onFounded(site: Site, clusterId: string): Generation {
+    const line = this.lineOf(site)
+    if (line.saved === undefined) return new Generation(line, clusterId)
+    // The docs allow this if no member can see its place.
+    const isBlind = site.machines.every(({ mount }) => !mount.isMounted)
+    const hasWarned = site.machines.some(({ hasWarnedOfFounding }) => hasWarnedOfFounding)
+    if (!isBlind || !hasWarned || site.flags.state !== 'new')
+      this.#stage.breach(6, `${site.name} has founded an empty cluster, although it has a backup`)
+    this.#stage.count('blind foundings')
+    return new Generation(new Line(`the empty ${site.name}`), clusterId)
+  }
+
+  onRestored(site: Site, data: RestoredData): Generation {
+    const { saved } = this.lineOf(site)
+    const point = this.pointOf(site, data)
+    this.#stage.count('restores')
+    if (point === undefined)
+      this.#stage.breach(6, `${site.name} has restored data that it never had`)
+    else if (saved !== undefined && lacksPartOf(point, saved))
+      this.#stage.breach(
+        6,
+        `${site.name} has restored ${textOf(point)}, and its backup has ${textOf(saved)}`,
+      )
+    return this.#beginWith(site, data)
+  }
+
+  /** The operator has restored a state of the site by hand. */
+  onChosen(site: Site, data: RestoredData): Generation {
+    this.lineOf(site).saved = this.pointOf(site, data)
+    return this.#beginWith(site, data)
+  }
+
+  onChange(site: Site, machine: Machine, change: PlaceChange): void {
+    const { place, name, bytes, path } = change
+    const owner = this.#owners.get(place) ?? site
+    this.#owners.set(place, owner)
+    if (owner !== site)
+      return this.#stage.breach(6, `${site.name} has changed ${name} in the place of ${owner.name}`)
+    const { generation } = machine.volume
+    const file = parseChainName(name)
+    if (generation === undefined || bytes === undefined) return undefined
+    if (file?.kind === 'db' && path !== undefined) {
+      const usersRank = usersRankOf(usersIn(path))
+      onSaved({ generation, revision: file.at.revision, usersRank })
+    } else if (file?.kind === 'revisions') {
+      onSaved({ generation, revision: file.to.revision, usersRank: 0 })
+      this.#checkStamps(generation, name, bytes)
+    }
+    return undefined
+  }
+
+  /** Finds restored data among the states that the site has had. */
+  pointOf(site: Site, { keys, sourceRevision, checkpoint }: RestoredData): SavedPoint | undefined {
+    const digest = digestOf(keys)
+    const generation = this.lineOf(site).generations.findLast(
+      ({ states }) => states.get(sourceRevision)?.digest === digest,
+    )
+    return (
+      generation && {
+        generation,
+        revision: sourceRevision,
+        usersRank: usersRankOf(checkpoint.auth),
+      }
+    )
+  }
+
+  /** A watcher is told to reload only if the restore has compacted beyond the revisions that it saw. */
+  #beginWith(site: Site, { checkpoint, keys }: RestoredData): Generation {
+    const { clusterId, revision, compactedRevision } = checkpoint
+    const line = this.lineOf(site)
+    const used = Math.max(...line.generations.map((earlier) => earlier.revision))
+    if (compactedRevision <= used)
+      this.#stage.breach(
+        8,
+        `${site.name} starts again at revision ${revision}, and has used ${used}`,
+      )
+    return new Generation(line, clusterId, revision, keys)
+  }
+
+  #checkStamps({ states }: Generation, name: string, bytes: Buffer): void {
+    const runs = decodeLog(name, bytes).entries.flatMap((entry) =>
+      entry.type === 'revisions' ? (entry.stampRuns ?? []) : [],
+    )
+    for (const [first, , timeMs] of runs) {
+      const { atMs = 0 } = states.get(first) ?? {}
+      if (atMs > 0 && Math.abs(START_WALL_MS + atMs - timeMs) > STAMP_ERROR_MS)
+        this.#stage.breach(7, `${name} has a wrong time for revision ${first}`)
+    }
+    if (runs.length > 0) this.#stage.count('stamped files')
+  }
+}
+
+function onSaved(point: SavedPoint): void {
+  const { generation } = point
+  const { saved = point } = generation.line
+  generation.line.saved =
+    saved.generation !== generation
+      ? point
+      : {
+          generation,
+          revision: Math.max(saved.revision, point.revision),
+          usersRank: Math.max(saved.usersRank, point.usersRank),
+        }
+}
+
+/** Whether `point` has older keys or older users than `other`. */
+export function lacksPartOf(point: SavedPoint, other: SavedPoint): boolean {
+  if (point.generation !== other.generation)
+    return point.generation.number < other.generation.number
+  return point.revision < other.revision || point.usersRank < other.usersRank
+}
+
+export function textOf({ revision, usersRank }: SavedPoint): string {
+  return `revision ${revision} with users ${usersRank}`
+}

@@ -1,0 +1,134 @@
+/** The machines of one cluster, with their flags and a network of their own. */
+
+import {
+  BackupReport_Restorability as Restorability,
+  type BackupReport,
+} from '../../../../src/codec/quoratepb.ts'
+import { parseCommandLine, type Config } from '../../../../src/config/config.ts'
+import type { MemberReports } from '../../../../src/server/cluster/member-reports.ts'
+import type { Generation } from './generation.ts'
+import { Machine } from './machine.ts'
+import { PeerNetwork } from './peer-network.ts'
+import { Mount, type Place, type PlaceChange } from './place.ts'
+import type { Stage } from './stage.ts'
+import type { RestoredData } from './volume.ts'
+
+export interface Flags {
+  /** The first three bytes of the members' addresses. */
+  readonly subnet: string
+  readonly token: string
+  readonly state: 'new' | 'existing'
+  readonly location: string
+  readonly restoresIfEmpty: boolean
+}
+
+export interface SiteEvents {
+  onFounded(site: Site, clusterId: string): Generation
+  onRestored(site: Site, data: RestoredData): Generation
+  onChange(site: Site, machine: Machine, change: PlaceChange): void
+}
+
+export class Site {
+  readonly name: string
+  readonly machines: readonly Machine[]
+  /** They apply from each member's next start. */
+  flags: Flags
+
+  /** `places` has the place of each member. */
+  constructor(
+    stage: Stage,
+    events: SiteEvents,
+    name: string,
+    flags: Flags,
+    places: readonly Place[],
+  ) {
+    this.name = name
+    this.flags = flags
+    const network = new PeerNetwork(stage)
+    this.machines = places.map((place, index) => {
+      const parts = {
+        stage,
+        network,
+        siteName: name,
+        configOf: (member: string) => this.configOf(member),
+        onRestored: (data: RestoredData) => events.onRestored(this, data),
+        onAdmitted: (clusterId: string) =>
+          this.generation?.clusterId === clusterId
+            ? this.generation
+            : events.onFounded(this, clusterId),
+        onChange: (machine: Machine, change: PlaceChange) => events.onChange(this, machine, change),
+      }
+      return new Machine(parts, `n${index + 1}`, new Mount(stage, place))
+    })
+  }
+
+  /** Undefined while no volume has data. */
+  get generation(): Generation | undefined {
+    return this.machines.find(({ volume }) => volume.generation)?.volume.generation
+  }
+
+  get places(): Place[] {
+    return this.machines.map(({ mount }) => mount.place)
+  }
+
+  get leader(): Machine | undefined {
+    return this.machines.find(({ serving }) => serving?.server.isLeading)
+  }
+
+  /** Every member serves, and votes. */
+  get isWhole(): boolean {
+    const members = this.leader?.serving?.server.view.applier.membership.members ?? []
+    const voters = members.filter(({ isLearner }) => !isLearner)
+    return voters.length === this.machines.length && this.machines.every(({ serving }) => serving)
+  }
+
+  /** Returns the leader's report if all checks of all members are green. */
+  get greenReport(): BackupReport | undefined {
+    if (!this.isWhole || this.machines.some((machine) => problemsOf(machine).length > 0))
+      return undefined
+    if (!this.machines.every((machine) => reportOf(machine)?.placeId)) return undefined
+    const report = this.leader && reportOf(this.leader)
+    return report?.restorability === Restorability.RESTORABLE ? report : undefined
+  }
+
+  start(): void {
+    for (const machine of this.machines) machine.start()
+  }
+
+  kill(): void {
+    for (const machine of this.machines) machine.kill()
+  }
+
+  loseVolumes(): void {
+    for (const machine of this.machines) machine.loseVolume()
+  }
+
+  configOf(name: string): Config {
+    const { subnet, token, state, location, restoresIfEmpty } = this.flags
+    const hostOf = (member: string): string => `http://${subnet}.${member.slice(1)}`
+    const members = this.machines.map((one) => `${one.name}=${hostOf(one.name)}:2380`)
+    const words = [
+      `--name=${name}`,
+      `--listen-client-urls=${hostOf(name)}:2379`,
+      `--advertise-client-urls=${hostOf(name)}:2379`,
+      `--listen-peer-urls=${hostOf(name)}:2380`,
+      `--initial-advertise-peer-urls=${hostOf(name)}:2380`,
+      `--initial-cluster=${members.join()}`,
+      `--initial-cluster-token=${token}`,
+      `--initial-cluster-state=${state}`,
+      `--backup-to=${location}`,
+      `--restore-if-empty=${restoresIfEmpty}`,
+    ]
+    const parsed = parseCommandLine(words, {}, () => Buffer.alloc(0))
+    if (parsed.type !== 'run') throw new Error(`the flags are invalid: ${JSON.stringify(parsed)}`)
+    return parsed.config
+  }
+}
+
+export function problemsOf({ serving }: Machine): string[] {
+  return serving?.server.jobs.map(({ report }) => report.problem).filter(Boolean) ?? []
+}
+
+function reportOf({ serving }: Machine): BackupReport | undefined {
+  return (serving?.server.view.reports as MemberReports | undefined)?.backupOf?.()
+}
