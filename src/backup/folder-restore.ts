@@ -21,6 +21,8 @@ import { choosePoint, type ChosenPoint } from './chain/point-choice.ts'
 import type { PointState } from './chain/point-reader.ts'
 import type { BackupTarget } from './chain/restore-plan.ts'
 import { latestNote, membersOf, readNotes, type MemberNote } from './member-notes.ts'
+import { ownersOf, PLACE_RECORD, readPlaceRecord } from './place-record.ts'
+import { chooseBump, type BumpEvidence } from './restore-bump.ts'
 
 export interface FolderRestoreOptions
   extends BackupTarget, Omit<HistoryOptions, 'file' | 'bumpRevision' | 'identityOf'> {
@@ -50,9 +52,6 @@ export interface RestoredState {
 export type RestoredPoint =
   Extract<Restored, { ok: false }> | (Extract<Restored, { ok: true }> & RestoredState)
 
-/** Covers a week of lost writes at 1,500 a second. */
-const BUMP = 1_000_000_000
-
 /** `build` turns the records into a data directory. */
 export async function restoreFolder(
   store: BackupStore,
@@ -64,13 +63,14 @@ export async function restoreFolder(
   const point = await chooseRestorePoint(store, options).catch(reasonOf)
   if (typeof point === 'string') return { ok: false, message: `cannot restore ${file}: ${point}` }
   const warn = (text: string): void => logger.warn(`warning: ${text}`)
+  const evidence = await evidenceIn(store, point.catalog, options)
   let plan: ReturnType<typeof planOf> | undefined
   const read: ReadHistory = async (pass, history) => {
     // After a bump, everything is compacted.
     const add: AddHistory = options.bumpRevision === 0 ? pass : (records) => pass(records, Infinity)
     const leasesInUse = () => history.leasesInUse
     const found = await point.read({ add, warn, onRead: options.onRead, leasesInUse })
-    plan = planOf(point, found, history.checksum, options)
+    plan = planOf(point, evidence, found, history.checksum, options)
     const { revisionMs: _revisionMs, readUntilMs: _readUntilMs, ...state } = found
     const by = plan.exact.bumpRevision
     // The note comes first: no cluster may start whose revisions a later restore could use again.
@@ -81,8 +81,7 @@ export async function restoreFolder(
   const restored = await build(read, { ...options, file, bumpRevision: 0, identityOf }, logger)
   if (!restored.ok) return restored
   assert(plan !== undefined, 'a restore reads its point')
-  const notes = await readNotes(store, point.catalog.names).catch(() => [])
-  for (const text of warningsAbout(point, plan.clusterId, notes)) warn(text)
+  for (const text of warningsAbout(point, plan, evidence.memberNotes)) warn(text)
   if (options.isDryRun !== true && options.isCopy !== true && options.unattended === undefined) {
     await leaveNote(store, point, plan).catch((error: unknown) => {
       warn(`the new cluster's backups will not be linked to their origin: ${reasonOf(error)}`)
@@ -91,16 +90,22 @@ export async function restoreFolder(
   return { ...restored, ...plan }
 }
 
-/** Returns the highest revision that a place shows to have been used. A note outlasts a lost cluster. */
-export function highestRevision({ timelines, notes }: Catalog): number {
-  const saved = timelines.map(({ last }) => last.end.revision)
-  const raised = notes.map(({ parent }) => parent.revision + parent.bump)
-  return Math.max(0, ...saved, ...raised)
+/** A damaged note or record must not stop a restore by hand. Members have read theirs before. */
+async function evidenceIn(
+  store: BackupStore,
+  catalog: Catalog,
+  { unattended }: FolderRestoreOptions,
+): Promise<BumpEvidence> {
+  const memberNotes = await readNotes(store, catalog.names).catch(() => [])
+  const hasRecord = catalog.names.has(PLACE_RECORD)
+  const record = hasRecord ? await readPlaceRecord(store).catch(() => undefined) : undefined
+  const owners = record === undefined ? [] : ownersOf(record)
+  return { catalog, memberNotes, owners, highestElsewhere: unattended?.highestRevision }
 }
 
 function warningsAbout(
   point: ChosenPoint,
-  newClusterId: string,
+  { clusterId: newClusterId, saferBump }: ReturnType<typeof planOf>,
   notes: readonly MemberNote[],
 ): string[] {
   const warnings: string[] = []
@@ -118,6 +123,11 @@ function warningsAbout(
     warnings.push(
       `this cluster has already run${saved === undefined ? '' : `, up to revision ${saved}`}; ` +
         'unless this member is to join it, restore with another --initial-cluster-token',
+    )
+  } else if (saferBump !== undefined) {
+    warnings.push(
+      'this backup has been restored before; if that cluster has served clients, restore with ' +
+        `--bump-revision ${saferBump}, so that no revision is used twice`,
     )
   }
   return warnings
@@ -140,36 +150,32 @@ async function chooseRestorePoint(
 }
 
 function planOf(
-  { catalog, history, timeMs }: ChosenPoint,
+  { history, timeMs }: ChosenPoint,
+  evidence: BumpEvidence,
   state: PointState,
   digest: number,
   options: FolderRestoreOptions,
-): RestoredState & { readonly identity: RestoredIdentity } {
+): RestoredState & { readonly identity: RestoredIdentity; readonly saferBump: number | undefined } {
   const { revision, readUntilMs, revisionMs } = state
   // A copy must not get the id of a real restore, whose note would let it take the place over.
   const copySuffix = options.isCopy === true ? ' copy' : ''
   const identityWith = (by: number): RestoredIdentity =>
     options.identityOf(fingerprintOf(history.clusterId, state, digest, by) + copySuffix)
-  // A member that is restored late takes the bump of the others, whose backups may have begun.
-  const shared = catalog.notes.find(({ clusterId, parent }) => {
-    if (parent.revision !== revision || parent.bump === 0) return false
-    const identity = identityWith(parent.bump)
-    return identity.clusterId === clusterId && identity.members.length > 1
-  })
-  // Clients may have seen the revisions of an earlier restore, which had a bump of its own.
-  const highest = Math.max(
-    revision,
-    highestRevision(catalog),
-    options.unattended?.highestRevision ?? 0,
-  )
-  const bumpRevision =
-    options.bumpRevision ??
-    shared?.parent.bump ??
-    BUMP * (1 + Math.round((highest - revision) / BUMP))
+  const chosen = chooseBump(evidence, revision, identityWith)
+  const bumpRevision = options.bumpRevision ?? chosen.by
+  const isOwnChoice = options.bumpRevision === undefined && options.isCopy !== true
+  const saferBump = isOwnChoice ? chosen.safer : undefined
   const identity = identityWith(bumpRevision)
   const exact = { history: history.number, revision, timeMs: readUntilMs, bumpRevision }
   const { clusterId } = identity
-  return { identity, clusterId, sourceRevision: revision, timeMs: timeMs ?? revisionMs, exact }
+  return {
+    identity,
+    clusterId,
+    sourceRevision: revision,
+    timeMs: timeMs ?? revisionMs,
+    exact,
+    saferBump,
+  }
 }
 
 /**

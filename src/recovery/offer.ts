@@ -1,6 +1,6 @@
 /** The summary of its place that a member gives to the others, so that one of them can restore. */
 
-import { highestRevision } from '../backup/folder-restore.ts'
+import { highestRevision } from '../backup/restore-bump.ts'
 import type { Survey } from './place-survey.ts'
 
 export type Offer =

@@ -48,7 +48,7 @@ async function newFolder() {
 async function revisionAt(folder: string, time: string): Promise<string> {
   const { stdout, stderr } = await tryRestore(folder, '--at', `2025-03-01T${time}Z`)
   return (stderr + stdout.replace(/ with [^]*/, '')).replaceAll(
-    /2025-03-01T|cannot restore \S+ |^(--at means|this is the state) .*\n/gm,
+    /2025-03-01T|cannot restore \S+ |^(--at means|this is the state|warning: this backup has been restored) .*\n/gm,
     '',
   )
 }

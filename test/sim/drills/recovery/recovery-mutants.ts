@@ -49,7 +49,7 @@ export const RECOVERY_MUTANTS: readonly (Mutant & { readonly seed: number })[] =
     name: 'same-bump-twice',
     seed: 1,
     bug: 'a second restore uses the revisions of a first one that has saved nothing',
-    file: 'backup/folder-restore.ts',
+    file: 'backup/restore-bump.ts',
     was: '...saved, ...raised',
     is: '...saved',
   },
