@@ -18,6 +18,7 @@ import { forcePromotion, releaseLeases } from '../../../src/standby/stopped-sour
 import { SeededRandom } from '../../support/seeded-random.ts'
 import type { FinalState, History, Operation, Outcome, Request } from '../check/history.ts'
 import type { SimMember } from '../member.ts'
+import { SOURCE } from '../origin.ts'
 import { RequestMaker } from '../request-maker.ts'
 import type { ClientContext } from '../workload.ts'
 import { ProductClient } from './product-client.ts'
@@ -167,7 +168,9 @@ export class StandbyScenario implements Scenario {
     this.#users = usersOf(member)
     member.dispose()
     const process = this.#newProcess('release', draws)
-    const release = (): Promise<unknown> => releaseLeases(process, [])
+    // No probe names the simulated source's cluster, so the operator confirms that it has stopped.
+    const stopped = [...process.source.endpoints, `http://c:${SOURCE.number}`]
+    const release = (): Promise<unknown> => releaseLeases(process, stopped)
     while (await release().then(() => false, this.#mayRetry)) await world.sleep(200)
     this.#phase = 'released'
   }
