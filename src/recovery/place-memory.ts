@@ -24,7 +24,7 @@ export function locationKeyOf({ location }: { readonly location: string }): stri
 
 export async function recallPlace(file: MemoryFile, location: string): Promise<PlaceMemory> {
   const text = await file.read()
-  const memory = text === undefined ? undefined : (JSON.parse(text) as PlaceMemory)
+  const memory = text === undefined ? undefined : parseMemory(text)
   return memory?.location === location ? memory : { location, formerIds: [] }
 }
 
@@ -36,4 +36,14 @@ export function withPlaceId(memory: PlaceMemory, placeId: string): PlaceMemory {
   if (memory.placeId === undefined) return { ...memory, placeId }
   const formerIds = [memory.placeId, ...memory.formerIds].slice(0, FORMER_IDS_MAX)
   return { ...memory, placeId, formerIds }
+}
+
+function parseMemory(text: string): PlaceMemory {
+  try {
+    return JSON.parse(text) as PlaceMemory
+  } catch {
+    throw new Error(
+      `member/${MEMORY_FILE} is damaged: check that the place is mounted, and remove that file`,
+    )
+  }
 }

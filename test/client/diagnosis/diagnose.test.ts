@@ -161,7 +161,29 @@ test.for<[string, facts.ClusterFacts]>([
   ['a certificate with 31 days left', withCertificate(-300, 31)],
   ['a short-lived certificate with a third left', withCertificate(-2, 1)],
 ])('nothing is reported for %s', ([, given]) => {
-  expect(diagnose(given)).toEqual({ health: 'healthy', findings: [], unchecked: [] })
+  expect(diagnose(given)).toMatchObject({ health: 'healthy', findings: [], unchecked: [] })
+})
+
+test.for([
+  ['etcd', {}, undefined],
+  ['members without the flag', { isQuorate: true }, { state: 'none' }],
+  [
+    'a leader that has not checked',
+    { backup: { lagSeconds: 1, isRestorable: undefined } },
+    { state: 'unchecked', ageSeconds: 1 },
+  ],
+  [
+    'a refusal',
+    { backup: { lagSeconds: 0.2, isRestorable: false } },
+    { state: 'refused', ageSeconds: 0 },
+  ],
+  [
+    'a good backup',
+    { backup: { lagSeconds: 2.6, isRestorable: true } },
+    { state: 'restorable', ageSeconds: 3 },
+  ],
+] as const)('the summary of the backup fits %s', ([, metrics, summary]) => {
+  expect(diagnose(cluster({ metrics })).backup).toEqual(summary)
 })
 
 test.for<[string, Check[], facts.ClusterFacts]>([
