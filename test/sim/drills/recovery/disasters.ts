@@ -34,16 +34,20 @@ export const DISASTERS = {
   copiedToken,
   copiedVolumes,
   expiry,
+  outage,
+  replacedPlace,
+  rehearsal,
 }
 
-/** Kills or stops the leader or any member, moves the leadership, or ends the backup's thread. */
+/** Kills, stops or freezes the leader or any member, moves the leadership, or ends the backup's thread. */
 async function upset({ stage, site, operator }: Scene): Promise<void> {
   const { random } = stage
   const machine = victimOf(stage, site)
-  const kind = random.pick(['kill', 'stop', 'move', 'thread', 'power cut'] as const)
+  const kind = random.pick(['kill', 'stop', 'freeze', 'move', 'thread', 'power cut'] as const)
   stage.log(`upset: ${kind}, ${machine.name}`)
   if (kind === 'move') return operator.moveLeadership()
   if (kind === 'thread') return machine.run?.crashBackupThread()
+  if (kind === 'freeze') return stage.pass(0, 20).then(machine.run?.process.freeze())
   if (kind === 'stop') await machine.stop()
   else if (kind === 'kill') machine.kill()
   else site.kill()
@@ -212,6 +216,43 @@ async function expiry(scene: Scene): Promise<void> {
   await (fate === 'lost' ? loseAll(scene) : startInTurn(stage, site))
 }
 
+/** Some or all members cannot reach their place, perhaps while they start without data. */
+async function outage(scene: Scene): Promise<void> {
+  const { stage, site, probe } = scene
+  const machines = stage.random.oneIn(2) ? site.machines : [victimOf(stage, site)]
+  for (const { mount } of machines) mount.isFailing = true
+  probe.onDamage()
+  await stage.pass(0, 20)
+  await stage.random.pick([upsets, lostVolume, loseAll])(scene)
+  await stage.pass(0, stage.random.pick([10, 80]))
+  for (const { mount } of machines) mount.isFailing = false
+}
+
+/** A new disk or a new bucket replaces a place under the running cluster. */
+async function replacedPlace(scene: Scene): Promise<void> {
+  const { stage, site, probe } = scene
+  victimOf(stage, site).mount.place.files.clear()
+  probe.onDamage()
+  if (stage.random.oneIn(2)) await upsets(scene)
+}
+
+/** A cluster with all the flags starts while the original is down, so it restores and takes the place. */
+async function rehearsal(scene: Scene): Promise<void> {
+  const { stage, site, laws, probe } = scene
+  const staging = secondSite(scene, {})
+  laws.onRehearsal(staging)
+  site.kill()
+  await beside(scene, staging, async () => {
+    staging.start()
+    await stage.pass(15, 50)
+    if (stage.random.oneIn(2)) return
+    site.start()
+    await stage.pass(0, 30)
+  })
+  probe.onDamage()
+  await startInTurn(stage, site)
+}
+
 async function loseAll({ stage, site }: Scene): Promise<void> {
   stage.log('all volumes are lost')
   site.loseVolumes()
@@ -225,7 +266,8 @@ async function startInTurn(stage: Stage, site: Site): Promise<void> {
 }
 
 function victimOf({ random }: Stage, site: Site): Machine {
-  return (random.oneIn(2) ? site.leader : undefined) ?? random.pick(site.machines)
+  const any = random.pick(site.machines)
+  return random.oneIn(2) ? (site.leader ?? any) : any
 }
 
 function mountAll({ stage, site }: Scene): void {

@@ -46,7 +46,7 @@ export class LossProbe {
     for (;;) {
       await this.#stage.until(() => this.isGreen, Infinity)
       await this.probe()
-      await this.#stage.until(() => !this.isGreen, this.#stage.random.between(0, 40))
+      await this.#stage.until(() => !this.isGreen, this.#stage.noise.between(0, 40))
     }
   }
 

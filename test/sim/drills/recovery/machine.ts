@@ -38,7 +38,7 @@ export class Machine {
     this.name = name
     this.label = `${parts.siteName}/${name}`
     this.mount = mount
-    this.#skewMs = parts.stage.random.between(-SKEW_MS, SKEW_MS)
+    this.#skewMs = parts.stage.noise.between(-SKEW_MS, SKEW_MS)
   }
 
   get serving(): Serving | undefined {

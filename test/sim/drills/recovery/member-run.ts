@@ -144,7 +144,7 @@ export class MemberRun {
       electionTicks: Math.ceil(config.electionTimeoutMs / config.heartbeatIntervalMs),
       heartbeatTicks: 1,
       preVote: config.preVote,
-      random: stage.random,
+      random: stage.noise,
       clock: process,
       logger,
     })
@@ -170,7 +170,7 @@ export class MemberRun {
       auth: { ...config.auth, usesCertificateNames: true },
       clock: process,
       mayRest: true,
-      random: stage.random,
+      random: stage.noise,
       logger,
       startWallMs: process.wallMs(),
       wallMs: () => process.wallMs(),

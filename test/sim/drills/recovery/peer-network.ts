@@ -92,12 +92,12 @@ export class PeerNetwork {
   }
 
   #networkOf(clusterId: string): MemoryNetwork {
-    const { world, outside, random } = this.#stage
+    const { world, outside, noise } = this.#stage
     const after = (delayMs: number, run: () => void): (() => void) => {
       const step = world.after(outside.owner, delayMs, 'network', run)
       return () => (step.isForgotten = true)
     }
-    const schedule = (run: () => void): void => void after(random.exponential(LATENCY_MS), run)
+    const schedule = (run: () => void): void => void after(noise.exponential(LATENCY_MS), run)
     const network =
       this.#clusters.get(clusterId) ??
       new MemoryNetwork({ nowMs: () => world.nowMs, schedule, after })

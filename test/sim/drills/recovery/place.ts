@@ -28,6 +28,8 @@ export class Mount {
   /** The empty folder on which the place is mounted. */
   readonly point: Place
   isMounted = true
+  /** Every call fails. */
+  isFailing = false
 
   constructor(stage: Stage, place: Place) {
     this.place = place
@@ -99,7 +101,8 @@ export class MountedStore extends MemoryStore {
 
   async #reach(): Promise<Place> {
     const meanMs = this.#mount.place.kind === 'bucket' ? 30 : 3
-    await this.#process.sleep(this.#stage.random.exponential(meanMs))
+    await this.#process.sleep(this.#stage.noise.exponential(meanMs))
+    if (this.#mount.isFailing) throw new Error('input/output error')
     return this.#mount.visible
   }
 }

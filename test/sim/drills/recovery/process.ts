@@ -10,6 +10,7 @@ export class DrillProcess implements BackupClock {
   readonly owner: Owner
   readonly #world: World
   readonly #skewMs: number
+  readonly #threads: DrillProcess[] = []
 
   /** `skewMs` is the error of its wall clock. */
   constructor(world: World, name: string, skewMs = 0) {
@@ -82,11 +83,21 @@ export class DrillProcess implements BackupClock {
 
   spawn(name: string): DrillProcess {
     const thread = new DrillProcess(this.#world, `${this.owner.name} ${name}`, this.#skewMs)
-    this.owner.onDeath(() => thread.kill())
+    this.#threads.push(thread)
     return thread
   }
 
   kill(): void {
     this.owner.die()
+    for (const thread of this.#threads) thread.kill()
+  }
+
+  /** Returns a function that lets it go on. */
+  freeze(): () => void {
+    const owners = [this, ...this.#threads].map(({ owner }) => owner)
+    for (const owner of owners) owner.pause()
+    return () => {
+      for (const owner of owners) owner.resume()
+    }
   }
 }

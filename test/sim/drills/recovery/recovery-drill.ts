@@ -26,9 +26,9 @@ export interface RecoveryResult {
   readonly traceHash: string
 }
 
-const ANYWHERE = { upsets: 1, lostVolume: 1, totalLoss: 2, lossDuringRecovery: 3 }
+const ANYWHERE = { upsets: 1, lostVolume: 1, totalLoss: 2, lossDuringRecovery: 3, outage: 2, replacedPlace: 1 }
 const MOUNTED = { missingMount: 3, lateMount: 3 }
-const SHARED = { copiedFlags: 2, copiedToken: 1, copiedVolumes: 2 }
+const SHARED = { copiedFlags: 3, copiedToken: 1, copiedVolumes: 2, rehearsal: 2 }
 /** The weights of the disasters that each kind of place can meet. */
 const LAYOUTS = {
   'one folder': { ...ANYWHERE, ...MOUNTED, ...SHARED },
@@ -74,6 +74,7 @@ async function drill(stage: Stage): Promise<void> {
   await calmDown(scene)
   if (random.oneIn(3)) site.flags = { ...site.flags, state: 'existing' }
   for (let left = DISASTERS_PER_DRILL; left > 0; left--) {
+    random.turnTo(left)
     await stage.pass(0, 15)
     const name = random.weighted<keyof typeof DISASTERS>(LAYOUTS[layout])
     stage.count(name)

@@ -27,6 +27,7 @@ export class RecoveryLaws implements SiteEvents {
   readonly #lines = new Map<Site, Line>()
   /** The first site that has written to each place. */
   readonly #owners = new Map<Place, Site>()
+  readonly #rehearsals = new Set<Site>()
 
   constructor(stage: Stage) {
     this.#stage = stage
@@ -36,6 +37,11 @@ export class RecoveryLaws implements SiteEvents {
     const line = this.#lines.get(site) ?? new Line(site.name)
     this.#lines.set(site, line)
     return line
+  }
+
+  /** The site cannot be told from the original, so it may restore that one's data and use its place. */
+  onRehearsal(site: Site): void {
+    this.#rehearsals.add(site)
   }
 
   onFounded(site: Site, clusterId: string): Generation {
@@ -51,6 +57,7 @@ export class RecoveryLaws implements SiteEvents {
   }
 
   onRestored(site: Site, data: RestoredData): Generation {
+    if (this.#rehearsals.has(site)) return this.#beginWith(site, data)
     const { saved } = this.lineOf(site)
     const point = this.pointOf(site, data)
     this.#stage.count('restores')
@@ -72,6 +79,7 @@ export class RecoveryLaws implements SiteEvents {
 
   onChange(site: Site, machine: Machine, change: PlaceChange): void {
     const { place, name, bytes, path } = change
+    if (this.#rehearsals.has(site)) return undefined
     const owner = this.#owners.get(place) ?? site
     this.#owners.set(place, owner)
     if (owner !== site)

@@ -15,7 +15,10 @@ const ROUTINE =
 
 export class Stage {
   readonly world: World
+  /** Chooses the disasters. Nothing else draws from it, so a seed keeps them when the product changes. */
   readonly random: SeededRandom
+  /** Chooses latencies, ids and the clients' requests. */
+  readonly noise: SeededRandom
   /** The process of the clients, the operator and the network. */
   readonly outside: DrillProcess
   /** Snapshots pass through this folder. */
@@ -29,6 +32,7 @@ export class Stage {
   constructor(seed: number) {
     this.world = new World(seed)
     this.random = new SeededRandom(seed, 'recovery drill')
+    this.noise = new SeededRandom(seed, 'noise')
     this.outside = new DrillProcess(this.world, 'outside')
     this.failed = new Promise((_resolve, reject) => (this.fail = reject))
   }
@@ -59,7 +63,7 @@ export class Stage {
   }
 
   hex(digits: number): string {
-    return Array.from({ length: digits }, () => this.random.below(16).toString(16)).join('')
+    return Array.from({ length: digits }, () => this.noise.below(16).toString(16)).join('')
   }
 
   /** Lets a random number of seconds pass. */

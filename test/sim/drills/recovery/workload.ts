@@ -34,7 +34,7 @@ export class Workload {
     const members = this.#site.machines.flatMap(({ serving }) => serving ?? [])
     if (members.length === 0) return
     try {
-      await this.#send(kind, this.#stage.random.pick(members))
+      await this.#send(kind, this.#stage.noise.pick(members))
     } catch (error) {
       if (!(error instanceof CallError)) throw error
     }
@@ -43,45 +43,45 @@ export class Workload {
   async #run(): Promise<void> {
     const stage = this.#stage
     while (!this.#isStopped) {
-      if (!this.isPaused) await this.change(stage.random.weighted(CHANGES))
+      if (!this.isPaused) await this.change(stage.noise.weighted(CHANGES))
       const { serving, volume } = this.#site.leader ?? {}
       if (serving) volume?.generation?.observe(serving.server.view.applier, stage.nowMs)
-      await stage.pass(0.05, 1)
+      await stage.outside.sleep(stage.noise.uniform(50, 1000))
     }
   }
 
   #send(kind: keyof typeof CHANGES, member: Serving): Promise<unknown> {
-    const { random } = this.#stage
+    const { noise } = this.#stage
     const { client, server } = member
     const { store, leases } = server.view.applier
     const ids = Array.from(leases.all(), ({ id }) => id)
-    const key = keyFromBytes(Buffer.from(`key ${random.below(KEYS)}`))
+    const key = keyFromBytes(Buffer.from(`key ${noise.below(KEYS)}`))
     if (kind === 'delete') return client.kv.deleteRange({ key })
     if (kind === 'users') return this.#changeUsers(member)
     if (kind === 'compact')
-      return client.kv.compact({ revision: store.currentRevision - random.below(20) })
+      return client.kv.compact({ revision: store.currentRevision - noise.below(20) })
     if (kind === 'grant' && ids.length < LEASES_MAX)
       return client.lease.leaseGrant({
         id: BigInt(`0x1${this.#stage.hex(12)}`),
-        ttl: random.pick(TTLS),
+        ttl: noise.pick(TTLS),
       })
     if (kind === 'revoke' && ids.length > 0)
-      return client.lease.leaseRevoke({ id: random.pick(ids) })
+      return client.lease.leaseRevoke({ id: noise.pick(ids) })
     const value = Buffer.from(`${this.#site.name} ${this.#stage.hex(8)}`)
-    const lease = ids.length > 0 && random.oneIn(4) ? random.pick(ids) : 0n
+    const lease = ids.length > 0 && noise.oneIn(4) ? noise.pick(ids) : 0n
     return client.kv.put({ key, value, lease })
   }
 
   #changeUsers({ client: { auth }, server }: Serving): Promise<unknown> {
-    const { random } = this.#stage
+    const { noise } = this.#stage
     const { enabled, users } = server.view.applier.auth.state()
     const options = { noPassword: true }
     const root = users.find(({ name }) => name === 'root')
     const others = users.filter((user) => user !== root)
     if (root === undefined) return auth.userAdd({ name: 'root', options })
     if (root.roles.length === 0) return auth.userGrantRole({ user: 'root', role: 'root' })
-    if (random.oneIn(3)) return enabled ? auth.authDisable({}) : auth.authEnable({})
-    if (others.length >= USERS_MAX) return auth.userDelete({ name: random.pick(others).name })
+    if (noise.oneIn(3)) return enabled ? auth.authDisable({}) : auth.authEnable({})
+    if (others.length >= USERS_MAX) return auth.userDelete({ name: noise.pick(others).name })
     return auth.userAdd({ name: `user-${this.#stage.hex(8)}`, options })
   }
 }
