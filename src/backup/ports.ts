@@ -105,4 +105,6 @@ export interface RecorderStatus {
   readonly writerId: string
   /** The place has the users that the source had at the last poll. */
   readonly areUsersSaved: boolean
+  /** False until the first poll of the leases is durable. */
+  readonly areLeasesSaved: boolean
 }

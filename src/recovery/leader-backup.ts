@@ -54,9 +54,10 @@ export class LeaderBackup {
   get status(): LeaderStatus {
     const backup = this.#recording?.backup.status
     const checked = this.#recording?.check.verdict ?? CHECKING
-    // Only a snapshot saves a change of users, and the lag does not show that one is missing.
-    const lacksUsers = backup?.log?.recorder?.areUsersSaved === false
-    const verdict = checked.kind === 'restorable' && lacksUsers ? CHECKING : checked
+    // The lag counts only revisions, and users and leases change without one.
+    const recorder = backup?.log?.recorder
+    const isWhole = recorder !== undefined && recorder.areUsersSaved && recorder.areLeasesSaved
+    const verdict = checked.kind === 'restorable' && !isWhole ? CHECKING : checked
     const refusal = verdict.kind === 'refused' ? verdict.reason : undefined
     return { backup, verdict, problem: this.#keeper.problem ?? backup?.log?.problems[0] ?? refusal }
   }

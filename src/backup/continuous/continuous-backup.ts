@@ -109,6 +109,7 @@ export class ContinuousBackup {
         chainId: running.chain.chainId,
         writerId: running.writer,
         areUsersSaved: !this.#differsFromUsers(running.log.storedUsersVersion),
+        areLeasesSaved: running.areLeasesSaved,
       },
     }
     const { everyMs } = this.#parts

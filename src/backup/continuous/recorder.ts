@@ -83,6 +83,8 @@ export class Recorder {
   #hasFollowed = false
   /** The current watch has shown that the source continues this chain. */
   #isConfirmed = false
+  /** The end of the log after the first poll of the leases. */
+  #leasesAt: Position | undefined
 
   constructor(parts: RecorderParts, { chain, position, records, usersVersion }: RecorderStart) {
     const { source, failures } = parts
@@ -111,6 +113,11 @@ export class Recorder {
   /** Whether the source has sent a revision after the start. */
   get hasFollowed(): boolean {
     return this.#hasFollowed
+  }
+
+  /** Whether the log has the leases that were granted before this recorder began. */
+  get areLeasesSaved(): boolean {
+    return this.#leasesAt !== undefined && !isBeyond(this.#leasesAt, this.log.stored)
   }
 
   /** The last revision received. */
@@ -249,6 +256,7 @@ export class Recorder {
   async #pollLeases(): Promise<void> {
     const { failures } = this.#parts
     const error: unknown = await this.#leases.poll().catch((failure: unknown) => failure)
+    if (error === undefined) this.#leasesAt ??= this.log.received
     if (!this.#stop.signal.aborted && !failures.has('follow')) failures.set('leases', error)
   }
 }
