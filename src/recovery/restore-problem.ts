@@ -96,6 +96,8 @@ function settingsProblem({ facts, reports }: Outlook): RestoreProblem | undefine
       const members = facts.members.join(', ')
       return {
         reason: `--initial-cluster of ${name} lists ${member.listed.join(', ')}: restart it with all of ${members}`,
+        // After a restore, the others rejoin one at a time.
+        isUncertain: facts.members.every((one) => member.listed.includes(one)),
       }
     }
     if (member.foundingId !== restoring.foundingId) {
