@@ -26,6 +26,8 @@ jobs:
             run: >-
               npm run sim -- --seeds 5000 --from $((100001 + GITHUB_RUN_NUMBER * 5000))
               --failures dist-bench/failures
+          - name: recovery drills
+            run: npm run sim -- drills --recovery --count 2000 --from $((1 + GITHUB_RUN_NUMBER * 2000))
           - name: mutants
             run: npm run sim:mutants -- --keep-page
           - name: robustness of schedules

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import { runRecoveryDrill } from './recovery-drill.ts'
 
-const SEED = 1
+const SEED = 23
 
 test('the laws of places and restores hold in a drill, which repeats exactly', async () => {
   const { problem, counts, traceHash } = await runRecoveryDrill(SEED)

@@ -6,7 +6,7 @@ import type { Mutant } from '../../mutants/mutant.ts'
 export const RECOVERY_MUTANTS: readonly (Mutant & { readonly seed: number })[] = [
   {
     name: 'any-place',
-    seed: 1,
+    seed: 70,
     bug: 'a member without its mount backs up below the mount point, and every check is green',
     file: 'recovery/place-standing.ts',
     was: 'identityRefusal(evidence) ?? peerRefusal(evidence)',
@@ -14,7 +14,7 @@ export const RECOVERY_MUTANTS: readonly (Mutant & { readonly seed: number })[] =
   },
   {
     name: 'restore-without-owner',
-    seed: 1,
+    seed: 233,
     bug: "a cluster with copied backup flags restores another cluster's data",
     file: 'recovery/backup-owner.ts',
     was: 'return hasSigned(signed, signature)',
@@ -22,7 +22,7 @@ export const RECOVERY_MUTANTS: readonly (Mutant & { readonly seed: number })[] =
   },
   {
     name: 'writer-without-owner',
-    seed: 1,
+    seed: 26,
     bug: "a cluster with copied backup flags takes another cluster's place",
     file: 'recovery/place-standing.ts',
     was: "if (!isSuccessor(evidence, record.owner)) return { kind: 'foreign', owner: record.owner }",
@@ -30,7 +30,7 @@ export const RECOVERY_MUTANTS: readonly (Mutant & { readonly seed: number })[] =
   },
   {
     name: 'unseen-writer',
-    seed: 1,
+    seed: 14,
     bug: 'a cluster from a copied volume writes to the place of the running original',
     file: 'recovery/live-writer.ts',
     was: "if (hasEnded(first, search)) return 'none'",
@@ -38,7 +38,7 @@ export const RECOVERY_MUTANTS: readonly (Mutant & { readonly seed: number })[] =
   },
   {
     name: 'older-users-win',
-    seed: 1,
+    seed: 15,
     bug: 'among places with the same revision, one with older users is restored',
     file: 'recovery/offer.ts',
     was: 'usersOrderOf(newest.usersVersion)',
@@ -47,7 +47,7 @@ export const RECOVERY_MUTANTS: readonly (Mutant & { readonly seed: number })[] =
   },
   {
     name: 'same-bump-twice',
-    seed: 1,
+    seed: 79,
     bug: 'a second restore uses the revisions of a first one that has saved nothing',
     file: 'backup/restore-bump.ts',
     was: '...saved, ...raised',

@@ -1,0 +1,22 @@
+import { spawnSync } from 'node:child_process'
+import { expect, test } from 'vitest'
+import { TEST_FACTOR } from '../../../support/test-factor.ts'
+import { RECOVERY_MUTANTS } from './recovery-mutants.ts'
+
+function drills(...flags: string[]): { status: number | null; stdout: string } {
+  const words = ['scripts/sim.mjs', 'drills', '--recovery', ...flags]
+  const { status, stdout } = spawnSync(process.execPath, words, { encoding: 'utf8' })
+  return { status, stdout }
+}
+
+test('the laws of places and restores hold in further drills', () => {
+  const count = 4 * TEST_FACTOR
+  const stdout = expect.stringMatching(`^drills ${count}, failed 0, `)
+  expect(drills('--from', '2', '--count', `${count}`)).toEqual({ status: 0, stdout })
+})
+
+test('the drills find each known fault of places and restores', () => {
+  const { status, stdout } = drills('--mutants', '--count', '10')
+  for (const { name } of RECOVERY_MUTANTS) expect(stdout).toContain(`${name}: caught by seed`)
+  expect(status).toBe(0)
+})
