@@ -71,6 +71,10 @@ export const t = translator({
     'A background job needs attention.',
     '备份或备用同步任务出现问题。成员仍在正常提供服务，请查看其日志。',
   ],
+  schemasFinding: [
+    'A schema is not valid.',
+    '有校验规则无效，因此不起作用。请运行 quorate schema check 查看原因。',
+  ],
   certificatesFinding: [
     'A certificate needs renewal.',
     '有证书即将过期或当前无效。请签发并安装新证书。',
