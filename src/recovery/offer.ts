@@ -13,9 +13,10 @@ export type Offer =
   | BackupOffer
 
 export interface UsedPlace {
-  /** The place's record has these two, unless release 0.4.0 or a command wrote it. */
+  /** The place's record has these three, unless release 0.4.0 or a command wrote it. */
   readonly placeId?: string | undefined
   readonly owner?: string | undefined
+  readonly formerOwners?: readonly string[] | undefined
   /** A member of this name has written there before. */
   readonly hasOwnNote: boolean
   /** The highest revision that the place knows of, in any history or restore. */
@@ -36,6 +37,7 @@ export function offerOf({ record, notes, catalog, newest }: Survey, name: string
   const place: UsedPlace = {
     placeId: record?.id,
     owner: record?.owner,
+    formerOwners: record?.formerOwners,
     hasOwnNote: notes.some((note) => note.name === name),
     highestRevision: highestRevision(catalog),
   }

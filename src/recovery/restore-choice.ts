@@ -16,6 +16,8 @@ export type Doubt =
   | { readonly kind: 'unlisted'; readonly names: readonly string[] }
   /** These members wrote to another place, which is empty now. */
   | { readonly kind: 'lost'; readonly names: readonly string[] }
+  /** This member's place has passed from the chosen place's owner to a later cluster. */
+  | { readonly kind: 'succeeded'; readonly name: string }
   /** This member's place has a lower revision, but a later state or newer users. */
   | { readonly kind: 'later' | 'newer-users'; readonly name: string }
   /** This member's place has the same revision, and one of the two does not state its users. */
@@ -46,6 +48,8 @@ export function doubtAbout(
   if (own?.kind !== 'backup') return undefined
   const lost = elsewhere.filter((member) => !isAccountedFor(offers.get(member), own))
   if (lost.length > 0) return { kind: 'lost', names: lost }
+  const [successor] = [...offers].find(([, offer]) => showsSuccessor(offer, own)) ?? []
+  if (successor !== undefined) return { kind: 'succeeded', name: successor }
   for (const [other, offer] of currentBackups(offers)) {
     const kind = conflictBetween(own, offer)
     if (kind !== undefined) return { kind, name: other }
@@ -75,6 +79,11 @@ function compareStates(a: BackupOffer, b: BackupOffer): number {
 function isAccountedFor(offer: Offer | undefined, chosen: BackupOffer): boolean {
   if (offer?.kind !== 'used' && offer?.kind !== 'backup') return false
   return offer.hasOwnNote || (offer.placeId !== undefined && offer.placeId === chosen.placeId)
+}
+
+/** A member that has never led has no revisions in its place, but it has the record of owners. */
+function showsSuccessor(offer: Offer, { owner, clusterId }: BackupOffer): boolean {
+  return 'formerOwners' in offer && offer.formerOwners?.includes(owner ?? clusterId) === true
 }
 
 function conflictBetween(

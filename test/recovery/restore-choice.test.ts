@@ -67,6 +67,16 @@ test("a predecessor's backup counts only until its successor has one", () => {
   expect(outcome({ a: replaced, b: backup(3, { clusterId: NEW, owner: NEW }) })).toBe('b')
 })
 
+test('a place is refused if another one has passed from its owner to a later cluster', () => {
+  const passed = { owner: NEW, formerOwners: [OLD] }
+  const used = { kind: 'used', hasOwnNote: true, highestRevision: 0, ...passed } as const
+  expect(outcome({ a: backup(9, { owner: OLD }), b: used })).toEqual({
+    kind: 'succeeded',
+    name: 'b',
+  })
+  expect(outcome({ a: backup(9, passed), b: used })).toBe('a')
+})
+
 test('an empty place of a member that wrote elsewhere is refused', () => {
   expect(outcome({ a: backup(9), b: { kind: 'empty' } })).toEqual({ kind: 'lost', names: ['b'] })
 })

@@ -120,7 +120,11 @@ async function missingMount(scene: Scene): Promise<void> {
 async function lateMount(scene: Scene): Promise<void> {
   const { stage, site, laws, probe } = scene
   const machines = stage.random.oneIn(2) ? site.machines : [victimOf(stage, site)]
-  for (const { mount } of machines) mount.isMounted = false
+  for (const { mount } of machines) {
+    mount.isMounted = false
+    // Members that all see only the backup of an earlier empty cluster would restore that.
+    if (machines.length === site.machines.length) mount.point.files.clear()
+  }
   await loseAll(scene)
   await stage.pass(5, 40)
   const isEmpty = site.generation !== undefined && site.generation.line !== laws.lineOf(site)
@@ -128,7 +132,6 @@ async function lateMount(scene: Scene): Promise<void> {
   if (!isEmpty) return
   await stage.pass(0, 45)
   stage.log('the operator reads the warning, and removes the new data')
-  for (const { mount } of site.machines) mount.point.files.clear()
   probe.onDamage()
   await loseAll(scene)
 }

@@ -26,7 +26,14 @@ export interface RecoveryResult {
   readonly traceHash: string
 }
 
-const ANYWHERE = { upsets: 1, lostVolume: 1, totalLoss: 2, lossDuringRecovery: 3, outage: 2, replacedPlace: 1 }
+const ANYWHERE = {
+  upsets: 1,
+  lostVolume: 1,
+  totalLoss: 2,
+  lossDuringRecovery: 3,
+  outage: 2,
+  replacedPlace: 1,
+}
 const MOUNTED = { missingMount: 3, lateMount: 3 }
 const SHARED = { copiedFlags: 3, copiedToken: 1, copiedVolumes: 2, rehearsal: 2 }
 /** The weights of the disasters that each kind of place can meet. */
