@@ -15,6 +15,8 @@ import { newestLogFile } from './level-files.ts'
 import { putRecord } from './level-log.ts'
 
 export interface LevelAppender {
+  /** Whether writes bypass the page cache. Absent if there is no file. */
+  readonly isDirect?: boolean
   /**
    * Resolves when the entry is written and synced. Do not change `value` until then. One call at a
    * time, with increasing `sequence`. For `mayBlock`, see RaftLogStore.append.
@@ -45,8 +47,15 @@ export async function openAppender(directory: string, sync: Sync): Promise<Level
     throw new Error(`${name} in ${directory} is not empty`)
   }
   const direct = sync === 'with-write' ? await openDirect(path, flags) : undefined
-  if (direct !== undefined) await file.close()
-  return new FileAppender(direct ?? file, sync)
+  if (direct === undefined) return new FileAppender(file, sync)
+  await file.close()
+  try {
+    await direct.datasync()
+    return new FileAppender(direct, sync, (await direct.stat()).size)
+  } catch (error) {
+    await direct.close()
+    throw error
+  }
 }
 
 /** The types of ext4 and XFS. On Btrfs, a short direct write takes half as long again. */
@@ -74,40 +83,54 @@ const EMPTY = Buffer.alloc(7)
  * of a 5 KB entry, because the file system has no new block to record.
  */
 const ZEROS = alignedZeros(256 * 1024)
-/** With two buffers, every append is a pwritev, which is the call that the slow-disk bench delays. */
-const NO_ZEROS = ZEROS.subarray(0, 0)
+/**
+ * With two buffers, every append is a pwritev, which is the call that the slow-disk bench delays.
+ * The empty one goes first, because libuv would make a second call for an empty last one.
+ */
+const EMPTY_BUFFER = ZEROS.subarray(0, 0)
 /** After longer entries, the zeros cost as much as they save. */
 const LONG_BYTES = 64 * 1024
 
 class FileAppender implements LevelAppender {
+  readonly isDirect: boolean
   readonly #file: FileHandle
   readonly #sync: Sync
   readonly #pages = new LastPages()
   /** The end of the written part of the file, including zeros. */
-  #written: number
-  #writing: Promise<void>
+  #written = 0
+  /**
+   * A direct write that ends after this position needs a sync of its own. Before Linux 6.7, ext4
+   * completes such a write before the file's new size is durable, even with O_DSYNC.
+   */
+  #durableSize: number
+  #writing = Promise.resolve()
 
-  constructor(file: FileHandle, sync: Sync) {
+  /** Pass `durableSize` if and only if the file is open for direct writes. */
+  constructor(file: FileHandle, sync: Sync, durableSize?: number) {
+    this.isDirect = durableSize !== undefined
     this.#file = file
     this.#sync = sync
-    this.#written = 0
-    this.#writing = Promise.resolve()
+    this.#durableSize = durableSize ?? Infinity
   }
 
   put(sequence: number, key: Uint8Array, value: Uint8Array, mayBlock = false): Promise<void> {
     const pages = this.#pages.append(putRecord(this.#pages.end, sequence, key, value))
     const { start, end } = this.#pages
-    const zeros = end > this.#written && value.length < LONG_BYTES ? ZEROS : NO_ZEROS
-    if (zeros === ZEROS) this.#written = start + pages.length + ZEROS.length
+    const isPadded = end > this.#written && value.length < LONG_BYTES
+    if (isPadded) this.#written = start + pages.length + ZEROS.length
+    const buffers = isPadded ? [pages, ZEROS] : [EMPTY_BUFFER, pages]
+    const size = Math.max(start + pages.length, this.#written)
+    const needsSync = this.#sync === 'after-write' || size > this.#durableSize
+    if (size > this.#durableSize) this.#durableSize = size
     this.#writing = new Promise((resolve, reject) => {
       const onSynced = (error: Error | null): void => (error === null ? resolve() : reject(error))
       const onWritten = (error: Error | null): void => {
-        if (error !== null || this.#sync !== 'after-write') onSynced(error)
-        else fdatasync(this.#file.fd, onSynced)
+        if (error === null && needsSync) fdatasync(this.#file.fd, onSynced)
+        else onSynced(error)
       }
       // An exception here rejects the promise.
-      const written = mayBlock ? writevSync(this.#file.fd, [pages, zeros], start) : 0
-      this.#write(pages, zeros, written, onWritten)
+      const written = mayBlock ? writevSync(this.#file.fd, buffers, start) : 0
+      this.#write(pages, buffers, written, onWritten)
     })
     return this.#writing
   }
@@ -115,16 +138,16 @@ class FileAppender implements LevelAppender {
   /** Writes the rest of `pages`, of which `written` bytes are already in the file. */
   #write(
     pages: Uint8Array,
-    zeros: Uint8Array,
+    buffers: readonly Uint8Array[],
     written: number,
     done: (error: Error | null) => void,
   ): void {
     if (written >= pages.length) return done(null)
     // After a short write, writing the rest produces the actual error.
-    const rest = written === 0 ? [pages, zeros] : [pages.subarray(written)]
+    const rest = written === 0 ? buffers : [pages.subarray(written)]
     writev(this.#file.fd, rest, this.#pages.start + written, (error, count) => {
       if (error !== null) done(error)
-      else this.#write(pages, zeros, written + count, done)
+      else this.#write(pages, buffers, written + count, done)
     })
   }
 
@@ -132,7 +155,7 @@ class FileAppender implements LevelAppender {
   async close(): Promise<void> {
     await this.#writing.catch(() => undefined)
     this.#pages.release()
-    // The next start reads the whole file twice, and 20 MiB of zeros cost 30 ms of CPU time.
+    // The next start reads the whole file twice, and 24 MiB of zeros cost 35 ms of CPU time.
     await this.#file.truncate(this.#pages.end).catch(() => undefined)
     await this.#file.close()
   }

@@ -71,6 +71,11 @@ export class LogSegment {
     return this.#lastSequence
   }
 
+  /** See LevelAppender. */
+  get isDirect(): boolean | undefined {
+    return this.#appender?.isDirect
+  }
+
   /** Yields the blocks from `sequence` on, in order. Call it once, while the segment is open. */
   async *read(sequence: number): AsyncGenerator<readonly StoredBlockEntry[]> {
     assert(this.#db !== undefined, 'a segment is open while it is read')

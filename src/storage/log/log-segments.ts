@@ -30,8 +30,11 @@ const LEFTOVER_NAME = /^segment-\d{6,}\.(new|old)$/
 const UNFINISHED = '.new'
 const REMOVED = '.old'
 
-/** Sizes LevelDB's log file for a segment's blocks plus LevelDB's framing. */
-const LOG_FILE_FACTOR = 1.25
+/**
+ * Sizes LevelDB's log file for a segment's blocks plus LevelDB's framing, which adds 38 bytes to a
+ * block. A block with an entry has at least 75. Large blocks may still pass the end of the file.
+ */
+const LOG_FILE_FACTOR = 1.5
 
 export type OpenedLogSegment = { readonly ok: true; readonly segment: LogSegment } | StorageFailure
 
@@ -86,6 +89,11 @@ export class LogSegments {
     }
     await this.#extend(this.#newest.directory)
     await this.#newest.startAppending(this.#options.isSynced)
+  }
+
+  /** See LevelAppender. */
+  get isDirect(): boolean | undefined {
+    return this.#newest.isDirect
   }
 
   /** Resolves when the block is on disk. One call at a time, in order. */

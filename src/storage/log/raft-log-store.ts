@@ -86,6 +86,8 @@ export async function openRaftLogStore(
     const { nextSequence, lastIndex, checksum } = replay
     marker.record({ sequence: nextSequence - 1, lastIndex, checksum })
     const store = new LevelRaftLogStore(db, segments, marker, replay, failStop, onFailure)
+    const { isDirect } = segments
+    if (isDirect !== undefined) logger.info('opened the raft log', { 'direct-writes': isDirect })
     return { ok: true, store, recovered }
   } catch (error) {
     return refuse(explainOpenFailure(directory, error))

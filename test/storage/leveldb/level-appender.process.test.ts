@@ -1,6 +1,6 @@
 /** LevelDB finds exactly the entries that were appended without it. */
 
-import { constants, readdirSync, readFileSync, readlinkSync } from 'node:fs'
+import fs, { constants, readdirSync, readFileSync, readlinkSync } from 'node:fs'
 import {
   mkdtemp,
   open as openFile,
@@ -11,6 +11,7 @@ import {
   symlink,
   truncate,
 } from 'node:fs/promises'
+import { syncBuiltinESMExports } from 'node:module'
 import { join } from 'node:path'
 import { crc32 } from 'node:zlib'
 
@@ -182,23 +183,64 @@ function isWrittenDirectly(directory: string): boolean {
 
 const takesDirect = DIRECT_FILE_SYSTEMS.has((await statfs(import.meta.dirname)).type)
 
+/** The usual temporary folder is in memory, where alignment does not matter. */
+async function databaseOnDisk(): Promise<string> {
+  const directory = await mkdtemp(join(import.meta.dirname, '../../../node_modules/.direct-'))
+  onTestFinished(() => rm(directory, { recursive: true }))
+  await (await open(directory)).close()
+  return directory
+}
+
 test.runIf(takesDirect).each([true, false])(
   'writes past the page cache if the file system takes that (%s)',
   async (isTaken) => {
-    // The usual temporary folder is in memory, where alignment does not matter.
-    const directory = await mkdtemp(join(import.meta.dirname, '../../../node_modules/.direct-'))
-    onTestFinished(() => rm(directory, { recursive: true }))
-    await (await open(directory)).close()
+    const directory = await databaseOnDisk()
     const handle = await openFile(directory)
     await handle.close()
     const write = vi.spyOn(Object.getPrototypeOf(handle), 'write')
     onTestFinished(() => write.mockRestore())
     if (!isTaken) write.mockRejectedValueOnce(new Error('EINVAL'))
     const appender = await openAppender(directory, SYNC)
-    expect(isWrittenDirectly(directory)).toBe(isTaken)
+    expect([isWrittenDirectly(directory), appender.isDirect]).toEqual([isTaken, isTaken])
     const values = [5, 100_000, 5000].map((bytes) => Buffer.alloc(bytes, 'value'))
     for (const [i, value] of values.entries()) await appender.put(i + 1, Buffer.from(`${i}`), value)
     await appender.close()
     expect(await entriesIn(directory)).toEqual(values.map((value, i) => entry(`${i}`, value)))
   },
 )
+
+test.runIf(takesDirect).each([false, true])(
+  'syncs after a direct write that extends the file, and after no other (blocking: %s)',
+  async (mayBlock) => {
+    const directory = await databaseOnDisk()
+    await extendLogFile(directory, 1 << 20)
+    const appender = await openAppender(directory, SYNC)
+    const fdatasync = vi.spyOn(fs, 'fdatasync')
+    syncBuiltinESMExports()
+    onTestFinished(() => {
+      fdatasync.mockRestore()
+      syncBuiltinESMExports()
+    })
+    const syncs: number[] = []
+    // The fourth entry is followed by zeros, which the fifth overwrites.
+    for (const [i, bytes] of [5, 900_000, 200_000, 5000, 5000].entries()) {
+      fdatasync.mockClear()
+      await appender.put(i + 1, Buffer.from(`${i}`), Buffer.alloc(bytes), mayBlock)
+      syncs.push(fdatasync.mock.calls.length)
+    }
+    await appender.close()
+    expect(syncs).toEqual([0, 0, 1, 1, 0])
+  },
+)
+
+test.runIf(process.platform === 'linux')('appends with one system call', async () => {
+  const appender = await openAppender(await newDatabase(), SYNC)
+  const writeCalls = (): number =>
+    Number(/syscw: (\d+)/.exec(readFileSync('/proc/thread-self/io', 'utf8'))?.[1])
+  await appender.put(1, Buffer.from('1'), Buffer.from('value'))
+  const before = writeCalls()
+  const written = appender.put(2, Buffer.from('2'), Buffer.from('value'), true)
+  expect(writeCalls() - before).toBe(1)
+  await written
+  await appender.close()
+})

@@ -3,7 +3,7 @@
 import { cp, mkdir, readdir, readFile, rm, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 
-import { describe, expect, test } from 'vitest'
+import { describe, expect, test, vi } from 'vitest'
 
 import { REAL_FILES } from '../../../src/storage/files.ts'
 import { newestLogFile } from '../../../src/storage/leveldb/level-files.ts'
@@ -367,7 +367,7 @@ describe('the log file of a segment', () => {
     const { store } = await mustOpenLog(directory)
     await store.append({ entries: entriesFrom(1, 3) })
     const file = await logFileIn(join(directory, 'segment-000001'))
-    expect(file.length).toBe(20 * MIB)
+    expect(file.length).toBe(24 * MIB)
     const killed = await imageOf(directory)
     await store.close()
     const name = [...killed.keys()].find((path) => /segment-000001.*\.log$/.test(path))!
@@ -383,9 +383,51 @@ describe('the log file of a segment', () => {
     const opened = await openSmall(directory, watched)
     await append(opened, watched, 1, 4)
     const file = await logFileIn(join(directory, 'segment-000002'))
-    expect(file.length).toBe(logSegmentBytes * 1.25)
+    expect(file.length).toBe(logSegmentBytes * 1.5)
     await opened.store.close()
   })
+
+  test('a full segment of the smallest entries fits into the preallocated file', async () => {
+    const directory = await newDirectory()
+    let preallocated = 0
+    const watched = new WatchedFiles({
+      logSegmentBytes,
+      extendLogFile: async (_path, bytes) => void (preallocated = bytes),
+    })
+    const { store } = await openSmall(directory, watched)
+    for (let index = 1; index <= 120; index++) {
+      await store.append({ entries: entriesFrom(index, 1, 1, 10) })
+      await watched.idle()
+    }
+    await store.close()
+    expect((await logFileIn(join(directory, 'segment-000002'))).length).toBeGreaterThan(0)
+    const { length } = await logFileIn(join(directory, 'segment-000001'))
+    expect(length).toBeLessThanOrEqual(preallocated)
+  })
+
+  test.each([true, false])(
+    'the log reports once whether writes are direct (%s)',
+    async (isDirect) => {
+      const watched = new WatchedFiles({
+        logSegmentBytes,
+        openAppender: async () => ({
+          isDirect,
+          put: async () => undefined,
+          close: async () => undefined,
+        }),
+      })
+      const options = quietOptions()
+      const info = vi.spyOn(options.logger, 'info')
+      const opened = await openRaftLogStore(await newDirectory(), {
+        ...options,
+        files: watched.files,
+      })
+      if (!opened.ok) throw new Error(opened.message)
+      await append(opened, watched, 1, 20)
+      await opened.store.close()
+      expect(info.mock.calls).toEqual([['opened the raft log', { 'direct-writes': isDirect }]])
+    },
+  )
 
   test('the file still works if the file system refuses to preallocate it', async () => {
     const directory = await newDirectory()
@@ -403,7 +445,7 @@ describe('the log file of a segment', () => {
     const { store } = await mustOpenLog(directory)
     const segment = join(directory, 'segment-000001')
     await REAL_FILES.extendLogFile(segment, MIB)
-    expect((await logFileIn(segment)).length).toBe(20 * MIB)
+    expect((await logFileIn(segment)).length).toBe(24 * MIB)
     await store.close()
   })
 })
