@@ -1,6 +1,6 @@
 /** Embedded servers, tested through a real client library. */
 
-import { execFile } from 'node:child_process'
+import { execFile, execFileSync } from 'node:child_process'
 import { once } from 'node:events'
 import { readFileSync } from 'node:fs'
 import { connect, createServer, type AddressInfo } from 'node:net'
@@ -21,6 +21,7 @@ import {
 } from '../src/embed.ts'
 import { parseOptions } from '../src/embed/options.ts'
 import { FLAGS, flagNames } from '../src/config/flags.ts'
+import { canBlockPool } from './support/blocked-pool.ts'
 import { freePort } from './support/free-port.ts'
 import { PATIENCE_MS } from './support/patience.ts'
 import { temporaryDirectory } from './support/storage.ts'
@@ -123,6 +124,29 @@ describe('a server in memory', () => {
 })
 
 describe('a server with a folder', () => {
+  test.runIf(canBlockPool)('takes writes while its host blocks the thread pool', async () => {
+    const embed = fileURLToPath(new URL('../dist/embed.js', import.meta.url))
+    const folder = await temporaryDirectory()
+    execFileSync('mkfifo', [join(folder, 'fifo')])
+    const program = `
+      import { open, openSync } from 'node:fs'
+      const { startServer } = await import(${JSON.stringify(embed)})
+      const server = await startServer({ dataDir: 'data' })
+      for (let i = 0; i < 4; i++) open('fifo', 'r', () => {})
+      let header
+      for (let i = 0; i < 100; i++) {
+        const request = { method: 'POST', body: '{"key":"YQ=="}' }
+        header = (await (await fetch(server.endpoints[0] + '/v3/kv/put', request)).json()).header
+      }
+      console.log(header.revision)
+      openSync('fifo', 'r+')
+      await server.stop()`
+    const words = ['--input-type=module', '--eval', program]
+    const options = { cwd: folder, timeout: PATIENCE_MS }
+    const { stdout } = await promisify(execFile)(process.execPath, words, options)
+    expect(stdout).toBe('101\n')
+  })
+
   test('keeps its data across a restart', async () => {
     const dataDir = await temporaryDirectory()
     const first = await newServer({ dataDir })

@@ -180,6 +180,7 @@ export async function openStorage(
     state: opened.directory.state,
     'log-entries': entries.length,
     'log-bytes': bytes,
+    'direct-writes': stores.storage.log.isDirect === true,
     'took-ms': Math.round(CLOCK.nowMs() - startMs),
   })
   return stores

@@ -13,6 +13,7 @@ import { openAppender, SYNC, type LevelAppender } from './leveldb/level-appender
 import { extendLogFile, findDamage } from './leveldb/level-files.ts'
 import { directoryBytes, openLevel } from './leveldb/level.ts'
 import type { LevelOptions, OpenedLevel } from './leveldb/level.ts'
+import type { PageWriter } from './leveldb/page-writer.ts'
 import { makeMovable } from './movable-directories.ts'
 import { TABLE_AUDIT, type TableAudit } from './leveldb/table-audit.ts'
 import { TableScan } from './leveldb/table-scan.ts'
@@ -31,7 +32,7 @@ export interface Files {
   /** See level.ts. */
   openLevel(directory: string, options: LevelOptions, checkedFrom?: Buffer): Promise<OpenedLevel>
   /** See level-appender.ts. Unless `isSynced`, writes may stay in the page cache. */
-  openAppender(directory: string, isSynced: boolean): Promise<LevelAppender>
+  openAppender(directory: string, isSynced: boolean, writer: PageWriter): Promise<LevelAppender>
   /** See level-files.ts. */
   findDamage(directory: string, checkedFrom?: Buffer): Promise<string | undefined>
   /** See table-audit.ts. Absent if the databases have no table files. */
@@ -67,7 +68,8 @@ const LOG_SEGMENT_BYTES = 16 * 1024 * 1024
 
 export const REAL_FILES: Files = {
   openLevel,
-  openAppender: (directory, isSynced) => openAppender(directory, isSynced ? SYNC : 'never'),
+  openAppender: (directory, isSynced, writer) =>
+    openAppender(directory, isSynced ? SYNC : 'never', writer),
   findDamage,
   audit: TABLE_AUDIT,
   extendLogFile,

@@ -43,6 +43,8 @@ export interface RecoveredLog {
 }
 
 export interface RaftLogStore {
+  /** Whether appends bypass the page cache. */
+  readonly isDirect?: boolean
   /**
    * Resolves when the block is synced to disk. One call at a time, in order. A failed write calls
    * `onFatal` and never resolves. With `mayBlock` the write may run on this thread, which is faster

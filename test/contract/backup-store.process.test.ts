@@ -7,7 +7,6 @@ import { ListObjectsV2Command } from '@aws-sdk/client-s3'
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest'
 import type { BackupStore } from '../../src/backup/backup-store.ts'
 import { openBackupStore } from '../../src/backup/store-opening.ts'
-import { alignedZeros } from '../../src/storage/leveldb/last-pages.ts'
 import { isMissing, suiteName } from '../support/programs.ts'
 import { BUCKET, SeaweedFs, stubS3Environment, WEED } from '../support/seaweedfs.ts'
 
@@ -54,7 +53,7 @@ function contract(newLocation: () => Promise<string>): void {
     [1, 7],
   ] as const)('writes whole pages from offset %i, and %i more bytes', async ([offset, more]) => {
     const store = await newStore()
-    const memory = alignedZeros(2 * 1024 * 1024).buffer
+    const memory = new ArrayBuffer(2 * 1024 * 1024)
     const bytes = Buffer.from(memory, offset, 1024 * 1024 + more).fill('thirteen byte')
     await store.write('file', bytes)
     expect(digest(await store.read('file'))).toBe(digest(bytes))

@@ -41,7 +41,7 @@ export interface Compressed {
 
 /**
  * Decompresses large messages on the thread pool, one at a time. The same few threads write the
- * Raft log, which must not wait for a client that sends many such messages.
+ * state, which must not wait for a client that sends many such messages.
  */
 export class Decompressor {
   readonly #queue: Compressed[] = []

@@ -4,58 +4,56 @@
  */
 
 export const PAGE_BYTES = 4096
-
-/** Returns zeros that start at a page boundary: V8 maps pages for a resizable buffer. */
-export function alignedZeros(length: number): Uint8Array {
-  const Resizable = ArrayBuffer as new (length: number, options: object) => ArrayBuffer
-  return new Uint8Array(new Resizable(length, { maxByteLength: length }), 0, length)
-}
-
-/** A closed file's buffer goes to the next file, because fresh memory costs more than the write. */
-let spare: Uint8Array | undefined
-const SPARE_BYTES_MAX = 32 * 1024 * 1024
-
-function bufferFor(length: number): Uint8Array {
-  const kept = spare
-  spare = undefined
-  return kept !== undefined && kept.length >= length ? kept : alignedZeros(2 * length)
-}
+const ZEROS = Buffer.alloc(PAGE_BYTES)
+/** Below this length, a call into C++ costs more than V8's own copy. */
+const NATIVE_COPY_BYTES = 64
 
 export class LastPages {
   /** The position of the first page in the file. */
   start = 0
-  #bytes = alignedZeros(PAGE_BYTES)
+  readonly #bytes: Buffer
   #used = 0
+
+  /** `bytes` are whole pages. Nothing else may change them between two appends. */
+  constructor(bytes: Buffer) {
+    this.#bytes = bytes
+  }
 
   /** The length of the file's contents. */
   get end(): number {
     return this.start + this.#used
   }
 
-  /** Returns the pages to write at `start`, padded with zeros. They are valid until the next call. */
-  append(pieces: readonly Uint8Array[]): Uint8Array {
-    const kept = this.#used % PAGE_BYTES
-    const dropped = this.#used - kept
-    let used = kept
-    for (const { length } of pieces) used += length
-    const length = Math.ceil(used / PAGE_BYTES) * PAGE_BYTES
-    const before = this.#bytes
-    const bytes = length > before.length ? bufferFor(length) : before
-    if (dropped > 0 || bytes !== before) bytes.set(before.subarray(dropped, this.#used))
-    let at = kept
-    for (const piece of pieces) {
-      bytes.set(piece, at)
-      at += piece.length
-    }
-    this.start += dropped
-    this.#bytes = bytes
-    this.#used = used
-    return bytes.fill(0, used, length).subarray(0, length)
+  /** The number of bytes to write at `start`. The last page is padded with zeros. */
+  get length(): number {
+    return Math.ceil(this.#used / PAGE_BYTES) * PAGE_BYTES
   }
 
-  /** Call it after the last write has ended. */
-  release(): void {
-    if (this.#bytes.length <= SPARE_BYTES_MAX) spare = this.#bytes
-    this.#bytes = new Uint8Array(0)
+  /**
+   * Drops the full pages, and appends as many pieces as fit, from position `from` on. Returns the
+   * position of the first piece that is left.
+   */
+  append(pieces: readonly Uint8Array[], from = 0): number {
+    const kept = this.#used % PAGE_BYTES
+    const dropped = this.#used - kept
+    if (dropped > 0) this.#copy(this.#bytes.subarray(dropped, this.#used), 0)
+    this.start += dropped
+    this.#used = kept
+    let next = from
+    for (let piece = pieces[next]; piece !== undefined; piece = pieces[++next]) {
+      if (this.#used + piece.length > this.#bytes.length) break
+      this.#copy(piece, this.#used)
+      this.#used += piece.length
+    }
+    // Within the same page, the rest is still zero.
+    const isSamePage = dropped === 0 && kept > 0 && this.#used <= PAGE_BYTES
+    if (!isSamePage) this.#bytes.fill(ZEROS, this.#used, this.length)
+    return next
+  }
+
+  /** V8 copies into shared memory byte by byte, and Buffer's fill uses memcpy. */
+  #copy(piece: Uint8Array, at: number): void {
+    if (piece.length < NATIVE_COPY_BYTES) this.#bytes.set(piece, at)
+    else this.#bytes.fill(piece, at, at + piece.length)
   }
 }

@@ -12,6 +12,7 @@ import { assert } from '../../base/assert.ts'
 import type { Files } from '../files.ts'
 import type { LevelAppender } from '../leveldb/level-appender.ts'
 import type { LevelDatabase } from '../leveldb/level.ts'
+import type { PageWriter } from '../leveldb/page-writer.ts'
 import { asBuffer, readUint64, writeUint64 } from '../uint64.ts'
 import type { StorageFailure } from '../failure.ts'
 
@@ -72,8 +73,8 @@ export class LogSegment {
   }
 
   /** See LevelAppender. */
-  get isDirect(): boolean | undefined {
-    return this.#appender?.isDirect
+  get isDirect(): boolean {
+    return this.#appender?.isDirect === true
   }
 
   /** Yields the blocks from `sequence` on, in order. Call it once, while the segment is open. */
@@ -98,8 +99,8 @@ export class LogSegment {
   }
 
   /** Allows appends. Call it once, after the segment has been opened and closed. */
-  async startAppending(isSynced: boolean): Promise<void> {
-    this.#appender = await this.#files.openAppender(this.directory, isSynced)
+  async startAppending(isSynced: boolean, writer: PageWriter): Promise<void> {
+    this.#appender = await this.#files.openAppender(this.directory, isSynced, writer)
   }
 
   /** Resolves when the block is on disk. */

@@ -22,6 +22,7 @@ import { assert } from '../../base/assert.ts'
 import type { Logger } from '../../base/ports.ts'
 import { reasonOf } from '../../base/reason.ts'
 import type { Files } from '../files.ts'
+import { PageWriter } from '../leveldb/page-writer.ts'
 import { LogSegment } from './log-segment.ts'
 import type { StorageFailure } from '../failure.ts'
 
@@ -53,6 +54,7 @@ export class LogSegments {
   readonly #options: LogSegmentsOptions
   readonly #files: Files
   readonly #directory: string
+  readonly #writer = new PageWriter()
   /** Oldest first. The last one takes the blocks; the others are closed. */
   #segments: readonly LogSegment[]
   /** The next segment, once it is ready. */
@@ -88,11 +90,11 @@ export class LogSegments {
       await segment.close()
     }
     await this.#extend(this.#newest.directory)
-    await this.#newest.startAppending(this.#options.isSynced)
+    await this.#newest.startAppending(this.#options.isSynced, this.#writer)
   }
 
   /** See LevelAppender. */
-  get isDirect(): boolean | undefined {
+  get isDirect(): boolean {
     return this.#newest.isDirect
   }
 
@@ -124,7 +126,8 @@ export class LogSegments {
 
   async close(): Promise<void> {
     await this.#preparing
-    await Promise.all([...this.#segments, this.#next].map(async (segment) => segment?.close()))
+    const closing = [...this.#segments, this.#next].map(async (segment) => segment?.close())
+    await Promise.all(closing).finally(() => this.#writer.close())
   }
 
   get #newest(): LogSegment {
@@ -175,7 +178,7 @@ export class LogSegments {
     await this.#files.syncTree(unfinished.directory)
     await this.#files.move(unfinished.directory, path)
     const segment = new LogSegment(this.#files, number, path)
-    await segment.startAppending(this.#options.isSynced)
+    await segment.startAppending(this.#options.isSynced, this.#writer)
     return { ok: true, segment }
   }
 

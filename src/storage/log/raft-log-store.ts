@@ -86,8 +86,6 @@ export async function openRaftLogStore(
     const { nextSequence, lastIndex, checksum } = replay
     marker.record({ sequence: nextSequence - 1, lastIndex, checksum })
     const store = new LevelRaftLogStore(db, segments, marker, replay, failStop, onFailure)
-    const { isDirect } = segments
-    if (isDirect !== undefined) logger.info('opened the raft log', { 'direct-writes': isDirect })
     return { ok: true, store, recovered }
   } catch (error) {
     return refuse(explainOpenFailure(directory, error))
@@ -206,6 +204,10 @@ class LevelRaftLogStore implements RaftLogStore {
     this.#encoder = new BlockEncoder()
     this.#appending = undefined
     this.#compacting = Promise.resolve()
+  }
+
+  get isDirect(): boolean {
+    return this.#segments.isDirect
   }
 
   append(block: LogBlock, mayBlock = false): Promise<void> {

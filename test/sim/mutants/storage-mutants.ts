@@ -31,8 +31,8 @@ export const STORAGE_MUTANTS: readonly Mutant[] = [
     name: 'unsynced-log',
     bug: 'the log is not synced (negative control)',
     file: 'storage/log/log-segment.ts',
-    was: 'this.#files.openAppender(this.directory, isSynced)',
-    is: 'this.#files.openAppender(this.directory, isSynced && false)',
+    was: 'this.#files.openAppender(this.directory, isSynced, writer)',
+    is: 'this.#files.openAppender(this.directory, isSynced && false, writer)',
     profile: 'crash-storm',
   },
   {

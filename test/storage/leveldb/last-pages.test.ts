@@ -6,20 +6,23 @@ const length = fc.oneof(fc.nat(3 * PAGE_BYTES), fc.constantFrom(0, 1, PAGE_BYTES
 const appends = fc.array(fc.array(length, { maxLength: 3 }), { maxLength: 8 })
 
 test('whole pages leave the appended bytes and then zeros, also with a reused buffer', () => {
+  const memory = Buffer.from(new SharedArrayBuffer(4 * PAGE_BYTES)).fill(1)
   fc.assert(
     fc.property(appends, (writes) => {
-      const last = new LastPages()
+      const last = new LastPages(memory)
       const file = Buffer.alloc(80 * PAGE_BYTES)
       const appended: Buffer[] = [Buffer.alloc(0)]
       for (const lengths of writes) {
         const pieces = lengths.map((bytes, i) => Buffer.alloc(bytes, `${appended.length}.${i} `))
-        const pages = last.append(pieces)
-        expect([last.start % PAGE_BYTES, pages.length % PAGE_BYTES]).toEqual([0, 0])
-        file.set(pages, last.start)
+        let next = 0
+        do {
+          next = last.append(pieces, next)
+          expect([last.start % PAGE_BYTES, last.length % PAGE_BYTES]).toEqual([0, 0])
+          file.set(memory.subarray(0, last.length), last.start)
+        } while (next < pieces.length)
         appended.push(...pieces)
         expect(file.equals(Buffer.concat(appended, file.length))).toBe(true)
       }
-      last.release()
       expect(last.end).toBe(Buffer.concat(appended).length)
     }),
   )

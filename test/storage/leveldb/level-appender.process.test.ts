@@ -1,6 +1,6 @@
 /** LevelDB finds exactly the entries that were appended without it. */
 
-import fs, { constants, readdirSync, readFileSync, readlinkSync } from 'node:fs'
+import { constants, readdirSync, readFileSync, readlinkSync } from 'node:fs'
 import {
   mkdtemp,
   open as openFile,
@@ -11,7 +11,6 @@ import {
   symlink,
   truncate,
 } from 'node:fs/promises'
-import { syncBuiltinESMExports } from 'node:module'
 import { join } from 'node:path'
 import { crc32 } from 'node:zlib'
 
@@ -20,11 +19,15 @@ import { describe, expect, onTestFinished, test, vi } from 'vitest'
 
 import {
   DIRECT_FILE_SYSTEMS,
-  openAppender,
+  openAppender as openWith,
   SYNC,
+  type LevelAppender,
+  type Sync,
 } from '../../../src/storage/leveldb/level-appender.ts'
 import { extendLogFile, newestLogFile } from '../../../src/storage/leveldb/level-files.ts'
 import { openLevel, type LevelDatabase } from '../../../src/storage/leveldb/level.ts'
+import { PageWriter } from '../../../src/storage/leveldb/page-writer.ts'
+import { blockPool, canBlockPool } from '../../support/blocked-pool.ts'
 import { temporaryDirectory } from '../../support/storage.ts'
 import { TEST_FACTOR } from '../../support/test-factor.ts'
 
@@ -33,6 +36,18 @@ const OPTIONS = {
   cacheSize: 1 << 20,
   maxFileSize: 1 << 24,
   maxOpenFiles: 9,
+}
+
+const WORKER = new URL('../../../dist/server/append-worker.js', import.meta.url)
+
+function newWriter(file = WORKER): PageWriter {
+  const writer = new PageWriter(file)
+  onTestFinished(() => writer.close())
+  return writer
+}
+
+function openAppender(directory: string, sync: Sync, writer = newWriter()): Promise<LevelAppender> {
+  return openWith(directory, sync, writer)
 }
 
 async function open(directory: string): Promise<LevelDatabase> {
@@ -70,13 +85,14 @@ describe.each(['with-write', 'after-write', 'never'] as const)(
   'entries added and synced %s',
   (sync) => {
     test('LevelDB finds every entry, even after a second round', async () => {
+      const writer = newWriter()
       const sizes = fc.array(valueBytes, { minLength: 1, maxLength: 12 })
       await fc.assert(
         fc.asyncProperty(fc.array(sizes, { minLength: 1, maxLength: 2 }), async (lives) => {
           const directory = await newDatabase()
           const expected: string[] = []
           for (const life of lives) {
-            const appender = await openAppender(directory, sync)
+            const appender = await openAppender(directory, sync, writer)
             for (const bytes of life) {
               const sequence = expected.length + 1
               const key = String(sequence).padStart(6, '0')
@@ -214,22 +230,16 @@ test.runIf(takesDirect).each([false, true])(
   async (mayBlock) => {
     const directory = await databaseOnDisk()
     await extendLogFile(directory, 1 << 20)
-    const appender = await openAppender(directory, SYNC)
-    const fdatasync = vi.spyOn(fs, 'fdatasync')
-    syncBuiltinESMExports()
-    onTestFinished(() => {
-      fdatasync.mockRestore()
-      syncBuiltinESMExports()
-    })
-    const syncs: number[] = []
-    // The fourth entry is followed by zeros, which the fifth overwrites.
-    for (const [i, bytes] of [5, 900_000, 200_000, 5000, 5000].entries()) {
-      fdatasync.mockClear()
+    const writer = newWriter()
+    const write = vi.spyOn(writer, 'write')
+    const appender = await openAppender(directory, SYNC, writer)
+    // The fifth entry ends in the same page as the fourth.
+    for (const [i, bytes] of [5, 900_000, 200_000, 5000, 5].entries()) {
       await appender.put(i + 1, Buffer.from(`${i}`), Buffer.alloc(bytes), mayBlock)
-      syncs.push(fdatasync.mock.calls.length)
     }
     await appender.close()
-    expect(syncs).toEqual([0, 0, 1, 1, 0])
+    const syncs = write.mock.calls.map(([{ needsSync }]) => needsSync)
+    expect(syncs).toEqual([false, false, true, true, false])
   },
 )
 
@@ -243,4 +253,46 @@ test.runIf(process.platform === 'linux')('appends with one system call', async (
   expect(writeCalls() - before).toBe(1)
   await written
   await appender.close()
+})
+
+describe.runIf(canBlockPool)('while the thread pool is blocked', () => {
+  test('entries are written', async () => {
+    const directory = await newDatabase()
+    const appender = await openAppender(directory, 'after-write')
+    const values = [5, 100_000, 9_000_000, 5000].map((bytes) => Buffer.alloc(bytes, 'value'))
+    const release = blockPool(await temporaryDirectory())
+    for (const [i, value] of values.entries()) await appender.put(i + 1, Buffer.from(`${i}`), value)
+    await release()
+    await appender.close()
+    expect(await entriesIn(directory)).toEqual(values.map((value, i) => entry(`${i}`, value)))
+  })
+
+  test('a full disk is reported', async () => {
+    const directory = await newDatabase()
+    const path = join(directory, newestLogFile(await readdir(directory))!)
+    await rm(path)
+    await symlink('/dev/full', path)
+    const appender = await openAppender(directory, 'never')
+    const release = blockPool(await temporaryDirectory())
+    const written = appender.put(1, Buffer.from('key'), Buffer.from('value'))
+    await expect(written).rejects.toMatchObject({ code: 'ENOSPC' })
+    await release()
+    await appender.close()
+  })
+})
+
+test.each([
+  ['leave the pool once the thread runs', WORKER, true],
+  ['stay in the pool if the thread cannot start', new URL('file:///missing-worker.js'), false],
+])('writes %s', async (_, file, hasThread) => {
+  const directory = await newDatabase()
+  const writer = newWriter(file)
+  const inPool = vi.spyOn(writer.memory, 'writeInPool')
+  const appender = await openAppender(directory, SYNC, writer)
+  let count = 0
+  do await appender.put(++count, Buffer.from(`${count}`), Buffer.from('value'))
+  while (hasThread ? inPool.mock.calls.length === count : count < 200)
+  await appender.close()
+  expect(inPool).toHaveBeenCalledTimes(hasThread ? count - 1 : count)
+  expect(await entriesIn(directory)).toHaveLength(count)
 })

@@ -3,7 +3,7 @@
 import { cp, mkdir, readdir, readFile, rm, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 
-import { describe, expect, test, vi } from 'vitest'
+import { describe, expect, test } from 'vitest'
 
 import { REAL_FILES } from '../../../src/storage/files.ts'
 import { newestLogFile } from '../../../src/storage/leveldb/level-files.ts'
@@ -269,9 +269,9 @@ describe('the segments of a log', () => {
       const asked: boolean[] = []
       const watched = new WatchedFiles({
         logSegmentBytes,
-        openAppender: (path, isSynced) => {
+        openAppender: (path, isSynced, writer) => {
           asked.push(isSynced)
-          return REAL_FILES.openAppender(path, isSynced)
+          return REAL_FILES.openAppender(path, isSynced, writer)
         },
       })
       const options = { ...quietOptions(), files: watched.files }
@@ -338,8 +338,8 @@ describe('the segments of a log', () => {
     const directory = await newDirectory()
     const watched = new WatchedFiles({
       logSegmentBytes,
-      openAppender: async (path, isSynced) => {
-        const appender = await REAL_FILES.openAppender(path, isSynced)
+      openAppender: async (path, isSynced, writer) => {
+        const appender = await REAL_FILES.openAppender(path, isSynced, writer)
         const isFirst = path.endsWith('segment-000001')
         const close = async (): Promise<void> => {
           await appender.close()
@@ -405,29 +405,24 @@ describe('the log file of a segment', () => {
     expect(length).toBeLessThanOrEqual(preallocated)
   })
 
-  test.each([true, false])(
-    'the log reports once whether writes are direct (%s)',
-    async (isDirect) => {
-      const watched = new WatchedFiles({
-        logSegmentBytes,
-        openAppender: async () => ({
-          isDirect,
-          put: async () => undefined,
-          close: async () => undefined,
-        }),
-      })
-      const options = quietOptions()
-      const info = vi.spyOn(options.logger, 'info')
-      const opened = await openRaftLogStore(await newDirectory(), {
-        ...options,
-        files: watched.files,
-      })
-      if (!opened.ok) throw new Error(opened.message)
-      await append(opened, watched, 1, 20)
-      await opened.store.close()
-      expect(info.mock.calls).toEqual([['opened the raft log', { 'direct-writes': isDirect }]])
-    },
-  )
+  test.each([true, false])('the log reports whether writes are direct (%s)', async (isDirect) => {
+    const watched = new WatchedFiles({
+      logSegmentBytes,
+      openAppender: async () => ({
+        isDirect,
+        put: async () => undefined,
+        close: async () => undefined,
+      }),
+    })
+    const options = quietOptions()
+    const opened = await openRaftLogStore(await newDirectory(), {
+      ...options,
+      files: watched.files,
+    })
+    if (!opened.ok) throw new Error(opened.message)
+    expect(opened.store.isDirect).toBe(isDirect)
+    await opened.store.close()
+  })
 
   test('the file still works if the file system refuses to preallocate it', async () => {
     const directory = await newDirectory()
