@@ -13,10 +13,11 @@ import { createHash, randomBytes } from 'node:crypto'
 import type { Clock } from '../../../base/ports.ts'
 
 const SECRET_BYTES = 24
-/** Above this, the oldest token is evicted and its client logs in again. */
+/** Above this, the token that has been unused longest is evicted, and its client logs in again. */
 const TOKENS_MAX = 100_000
 /** How often expired tokens are removed. */
 const CLEAN_MS = 1000
+const MOVE_MS = 1000
 
 export interface NewToken {
   readonly secret: string
@@ -28,6 +29,8 @@ interface KnownToken {
   readonly user: string
   readonly index: number
   expiresMs: number
+  /** When it last moved to the end of the map. */
+  movedMs: number
   /** The full token, once a client has presented it. */
   text: string | undefined
 }
@@ -35,6 +38,7 @@ interface KnownToken {
 export class SimpleTokens {
   readonly #clock: Clock
   readonly #ttlMs: number
+  /** Least recently used first, to within a second. */
   readonly #byHash = new Map<string, KnownToken>()
   /** Tokens that clients have presented, so that later lookups need no hashing. */
   readonly #byText = new Map<string, KnownToken>()
@@ -68,7 +72,14 @@ export class SimpleTokens {
     const key = Buffer.from(hash).toString('latin1')
     this.#nowMs = this.#clock.nowMs()
     const expiresMs = this.#nowMs + this.#ttlMs
-    this.#byHash.set(key, { hash: key, user, index, expiresMs, text: undefined })
+    this.#byHash.set(key, {
+      hash: key,
+      user,
+      index,
+      expiresMs,
+      movedMs: this.#nowMs,
+      text: undefined,
+    })
   }
 
   /** Returns undefined for an unknown or expired token. */
@@ -80,6 +91,12 @@ export class SimpleTokens {
       return undefined
     }
     token.expiresMs = this.#nowMs + this.#ttlMs
+    // Moving it on every call would cost more than the lookup.
+    if (this.#nowMs - token.movedMs >= MOVE_MS) {
+      token.movedMs = this.#nowMs
+      this.#byHash.delete(token.hash)
+      this.#byHash.set(token.hash, token)
+    }
     return token.user
   }
 

@@ -65,3 +65,15 @@ test('limits the number of tokens and evicts the oldest first', () => {
   expect(tokens.userOf(`${first.secret}.1`)).toBeUndefined()
   expect(tokens.userOf(`${last.secret}.100001`)).toBe('bob')
 })
+
+test('a token in use outlasts 100,000 later logins, and an unused one does not', () => {
+  const { clock, members, token } = twoMembers()
+  const [asked, other] = members
+  for (let i = 0; i < 100_000; i++) {
+    for (const member of members) member.add('bob', Buffer.from(String(i)), 1000 + i)
+    if (i % 10_000 !== 0) continue
+    clock.advance(1000)
+    asked?.userOf(token)
+  }
+  expect([asked?.userOf(token), other?.userOf(token)]).toEqual(['ann', undefined])
+})
