@@ -37,6 +37,7 @@ import {
   type Given,
   type GivenText,
 } from './given-settings.ts'
+import { memoryBudgetOf, type MemoryBudget } from './memory-budget.ts'
 import { peerTlsOf } from './peer-tls.ts'
 import { parseRetention } from './retention.ts'
 import { withShortAddress } from './short-address.ts'
@@ -116,6 +117,7 @@ export interface Config {
   readonly maxRequestBytes: number
   readonly maxTxnOps: number
   readonly maxConnections: number
+  readonly memory: MemoryBudget
   readonly maxConcurrentStreams: number
   readonly grpcEngine: Settings['grpc-engine']
   /** Accepted for compatibility; has no effect. */
@@ -156,7 +158,7 @@ const DEFAULT_WARNING_REQUEST_MS = 300
 
 /**
  * `argv` holds the arguments after the program's name. `readFile` returns a file's contents or
- * throws. Nothing else is read, except the program's own version.
+ * throws. Nothing else is read, except the program's own version and its memory limit.
  */
 export function parseCommandLine(
   argv: readonly string[],
@@ -305,6 +307,7 @@ function toConfig(
     maxRequestBytes: Math.min(settings['max-request-bytes'], MAX_REQUEST_BYTES),
     maxTxnOps: settings['max-txn-ops'],
     maxConnections: settings['max-connections'],
+    memory: memoryBudgetOf(settings['memory-budget']),
     maxConcurrentStreams: settings['max-concurrent-streams'] || UNLIMITED_STREAMS,
     grpcEngine: settings['grpc-engine'],
     rpcThread: settings['rpc-thread'],

@@ -28,6 +28,7 @@ type ServerSettings = Pick<
   | 'quotaBackendBytes'
   | 'maxRequestBytes'
   | 'maxTxnOps'
+  | 'memory'
   | 'watchProgressNotifyIntervalMs'
   | 'warningApplyMs'
   | 'warningRequestMs'
@@ -39,7 +40,7 @@ export interface MemberOptions extends ServerSettings {
   readonly rejoinAfterLoss?: boolean
   /** Only for the metric of feature gates. */
   readonly peerLocalAddress?: string | undefined
-  /** Defaults to the limits in `mvcc/watch-limits`. */
+  /** Defaults to the limits in `mvcc/watch-limits`, within the memory budget. */
   readonly watchLimits?: WatchLimits
   /** Overrides MANY_KEYS in `apply/many-keys`. */
   readonly manyKeys?: number

@@ -22,9 +22,11 @@ type TextOf<Flag extends FlagName> = (typeof FLAGS)[Flag]['placeholder'] extends
   ? string
   : (typeof FLAGS)[Flag]['placeholder'] extends 'members'
     ? string | readonly string[]
-    : Settings[Flag] extends readonly (string | ServerUrl)[]
-      ? string | readonly string[]
-      : Settings[Flag]
+    : (typeof FLAGS)[Flag]['placeholder'] extends 'size'
+      ? string | number
+      : Settings[Flag] extends readonly (string | ServerUrl)[]
+        ? string | readonly string[]
+        : Settings[Flag]
 
 /**
  * Every flag has its option, such as `autoCompactionRetention: '1h'` for

@@ -7,6 +7,7 @@ import { CallState, type CallReporting } from '../rpc/call-state.ts'
 import type { CallContext, Method } from '../rpc/engine.ts'
 import { timeoutMsOf } from '../rpc/grpc-timeout.ts'
 import type { HttpRequest, HttpResponse } from '../rpc/http-exchange.ts'
+import type { LongResponse, ResponsePool } from '../rpc/response-pool.ts'
 import { STATUS, StatusError } from '../rpc/status.ts'
 import { encodeJson } from '../codec/json-reader.ts'
 import type { MethodTypes } from '../codec/json-types.ts'
@@ -23,6 +24,7 @@ export interface GatewayOptions extends CallReporting {
   readonly maxReceiveBytes: number
   /** See `EngineOptions`. */
   readonly maxUnreadBytes?: number
+  readonly responsePool?: ResponsePool
 }
 
 /** The optional prefix of a token in the Authorization header. */
@@ -35,6 +37,8 @@ export class GatewayContext implements CallContext {
   readonly state: CallState
   readonly #request: HttpRequest
   #deadline: NodeJS.Timeout | undefined
+  /** Set for a unary read. */
+  longResponse?: () => LongResponse
 
   constructor({ method }: Pick<Route, 'method'>, request: HttpRequest, options: CallReporting) {
     this.#request = request

@@ -13,6 +13,7 @@ import {
   type HttpRequest,
   type HttpResponse,
 } from '../rpc/http-exchange.ts'
+import { ResponsePool } from '../rpc/response-pool.ts'
 import { STATUS, StatusError } from '../rpc/status.ts'
 import type { GatewayOptions, Route } from './gateway-call.ts'
 import { errorReply, NOT_ALLOWED, NOT_FOUND } from './gateway-errors.ts'
@@ -37,7 +38,11 @@ export class JsonGateway {
   constructor(methods: readonly Method[], options: GatewayOptions) {
     const maxBodyBytes = Math.ceil((options.maxReceiveBytes * 4) / 3) + JSON_OVERHEAD_BYTES
     this.#options = { ...options, maxBodyBytes }
-    this.#budgets = new ResponseBudgets(options.maxUnreadBytes ?? ENGINE_DEFAULTS.maxUnreadBytes)
+    const { maxUnreadBytes = ENGINE_DEFAULTS.maxUnreadBytes, responsePool, logger } = options
+    this.#budgets = new ResponseBudgets(
+      maxUnreadBytes,
+      responsePool ?? ResponsePool.unlimited(logger),
+    )
     const served = new Map(methods.map((method) => [method.path, method]))
     for (const [name, path] of GATEWAY_PATHS) this.#methods.set(name, served.get(path))
   }

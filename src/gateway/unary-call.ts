@@ -9,6 +9,7 @@ import {
 } from '../rpc/response-budget.ts'
 import { isLargeWrite, isRead, type Method } from '../rpc/engine.ts'
 import { sendReply, type HttpRequest, type HttpResponse } from '../rpc/http-exchange.ts'
+import type { LongResponse } from '../rpc/response-pool.ts'
 import { STATUS } from '../rpc/status.ts'
 import { encodeRequest, GatewayContext, type GatewayOptions, type Route } from './gateway-call.ts'
 import { errorReply } from './gateway-errors.ts'
@@ -55,6 +56,7 @@ export class UnaryCall implements PendingListener<unknown>, WaitingCall {
       this.#isLargeWrite = isLargeWrite(method, request)
       if (this.#isLargeWrite || isRead(method, request)) {
         this.#runHandler = () => this.#handle(method, request)
+        if (!this.#isLargeWrite) this.#context.longResponse = () => this.#longResponse()
       }
       if (!this.#isLargeWrite || this.#enter()) this.#handle(method, request)
     } catch (thrown) {
@@ -65,6 +67,11 @@ export class UnaryCall implements PendingListener<unknown>, WaitingCall {
   onAdmitted(): void {
     if (this.#context.state.isFinished) this.#leave()
     else this.#runHandler?.()
+  }
+
+  dropResponse(): void {
+    this.#response.cut()
+    this.#leave()
   }
 
   #handle(method: UnaryMethod, request: unknown): void {
@@ -116,11 +123,20 @@ export class UnaryCall implements PendingListener<unknown>, WaitingCall {
   /** If the connection is over budget, a read discards its response and a write waits to start. */
   #enter(length?: number): boolean {
     if (this.#runHandler === undefined) return true
+    this.#leaveWhenGone()
+    return this.#budgets.enter(this.#context.peerAddress, this, length)
+  }
+
+  #longResponse(): LongResponse {
+    this.#leaveWhenGone()
+    return this.#budgets.longResponse(this.#context.peerAddress, this)
+  }
+
+  #leaveWhenGone(): void {
     this.#response.onGone(() => {
       this.#leave()
       this.#response.end()
     })
-    return this.#budgets.enter(this.#context.peerAddress, this, length)
   }
 
   #leave(): void {

@@ -6,6 +6,7 @@ import { newEngine, type EngineSettings } from '../rpc/engines.ts'
 import type { HttpHandler } from '../rpc/http-exchange.ts'
 import { newClosedClients } from '../rpc/connection-limits.ts'
 import type { ListenerOptions } from '../rpc/listener.ts'
+import { ResponsePool } from '../rpc/response-pool.ts'
 import type { Config } from '../config/config.ts'
 import { loopbackNames } from '../config/exposure.ts'
 import { GRPC_OVERHEAD_BYTES } from '../config/server-options.ts'
@@ -19,6 +20,7 @@ import { ServiceLists } from '../discovery/service-lists.ts'
 import { ConsoleService } from '../console/server/console-service.ts'
 import { Datacenters } from '../discovery/datacenters.ts'
 import { HttpApi } from '../gateway/http-api.ts'
+import { registerLoadGauges } from '../server/monitoring/load-metrics.ts'
 import type { Log } from '../server/monitoring/logger.ts'
 import type { MemberServer } from '../server/server.ts'
 import type { Surroundings } from './surroundings.ts'
@@ -33,21 +35,24 @@ export async function clientApi(
   const { calls } = server.metrics
   const methods = server.methods()
   calls.expect(methods)
-  const answered = newHttp(server, methods, config, surroundings, log)
+  const logger = log.logger('rpc')
+  const responsePool = new ResponsePool(config.memory, surroundings.clock, logger)
+  registerLoadGauges(server.metrics.registry, config.memory, responsePool, server.view.reads)
+  const answered = newHttp(server, methods, responsePool, config, surroundings, log)
   const { pause } = surroundings
   const onHttp = pause === undefined ? answered : pause.http(answered)
-  const logger = log.logger('rpc')
   if (config.rpcThread)
     logger.warn('--rpc-thread has no effect: clients are served on the main thread')
   const closed = newClosedClients(logger)
   server.metrics.closedConnections.add(closed)
-  const options = { ...engineSettingsOf(config), logger, closed, observer: calls }
+  const options = { ...engineSettingsOf(config), logger, closed, observer: calls, responsePool }
   return { engine: await newEngine(config.grpcEngine, methods, options), onHttp, logger, closed }
 }
 
 function newHttp(
   server: MemberServer,
   methods: readonly Method[],
+  responsePool: ResponsePool,
   config: Config,
   { wallMs }: Surroundings,
   log: Log,
@@ -55,7 +60,7 @@ function newHttp(
   const logger = log.logger('rpc')
   const { maxReceiveBytes } = engineSettingsOf(config)
   const observer = server.metrics.calls
-  const gateway = new JsonGateway(methods, { logger, observer, maxReceiveBytes })
+  const gateway = new JsonGateway(methods, { logger, observer, maxReceiveBytes, responsePool })
   const datacenters = new Datacenters(server.view.applier.store, wallMs)
   datacenters.register(server.metrics.registry)
   const parts = {

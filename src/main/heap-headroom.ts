@@ -8,8 +8,6 @@
 
 import { getHeapStatistics, setFlagsFromString } from 'node:v8'
 
-/** V8 starts a full GC after 64 MiB of new buffers in any case, so much more would not help. */
-const HEADROOM_BYTES = 96 * 1024 * 1024
 /** A larger heap gets enough room from V8's own factor. */
 const SMALL_HEAP_BYTES = 128 * 1024 * 1024
 /** Fewer full GCs cost too little to spend memory on. An idle process runs up to three in a row. */
@@ -20,19 +18,24 @@ const V8_DECIDES = 0
 export class HeapGrowth {
   /** The times of the latest full GCs. */
   #gcTimesMs: readonly number[] = []
+  readonly #headroomBytes: number
+
+  constructor(headroomBytes: number) {
+    this.#headroomBytes = headroomBytes
+  }
 
   /** Returns the value for V8's `--heap-growing-percent`. */
   onFullGc(heapBytes: number, nowMs: number): number {
     const recent = this.#gcTimesMs.filter((ms) => ms > nowMs - WINDOW_MS)
     this.#gcTimesMs = [...recent, nowMs].slice(-FREQUENT_GCS)
     if (this.#gcTimesMs.length < FREQUENT_GCS || heapBytes > SMALL_HEAP_BYTES) return V8_DECIDES
-    return Math.round((100 * HEADROOM_BYTES) / heapBytes)
+    return Math.round((100 * this.#headroomBytes) / heapBytes)
   }
 }
 
 /** Affects the whole process, so an embedded server does not call it. */
-export function keepHeapHeadroom(): void {
-  const growth = new HeapGrowth()
+export function keepHeapHeadroom(headroomBytes: number): void {
+  const growth = new HeapGrowth(headroomBytes)
   let percent = V8_DECIDES
   afterEachFullGc(() => {
     const next = growth.onFullGc(getHeapStatistics().used_heap_size, performance.now())

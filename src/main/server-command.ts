@@ -7,9 +7,11 @@
  */
 
 import { readFileSync } from 'node:fs'
+import type { Logger } from '../base/ports.ts'
 import { handleOutputErrors } from '../cli/output-errors.ts'
 import { parseCommandLine, type Config } from '../config/config.ts'
 import { EXPOSED, exposedUrls } from '../config/exposure.ts'
+import { BUDGET_BYTES_MIN, type MemoryBudget } from '../config/memory-budget.ts'
 import type { Log } from '../server/monitoring/logger.ts'
 import { notifySystemd } from '../server/monitoring/readiness.ts'
 import { firstSteps } from './first-steps.ts'
@@ -79,6 +81,7 @@ async function runServer(config: Config, log: Log): Promise<void> {
   // An unexpected error is a bug or a broken invariant. Carrying on could corrupt data.
   process.on('uncaughtException', (error) => exit('server stopped: unexpected error', error))
   process.on('unhandledRejection', (error) => exit('server stopped: unexpected error', error))
+  logMemoryBudget(config.memory, logger)
   const shutdown = new Shutdown(log, [...config.logOutputs, ...config.auth.auditOutputs])
   const { RunningServer } = await import('./running-server.ts')
   const started = await RunningServer.start(config, log, {
@@ -87,12 +90,25 @@ async function runServer(config: Config, log: Log): Promise<void> {
   })
   if (!started.ok) return exit(started.message)
   shutdown.server = started.server
-  keepHeapHeadroom()
+  keepHeapHeadroom(config.memory.heapHeadroomBytes)
   notifySystemd(process.env, logger)
   const { config: bound, server } = started.server
   const urls = exposedUrls(bound, server.isAuthEnabled)
   if (urls.length > 0) logger.warn(EXPOSED, { urls })
   if (process.stderr.isTTY && config.logFormat !== 'json') process.stderr.write(firstSteps(bound))
+}
+
+function logMemoryBudget(memory: MemoryBudget, logger: Logger): void {
+  const mib = (bytes: number): number => Math.round(bytes / 2 ** 20)
+  logger.info('sized caches and queues from the memory budget', {
+    source: memory.source,
+    'budget-mib': mib(memory.totalBytes),
+    'record-cache-mib': mib(memory.recordCacheBytes),
+    'responses-mib': mib(memory.responseBytes),
+    'watch-events-mib': mib(memory.watchBytes),
+  })
+  if (memory.totalBytes >= BUDGET_BYTES_MIN) return
+  logger.warn(`under load, a member may exceed a memory limit below ${mib(BUDGET_BYTES_MIN)} MiB`)
 }
 
 /** People look at stderr to learn why a server exited. */

@@ -45,7 +45,8 @@ export type { OnRestoredLease, SavedIndex, StoreMarks } from './restore.ts'
 export type MarkCompactedResult =
   { readonly ok: true } | { readonly ok: false; readonly error: 'compacted' | 'future' }
 
-const RECORD_CACHE_BYTES = 128 * 1024 * 1024
+/** Until `resizeCache` is called. */
+const RECORD_CACHE_BYTES = 16 * 1024 * 1024
 
 /** An empty store, as in etcd: the first write makes revision 2. */
 const EMPTY: StoreMarks = { revision: 1, compactedRevision: -1, finishedCompactRevision: -1 }
@@ -53,7 +54,7 @@ const EMPTY: StoreMarks = { revision: 1, compactedRevision: -1, finishedCompactR
 export class Store {
   #backend: Backend
   #index: TreeIndex
-  readonly #records: RecordCache
+  #records: RecordCache
   readonly #pins = new Pins()
   readonly #hashes = new RecentHashes()
   readonly #onWriteEnd: (revision: number, sweeps: readonly Sweep[]) => void
@@ -228,6 +229,11 @@ export class Store {
     const record = this.#read(revision)
     this.#records.add(main, sub, record)
     return record
+  }
+
+  /** Replaces the cache of records with an empty one of this size. */
+  resizeCache(maxBytes: number): void {
+    this.#records = new RecordCache(maxBytes)
   }
 
   /** Like `record`, but adds nothing to the cache, so a large scan does not evict hot records. */

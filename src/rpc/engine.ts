@@ -10,6 +10,7 @@ import type { ClosedClients } from './connection-limits.ts'
 import type { HttpHandler } from './http-exchange.ts'
 import type { MessageParts } from './message-parts.ts'
 import type { RequestStream } from './request-stream.ts'
+import type { LongResponse, ResponsePool } from './response-pool.ts'
 import type { StatusError } from './status.ts'
 
 /** The context of one call, for every kind of method. */
@@ -26,6 +27,11 @@ export interface CallContext {
   readonly cancelled: boolean
   /** Runs once when the client leaves or its deadline passes; immediately if that has happened. */
   onCancel(listener: () => void): void
+  /**
+   * Claims memory for the response of a unary read that takes many turns; undefined for other calls.
+   * Throws a StatusError if too many reads wait. Do not call it after a cancellation.
+   */
+  longResponse?(): LongResponse | undefined
 }
 
 /** The sending half of a streaming call. */
@@ -187,6 +193,8 @@ export interface EngineOptions {
   readonly maxHeaderPairs?: number
   /** Maximum bytes of large responses that one connection has not read yet; further calls wait. */
   readonly maxUnreadBytes?: number
+  /** Limits the large responses of all connections together. */
+  readonly responsePool?: ResponsePool
   /** Maximum bytes of incomplete or undelivered requests per connection. Native engine only. */
   readonly maxHeldBytes?: number
   /** A connection that is idle for this long is pinged. */

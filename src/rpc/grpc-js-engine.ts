@@ -13,6 +13,7 @@ import {
   type handleUnaryCall,
 } from '@grpc/grpc-js'
 import {
+  constants,
   Http2ServerRequest,
   Http2ServerResponse,
   type IncomingHttpHeaders,
@@ -39,6 +40,7 @@ import {
 } from './grpc-js-call.ts'
 import type { HttpHandler } from './http-exchange.ts'
 import { httpListener, type NodeListener } from './http-listener.ts'
+import { ResponsePool } from './response-pool.ts'
 import { STATUS } from './status.ts'
 import { servicesOf, unknownMethod } from './unknown-method.ts'
 
@@ -60,6 +62,10 @@ interface ServerInternals {
   _verifyContentType(stream: ServerHttp2Stream, headers: IncomingHttpHeaders): boolean
 }
 
+interface CallInternals {
+  readonly call: { readonly stream: ServerHttp2Stream }
+}
+
 export class GrpcJsEngine implements Engine {
   readonly #options: EngineOptions
   readonly #services: ReadonlySet<string>
@@ -72,7 +78,10 @@ export class GrpcJsEngine implements Engine {
   constructor(methods: readonly Method[], options: EngineOptions) {
     this.#options = options
     const { maxUnreadBytes = ENGINE_DEFAULTS.maxUnreadBytes } = options
-    this.#responseBudgets = new ResponseBudgets(maxUnreadBytes)
+    this.#responseBudgets = new ResponseBudgets(
+      maxUnreadBytes,
+      options.responsePool ?? ResponsePool.unlimited(options.logger),
+    )
     const paths = methods.map(({ path }) => path)
     this.#services = new Set([...servicesOf(paths), ...(options.services ?? [])])
     const server = new Server(serverOptions(options))
@@ -163,19 +172,32 @@ export class GrpcJsEngine implements Engine {
           fail(thrown)
         }
       }
-      const read = { onAdmitted: () => handle(method.codec.decode(call.request)) }
+      const read = {
+        onAdmitted: () => handle(method.codec.decode(call.request)),
+        // Clients repeat a refused call, so a write gets another code.
+        dropResponse: () => {
+          const code = isRetryable
+            ? constants.NGHTTP2_REFUSED_STREAM
+            : constants.NGHTTP2_INTERNAL_ERROR
+          ;(call as unknown as CallInternals).call.stream.close(code)
+        },
+      }
       let peer = ''
-      const enter = (bytes?: number): boolean => {
+      const join = (): string => {
+        if (peer !== '') return peer
         peer = call.getPeer()
         // Also emitted after a normal end, once the client has read everything.
         call.once('cancelled', () => this.#responseBudgets.leave(peer, read))
-        return this.#responseBudgets.enter(peer, read, bytes)
+        return peer
       }
+      const enter = (bytes?: number): boolean => this.#responseBudgets.enter(join(), read, bytes)
       let isRetryable = false
       let isWaitingWrite = false
       try {
         const request = state.decode(call.request)
         isRetryable = isRead(method, request)
+        if (isRetryable)
+          context.longResponse = () => this.#responseBudgets.longResponse(join(), read)
         isWaitingWrite = isLargeWrite(method, request)
         if (!isWaitingWrite || enter()) handle(request)
       } catch (thrown) {

@@ -6,18 +6,25 @@
 
 import type { Identity } from '../auth/identity.ts'
 import type { CallContext } from '../rpc/engine.ts'
+import type { LongResponse } from '../rpc/response-pool.ts'
+import { STATUS, StatusError } from '../rpc/status.ts'
 
-export interface Caller {
+export interface Caller extends Partial<Pick<CallContext, 'peerAddress' | 'longResponse'>> {
   readonly identity: Identity
   /** Whether the caller has stopped waiting for the response. */
   readonly cancelled: boolean
+}
+
+/** Ends work that nobody waits for. */
+export function checkNotCancelled({ cancelled }: Caller): void {
+  if (cancelled) throw new StatusError(STATUS.CANCELLED, 'context canceled')
 }
 
 /** The server itself, which never cancels. */
 export const SERVER: Caller = { identity: { type: 'server' }, cancelled: false }
 
 /** A client's call: its transport context and the client's identity. */
-export interface ClientCall extends Caller, CallContext {}
+export type ClientCall = Caller & CallContext
 
 export class IdentifiedCall implements ClientCall {
   readonly #context: CallContext
@@ -47,6 +54,10 @@ export class IdentifiedCall implements ClientCall {
 
   onCancel(listener: () => void): void {
     this.#context.onCancel(listener)
+  }
+
+  longResponse(): LongResponse | undefined {
+    return this.#context.longResponse?.()
   }
 }
 

@@ -11,6 +11,7 @@
 import type { MemberOptions } from '../config/server-options.ts'
 import type { Commit } from '../mvcc/store.ts'
 import { WatchHub } from '../mvcc/watch-hub.ts'
+import { watchLimitsWithin } from '../mvcc/watch-limits.ts'
 import type { StateStore } from '../storage/ports.ts'
 import { Applier } from './apply/applier.ts'
 import type { Bootstrapped, OpenedStorage } from './bootstrap/bootstrap.ts'
@@ -109,7 +110,9 @@ function buildCore({ storage, member, options, onCommit }: PartsInput): Core {
     revision: () => store.currentRevision,
     reads: () => operations.range,
   })
-  const watchHub = new WatchHub(store, options.watchLimits)
+  const { memory, watchLimits = watchLimitsWithin(memory.watchBytes) } = options
+  store.resizeCache(memory.recordCacheBytes)
+  const watchHub = new WatchHub(store, watchLimits)
   const schemas = new SchemaTable(store)
   const publish = (commit: Commit): void => {
     operations.onCommit(commit)
@@ -235,6 +238,7 @@ function buildBackground(core: Core, { member, options, jobs }: PartsInput): Bac
     measureReceivedSync: measureSeconds(clock, metrics.disk.receivedSync),
     callTimeoutMs: REQUEST_BASE_TIMEOUT_MS + options.electionTimeoutMs,
     appliedBytes: () => upkeep.snapshotter.appliedBytes,
+    heldLogBytes: options.memory.heldLogBytes,
     pauseBackground: () => upkeep.pause(),
     sweepUntil: (isReached) => upkeep.sweeper.until(isReached),
     onRemoved: () => removal.note(),

@@ -10,6 +10,10 @@ import { Datacenters } from '../../src/discovery/datacenters.ts'
 import { DnsCounts } from '../../src/discovery/dns/dns-counts.ts'
 import { ProcessMetrics } from '../../src/server/monitoring/process-metrics.ts'
 import { PeerMetrics } from '../../src/server/monitoring/peer-metrics.ts'
+import { memoryBudgetOf } from '../../src/config/memory-budget.ts'
+import { ResponsePool } from '../../src/rpc/response-pool.ts'
+import { registerLoadGauges } from '../../src/server/monitoring/load-metrics.ts'
+import { recordingLogger } from '../server/support/doubles.ts'
 import { newMemoryServer } from '../support/memory-server.ts'
 import { codeWords, readPage } from './pages.ts'
 
@@ -25,6 +29,12 @@ new PeerMetrics('8e9e05c52164694d').register(registry)
 new Datacenters(view.applier.store, view.wallMs).register(registry)
 view.metrics.process = new ProcessMetrics(registry)
 registerRestorable(registry, () => true)
+registerLoadGauges(
+  registry,
+  memoryBudgetOf(0),
+  ResponsePool.unlimited(recordingLogger()),
+  view.reads,
+)
 new DnsCounts().register(registry)
 const log = { safeUntilMs: 0, revision: 0, holes: 0, problems: [], unsaved: undefined }
 const backup = () => ({ everyMs: 0, snapshot: undefined, failures: 0, log })

@@ -8,8 +8,8 @@ import { codeWords, pageNames, readPage, ROOT } from './pages.ts'
 const COLUMNS = 100
 /** The changelog may name files that no longer exist. */
 const CHANGELOG = 'CHANGELOG.md'
-/** This page is one wide reference table, meant for a browser. */
-const LIMITS = 'docs/limits.md'
+/** These pages have wide reference tables, meant for a browser. */
+const WIDE_PAGES = ['docs/limits.md', 'docs/resources.md']
 /** A path from the project root, such as `src/raft` or `test/docs/pages.ts`. */
 const PATH =
   /(?<![\w./~-])(?:src|test|docs|scripts|bench|proto|examples|deploy)\/[\w./-]*\w(?![\w*<{$…])/g
@@ -67,7 +67,7 @@ describe.each(pageNames())('%s', (page) => {
     expect(missing, `fix these names in ${page}: they do not exist`).toEqual([])
   })
 
-  test.skipIf(page === LIMITS)(`has no table wider than ${COLUMNS} columns`, () => {
+  test.skipIf(WIDE_PAGES.includes(page))(`has no table wider than ${COLUMNS} columns`, () => {
     const rows = readPage(page).split('\n')
     const wide = rows.filter((line) => line.startsWith('|') && [...line].length > COLUMNS)
     expect(wide.slice(0, 3), `shorten the rows of ${page}, or make the table a list`).toEqual([])

@@ -3,7 +3,8 @@
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import { expect, test } from 'vitest'
 import { KVService, type RangeResponseInput } from '../../src/codec/etcdserverpb.ts'
-import { defineRead } from '../../src/rpc/engine.ts'
+import { defineRead, type CallContext } from '../../src/rpc/engine.ts'
+import { ResponsePool, STALL_MS } from '../../src/rpc/response-pool.ts'
 import type {
   HttpBody,
   HttpHandler,
@@ -18,7 +19,7 @@ import { EngineHarness } from '../rpc/engine-harness.ts'
 import { data, frame, headers, RawClient, settings, uint32 } from '../rpc/native/raw-client.ts'
 import { deferred } from '../support/deferred.ts'
 import { until } from '../support/until.ts'
-import { recordingLogger } from '../server/support/doubles.ts'
+import { ManualClock, recordingLogger } from '../server/support/doubles.ts'
 
 const REQUEST: HttpRequest = {
   method: 'POST',
@@ -39,6 +40,7 @@ class SlowResponse implements HttpResponse {
   isGone = false
   hasStarted = false
   hasEnded = false
+  isCut = false
   #onDrain: () => void = () => undefined
   readonly #onGone: (() => void)[] = []
   onGone(listener: () => void): void {
@@ -56,7 +58,9 @@ class SlowResponse implements HttpResponse {
   end(): void {
     this.hasEnded = true
   }
-  cut(): void {}
+  cut(): void {
+    this.isCut = true
+  }
   goAway(): void {
     this.isGone = true
     for (const listener of this.#onGone) listener()
@@ -171,4 +175,28 @@ test('small responses are deferred when an HTTP/2 client leaves very many unread
   }
   expect(answered).toBe(count)
   await harness.stop()
+})
+
+test('a stalled client is cut off when another one needs the memory', async () => {
+  const clock = new ManualClock()
+  const limits = { responseBytes: 2 ** 20, longestResponseBytes: Infinity, waitingReads: 9 }
+  const logger = recordingLogger()
+  const responsePool = new ResponsePool(limits, clock, logger)
+  const { path, codec } = KVService.range
+  const longRead = defineRead(path, codec, async (_request, context: CallContext) => {
+    const response = context.longResponse?.()
+    await response?.grow(0)
+    response?.finish()
+    return LARGE
+  })
+  const gateway = new JsonGateway([longRead], { logger, maxReceiveBytes: 1000, responsePool })
+  const stalled = ask(gateway)
+  await until('the first response starts', () => stalled.hasStarted)
+  const other = ask(gateway, { peerAddress: '10.0.0.2:1234' })
+  await nextTurn()
+  expect([stalled.isCut, other.hasStarted]).toEqual([false, false])
+  clock.advance(STALL_MS)
+  await until('the second response starts', () => other.hasStarted)
+  other.takeAll()
+  expect([stalled.isCut, responsePool.usedBytes]).toEqual([true, 0])
 })

@@ -3,7 +3,7 @@ import { HeapGrowth } from '../../src/main/heap-headroom.ts'
 
 /** Returns the growth in percent after each full GC. Zero leaves it to V8. */
 function percents(heapMib: number, gcSeconds: readonly number[]): number[] {
-  const growth = new HeapGrowth()
+  const growth = new HeapGrowth(96 * 2 ** 20)
   return gcSeconds.map((second) => growth.onFullGc(heapMib * 2 ** 20, second * 1000))
 }
 

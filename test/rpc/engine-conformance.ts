@@ -2,7 +2,7 @@
 
 import { compressionAlgorithms, Metadata } from '@grpc/grpc-js'
 import { once } from 'node:events'
-import type { ClientHttp2Stream } from 'node:http2'
+import { constants, type ClientHttp2Stream } from 'node:http2'
 import type { Socket } from 'node:net'
 import { afterAll, afterEach, describe, expect, test } from 'vitest'
 import { Pending } from '../../src/base/pending.ts'
@@ -16,13 +16,16 @@ import {
   type Method,
   type ResponseStream,
 } from '../../src/rpc/engine.ts'
+import { ResponsePool, STALL_MS } from '../../src/rpc/response-pool.ts'
 import { STATUS, StatusError } from '../../src/rpc/status.ts'
+import { ManualClock } from '../server/support/doubles.ts'
 import { CertificateFolder } from '../support/certificates.ts'
 import { deferred } from '../support/deferred.ts'
 import { until } from '../support/until.ts'
 import {
   collect,
   EngineHarness,
+  recordingLogger,
   TEXT_CODEC,
   type EngineFactory,
   type Status,
@@ -522,7 +525,7 @@ export function engineConformance(
       const ADMITTED = 16
 
       /** Requests `COUNT` large responses, and reads nothing. */
-      async function askAndWait(): Promise<{
+      async function askAndWait(options: Partial<EngineOptions> = {}): Promise<{
         readonly ask: (text: string, path?: string) => ClientHttp2Stream
         readonly streams: readonly ClientHttp2Stream[]
         readonly answered: (path?: string) => number
@@ -540,7 +543,10 @@ export function engineConformance(
           (text) => text !== 'w',
         )
         const { client, finished } = bind(
-          await serve([read, write, unary((text) => text)], { maxUnreadBytes: ADMITTED * LENGTH }),
+          await serve([read, write, unary((text) => text)], {
+            maxUnreadBytes: ADMITTED * LENGTH,
+            ...options,
+          }),
         )
         const session = harness!.session()
         const ask = (text: string, path = PATH): ClientHttp2Stream => {
@@ -576,6 +582,28 @@ export function engineConformance(
         const lengths = await Promise.all(streams.map(lengthOf))
         expect(lengths).toEqual(Array.from({ length: COUNT }, () => 5 + LENGTH))
         streams[0]?.session?.destroy()
+      })
+
+      test('a stalled client loses its responses if another one needs the memory', async () => {
+        const clock = new ManualClock()
+        const limits = {
+          responseBytes: ADMITTED * LENGTH,
+          longestResponseBytes: 0,
+          waitingReads: 9,
+        }
+        const responsePool = new ResponsePool(limits, clock, recordingLogger([]))
+        const { streams } = await askAndWait({ responsePool })
+        const [first] = streams.map((stream) => stream.on('error', () => undefined))
+        const session = first?.session
+        expect(responsePool.usedBytes).toBe(ADMITTED * LENGTH)
+        responsePool.start({ mayStartBeside: () => true, dropUnread: () => undefined }, () => {})
+        clock.advance(STALL_MS)
+        await until(
+          'the stream is reset',
+          () => first?.rstCode === constants.NGHTTP2_REFUSED_STREAM,
+        )
+        session?.destroy()
+        await until('the memory is free', () => responsePool.usedBytes === 0)
       })
 
       test('release their budget when the client cancels them', async () => {

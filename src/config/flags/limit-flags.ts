@@ -2,6 +2,7 @@
 
 import type { EngineName } from '../../rpc/engines.ts'
 import { uint32, wholeNumber } from '../flag-values.ts'
+import { parseMemoryBudget } from '../memory-budget.ts'
 import { BOOLEAN, DURATION, type Flag, choice } from './flag.ts'
 
 export const LIMIT_FLAGS = {
@@ -11,6 +12,13 @@ export const LIMIT_FLAGS = {
     description:
       'store size at which writes are refused; 0 means 2 GiB, and a negative number means no limit',
     parse: wholeNumber(-Number.MAX_SAFE_INTEGER, undefined, 'bytes'),
+  },
+  'memory-budget': {
+    placeholder: 'size',
+    default: '0',
+    description:
+      "memory that sizes caches and queues, such as 512MiB; 0 means the container's limit, or else the machine's memory",
+    parse: parseMemoryBudget,
   },
   'max-request-bytes': {
     placeholder: 'bytes',

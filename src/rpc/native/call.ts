@@ -15,10 +15,12 @@ import {
   type ResponseStream,
 } from '../engine.ts'
 import type { EncodedMessage } from '../message-parts.ts'
+import type { LongResponse } from '../response-pool.ts'
 import { STATUS, StatusError } from '../status.ts'
 import { BidiRequests, type BidiHost } from '../bidi-requests.ts'
 import type { Decompressor } from './compression.ts'
 import { NO_SLOT, type DeadlineWheel, type Timed } from './deadline-wheel.ts'
+import { ERROR } from './protocol.ts'
 import type { RequestBuffers } from './request-buffers.ts'
 import { NO_TIMEOUT, type RequestHead } from './request-head.ts'
 import { RequestMessages, type MessageSink } from './request-messages.ts'
@@ -115,6 +117,12 @@ export class Call
 
   onCancel(listener: () => void): void {
     this.#state.onCancel(listener)
+  }
+
+  longResponse(): LongResponse | undefined {
+    if (this.#request === undefined) return undefined
+    this.#stream.budgetHolder = this
+    return this.#host.responseBudget.longResponse(this)
   }
 
   // ResponseStream
@@ -315,6 +323,11 @@ export class Call
 
   onAdmitted(): void {
     if (this.#request !== undefined) this.#handleOne(this.#request, true)
+  }
+
+  /** Clients repeat a refused call, so a write gets another code. */
+  dropResponse(): void {
+    this.#stream.reset(this.#isLargeWrite ? ERROR.INTERNAL_ERROR : ERROR.REFUSED_STREAM)
   }
 
   #onSettled(): void {

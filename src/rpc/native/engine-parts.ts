@@ -1,6 +1,7 @@
 /** The state shared by all connections of a native engine. */
 
 import type { ENGINE_DEFAULTS, EngineOptions } from '../engine.ts'
+import type { ResponsePool } from '../response-pool.ts'
 import type { AdmissionRules } from './admission-rules.ts'
 import type { Decompressor } from './compression.ts'
 import type { DeadlineWheel } from './deadline-wheel.ts'
@@ -17,6 +18,7 @@ export interface EngineParts {
   readonly admission: AdmissionRules
   readonly deadlines: DeadlineWheel
   readonly flushes: FlushQueue
+  readonly responsePool: ResponsePool
   readonly sendTurns: SendTurns
   readonly staticFields: readonly HeaderField[]
   readonly huffman: HuffmanDecoder

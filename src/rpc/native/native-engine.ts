@@ -6,6 +6,7 @@
 import type { Duplex } from 'node:stream'
 import { ENGINE_DEFAULTS, type Engine, type EngineOptions, type Method } from '../engine.ts'
 import type { HttpHandler } from '../http-exchange.ts'
+import { ResponsePool } from '../response-pool.ts'
 import { AdmissionRules } from './admission-rules.ts'
 import { Decompressor } from './compression.ts'
 import { Http2Connection } from './connection.ts'
@@ -37,6 +38,7 @@ export class NativeEngine implements Engine {
       admission: new AdmissionRules(methods, options.services ?? []),
       deadlines: new DeadlineWheel(loopTimer()),
       flushes: new FlushQueue(),
+      responsePool: options.responsePool ?? ResponsePool.unlimited(options.logger),
       sendTurns: new SendTurns(),
       staticFields: staticTable(),
       huffman: new HuffmanDecoder(),

@@ -107,7 +107,8 @@ export class Session implements FrameListener, Http2StreamHost, CallHost, Contro
 
   /** Created lazily, because most connections never need it. */
   get responseBudget(): ResponseBudget {
-    this.#responseBudget ??= new ResponseBudget(this.#parts.limits.maxUnreadBytes)
+    const { limits, responsePool } = this.#parts
+    this.#responseBudget ??= new ResponseBudget(limits.maxUnreadBytes, responsePool)
     return this.#responseBudget
   }
 

@@ -57,6 +57,7 @@ export class RangeExecution {
   /** The values of `#chosen`, when sorting by value. */
   #sortValues: Uint8Array[] = []
   #isChosen = false
+  #fetchedBytes = 0
 
   /** `revision` must be resolved (> 0) and readable. */
   constructor(store: Store, request: RangeRequest, revision: number) {
@@ -89,6 +90,11 @@ export class RangeExecution {
       if (this.#chosen.length > maxKeys) return false
     }
     return this.#fetch(maxKeys, isOver)
+  }
+
+  /** The size of all records in the result so far, including those that were taken. */
+  get fetchedBytes(): number {
+    return this.#fetchedBytes
   }
 
   /** Returns the records fetched so far, and removes them from the result. */
@@ -162,7 +168,9 @@ export class RangeExecution {
       assert(version !== undefined, 'a chosen version is missing')
       const record = this.#store.record(version.modRevision)
       bytes += record.length
-      this.#kvs.push(this.#request.keysOnly ? withoutValue(record) : record)
+      const kv = this.#request.keysOnly ? withoutValue(record) : record
+      this.#fetchedBytes += kv.length
+      this.#kvs.push(kv)
     }
     return this.#fetched === this.#chosen.length
   }

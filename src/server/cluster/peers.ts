@@ -48,6 +48,7 @@ export interface PeersPorts {
   readonly measureReceivedSync: Measure
   readonly callTimeoutMs: number
   readonly appliedBytes: () => number
+  readonly heldLogBytes: number
   readonly pauseBackground: () => Promise<void>
   readonly sweepUntil: (isReached: () => boolean) => Promise<void>
   /** A peer reports that this member was removed. Its own log may never get that entry. */
@@ -99,6 +100,7 @@ export class Peers implements TransportEvents {
       measure: ports.measureSnapshot,
       term: () => raftNode.term,
       appliedBytes: ports.appliedBytes,
+      heldLogBytes: ports.heldLogBytes,
       sweepUntil: ports.sweepUntil,
       report: (to, ok) => raftNode.reportSnapshot(to, ok),
       hasReached: (id, index) => (raftNode.status().progress.get(id)?.match ?? index) >= index,

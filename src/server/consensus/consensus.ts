@@ -7,6 +7,7 @@
  */
 
 import type { Clock, Logger, Random } from '../../base/ports.ts'
+import type { MemoryBudget } from '../../config/memory-budget.ts'
 import type { RawNode } from '../../raft/raw-node.ts'
 import { NO_MEMBER, type MemberId } from '../../raft/types.ts'
 import type { RaftLogStore } from '../../storage/ports.ts'
@@ -43,6 +44,7 @@ export interface ConsensusOptions {
   /** How long a request may wait for its outcome. */
   readonly requestTimeoutMs: number
   readonly maxRequestBytes: number
+  readonly memory: MemoryBudget
   readonly clock: Clock
   readonly random: Random
   readonly logger: Logger
@@ -54,7 +56,7 @@ export class Consensus {
   readonly headers: ResponseHeaders
   readonly proposer: Proposer
   readonly readIndex: ReadIndex
-  readonly reads = new SlicedReads()
+  readonly reads: SlicedReads
   readonly #ports: ConsensusPorts
   readonly #timeoutCause: TimeoutCause
 
@@ -64,6 +66,7 @@ export class Consensus {
     const raftNode = new RaftNode(ports.raw, ports.log, { ...options, ...ports })
     this.#ports = ports
     this.raftNode = raftNode
+    this.reads = new SlicedReads(clock, options.memory.waitingReads)
     this.leadership = new Leadership(raftNode, clock, electionTimeoutMs, () => applier.appliedTerm)
     this.headers = new ResponseHeaders(clusterId, memberId, () => raftNode.term)
     const timeoutCause = new TimeoutCause({

@@ -7,10 +7,11 @@
  * long reads to end.
  */
 
-import { STATUS, StatusError } from '../../rpc/status.ts'
+import type { Clock } from '../../base/ports.ts'
 import { etcdError } from '../errors.ts'
 import { nextTurn } from '../turn.ts'
-import type { Caller } from '../caller.ts'
+import { checkNotCancelled, type Caller } from '../caller.ts'
+import { ReadQueue } from './read-queue.ts'
 
 /** Yields to the event loop. Throws if the caller has canceled or the server is stopping. */
 export type Yield = () => Promise<void>
@@ -22,6 +23,11 @@ export type Yield = () => Promise<void>
 export type WaitOutside = (wait: Promise<void>) => Promise<void>
 
 export class SlicedReads {
+  /** Reads of single keys that found no time in their turn. */
+  readonly gets: ReadQueue
+  /** The same for ranges, before their first slice. */
+  readonly lists: ReadQueue
+  readonly #slices: ReadQueue
   #insideCount = 0
   #isStopped = false
   #onIdle: (() => void)[] = []
@@ -30,9 +36,20 @@ export class SlicedReads {
   #paused: Promise<void> | undefined
   #endPause: () => void = () => undefined
 
+  constructor(clock: Clock, waitingMax?: number) {
+    this.gets = new ReadQueue(clock, waitingMax)
+    this.lists = new ReadQueue(clock, waitingMax)
+    this.#slices = new ReadQueue(clock)
+  }
+
   /** The number of long reads in progress. */
   get runningCount(): number {
     return this.#insideCount
+  }
+
+  /** The number of reads that have not started. */
+  get waitingCount(): number {
+    return this.gets.size + this.lists.size
   }
 
   /** Whether a synchronous read may start now. */
@@ -54,9 +71,9 @@ export class SlicedReads {
     let inside = true
     this.#insideCount++
     const yieldTurn = async (): Promise<void> => {
-      await nextTurn()
+      await this.#slices.wait(caller)
       if (this.#isStopped) throw etcdError('stopped')
-      if (caller.cancelled) throw new StatusError(STATUS.CANCELLED, 'context canceled')
+      checkNotCancelled(caller)
     }
     const waitOutside = async (wait: Promise<void>): Promise<void> => {
       const generation = this.#generation

@@ -33,6 +33,8 @@ export interface SnapshotSenderPorts {
   readonly term: () => number
   /** Bytes of all entries that this process has applied. */
   readonly appliedBytes: () => number
+  /** The most log that is kept for a receiver: the leader's memory matters more than one member. */
+  readonly heldLogBytes: number
   /** Reports the result to Raft. */
   readonly report: (to: MemberId, ok: boolean) => void
   /** Works on pending sweeps until `isReached` returns true or the sweeper is paused. */
@@ -43,8 +45,6 @@ export interface SnapshotSenderPorts {
 
 /** How long the log is kept while a receiver installs its snapshot. */
 const HOLD_AFTER_MS = 600_000
-/** The most log that is kept for a receiver: the leader's memory matters more than one member. */
-const HELD_BYTES_MAX = 512 * 1024 * 1024
 /** Delays reporting a failure, and so Raft's retry: the receiver may be busy with a snapshot. */
 const FAILURE_REPORT_DELAY_MS = 1000
 
@@ -169,7 +169,7 @@ export class SnapshotSender {
   }
 
   #isHeld({ bytes }: Hold): boolean {
-    return this.#ports.appliedBytes() - bytes <= HELD_BYTES_MAX
+    return this.#ports.appliedBytes() - bytes <= this.#ports.heldLogBytes
   }
 
   #outgoing(

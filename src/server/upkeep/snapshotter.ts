@@ -1,6 +1,6 @@
 /**
- * Takes a checkpoint every `--snapshot-count` entries or 64 MiB of entries, and compacts the log
- * before it, so that startup has a bounded log to read and replay.
+ * Takes a checkpoint every `--snapshot-count` entries, or sooner if they are large, and compacts the
+ * log before it, so that startup has a bounded log to read and replay.
  *
  * Invariant: the log is never compacted beyond the durable checkpoint.
  */
@@ -14,9 +14,6 @@ import { unmeasured, type Measure } from '../monitoring/measure.ts'
 import { StampSaver } from '../snapshot/saved-stamps.ts'
 import { Sweeper } from './sweeper.ts'
 
-/** The approximate limit on entries kept before a checkpoint, plus one checkpoint interval. */
-const CATCH_UP_BYTES = 64 * 1024 * 1024
-const CHECKPOINT_BYTES = 64 * 1024 * 1024
 /** Checkpoints closer together than this share a mark, so idle compactions add none. */
 const MARK_BYTES = 8 * 1024 * 1024
 
@@ -29,6 +26,8 @@ interface Mark {
 export interface SnapshotterOptions {
   /** Applied entries between two checkpoints. */
   readonly snapshotCount: number
+  /** Bytes of entries between two checkpoints. About as many are kept before one, at most. */
+  readonly checkpointBytes: number
   /** Entries kept before a checkpoint, so that a slow member can catch up from the log. */
   readonly catchUpEntries: number
   /** A member that is receiving a snapshot needs the entries after this index. */
@@ -127,7 +126,7 @@ export class Snapshotter {
   #isDue(): boolean {
     const entries = this.#applier.appliedIndex - this.#durableIndex
     const bytes = this.#appliedBytes - this.#durableBytes
-    return entries >= this.#options.snapshotCount || bytes >= CHECKPOINT_BYTES
+    return entries >= this.#options.snapshotCount || bytes >= this.#options.checkpointBytes
   }
 
   async #save(): Promise<void> {
@@ -155,9 +154,11 @@ export class Snapshotter {
     if (compactIndex > 0) await this.#compactLog(compactIndex)
   }
 
-  /** Returns the newest mark with CATCH_UP_BYTES of entries after it, or 0. Drops older marks. */
+  /** Returns the newest mark with `checkpointBytes` of entries after it, or 0. Drops older marks. */
   #indexBeforeCatchUpBytes({ bytes }: Mark): number {
-    const at = this.#marks.findLastIndex((mark) => bytes - mark.bytes >= CATCH_UP_BYTES)
+    const at = this.#marks.findLastIndex(
+      (mark) => bytes - mark.bytes >= this.#options.checkpointBytes,
+    )
     if (at > 0) this.#marks = this.#marks.slice(at)
     return at === -1 ? 0 : (this.#marks[0]?.index ?? 0)
   }

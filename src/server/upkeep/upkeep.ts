@@ -45,7 +45,7 @@ export class Upkeep {
       applier,
       state,
       compactLog,
-      { snapshotCount, catchUpEntries, heldIndex },
+      { snapshotCount, checkpointBytes: options.memory.checkpointBytes, catchUpEntries, heldIndex },
       logger,
       metrics.measureCheckpoint(clock),
       this.sweeper,

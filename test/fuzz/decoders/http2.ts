@@ -22,6 +22,7 @@ import { ConnectionError, ERROR, FLAG, FRAME, PREFACE } from '../../../src/rpc/n
 import { RequestHead } from '../../../src/rpc/native/request-head.ts'
 import { RequestMessages } from '../../../src/rpc/native/request-messages.ts'
 import { RequestBuffers } from '../../../src/rpc/native/request-buffers.ts'
+import { ResponsePool } from '../../../src/rpc/response-pool.ts'
 import { SendTurns } from '../../../src/rpc/native/send-turns.ts'
 import { SlabPool } from '../../../src/rpc/native/slab-pool.ts'
 import { CodecError } from '../../../src/codec/wire.ts'
@@ -345,18 +346,20 @@ function converse(chunks: readonly Buffer[]): { socket: FakeSocket; isEnded: boo
   const fault = (text: string, fields?: { error?: unknown }): never => {
     throw new Finding(`${text}: ${String(fields?.error)}`)
   }
+  const logger = { debug: ignore, info: ignore, warn: ignore, error: fault }
   const flushes = new FlushQueue()
   const connection = new Http2Connection(
     socket,
     {
       options: {
-        logger: { debug: ignore, info: ignore, warn: ignore, error: fault },
+        logger,
         maxReceiveBytes: MESSAGE_BYTES_MAX,
       },
       limits: ENGINE_DEFAULTS,
       admission: new AdmissionRules(METHODS, ['f.Known']),
       deadlines: new DeadlineWheel({ nowMs: clock, schedule: ignore }),
       flushes,
+      responsePool: ResponsePool.unlimited(logger),
       sendTurns: new SendTurns(),
       staticFields: STATIC_FIELDS,
       huffman: HUFFMAN,

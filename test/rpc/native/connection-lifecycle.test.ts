@@ -12,6 +12,7 @@ import { staticTable } from '../../../src/rpc/native/header-table.ts'
 import { HuffmanDecoder } from '../../../src/rpc/native/huffman.ts'
 import { ERROR, FLAG, FRAME, PREFACE } from '../../../src/rpc/native/protocol.ts'
 import { RequestBuffers } from '../../../src/rpc/native/request-buffers.ts'
+import { ResponsePool } from '../../../src/rpc/response-pool.ts'
 import { SendTurns } from '../../../src/rpc/native/send-turns.ts'
 import { SlabPool } from '../../../src/rpc/native/slab-pool.ts'
 import { recordingLogger, TEXT_CODEC } from '../engine-harness.ts'
@@ -69,6 +70,7 @@ function connect(nowMs = (): number => 0): {
       admission: new AdmissionRules([defineUnary(UNARY, TEXT_CODEC, (text) => text)], []),
       deadlines,
       flushes: new FlushQueue(),
+      responsePool: ResponsePool.unlimited(recordingLogger([])),
       sendTurns: new SendTurns(),
       staticFields: staticTable(),
       huffman: new HuffmanDecoder(),

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest'
 import { SlicedReads, type Yield } from '../../../src/server/consensus/sliced-reads.ts'
-import { isSettled, turns } from '../support/doubles.ts'
+import { ManualClock, isSettled, turns } from '../support/doubles.ts'
 import { SERVER } from '../../../src/server/caller.ts'
 
 /** A read that takes as many slices as it is given turns. */
@@ -9,7 +9,7 @@ async function endless(yieldTurn: Yield): Promise<never> {
 }
 
 test('a read continues while its caller waits', async () => {
-  const reads = new SlicedReads()
+  const reads = new SlicedReads(new ManualClock())
   const result = reads.run(SERVER, async (yieldTurn) => {
     for (let i = 0; i < 3; i++) await yieldTurn()
     return 'done'
@@ -19,14 +19,14 @@ test('a read continues while its caller waits', async () => {
 
 test('a read ends at its next slice after its caller cancels', async () => {
   const reader = { ...SERVER, cancelled: false }
-  const read = new SlicedReads().run(reader, endless)
+  const read = new SlicedReads(new ManualClock()).run(reader, endless)
   expect(await isSettled(read)).toBe(false)
   reader.cancelled = true
   await expect(read).rejects.toThrow('context canceled')
 })
 
 test('stop ends running reads, waits for the last one, and rejects new ones', async () => {
-  const reads = new SlicedReads()
+  const reads = new SlicedReads(new ManualClock())
   let hasEnded = false
   const slow = reads.run(SERVER, async (yieldTurn) => {
     try {
@@ -45,12 +45,12 @@ test('stop ends running reads, waits for the last one, and rejects new ones', as
 })
 
 test('stop resolves at once if no read is running', async () => {
-  await new SlicedReads().stop()
+  await new SlicedReads(new ManualClock()).stop()
 })
 
 describe('a pause', () => {
   test('waits for running reads, and blocks new ones', async () => {
-    const reads = new SlicedReads()
+    const reads = new SlicedReads(new ManualClock())
     let finish: () => void = () => undefined
     const first = reads.run(SERVER, () => new Promise<void>((resolve) => (finish = resolve)))
     const paused = reads.pause()
@@ -68,7 +68,7 @@ describe('a pause', () => {
   })
 
   test('fails a read that is waiting for its client, without waiting for it', async () => {
-    const reads = new SlicedReads()
+    const reads = new SlicedReads(new ManualClock())
     let arrive: () => void = () => undefined
     const outside = new Promise<void>((resolve) => (arrive = resolve))
     const read = reads.run(SERVER, async (_giveWay, waitOutside) => waitOutside(outside))
@@ -81,7 +81,7 @@ describe('a pause', () => {
   })
 
   test('does not fail a read that resumed before the pause', async () => {
-    const reads = new SlicedReads()
+    const reads = new SlicedReads(new ManualClock())
     let finish: () => void = () => undefined
     const read = reads.run(SERVER, async (_giveWay, waitOutside) => {
       await waitOutside(Promise.resolve())

@@ -16,7 +16,7 @@ import { unmeasured } from '../../../src/server/monitoring/measure.ts'
 import { Sweeper } from '../../../src/server/upkeep/sweeper.ts'
 import { ViewEndedError } from '../../../src/storage/transfer-errors.ts'
 import { changeEntry, requestEntry } from '../support/arbitrary-entries.ts'
-import { recordingLogger } from '../support/doubles.ts'
+import { ManualClock, recordingLogger } from '../support/doubles.ts'
 import { CLUSTER_ID, Member, MEMBER_ID } from '../support/member.ts'
 import { deleteRequest, k, putRequest } from '../support/requests.ts'
 
@@ -131,7 +131,7 @@ test('Snapshot waits for running sweeps, which a checkpoint would otherwise writ
   const parts: Partial<MaintenanceParts> = {
     applier,
     state,
-    reads: new SlicedReads(),
+    reads: new SlicedReads(new ManualClock()),
     logger: recordingLogger(),
     measureSnapshot: unmeasured,
     sweepsFinished: () => new Sweeper(applier, state).finished(),

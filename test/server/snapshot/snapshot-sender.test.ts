@@ -56,6 +56,7 @@ async function sending(meanwhile: () => void = () => undefined): Promise<Sending
     },
   }
   const sender = new SnapshotSender({
+    heldLogBytes: 512 * 2 ** 20,
     memberId: 'a',
     applier,
     state: state as StateStore,

@@ -3,5 +3,11 @@
 import type { SnapshotterOptions } from '../../../src/server/upkeep/snapshotter.ts'
 
 export function snapshotterOptions(fields: Partial<SnapshotterOptions> = {}): SnapshotterOptions {
-  return { snapshotCount: 1_000_000, catchUpEntries: 5000, heldIndex: () => Infinity, ...fields }
+  return {
+    snapshotCount: 1_000_000,
+    checkpointBytes: 64 * 2 ** 20,
+    catchUpEntries: 5000,
+    heldIndex: () => Infinity,
+    ...fields,
+  }
 }

@@ -5,6 +5,7 @@ import type { Clock } from '../../../base/ports.ts'
 import type { Store } from '../../../mvcc/store.ts'
 import type { ResponseStream } from '../../../rpc/engine.ts'
 import type { MessageParts } from '../../../rpc/message-parts.ts'
+import type { LongResponse } from '../../../rpc/response-pool.ts'
 import { StatusError } from '../../../rpc/status.ts'
 import {
   AlarmType,
@@ -32,12 +33,13 @@ import {
   type Headed,
 } from '../../consensus/proposed-response.ts'
 import { type ProposedRequest, type Proposer } from '../../consensus/proposer.ts'
-import { RangeExecution, type IsOver } from '../../apply/range.ts'
+import { RangeExecution, type IsOver, type RangeResult } from '../../apply/range.ts'
 import { RangeEncoder, type EncodableRange } from './range-encoding.ts'
 import type { Encodable } from './record-parts.ts'
 import { encodeDeferred } from './deferred-response.ts'
 import { hasLargeCompare, precomputeCompares } from './large-compares.ts'
 import { checkStreamable, streamRange } from './range-stream.ts'
+import type { ReadQueue } from '../../consensus/read-queue.ts'
 import type { ReadIndex } from '../../consensus/read-index.ts'
 import {
   checkDeleteRangeRequest,
@@ -54,10 +56,11 @@ import {
   isReadOnly,
   isSerializable,
   prepareReadTxn,
+  readsFewKeys,
   readTxnResponse,
   type Steppable,
 } from './read-txn.ts'
-import type { Caller, ClientCall } from '../../caller.ts'
+import { checkNotCancelled, type Caller, type ClientCall } from '../../caller.ts'
 import { copyingRequest, returningRecords } from '../../../rpc/engine.ts'
 import { txnReturnsRecords, wantsPrevKv } from './record-writes.ts'
 import { read, type Rpc as RpcMethod, serverStream, type ServiceMethod, unary } from '../rpc.ts'
@@ -154,35 +157,87 @@ export class KvService {
     caller: Caller,
     waitedMs: number,
   ): EncodableRange | Promise<EncodableRange> {
-    const { reads, access, clock, store, headers, operations, onRange } = this.#parts
+    const queue = this.#queueOf(request)
+    if (queue.hasTime) return this.#beginRange(request, caller, waitedMs)
+    return queue.wait(caller).then(() => this.#beginRange(request, caller, waitedMs))
+  }
+
+  #queueOf({ rangeEnd }: RangeRequest): ReadQueue {
+    const { gets, lists } = this.#parts.reads
+    return rangeEnd.length === 0 ? gets : lists
+  }
+
+  #beginRange(
+    request: RangeRequest,
+    caller: Caller,
+    waitedMs: number,
+  ): EncodableRange | Promise<EncodableRange> {
+    const { reads, access, clock, store, headers, onRange } = this.#parts
     if (!reads.isOpen) {
       return reads.admission().then(() => this.#readRange(request, caller, waitedMs))
     }
+    checkNotCancelled(caller)
     this.#checkNotCorrupt()
     access.check({ case: 'range', value: request }, caller)
     const startMs = clock.nowMs()
     const checked = store.checkRevision(request.revision)
     if (!checked.ok) throw etcdError(checked.error)
     const header = headers.at(store.currentRevision)
-    operations.range++
     const execution = new RangeExecution(store, request, checked.revision)
     // Most ranges finish within one slice, and need neither a pin nor another turn.
-    if (execution.step(SLICE_KEYS)) {
-      const result = execution.result()
-      onRange(request, result, waitedMs, clock.nowMs() - startMs)
+    const result = execution.step(SLICE_KEYS) ? execution.result() : undefined
+    const workMs = clock.nowMs() - startMs
+    this.#queueOf(request).charge(workMs)
+    if (result !== undefined) {
+      this.#parts.operations.range++
+      onRange(request, result, waitedMs, workMs)
       return { header, ...result }
     }
-    return this.#readPinned(checked.revision, caller, async (yieldTurn) => {
-      const encoder = new RangeEncoder(header)
-      do {
-        encoder.add(execution.takeRecords())
-        await yieldTurn()
-      } while (!execution.step(SLICE_KEYS, this.#newSlice()))
-      const result = execution.result()
-      const response = encoder.finish(result)
-      onRange(request, result, waitedMs, clock.nowMs() - startMs)
-      return response
-    })
+    const response = caller.longResponse?.()
+    if (response?.isRunning === false)
+      return this.#restartRange(request, caller, waitedMs, response)
+    this.#parts.operations.range++
+    const onRead = (read: RangeResult): void =>
+      onRange(request, read, waitedMs, clock.nowMs() - startMs)
+    return this.#finishRange(execution, new RangeEncoder(header), caller, response, onRead)
+  }
+
+  /** Starts over when there is room, so that a waiting read holds neither records nor history. */
+  async #restartRange(
+    request: RangeRequest,
+    caller: Caller,
+    waitedMs: number,
+    response: LongResponse,
+  ): Promise<EncodableRange> {
+    try {
+      await response.grow(0)
+      return await this.#readRange(request, caller, waitedMs)
+    } finally {
+      response.finish()
+    }
+  }
+
+  async #finishRange(
+    execution: RangeExecution,
+    encoder: RangeEncoder,
+    caller: Caller,
+    response: LongResponse | undefined,
+    onRead: (result: RangeResult) => void,
+  ): Promise<EncodableRange> {
+    try {
+      return await this.#readPinned(execution.revision, caller, async (yieldTurn) => {
+        do {
+          encoder.add(execution.takeRecords())
+          await response?.grow(execution.fetchedBytes)
+          await yieldTurn()
+        } while (!execution.step(SLICE_KEYS, this.#newSlice()))
+        const result = execution.result()
+        onRead(result)
+        return encoder.finish(result)
+      })
+    } finally {
+      response?.finish()
+    }
   }
 
   /** Never rejects: errors end the stream instead. */
@@ -262,15 +317,42 @@ export class KvService {
   }
 
   async #readTxn(request: TxnRequest, caller: Caller): Promise<TxnResponseInput> {
-    const { access, headers, store } = this.#parts
     await this.#awaitReadable(isSerializable(request))
+    checkNotCancelled(caller)
+    const response = readsFewKeys(request) ? undefined : caller.longResponse?.()
+    try {
+      await response?.grow(0)
+      await this.#awaitReadable(true)
+      return await this.#runReadTxn(request, caller, response)
+    } finally {
+      response?.finish()
+    }
+  }
+
+  #runReadTxn(
+    request: TxnRequest,
+    caller: Caller,
+    response: LongResponse | undefined,
+  ): Promise<TxnResponseInput> {
+    const { access, headers, store } = this.#parts
     access.check({ case: 'txn', value: request }, caller)
     const header = headers.at(store.currentRevision)
     return this.#readPinned(store.compactedRevision, caller, async (yieldTurn) => {
-      const run = (execution: Steppable): Promise<void> => runToEnd(execution, yieldTurn)
-      const prepared = await prepareReadTxn(store, request, run)
+      const prepared = await prepareReadTxn(store, request, (one) => runToEnd(one, yieldTurn))
       if (!prepared.ok) throw etcdError(prepared.error)
-      for (const execution of prepared.txn.executions) await run(execution)
+      let bytes = 0
+      let isOver: IsOver = () => true
+      for (const execution of prepared.txn.executions) {
+        // Short ranges share a slice.
+        let isDone = !isOver() && execution.step(SLICE_KEYS)
+        while (!isDone) {
+          await response?.grow(bytes + execution.fetchedBytes)
+          await yieldTurn()
+          isOver = this.#newSlice()
+          isDone = execution.step(SLICE_KEYS)
+        }
+        bytes += execution.fetchedBytes
+      }
       return { header, ...readTxnResponse(prepared.txn) }
     })
   }

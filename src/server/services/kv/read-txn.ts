@@ -1,11 +1,19 @@
 /** Serves read-only transactions from the store in slices, without a log entry. */
 
 import { CompareExecution } from '../../apply/compare.ts'
-import type { ResponseOpInput, TxnRequest, TxnResponseInput } from '../../../codec/etcdserverpb.ts'
+import type {
+  RequestOp,
+  ResponseOpInput,
+  TxnRequest,
+  TxnResponseInput,
+} from '../../../codec/etcdserverpb.ts'
 import { RangeExecution, readRevision, unreadableRevision } from '../../apply/range.ts'
 import type { ErrorName } from '../../errors.ts'
 import type { Store } from '../../../mvcc/store.ts'
 import { assert } from '../../../base/assert.ts'
+
+const FEW_KEYS = 2
+
 /** True when no branch can write, so that the transaction needs no entry in the log. */
 export function isReadOnly(request: TxnRequest): boolean {
   return [...request.success, ...request.failure].every((op) => op.request?.case === 'requestRange')
@@ -16,6 +24,13 @@ export function isSerializable(request: TxnRequest): boolean {
   return [...request.success, ...request.failure].every(
     (op) => op.request?.case === 'requestRange' && op.request.value.serializable,
   )
+}
+
+/** True if the response is short enough to need no room in the response pool. */
+export function readsFewKeys({ success, failure }: TxnRequest): boolean {
+  const isGet = ({ request }: RequestOp): boolean =>
+    request?.case === 'requestRange' && request.value.rangeEnd.length === 0
+  return [success, failure].every((branch) => branch.length <= FEW_KEYS && branch.every(isGet))
 }
 
 /** A read-only transaction whose branch is known: one execution for each range, in order. */

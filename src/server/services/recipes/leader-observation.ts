@@ -95,6 +95,7 @@ export class LeaderObservation {
 
   fail(thrown: unknown): void {
     if (!(thrown instanceof StatusError)) throw thrown
+    if (this.#isClosed) return
     this.close()
     this.#stream.fail(thrown)
   }

@@ -1,0 +1,42 @@
+/** A queue that serves its owners in turn, and each owner's items in order. */
+export class FairQueue<Owner, Item> {
+  /** The owner whose turn is next comes first. No set is empty. */
+  readonly #items = new Map<Owner, Set<Item>>()
+  #size = 0
+
+  get size(): number {
+    return this.#size
+  }
+
+  owners(): Iterable<Owner> {
+    return this.#items.keys()
+  }
+
+  has(owner: Owner): boolean {
+    return this.#items.has(owner)
+  }
+
+  add(owner: Owner, item: Item): void {
+    this.#items.set(owner, (this.#items.get(owner) ?? new Set()).add(item))
+    this.#size++
+  }
+
+  delete(owner: Owner, item: Item): void {
+    const items = this.#items.get(owner)
+    if (items?.delete(item) !== true) return
+    this.#size--
+    if (items.size === 0) this.#items.delete(owner)
+  }
+
+  /** Takes the next item. An owner that `isReady` rejects keeps its place. */
+  take(isReady?: (owner: Owner) => boolean): Item | undefined {
+    for (const [owner, items] of this.#items) {
+      if (isReady?.(owner) === false) continue
+      const [item] = items
+      this.delete(owner, item as Item)
+      if (this.#items.delete(owner)) this.#items.set(owner, items)
+      return item
+    }
+    return undefined
+  }
+}

@@ -1,0 +1,76 @@
+/**
+ * Gives one kind of read a fixed time in each event-loop turn, however many reads wait. Raft, lease
+ * renewals, health probes and writes have no such queue, so a turn's reads delay them only briefly.
+ * Connections take turns.
+ */
+
+import { FairQueue } from '../../base/fair-queue.ts'
+import type { Clock } from '../../base/ports.ts'
+import { tooManyReads } from '../../rpc/response-pool.ts'
+import type { Caller } from '../caller.ts'
+
+const TURN_MS = 2
+/** Enough to fill that time with the shortest reads. */
+const STEPS_PER_TURN_MAX = 256
+
+export class ReadQueue {
+  readonly #clock: Clock
+  readonly #waitingMax: number
+  readonly #waiting = new FairQueue<string | undefined, () => void>()
+  readonly #onTurn = (): void => this.#beginTurn()
+  readonly #onStep = (): void => this.#step()
+  /** The time of the reads that have run without waiting, since the queue was last served. */
+  #spentMs = 0
+  #turnEndMs = 0
+  /** The steps that are scheduled for the next turn. */
+  #plannedSteps = 0
+
+  constructor(clock: Clock, waitingMax = Infinity) {
+    this.#clock = clock
+    this.#waitingMax = waitingMax
+  }
+
+  get size(): number {
+    return this.#waiting.size
+  }
+
+  /** Whether a read may run without waiting. It must then report its time to `charge`. */
+  get hasTime(): boolean {
+    return this.#spentMs < TURN_MS && this.#waiting.size === 0
+  }
+
+  charge(ms: number): void {
+    this.#spentMs += ms
+  }
+
+  /** Resolves when it is the caller's turn. A full queue still takes one read of each connection. */
+  wait({ peerAddress }: Caller): Promise<void> {
+    if (this.#waiting.size >= this.#waitingMax && this.#waiting.has(peerAddress)) {
+      return Promise.reject(tooManyReads())
+    }
+    return new Promise((resume) => {
+      this.#waiting.add(peerAddress, resume)
+      this.#plan()
+    })
+  }
+
+  /** Node settles promises between two immediates, so each step sees the time of those before it. */
+  #plan(): void {
+    const steps = Math.min(this.#waiting.size, STEPS_PER_TURN_MAX)
+    for (; this.#plannedSteps < steps; this.#plannedSteps++) {
+      setImmediate(this.#plannedSteps === 0 ? this.#onTurn : this.#onStep)
+    }
+  }
+
+  #beginTurn(): void {
+    this.#plannedSteps = 0
+    this.#spentMs = 0
+    this.#turnEndMs = this.#clock.nowMs() + TURN_MS
+    this.#waiting.take()?.()
+    this.#plan()
+  }
+
+  #step(): void {
+    if (this.#clock.nowMs() < this.#turnEndMs) this.#waiting.take()?.()
+  }
+}

@@ -1,0 +1,32 @@
+/** Gauges that show how close a member is to its bounds. */
+
+import type { Registry } from 'prom-client'
+import type { MemoryBudget } from '../../config/memory-budget.ts'
+import type { ResponsePool } from '../../rpc/response-pool.ts'
+import { registerGauge } from './plain-metric.ts'
+
+export function registerLoadGauges(
+  registry: Registry,
+  memory: MemoryBudget,
+  responses: ResponsePool,
+  reads: { readonly waitingCount: number },
+): void {
+  registerGauge(
+    registry,
+    'quorate_memory_budget_bytes',
+    'The memory from which this member sizes its caches and queues.',
+    () => memory.totalBytes,
+  )
+  registerGauge(
+    registry,
+    'quorate_response_bytes',
+    'The size of the large responses that are being built or that clients have yet to read.',
+    () => responses.usedBytes,
+  )
+  registerGauge(
+    registry,
+    'quorate_reads_waiting',
+    'The number of reads that wait for their turn or for memory.',
+    () => reads.waitingCount + responses.waitingCount,
+  )
+}

@@ -1,0 +1,103 @@
+/** Many reads at once. The clock advances with each look at it, so every read takes time. */
+
+import { afterEach, beforeEach, expect, test } from 'vitest'
+import { memoryBudgetOf } from '../../../../src/config/memory-budget.ts'
+import type { CallContext } from '../../../../src/rpc/engine.ts'
+import { ResponseBudget } from '../../../../src/rpc/response-budget.ts'
+import { ResponsePool } from '../../../../src/rpc/response-pool.ts'
+import { STATUS } from '../../../../src/rpc/status.ts'
+import { CONTEXT } from '../../../support/call-context.ts'
+import { recordingLogger, turns } from '../../support/doubles.ts'
+import { bytes, k, putRequest, rangeOp, rangeRequest, txnRequest } from '../../support/requests.ts'
+import { TestServer } from '../../support/test-server.ts'
+
+const KEYS = 1000
+const GET = { key: k('k10000') }
+const SHORT = { key: k('k10000'), rangeEnd: k('k10100') }
+const LONG = { key: k('k'), rangeEnd: k('l') }
+const KINDS = [
+  ['gets', 'KV.Range', rangeRequest(GET)],
+  ['short lists', 'KV.Range', rangeRequest(SHORT)],
+  ['long lists', 'KV.Range', rangeRequest(LONG)],
+  ['transactions', 'KV.Txn', txnRequest({ success: [rangeOp(SHORT)] })],
+] as const
+
+let server: TestServer
+let stepMs = 0
+let nowMs = 0
+
+beforeEach(async () => {
+  stepMs = 0
+  const memory = { ...memoryBudgetOf(2 ** 30), waitingReads: 500 }
+  const clock = { nowMs: () => (nowMs += stepMs) }
+  server = await TestServer.start({ clock, memory, snapshotCount: 10 * KEYS })
+  const keys = Array.from({ length: KEYS }, (_, i) => k(`k${10_000 + i}`))
+  await Promise.all(
+    keys.map((key) => server.call('KV.Put', putRequest({ key, value: bytes('v') }))),
+  )
+  stepMs = 0.25
+})
+afterEach(() => server.server.stop())
+
+function from(peerAddress: string): CallContext & { cancelled: boolean } {
+  return { ...CONTEXT, peerAddress }
+}
+
+/** Starts the calls, and counts those that have succeeded. */
+function storm(count: number, method: string, request: object, context = () => from('storm')) {
+  const progress = { done: 0 }
+  const calls = Array.from({ length: count }, () =>
+    server.call(method, request, context()).then(() => void progress.done++),
+  )
+  return { progress, ended: Promise.allSettled(calls) }
+}
+
+test.each(KINDS)('a turn serves only a few of many %s', async (_, method, request) => {
+  const { progress, ended } = storm(200, method, request)
+  for (let before = 0; before < 200; before = progress.done) {
+    await turns()
+    expect(progress.done - before).toBeLessThan(20)
+  }
+  await ended
+})
+
+test.each(KINDS)("many %s do not hold up another client's calls", async (_, method, request) => {
+  const { progress, ended } = storm(400, method, request)
+  await server.call('KV.Put', putRequest({ key: k('mine') }), from('other'))
+  await server.call(method, request, from('other'))
+  expect(progress.done).toBeLessThan(100)
+  await ended
+})
+
+test.each(KINDS)('waiting %s end without a result once cancelled', async (_, method, request) => {
+  const context = from('storm')
+  const { progress, ended } = storm(200, method, request, () => context)
+  context.cancelled = true
+  await ended
+  expect(progress.done).toBeLessThan(20)
+})
+
+test('a full queue refuses with an error that clients retry, but not a new connection', async () => {
+  const { ended } = storm(600, 'KV.Range', rangeRequest(SHORT))
+  await server.call('KV.Range', rangeRequest(SHORT), from('other'))
+  const outcomes = await ended
+  expect(outcomes[499]?.status).toBe('fulfilled')
+  expect(outcomes[599]).toMatchObject({ reason: { code: STATUS.UNAVAILABLE } })
+})
+
+test.each([
+  ['lists', 'KV.Range', rangeRequest(LONG)],
+  ['transactions', 'KV.Txn', txnRequest({ success: [rangeOp(LONG)] })],
+])('a few long %s run at once, and the first end first', async (_, method, request) => {
+  const budget = new ResponseBudget(Infinity, ResponsePool.unlimited(recordingLogger()))
+  const { progress, ended } = storm(50, method, request, () => {
+    const call = { onAdmitted: () => undefined, dropResponse: () => undefined }
+    return { ...from('storm'), longResponse: () => budget.longResponse(call) }
+  })
+  let mostRunning = 0
+  for (; progress.done < 50; await turns()) {
+    mostRunning = Math.max(mostRunning, server.server.view.reads.runningCount)
+  }
+  await ended
+  expect(mostRunning).toBe(4)
+})
