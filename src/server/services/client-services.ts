@@ -99,7 +99,10 @@ export class ClientServices {
     this.access = access
     this.watch = newWatch(parts, options, access)
     this.authentication = newAuthentication({ ...parts, audit }, options, this.watch)
-    const schemaGuard = (this.#schemaGuard = new SchemaGuard({ ...parts, access }))
+    const schemaGuard = (this.#schemaGuard = new SchemaGuard(
+      { ...parts, access },
+      options.memory.schemaHeapBytes,
+    ))
     this.settings = new SettingsService({ ...parts, access, schemaGuard })
     parts.reports.watchesOf = (key, revision) => this.watch.watchesOf(key, revision)
     this.#kv = newKv({ ...parts, schemaGuard }, options, access)

@@ -40,10 +40,11 @@ const NAME_BYTES = 200
 
 export class SchemaGuard {
   readonly #parts: SchemaGuardParts
-  readonly #thread = new SchemaThread()
+  readonly #thread: SchemaThread
 
-  constructor(parts: SchemaGuardParts) {
+  constructor(parts: SchemaGuardParts, heapBytes: number) {
     this.#parts = parts
+    this.#thread = new SchemaThread({ heapBytes })
   }
 
   /** Whether a write must pass `admit`. It is on the path of every write. */

@@ -5,21 +5,44 @@
 
 import { once } from 'node:events'
 import { Worker } from 'node:worker_threads'
+import { reasonOf } from '../../../base/reason.ts'
 import { STATUS, StatusError } from '../../../rpc/status.ts'
-import type { Caller } from '../../caller.ts'
+import { checkNotCancelled, type Caller } from '../../caller.ts'
 import { etcdError } from '../../errors.ts'
 import type { ValueCheckResult, CheckTask } from './value-check.ts'
 
 const TIME_LIMIT_MS = 3000
-const HEAP_MIB = 512
+/** A task is looked at this often. */
+const LOOK_MS = 100
+/** A task that the machine has not given its time by then fails too, but is not blamed. */
+const LOOKS_MAX = 300
 /** With a longer queue, clients would time out before they are served. */
 const WAITING_MAX = 2000
 
+export interface SchemaThreadOptions {
+  readonly heapBytes: number
+  /** Defaults to the compiled schema-worker.ts. */
+  readonly workerUrl?: URL
+  /** Returns the process's CPU time. Node 20 does not report a single thread's. */
+  readonly cpuMs?: () => number
+}
+
+type Overrun = 'too-slow' | 'starved'
+
 export class SchemaThread {
+  readonly #heapMib: number
+  readonly #workerUrl: URL
+  readonly #cpuMs: () => number
   #worker: Worker | undefined
   #last: Promise<unknown> = Promise.resolve()
   #waiting = 0
   #isStopped = false
+
+  constructor({ heapBytes, workerUrl, cpuMs = processCpuMs }: SchemaThreadOptions) {
+    this.#heapMib = Math.floor(heapBytes / 2 ** 20)
+    this.#workerUrl = workerUrl ?? new URL('./schema-worker.js', import.meta.url)
+    this.#cpuMs = cpuMs
+  }
 
   run(task: CheckTask, caller: Caller): Promise<ValueCheckResult> {
     if (this.#waiting >= WAITING_MAX) return Promise.reject(etcdError('too-many-requests'))
@@ -35,40 +58,63 @@ export class SchemaThread {
   }
 
   async #check(task: CheckTask, caller: Caller): Promise<ValueCheckResult> {
-    if (caller.cancelled) throw new StatusError(STATUS.CANCELLED, 'context canceled')
+    checkNotCancelled(caller)
+    const overrun = new AbortController()
+    let timer: NodeJS.Timeout | undefined
     try {
       const worker = this.#worker ?? (await this.#start())
       worker.postMessage(task)
-      const [result] = (await once(worker, 'message', {
-        signal: AbortSignal.timeout(TIME_LIMIT_MS),
-      })) as [ValueCheckResult]
+      timer = this.#watchTime(overrun)
+      const [result] = (await once(worker, 'message', overrun)) as [ValueCheckResult]
       return result
-    } catch {
+    } catch (error) {
       void this.#worker?.terminate()
       this.#worker = undefined
       if (this.#isStopped) throw etcdError('stopped')
-      const subject = `${task.values[0]?.name}${task.values.length > 1 ? ' and others' : ''}`
-      const reason = `checking ${subject} took over ${TIME_LIMIT_MS / 1000} s or ${HEAP_MIB} MiB`
-      throw new StatusError(
-        STATUS.RESOURCE_EXHAUSTED,
-        `${reason}; simplify the value or its schema`,
-      )
+      throw this.#statusOf(task, overrun.signal.reason ?? error)
+    } finally {
+      clearInterval(timer)
     }
+  }
+
+  /** Counts only time in which the process ran: a pause or a busy machine is not the task's fault. */
+  #watchTime(overrun: AbortController): NodeJS.Timeout {
+    const startCpuMs = this.#cpuMs()
+    let looks = 0
+    return setInterval(() => {
+      const ranMs = Math.min(++looks * LOOK_MS, this.#cpuMs() - startCpuMs)
+      if (ranMs >= TIME_LIMIT_MS) overrun.abort('too-slow' satisfies Overrun)
+      else if (looks >= LOOKS_MAX || this.#isStopped) overrun.abort('starved' satisfies Overrun)
+    }, LOOK_MS)
+  }
+
+  #statusOf({ values }: CheckTask, cause: unknown): StatusError {
+    const checking = `checking ${values[0]?.name}${values.length > 1 ? ' and others' : ''}`
+    const isOutOfMemory = (cause as NodeJS.ErrnoException).code === 'ERR_WORKER_OUT_OF_MEMORY'
+    if (cause === 'too-slow' || isOutOfMemory) {
+      const limits = `${TIME_LIMIT_MS / 1000} s or ${this.#heapMib} MiB`
+      const text = `${checking} took over ${limits}; simplify the value or its schema`
+      return new StatusError(STATUS.RESOURCE_EXHAUSTED, text)
+    }
+    const reason = cause === 'starved' ? "the member's machine is too busy" : reasonOf(cause)
+    return new StatusError(STATUS.UNAVAILABLE, `${checking} failed: ${reason}; retry later`)
   }
 
   /** Starts on demand, because most clusters have no schema. */
   async #start(): Promise<Worker> {
     if (this.#isStopped) throw etcdError('stopped')
-    const resourceLimits = { maxOldGenerationSizeMb: HEAP_MIB }
-    // This is the name of the compiled file. The flags of an embedding program must not apply.
-    const worker = new Worker(new URL('./schema-worker.js', import.meta.url), {
-      resourceLimits,
-      execArgv: [],
-    })
+    const resourceLimits = { maxOldGenerationSizeMb: this.#heapMib }
+    // The flags of an embedding program must not apply.
+    const worker = new Worker(this.#workerUrl, { resourceLimits, execArgv: [] })
     // An error reaches the running task, and must not be thrown if it comes after the time limit.
     this.#worker = worker.on('error', () => undefined)
     await once(worker, 'message')
     worker.unref()
     return worker
   }
+}
+
+function processCpuMs(): number {
+  const { user, system } = process.cpuUsage()
+  return (user + system) / 1000
 }
