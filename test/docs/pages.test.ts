@@ -67,7 +67,8 @@ describe.each(pageNames())('%s', (page) => {
     expect(missing, `fix these names in ${page}: they do not exist`).toEqual([])
   })
 
-  test.skipIf(WIDE_PAGES.includes(page))(`has no table wider than ${COLUMNS} columns`, () => {
+  const isWide = WIDE_PAGES.includes(page)
+  test.skipIf(isWide)(`has no table wider than ${COLUMNS} columns`, () => {
     const rows = readPage(page).split('\n')
     const wide = rows.filter((line) => line.startsWith('|') && [...line].length > COLUMNS)
     expect(wide.slice(0, 3), `shorten the rows of ${page}, or make the table a list`).toEqual([])

@@ -2,9 +2,9 @@
 
 import { parentPort, workerData } from 'node:worker_threads'
 
-import { ASKED, DONE, PageMemory } from './page-write.ts'
+import { ASKED, DONE, LogPageMemory } from './page-write.ts'
 
-const memory = new PageMemory(workerData as SharedArrayBuffer)
+const memory = new LogPageMemory(workerData as SharedArrayBuffer)
 const { counts } = memory
 parentPort?.postMessage('ready')
 // A failed write becomes the thread's error event.

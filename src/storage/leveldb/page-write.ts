@@ -38,7 +38,7 @@ function alignedMemory(length: number): SharedArrayBuffer {
   return new Growable(length, { maxByteLength: length })
 }
 
-export class PageMemory {
+export class LogPageMemory {
   readonly shared: SharedArrayBuffer
   readonly pages: Buffer
   readonly zeros: Buffer

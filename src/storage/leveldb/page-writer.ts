@@ -11,7 +11,7 @@
 import { fstat } from 'node:fs'
 import { Worker } from 'node:worker_threads'
 
-import { ASKED, DONE, PageMemory, type PageWrite } from './page-write.ts'
+import { ASKED, DONE, LogPageMemory, type PageWrite } from './page-write.ts'
 
 /** The thread starts after this many writes. A start makes about five. */
 const WRITES_WITHOUT_THREAD = 16
@@ -27,7 +27,7 @@ const { waitAsync } = Atomics as unknown as {
 
 export class PageWriter {
   readonly #workerFile: URL
-  #memory: PageMemory | undefined
+  #memory: LogPageMemory | undefined
   #state: 'unstarted' | 'starting' | 'running' | 'gone' = 'unstarted'
   #thread: Worker | undefined
   #writeCount = 0
@@ -41,8 +41,8 @@ export class PageWriter {
   }
 
   /** Allocated on first use, because a log in memory needs none. */
-  get memory(): PageMemory {
-    return (this.#memory ??= new PageMemory())
+  get memory(): LogPageMemory {
+    return (this.#memory ??= new LogPageMemory())
   }
 
   /** One call at a time. With `mayBlock`, the calling thread writes. */
