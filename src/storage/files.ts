@@ -41,8 +41,8 @@ export interface Files {
   extendLogFile(directory: string, bytes: number): Promise<void>
   /** The size at which the Raft log starts a new segment. */
   readonly logSegmentBytes: number
-  /** Returns the total size of the files directly in the directory, or 0 if it does not exist. */
-  directoryBytes(directory: string): Promise<number>
+  /** See level.ts. Returns 0 if the directory does not exist. */
+  directoryBytes(directory: string, known?: Map<string, number>): Promise<number>
   /** Lists the directory. The list is empty if it does not exist. */
   names(directory: string): Promise<readonly string[]>
   /** Renames a directory. Resolves when that is durable. */

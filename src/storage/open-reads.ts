@@ -7,8 +7,9 @@
  *              scan waits ────┴─ scan ─────
  *
  * Back-to-back or overlapping reads would starve the compactor. So new reads wait while a deletion
- * is waiting, and briefly afterwards. They do not wait while an export is open, because a slow
- * network can keep that open indefinitely.
+ * is waiting, and briefly afterwards. A slow network can keep an export open indefinitely, so an
+ * export is detached from the database as soon as possible, and then blocks nothing. If that fails,
+ * new reads do not wait while it is open.
  */
 
 /** A read in progress, as the store sees it. */
@@ -27,7 +28,7 @@ export interface ViewHost {
 }
 
 /** A scan must finish before the state is replaced. An export is aborted by the replacement. */
-export type ReadKind = 'scan' | 'export'
+export type ReadKind = 'scan' | 'export' | 'detached'
 
 /** The time that a waiting deletion gets before the next read begins. */
 const GAP_MS = 50
@@ -51,8 +52,11 @@ export class OpenReads<R> {
     this.#gap = undefined
   }
 
+  /** Detached exports do not count. */
   get isEmpty(): boolean {
-    return this.#open.size === 0 && this.#startingCount === 0
+    if (this.#startingCount > 0) return false
+    for (const kind of this.#open.values()) if (kind !== 'detached') return false
+    return true
   }
 
   has(kind: ReadKind): boolean {
@@ -81,6 +85,11 @@ export class OpenReads<R> {
 
   add(read: R, kind: ReadKind): void {
     this.#open.set(read, kind)
+  }
+
+  detach(read: R): void {
+    if (this.#open.has(read)) this.#open.set(read, 'detached')
+    this.#wakeWaiters()
   }
 
   delete(read: R): void {

@@ -121,8 +121,8 @@ export interface StateStore extends Backend {
    */
   exportRecords<T>(capture: () => T): Promise<Exported<T>>
   /**
-   * Whether a scan or an export is starting or running. Do not delete records while it is true: see
-   * server/upkeep/compactor.ts.
+   * Whether a scan is running, or an export still needs a snapshot of the database. Do not delete
+   * records while it is true: see server/upkeep/compactor.ts.
    */
   readonly hasOpenReads: boolean
   /** Resolves in the event-loop turn in which the last read ends, or after `withinMs`. */

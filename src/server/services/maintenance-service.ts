@@ -1,6 +1,7 @@
 /** etcdserverpb.Maintenance: status, alarms, hashes and defragmentation, leadership. */
 
 import type { Logger } from '../../base/ports.ts'
+import { SharedRun } from '../../base/shared-run.ts'
 import { NO_MEMBER, type MemberId } from '../../raft/types.ts'
 import type { ResponseStream } from '../../rpc/engine.ts'
 import { STATUS, StatusError } from '../../rpc/status.ts'
@@ -38,6 +39,7 @@ import type { TransferOutcome } from '../consensus/leadership.ts'
 import { EtcdSnapshot } from '../etcd-files/etcd-snapshot.ts'
 import type { Compactor } from '../upkeep/compactor.ts'
 import { checkDowngrade } from './downgrade.ts'
+import { SnapshotSlots } from './snapshot-slots.ts'
 import { streamSnapshot } from './snapshot-stream.ts'
 import { serverStream, type ServiceMethod, unary } from './rpc.ts'
 import { type Caller, type ClientCall, SERVER } from '../caller.ts'
@@ -69,6 +71,9 @@ export interface MaintenanceParts {
 
 export class MaintenanceService {
   readonly #parts: MaintenanceParts
+  /** A run holds one thread of libuv's pool until it ends, even if its client has given up. */
+  readonly #defragmentation = new SharedRun(() => this.#defragment())
+  readonly #snapshots = new SnapshotSlots()
 
   constructor(parts: MaintenanceParts) {
     this.#parts = parts
@@ -146,7 +151,11 @@ export class MaintenanceService {
     return { header: headers.at(revision), hash, compactRevision, hashRevision }
   }
 
-  async defragment(): Promise<DefragmentResponseInput> {
+  defragment(): Promise<DefragmentResponseInput> {
+    return this.#defragmentation.run()
+  }
+
+  async #defragment(): Promise<DefragmentResponseInput> {
     const { state, compactor, logger, reads, measureDefragment } = this.#parts
     logger.info('starting defragment')
     // Compacted records free no space until they have been deleted.
@@ -159,7 +168,9 @@ export class MaintenanceService {
 
   /** Any member can serve this, from its applied state. */
   snapshot(stream: ResponseStream<SnapshotResponseInput>, context: ClientCall): void {
-    const sent = this.#parts.measureSnapshot(() => this.#sendSnapshot(stream, context))
+    const sent = this.#snapshots.run(context, () =>
+      this.#parts.measureSnapshot(() => this.#sendSnapshot(stream, context)),
+    )
     sent.catch((error: unknown) => {
       if (!context.cancelled) stream.fail(snapshotError(error, this.#parts.logger))
     })

@@ -13,10 +13,7 @@ import { STORAGE_VERSION } from '../../config/version.ts'
 
 /** The same size as etcd's. */
 const BLOB_BYTES = 32 * 1024
-/**
- * How long a client may stall. No record is deleted while a snapshot is read, so a hung client must
- * not stay forever.
- */
+/** How long a client may stall. Its snapshot holds disk space, and a slot that others wait for. */
 const STALL_LIMIT_MS = 300_000
 
 /** Sends the snapshot and ends the stream, or returns early if the client cancels. */
@@ -27,13 +24,14 @@ export async function streamSnapshot(
 ): Promise<void> {
   const hash = createHash('sha256')
   let remainingBytes = snapshot.totalBytes
+  const drained = drainWaiter(stream, context)
   for await (const chunks of snapshot.chunks()) {
     for (const blob of blobsOf(chunks)) {
       if (context.cancelled) return
       hash.update(blob)
       remainingBytes -= blob.length
       const hasRoom = stream.send({ remainingBytes, blob, version: STORAGE_VERSION })
-      if (!hasRoom) await drained(stream, context)
+      if (!hasRoom) await drained()
     }
     await nextTurn()
   }
@@ -48,14 +46,18 @@ function* blobsOf(chunks: readonly Uint8Array[]): Generator<Uint8Array> {
   }
 }
 
-function drained(stream: ResponseStream<never>, context: CallContext): Promise<void> {
-  return new Promise((resolve, reject) => {
-    const timer = setTimeout(() => reject(etcdError('timeout')), STALL_LIMIT_MS)
-    const goOn = (): void => {
-      clearTimeout(timer)
-      resolve()
-    }
-    stream.onDrain(goOn)
-    context.onCancel(goOn)
-  })
+/** Registers one listener for cancellation, because a call keeps all of them until it ends. */
+function drainWaiter(stream: ResponseStream<never>, context: CallContext): () => Promise<void> {
+  let goOn: (() => void) | undefined
+  context.onCancel(() => goOn?.())
+  return () =>
+    new Promise((resolve, reject) => {
+      if (context.cancelled) return resolve()
+      const timer = setTimeout(() => reject(etcdError('timeout')), STALL_LIMIT_MS)
+      goOn = () => {
+        clearTimeout(timer)
+        resolve()
+      }
+      stream.onDrain(goOn)
+    })
 }

@@ -5,10 +5,10 @@
  * checkpoint that includes it is durable. Replay from an older checkpoint would need the removed
  * versions to give keys the same create_revision and version.
  *
- * No record is deleted during a scan or an export. While a snapshot is open, LevelDB keeps both a
- * record and its deletion. If they end up in two tables of one level, it may move only the deletion
+ * No record is deleted while a read holds a snapshot of LevelDB, which then keeps both a record
+ * and its deletion. If they end up in two tables of one level, it may move only the deletion
  * down, and the record reappears, permanently if the deletion is then dropped (google/leveldb issue
- * 320, fixed after the version in Node's package).
+ * 320, fixed after the version in Node's package). An export holds one only while it starts.
  */
 
 import type { Clock, Logger } from '../../base/ports.ts'

@@ -109,19 +109,39 @@ export async function isLocked(directory: string): Promise<boolean> {
   }
 }
 
-/** Returns the total size of the files directly in `directory`, ignoring any that vanish. */
-export async function directoryBytes(directory: string): Promise<number> {
+/** Other work waits in libuv's pool behind at most this many calls. */
+const STATS_AT_ONCE = 16
+/** A table that has not grown for this long is finished, and LevelDB never changes it again. */
+const FINISHED_MS = 10_000
+
+/**
+ * Returns the total size of the files directly in `directory`, ignoring any that vanish. `known`
+ * remembers the sizes of finished tables, for as long as the database stays open.
+ */
+export async function directoryBytes(
+  directory: string,
+  known = new Map<string, number>(),
+): Promise<number> {
   const names = await readdir(directory).catch((error: unknown) => {
     if (isNotFound(error)) return []
     throw error
   })
-  const sizes = await Promise.all(
-    names.map((name) =>
-      stat(join(directory, name)).then(
-        (stats) => (stats.isFile() ? stats.size : 0),
-        () => 0,
-      ),
-    ),
-  )
-  return sizes.reduce((sum, size) => sum + size, 0)
+  const present = new Set(names)
+  let bytes = 0
+  for (const [name, size] of known) {
+    if (present.has(name)) bytes += size
+    else known.delete(name)
+  }
+  const add = async (name: string): Promise<void> => {
+    const found = await stat(join(directory, name)).catch(() => undefined)
+    if (found?.isFile() !== true) return
+    bytes += found.size
+    if (name.endsWith('.ldb') && Date.now() - found.mtimeMs > FINISHED_MS)
+      known.set(name, found.size)
+  }
+  const unknown = names.filter((name) => !known.has(name))
+  for (let at = 0; at < unknown.length; at += STATS_AT_ONCE) {
+    await Promise.all(unknown.slice(at, at + STATS_AT_ONCE).map(add))
+  }
+  return bytes
 }

@@ -20,6 +20,8 @@ import { reasonOf } from '../../base/reason.ts'
 const LINKS_NAME = 'links'
 /** A subfolder of links that removeLinks keeps (unchecked-tables.ts). */
 const UNCHECKED_NAME = 'unchecked'
+/** Starts the names of the subfolders for exports (pinned-tables.ts). */
+const EXPORT_PREFIX = 'export-'
 /** The interval between polls of the directory. Nearly all files live longer than this. */
 const POLL_MS = 100
 /** The longest interval. If nothing changes during it, polling stops until the next write. */
@@ -29,10 +31,11 @@ const QUIET_POLL_MS = 1600
  * Call before opening a database. Links left by a killed process may hold space that it needs, and
  * their names may now belong to other files.
  */
-export async function removeLinks(directory: string): Promise<void> {
+export async function removeLinks(directory: string, keepsExports = false): Promise<void> {
   const links = join(directory, LINKS_NAME)
   const names = await readdir(links).catch(() => [])
-  for (const name of names.filter((name) => name !== UNCHECKED_NAME)) {
+  for (const name of names) {
+    if (name === UNCHECKED_NAME || (keepsExports && name.startsWith(EXPORT_PREFIX))) continue
     await rm(join(links, name), { recursive: true, force: true }).catch(() => undefined)
   }
   await rmdir(links).catch(() => undefined)
@@ -40,6 +43,10 @@ export async function removeLinks(directory: string): Promise<void> {
 
 export function uncheckedFolder(directory: string): string {
   return join(directory, LINKS_NAME, UNCHECKED_NAME)
+}
+
+export function exportFolder(directory: string, number: number): string {
+  return join(directory, LINKS_NAME, EXPORT_PREFIX + String(number))
 }
 
 export class TableLinks {
@@ -115,7 +122,7 @@ export class TableLinks {
   /** Removes the links, which would otherwise keep deleted files' space forever. */
   #giveUp(): Promise<void> {
     this.#isClosed = true
-    return removeLinks(this.#directory)
+    return removeLinks(this.#directory, true)
   }
 
   /** Updates the links. Returns true if nothing has changed for a long time. */

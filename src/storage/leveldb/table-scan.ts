@@ -9,12 +9,13 @@
  *     the newer entry is used                                ├────4────┤
  *
  * LevelDB may compact during the scan. If a table is gone, its entries are in others, so the scan
- * rereads the manifest and continues after the last key.
+ * rereads the manifest and continues after the last key. A detached scan reads its own links instead.
  */
 
 import type { BackendRecord } from '../../base/ports.ts'
 import { readVersion, type LiveTable, type Version } from './level-manifest.ts'
 import { TableCursor } from './level-table.ts'
+import { PinnedTables } from './pinned-tables.ts'
 import { CHECKSUM_BYTES, isRecordIntact } from '../record-codec.ts'
 import {
   NO_THREADS,
@@ -52,6 +53,7 @@ export class TableScan implements OpenRead {
   readonly #host: ViewHost
   #threads: TableThreads
   #reader: TableReader | undefined
+  #pinned: PinnedTables | undefined
   /** The tables not yet read, ordered by smallest key. */
   #waiting: LiveTable[]
   /** Ordered by current entry: smallest key first, and newest first among equal keys. */
@@ -110,6 +112,15 @@ export class TableScan implements OpenRead {
   }
 
   /**
+   * Links the tables of a fixed scan, so that it no longer needs the LevelDB snapshot. Returns
+   * whether that worked. Let it finish before `batches` and `end`.
+   */
+  async detach(): Promise<boolean> {
+    this.#pinned = await PinnedTables.of(this.#directory)
+    return this.#pinned !== undefined
+  }
+
+  /**
    * Yields the records in key order. Call it once. A batch is valid until the next one is
    * requested.
    */
@@ -132,6 +143,7 @@ export class TableScan implements OpenRead {
     this.#isEnded = true
     await this.#ahead?.reading
     this.#reader?.close()
+    await this.#pinned?.close()
   }
 
   #checkNotAborted(): void {
@@ -149,12 +161,12 @@ export class TableScan implements OpenRead {
     this.#open = []
     const bytes = this.#waiting.reduce((sum, { size }) => sum + size, 0)
     this.#largestBytes = this.#waiting.reduce((largest, { size }) => Math.max(largest, size), 0)
-    this.#reader ??= new TableReader(this.#directory, bytes, this.#threads)
+    this.#reader ??= new TableReader(this.#pinned?.folder ?? this.#directory, bytes, this.#threads)
     this.#readAhead()
   }
 
   async #version(): Promise<Version> {
-    const version = await readVersion(this.#directory)
+    const version = this.#pinned?.version ?? (await readVersion(this.#directory))
     if (version === undefined) throw new Error('its manifest cannot be read')
     if (version === 'damaged') throw new Error('its manifest is damaged')
     return version
@@ -179,12 +191,13 @@ export class TableScan implements OpenRead {
   async #openNext({ table, memory, reading }: ReadAhead): Promise<void> {
     const { name, content, isChecked } = await reading
     if (typeof content === 'string') {
-      const version = await readVersion(this.#directory)
+      const version = this.#pinned?.version ?? (await readVersion(this.#directory))
       const isReplaced = typeof version === 'object' && !version.tables.has(table.number)
       if (!isReplaced) throw new Error(`table ${name} ${content}`)
       await this.#findTables()
       return
     }
+    await this.#pinned?.release(name)
     const cursor = new TableCursor(content)
     const last = this.#lastKey
     let hasMore = cursor.next()

@@ -137,13 +137,6 @@ export async function findStateDamage(
   )
 }
 
-/** Bytes of all files of a state. */
-export async function stateBytes(files: Files, directory: string): Promise<number> {
-  const parts = [directory, join(directory, CHECKPOINT)]
-  const sizes = await Promise.all(parts.map((part) => files.directoryBytes(part)))
-  return sizes.reduce((sum, size) => sum + size, 0)
-}
-
 export class StateDatabase {
   readonly records: LevelDatabase
   /** Whether all tables were verified when the database was opened. */
@@ -153,6 +146,7 @@ export class StateDatabase {
   readonly #copies: UsableLevel
   readonly #files: Files
   readonly #directory: string
+  readonly #tableSizes = new Map<string, number>()
 
   constructor(
     records: UsableLevel,
@@ -222,6 +216,15 @@ export class StateDatabase {
   rewriteRecords(start: Uint8Array): Promise<void> {
     this.#links?.onWrite()
     return this.records.compactRange(start, NOTHING_END)
+  }
+
+  /** Returns the size of all files of the state. One call at a time. */
+  async diskBytes(): Promise<number> {
+    const [records, copies] = await Promise.all([
+      this.#files.directoryBytes(this.#directory, this.#tableSizes),
+      this.#files.directoryBytes(join(this.#directory, CHECKPOINT)),
+    ])
+    return records + copies
   }
 
   async close(): Promise<void> {

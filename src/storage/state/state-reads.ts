@@ -84,7 +84,7 @@ export class StateReads {
 
   /**
    * Under constant writes the buffer is never empty, so the view includes it. Deletions are blocked
-   * from the start, so none can be stored after the view is taken.
+   * from the start until the view no longer needs a snapshot of LevelDB.
    */
   async exportRecords<T>(capture: () => T): Promise<Exported<T>> {
     const { database, flusher } = this.#source
@@ -98,11 +98,21 @@ export class StateReads {
       () => {
         // `capture` may write records that belong to the export.
         const captured = capture()
-        const stored =
-          scan === undefined
-            ? new IteratedRecords(database.records, RECORDS.start, RECORDS.end, this.#host)
-            : new ScannedRecords(database.records, scan)
-        return { records: this.#view('export', stored, flusher.pending()), captured }
+        const pending = flusher.pending()
+        if (scan === undefined) {
+          // The snapshot of a database in memory is a copy.
+          const stored = new IteratedRecords(
+            database.records,
+            RECORDS.start,
+            RECORDS.end,
+            this.#host,
+          )
+          return { records: this.#view('detached', stored, pending), captured }
+        }
+        const stored = new ScannedRecords(database.records, scan)
+        const records = this.#view('export', stored, pending)
+        void stored.detached.then((isDetached) => isDetached && this.#open.detach(records))
+        return { records, captured }
       },
     )
   }

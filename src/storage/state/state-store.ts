@@ -16,6 +16,7 @@ import type { BackendRecord } from '../../base/ports.ts'
 import { assert } from '../../base/assert.ts'
 import { keyFromBytes } from '../../base/key.ts'
 import { reasonOf } from '../../base/reason.ts'
+import { SharedRun } from '../../base/shared-run.ts'
 import { fromPieces, toPieces } from './checked-blocks.ts'
 import { encodeCheckpointCopy } from './checkpoint-record.ts'
 import { FailStop } from '../fail-stop.ts'
@@ -25,13 +26,7 @@ import { decodeRecord, RecordCodec, storedBound } from '../record-codec.ts'
 import { RecordFlusher } from './record-flusher.ts'
 import { LevelStagedState } from './staged-state.ts'
 import { stampFilesIn } from './stamp-files.ts'
-import {
-  COPY_POSITIONS,
-  INDEX_FILE,
-  openStateDatabase,
-  RECORDS,
-  stateBytes,
-} from './state-database.ts'
+import { COPY_POSITIONS, INDEX_FILE, openStateDatabase, RECORDS } from './state-database.ts'
 import type { OpenedStateDatabase, StateDatabase } from './state-database.ts'
 import { StateDirectory } from './state-directory.ts'
 import { StateReads } from './state-reads.ts'
@@ -92,6 +87,7 @@ export class LevelStateStore implements StateStore {
   readonly #options: StorageOptions
   readonly #failStop: FailStop
   readonly #codec: RecordCodec
+  readonly #measuring = new SharedRun(() => this.#database.diskBytes())
   #database: StateDatabase
   #flusher: RecordFlusher
   #reads: StateReads
@@ -284,7 +280,7 @@ export class LevelStateStore implements StateStore {
   }
 
   diskBytes(): Promise<number> {
-    return stateBytes(this.#directory.files, this.#directory.live)
+    return this.#measuring.run()
   }
 
   async defragment(start?: Uint8Array): Promise<void> {

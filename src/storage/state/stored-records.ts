@@ -68,21 +68,32 @@ export class ScannedRecords implements StoredRecords {
   readonly #snapshot: LevelSnapshot
   readonly #scan: TableScan
   readonly #batches: AsyncGenerator<Batch>
+  /** Resolves with true once the snapshot is closed, or with false if the scan keeps needing it. */
+  readonly detached: Promise<boolean>
 
   constructor(db: LevelDatabase, scan: TableScan) {
     this.#snapshot = db.snapshot()
     this.#scan = scan
     this.#batches = scan.batches()
+    this.detached = this.#detach()
   }
 
   async next(): Promise<Batch> {
+    await this.detached
     const next = await this.#batches.next()
     return next.done === true ? [] : next.value
   }
 
   async close(): Promise<void> {
+    await this.detached
     await this.#scan.end()
     await this.#batches.return(undefined)
     await this.#snapshot.close()
+  }
+
+  async #detach(): Promise<boolean> {
+    const isDetached = await this.#scan.detach()
+    if (isDetached) await this.#snapshot.close()
+    return isDetached
   }
 }

@@ -15,8 +15,9 @@ import { SlicedReads } from '../../../src/server/consensus/sliced-reads.ts'
 import { unmeasured } from '../../../src/server/monitoring/measure.ts'
 import { Sweeper } from '../../../src/server/upkeep/sweeper.ts'
 import { ViewEndedError } from '../../../src/storage/transfer-errors.ts'
+import { deferred } from '../../support/deferred.ts'
 import { changeEntry, requestEntry } from '../support/arbitrary-entries.ts'
-import { ManualClock, recordingLogger } from '../support/doubles.ts'
+import { ManualClock, recordingLogger, turns, turnsUntil } from '../support/doubles.ts'
 import { CLUSTER_ID, Member, MEMBER_ID } from '../support/member.ts'
 import { deleteRequest, k, putRequest } from '../support/requests.ts'
 
@@ -146,4 +147,55 @@ test('Snapshot waits for running sweeps, which a checkpoint would otherwise writ
   })
   await failed
   expect(seen).toEqual([true, false])
+})
+
+test('overlapping Defragment calls share one run, and those that come too late one more', async () => {
+  const runs: (() => void)[] = []
+  member.state.defragment = () => new Promise((resolve) => runs.push(resolve))
+  const parts: Partial<MaintenanceParts> = {
+    state: member.state,
+    compactor: { finished: async () => undefined },
+    reads: new SlicedReads(new ManualClock()),
+    logger: recordingLogger(),
+    measureDefragment: unmeasured,
+  }
+  const shared = new MaintenanceService(parts as MaintenanceParts)
+  let answered = 0
+  for (let i = 0; i < 10; i++) void shared.defragment().then(() => answered++)
+  await turns(5)
+  expect([runs.length, answered]).toEqual([1, 0])
+  runs[0]?.()
+  await turns(5)
+  expect([runs.length, answered]).toEqual([2, 1])
+  runs[1]?.()
+  await turns(5)
+  expect([runs.length, answered]).toEqual([2, 10])
+})
+
+test('four Snapshot calls run at once; others wait in order, unless they are canceled', async () => {
+  const started: number[] = []
+  const ends = Array.from({ length: 7 }, () => deferred())
+  const cancels: (() => void)[] = []
+  const reads = {
+    run: async ({ number }: { readonly number: number }) => {
+      started.push(number)
+      await ends[number]?.promise
+      throw new ViewEndedError()
+    },
+  }
+  const parts = { reads, logger: recordingLogger(), measureSnapshot: unmeasured }
+  const limited = new MaintenanceService(parts as unknown as MaintenanceParts)
+  const stream = { fail: () => undefined } as unknown as ResponseStream<SnapshotResponseInput>
+  for (const number of ends.keys()) {
+    const onCancel = (listener: () => void): void => void (cancels[number] = listener)
+    limited.snapshot(stream, { number, onCancel } as unknown as ClientCall)
+  }
+  await turns(5)
+  expect(started).toEqual([0, 1, 2, 3])
+  cancels[4]?.()
+  ends[1]?.resolve()
+  await turns(5)
+  expect(started).toEqual([0, 1, 2, 3, 5])
+  ends[5]?.resolve()
+  await turnsUntil(() => started.includes(6))
 })

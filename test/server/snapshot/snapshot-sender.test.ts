@@ -1,4 +1,4 @@
-import { expect, test } from 'vitest'
+import { expect, test, vi } from 'vitest'
 
 import { encodeRevisionParts } from '../../../src/mvcc/revision.ts'
 import type { OutgoingSnapshot } from '../../../src/peer/ports.ts'
@@ -22,6 +22,7 @@ interface Sending {
   readonly member: { term: number; appliedBytes: number }
   readonly reports: boolean[]
   readonly sent: string[]
+  readonly closes: () => void
   readonly replica: Member
   /** The transport's handling of the records. */
   onSent: (records: OutgoingSnapshot['records']) => Promise<void>
@@ -47,12 +48,16 @@ async function sending(meanwhile: () => void = () => undefined): Promise<Sending
   const member = { term: 5, appliedBytes: 0 }
   const reports: boolean[] = []
   const sent: string[] = []
+  const closes = vi.fn<() => void>()
   const state: Pick<StateStore, 'exportRecords' | 'bytesInUse'> = {
     bytesInUse: 1000,
     exportRecords: async (capture) => {
       await turns(1)
       meanwhile()
-      return store.exportRecords(capture)
+      const exported = await store.exportRecords(capture)
+      const close = exported.records.close.bind(exported.records)
+      exported.records.close = () => close().then(closes)
+      return exported
     },
   }
   const sender = new SnapshotSender({
@@ -77,7 +82,7 @@ async function sending(meanwhile: () => void = () => undefined): Promise<Sending
   })
   const { appliedIndex } = applier
   const onSent = async (): Promise<void> => undefined
-  const told = { reports, sent, onSent }
+  const told = { reports, sent, closes, onSent }
   const all: Sending = { sender, store, replica, appliedIndex, clock, member, ...told }
   return all
 }
@@ -94,7 +99,7 @@ test('the leader sends a snapshot in its term', async () => {
   const all = await sending()
   await send(all)
   expect(all).toMatchObject({ sent: ['b 2'], reports: [true] })
-  expect(all.store.hasOpenReads).toBe(false)
+  expect(all.closes).toHaveBeenCalledOnce()
 })
 
 test('running sweeps neither delay a snapshot nor appear in it', async () => {
@@ -126,7 +131,7 @@ test('a member sends no snapshot if its term has changed in the meantime', async
   const all: Sending = await sending(() => void all.member.term++)
   await send(all)
   expect(all).toMatchObject({ sent: [], reports: [false] })
-  expect(all.store.hasOpenReads).toBe(false)
+  expect(all.closes).toHaveBeenCalledOnce()
 })
 
 test('a member sends no snapshot if its state store was closed or replaced in the meantime', async () => {

@@ -3,6 +3,7 @@ import { describe, expect, test } from 'vitest'
 import { decodeCheckpoint } from '../../../src/server/apply/checkpoint.ts'
 import { Compactor } from '../../../src/server/upkeep/compactor.ts'
 import { Snapshotter } from '../../../src/server/upkeep/snapshotter.ts'
+import type { RecordView } from '../../../src/storage/ports.ts'
 import { requestEntry } from '../support/arbitrary-entries.ts'
 import { isSettled, ManualClock, recordingLogger, turns, turnsUntil } from '../support/doubles.ts'
 import { Member } from '../support/member.ts'
@@ -138,15 +139,25 @@ describe('removing compacted history', () => {
     expect(harness.records).toBe(3)
   })
 
-  test.each(['exported', 'scanned'])('waits while records are %s', async (how) => {
+  test('deletes records while an export is open, and the export still has them', async () => {
+    const harness = await Harness.filled(2000, 2)
+    let records: RecordView | undefined
+    void harness.member.state
+      .exportRecords(() => undefined)
+      .then((exported) => (records = exported.records))
+    await harness.runUntil(() => records !== undefined)
+    harness.compact(4001)
+    await harness.runUntil(() => harness.store.finishedCompactRevision === 4001)
+    let count = 0
+    for await (const batch of records ?? []) count += batch.length
+    expect([harness.records, count]).toEqual([2000, 4000])
+  })
+
+  test('waits while records are scanned', async () => {
     const harness = await Harness.filled(2000, 2)
     const { state } = harness.member
     state.put(Buffer.of(1), Buffer.of(1))
     const read = async (): Promise<() => Promise<unknown>> => {
-      if (how === 'exported') {
-        const { records } = await state.exportRecords(() => undefined)
-        return () => records.close()
-      }
       const scan = state.scan(Buffer.of(0), Buffer.of(255))[Symbol.asyncIterator]()
       await scan.next()
       return async () => scan.return?.(undefined)
