@@ -32,6 +32,7 @@ import type { Target } from './server-process.ts'
 import { benchServices, servicesTable } from './services.ts'
 import { benchSize, sizeTable } from './size.ts'
 import { benchSoak, soakTable } from './soak.ts'
+import { benchStorm } from './storm/scenario.ts'
 import { findTargets } from './targets.ts'
 import { benchTxn, txnCases } from './txn.ts'
 import { benchWatchFanout, watchFanoutTable } from './watch-fanout.ts'
@@ -110,6 +111,7 @@ const benchmarks: Readonly<
     const samples = await benchControlPlane(targets, options)
     return { samples, text: controlPlaneTable(samples) }
   },
+  storm: benchStorm,
   async idle(targets, options) {
     const samples = await benchIdle(targets, options)
     return { samples, text: idleTable(targets, options, samples) }
@@ -167,6 +169,7 @@ const defaults: Readonly<Record<string, readonly string[]>> = {
   dns: ['--only', 'quorate', '--clients', '20,200'],
   kubernetes: ['--seconds', '120'],
   'control-plane': ['--keys', '5000', '--seconds', '10', '--warm-up', '75', '--rounds', '1'],
+  storm: ['--seconds', '10'],
   idle: ['--seconds', '60', '--rounds', '1'],
   services: [
     ...['--only', 'quorate', '--nodes', '3', '--keys', '10000'],
@@ -232,6 +235,8 @@ function writeReport(report: Report): void {
 }
 
 // Exit explicitly, so that the 'exit' handlers stop the servers. A bare signal would skip them.
-process.once('SIGINT', () => process.exit(130))
-process.once('SIGTERM', () => process.exit(143))
+// The listeners stay, so that a second signal cannot cut those handlers short.
+process.on('SIGHUP', () => process.exit(129))
+process.on('SIGINT', () => process.exit(130))
+process.on('SIGTERM', () => process.exit(143))
 await main(process.argv.slice(2))

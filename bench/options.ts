@@ -2,6 +2,7 @@
 
 import { tmpdir } from 'node:os'
 import { parseArgs } from 'node:util'
+import { STORMS } from './storm/storms.ts'
 
 /** The groups of rows in `all`, by the names that `--only` takes. */
 const groupNames = [
@@ -37,6 +38,8 @@ export interface Options {
   readonly only: 'quorate' | 'etcd' | undefined
   /** The groups of `all` to measure. Empty means every group. */
   readonly groups: readonly string[]
+  /** The storms to run. Empty means every storm. */
+  readonly storms: readonly string[]
   readonly etcds: readonly string[]
   /** Our server's entry point and extra flags for it. */
   readonly server: string
@@ -54,13 +57,14 @@ export interface Options {
 }
 
 const sides = ['quorate', 'etcd'] as const
+const stormNames = STORMS.map(({ name }) => name)
 
 export const usage = `npm run bench [-- [all] [--report] [options]]
 npm run bench -- report FILE       draw the report from the output of "all --json FILE"
 npm run bench -- etcd-tool         the rows that etcd's own benchmark tool drives
 npm run bench -- put | range | list | txn | lease | auth | responsive | watch-fanout |
                  watch-memory | size | backup | soak | h2load | kubernetes | json | dns | services |
-                 continuous | control-plane | embedded | idle | fail-over [options]
+                 continuous | control-plane | storm | embedded | idle | fail-over [options]
 
   --clients 1,32,256     numbers of clients to measure (watch-…: of watchers)
   --rounds 3             runs per server, alternating (fail-over: 50 fail-overs each)
@@ -68,7 +72,7 @@ npm run bench -- put | range | list | txn | lease | auth | responsive | watch-fa
                          fail-over: 3)
   --tls                  clients use TLS (put, range, txn, lease)
   --short                (continuous) measure only --backup-to
-  --seconds 5            length of one measurement (soak: 1500; control-plane: 10 for each rate)
+  --seconds 5            length of one measurement (soak: 1500; storm: 10; control-plane: 10 for each rate)
   --warm-up 3            unmeasured seconds before it (four times as long for a single client)
   --value-bytes 256      size of a value
   --keys 100000          key space (responsive: 200000; lease: 10000; size, backup, continuous: 1000000)
@@ -78,6 +82,9 @@ npm run bench -- put | range | list | txn | lease | auth | responsive | watch-fa
   --only ROWS            (all) measure only these rows; may be repeated:
                          ${groupNames.slice(0, 7).join(', ')},
                          ${groupNames.slice(7).join(', ')}
+  --storm NAMES          (storm) run only these, separated by commas:
+                         ${stormNames.slice(0, 6).join(', ')},
+                         ${stormNames.slice(6).join(', ')}
   --etcd PATH            a real etcd to compare with; may be repeated
   --etcd-tool PATH       etcd's benchmark tool (default: built with Go on first use)
   --baseline PATH        the entry point of another build of Quorate to compare with
@@ -102,6 +109,7 @@ export function parseOptions(args: readonly string[]): Options {
       connections: { type: 'string' },
       workers: { type: 'string' },
       only: { type: 'string', multiple: true, default: [] },
+      storm: { type: 'string', multiple: true, default: [] },
       etcd: { type: 'string', multiple: true, default: [] },
       server: { type: 'string', default: 'dist/server/index.js' },
       'server-flag': { type: 'string', multiple: true, default: [] },
@@ -128,6 +136,7 @@ export function parseOptions(args: readonly string[]): Options {
     // A benchmark's default side comes before the user's arguments, so the last one wins.
     only: values.only.filter(isSide).at(-1),
     groups: groupsIn(values.only),
+    storms: namesIn('--storm', values.storm, stormNames),
     etcds: values.etcd,
     server: values.server,
     serverFlags: values['server-flag'],
@@ -150,6 +159,13 @@ function positive(name: string, text: string): number {
 
 function optional(name: string, text: string | undefined): number | undefined {
   return text === undefined ? undefined : positive(name, text)
+}
+
+function namesIn(flag: string, lists: readonly string[], known: readonly string[]): string[] {
+  const names = lists.flatMap((list) => list.split(','))
+  const wrong = names.find((name) => !known.includes(name))
+  if (wrong === undefined) return names
+  throw new Error(`${flag} takes ${known.join(', ')}, not "${wrong}"`)
 }
 
 function isSide(name: string): name is (typeof sides)[number] {

@@ -36,7 +36,11 @@ export class ServerCluster implements Server {
         relay === undefined ? place : { ...place, relayPort: await relay(place.peerPort) },
       )
     }
-    const members = places.map((place) => new ServerProcess(target, place, places))
+    return ServerCluster.of(places.map((place) => new ServerProcess(target, place, places)))
+  }
+
+  /** Like `start`, for members that the caller has just started. */
+  static async of(members: readonly ServerProcess[]): Promise<ServerCluster> {
     const cluster = new ServerCluster(members)
     try {
       await Promise.all(members.map((member) => member.ready()))

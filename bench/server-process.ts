@@ -119,8 +119,28 @@ export class ServerProcess implements Server {
     return this.#child.pid!
   }
 
+  /** The end of its output. */
+  get log(): string {
+    return this.#log
+  }
+
+  /** The exit code or signal, once the process has exited. */
+  get exit(): number | string | undefined {
+    return this.#child.exitCode ?? this.#child.signalCode ?? undefined
+  }
+
   usage(): Usage {
     return readUsage(this.pid)
+  }
+
+  signal(signal: 'SIGSTOP' | 'SIGCONT'): void {
+    this.#child.kill(signal)
+  }
+
+  /** Kills the process without waiting. The caller removes its data. */
+  abandon(): void {
+    process.off('exit', this.#onExit)
+    this.#child.kill('SIGKILL')
   }
 
   /** Resolves when the process logs that it is ready. Stops the process if it never does. */
@@ -141,7 +161,7 @@ export class ServerProcess implements Server {
 
   /** Stops the process, by force if it takes too long, and keeps its data for `restart`. */
   async end(signal: 'SIGTERM' | 'SIGKILL'): Promise<void> {
-    if (this.#child.exitCode !== null || this.#child.signalCode !== null) return
+    if (this.exit !== undefined) return
     const exited = once(this.#child, 'exit')
     this.#child.kill(signal)
     const force = setTimeout(() => this.#child.kill('SIGKILL'), stopTimeoutMs)
@@ -152,8 +172,13 @@ export class ServerProcess implements Server {
   /** Restarts the stopped process on its data, and resolves when it is ready. */
   async restart(): Promise<void> {
     this.#log = ''
-    this.#child = this.#spawn()
+    this.respawn()
     await this.ready()
+  }
+
+  /** Like `restart`, but does not wait. */
+  respawn(): void {
+    this.#child = this.#spawn()
   }
 
   #spawn(): ChildProcess {
@@ -244,6 +269,12 @@ export async function freePort(): Promise<number> {
     await once(server, 'close')
     return port
   }
+}
+
+/** Returns RssAnon, which leaves out mapped files: the kernel can drop those. 0 after an exit. */
+export function anonymousBytes(pid: number): number {
+  const status = readFileSync(`/proc/${pid}/status`, 'latin1')
+  return Number(/^RssAnon:\s+(\d+) kB/m.exec(status)?.[1] ?? 0) * 1024
 }
 
 /** `PID/task/TID` gives the CPU time of one thread. */

@@ -1,0 +1,139 @@
+/** Three members with a memory budget each, and the faults that a storm inflicts on them. */
+
+import { mkdtempSync, rmSync } from 'node:fs'
+import { join } from 'node:path'
+import { ServerCluster } from '../server-cluster.ts'
+import { newPlace, ServerProcess } from '../server-process.ts'
+import type { Place, Target } from '../server-process.ts'
+import { Cgroups } from './cgroup.ts'
+import { Cleanup } from './cleanup.ts'
+import { LoopDisk } from './loop-disk.ts'
+import type { Fault } from './storms.ts'
+
+export const BUDGET_MIB = 512
+const MEMBERS = 3
+const SLOW_BYTES_PER_SECOND = 1_000_000
+
+export interface Member {
+  readonly process: ServerProcess
+  readonly cgroups: Cgroups
+  /** Holds the state but not the log. Only a storm with a slow disk has it. */
+  readonly disk: LoopDisk | undefined
+}
+
+export interface Setup {
+  readonly target: Target
+  readonly faults: readonly Fault[]
+  readonly parentDir: string
+  readonly hasCgroups: boolean
+}
+
+export class StormCluster {
+  /** The first leader, and then its followers. */
+  readonly members: readonly Member[]
+  readonly #faults: readonly Fault[]
+  readonly #backup: LoopDisk | undefined
+
+  private constructor(members: Member[], faults: readonly Fault[], backup: LoopDisk | undefined) {
+    this.members = members
+    this.#faults = faults
+    this.#backup = backup
+  }
+
+  static async start(setup: Setup, cleanup: Cleanup): Promise<StormCluster> {
+    const { target, faults, hasCgroups } = setup
+    const folder = newFolder(setup.parentDir, cleanup)
+    const diskFor = (fault: Fault, name: string): LoopDisk | undefined =>
+      faults.includes(fault) ? new LoopDisk(join(folder, name), cleanup) : undefined
+    const backup = diskFor('hung-backup', 'backup')
+    const parts: (Omit<Member, 'process'> & { readonly place: Place })[] = []
+    for (let n = 1; n <= MEMBERS; n++) {
+      const disk = diskFor('slow-disk', `state${n}`)
+      const cgroups = new Cgroups(cleanup)
+      if (hasCgroups) cgroups.limitMemory(BUDGET_MIB * 2 ** 20)
+      if (disk !== undefined) cgroups.limitWrites(disk.device, Infinity)
+      parts.push({ disk, cgroups, place: await newPlace(`bench${n}`, disk?.folder ?? folder) })
+    }
+    const places = parts.map(({ place }) => place)
+    const members = parts.map(({ disk, cgroups, place }) => {
+      const command = cgroups.around([
+        ...target.command,
+        ...(hasCgroups || target.kind === 'etcd' ? [] : [`--memory-budget=${BUDGET_MIB}MiB`]),
+        ...(disk === undefined ? [] : [`--wal-dir=${join(folder, `log-${place.name}`)}`]),
+        ...(backup === undefined
+          ? []
+          : [`--backup-to=${join(backup.folder, 'backup')}`, '--backup-every=5s']),
+      ])
+      const process = new ServerProcess({ ...target, command }, place, places)
+      cleanup.add(() => process.abandon())
+      return { process, cgroups, disk }
+    })
+    const leader = await (await ServerCluster.of(members.map(({ process }) => process))).leader()
+    members.sort((a, b) => Number(b.process === leader) - Number(a.process === leader))
+    const cluster = new StormCluster(members, faults, backup)
+    cleanup.add(() => cluster.heal())
+    return cluster
+  }
+
+  /** The members' addresses. Clients use the first: the leader's, unless a fault disables it. */
+  get addresses(): string[] {
+    const all = this.members.map(({ process }) => `${process.host}:${process.port}`)
+    const isLeaderHit = this.#faults.some((fault) => fault !== 'hung-backup')
+    return isLeaderHit ? [...all.slice(1), all[0]!] : all
+  }
+
+  /** The leader's disk is the slow one, unless the leader is going to be frozen. */
+  harmDisks(): void {
+    const { cgroups, disk } = this.members[this.#faults.includes('frozen-leader') ? 2 : 0]!
+    if (disk !== undefined) cgroups.limitWrites(disk.device, SLOW_BYTES_PER_SECOND)
+    this.#backup?.freeze()
+  }
+
+  freezeLeader(): void {
+    if (this.#faults.includes('frozen-leader')) this.members[0]!.process.signal('SIGSTOP')
+  }
+
+  heal(): void {
+    this.#backup?.thaw()
+    for (const { process, cgroups, disk } of this.members) {
+      process.signal('SIGCONT')
+      if (disk !== undefined) cgroups.limitWrites(disk.device, Infinity)
+    }
+  }
+}
+
+/** Why this machine cannot limit memory or cause a fault; undefined where it can. */
+export function findObstacles(parentDir: string): Partial<Record<Fault | 'memory', string>> {
+  const newDisk = (cleanup: Cleanup): LoopDisk =>
+    new LoopDisk(join(newFolder(parentDir, cleanup), 'disk'), cleanup)
+  return {
+    ...attempt('memory', (cleanup) => new Cgroups(cleanup).limitMemory(BUDGET_MIB * 2 ** 20)),
+    ...attempt('slow-disk', (cleanup) => {
+      const { device } = newDisk(cleanup)
+      new Cgroups(cleanup).limitWrites(device, SLOW_BYTES_PER_SECOND)
+    }),
+    ...attempt('hung-backup', (cleanup) => {
+      const disk = newDisk(cleanup)
+      disk.freeze()
+      disk.thaw()
+    }),
+  }
+}
+
+function attempt(name: string, action: (cleanup: Cleanup) => void): Record<string, string> {
+  const cleanup = new Cleanup()
+  try {
+    action(cleanup)
+    return {}
+  } catch (error) {
+    return { [name]: (error as Error).message.trim().split('\n').at(-1)! }
+  } finally {
+    cleanup.run()
+  }
+}
+
+function newFolder(parentDir: string, cleanup: Cleanup): string {
+  const folder = mkdtempSync(join(parentDir, 'quorate-bench-storm-'))
+  cleanup.add(() => rmSync(folder, { recursive: true, force: true, maxRetries: 10 }))
+  return folder
+}

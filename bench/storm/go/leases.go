@@ -1,0 +1,67 @@
+package main
+
+import (
+	"context"
+	"fmt"
+	"log"
+	"math"
+	"sync/atomic"
+	"time"
+
+	clientv3 "go.etcd.io/etcd/client/v3"
+)
+
+const (
+	leaseCount  = 100_000
+	leasePrefix = "leased/"
+	// Each granter attaches the keys of this many leases in one transaction.
+	leaseBatch = 50
+	granters   = 200
+	// The load reports that it is ready this long before the leases expire.
+	leadTime = 3 * time.Second
+)
+
+// expiringLeases grants leases that all expire in the same second, each with one key. It must be the
+// last load to prepare, because its clock is running.
+func expiringLeases(setup *clientv3.Client) func(context.Context, *tally) {
+	ctx := context.Background()
+	readyAt := time.Now().Add(timeToGrant(setup))
+	expiry := readyAt.Add(leadTime)
+	var claimed, granted atomic.Int64
+	inParallel(granters, func(int) {
+		for time.Now().Before(readyAt) && claimed.Add(leaseBatch) <= leaseCount {
+			keys := make([]clientv3.Op, leaseBatch)
+			for index := range keys {
+				lease := must(setup.Grant(ctx, int64(math.Ceil(time.Until(expiry).Seconds())))).ID
+				keys[index] = clientv3.OpPut(fmt.Sprintf("%s%x", leasePrefix, lease), "", clientv3.WithLease(lease))
+			}
+			must(setup.Txn(ctx).Then(keys...).Commit())
+			granted.Add(leaseBatch)
+		}
+	})
+	if granted.Load() < leaseCount {
+		log.Fatalf("only %d of %d leases were granted in time; the machine's speed varies too much", granted.Load(), leaseCount)
+	}
+	deletions := setup.Watch(ctx, leasePrefix, clientv3.WithPrefix(), clientv3.WithFilterPut())
+	time.Sleep(time.Until(readyAt))
+	return func(storm context.Context, t *tally) {
+		for response := range deletions {
+			for range response.Events {
+				t.count(storm, nil)
+			}
+		}
+	}
+}
+
+// timeToGrant estimates how long the grants will take, with a margin, from a sample that it revokes.
+func timeToGrant(setup *clientv3.Client) time.Duration {
+	const sample, margin = 6000, 1.5
+	start := time.Now()
+	inParallel(granters, func(int) {
+		for range sample / granters {
+			lease := must(setup.Grant(context.Background(), 60)).ID
+			must(setup.Revoke(context.Background(), lease))
+		}
+	})
+	return time.Duration(float64(time.Since(start))*leaseCount/(2*sample)*margin) + 2*time.Second
+}
