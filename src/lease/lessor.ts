@@ -9,8 +9,8 @@
  *                           demote
  *
  * Invariants: a demoted lessor has no deadlines and expires nothing; a finite deadline never
- * moves earlier; a lease past its deadline is not renewed. A queue entry may be earlier than the real
- * time and is corrected when it comes due, so a renewal does not have to reorder a queue.
+ * moves earlier; a lease that was reported as expired is never renewed. A queue entry may be earlier
+ * than the real time and is corrected when it comes due, so a renewal does not have to reorder a queue.
  */
 
 import { assert } from '../base/assert.ts'
@@ -24,6 +24,8 @@ export interface LessorOptions {
   readonly electionTimeoutMs: number
   /** How often the remaining TTL is saved, for leases with more than this left. */
   readonly checkpointIntervalMs: number
+  /** How long after its deadline a lease counts as expired; see `expiry-lag.ts`. Defaults to 0. */
+  readonly lagMs?: () => number
 }
 
 export type Renewal =
@@ -62,6 +64,8 @@ class LeaseTimer {
   readonly checkpoint: QueueNode
   deadlineMs: number
   mayBeCheckpointed: boolean
+  /** It was reported as expired, so its revocation may have been proposed. */
+  isExpired = false
 
   constructor(lease: Lease, deadlineMs: number) {
     this.lease = lease
@@ -164,17 +168,20 @@ export class Lessor implements LeaseObserver {
     if (lease === undefined) return { ok: false, error: 'lease-not-found' }
     const term = this.#termOf(lease)
     const nowMs = this.#options.clock.nowMs()
-    if (term.deadlineMs <= nowMs) return { ok: false, error: 'expired', lease }
+    if (this.#checkExpired(term, nowMs)) return { ok: false, error: 'expired', lease }
     // Right after a promotion, a lease may have more time left than a renewal would give it.
     term.deadlineMs = Math.max(term.deadlineMs, nowMs + lease.ttl * 1000)
     this.#queueCheckpoint(term)
     return { ok: true, lease, mustClearCheckpoint: term.mayBeCheckpointed }
   }
 
-  /** Milliseconds until the deadline; zero or less once it has passed. Primary only. */
+  /** Milliseconds until the deadline; zero or less once the lease has expired. Primary only. */
   remainingMs(lease: Lease): number {
-    const { deadlineMs } = this.#termOf(lease)
-    return deadlineMs === Infinity ? lease.ttl * 1000 : deadlineMs - this.#options.clock.nowMs()
+    const term = this.#termOf(lease)
+    if (term.deadlineMs === Infinity) return lease.ttl * 1000
+    const nowMs = this.#options.clock.nowMs()
+    const leftMs = term.deadlineMs - nowMs
+    return this.#checkExpired(term, nowMs) ? leftMs : Math.max(leftMs, 1)
   }
 
   /** Returns all leases, earliest deadline first; in grant order while demoted. */
@@ -189,20 +196,29 @@ export class Lessor implements LeaseObserver {
    * `retryExpired` queues it again.
    */
   takeExpired(limit: number): Lease[] {
-    const nowMs = this.#options.clock.nowMs()
+    const upToMs = this.#expiredUpTo(this.#options.clock.nowMs())
     const taken: Lease[] = []
     while (taken.length < limit) {
       const node = this.#expiryQueue.first
-      if (node === undefined || node.rank > nowMs) break
+      if (node === undefined || node.rank > upToMs) break
       const { lease, deadlineMs } = node.term
-      if (deadlineMs > nowMs) {
+      if (deadlineMs > upToMs) {
         this.#expiryQueue.setRank(node, deadlineMs)
         continue
       }
       this.#expiryQueue.remove(node)
+      node.term.isExpired = true
       taken.push(lease)
     }
     return taken
+  }
+
+  /** Takes a lease that `renew` found expired ahead of its turn. False if it is already taken. */
+  takeAhead(lease: Lease): boolean {
+    const { expiry } = this.#termOf(lease)
+    if (!this.#expiryQueue.has(expiry)) return false
+    this.#expiryQueue.remove(expiry)
+    return true
   }
 
   /** Queues an expired lease again after `delayMs`, because its revocation failed. */
@@ -229,6 +245,15 @@ export class Lessor implements LeaseObserver {
       taken.push({ lease: term.lease, remainingTtl })
     }
     return taken
+  }
+
+  #checkExpired(term: LeaseTimer, nowMs: number): boolean {
+    term.isExpired ||= term.deadlineMs <= nowMs && term.deadlineMs <= this.#expiredUpTo(nowMs)
+    return term.isExpired
+  }
+
+  #expiredUpTo(nowMs: number): number {
+    return nowMs - (this.#options.lagMs?.() ?? 0)
   }
 
   #start(lease: Lease, electionTimeoutMs: number): void {

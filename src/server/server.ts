@@ -211,14 +211,14 @@ export class MemberServer {
 
   #tick(afterMs: number): void {
     const { clock, ageClock, pause } = this.#options
-    if (pause?.allowsTick() === false) return
     const parts = this.#parts
+    if (pause?.allowsTick() === false) return parts.leaseLoop.skipTick(afterMs)
     parts.consensus.tick(afterMs)
     parts.guard.tick()
     parts.figures.tick(afterMs)
     parts.services.tick()
     parts.slowRequests.tick()
-    parts.leaseLoop.tick()
+    parts.leaseLoop.tick(afterMs)
     parts.stateGuard.tick()
     parts.upkeep.tick()
     parts.autoCompactor?.tick((ageClock ?? clock).nowMs())

@@ -5,11 +5,13 @@
  *     clock ─► lessor: expired ─► revoke entries ─► applier ─► table ─► lessor: gone
  *     keep-alive ─► read index (am I still the leader?) ─► lessor.renew ─► response
  *
- * Revocations are rate-limited, so that ten thousand leases expiring together do not delay client
- * writes. Each names the term that decided it, so one from a deposed leader has no effect.
+ * A small window of revocations is in flight, so a backlog drains as fast as the cluster commits,
+ * and a client's write waits behind one window at most. Each revocation names the term that decided
+ * it, so one from a deposed leader has no effect.
  */
 
 import type { Clock, Logger } from '../../base/ports.ts'
+import { ExpiryLag } from '../../lease/expiry-lag.ts'
 import { LeaseHolders } from '../../lease/lease-holders.ts'
 import type { Lease, LeaseTable } from '../../lease/lease-table.ts'
 import { Lessor, type Renewal } from '../../lease/lessor.ts'
@@ -57,11 +59,8 @@ type Refusal = { readonly ok: false; readonly error: ErrorName }
 export type LookupOutcome =
   { readonly ok: true; readonly lease: Lease | undefined; readonly remainingMs: number } | Refusal
 
-/** As in etcd. */
-const REVOKES_PER_SECOND = 1000
-/** Prevents a burst after a pause in ticks. */
-const REVOKE_BURST_MAX = REVOKES_PER_SECOND / 4
-const REVOKES_IN_FLIGHT_MAX = 16
+/** Limits the revocations in flight. A lease counts once, and once more for each of its keys. */
+const REVOKE_WINDOW = 256
 const REVOKE_RETRY_MS = 500
 /** An unresponsive leader is retried after this long, or as soon as the leader changes. */
 const ASK_RETRY_MS = 100
@@ -74,9 +73,13 @@ export class LeaseLoop {
   readonly #ports: LeaseLoopPorts
   readonly #options: LeaseLoopOptions
   readonly #waits = new LeaseWaits()
-  #revokesInFlight = 0
-  #revokeCredit = 0
-  #creditedAtMs: number
+  readonly #lag: ExpiryLag
+  /** Ends the waits that depend on the current leader. */
+  readonly #asking = new Set<(answer: undefined) => void>()
+  /** The used part of REVOKE_WINDOW. */
+  #revoking = 0
+  /** A revocation has failed since the last tick. */
+  #hasRevokeFailed = false
   #checkpointInFlight = false
   #stopped = false
   #grantedCount = 0
@@ -89,11 +92,12 @@ export class LeaseLoop {
     this.#table = table
     this.#ports = ports
     this.#options = options
-    this.#creditedAtMs = ports.clock.nowMs()
+    this.#lag = new ExpiryLag(ports.clock, options.electionTimeoutMs)
     this.#lessor = new Lessor(table, {
       clock: ports.ageClock,
       electionTimeoutMs: options.electionTimeoutMs,
       checkpointIntervalMs: options.checkpointIntervalMs,
+      lagMs: () => this.#lag.ms,
     })
     table.observe({
       onGranted: (lease) => this.#onGranted(lease),
@@ -139,19 +143,25 @@ export class LeaseLoop {
     this.#waits.wakeAll()
   }
 
-  /** Runs on every heartbeat, which must be several times per election timeout. */
-  tick(): void {
+  /** Runs on every heartbeat. `afterMs` is the planned time since the previous tick. */
+  tick(afterMs: number): void {
     if (this.#stopped) return
     this.onAdvanced()
-    this.#earnCredit()
+    this.#lag.tick(afterMs)
+    this.#hasRevokeFailed = false
     this.#revokeExpired()
     this.#saveRemaining()
     this.#waits.expire(this.#ports.clock.nowMs())
   }
 
+  /** Replaces `tick` while a test has paused an embedded server, whose leases keep aging. */
+  skipTick(afterMs: number): void {
+    this.#lag.tick(afterMs)
+  }
+
   /** Whether `tick` has no work for the next `ms`, provided that no entry is applied. */
   mayRest(ms: number): boolean {
-    const isBusy = this.#revokesInFlight > 0 || this.#checkpointInFlight || !this.#waits.isEmpty
+    const isBusy = this.#revoking > 0 || this.#checkpointInFlight || !this.#waits.isEmpty
     return !isBusy && this.#lessor.nextMs > this.#ports.ageClock.nowMs() + ms
   }
 
@@ -164,11 +174,13 @@ export class LeaseLoop {
   /** Called when another member becomes the leader, or the leader is lost. */
   onLeader(): void {
     this.#waits.wake('leadership')
+    for (const giveUp of this.#asking) giveUp(undefined)
+    this.#asking.clear()
   }
 
   /**
-   * Resets the lease to its full TTL, here or on the leader. An expired lease is not renewed, and
-   * the call waits until it has been revoked.
+   * Resets the lease to its full TTL, here or on the leader. An expired lease is not renewed: it is
+   * revoked ahead of all others, and the call waits for that.
    */
   renew(id: bigint): Promise<RenewOutcome> {
     return this.#runOnLeader(
@@ -221,7 +233,9 @@ export class LeaseLoop {
     const deadlineMs = this.#deadline()
     for (;;) {
       const leader = remoteLeader()
-      const answer = leader === undefined ? await answerHere(deadlineMs) : await askLeader(leader)
+      const answer = await (leader === undefined
+        ? answerHere(deadlineMs)
+        : this.#whileLeading(askLeader(leader)))
       if (answer !== undefined && (answer.ok || answer.error !== 'not-leader')) return answer
       if (clock.nowMs() >= deadlineMs) return { ok: false, error: 'timeout' }
       if (remoteLeader() !== leader) continue
@@ -232,14 +246,29 @@ export class LeaseLoop {
     }
   }
 
+  /** Gives undefined as soon as the leader changes. A frozen one would outlast the lease. */
+  #whileLeading<Answer>(asked: Promise<Answer>): Promise<Answer | undefined> {
+    return new Promise((resolve, reject) => {
+      this.#asking.add(resolve)
+      asked.then((answer) => {
+        this.#asking.delete(resolve)
+        resolve(answer)
+      }, reject)
+    })
+  }
+
   async #renewHere(id: bigint, deadlineMs: number): Promise<RenewOutcome> {
     for (;;) {
+      const pending = this.#lag.onArrived()
       const refusal = await this.#confirm(deadlineMs)
-      if (refusal !== undefined) return { ok: false, error: refusal }
+      this.#lag.onSettled(pending)
+      // Even without a confirmation: the holder is alive, and a later deadline breaks no promise.
       const renewal = this.#lessor.renew(id)
+      if (refusal !== undefined) return { ok: false, error: refusal }
       if (renewal.ok) return this.#finishRenewal(renewal)
       if (renewal.error === 'lease-not-found') return { ok: false, error: renewal.error }
       if (renewal.error === 'not-primary') continue
+      if (this.#lessor.takeAhead(renewal.lease)) this.#startRevoke(renewal.lease)
       const why = await this.#waits.wait(renewal.lease, deadlineMs)
       if (why !== 'changed') return { ok: false, error: why }
     }
@@ -287,17 +316,19 @@ export class LeaseLoop {
   async #confirm(deadlineMs: number): Promise<ErrorName | undefined> {
     const { clock, confirmRead } = this.#ports
     for (;;) {
+      if (this.#ports.remoteLeader() !== undefined) return 'not-leader'
+      if (this.#lessor.epoch === undefined) {
+        const why = await this.#waits.wait('leadership', deadlineMs)
+        if (why !== 'changed') return why
+        continue
+      }
       const askedMs = clock.nowMs()
-      const outcome = await confirmRead()
+      const outcome = await this.#whileLeading(confirmRead())
+      if (outcome === undefined) continue
       if (outcome !== 'ready') return outcome
       const isFresh = clock.nowMs() - askedMs < this.#options.electionTimeoutMs
       if (isFresh && this.#lessor.epoch !== undefined) return undefined
       if (clock.nowMs() >= deadlineMs) return 'timeout'
-      if (this.#ports.remoteLeader() !== undefined) return 'not-leader'
-      if (isFresh) {
-        const why = await this.#waits.wait('leadership', deadlineMs)
-        if (why !== 'changed') return why
-      }
     }
   }
 
@@ -315,29 +346,27 @@ export class LeaseLoop {
     return { ok: true, ttl: lease.ttl }
   }
 
-  #earnCredit(): void {
-    const nowMs = this.#ports.clock.nowMs()
-    const earned = ((nowMs - this.#creditedAtMs) * REVOKES_PER_SECOND) / 1000
-    this.#creditedAtMs = nowMs
-    this.#revokeCredit = Math.min(this.#revokeCredit + earned, REVOKE_BURST_MAX)
-  }
-
+  /** After a failure it waits for the next tick, or it would run through the whole backlog. */
   #revokeExpired(): void {
-    if (this.#stopped || this.#lessor.epoch === undefined) return
-    const room = REVOKES_IN_FLIGHT_MAX - this.#revokesInFlight
-    const limit = Math.min(room, Math.floor(this.#revokeCredit))
-    for (const lease of this.#lessor.takeExpired(limit)) {
-      inBackground('lease expiry', this.#revoke(lease))
+    if (this.#stopped || this.#hasRevokeFailed) return
+    while (this.#revoking < REVOKE_WINDOW) {
+      const [lease] = this.#lessor.takeExpired(1)
+      if (lease === undefined) return
+      this.#startRevoke(lease)
     }
   }
 
-  async #revoke({ id: lease, grantIndex }: Lease): Promise<void> {
+  #startRevoke(lease: Lease): void {
+    inBackground('lease expiry', this.#revoke(lease))
+  }
+
+  async #revoke({ id: lease, grantIndex, keys }: Lease): Promise<void> {
     const term = this.#lessor.epoch ?? 0
-    this.#revokesInFlight++
-    this.#revokeCredit--
+    const weight = 1 + keys.size
+    this.#revoking += weight
     const value = { lease, term, grantIndex }
     const outcome = await this.#ports.propose({ case: 'leaseRevoke', value })
-    this.#revokesInFlight--
+    this.#revoking -= weight
     if (outcome.ok) this.#expiredCount++
     else this.#onRevokeFailed(lease, grantIndex, outcome.error)
     this.#revokeExpired()
@@ -346,7 +375,10 @@ export class LeaseLoop {
   /** Retries the revocation, unless the lease is already gone. */
   #onRevokeFailed(id: bigint, grantIndex: number, error: ErrorName): void {
     if (error === 'lease-not-found' || error === 'stopped') return
-    this.#ports.logger.warn('failed to revoke lease', { 'lease-id': leaseText(id), error })
+    if (!this.#hasRevokeFailed) {
+      this.#ports.logger.warn('failed to revoke lease', { 'lease-id': leaseText(id), error })
+    }
+    this.#hasRevokeFailed = true
     const lease = this.#table.get(id)
     if (lease?.grantIndex === grantIndex) this.#lessor.retryExpired(lease, REVOKE_RETRY_MS)
   }

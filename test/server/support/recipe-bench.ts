@@ -109,11 +109,14 @@ export class Observer extends Caller implements ResponseStream<LeaderResponseInp
 
 export class RecipeBench {
   readonly clock = new ManualClock()
+  /** Ages the leases. A jump of `clock` would count as a pause of the server. */
+  aheadMs = 0
   #test: TestServer | undefined
 
   static async start(fields: Partial<MemberOptions> = {}): Promise<RecipeBench> {
     const bench = new RecipeBench()
-    bench.#test = await TestServer.start({ clock: bench.clock, ...fields })
+    const ageClock = { nowMs: (): number => bench.clock.nowMs() + bench.aheadMs }
+    bench.#test = await TestServer.start({ clock: bench.clock, ageClock, ...fields })
     return bench
   }
 

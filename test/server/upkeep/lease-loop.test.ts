@@ -5,6 +5,7 @@ import { LeaseLoop, type LeaseLoopPorts } from '../../../src/server/upkeep/lease
 import type { ProposedRequest } from '../../../src/server/consensus/proposer.ts'
 import type { ReadOutcome } from '../../../src/server/consensus/read-index.ts'
 import { isSettled, ManualClock, recordingLogger, turns } from '../support/doubles.ts'
+import { k } from '../support/requests.ts'
 import type { Outcome } from '../../../src/server/errors.ts'
 
 const ELECTION_MS = 1000
@@ -18,7 +19,9 @@ interface Proposal {
 /** A lease loop without Raft: proposals wait in a list until the test applies or fails them. */
 class Subject implements LeaseLoopPorts {
   readonly clock = new ManualClock()
-  readonly ageClock = this.clock
+  /** How far the age clock was moved ahead, as by an embedded server's `advance`. */
+  aheadMs = 0
+  readonly ageClock = { nowMs: (): number => this.clock.nowMs() + this.aheadMs }
   readonly logger = recordingLogger()
   readonly table = new LeaseTable()
   readonly proposals: Proposal[] = []
@@ -89,8 +92,14 @@ class Subject implements LeaseLoopPorts {
   advance(ms: number): void {
     for (let passed = 0; passed < ms; passed += 100) {
       this.clock.advance(100)
-      this.loop.tick()
+      this.loop.tick(100)
     }
+  }
+
+  /** Stops the process. Its overdue tick runs before it reads its sockets. */
+  pause(ms: number): void {
+    this.clock.advance(ms)
+    this.loop.tick(100)
   }
 
   lead(term: number | undefined): void {
@@ -113,32 +122,32 @@ describe('expiry', () => {
     expect(subject.proposals).toEqual([])
   })
 
-  test('limits revocations to 16 in flight and a thousand per second', async () => {
+  test('drains a backlog 256 leases at a time, without waiting for ticks', async () => {
     const subject = new Subject()
-    subject.grantMany(3000, 2)
+    subject.grantMany(1000, 2)
     subject.advance(2000)
-    let most = 0
-    let revoked = 0
-    for (let tick = 0; tick < 10; tick++) {
-      while (subject.proposals.length > 0) {
-        most = Math.max(most, subject.proposals.length)
-        revoked += (await subject.applyAll()).length
-      }
-      subject.advance(100)
-    }
-    expect(most).toBe(16)
-    expect(revoked).toBeGreaterThan(900)
-    expect(revoked).toBeLessThanOrEqual(1250)
+    const windows: number[] = []
+    while (subject.proposals.length > 0) windows.push((await subject.applyAll()).length)
+    expect(windows).toEqual([256, 256, 256, 232])
   })
 
-  test('does not burst after a long pause', async () => {
+  test('revokes fewer leases at a time if they have many keys', () => {
     const subject = new Subject()
-    subject.grantMany(3000, 2)
-    subject.clock.advance(60_000)
-    subject.loop.tick()
-    let revoked = 0
-    while (subject.proposals.length > 0) revoked += (await subject.applyAll()).length
-    expect(revoked).toBe(250)
+    subject.grantMany(10, 2)
+    for (let i = 0; i < 1000; i++) subject.table.setLease(k(`k${i}`), BigInt(1 + (i % 10)))
+    subject.advance(2000)
+    expect(subject.proposals).toHaveLength(3)
+  })
+
+  test('waits for the next tick after a failure, and logs it once', async () => {
+    const subject = new Subject()
+    subject.grantMany(1000, 2)
+    subject.advance(2000)
+    await subject.failAll('too-many-requests')
+    expect(subject.proposals).toHaveLength(0)
+    expect(subject.logger.messages.filter((one) => one.startsWith('failed'))).toHaveLength(1)
+    subject.advance(100)
+    expect(subject.proposals).toHaveLength(256)
   })
 
   test('retries a failed revocation, unless the lease is gone', async () => {
@@ -179,7 +188,119 @@ describe('expiry', () => {
   })
 })
 
+describe('after a delay of the leader', () => {
+  test.each([
+    ['before', true],
+    ['after', false],
+  ])('a renewal that is read %s the first tick keeps its lease', async (_when, isFirst) => {
+    const subject = new Subject()
+    subject.grant(1n, 4)
+    subject.clock.advance(8000)
+    if (!isFirst) {
+      subject.loop.tick(100)
+      subject.advance(900)
+    }
+    expect(await subject.loop.renew(1n)).toEqual({ ok: true, ttl: 4 })
+    subject.advance(3900)
+    expect(subject.proposals).toEqual([])
+  })
+
+  test('a lease without a renewal ends an election timeout later', async () => {
+    const subject = new Subject()
+    subject.grant(1n, 4)
+    subject.pause(8000)
+    subject.advance(ELECTION_MS - 100)
+    // A contender for a lock keeps its place while time remains.
+    expect(await subject.loop.lookUp(1n)).toMatchObject({ remainingMs: 1 })
+    expect(subject.proposals).toHaveLength(0)
+    subject.advance(100)
+    expect(subject.proposals).toHaveLength(1)
+  })
+
+  test('a pause before every tick keeps a lease for an election timeout of ticks', () => {
+    const subject = new Subject()
+    subject.grant(1n, 4)
+    let pauses = 0
+    for (; subject.proposals.length === 0 && pauses < 100; pauses++) subject.pause(8000)
+    expect(pauses).toBe(11)
+  })
+
+  test('a second pause does not cut the allowance of a lease that falls due in it', () => {
+    const subject = new Subject()
+    subject.grant(1n, 10)
+    subject.pause(2000)
+    subject.advance(800)
+    subject.pause(9000)
+    subject.advance(900)
+    expect(subject.proposals).toEqual([])
+  })
+
+  test('a lease that had expired before stays expired', async () => {
+    const subject = new Subject()
+    subject.grantMany(1000, 2)
+    subject.advance(2000)
+    subject.pause(8000)
+    const renewal = subject.loop.renew(1000n)
+    await turns()
+    await subject.applyAll()
+    expect(await renewal).toEqual({ ok: false, error: 'lease-not-found' })
+  })
+
+  test('no lease expires while a renewal waits for its confirmation, or soon after', async () => {
+    const subject = new Subject()
+    let confirm: (outcome: ReadOutcome) => void = () => undefined
+    subject.confirmRead = () => new Promise((resolve) => (confirm = resolve))
+    subject.grantMany(2, 2)
+    const renewal = subject.loop.renew(1n)
+    subject.advance(TIMEOUT_MS)
+    confirm('timeout')
+    expect(await renewal).toEqual({ ok: false, error: 'timeout' })
+    subject.advance(900)
+    expect(subject.proposals).toEqual([])
+    subject.advance(100)
+    expect(await subject.applyAll()).toMatchObject([{ value: { lease: 2n } }])
+    // The holder of the other one has a whole TTL to try again.
+    subject.advance(900)
+    expect(subject.proposals).toEqual([])
+    subject.advance(100)
+    expect(await subject.applyAll()).toMatchObject([{ value: { lease: 1n } }])
+  })
+
+  test.each<[string, (subject: Subject) => void]>([
+    ['a slow tick at rest', ({ clock, loop }) => (clock.advance(2000), loop.tick(2000))],
+    ['a moved age clock', (subject) => ((subject.aheadMs = 2000), subject.advance(100))],
+    [
+      'the pause of an embedded server',
+      (subject) => {
+        for (let i = 0; i < 20; i++) {
+          subject.clock.advance(100)
+          subject.loop.skipTick(100)
+        }
+        subject.advance(100)
+      },
+    ],
+  ])('%s earns no allowance', (_what, pass) => {
+    const subject = new Subject()
+    subject.grant(1n, 2)
+    pass(subject)
+    expect(subject.proposals).toHaveLength(1)
+  })
+})
+
 describe('a renewal', () => {
+  test('has an expired lease revoked ahead of the backlog, once', async () => {
+    const subject = new Subject()
+    subject.grantMany(3000, 2)
+    subject.clock.advance(1)
+    subject.grant(5000n, 2)
+    subject.advance(2100)
+    const renewals = Promise.all([subject.loop.renew(5000n), subject.loop.renew(5000n)])
+    await turns()
+    expect(subject.proposals).toHaveLength(257)
+    await subject.applyAll()
+    expect(await isSettled(renewals)).toBe(true)
+  })
+
   test('returns the TTL after the leadership is confirmed', async () => {
     const subject = new Subject()
     let confirm: (outcome: ReadOutcome) => void = () => undefined
@@ -379,6 +500,17 @@ describe('on a follower', () => {
       expect(asked[2]).toBe('00000000000000c3')
     },
   )
+
+  test('a renewal goes to a new leader without waiting for the frozen one', async () => {
+    const subject = follower()
+    subject.renewAt = (leader) =>
+      leader === LEADER ? new Promise(() => undefined) : Promise.resolve({ ok: true, ttl: 10 })
+    const renewal = subject.loop.renew(1n)
+    subject.leader = '00000000000000c3'
+    subject.loop.onLeader()
+    expect(await isSettled(renewal)).toBe(true)
+    expect(await renewal).toEqual({ ok: true, ttl: 10 })
+  })
 
   test('a renewal without a response times out', async () => {
     const subject = follower()

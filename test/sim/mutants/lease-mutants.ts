@@ -57,14 +57,14 @@ export const LEASE_MUTANTS: readonly Mutant[] = [
     name: 'stale-keep-alive',
     bug: 'a deposed leader answers a keep-alive (etcd #15247)',
     file: 'server/upkeep/lease-loop.ts',
-    was: '      const askedMs = clock.nowMs()\n      const outcome = await confirmRead()',
-    is: "      const askedMs = clock.nowMs()\n      const outcome = (confirmRead, 'ready')",
+    was: 'const outcome = await this.#whileLeading(confirmRead())',
+    is: "const outcome = (confirmRead, 'ready')",
   },
   {
     name: 'expired-is-renewed',
     bug: 'an expired lease is renewed while it is being revoked (etcd PR 20615)',
     file: 'lease/lessor.ts',
-    was: `    if (term.deadlineMs <= nowMs) return { ok: false, error: 'expired', lease }
+    was: `    if (this.#checkExpired(term, nowMs)) return { ok: false, error: 'expired', lease }
 `,
     is: '',
   },

@@ -199,7 +199,7 @@ describe('the Lock service', () => {
     await start(1)
     await bench.grant(2, 5)
     const [, second] = await lockInTurn('l', 1, 2)
-    bench.clock.advance(6000)
+    bench.aheadMs = 6000
     await bench.unlock('l/1')
     await settle()
     expect(second?.outcome).toBe(EXPIRED)

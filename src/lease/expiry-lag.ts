@@ -1,0 +1,83 @@
+/**
+ * Decides how far expiry lags behind the clock, so that a renewal is not judged by the time that
+ * the leader took to serve it. A lease that falls due within the lag can still be renewed.
+ *
+ *     ticks    │ │ │ │        pause        │ │ │ │ │ │ │ │ │ │ │ │ │
+ *     expiry   ─────►┤ stays here          ├── an election timeout ──┤ catches up
+ *
+ * Expiry never passes the arrival of a renewal that awaits its confirmation. After a pause or a slow
+ * confirmation, it also waits for the renewals that have queued up in sockets and on followers.
+ *
+ * That wait is counted in ticks, and a later pause does not restart it. So however often the leader
+ * pauses, it expires a lease after running for an election timeout, plus one confirmation.
+ */
+
+import type { Clock } from '../base/ports.ts'
+
+/**
+ * The share of an election timeout from which a delay counts. A holder that renews the shortest
+ * lease after a third of its TTL has a whole election timeout to spare.
+ */
+const DELAY_SHARE = 0.25
+
+export interface PendingRenewal {
+  readonly arrivedMs: number
+}
+
+interface Hold {
+  readonly sinceMs: number
+  readonly untilRunMs: number
+}
+
+export class ExpiryLag {
+  readonly #clock: Clock
+  readonly #electionTimeoutMs: number
+  /** In order of arrival. */
+  readonly #renewals = new Set<PendingRenewal>()
+  /** At most one for each tick of the last election timeout. */
+  #holds: Hold[] = []
+  /** The planned intervals of all ticks so far, which leave out the pauses. */
+  #runMs = 0
+  #tickedMs: number
+  #reachedMs: number
+
+  constructor(clock: Clock, electionTimeoutMs: number) {
+    this.#clock = clock
+    this.#electionTimeoutMs = electionTimeoutMs
+    this.#tickedMs = clock.nowMs()
+    this.#reachedMs = this.#tickedMs
+  }
+
+  /** It grows between ticks, because the next tick may find that the process was paused. */
+  get ms(): number {
+    return this.#clock.nowMs() - this.#reachedMs
+  }
+
+  /** Pass the result to `onSettled` once the renewal is confirmed or has failed. */
+  onArrived(): PendingRenewal {
+    const renewal = { arrivedMs: this.#clock.nowMs() }
+    this.#renewals.add(renewal)
+    return renewal
+  }
+
+  onSettled(renewal: PendingRenewal): void {
+    this.#renewals.delete(renewal)
+  }
+
+  /** `afterMs` is the planned time since the previous tick. */
+  tick(afterMs: number): void {
+    const nowMs = this.#clock.nowMs()
+    const delayMs = DELAY_SHARE * this.#electionTimeoutMs
+    const [oldest] = this.#renewals
+    const arrivedMs = oldest?.arrivedMs ?? nowMs
+    const isPaused = nowMs - this.#tickedMs - afterMs > delayMs
+    const sinceMs = Math.min(arrivedMs, isPaused ? this.#tickedMs : nowMs)
+    this.#runMs += afterMs
+    this.#tickedMs = nowMs
+    this.#holds = this.#holds.filter(({ untilRunMs }) => untilRunMs > this.#runMs)
+    if (nowMs - sinceMs > delayMs) {
+      this.#holds.push({ sinceMs, untilRunMs: this.#runMs + this.#electionTimeoutMs })
+    }
+    this.#reachedMs = Math.min(sinceMs, ...this.#holds.map((hold) => hold.sinceMs))
+  }
+}
