@@ -1856,16 +1856,19 @@ export function encodePeerResponse(message: PeerResponseInput): Uint8Array {
 export interface Capabilities {
   readonly auth: boolean
   readonly timeMs: number
+  readonly intake: Intake | undefined
 }
 
 export interface CapabilitiesInput {
   auth?: boolean | undefined
   timeMs?: number | undefined
+  intake?: IntakeInput | undefined
 }
 
 export function readCapabilities(reader: Reader): Capabilities {
   let auth = false
   let timeMs = 0
+  let intake: Intake | undefined
   while (reader.pos < reader.end) {
     const tag = reader.tag()
     switch (tag) {
@@ -1875,15 +1878,21 @@ export function readCapabilities(reader: Reader): Capabilities {
       case 0x10:
         timeMs = reader.uint64()
         break
+      case 0x1a: {
+        const outer = reader.enter()
+        intake = readIntake(reader)
+        reader.leave(outer)
+        break
+      }
       default:
         reader.skip(tag)
     }
   }
-  return { auth, timeMs }
+  return { auth, timeMs, intake }
 }
 
 export function sizeOfCapabilities(message: CapabilitiesInput): number {
-  const { auth, timeMs } = message
+  const { auth, timeMs, intake } = message
   let size = 0
   if (auth === true) {
     size += 1 + 1
@@ -1891,12 +1900,22 @@ export function sizeOfCapabilities(message: CapabilitiesInput): number {
   if (timeMs !== undefined && timeMs !== 0) {
     size += 1 + sizeOfInt(timeMs)
   }
+  if (intake !== undefined) {
+    size += 1 + sizeOfDelimited(sizeOfIntake(intake))
+  }
   return size
 }
 
 export function writeCapabilities(buffer: Buffer, end: number, message: CapabilitiesInput): number {
-  const { auth, timeMs } = message
+  const { auth, timeMs, intake } = message
   let pos = end
+  if (intake !== undefined) {
+    {
+      const start = writeIntake(buffer, pos, intake)
+      pos = writeLength(buffer, start, pos - start)
+      buffer[--pos] = 0x1a
+    }
+  }
   if (timeMs !== undefined && timeMs !== 0) {
     pos = writeInt(buffer, pos, timeMs)
     buffer[--pos] = 0x10
@@ -1916,6 +1935,71 @@ export function encodeCapabilities(message: CapabilitiesInput): Uint8Array {
   const size = sizeOfCapabilities(message)
   const buffer = Buffer.allocUnsafe(size)
   return finish(buffer, writeCapabilities(buffer, size, message))
+}
+
+export interface Intake {
+  readonly isAtEase: boolean
+  readonly isBusy: boolean
+}
+
+export interface IntakeInput {
+  isAtEase?: boolean | undefined
+  isBusy?: boolean | undefined
+}
+
+export function readIntake(reader: Reader): Intake {
+  let isAtEase = false
+  let isBusy = false
+  while (reader.pos < reader.end) {
+    const tag = reader.tag()
+    switch (tag) {
+      case 0x08:
+        isAtEase = reader.bool()
+        break
+      case 0x10:
+        isBusy = reader.bool()
+        break
+      default:
+        reader.skip(tag)
+    }
+  }
+  return { isAtEase, isBusy }
+}
+
+export function sizeOfIntake(message: IntakeInput): number {
+  const { isAtEase, isBusy } = message
+  let size = 0
+  if (isAtEase === true) {
+    size += 1 + 1
+  }
+  if (isBusy === true) {
+    size += 1 + 1
+  }
+  return size
+}
+
+export function writeIntake(buffer: Buffer, end: number, message: IntakeInput): number {
+  const { isAtEase, isBusy } = message
+  let pos = end
+  if (isBusy === true) {
+    buffer[--pos] = 1
+    buffer[--pos] = 0x10
+  }
+  if (isAtEase === true) {
+    buffer[--pos] = 1
+    buffer[--pos] = 0x08
+  }
+  return pos
+}
+
+export function decodeIntake(bytes: Uint8Array): Intake {
+  return readIntake(new Reader(bytes, LOG_NESTING_MAX))
+}
+
+export function encodeIntake(message: IntakeInput): Uint8Array {
+  const size = sizeOfIntake(message)
+  const buffer = Buffer.allocUnsafe(size)
+  return finish(buffer, writeIntake(buffer, size, message))
 }
 
 export interface LeaseRenewal {

@@ -6,7 +6,13 @@ import { errorText } from '../server/errors.ts'
 import type { MemberView } from '../server/member-view.ts'
 
 export type CheckName =
-  'serializable_read' | 'data_corruption' | 'linearizable_read' | 'non_learner' | 'standby'
+  | 'serializable_read'
+  | 'data_corruption'
+  | 'linearizable_read'
+  | 'non_learner'
+  | 'standby'
+  | 'state_disk'
+  | 'commit'
 
 /** /livez checks whether the process should keep running, /readyz whether it can serve. */
 export const LIVEZ_CHECKS: readonly CheckName[] = ['serializable_read']
@@ -16,14 +22,18 @@ export const READYZ_CHECKS: readonly CheckName[] = [
   'linearizable_read',
   'non_learner',
   'standby',
+  'state_disk',
+  'commit',
 ]
+/** etcd lacks these checks, so /readyz lists them only when they fail. */
+export const LOAD_CHECKS: readonly CheckName[] = ['state_disk', 'commit']
 
 const ALARM_NAMES = new Map<number, string>(
   Object.entries(AlarmType).map(([name, type]) => [type, name]),
 )
 
 export interface HealthQuery {
-  /** Names of alarms to ignore, or `standby`. An alarm of an unknown type goes by its number. */
+  /** Names of alarms or of our own checks to ignore. An unknown alarm goes by its number. */
   readonly exclude: readonly string[]
   /** Checks only this member, without a quorum. */
   readonly serializable: boolean
@@ -34,8 +44,12 @@ export class Health {
   readonly #raftNode: MemberView['raftNode']
   readonly #readIndex: MemberView['readIndex']
   readonly #standby: MemberView['standbyHealth']
+  readonly #backlog: MemberView['backlog']
+  readonly #commitWatch: MemberView['commitWatch']
 
-  constructor({ applier, raftNode, readIndex, standbyHealth }: MemberView) {
+  constructor({ applier, raftNode, readIndex, standbyHealth, backlog, commitWatch }: MemberView) {
+    this.#backlog = backlog
+    this.#commitWatch = commitWatch
     this.#standby = standbyHealth
     this.#applier = applier
     this.#raftNode = raftNode
@@ -55,6 +69,11 @@ export class Health {
     if (!serializable && this.#raftNode.leader === NO_MEMBER) return 'RAFT NO LEADER'
     const problem = this.#standby.figures?.problem
     if (problem !== undefined && !serializable && !exclude.includes('standby')) return problem
+    // Liveness probes use `serializable`, and a restart would not help.
+    for (const name of serializable ? [] : LOAD_CHECKS) {
+      const reason = exclude.includes(name) ? undefined : await this.check(name)
+      if (reason !== undefined) return reason
+    }
     const failure = await this.check(serializable ? 'serializable_read' : 'linearizable_read')
     return failure === undefined ? '' : `RANGE ERROR:${failure}`
   }
@@ -73,6 +92,10 @@ export class Health {
       }
       case 'standby':
         return this.#standby.figures?.problem
+      case 'state_disk':
+        return this.#backlog.isBehind ? 'the state disk cannot keep up' : undefined
+      case 'commit':
+        return this.#commitWatch.isStalled ? 'the leader cannot commit its entries' : undefined
       case 'non_learner':
         return this.#applier.isLearner ? 'not supported for learner' : undefined
     }

@@ -13,7 +13,7 @@ import {
 } from '../rpc/http-exchange.ts'
 import type { Membership } from '../server/apply/membership.ts'
 import { debugVariables } from './debug-variables.ts'
-import { LIVEZ_CHECKS, READYZ_CHECKS, type CheckName, Health } from './health.ts'
+import { LIVEZ_CHECKS, LOAD_CHECKS, READYZ_CHECKS, type CheckName, Health } from './health.ts'
 import type { CheckPath, Metrics } from '../server/monitoring/metrics.ts'
 import type { MemberView } from '../server/member-view.ts'
 import { plainTarget, readTarget } from './request-target.ts'
@@ -128,6 +128,7 @@ export class HttpApi {
       // An ordinary cluster lists the same checks as etcd.
       if (name === 'standby' && !this.#health.isStandby) continue
       const failure = await this.#health.check(name)
+      if (failure === undefined && names.length > 1 && LOAD_CHECKS.includes(name)) continue
       failed ||= failure !== undefined
       this.#metrics.onCheck(path, name, failure === undefined)
       lines.push(failure === undefined ? `[+]${name} ok\n` : `[-]${name} failed: ${failure}\n`)

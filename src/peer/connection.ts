@@ -92,6 +92,11 @@ export class PeerConnection {
     return this.#socket.writableLength
   }
 
+  /** Whether a frame is incomplete, and some of it has arrived in this tick or the previous one. */
+  get isReceivingFrame(): boolean {
+    return !this.#reader.isEmpty && this.#silentTicks <= 1
+  }
+
   /** Cached, because a socket forgets its address when it closes. */
   get remoteAddress(): string {
     return this.#remoteAddress ?? remoteAddressOf(this.#socket) ?? 'unknown'

@@ -80,6 +80,10 @@ export class PeerFrameReader {
     this.maxBodyBytes = maxBodyBytes
   }
 
+  get isEmpty(): boolean {
+    return this.#available === 0
+  }
+
   push(piece: Buffer): void {
     if (piece.length === 0) return
     this.#pieces.push(piece)

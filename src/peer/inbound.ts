@@ -46,6 +46,10 @@ export class Inbound {
     return this.#current.get(from)?.has('messages') === true
   }
 
+  isReceivingEntries(from: MemberId): boolean {
+    return this.#current.get(from)?.get('append')?.isReceivingFrame === true
+  }
+
   accept(hello: MemberHello, connection: PeerConnection): void {
     const { from, kind } = hello
     const ofMember = this.#current.get(from) ?? new Map<StreamKind, PeerConnection>()

@@ -109,6 +109,8 @@ export interface Transport {
   activeSinceMs(id: MemberId): number | undefined
   /** The round-trip time of the last ping; undefined if there is none. */
   roundTripMs(id: MemberId): number | undefined
+  /** Whether a frame of entries from this member is partly here, and more of it keeps arriving. */
+  isReceivingEntries?(from: MemberId): boolean
   /** Closes all streams. Resolves when no more handlers will be called. */
   stop(): Promise<void>
 }

@@ -172,6 +172,10 @@ export class TcpTransport implements Transport {
     return this.#links.get(id)?.roundTripMs
   }
 
+  isReceivingEntries(from: MemberId): boolean {
+    return this.#inbound.isReceivingEntries(from)
+  }
+
   async stop(): Promise<void> {
     if (this.#isStopped) return
     this.#isStopped = true

@@ -146,7 +146,7 @@ export function refuseProposal(raft: RaftState, message: MsgProp): void {
   refuse(raft, message, 'not leader')
 }
 
-function refuse(raft: RaftState, { from, forwardId }: MsgProp, reason: string): void {
+export function refuse(raft: RaftState, { from, forwardId }: MsgProp, reason: string): void {
   raft.logger.debug('refused forwarded proposals', { from, reason })
   raft.send({ type: 'MsgPropRefused', from: raft.id, to: from, term: 0, forwardId })
 }

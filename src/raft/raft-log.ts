@@ -51,6 +51,7 @@ export class RaftLog {
   #applying: number
   #applied: number
   #durable: number
+  #unappliedBytes = 0
   #write: LogWrite | undefined
   /** The index of the last founding entry, or 0. */
   readonly #lastFoundingIndex: number
@@ -67,6 +68,7 @@ export class RaftLog {
     // it.
     this.#committed = Math.max(initial.hardState.commit, initial.applied)
     this.#checkPositions()
+    this.#unappliedBytes = this.payloadBytes(this.#applying + 1, this.lastIndex)
   }
 
   /** The index before the first entry that is still here. */
@@ -100,6 +102,11 @@ export class RaftLog {
 
   get durable(): number {
     return this.#durable
+  }
+
+  /** The payload of the entries after `applying`. */
+  get unappliedBytes(): number {
+    return this.#unappliedBytes
   }
 
   get writing(): boolean {
@@ -259,6 +266,7 @@ export class RaftLog {
     if (this.#applying >= to) return []
     const entries = this.slice(this.#applying + 1, to, maxBytes)
     this.#applying += entries.length
+    for (const { data } of entries) this.#unappliedBytes -= data.length
     return entries
   }
 
@@ -289,6 +297,7 @@ export class RaftLog {
     assert(index > this.#committed, 'a snapshot is behind the log')
     this.#entries = []
     this.#confIndexes = []
+    this.#unappliedBytes = 0
     this.#snapshotIndex = index
     this.#snapshotTerm = term
     this.#committed = index
@@ -300,6 +309,7 @@ export class RaftLog {
 
   #truncate(from: number): void {
     assert(from > this.#committed, 'a conflict must not replace a committed entry')
+    this.#unappliedBytes -= this.payloadBytes(from, this.lastIndex)
     this.#entries.length = from - this.#snapshotIndex - 1
     while ((this.#confIndexes.at(-1) ?? 0) >= from) this.#confIndexes.pop()
     this.#durable = Math.min(this.#durable, from - 1)
@@ -313,6 +323,7 @@ export class RaftLog {
       assert(false, 'entries are not contiguous', { index, term, lastIndex, lastTerm })
     }
     this.#entries.push(entry)
+    this.#unappliedBytes += entry.data.length
     if (entry.type === 'EntryConfChange') this.#confIndexes.push(entry.index)
   }
 

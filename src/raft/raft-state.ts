@@ -108,6 +108,9 @@ export abstract class RaftState {
   /** The leader has asked for an election that has to wait for a membership change to be applied. */
   campaignDue = false
 
+  /** After resigning, this member starts no election of its own before this tick. */
+  abstainsUntil = 0
+
   /** Ticks since this member started. */
   ticks = 0
   protected electionElapsed = 0

@@ -48,6 +48,9 @@ const FROM_LEADER: ReadonlySet<MessageType> = new Set([
   'MsgTimeoutNow',
 ])
 
+/** In election timeouts. It leaves the others time for a second round after a split vote. */
+const ABSTENTION = 5
+
 export class Raft extends RaftState {
   #heardFromPeer = false
   /** Whether early proposals were already waiting at the previous tick. */
@@ -81,6 +84,20 @@ export class Raft extends RaftState {
 
   campaign(transfer: boolean): void {
     campaign(this, transfer)
+  }
+
+  /** Steps down, and lets the others campaign first: with the longest log it would win again. */
+  resign(): void {
+    if (this.role !== 'leader') return
+    this.abstainsUntil = this.ticks + ABSTENTION * this.config.electionTicks
+    this.becomeFollower(this.term, NO_MEMBER)
+  }
+
+  /** Whether this follower has missed several heartbeats in a row. */
+  get isLeaderSilent(): boolean {
+    const { electionTicks, heartbeatTicks } = this.config
+    const ticks = Math.max(3 * heartbeatTicks, electionTicks / 4)
+    return this.role === 'follower' && this.electionElapsed >= ticks
   }
 
   /**

@@ -31,7 +31,7 @@
 
 import { assert } from '../base/assert.ts'
 import { forgetLeader } from './lost-leader.ts'
-import { proposalTarget, propose, type ProposeResult } from './proposals.ts'
+import { proposalTarget, propose, refuse, type ProposeResult } from './proposals.ts'
 import { Raft } from './raft.ts'
 import { finishSnapshot, reportSnapshot } from './snapshots.ts'
 import { statusOf, type RaftStatus } from './status.ts'
@@ -45,6 +45,7 @@ import {
   type HardState,
   type MemberId,
   type Message,
+  type MsgProp,
   type RaftConfig,
   type Ready,
   type Role,
@@ -70,6 +71,7 @@ export class RawNode {
   /** The commit index on disk. */
   #durableCommit: number
   #isAppendDelayed = false
+  #isApplyDelayed = false
 
   constructor(config: RaftConfig) {
     this.#raft = new Raft(config)
@@ -106,6 +108,20 @@ export class RawNode {
 
   get committed(): number {
     return this.#raft.log.committed
+  }
+
+  get lastIndex(): number {
+    return this.#raft.log.lastIndex
+  }
+
+  /** The payload of the entries that no Ready has handed out to be applied yet. */
+  get unappliedBytes(): number {
+    return this.#raft.log.unappliedBytes
+  }
+
+  /** Whether this follower has missed several heartbeats in a row. */
+  get isLeaderSilent(): boolean {
+    return this.#raft.isLeaderSilent
   }
 
   /** Advances the logical clock that electionTicks and heartbeatTicks count in. */
@@ -149,6 +165,16 @@ export class RawNode {
    */
   transferLeadership(to: MemberId, orAnyVoter = false): TransferResult {
     return startTransfer(this.#raft, to, orAnyVoter)
+  }
+
+  /** Steps down without a successor, and starts no election for several election timeouts. */
+  resign(): void {
+    this.#raft.resign()
+  }
+
+  /** Replaces step() for proposals that this member has no room for. Their sender may retry. */
+  refuseProposals(message: MsgProp): void {
+    refuse(this.#raft, message, 'no room')
   }
 
   /** Handles a message from another member. It may be stale, duplicated or out of order. */
@@ -227,6 +253,11 @@ export class RawNode {
     this.#isAppendDelayed = isDelayed
   }
 
+  /** While this is set, Readys carry no committed entries. */
+  delayApply(isDelayed: boolean): void {
+    this.#isApplyDelayed = isDelayed
+  }
+
   /** Whether ready() would return any work. */
   hasReady(): boolean {
     const raft = this.#raft
@@ -282,6 +313,7 @@ export class RawNode {
 
   /** A pending snapshot already contains everything that is committed here. */
   #hasCommitted(): boolean {
+    if (this.#isApplyDelayed) return false
     return this.#raft.offer === undefined && this.#raft.log.hasCommitted(this.#applyLimit)
   }
 

@@ -10,10 +10,11 @@ import { onVoteRequest } from './votes.ts'
 /**
  * Starts an election, unless this member leads, is not a voter, has a pending snapshot, or has a
  * committed membership change to apply. `transfer` means that the leader asked for it, which skips
- * the pre-vote and leader stickiness.
+ * the pre-vote, leader stickiness and the wait after a resignation.
  */
 export function campaign(raft: RaftState, transfer: boolean): void {
   if (raft.role === 'leader') return
+  if (!transfer && raft.ticks < raft.abstainsUntil) return
   const { log } = raft
   if (!raft.promotable || log.hasConfChange(log.applied + 1, log.committed)) {
     raft.logger.debug('not campaigning', { promotable: raft.promotable })

@@ -5,11 +5,13 @@ import type { Commit } from '../mvcc/store.ts'
 import type { StateStore } from '../storage/ports.ts'
 import type { Applier } from './apply/applier.ts'
 import type { ClusterTime } from './cluster/cluster-time.ts'
+import type { CommitWatch } from './cluster/commit-watch.ts'
 import type { MemberReports } from './cluster/member-reports.ts'
 import type { Peers } from './cluster/peers.ts'
 import type { RaftNode } from './consensus/raft-node.ts'
 import type { ReadIndex } from './consensus/read-index.ts'
 import type { SlicedReads } from './consensus/sliced-reads.ts'
+import type { StateBacklog } from './consensus/state-backlog.ts'
 import type { ElectionLog } from './monitoring/election-log.ts'
 import type { Metrics } from './monitoring/metrics.ts'
 import type { RecentFigures } from './monitoring/recent-figures.ts'
@@ -39,6 +41,8 @@ export interface MemberView {
   readonly state: Pick<StateStore, 'diskBytes' | 'bytesInUse'>
   readonly raftNode: Pick<RaftNode, 'status' | 'leader'>
   readonly readIndex: Pick<ReadIndex, 'wait'>
+  readonly backlog: Pick<StateBacklog, 'isBehind'>
+  readonly commitWatch: Pick<CommitWatch, 'isStalled'>
   readonly reads: SlicedReads
   readonly peers: Pick<Peers, 'activeSinceMs' | 'roundTripMs'>
   readonly reports: Pick<MemberReports, 'of' | 'isOlder' | 'absentMs'>

@@ -18,6 +18,8 @@ import type { Bootstrapped, OpenedStorage } from './bootstrap/bootstrap.ts'
 import { Startup } from './bootstrap/startup.ts'
 import { SERVER } from './caller.ts'
 import { ClusterTime } from './cluster/cluster-time.ts'
+import { CommitWatch } from './cluster/commit-watch.ts'
+import { DiskHandover } from './cluster/disk-handover.ts'
 import { MemberReports } from './cluster/member-reports.ts'
 import { OwnPromotion } from './cluster/own-promotion.ts'
 import { Peers } from './cluster/peers.ts'
@@ -58,7 +60,10 @@ export interface PartsInput {
 }
 
 /** The replicated state, the Raft node that drives it, and the instruments on both. */
-interface Core extends Pick<Consensus, 'raftNode' | 'proposer' | 'readIndex' | 'reads'> {
+interface Core extends Pick<
+  Consensus,
+  'raftNode' | 'proposer' | 'readIndex' | 'reads' | 'backlog'
+> {
   readonly applier: Applier
   readonly state: StateStore
   readonly watchHub: WatchHub
@@ -81,6 +86,8 @@ interface Background extends Core {
   readonly leaseLoop: LeaseLoop
   readonly reports: MemberReports
   readonly stateGuard: StateGuard
+  readonly commitWatch: CommitWatch
+  readonly diskHandover: DiskHandover
   readonly committed: CommittedEntries
   readonly startup: Startup
   readonly autoCompactor: AutoCompactor | undefined
@@ -127,7 +134,7 @@ function buildCore({ storage, member, options, onCommit }: PartsInput): Core {
       raw: member.raw,
       log,
       applier,
-      unwrittenBytes: () => state.pendingBytes,
+      state,
       activeSinceMs: (id) => transport.activeSinceMs(id),
       onSynced: (seconds, bytes) => {
         metrics.disk.onWalSynced(seconds, bytes)
@@ -138,7 +145,7 @@ function buildCore({ storage, member, options, onCommit }: PartsInput): Core {
     },
     { ...options, clusterId, memberId, requestTimeoutMs: requestTimeoutOf(options) },
   )
-  const { raftNode, proposer, readIndex, reads } = consensus
+  const { raftNode, proposer, readIndex, reads, backlog } = consensus
   const elections = new ElectionLog({
     clock,
     wallMs,
@@ -160,6 +167,7 @@ function buildCore({ storage, member, options, onCommit }: PartsInput): Core {
     proposer,
     readIndex,
     reads,
+    backlog,
     ...instruments,
   }
 }
@@ -255,7 +263,13 @@ function buildBackground(core: Core, { member, options, jobs }: PartsInput): Bac
   })
   const startup = new Startup({ ...ports, peers }, { ...options, replayTo: member.lastIndex })
   const autoCompactor = buildAutoCompactor(core, options)
-  const cluster = { reports, removal, peers, stateGuard, startup }
+  const leading = { ...ports, calls: peers.calls, electionTimeoutMs: options.electionTimeoutMs }
+  const commitWatch = new CommitWatch({
+    ...leading,
+    isConnected: (id) => peers.activeSinceMs(id) !== undefined,
+  })
+  const diskHandover = new DiskHandover(leading)
+  const cluster = { reports, removal, peers, stateGuard, commitWatch, diskHandover, startup }
   return { ...core, ...cluster, upkeep, leaseLoop, committed, autoCompactor }
 }
 

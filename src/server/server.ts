@@ -1,6 +1,6 @@
 /** One member, from start to stop. It connects the events of its parts, and ticks them. */
 
-import type { BackupReport } from '../codec/quoratepb.ts'
+import type { BackupReport, Intake } from '../codec/quoratepb.ts'
 import type { MemberOptions } from '../config/server-options.ts'
 import type { Commit } from '../mvcc/store.ts'
 import type { MemberId } from '../raft/types.ts'
@@ -183,7 +183,7 @@ export class MemberServer {
 
   #listenToRaft(): void {
     const { consensus, committed, leaseLoop, stateGuard, upkeep, startup } = this.#parts
-    const { raftNode, readIndex, proposer, leadership } = consensus
+    const { raftNode, readIndex, proposer } = consensus
     proposer.observeTimeouts((write) => this.#parts.slowRequests.onTimedOut(write))
     raftNode.listen({
       onBeforeReady: () => readIndex.flush(),
@@ -198,7 +198,7 @@ export class MemberServer {
       onProposalTarget: () => proposer.retryHeld(),
       onAdvanced: () => {
         this.#pulse.wake()
-        leadership.onChange()
+        consensus.onAdvanced()
         leaseLoop.onAdvanced()
         stateGuard.onApplied()
         this.#parts.standbyHealth.onApplied()
@@ -214,6 +214,8 @@ export class MemberServer {
     const parts = this.#parts
     if (pause?.allowsTick() === false) return parts.leaseLoop.skipTick(afterMs)
     parts.consensus.tick(afterMs)
+    parts.commitWatch.tick(afterMs)
+    parts.diskHandover.tick(afterMs)
     parts.guard.tick()
     parts.figures.tick(afterMs)
     parts.services.tick()
@@ -254,6 +256,15 @@ export class MemberServer {
     this.#parts.stateGuard.onAlarms()
   }
 
+  #intake(): Intake {
+    const { raftNode, backlog } = this.#parts
+    const isReceiving = this.#options.transport.isReceivingEntries?.(raftNode.leader) === true
+    return {
+      isAtEase: backlog.isAtEase && !raftNode.isStalled,
+      isBusy: raftNode.awaitsDisk || isReceiving,
+    }
+  }
+
   #startPeers(): void {
     const { applier, leaseLoop, services, stateGuard, readmission, startup } = this.#parts
     applier.membership.onChanged(() => this.peers.updateMembers())
@@ -264,6 +275,7 @@ export class MemberServer {
         promote: (memberId) => services.cluster.promote(memberId, SERVER),
         compareState: (point) => stateGuard.compare(point),
         wallMs: this.#options.wallMs,
+        intake: () => this.#intake(),
         report: (request) => this.#parts.reports.own(request),
         readmit: (request) => readmission.readmit(request),
       },

@@ -25,6 +25,8 @@ class FakeMember {
   readonly standby = new Standby(undefined)
   readonly metrics = new Metrics()
   readonly logger = recordingLogger()
+  readonly backlog = { isBehind: false }
+  readonly commitWatch = { isStalled: false }
   leader = 'a1'
   raft: Partial<RaftStatus> = {}
   read: ReadOutcome = 'ready'
@@ -47,6 +49,8 @@ class FakeMember {
       readIndex: { wait },
       metrics: this.metrics,
       standbyHealth: {},
+      backlog: this.backlog,
+      commitWatch: this.commitWatch,
     }
     this.#api = new HttpApi(member as unknown as MemberView, this.logger)
   }
@@ -236,6 +240,22 @@ describe('/livez and /readyz', () => {
     const [status, body] = await fake.brief('/readyz')
     expect(status).toBe(503)
     expect(body).toContain('[-]data_corruption failed: alarm activated: CORRUPT\n')
+  })
+
+  test.each([
+    ['state_disk', 'the state disk cannot keep up', () => (fake.backlog.isBehind = true)],
+    ['commit', 'the leader cannot commit its entries', () => (fake.commitWatch.isStalled = true)],
+  ])('%s fails /readyz and /health, but no liveness probe', async (name, reason, cause) => {
+    expect(await fake.brief(`/readyz/${name}?verbose`)).toEqual([200, `[+]${name} ok\nok\n`])
+    cause()
+    const [status, body] = await fake.brief('/readyz')
+    expect(status).toBe(503)
+    expect(body).toContain(`[-]${name} failed: ${reason}\n`)
+    expect(await fake.brief('/health')).toEqual([503, `{"health":"false","reason":"${reason}"}\n`])
+    expect(await fake.brief(`/readyz?exclude=${name}`)).toEqual([200, 'ok\n'])
+    expect(await fake.brief(`/health?exclude=${name}`)).toEqual(HEALTHY)
+    expect(await fake.brief('/health?serializable=true')).toEqual(HEALTHY)
+    expect(await fake.brief('/livez')).toEqual([200, 'ok\n'])
   })
 
   test('a learner fails /readyz, but passes /livez and /health', async () => {

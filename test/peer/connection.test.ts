@@ -53,6 +53,24 @@ describe('a connection', () => {
     expect(steps).toEqual(['begin 2', 'end 2', 'begin 3', 'end 3', 'begin 4', 'end 4'])
   })
 
+  test('counts as receiving only while an incomplete frame keeps growing', async () => {
+    const [near, far] = await ends()
+    let frames = 0
+    const user = ignoring({ onFrame: () => void frames++ })
+    const connection = new PeerConnection(far, { pings: false, clock }, user)
+    const frame = dataFrame([1, 2, 3, 4])
+    near.write(frame.subarray(0, -2))
+    await eventually(() => connection.isReceivingFrame)
+    connection.tick()
+    connection.tick()
+    expect(connection.isReceivingFrame).toBe(false)
+    near.write(frame.subarray(-2, -1))
+    await eventually(() => connection.isReceivingFrame)
+    near.write(frame.subarray(-1))
+    await eventually(() => frames === 1)
+    expect(connection.isReceivingFrame).toBe(false)
+  })
+
   test('reports its close once, and delivers nothing afterwards', async () => {
     const [near, far] = await ends()
     const reasons: string[] = []

@@ -29,6 +29,20 @@ function leaders(network: Network): MemberId[] {
 const followers = (count: number): string[] =>
   Array.from({ length: count - 1 }, (_, at) => String(at + 2))
 
+test('a leader that resigns lets the others campaign first, but not for ever', () => {
+  const network = cluster(3)
+  const { raw } = network.member('1')
+  raw.resign()
+  const roles = new Set<string>()
+  for (let tick = 1; tick < 50; tick++) {
+    raw.tick()
+    roles.add(raw.role)
+  }
+  expect([...roles]).toEqual(['follower'])
+  network.tick('1', 20)
+  expect(raw.role).toBe('pre-candidate')
+})
+
 describe('a leader whose process has ended', () => {
   test('a dead leader is replaced without a tick, in whatever order the others notice', () => {
     const order = fc

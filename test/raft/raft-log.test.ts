@@ -26,6 +26,25 @@ function terms(log: RaftLog): (number | undefined)[] {
   return found
 }
 
+test('counts the unapplied payload across appends, conflicts, applies and snapshots', () => {
+  const log = new RaftLog({
+    hardState: EMPTY_HARD_STATE,
+    snapshotIndex: 0,
+    snapshotTerm: 0,
+    applied: 1,
+    entries: [entry(1, 1, 1), entry(2, 1, 20), entry(3, 1, 300)],
+  })
+  const seen = [log.unappliedBytes]
+  log.maybeAppend(2, 1, [entry(3, 2, 4000)])
+  seen.push(log.unappliedBytes)
+  log.commitTo(2)
+  log.beginApply(Infinity)
+  log.appliedTo(2)
+  seen.push(log.unappliedBytes)
+  log.restore(9, 2)
+  expect([...seen, log.unappliedBytes]).toEqual([320, 4020, 4000, 0])
+})
+
 /** The log as an array of terms, index 1 first, done the obvious way. */
 class NaiveLog {
   terms: number[] = []

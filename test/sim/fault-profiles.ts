@@ -333,6 +333,17 @@ export const PROFILES = {
     diskMs: [0.1, 5, 40],
     preVote: 0.5,
   },
+  /** No random faults, but the fixed series of overload.ts. By name only. */
+  overload: {
+    share: 0,
+    members: [3, 3, 5],
+    perMinute: {},
+    snapshotCounts: [100, 1000],
+    losses: [0],
+    latenciesMs: [0.5, 5],
+    diskMs: [0.5, 5],
+    messageBytes: [undefined],
+  },
   standby: WITH_SCENARIO,
   undo: WITH_SCENARIO,
 } as const satisfies Readonly<Record<string, Profile>>

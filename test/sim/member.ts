@@ -12,6 +12,7 @@ import type { AppliedState } from '../../src/server/member-view.ts'
 import type { Origin } from '../../src/server/bootstrap/origin.ts'
 import type { ClusterMember } from '../../src/server/apply/membership.ts'
 import { DEFAULT_AUTH_SETTINGS } from '../../src/config/auth-settings.ts'
+import { memoryBudgetOf } from '../../src/config/memory-budget.ts'
 import type { Transport } from '../../src/peer/ports.ts'
 import {
   TestServer,
@@ -35,6 +36,7 @@ import type { MemberOptions } from '../../src/config/server-options.ts'
 
 export const HEARTBEAT_MS = 100
 export const ELECTION_MS = 1000
+const MEMORY = memoryBudgetOf(2 ** 33)
 const START_WALL_MS = 1_900_000_000_000
 
 export interface Environment {
@@ -85,6 +87,7 @@ export class SimMember {
   #owner: Owner | undefined
   #test: TestServer | undefined
   #raw: RawNode | undefined
+  #stateStore: OpenedStorage['state'] | undefined
   #transport: Transport | undefined
   #rate = 1
   #isPaused = false
@@ -126,6 +129,11 @@ export class SimMember {
 
   get applier(): AppliedState | undefined {
     return this.#test?.server.view.applier
+  }
+
+  /** The bytes that wait for its state disk. */
+  get unwrittenBytes(): number {
+    return this.isRunning ? (this.#stateStore?.pendingBytes ?? 0) : 0
   }
 
   get isRunning(): boolean {
@@ -374,6 +382,8 @@ export class SimMember {
     const storage = await this.#openStorage(owner, logger)
     if (storage === undefined) return
     invariants.promises.onStart(this.id, owner.name, storage.log, storage.recoveredLog)
+    this.#stateStore = storage.state
+    const { unwrittenBytes = MEMORY.unwrittenBytes } = plan.limits
     const boot: BootOptions = {
       origin: this.#origin,
       preVote: plan.preVote,
@@ -383,6 +393,7 @@ export class SimMember {
       connect: (gateway, { raw }) => {
         invariants.watch(raw, owner, this.files.durableLog, plan.tightLimits !== undefined)
         invariants.rules.watch(raw, owner.name)
+        this.#watchBacklog(raw, unwrittenBytes)
         this.#raw = raw
         return (this.#transport = network.join(owner, this.id, gateway))
       },
@@ -401,6 +412,7 @@ export class SimMember {
       watchFragmentBytes: plan.limits.fragmentBytes,
       indexSavedFrom: plan.seed % 3 === 0 ? Infinity : 10,
       leaseCheckpointIntervalMs: plan.limits.leaseCheckpointMs,
+      memory: { ...MEMORY, unwrittenBytes },
       mayRest: plan.seed % 4 > 0,
       auth: {
         ...DEFAULT_AUTH_SETTINGS,
@@ -426,6 +438,19 @@ export class SimMember {
     this.state = this.#isAbandoned ? 'gone' : 'up'
     this.#env.timeline.add(this.name, 'serves')
     if (this.#isDamaged) report('damage-served', `${this.name} serves from a damaged disk`)
+  }
+
+  /** A member applies nothing while its unwritten bytes exceed twice their limit. */
+  #watchBacklog(raw: RawNode, limit: number): void {
+    const { ready } = raw
+    raw.ready = (mayDelayCommit) => {
+      const taken = ready.call(raw, mayDelayCommit)
+      if (taken.committedEntries.length > 0 && this.unwrittenBytes > 2 * limit) {
+        const sentence = `${this.name} applies entries with ${this.unwrittenBytes} unwritten bytes`
+        this.#env.report('unwritten-unbounded', sentence)
+      }
+      return taken
+    }
   }
 
   async #openStorage(owner: Owner, logger: Logger): Promise<OpenedStorage | undefined> {

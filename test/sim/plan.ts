@@ -8,6 +8,7 @@ import { busyTimes, type Period } from './busy-times.ts'
 import { SeededRandom } from '../support/seeded-random.ts'
 import type { Fault, Lost } from './fault.ts'
 import { faultsOf, lostOf } from './fault-plan.ts'
+import { OVERLOAD_UNWRITTEN_BYTES } from './overload.ts'
 import { PROFILES, type Profile, type ProfileName } from './fault-profiles.ts'
 
 /** The actions that a client chooses from, by weight. */
@@ -79,6 +80,8 @@ export interface LimitsPlan {
   readonly leaseCheckpointMs: number
   /** The key count that makes a deletion large on odd-numbered members. Unlimited if absent. */
   readonly manyKeys?: number
+  /** The limit on writes that wait for the state disk. Defaults to the production limit. */
+  readonly unwrittenBytes?: number | undefined
 }
 
 export interface Plan {
@@ -165,7 +168,8 @@ export function planOf(seed: number, options: PlanOptions = {}): Plan {
   const snapshotCount = draws.pick(profile.snapshotCounts)
   const keys = draws.pick([2, 5, 10])
   const hasUsers = profileName === 'rights' || (profileName === 'undo' && seed % 2 === 0)
-  const quotaBytes = hasUsers || hasScenario ? 0 : quotaOf(seed, keys)
+  const isOverload = profileName === 'overload'
+  const quotaBytes = hasUsers || hasScenario || isOverload ? 0 : quotaOf(seed, keys)
   const faults = faultsOf(seed, profile, members, durationMs, busy)
   return {
     seed,
@@ -181,13 +185,13 @@ export function planOf(seed: number, options: PlanOptions = {}): Plan {
     loss: draws.pick(profile.losses),
     logMs: draws.pick(profile.diskMs),
     stateMs: draws.pick(profile.diskMs),
-    limits: limitsOf(seed),
+    limits: { ...limitsOf(seed), ...pressureOf(seed, profileName) },
     quotaBytes,
     keys,
     clients: clientsOf(seed, draws.between(2, 6), quotaBytes, !hasScenario),
     watchers: watchersOf(seed, draws.between(1, 4), keys),
     faults,
-    lost: lostOf(seed, members, faults),
+    lost: isOverload ? undefined : lostOf(seed, members, faults),
     hasUsers,
     search: seed % SEARCHED === 0,
     ...messagesOf(draws, profile),
@@ -226,6 +230,19 @@ function limitsOf(seed: number): LimitsPlan {
       deferredBytes: draws.pick([100, 64 * 1024 * 1024]),
     },
   }
+}
+
+/** The share of schedules in which a slow state disk soon slows its member down. */
+const SMALL_BACKLOG_SHARE = 0.15
+
+function pressureOf(seed: number, profile: ProfileName): Partial<LimitsPlan> {
+  // With frequent lease checkpoints, a renewal would wait for a commit.
+  if (profile === 'overload') {
+    return { unwrittenBytes: OVERLOAD_UNWRITTEN_BYTES, leaseCheckpointMs: 300_000 }
+  }
+  const draws = new SeededRandom(seed, 'pressure')
+  const isSmall = profile === 'tight-limits' || draws.chance(SMALL_BACKLOG_SHARE)
+  return isSmall && !SCENARIOS.includes(profile) ? { unwrittenBytes: draws.pick([400, 3000]) } : {}
 }
 
 const WEIGHTS: Readonly<Record<Action, number>> = {

@@ -67,6 +67,7 @@ const REACHED: Record<ProfileName, readonly Rare[]> = {
     'restart that replayed the log',
     'write of unknown outcome that took effect',
   ],
+  overload: ['leader change'],
   rights: [
     'allowed by a permission',
     'refused for lack of permission',
@@ -111,7 +112,8 @@ describe.each(Object.keys(REACHED) as ProfileName[])(
   'under the faults of profile %s',
   (profile) => {
     const census = new Census()
-    const durationMs = profile === 'standby' || profile === 'undo' ? SCENARIO_MS : DURATION_MS
+    const isShort = ['standby', 'undo', 'overload'].includes(profile)
+    const durationMs = isShort ? SCENARIO_MS : DURATION_MS
 
     test('a cluster keeps its guarantees', async () => {
       for (let seed = 1; seed <= TEST_FACTOR; seed++) {

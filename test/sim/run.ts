@@ -26,6 +26,7 @@ import {
   joinedOrigin,
   standbyCheckpoint,
 } from './origin.ts'
+import { Overload } from './overload.ts'
 import type { Plan } from './plan.ts'
 import { Recovery } from './recovery.ts'
 import { Permissions } from './permissions.ts'
@@ -231,6 +232,7 @@ class Run {
       return finishWorkload()
     }
     if (this.#scenario !== undefined) await this.#scenario.finish()
+    if (this.#plan.profile === 'overload') await new Overload(this.#context).run()
     this.#healthyFrom = world.nowMs
     this.#context.isHealthy = true
     await world.sleep(HEALTHY_MS)

@@ -54,16 +54,22 @@ export class Disks {
   /**
    * Opens the stores. Those that were opened earlier lose no data, but can no longer write.
    * `log` delays appends. `state` delays the two steps of a checkpoint (the barrier and the first
-   * copy), the saved index, and every step of staging and installing a snapshot.
+   * copy), the saved index, and every step of staging and installing a snapshot. `records` delays the
+   * state store's batches.
    */
-  async open(log: DiskSchedule = queueMicrotask, state = log): Promise<Stores> {
+  async open(
+    log: DiskSchedule = queueMicrotask,
+    state = log,
+    records: DiskSchedule = queueMicrotask,
+  ): Promise<Stores> {
     await this.#state?.flush()
     this.crash({ keeps: () => true })
     const { tree } = this.#files
     const files = this.#files.open((change, finish) => {
       const isAppend = change.type === 'write' && change.path.startsWith(`${LOG}/`)
       if (isAppend && tree === this.#files.tree) this.#appending = change
-      const schedule = isAppend ? log : isStateStep(change) ? state : queueMicrotask
+      const other = change.path === STATE ? records : queueMicrotask
+      const schedule = isAppend ? log : isStateStep(change) ? state : other
       schedule(() => finish(tree === this.#files.tree ? this.#beforeChange(change) : undefined))
     })
     const stores = await mustOpen(files)

@@ -13,6 +13,7 @@ import {
   decodePeerResponse,
   encodePeerRequest,
   encodePeerResponse,
+  type Intake,
   type MemberReport,
   type PeerRequestInput,
   type PeerResponse,
@@ -39,6 +40,7 @@ export interface PeerHandlers {
   readonly promote: (memberId: MemberId) => Promise<PromoteOutcome>
   readonly compareState: (asked: StatePoint) => Promise<HashVerdict>
   readonly wallMs: () => number
+  readonly intake: () => Intake
   readonly report: (request: ReportRequest) => MemberReport
   /** Called by a process that has lost its data and is no longer a member. */
   readonly readmit: (request: ReadmissionQuestion) => Promise<NewcomerAnswer>
@@ -108,6 +110,13 @@ export class PeerCalls {
     const answer = await this.#ask(member, { case: 'capabilities', value: {} })
     if (answer?.ok !== true || answer.response?.case !== 'capabilities') return undefined
     return answer.response.value.timeMs || undefined
+  }
+
+  /** Gives 'unknown' if the member responds, but is too old to report it. */
+  async intake(member: MemberId, timeoutMs: number): Promise<Intake | 'unknown' | undefined> {
+    const answer = await this.#ask(member, { case: 'capabilities', value: {} }, timeoutMs)
+    if (answer?.ok !== true || answer.response?.case !== 'capabilities') return undefined
+    return answer.response.value.intake ?? 'unknown'
   }
 
   async report(member: MemberId, value: ReportRequest): Promise<MemberReport | undefined> {
@@ -194,7 +203,7 @@ export async function handlePeerCall(
     case 'capabilities':
       return answered({
         case: 'capabilities',
-        value: { timeMs: Math.floor(answers.wallMs()), auth: true },
+        value: { timeMs: Math.floor(answers.wallMs()), auth: true, intake: answers.intake() },
       })
     case 'report':
       return answered({ case: 'report', value: answers.report(request.value) })

@@ -10,7 +10,7 @@ import type { Clock, Logger, Random } from '../../base/ports.ts'
 import type { MemoryBudget } from '../../config/memory-budget.ts'
 import type { RawNode } from '../../raft/raw-node.ts'
 import { NO_MEMBER, type MemberId } from '../../raft/types.ts'
-import type { RaftLogStore } from '../../storage/ports.ts'
+import type { RaftLogStore, StateStore } from '../../storage/ports.ts'
 import type { Applier } from '../apply/applier.ts'
 import { Leadership } from './leadership.ts'
 import { firstRequestId, Proposer, type ProposalSink } from './proposer.ts'
@@ -18,14 +18,14 @@ import { RaftNode } from './raft-node.ts'
 import { ReadIndex, type ReadIndexSource } from './read-index.ts'
 import { ResponseHeaders } from './response-header.ts'
 import { SlicedReads } from './sliced-reads.ts'
+import { StateBacklog } from './state-backlog.ts'
 import { TimeoutCause } from './timeout-cause.ts'
 
 export interface ConsensusPorts {
   readonly raw: RawNode
   readonly log: RaftLogStore
   readonly applier: Applier
-  /** Bytes applied that the state store has not written yet. */
-  readonly unwrittenBytes: () => number
+  readonly state: Pick<StateStore, 'pendingBytes' | 'flush'>
   /** Returns the time at which the member connected, or undefined if it is not connected. */
   readonly activeSinceMs: (id: MemberId) => number | undefined
   /** Receives the duration and the entry bytes of each synced log write. */
@@ -51,6 +51,7 @@ export interface ConsensusOptions {
 }
 
 export class Consensus {
+  readonly backlog: StateBacklog
   readonly raftNode: RaftNode
   readonly leadership: Leadership
   readonly headers: ResponseHeaders
@@ -62,8 +63,14 @@ export class Consensus {
 
   constructor(ports: ConsensusPorts, options: ConsensusOptions) {
     const { clusterId, memberId, clock, requestTimeoutMs, electionTimeoutMs } = options
-    const { applier, activeSinceMs } = ports
-    const raftNode = new RaftNode(ports.raw, ports.log, { ...options, ...ports })
+    const { raw, state, applier, activeSinceMs } = ports
+    const unappliedBytes = (): number => raw.unappliedBytes
+    const backlog = new StateBacklog(
+      { state, unappliedBytes, logger: options.logger },
+      { electionTimeoutMs, unwrittenBytesMax: options.memory.unwrittenBytes },
+    )
+    const raftNode = new RaftNode(raw, ports.log, { ...options, ...ports, backlog })
+    this.backlog = backlog
     this.#ports = ports
     this.raftNode = raftNode
     this.reads = new SlicedReads(clock, options.memory.waitingReads)
@@ -83,7 +90,9 @@ export class Consensus {
       clock,
       timeMs: ports.timeMs,
       timeoutMs: requestTimeoutMs,
+      electionTimeoutMs,
       maxRequestBytes: options.maxRequestBytes,
+      heldBytesMax: options.memory.heldProposalBytes,
       firstRequestId: firstRequestId(options.random),
       timeoutError: (startMs) => timeoutCause.of(startMs),
       needsUser: () => applier.auth.enabled,
@@ -114,17 +123,24 @@ export class Consensus {
   /** Whether ticks can pause: this member is the only voter and has no pending work. */
   get isIdle(): boolean {
     const isAwaited = this.proposer.pendingCount > 0 || !this.readIndex.isIdle
-    return this.raftNode.isSoleVoter && !isAwaited && this.#ports.unwrittenBytes() === 0
+    return this.raftNode.isSoleVoter && !isAwaited && this.#ports.state.pendingBytes === 0
   }
 
   /** Runs at every heartbeat. `afterMs` is the planned time since the previous tick. */
   tick(afterMs: number): void {
+    if (!this.raftNode.isInstalling) this.backlog.tick(afterMs)
     this.proposer.expire()
     this.proposer.retryHeld()
     this.readIndex.expire()
     this.leadership.tick()
     // Tick Raft last, so that it carries out what the calls above requested.
     this.raftNode.tick(afterMs)
+  }
+
+  /** Runs after the entries of each Ready are applied. */
+  onAdvanced(): void {
+    this.leadership.onChange()
+    if (!this.raftNode.isInstalling) this.proposer.onAppliedTerm(this.#ports.applier.appliedTerm)
   }
 
   onLeader(leader: MemberId): void {
@@ -143,24 +159,27 @@ export class Consensus {
   }
 
   #proposalSink(): ProposalSink {
-    const { raftNode } = this
-    const { applier, activeSinceMs, unwrittenBytes } = this.#ports
+    const { raftNode, backlog } = this
+    const { applier, activeSinceMs } = this.#ports
     return {
-      propose: (type, data) => {
-        // A proposal sent to an unreachable member may be lost. A held one can safely be retried.
-        const { proposalTarget, memberId } = raftNode
-        const isReachable =
-          proposalTarget === memberId || activeSinceMs(proposalTarget) !== undefined
-        return isReachable ? raftNode.propose(type, data) : { ok: false, error: 'no-leader' }
+      propose: (type, data) => raftNode.propose(type, data),
+      // A proposal sent to an unreachable member may be lost. A held one can safely be retried.
+      get isReachable() {
+        const { proposalTarget, memberId, isLeaderSilent } = raftNode
+        if (proposalTarget === memberId) return true
+        return activeSinceMs(proposalTarget) !== undefined && !isLeaderSilent
       },
-      get leader() {
-        return raftNode.leader
+      get target() {
+        return raftNode.proposalTarget
+      },
+      get term() {
+        return raftNode.term
       },
       get applyBacklog() {
         return raftNode.committedIndex - applier.appliedIndex
       },
-      get unwrittenBytes() {
-        return unwrittenBytes()
+      get isFull() {
+        return backlog.isFull
       },
     }
   }

@@ -4,15 +4,15 @@
  *   propose ─► no leader, refused by it, or the disk is behind ─► held ─┐ retried
  *           └► in the leader's log, or on its way ◄─────────────────────┘ ─► applied ─► outcome
  *
- * Every proposal gets a unique ID, which routes its outcome back. A proposal that may be in a log
- * is never proposed again: after a timeout its outcome is unknown, and only the client may retry.
- * One that is certainly in no log is held until a leader accepts it.
+ * Every proposal gets a unique ID, which routes its outcome back. A proposal that may still commit
+ * is never proposed again: its outcome is unknown, and only the client may retry. Any other is held
+ * until a leader accepts it.
  */
 
 import { NumberMap } from '../../base/number-map.ts'
 import type { Clock, Random } from '../../base/ports.ts'
 import type { ProposeResult } from '../../raft/proposals.ts'
-import type { EntryType, MemberId } from '../../raft/types.ts'
+import { NO_MEMBER, type EntryType, type MemberId } from '../../raft/types.ts'
 import {
   decodeInternalRequest,
   encodeConfChange,
@@ -32,10 +32,8 @@ import type { ReadOutcome, ReadWaiter } from './read-index.ts'
 
 /** New proposals are rejected while more committed entries than this wait to be applied. */
 const APPLY_BACKLOG_MAX = 5000
-/** New proposals are held while more bytes than this wait for a slow state disk. */
-const UNWRITTEN_BYTES_MAX = 64 * 1024 * 1024
-/** New proposals are rejected while more bytes than this are held. */
-const HELD_BYTES_MAX = 64 * 1024 * 1024
+/** The bytes to retry after a leader has refused proposals. It doubles with each retry. */
+const RETRY_BYTES_MIN = 1024 * 1024
 /**
  * Our envelope is larger than etcd's by the proposer's ID. The size limit is etcd's, so these bytes
  * do not count, and neither do the time and precomputed compares.
@@ -61,12 +59,15 @@ export function firstRequestId(random: Random): number {
 /** The part of the Raft node that the proposer uses. */
 export interface ProposalSink {
   propose(type: EntryType, data: Uint8Array): ProposeResult
-  /** The known leader. */
-  readonly leader: MemberId
+  /** The member that proposals go to: the leader, or the target of a leadership transfer. */
+  readonly target: MemberId
+  /** Whether there is a target, and it shows signs of life. */
+  readonly isReachable: boolean
+  readonly term: number
   /** Entries committed and not yet applied. */
   readonly applyBacklog: number
-  /** Bytes applied that the state store has not taken yet. */
-  readonly unwrittenBytes: number
+  /** Whether the state disk has too much left to write. */
+  readonly isFull: boolean
 }
 
 export interface ProposerOptions {
@@ -75,7 +76,10 @@ export interface ProposerOptions {
   /** Returns the time for an entry, in whole Unix milliseconds. */
   readonly timeMs: () => number
   readonly timeoutMs: number
+  readonly electionTimeoutMs: number
   readonly maxRequestBytes: number
+  /** New proposals are rejected while more bytes than this are held. */
+  readonly heldBytesMax: number
   /** Must not collide with the IDs of earlier runs, whose entries may still be applied. */
   readonly firstRequestId: number
   /** Returns the error for a request that started at `startMs` and timed out. */
@@ -92,11 +96,12 @@ type Lane = 'client' | 'upkeep'
 
 /** Proposals that were forwarded to a leader in one message. */
 interface Forwarded {
-  readonly leader: MemberId
+  readonly target: MemberId
   readonly proposals: Proposal[]
 }
 
 const STOPPED = { ok: false, error: 'stopped' } as const
+const ABANDONED = { ok: false, error: 'deadline-exceeded' } as const
 const OVERLOADED = { ok: false, error: 'too-many-requests' } as const
 const TOO_LARGE = { ok: false, error: 'request-too-large' } as const
 
@@ -133,6 +138,13 @@ class Proposal {
   stampedMs: number
   /** The time at which Raft accepted it. */
   acceptedMs: number
+  /** The term in which Raft accepted it, and the member that it went to. */
+  term = 0
+  target = NO_MEMBER
+  /** It went into this member's own log, and no snapshot has replaced that since. */
+  isInOwnLog = false
+  /** When to stop waiting for the member that it went to, which no longer leads. */
+  giveUpMs = Infinity
   readonly listener: OutcomeListener
 
   constructor(
@@ -166,6 +178,10 @@ export class Proposer {
   #heldBytes = 0
   /** Proposals in flight to the leader, by the ID of the message that carries them. */
   readonly #forwarded = new Map<number, Forwarded>()
+  /** The member that last refused proposals, and the bytes that the next retry may send it. */
+  #refuser = NO_MEMBER
+  #retryBytes = Infinity
+  #appliedTerm = 0
   #nextRequestId: number
   #stopped = false
   #failedCount = 0
@@ -202,7 +218,8 @@ export class Proposer {
 
   /**
    * Proposes the request and passes its outcome to the listener. The upkeep lane limits itself, so
-   * a flood of client requests does not delay it. A held proposal is dropped if its caller cancels.
+   * a flood of client requests does not delay it. A proposal that is in no log is dropped if its
+   * caller has canceled.
    */
   submit(
     request: ProposedRequest,
@@ -212,6 +229,7 @@ export class Proposer {
     knownCompares?: readonly KnownCompare[],
   ): void {
     if (this.#stopped) return listener.onOutcome(STOPPED)
+    if (lane === 'client' && caller.cancelled) return listener.onOutcome(ABANDONED)
     if (lane === 'client' && this.#isOverloaded()) return listener.onOutcome(OVERLOADED)
     const { identity } = caller
     if (identity.type === 'invalid-token') return listener.onOutcome(INVALID_TOKEN)
@@ -264,6 +282,7 @@ export class Proposer {
   ): Promise<Outcome<Response>> {
     return promised((listener) => {
       if (this.#stopped) return listener.onOutcome(STOPPED)
+      if (caller.cancelled) return listener.onOutcome(ABANDONED)
       const requestId = this.#nextRequestId++
       const data = encodeConfChange({ ...change, proposer: this.#options.memberId, requestId })
       this.#begin(requestId, 'client', caller, 'EntryConfChange', data, listener)
@@ -271,7 +290,8 @@ export class Proposer {
   }
 
   #isOverloaded(): boolean {
-    return this.#sink.applyBacklog > APPLY_BACKLOG_MAX || this.#heldBytes > HELD_BYTES_MAX
+    const { heldBytesMax } = this.#options
+    return this.#sink.applyBacklog > APPLY_BACKLOG_MAX || this.#heldBytes > heldBytesMax
   }
 
   #begin(
@@ -285,14 +305,17 @@ export class Proposer {
     const requestedMs = this.#options.clock.nowMs()
     const proposal = new Proposal(requestId, lane, caller, type, data, requestedMs, listener)
     this.#waiting.set(requestId, proposal)
-    this.#offer(proposal)
+    if (this.#mustWait(proposal)) this.#hold(proposal)
+    else this.#offer(proposal)
+  }
+
+  /** As in etcd, a heavy writer waits for the disk instead of getting an error. */
+  #mustWait({ lane, type }: Proposal): boolean {
+    if (!this.#sink.isReachable) return true
+    return lane === 'client' && type === 'EntryNormal' && this.#sink.isFull
   }
 
   #offer(proposal: Proposal): void {
-    // As in etcd, a heavy writer waits for the disk instead of getting an error.
-    if (proposal.lane === 'client' && this.#sink.unwrittenBytes > UNWRITTEN_BYTES_MAX) {
-      return this.#hold(proposal)
-    }
     const outcome = this.#sink.propose(proposal.type, proposal.data)
     if (!outcome.ok) {
       if (outcome.error === 'uncommitted-size') this.#fail(proposal, 'too-many-requests')
@@ -300,16 +323,20 @@ export class Proposer {
       return
     }
     const { forwardId } = outcome
+    const { term, target } = this.#sink
+    proposal.term = term
+    proposal.target = target
+    proposal.isInOwnLog = forwardId === undefined
     if (forwardId !== undefined) {
       const together = this.#forwarded.get(forwardId)
-      const { leader } = this.#sink
-      if (together === undefined) this.#forwarded.set(forwardId, { leader, proposals: [proposal] })
+      if (together === undefined) this.#forwarded.set(forwardId, { target, proposals: [proposal] })
       else together.proposals.push(proposal)
     }
   }
 
   #hold(proposal: Proposal): void {
     if (this.#held.has(proposal.requestId)) return
+    proposal.giveUpMs = Infinity
     this.#held.set(proposal.requestId, proposal)
     this.#heldBytes += proposal.data.length
   }
@@ -320,13 +347,22 @@ export class Proposer {
 
   /** Retries the held proposals. Runs on every tick, and when a leader appears. */
   retryHeld(): void {
+    const { clock, timeoutMs } = this.#options
+    const nowMs = clock.nowMs()
+    // A leader without room would get all held bytes, and refuse them, on every tick.
+    let room = this.#sink.target === this.#refuser ? this.#retryBytes : Infinity
+    this.#retryBytes *= 2
     for (const proposal of [...this.#held.values()]) {
       if (proposal.caller.cancelled) {
         this.#fail(proposal, 'timeout')
         continue
       }
+      // The next tick fails one that is overdue.
+      if (nowMs - proposal.requestedMs >= timeoutMs || this.#mustWait(proposal)) continue
+      if (room <= 0 && proposal.lane === 'client') continue
+      room -= proposal.data.length
       this.#release(proposal)
-      proposal.acceptedMs = this.#options.clock.nowMs()
+      proposal.acceptedMs = nowMs
       if (proposal.acceptedMs - proposal.stampedMs >= RESTAMP_MS) this.#restamp(proposal)
       this.#offer(proposal)
     }
@@ -349,7 +385,9 @@ export class Proposer {
       for (const proposal of forwarded.proposals) {
         if (this.#isPending(proposal)) this.#hold(proposal)
       }
-      hasNewLeader ||= forwarded.leader !== this.#sink.leader
+      hasNewLeader ||= forwarded.target !== this.#sink.target
+      this.#refuser = forwarded.target
+      this.#retryBytes = RETRY_BYTES_MIN
     }
     // Retry at once only with a new leader: the same one would reject them again in a tight loop.
     if (hasNewLeader) this.retryHeld()
@@ -367,6 +405,28 @@ export class Proposer {
   }
 
   /**
+   * Settles the proposals of earlier terms once an entry of a new term is applied. Terms never
+   * decrease along the log, so one that this member appended as the leader can no longer commit.
+   *
+   * One that was forwarded may still reach the former leader, which could lead again by then. Its
+   * outcome is unknown, unless a refusal arrives soon, as after a leadership transfer.
+   */
+  onAppliedTerm(term: number): void {
+    if (term === this.#appliedTerm) return
+    this.#appliedTerm = term
+    const { clock, electionTimeoutMs } = this.#options
+    const giveUpMs = clock.nowMs() + electionTimeoutMs / 2
+    for (const proposal of inOrder(this.#waiting.values())) {
+      if (proposal.term >= term || this.#held.has(proposal.requestId)) continue
+      if (proposal.isInOwnLog) this.#hold(proposal)
+      else if (proposal.target !== this.#sink.target) {
+        proposal.giveUpMs = Math.min(proposal.giveUpMs, giveUpMs)
+      }
+    }
+    this.retryHeld()
+  }
+
+  /**
    * The installed snapshot may already contain pending proposals; we cannot tell which. Upkeep
    * proposals fail at once, so that their jobs can check and retry. Clients keep waiting, since
    * their entries may still arrive.
@@ -374,25 +434,26 @@ export class Proposer {
   onInstalled(): void {
     for (const proposal of inOrder(this.#waiting.values())) {
       const isHeld = this.#held.has(proposal.requestId)
+      proposal.isInOwnLog = false
       if (proposal.lane === 'upkeep' && !isHeld) this.#fail(proposal, 'leader-changed')
     }
   }
 
-  /** Runs on every tick: fails proposals that have timed out. */
+  /** Runs on every tick: fails proposals that have timed out, or were lost with their leader. */
   expire(): void {
     const { clock, timeoutMs, timeoutError } = this.#options
-    const startedBeforeMs = clock.nowMs() - timeoutMs
+    const nowMs = clock.nowMs()
     const overdue = this.#waiting
       .values()
-      .filter(({ requestedMs }) => requestedMs <= startedBeforeMs)
+      .filter(({ requestedMs, giveUpMs }) => requestedMs <= nowMs - timeoutMs || giveUpMs <= nowMs)
     for (const proposal of inOrder(overdue)) {
       const { requestId, requestedMs, lane, type, data } = proposal
-      const cause = timeoutError(requestedMs)
+      const cause = proposal.giveUpMs <= nowMs ? 'timeout-leader-fail' : timeoutError(requestedMs)
       const isHeld = this.#held.has(requestId)
       // No leader accepted it. In that case etcd reports only that the deadline passed.
       const error = cause === 'timeout' && isHeld ? 'deadline-exceeded' : cause
       this.#fail(proposal, error)
-      const tookMs = clock.nowMs() - requestedMs
+      const tookMs = nowMs - requestedMs
       if (lane === 'client') this.#onTimedOut?.({ type, data, tookMs, error, isHeld })
     }
     this.#forgetAnswered()

@@ -9,6 +9,9 @@
  * At most one write is in flight; entries that arrive during it form the next block. Raft holds
  * back the messages that depend on the write until `appended` is called, and sends the rest at
  * once. So followers write in parallel with their leader.
+ *
+ * While the state disk's backlog is full, a leader refuses forwarded proposals and a follower holds
+ * back its leader's entries.
  */
 
 import type { Clock, Logger } from '../../base/ports.ts'
@@ -23,6 +26,8 @@ import {
   type EntryType,
   type MemberId,
   type Message,
+  type MsgApp,
+  type MsgProp,
   type ReadState,
   type Role,
   type SnapshotMetadata,
@@ -30,8 +35,10 @@ import {
 import type { RaftLogStore } from '../../storage/ports.ts'
 import { inBackground } from '../job.ts'
 import { COMMIT_DELAY_MS, CommitDelay } from './commit-delay.ts'
+import { HeldAppends } from './held-appends.ts'
 import { LoneWriter } from './lone-writer.ts'
 import type { Stages } from '../stages.ts'
+import type { StateBacklog } from './state-backlog.ts'
 import { WriteDelay } from './write-delay.ts'
 import { BlockWrites, type WriteTimes } from './write-stages.ts'
 
@@ -64,6 +71,7 @@ export interface RaftNodeEvents {
 export interface RaftNodePorts {
   readonly clock: Clock
   readonly logger: Logger
+  readonly backlog: Pick<StateBacklog, 'limit' | 'room' | 'isPressed' | 'isFull' | 'isOverrun'>
   /** Receives the duration and the entry bytes of each synced write. */
   readonly onSynced: (seconds: number, bytes: number) => void
   /** Returns the number of client calls so far. */
@@ -78,6 +86,7 @@ export class RaftNode {
   readonly #raw: RawNode
   readonly #log: RaftLogStore
   readonly #ports: RaftNodePorts
+  readonly #heldAppends: HeldAppends
   #events: RaftNodeEvents | undefined
   #scheduled = false
   #stopped = false
@@ -103,6 +112,7 @@ export class RaftNode {
     this.#raw = raw
     this.#log = log
     this.#ports = ports
+    this.#heldAppends = new HeldAppends(ports.backlog.limit)
   }
 
   /** Call before the first `schedule`. */
@@ -149,6 +159,21 @@ export class RaftNode {
     return this.#raw.committed
   }
 
+  get lastIndex(): number {
+    return this.#raw.lastIndex
+  }
+
+  /** Whether this follower has missed several heartbeats in a row. */
+  get isLeaderSilent(): boolean {
+    return this.#raw.isLeaderSilent
+  }
+
+  /** Whether entries or a snapshot have arrived, and wait for one of the disks. */
+  get awaitsDisk(): boolean {
+    const { queuedEntries, pendingSnapshot } = this.#raw
+    return queuedEntries > 0 || pendingSnapshot !== undefined || !this.#heldAppends.isEmpty
+  }
+
   /** The disk has not completed a write for an election timeout. */
   get isStalled(): boolean {
     if (this.#writingSinceMs === undefined) return false
@@ -169,6 +194,7 @@ export class RaftNode {
     this.#noteLateTick(afterMs)
     this.#raw.tick()
     if (this.isLeader && this.isStalled) this.handOver('its disk stalls')
+    this.#followBacklog()
     // Most ticks of a member without work change nothing.
     if (this.#raw.hasReady() || this.proposalTarget !== this.#proposalTarget) this.schedule()
   }
@@ -237,6 +263,11 @@ export class RaftNode {
     return isStarted ? 'started' : 'not-yet'
   }
 
+  resign(): void {
+    this.#raw.resign()
+    this.schedule()
+  }
+
   reportUnreachable(id: MemberId): void {
     this.#raw.reportUnreachable(id)
     this.schedule()
@@ -260,7 +291,10 @@ export class RaftNode {
   }
 
   step(message: Message): void {
-    this.#raw.step(message)
+    if (message.type === 'MsgApp' && this.#mustHold(message)) this.#heldAppends.add(message)
+    else if (message.type === 'MsgProp' && this.#mustRefuse(message)) {
+      this.#raw.refuseProposals(message)
+    } else this.#raw.step(message)
     this.schedule()
   }
 
@@ -301,6 +335,7 @@ export class RaftNode {
     this.#onSoftState(this.#raw.leader, this.#raw.role)
     this.#noteProposalTarget()
     this.#events?.onBeforeReady()
+    this.#followBacklog()
     this.#timeWrite()
     if (!this.#raw.hasReady()) return
     const ready = this.#raw.ready(this.#commitDelay.isLikely)
@@ -321,6 +356,28 @@ export class RaftNode {
     this.#events?.onAdvanced()
     this.#timeCommit()
     if (this.#raw.hasReady()) this.schedule()
+  }
+
+  /** A message of an earlier term passes, because it adds nothing and needs a response. */
+  #mustHold({ term }: MsgApp): boolean {
+    if (this.#heldAppends.isEmpty && !this.#ports.backlog.isPressed) return false
+    return term >= this.#raw.term
+  }
+
+  /** A membership change passes, so that an operator can replace the member. */
+  #mustRefuse({ entries }: MsgProp): boolean {
+    return this.#ports.backlog.isFull && entries[0]?.type !== 'EntryConfChange'
+  }
+
+  /** Lets Raft take and apply as much as the state disk has room for. */
+  #followBacklog(): void {
+    const { backlog } = this.#ports
+    this.#raw.delayApply(backlog.isOverrun)
+    if (this.#heldAppends.isEmpty) return
+    this.#heldAppends.dropBefore(this.#raw.term)
+    // Each message restarts the election timer, which would hide the loss of the leader.
+    if (this.#raw.leader === NO_MEMBER || this.#raw.isLeaderSilent) return
+    for (const message of this.#heldAppends.take(backlog.room)) this.#raw.step(message)
   }
 
   /** Holds back the next write while more entries are expected for it. */
@@ -382,7 +439,12 @@ export class RaftNode {
     const nowMs = clock.nowMs()
     const lateMs = nowMs - (this.#tickedAtMs ?? nowMs) - afterMs
     this.#tickedAtMs = nowMs
-    if (!this.isLeader || lateMs <= heartbeatIntervalMs) return
+    if (lateMs <= heartbeatIntervalMs) return
+    // The write may have finished long ago, while this process could not notice it.
+    if (this.#writingSinceMs !== undefined) {
+      this.#writingSinceMs = Math.min(nowMs, this.#writingSinceMs + lateMs)
+    }
+    if (!this.isLeader) return
     this.#lateHeartbeats++
     logger.warn('leader failed to send out heartbeats on time: the process was held up', {
       'exceeded-ms': Math.round(lateMs),

@@ -16,6 +16,7 @@ type Around<Class, Call> = Call extends (...args: infer Args) => infer Result
 /** The calls of RawNode that can change the state, except `ready`. */
 const CALLS = [
   'tick',
+  'resign',
   'campaign',
   'propose',
   'proposeConfChange',

@@ -68,13 +68,22 @@ describe('the guard', () => {
 
     constructor() {
       const propose = () => ({ ok: true }) as const
-      const sink = { propose, leader: '', applyBacklog: 0, unwrittenBytes: 0 }
+      const sink = {
+        propose,
+        target: '',
+        isReachable: true,
+        term: 1,
+        applyBacklog: 0,
+        isFull: false,
+      }
       const clock = new ManualClock()
       super(sink, {
         memberId: 'aa',
         clock,
         timeMs: () => 1,
         timeoutMs: 1,
+        heldBytesMax: 1,
+        electionTimeoutMs: 1,
         maxRequestBytes: 1,
         firstRequestId: 1,
         timeoutError: () => 'timeout',

@@ -21,8 +21,10 @@ const TIMEOUT_MS = 7000
 const MAX_BYTES = 1000
 
 class Sink implements ProposalSink {
-  unwrittenBytes = 0
-  leader = 'the first'
+  isFull = false
+  isReachable = true
+  term = 1
+  target = 'the first'
   readonly proposed: Uint8Array[] = []
   applyBacklog = 0
   error: ProposeError | undefined
@@ -58,6 +60,8 @@ function setUp(): SetUp {
     clock,
     timeMs: () => 1_800_000_000_000 + clock.nowMs(),
     timeoutMs: TIMEOUT_MS,
+    electionTimeoutMs: 1000,
+    heldBytesMax: 64 * 1024 * 1024,
     maxRequestBytes: MAX_BYTES,
     firstRequestId: 500,
     timeoutError: (startMs) => (startMs < 3000 ? 'timeout' : 'timeout-leader-fail'),
@@ -243,19 +247,103 @@ describe('admission', () => {
   })
 })
 
-describe('a proposal that is in no log', () => {
-  test('waits while more than 64 MiB are buffered for the state disk, and resumes afterwards', async () => {
+describe('when an entry of a new term is applied', () => {
+  function lead(sink: Sink, proposer: Proposer, target: string): void {
+    sink.target = target
+    sink.forwardId = 99
+    proposer.onAppliedTerm(++sink.term)
+  }
+
+  test("a proposal in this member's own log goes to the new leader, once", () => {
     const { sink, proposer } = setUp()
-    sink.unwrittenBytes = 64 * 1024 * 1024
     void put(proposer)
-    sink.unwrittenBytes++
+    proposer.onAppliedTerm(1)
+    expect(sink.proposed).toHaveLength(1)
+    lead(sink, proposer, 'the next')
+    lead(sink, proposer, 'the third')
+    expect(sink.proposed.map((_, i) => sink.id(i))).toEqual([500, 500])
+  })
+
+  test.each<[string, (setting: SetUp) => void]>([
+    ['was forwarded', ({ sink, proposer }) => ((sink.forwardId = 7), void put(proposer))],
+    ['a snapshot may contain', ({ proposer }) => (void put(proposer), proposer.onInstalled())],
+  ])('a proposal that %s fails after half an election timeout', (_what, propose) => {
+    const setting = setUp()
+    const { sink, proposer, clock } = setting
+    const errors: string[] = []
+    proposer.observeTimeouts(({ error }) => errors.push(error))
+    propose(setting)
+    lead(sink, proposer, 'the next')
+    clock.advance(499)
+    proposer.expire()
+    expect(errors).toEqual([])
+    clock.advance(1)
+    proposer.expire()
+    expect(errors).toEqual(['timeout-leader-fail'])
+    expect(sink.proposed).toHaveLength(1)
+  })
+
+  test.each(['is refused in time', 'went to the new leader'])(
+    'a proposal that %s waits',
+    (what) => {
+      const { sink, proposer, clock } = setUp()
+      sink.forwardId = 7
+      void put(proposer)
+      lead(sink, proposer, what === 'is refused in time' ? 'the next' : sink.target)
+      if (what === 'is refused in time') proposer.onRefused([7])
+      clock.advance(1000)
+      proposer.expire()
+      expect(proposer.pendingCount).toBe(1)
+    },
+  )
+})
+
+describe('a proposal that is in no log', () => {
+  test('is not started if its caller has canceled, unless it cleans up', async () => {
+    const { sink, proposer } = setUp()
+    const caller = { ...SERVER, cancelled: true }
+    const request = { case: 'put', value: putRequest({ key: k('a') }) } as const
+    const outcomes = [proposer.propose(request, caller), proposer.proposeConfChange({}, caller)]
+    expect(sink.proposed).toHaveLength(0)
+    expect(await Promise.all(outcomes)).toEqual(Array(2).fill(failed('deadline-exceeded')))
+    void proposer.propose(request, caller, 'upkeep')
+    expect(sink.proposed).toHaveLength(1)
+  })
+
+  test('is not started after its timeout', () => {
+    const { sink, proposer, clock } = setUp()
+    sink.isReachable = false
+    void put(proposer)
+    clock.advance(TIMEOUT_MS)
+    sink.isReachable = true
+    proposer.retryHeld()
+    expect(sink.proposed).toHaveLength(0)
+  })
+
+  test('returns to a leader that refused it in growing portions', () => {
+    const { sink, proposer } = setUp()
+    sink.forwardId = 7
+    for (let i = 0; i < 4000; i++) void put(proposer, 'v'.repeat(900))
+    proposer.onRefused([7])
+    const mebibytes = [1, 2].map(() => {
+      sink.proposed.length = 0
+      proposer.retryHeld()
+      return Math.round(sink.proposed.reduce((sum, { length }) => sum + length, 0) / 2 ** 20)
+    })
+    expect(mebibytes).toEqual([1, 2])
+  })
+
+  test('waits while the state disk has too much to write, and resumes afterwards', async () => {
+    const { sink, proposer } = setUp()
+    void put(proposer)
+    sink.isFull = true
     const waiting = put(proposer)
     proposer.retryHeld()
     expect(sink.proposed).toHaveLength(1)
     expect(await isSettled(waiting)).toBe(false)
     void proposer.propose({ case: 'clusterVersion', value: { version: '3.6.0' } }, SERVER, 'upkeep')
     expect(sink.proposed).toHaveLength(2)
-    sink.unwrittenBytes--
+    sink.isFull = false
     proposer.retryHeld()
     expect(sink.proposed).toHaveLength(3)
   })
@@ -309,7 +397,7 @@ describe('a proposal that is in no log', () => {
     void put(proposer)
     proposer.onRefused([6])
     expect(sink.proposed).toHaveLength(1)
-    sink.leader = 'the next'
+    sink.target = 'the next'
     proposer.retryHeld()
     proposer.onRefused([7])
     expect(sink.proposed.map((_, i) => sink.id(i))).toEqual([500, 500])

@@ -260,7 +260,7 @@ describe('a disk that stalls', () => {
     harness.node.tick()
     expect(harness.raw.status().leadTransferee).toBe('')
     harness.clock.advance(1001)
-    harness.node.tick()
+    harness.node.tick(1001)
     expect(harness.raw.status().leadTransferee).toBe(SECOND)
     await turns(3)
     expect(harness.events).toContain(`sent MsgTimeoutNow to ${SECOND}`)

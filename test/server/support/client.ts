@@ -80,7 +80,7 @@ export function addMember(
 }
 
 /** Returns the renewed TTL in seconds, or 0 if the lease is gone. */
-export function keepAlive({ test }: TestMember, id: number): Promise<number> {
+export function keepAlive({ test }: Pick<TestMember, 'test'>, id: number): Promise<number> {
   return new Promise((resolve, reject) => {
     const requests = {
       onMessage: (listener: (request: object) => void) => listener({ id: BigInt(id) }),

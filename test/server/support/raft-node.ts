@@ -81,6 +81,13 @@ export class NodeHarness implements RaftNodeEvents {
     this.node = new RaftNode(this.raw, log, {
       clock: this.clock,
       logger: this.logger,
+      backlog: {
+        limit: Infinity,
+        room: Infinity,
+        isPressed: false,
+        isFull: false,
+        isOverrun: false,
+      },
       onSynced,
       callCount: () => this.callCount,
       heartbeatIntervalMs: 100,

@@ -132,6 +132,8 @@ export class TestMember {
   readonly options: Partial<MemberOptions>
   logDisk = new DiskGate()
   stateDisk = new DiskGate()
+  /** The batches of the state store, which `stateDisk` lets pass. */
+  recordDisk = new DiskGate()
   logger: RecordingLogger = recordingLogger()
   /** How often it was told that it has been removed. */
   removedCount = 0
@@ -176,9 +178,14 @@ export class TestMember {
   ): Promise<void> {
     this.logDisk = new DiskGate()
     this.stateDisk = new DiskGate()
+    this.recordDisk = new DiskGate()
     const { logger } = this
     const random = new SeededRandom(this.#seed * 7919 + clock.nowMs())
-    const storage = await this.disks.open(this.logDisk.schedule, this.stateDisk.schedule)
+    const storage = await this.disks.open(
+      this.logDisk.schedule,
+      this.stateDisk.schedule,
+      this.recordDisk.schedule,
+    )
     const server = await bootServer(
       storage,
       {

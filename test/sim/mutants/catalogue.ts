@@ -8,6 +8,7 @@ import type { Mutant } from './mutant.ts'
 import { ELECTION_MUTANTS } from './election-mutants.ts'
 import { RAFT_MUTANTS } from './raft-mutants.ts'
 import { READ_MUTANTS } from './read-mutants.ts'
+import { OVERLOAD_MUTANTS } from './overload-mutants.ts'
 import { PERMISSION_MUTANTS } from './permission-mutants.ts'
 import { SCENARIO_MUTANTS } from './scenario-mutants.ts'
 import { STORAGE_MUTANTS } from './storage-mutants.ts'
@@ -25,4 +26,5 @@ export const MUTANTS: readonly Mutant[] = [
   ...MEMBER_MUTANTS,
   ...PERMISSION_MUTANTS,
   ...SCENARIO_MUTANTS,
+  ...OVERLOAD_MUTANTS,
 ]

@@ -1,0 +1,63 @@
+/**
+ * Moves the leadership away from a member whose state disk is behind. Every member writes the same
+ * records, so a follower that has all entries and little to write has a better disk. Without such a
+ * follower the leader stays, and so the leadership does not circle among slow disks.
+ */
+
+import type { Logger } from '../../base/ports.ts'
+import type { MemberId } from '../../raft/types.ts'
+import type { RaftNode } from '../consensus/raft-node.ts'
+import type { StateBacklog } from '../consensus/state-backlog.ts'
+import { inBackground } from '../job.ts'
+import type { PeerCalls } from './peer-calls.ts'
+
+/** In election timeouts. A transfer that fails holds up writes for one of them. */
+const TRANSFER_INTERVAL = 10
+
+export interface DiskHandoverPorts {
+  readonly raftNode: RaftNode
+  readonly backlog: Pick<StateBacklog, 'isBehind'>
+  readonly calls: Pick<PeerCalls, 'intake'>
+  readonly logger: Logger
+  readonly electionTimeoutMs: number
+}
+
+export class DiskHandover {
+  readonly #ports: DiskHandoverPorts
+  /** The time until the next search for a successor. */
+  #waitMs = 0
+
+  constructor(ports: DiskHandoverPorts) {
+    this.#ports = ports
+  }
+
+  /** `afterMs` is the planned time since the previous tick. */
+  tick(afterMs: number): void {
+    const { raftNode, electionTimeoutMs } = this.#ports
+    this.#waitMs -= afterMs
+    if (this.#waitMs > 0 || !this.#isDue) return
+    this.#waitMs = electionTimeoutMs
+    const { progress, commit } = raftNode.status()
+    for (const [id, { isLearner, match }] of progress) {
+      if (id === raftNode.memberId || isLearner || match < commit) continue
+      inBackground('the search for a successor', this.#offer(id))
+    }
+  }
+
+  get #isDue(): boolean {
+    const { raftNode, backlog } = this.#ports
+    return backlog.isBehind && raftNode.isLeader && !raftNode.isHandingOver
+  }
+
+  async #offer(id: MemberId): Promise<void> {
+    const { raftNode, calls, logger, electionTimeoutMs } = this.#ports
+    const intake = await calls.intake(id, electionTimeoutMs)
+    // An older member cannot tell, but it never hands back either.
+    const isBetter = intake === 'unknown' || intake?.isAtEase === true
+    if (!isBetter || !this.#isDue) return
+    this.#waitMs = TRANSFER_INTERVAL * electionTimeoutMs
+    const fields = { 'transferee-member-id': id, reason: 'its state disk cannot keep up' }
+    logger.info('leadership transfer starting', fields)
+    raftNode.transferLeadership(id)
+  }
+}

@@ -1,0 +1,104 @@
+/**
+ * Bounds the applied writes that wait for the state disk, and notices a disk that cannot keep up.
+ *
+ *     unwritten    0 ──── ¼ ──── ½ ──────── limit ──────────────── twice the limit
+ *                  at ease       │ entries in the log count too    │
+ *                                           │ no more entries      │ nothing is applied
+ *
+ * A burst fills the backlog of any disk, so being full is no fault. A disk is behind only if it then
+ * needs several election timeouts for that backlog.
+ */
+
+import type { Logger } from '../../base/ports.ts'
+import type { StateStore } from '../../storage/ports.ts'
+import { inBackground } from '../job.ts'
+
+/** In election timeouts. With a limit of 64 MiB, a disk that writes under about 10 MB/s is behind. */
+const BEHIND_AFTER = 5
+
+export interface StateBacklogPorts {
+  readonly state: Pick<StateStore, 'pendingBytes' | 'flush'>
+  /** The payload of the entries in the log that are not applied yet. */
+  readonly unappliedBytes: () => number
+  readonly logger: Logger
+}
+
+export interface StateBacklogOptions {
+  readonly electionTimeoutMs: number
+  readonly unwrittenBytesMax: number
+}
+
+export class StateBacklog {
+  readonly #ports: StateBacklogPorts
+  readonly #limit: number
+  readonly #behindAfterMs: number
+  /** For how long the disk has been writing a full backlog. Pauses of the process do not count. */
+  #flushMs: number | undefined
+  #isBehind = false
+
+  constructor(ports: StateBacklogPorts, options: StateBacklogOptions) {
+    this.#ports = ports
+    this.#limit = options.unwrittenBytesMax
+    this.#behindAfterMs = BEHIND_AFTER * options.electionTimeoutMs
+  }
+
+  get limit(): number {
+    return this.#limit
+  }
+
+  get isAtEase(): boolean {
+    return this.#ports.state.pendingBytes <= this.#limit / 4
+  }
+
+  get isPressed(): boolean {
+    return this.#ports.state.pendingBytes > this.#limit / 2
+  }
+
+  /**
+   * The bytes of entries that the log may take now. Unapplied entries count only under pressure,
+   * because their commit may need further entries.
+   */
+  get room(): number {
+    const { state, unappliedBytes } = this.#ports
+    return this.#limit - state.pendingBytes - (this.isPressed ? unappliedBytes() : 0)
+  }
+
+  get isFull(): boolean {
+    return this.room <= 0
+  }
+
+  /** Entries that were in the log already, or that write more than their size, went too far. */
+  get isOverrun(): boolean {
+    return this.#ports.state.pendingBytes > 2 * this.#limit
+  }
+
+  get isBehind(): boolean {
+    return this.#isBehind
+  }
+
+  /** `afterMs` is the planned time since the previous tick. */
+  tick(afterMs: number): void {
+    if (this.#flushMs !== undefined) this.#flushMs += afterMs
+    // A queue that is paced by `room` stays just short of full.
+    else if (this.room < this.#limit / 4) inBackground('the state flush', this.#timeFlush())
+    if (this.isAtEase) this.#setBehind(false)
+    else if ((this.#flushMs ?? 0) >= this.#behindAfterMs) this.#setBehind(true)
+  }
+
+  async #timeFlush(): Promise<void> {
+    this.#flushMs = 0
+    await this.#ports.state.flush()
+    // Half the time, so that a disk near the threshold does not change its verdict every time.
+    if (this.#flushMs < this.#behindAfterMs / 2) this.#setBehind(false)
+    this.#flushMs = undefined
+  }
+
+  #setBehind(isBehind: boolean): void {
+    if (isBehind === this.#isBehind) return
+    this.#isBehind = isBehind
+    const { logger, state } = this.#ports
+    const fields = { 'unwritten-bytes': state.pendingBytes }
+    if (isBehind) logger.warn('the state disk cannot keep up; writes are slowed down', fields)
+    else logger.info('the state disk has caught up', fields)
+  }
+}
