@@ -1,5 +1,6 @@
 /** The cluster and the clock, as a backup sees them, and the state that it reports. */
 
+import type { AuthState } from '../auth/auth-state.ts'
 import type { FeedBatch, FeedOptions, FeedPosition } from '../client/revision-feed.ts'
 
 export interface BackupSource {
@@ -18,6 +19,16 @@ export interface BackupSource {
   grantedTtls(ids: Iterable<bigint>): Promise<ReadonlyMap<bigint, number>>
   /** Returns a text that changes with the users, or undefined for etcd 3.4, which has none. */
   usersVersion(): Promise<string | undefined>
+  /**
+   * Returns the users, unless they still have this version. etcd's API omits password hashes, so only
+   * a backup inside the server can ask. Others take a snapshot.
+   */
+  readonly usersUnless?: (version: string) => Promise<CurrentUsers | undefined>
+}
+
+export interface CurrentUsers {
+  readonly version: string
+  readonly auth: AuthState
 }
 
 export interface SourcePosition {

@@ -57,9 +57,12 @@ export class LeaderBackup {
     // The lag counts only revisions, and users and leases change without one.
     const recorder = backup?.log?.recorder
     const isWhole = recorder !== undefined && recorder.areUsersSaved && recorder.areLeasesSaved
-    const verdict = checked.kind === 'restorable' && !isWhole ? CHECKING : checked
+    const failure = this.#keeper.problem ?? backup?.log?.problems[0]
+    // The last check may be a minute old, and a place that fails now may be gone.
+    const isDoubtful = checked.kind === 'restorable' && (!isWhole || failure !== undefined)
+    const verdict = isDoubtful ? CHECKING : checked
     const refusal = verdict.kind === 'refused' ? verdict.reason : undefined
-    return { backup, verdict, problem: this.#keeper.problem ?? backup?.log?.problems[0] ?? refusal }
+    return { backup, verdict, problem: failure ?? refusal }
   }
 
   /** Lets `run` end once it has saved all that the member has, or has tried for a few seconds. */
@@ -123,6 +126,7 @@ export class LeaderBackup {
         leaseIds: () => member.leaseIds(),
         grantedTtls: (ids) => member.grantedTtls([...ids]),
         usersVersion: () => member.usersVersion(),
+        usersUnless: (version) => member.usersUnless(version),
       },
       report: (text, level) => void member.log(level === 'warning' ? 'warn' : 'info', text),
       newId: () => this.#ownId(newId()),

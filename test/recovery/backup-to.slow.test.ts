@@ -61,7 +61,6 @@ test('the backup has the leases and the users that came after its first snapshot
   const member = (await bed.startCluster({ test, size: 1, args })).member(0)
   await saved(member, 1)
   await member.ok('Auth.UserAdd', { name: 'ann', password: 'secret' })
-  await until('a snapshot with the user', () => member.output.includes('matches the revisions'))
   const grant = (ID: number) => member.ok('Lease.LeaseGrant', { ID, TTL: 1000 * ID })
   await Promise.all([1, 2].map(grant))
   await member.ok('KV.Put', { key: Buffer.from('leased'), lease: 1 })
@@ -77,6 +76,8 @@ test('the backup has the leases and the users that came after its first snapshot
     (await member.ok('Lease.LeaseTimeToLive', { ID }))['grantedTTL']
   expect(await Promise.all([1, 2].map(ttlOf))).toEqual(['1000', '2000'])
   expect(await member.ok('Auth.UserList', {})).toMatchObject({ users: ['ann'] })
+  // A snapshot of a large store would come long after the keys that follow the change.
+  expect(member.output).not.toContain('matches the revisions')
 })
 
 test('a failing backup shows in the metrics, the doctor and the console, and recovers', async (test) => {

@@ -235,7 +235,7 @@ export class ContinuousBackup {
     if (!isFinal) await this.#prune(clusterId)
   }
 
-  /** Returns undefined if the source does not say. Password hashes are only in snapshots. */
+  /** Returns undefined if the source does not say. */
   async #pollUsers(): Promise<string | undefined> {
     if (!this.#reportsUsers) return undefined
     try {
@@ -258,7 +258,8 @@ export class ContinuousBackup {
     if (recorder === undefined) return 'missing'
     if (this.#failures.has('write')) return 'blocked'
     if (recorder.break !== undefined) return recorder.hasFollowed ? 'missing' : 'false-start'
-    const hasOldUsers = this.#differsFromUsers(recorder.log.usersVersion)
+    const logsUsers = this.#parts.source.usersUnless !== undefined
+    const hasOldUsers = !logsUsers && this.#differsFromUsers(recorder.log.usersVersion)
     const isFarBehind = recorder.revisionsBehind > FAR_BEHIND_REVISIONS
     const isRequested = this.#requests > this.#servedRequests
     return hasOldUsers || isFarBehind || isRequested ? 'insufficient' : 'sufficient'
@@ -386,7 +387,7 @@ export class ContinuousBackup {
         return { reason: 'behind', detail: 'it is too far behind' }
       throw new Error('the log cannot confirm it, because the source or the store is out of reach')
     }
-    recorder.onSnapshot(summary.state.auth, usersVersion)
+    await recorder.onSnapshot({ auth: summary.state.auth, version: usersVersion })
     if (base === undefined) return { reason: 'damaged', detail: 'it has no earlier snapshot' }
     try {
       // Only the first check after a takeover has to read the earlier snapshot.

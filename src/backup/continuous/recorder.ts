@@ -1,6 +1,5 @@
 /** Records one chain: follows the source, polls its leases, and writes the log. */
 
-import type { AuthState } from '../../auth/auth-state.ts'
 import { FeedBreak } from '../../client/revision-feed.ts'
 import type { SmallFiles } from '../backup-store.ts'
 import { checksumOf } from '../chain/chain-check.ts'
@@ -8,7 +7,7 @@ import type { ChainId } from '../chain/chain-names.ts'
 import { usersEntry } from '../chain/ledger.ts'
 import { isBeyond, type Position } from '../chain/position.ts'
 import type { Break, Tip } from '../history-start.ts'
-import { lastRecordsOf, type BackupClock, type BackupSource } from '../ports.ts'
+import { lastRecordsOf, type BackupClock, type BackupSource, type CurrentUsers } from '../ports.ts'
 import type { FailureLog } from './failure-log.ts'
 import { LeaseTracker } from './lease-tracker.ts'
 import { LogWriter } from './log-writer.ts'
@@ -135,10 +134,12 @@ export class Recorder {
   }
 
   /** Logs the parts of a new snapshot that a restore from an older one needs. */
-  onSnapshot(auth: AuthState, usersVersion: string): void {
-    this.log.add(usersEntry(auth))
-    this.log.usersVersion = usersVersion
+  async onSnapshot(users: CurrentUsers): Promise<void> {
     this.#leases.restate()
+    const current = await this.#parts.source.usersUnless?.('')
+    this.#logUsers(current ?? users)
+    // A restore ignores the entries before its snapshot, so a change during the download is stated again.
+    if (current && current.version !== users.version) await this.reach(this.log.received)
   }
 
   /** Resolves when the durable log includes `position`, or with false if it does not get there. */
@@ -164,6 +165,7 @@ export class Recorder {
     if (!(await this.#waitFor(() => this.#isConfirmed && this.log.received.revision >= revision)))
       return
     await this.#pollLeases()
+    await this.#pollUsers()
     const { received } = this.log
     void this.log.flush()
     await this.#waitFor(() => !isBeyond(received, this.log.stored))
@@ -237,6 +239,7 @@ export class Recorder {
     const { writeIntervalMs, clock } = this.#parts
     while (!signal.aborted) {
       const startMs = clock.nowMs()
+      await this.#pollUsers()
       await this.log.flushIfDue()
       await clock.sleep(Math.max(1, startMs + writeIntervalMs - clock.nowMs()), signal)
     }
@@ -251,6 +254,20 @@ export class Recorder {
       if (this.log.isFull || !this.#isConfirmed || failures.has('follow')) continue
       await this.#pollLeases()
     }
+  }
+
+  /** Runs before each file, so that a restore never has keys that are newer than its users. */
+  async #pollUsers(): Promise<void> {
+    const { source, failures } = this.#parts
+    if (source.usersUnless === undefined || this.log.isFull) return
+    if (!this.#isConfirmed || this.break !== undefined || failures.has('follow')) return
+    const changed = await source.usersUnless(this.log.usersVersion)
+    if (changed !== undefined) this.#logUsers(changed)
+  }
+
+  #logUsers({ auth, version }: CurrentUsers): void {
+    this.log.add(usersEntry(auth))
+    this.log.usersVersion = version
   }
 
   async #pollLeases(): Promise<void> {

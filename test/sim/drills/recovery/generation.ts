@@ -85,6 +85,9 @@ export function digestOf(keys: Keys): string {
 }
 
 /** Rises with each change of users. Only `auth enable` leaves the auth revision as it is. */
-export function usersRankOf({ revision, enabled }: AuthState): number {
+export function usersRankOf({
+  revision,
+  enabled,
+}: Pick<AuthState, 'revision' | 'enabled'>): number {
   return 2 * revision + Number(enabled)
 }

@@ -91,7 +91,9 @@ export class RecoveryLaws implements SiteEvents {
       const usersRank = usersRankOf(usersIn(path))
       onSaved({ generation, revision: file.at.revision, usersRank })
     } else if (file?.kind === 'revisions') {
-      onSaved({ generation, revision: file.to.revision, usersRank: 0 })
+      const users = decodeLog(name, bytes).entries.findLast((entry) => entry.type === 'users')
+      const usersRank = users === undefined ? 0 : usersRankOf(users)
+      onSaved({ generation, revision: file.to.revision, usersRank })
       this.#checkStamps(generation, name, bytes)
     }
     return undefined
