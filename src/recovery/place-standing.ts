@@ -37,12 +37,25 @@ export type PlaceRefusal =
   /** The owner has taken the place from this cluster. */
   | { readonly kind: 'replaced'; readonly owner: string }
   | { readonly kind: 'contested' }
+  /** This member has the ids of one that wrote here with another token and other addresses. */
+  | { readonly kind: 'copied' }
 
 /** Stands for the id of a place without a record in `contestedId`. */
 export const NO_RECORD = 'none'
 
 export function standingIn(evidence: Evidence): Standing {
-  return identityRefusal(evidence) ?? peerRefusal(evidence) ?? ownership(evidence)
+  const refusal = identityRefusal(evidence) ?? peerRefusal(evidence)
+  return refusal ?? copyRefusal(evidence) ?? ownership(evidence)
+}
+
+/** A member that moves keeps its token or its address, or else has peers that vouch for the cluster. */
+function copyRefusal({ facts, peers, record, notes }: Evidence): PlaceRefusal | undefined {
+  const { signature, placeId } = ownNote(facts, notes) ?? {}
+  if (signature === undefined || signature.token === facts.signature.token) return undefined
+  if (signature.peerUrls.some((url) => facts.signature.peerUrls.includes(url))) return undefined
+  if (peers.some(({ backup }) => backup?.isSoleWriter === true)) return undefined
+  const isClaimedSince = record?.isClaimed === true && record.id !== placeId
+  return isClaimedSince ? undefined : { kind: 'copied' }
 }
 
 function identityRefusal({ facts, memory, record, notes }: Evidence): PlaceRefusal | undefined {

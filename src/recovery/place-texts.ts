@@ -43,6 +43,11 @@ export function placeRefusalText(
         `another cluster or process was writing to ${location}: give this cluster its own ` +
         `--backup-to; or stop the other writer, and ${claim}`
       )
+    case 'copied':
+      return (
+        `this member wrote to ${location} with another token and other addresses, so it may be a ` +
+        `copy: give this cluster its own --backup-to; if it is the original, ${claim}`
+      )
     default:
       return unreachable(refusal)
   }

@@ -96,3 +96,17 @@ test('a place of release 0.4.0 goes to a cluster that has written there, and to 
   expect(await kindOf({ notes: [note(OTHER)] })).toBe('foreign')
   expect(await kindOf({ notes: [note(OTHER)] }, true)).toBe('inherited')
 })
+
+test('a copy of a volume with another token and other addresses needs a claim', async () => {
+  const kindAfter = (signature: typeof SIGNATURE, more: Partial<Evidence> = {}) => {
+    const notes = [note(OWN, { placeId: 'known', signature })]
+    return kindOf({ memory: KNOWING, record: record('known'), notes, ...more })
+  }
+  const other = { token: 'original', peerUrls: ['http://b:2380'] }
+  expect(await kindAfter(other)).toBe('copied')
+  expect(await kindAfter(other, { record: record('known', { isClaimed: true }) })).toBe('copied')
+  expect(await kindAfter(other, { record: record('new', { isClaimed: true }) })).toBe('own')
+  expect(await kindAfter(other, { peers: [peer({ isSoleWriter: true })] })).toBe('own')
+  expect(await kindAfter({ ...other, token: SIGNATURE.token })).toBe('own')
+  expect(await kindAfter({ ...other, peerUrls: SIGNATURE.peerUrls })).toBe('own')
+})
