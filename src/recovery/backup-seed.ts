@@ -156,7 +156,7 @@ export class BackupSeed implements Seed {
     if (!(await isOwnBackup(store, survey, state.plan, this.#parts))) {
       throw new Error(
         `${location} belongs to cluster ${clusterId}, which had another --initial-cluster-token or ` +
-          `other addresses: give this cluster its own --backup-to; ${remedies.forDoubt(history)}`,
+          `other addresses: give this cluster its own --backup-to; ${remedies.toCopy(history)}`,
       )
     }
     const role = latestNote(survey.notes, clusterId)?.role

@@ -19,6 +19,7 @@ export interface Remedies {
 
 export interface RestoreRemedies extends Remedies {
   readonly toRestore: (history: number) => string
+  readonly toCopy: (history: number) => string
 }
 
 /** `flags` are those that `quorate restore` needs for this member. */
@@ -27,6 +28,8 @@ export function restoreRemedies(place: PlaceName, flags: readonly string[]): Res
     commandText('restore', place, '--history', `${history}`, ...flags)
   return {
     toRestore: (history) => `run ${restore(history)}`,
+    toCopy: (history) =>
+      `to replace that cluster, run ${restore(history)}, and add --copy to run beside it instead`,
     forHistory: (history) => `to restore it, run ${restore(history)}`,
     forDoubt: (history) => `if you want this state, run ${restore(history)}`,
   }

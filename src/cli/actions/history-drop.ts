@@ -37,8 +37,9 @@ export async function dropHistory(
   await explained(() => dropHistories(store, catalog, plan, (one) => print([resultOf(one)])))
 }
 
-function descriptionOf({ number, clusterId, reason, end }: History): string {
-  const state = `up to revision ${end.revision} of ${instantText(end.timeMs, Date.now())}`
+function descriptionOf({ number, clusterId, reason, spans, end }: History): string {
+  const since = instantText((spans[0]?.from ?? end).timeMs, Date.now())
+  const state = `from ${since} up to revision ${end.revision} of ${instantText(end.timeMs, Date.now())}`
   return `history ${number}, cluster ${clusterId || 'unknown'}, ${state}: ${REASONS[reason]}`
 }
 

@@ -151,9 +151,10 @@ function waitingMessage(
 ): string {
   const removal = formerId === undefined ? '' : `remove member ${formerId}, `
   return (
-    'waiting for members that still run in another cluster: restart them with empty data directories ' +
-    'and the same --initial-cluster-token; to join their cluster instead, ' +
-    `${removal}${addHint(name, listed)}, and ${START_EXISTING}`
+    'waiting for members that still run in another cluster, such as a restored one: to join it, ' +
+    `start with --rejoin-after-loss, or ${removal}${addHint(name, listed)}, and ${START_EXISTING}; ` +
+    'to give up its data and found a new cluster instead, restart them with empty data directories ' +
+    'and the same --initial-cluster-token'
   )
 }
 

@@ -243,7 +243,7 @@ export class Rejoin {
     if (silent.length === 0) return
     this.#ports.logger.warn(
       'this member has no data: waiting for all other members to create a new cluster, or for a ' +
-        'majority of its existing cluster',
+        'majority of its existing cluster; if they are gone for good, see "quorate restore --help"',
       { silent: silent.map(({ name }) => name) },
     )
   }

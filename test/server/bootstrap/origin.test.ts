@@ -264,7 +264,7 @@ describe('founding', () => {
     expect({ origin, pauses }).toMatchObject({ origin: { ok: true, memberId: own }, pauses: 3 })
     expect(warn).toHaveBeenCalledExactlyOnceWith(
       expect.stringMatching(
-        `^waiting for members that still run .* instead, ${advice} this member`,
+        `^waiting for members that still run .* --rejoin-after-loss, or ${advice} this member`,
       ),
       { members: ['a', 'b'], urls: [URLS.a, URLS.b] },
     )
