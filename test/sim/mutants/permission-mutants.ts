@@ -70,10 +70,9 @@ export const PERMISSION_MUTANTS: readonly Mutant[] = [
   {
     name: 'read-before-rights',
     bug: 'a read is authorized before the member has caught up',
-    file: 'server/services/kv/kv-service.ts',
+    file: 'server/services/kv/kv-reads.ts',
     was: '    const pending = new PendingRead((waitedMs) => this.#readRange(request, caller, waitedMs))',
     is: "    this.#parts.access.check({ case: 'range', value: request }, caller)\n    const pending = new PendingRead((waitedMs) => this.#readRange(request, { ...caller, identity: { type: 'server' } }, waitedMs))",
-    uses: ["this.#parts.proposer.submit(request, caller, 'client', response, known)"],
     profile: 'rights',
   },
   {

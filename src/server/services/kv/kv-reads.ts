@@ -1,0 +1,288 @@
+/** The reads of etcdserverpb.KV: ranges, streamed ranges and read-only transactions. */
+
+import type { Soon } from '../../../base/pending.ts'
+import type { Clock } from '../../../base/ports.ts'
+import type { Store } from '../../../mvcc/store.ts'
+import type { ResponseStream } from '../../../rpc/engine.ts'
+import type { LongResponse } from '../../../rpc/response-pool.ts'
+import { StatusError } from '../../../rpc/status.ts'
+import {
+  AlarmType,
+  type RangeRequest,
+  type RangeStreamResponseInput,
+  type TxnRequest,
+  type TxnResponseInput,
+} from '../../../codec/etcdserverpb.ts'
+import type { Alarms } from '../../apply/alarms.ts'
+import { etcdError } from '../../errors.ts'
+import type { OperationCounts } from '../../monitoring/metric-sources.ts'
+import { PendingRead } from '../../consensus/pending-read.ts'
+import { RangeExecution, type IsOver, type RangeResult } from '../../apply/range.ts'
+import { RangeEncoder, type EncodableRange } from './range-encoding.ts'
+import { checkStreamable, streamRange } from './range-stream.ts'
+import type { ReadQueue } from '../../consensus/read-queue.ts'
+import type { ReadIndex } from '../../consensus/read-index.ts'
+import { checkRangeRequest } from './request-check.ts'
+import type { ResponseHeaders } from '../../consensus/response-header.ts'
+import type { Yield, SlicedReads } from '../../consensus/sliced-reads.ts'
+import type { KeyAccess } from '../auth/key-access.ts'
+import {
+  isSerializable,
+  prepareReadTxn,
+  readsFewKeys,
+  readTxnResponse,
+  type Steppable,
+} from './read-txn.ts'
+import { checkNotCancelled, type Caller, type ClientCall } from '../../caller.ts'
+
+/** Keys read per slice: 0.2 ms of work from memory, 0.7 ms from LevelDB. */
+const SLICE_KEYS = 200
+/**
+ * A slice ends early after this long. While a large response is read, each allocation for a record
+ * can trigger 5 ms of GC, for many records in a row.
+ */
+const SLICE_MS = 1
+
+/** Called for each completed range, with the time spent waiting and working. */
+export type OnRange = (
+  request: RangeRequest,
+  found: { readonly count: number },
+  waitedMs: number,
+  workMs: number,
+) => void
+
+export interface KvReadParts {
+  readonly store: Store
+  readonly alarms: Alarms
+  readonly readIndex: ReadIndex
+  readonly headers: ResponseHeaders
+  readonly operations: OperationCounts
+  readonly reads: SlicedReads
+  readonly access: KeyAccess
+  readonly clock: Clock
+  readonly onRange: OnRange
+}
+
+export class KvReads {
+  readonly #parts: KvReadParts
+  /** The target size of a message of a streamed range. */
+  readonly #messageBytes: number
+
+  constructor(parts: KvReadParts, messageBytes: number) {
+    this.#parts = parts
+    this.#messageBytes = messageBytes
+  }
+
+  /** Avoids a promise where it can, and may throw synchronously. */
+  startRange(request: RangeRequest, caller: Caller): EncodableRange | Soon<EncodableRange> {
+    const error = checkRangeRequest(request)
+    if (error !== undefined) throw etcdError(error)
+    const { readIndex } = this.#parts
+    if (request.serializable || readIndex.isCurrent) return this.#readRange(request, caller, 0)
+    const pending = new PendingRead((waitedMs) => this.#readRange(request, caller, waitedMs))
+    readIndex.join(pending)
+    return pending
+  }
+
+  #readRange(
+    request: RangeRequest,
+    caller: Caller,
+    waitedMs: number,
+  ): EncodableRange | Promise<EncodableRange> {
+    const queue = this.#queueOf(request)
+    if (queue.hasTime) return this.#beginRange(request, caller, waitedMs)
+    return queue.wait(caller).then(() => this.#beginRange(request, caller, waitedMs))
+  }
+
+  #queueOf({ rangeEnd }: RangeRequest): ReadQueue {
+    const { gets, lists } = this.#parts.reads
+    return rangeEnd.length === 0 ? gets : lists
+  }
+
+  #beginRange(
+    request: RangeRequest,
+    caller: Caller,
+    waitedMs: number,
+  ): EncodableRange | Promise<EncodableRange> {
+    const { reads, access, clock, store, headers, onRange } = this.#parts
+    if (!reads.isOpen) {
+      return reads.admission().then(() => this.#readRange(request, caller, waitedMs))
+    }
+    checkNotCancelled(caller)
+    this.#checkNotCorrupt()
+    access.check({ case: 'range', value: request }, caller)
+    const startMs = clock.nowMs()
+    const checked = store.checkRevision(request.revision)
+    if (!checked.ok) throw etcdError(checked.error)
+    const header = headers.at(store.currentRevision)
+    const execution = new RangeExecution(store, request, checked.revision)
+    // Most ranges finish within one slice, and need neither a pin nor another turn.
+    const result = execution.step(SLICE_KEYS) ? execution.result() : undefined
+    const workMs = clock.nowMs() - startMs
+    this.#queueOf(request).charge(workMs)
+    if (result !== undefined) {
+      this.#parts.operations.range++
+      onRange(request, result, waitedMs, workMs)
+      return { header, ...result }
+    }
+    const response = caller.longResponse?.()
+    if (response?.isRunning === false)
+      return this.#restartRange(request, caller, waitedMs, response)
+    this.#parts.operations.range++
+    const onRead = (read: RangeResult): void =>
+      onRange(request, read, waitedMs, clock.nowMs() - startMs)
+    return this.#finishRange(execution, new RangeEncoder(header), caller, response, onRead)
+  }
+
+  /** Starts over when there is room, so that a waiting read holds neither records nor history. */
+  async #restartRange(
+    request: RangeRequest,
+    caller: Caller,
+    waitedMs: number,
+    response: LongResponse,
+  ): Promise<EncodableRange> {
+    try {
+      await response.grow(0)
+      return await this.#readRange(request, caller, waitedMs)
+    } finally {
+      response.finish()
+    }
+  }
+
+  async #finishRange(
+    execution: RangeExecution,
+    encoder: RangeEncoder,
+    caller: Caller,
+    response: LongResponse | undefined,
+    onRead: (result: RangeResult) => void,
+  ): Promise<EncodableRange> {
+    try {
+      return await this.readPinned(execution.revision, caller, async (yieldTurn) => {
+        do {
+          encoder.add(execution.takeRecords())
+          await response?.grow(execution.fetchedBytes)
+          await yieldTurn()
+        } while (!execution.step(SLICE_KEYS, this.newSlice()))
+        const result = execution.result()
+        onRead(result)
+        return encoder.finish(result)
+      })
+    } finally {
+      response?.finish()
+    }
+  }
+
+  /** Never rejects: errors end the stream instead. */
+  async rangeStream(
+    request: RangeRequest,
+    stream: ResponseStream<RangeStreamResponseInput>,
+    call: ClientCall,
+  ): Promise<void> {
+    const { access, store, headers, reads } = this.#parts
+    try {
+      const error = checkRangeRequest(request) ?? checkStreamable(request)
+      if (error !== undefined) throw etcdError(error)
+      await this.#awaitReadable(request.serializable)
+      access.check({ case: 'range', value: request }, call)
+      const checked = store.checkRevision(request.revision)
+      if (!checked.ok) throw etcdError(checked.error)
+      const header = headers.at(store.currentRevision)
+      const maxBytes = this.#messageBytes
+      const target = { header, maxBytes, stream, context: call }
+      this.#checkAdmitted()
+      await reads.run(call, (yieldTurn, waitOutside) =>
+        streamRange(store, request, checked.revision, target, yieldTurn, waitOutside),
+      )
+    } catch (error) {
+      if (!(error instanceof StatusError)) throw error
+      stream.fail(error)
+    }
+  }
+
+  async readTxn(request: TxnRequest, caller: Caller): Promise<TxnResponseInput> {
+    await this.#awaitReadable(isSerializable(request))
+    checkNotCancelled(caller)
+    const response = readsFewKeys(request) ? undefined : caller.longResponse?.()
+    try {
+      await response?.grow(0)
+      await this.#awaitReadable(true)
+      return await this.#runReadTxn(request, caller, response)
+    } finally {
+      response?.finish()
+    }
+  }
+
+  #runReadTxn(
+    request: TxnRequest,
+    caller: Caller,
+    response: LongResponse | undefined,
+  ): Promise<TxnResponseInput> {
+    const { access, headers, store } = this.#parts
+    access.check({ case: 'txn', value: request }, caller)
+    const header = headers.at(store.currentRevision)
+    return this.readPinned(store.compactedRevision, caller, async (yieldTurn) => {
+      const prepared = await prepareReadTxn(store, request, (one) => runToEnd(one, yieldTurn))
+      if (!prepared.ok) throw etcdError(prepared.error)
+      let bytes = 0
+      let isOver: IsOver = () => true
+      for (const execution of prepared.txn.executions) {
+        // Short ranges share a slice.
+        let isDone = !isOver() && execution.step(SLICE_KEYS)
+        while (!isDone) {
+          await response?.grow(bytes + execution.fetchedBytes)
+          await yieldTurn()
+          isOver = this.newSlice()
+          isDone = execution.step(SLICE_KEYS)
+        }
+        bytes += execution.fetchedBytes
+      }
+      return { header, ...readTxnResponse(prepared.txn) }
+    })
+  }
+
+  /** Runs a read that may take many turns, with history pinned at `revision`. */
+  async readPinned<Result>(
+    revision: number,
+    caller: Caller,
+    read: (yieldTurn: Yield) => Promise<Result>,
+  ): Promise<Result> {
+    const { store, reads } = this.#parts
+    this.#checkAdmitted()
+    const pin = store.pin(revision)
+    try {
+      return await reads.run(caller, read)
+    } finally {
+      pin.release()
+    }
+  }
+
+  /** Fails if the state is about to be replaced, which would invalidate anything read so far. */
+  #checkAdmitted(): void {
+    if (!this.#parts.reads.isOpen) throw etcdError('leader-changed')
+  }
+
+  async #awaitReadable(serializable: boolean): Promise<void> {
+    if (!serializable) {
+      const outcome = await this.#parts.readIndex.wait()
+      if (outcome !== 'ready') throw etcdError(outcome)
+    }
+    if (!this.#parts.reads.isOpen) await this.#parts.reads.admission()
+    this.#checkNotCorrupt()
+  }
+
+  #checkNotCorrupt(): void {
+    if (this.#parts.alarms.isActive(AlarmType.CORRUPT)) throw etcdError('corrupt')
+  }
+
+  /** Starts a slice, and returns a function that reports when its time is up. */
+  newSlice(): IsOver {
+    const { clock } = this.#parts
+    const endMs = clock.nowMs() + SLICE_MS
+    return () => clock.nowMs() >= endMs
+  }
+}
+
+/** Steps to the end, yielding after each slice. The caller pins the history that it needs. */
+export async function runToEnd(execution: Steppable, yieldTurn: Yield): Promise<void> {
+  while (!execution.step(SLICE_KEYS)) await yieldTurn()
+}
