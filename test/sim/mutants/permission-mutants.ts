@@ -73,6 +73,7 @@ export const PERMISSION_MUTANTS: readonly Mutant[] = [
     file: 'server/services/kv/kv-reads.ts',
     was: '    const pending = new PendingRead((waitedMs) => this.#readRange(request, caller, waitedMs))',
     is: "    this.#parts.access.check({ case: 'range', value: request }, caller)\n    const pending = new PendingRead((waitedMs) => this.#readRange(request, { ...caller, identity: { type: 'server' } }, waitedMs))",
+    uses: ['const { readIndex } = this.#parts'],
     profile: 'rights',
   },
   {
