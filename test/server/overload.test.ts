@@ -64,7 +64,7 @@ describe('leases', () => {
     await granted
   })
 
-  test('that expire together are all gone within a tick', async () => {
+  test('many that expire together are all gone within a tick', async () => {
     const { cluster, leader } = await start()
     await cluster.run(Promise.all(Array.from({ length: 2000 }, (_, i) => grant(leader, i + 1, 2))))
     await cluster.advance(2120)
@@ -113,7 +113,7 @@ describe('a slow state disk', () => {
     return outcomes
   }
 
-  test('of a follower bounds its memory and fails its health, and the others go on', async () => {
+  test('a follower with one bounds its memory and fails its health, and the others go on', async () => {
     const roles = await start(OPTIONS)
     const { cluster, leader, near, far } = roles
     await cluster.run(grant(leader, 1, 60))
@@ -130,7 +130,7 @@ describe('a slow state disk', () => {
     expect(cluster.currentLeader()).toBe(leader)
   })
 
-  test('of the leader holds up forwarded puts until it has handed over, and loses none', async () => {
+  test('a leader with one holds up forwarded puts until it has handed over, and loses none', async () => {
     const roles = await start(OPTIONS)
     const { cluster, leader, near, far } = roles
     leader.recordDisk.hold()
@@ -162,7 +162,7 @@ describe('a slow state disk', () => {
     expect(Math.max(...cluster.members.map(unwritten))).toBeLessThan(1.2 * LIMIT)
   })
 
-  test('that clears each burst in time stays healthy, and keeps the leadership', async () => {
+  test('a disk that clears each burst in time stays healthy, and keeps the leadership', async () => {
     const roles = await start(OPTIONS)
     const { cluster, leader, near } = roles
     for (let burst = 0; burst < 4; burst++) {

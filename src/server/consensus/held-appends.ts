@@ -8,7 +8,7 @@ import type { MsgApp } from '../../raft/types.ts'
 
 export class HeldAppends {
   readonly #bytesMax: number
-  /** Of one term, by ascending index. */
+  /** All have one term, and ascend by index. */
   #messages: MsgApp[] = []
   #bytes = 0
 

@@ -299,7 +299,7 @@ describe('when an entry of a new term is applied', () => {
 })
 
 describe('a proposal that is in no log', () => {
-  test('is not started if its caller has canceled, unless it cleans up', async () => {
+  test('a proposal is not started if its caller has canceled, unless it cleans up', async () => {
     const { sink, proposer } = setUp()
     const caller = { ...SERVER, cancelled: true }
     const request = { case: 'put', value: putRequest({ key: k('a') }) } as const
@@ -310,7 +310,7 @@ describe('a proposal that is in no log', () => {
     expect(sink.proposed).toHaveLength(1)
   })
 
-  test('is not started after its timeout', () => {
+  test('a proposal is not started after its timeout', () => {
     const { sink, proposer, clock } = setUp()
     sink.isReachable = false
     void put(proposer)

@@ -288,7 +288,7 @@ describe('after a delay of the leader', () => {
 })
 
 describe('a renewal', () => {
-  test('has an expired lease revoked ahead of the backlog, once', async () => {
+  test('a renewal gets an expired lease revoked ahead of the backlog, once', async () => {
     const subject = new Subject()
     subject.grantMany(3000, 2)
     subject.clock.advance(1)
