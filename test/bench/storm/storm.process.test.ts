@@ -16,7 +16,7 @@ const fast = (length: number): number[] => Array.from({ length }, () => 5)
 describe('the time until all is normal', () => {
   const healthy = calls(fast(30))
 
-  it('is zero if the first second is fast', () => {
+  it('the time is zero if the first second is fast', () => {
     expect(recoveryMs(calls(fast(10)), healthy, 0)).toBe(0)
   })
 
@@ -29,7 +29,7 @@ describe('the time until all is normal', () => {
     expect(recoveryMs(healthy, probes, 0)).toBe(400)
   })
 
-  it('is unknown while a write of that second is pending', () => {
+  it('the time is unknown while a write of that second is pending', () => {
     const writes = calls(fast(12)).filter((_, index) => index !== 5)
     expect(recoveryMs(writes, healthy, 0)).toBeUndefined()
   })
