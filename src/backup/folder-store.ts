@@ -1,23 +1,12 @@
 /** Keeps backup files in a local folder. A file is written as `NAME.part`, synced and renamed. */
 
-import {
-  access,
-  chmod,
-  chown,
-  readdir,
-  readFile,
-  rename,
-  rm,
-  stat,
-  writeFile,
-} from 'node:fs/promises'
 import { join } from 'node:path'
 import { reasonOf } from '../base/reason.ts'
 import { isNotFound } from '../storage/failure.ts'
 import { checkFreeSpace } from '../storage/free-space.ts'
-import { syncPath } from '../storage/fsync.ts'
 import { makeFolder } from '../storage/make-folder.ts'
 import type { BackupStore, FileUser, StoredFile } from './backup-store.ts'
+import { POOLED_CALLS, type FileCalls } from './file-calls.ts'
 
 const PART = '.part'
 /** A partial file untouched for this long is abandoned: servers drop a stalled reader sooner. */
@@ -35,9 +24,11 @@ export class FolderStore implements BackupStore {
    * seconds. Names and contents always come from the disk.
    */
   readonly #sizes = new Map<string, number>()
+  readonly #calls: FileCalls
 
-  constructor(path: string) {
+  constructor(path: string, calls = POOLED_CALLS) {
     this.location = path
+    this.#calls = calls
   }
 
   locationOf(name: string): string {
@@ -59,52 +50,52 @@ export class FolderStore implements BackupStore {
 
   read(name: string): Promise<Buffer> {
     this.#sizes.delete(name)
-    return readFile(this.locationOf(name))
+    return this.#calls.readFile(this.locationOf(name))
   }
 
   write(name: string, bytes: Uint8Array): Promise<void> {
     return this.withScratch(name, async (path) => {
-      await checkFreeSpace(this.location, bytes.length)
-      await writeFile(path, bytes, { mode: 0o600, flush: true })
+      await checkFreeSpace(this.location, bytes.length, this.#calls)
+      await this.#calls.writeFile(path, bytes, { mode: 0o600, flush: true })
       await this.store(name, path)
     })
   }
 
   async withScratch<Result>(name: string, use: FileUser<Result>): Promise<Result> {
-    await makeFolder(this.location).catch((error: unknown) => {
+    await makeFolder(this.location, undefined, this.#calls).catch((error: unknown) => {
       throw new Error(`cannot create folder ${this.location}: ${reasonOf(error)}`, { cause: error })
     })
     const path = this.locationOf(name + PART)
     try {
       return await use(path)
     } finally {
-      await rm(path, { force: true })
+      await this.#calls.rm(path, { force: true })
     }
   }
 
   async store(name: string, scratchPath: string): Promise<void> {
-    await followFolder(scratchPath, this.location)
-    await rename(scratchPath, this.locationOf(name))
+    await followFolder(scratchPath, this.location, this.#calls)
+    await this.#calls.rename(scratchPath, this.locationOf(name))
     this.#sizes.delete(name)
-    await syncPath(this.location)
+    await this.#calls.syncPath(this.location)
   }
 
   async withFile<Result>(name: string, use: FileUser<Result>): Promise<Result> {
     const path = this.locationOf(name)
     this.#sizes.delete(name)
-    await access(path)
+    await this.#calls.access(path)
     return use(path)
   }
 
   async remove(name: string): Promise<boolean> {
-    await rm(this.locationOf(name), { force: true })
+    await this.#calls.rm(this.locationOf(name), { force: true })
     return true
   }
 
   async removeAbandoned(isOwn: (name: string) => boolean): Promise<void> {
     for (const name of await this.#names()) {
       if (!name.endsWith(PART) || !isOwn(name.slice(0, -PART.length))) continue
-      const found = await stat(this.locationOf(name)).catch(ignoreMissing)
+      const found = await this.#calls.stat(this.locationOf(name)).catch(ignoreMissing)
       if (found !== undefined && Date.now() - found.mtimeMs > ABANDONED_MS) await this.remove(name)
     }
   }
@@ -123,14 +114,14 @@ export class FolderStore implements BackupStore {
   }
 
   async #readSize(name: string): Promise<number | undefined> {
-    const found = await stat(this.locationOf(name)).catch(ignoreMissing)
+    const found = await this.#calls.stat(this.locationOf(name)).catch(ignoreMissing)
     if (found?.isFile() !== true) return undefined
     this.#sizes.set(name, found.size)
     return found.size
   }
 
   async #names(): Promise<readonly string[]> {
-    return (await readdir(this.location).catch(ignoreMissing))?.toSorted() ?? []
+    return (await this.#calls.readdir(this.location).catch(ignoreMissing))?.toSorted() ?? []
   }
 }
 
@@ -139,15 +130,16 @@ export class FolderStore implements BackupStore {
  * hashes, so the default mode 755 shares nothing, and neither does a sticky folder such as /tmp. A
  * file that root writes, as with `sudo quorate backup --claim`, goes to the folder's owner.
  */
-async function followFolder(path: string, folder: string): Promise<void> {
-  const { mode, uid, gid } = await stat(folder)
+async function followFolder(path: string, folder: string, calls: FileCalls): Promise<void> {
+  const { mode, uid, gid } = await calls.stat(folder)
   if ((mode & STICKY) !== 0) return
   // A mount that maps root to another user refuses this.
-  if (process.getuid?.() === 0 && uid !== 0) await chown(path, uid, gid).catch(() => undefined)
+  if (process.getuid?.() === 0 && uid !== 0)
+    await calls.chown(path, uid, gid).catch(() => undefined)
   if ((mode & GROUP_RIGHTS) !== GROUP_RIGHTS) return
   try {
-    if ((await stat(path)).gid !== gid) await chown(path, -1, gid)
-    await chmod(path, 0o640)
+    if ((await calls.stat(path)).gid !== gid) await calls.chown(path, -1, gid)
+    await calls.chmod(path, 0o640)
   } catch {
     // The process is not in that group, or the file system has no rights. The file stays private.
   }

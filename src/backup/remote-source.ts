@@ -6,6 +6,7 @@ import type { EtcdClient } from '../client/etcd-client.ts'
 import { grantedTtls, listLeases } from '../client/lease-queries.ts'
 import { currentRevision, followRevisions } from '../client/revision-feed.ts'
 import { STATUS } from '../rpc/status.ts'
+import type { FileCalls } from './file-calls.ts'
 import { usersVersionOf } from './member-polls.ts'
 import type { BackupSource } from './ports.ts'
 import { downloadSnapshot } from './snapshot-download.ts'
@@ -14,6 +15,7 @@ import { downloadSnapshot } from './snapshot-download.ts'
 export function remoteSource(
   client: EtcdClient,
   progress: ProgressPort = NO_PROGRESS,
+  calls?: FileCalls,
 ): BackupSource {
   return {
     async position() {
@@ -26,7 +28,7 @@ export function remoteSource(
     },
     currentRevision: () => currentRevision(client),
     async saveSnapshot(path) {
-      await progress.during((shown) => downloadSnapshot(client, path, shown))
+      await progress.during((shown) => downloadSnapshot(client, path, shown, { calls }))
     },
     follow: (from, options) => followRevisions(client, from, { ...options, gathers: true }),
     leaseIds: () => listLeases(client),

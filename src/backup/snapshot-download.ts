@@ -3,23 +3,30 @@
  * because the server may keep its log there.
  */
 
-import { createWriteStream } from 'node:fs'
 import { dirname } from 'node:path'
 import { pipeline } from 'node:stream/promises'
 import { NO_PROGRESS, type ProgressPort } from '../base/progress.ts'
 import type { EtcdClient } from '../client/etcd-client.ts'
-import { FreeSpaceCheck } from '../storage/free-space.ts'
+import { checkFreeSpace, FreeSpaceCheck } from '../storage/free-space.ts'
+import { POOLED_CALLS, type FileCalls } from './file-calls.ts'
+
+export interface DownloadOptions {
+  readonly timeoutMs?: number | undefined
+  readonly calls?: FileCalls | undefined
+}
 
 /** Resolves with the server's version, if it sends one, once the file is on disk. Does not verify it. */
 export async function downloadSnapshot(
   client: EtcdClient,
   path: string,
   progress: ProgressPort = NO_PROGRESS,
-  timeoutMs?: number,
+  { timeoutMs, calls = POOLED_CALLS }: DownloadOptions = {},
 ): Promise<string> {
   let version = ''
   async function* blobs(): AsyncGenerator<Uint8Array, void> {
-    const room = new FreeSpaceCheck(dirname(path))
+    const room = new FreeSpaceCheck(dirname(path), (folder, bytes) =>
+      checkFreeSpace(folder, bytes, calls),
+    )
     for await (const response of client.maintenance.snapshot({}, { timeoutMs })) {
       const { blob, remainingBytes } = response
       version ||= response.version
@@ -28,6 +35,6 @@ export async function downloadSnapshot(
       yield blob
     }
   }
-  await pipeline(blobs(), createWriteStream(path, { mode: 0o600, flush: true }))
+  await pipeline(blobs(), calls.createFile(path))
   return version
 }

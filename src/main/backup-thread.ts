@@ -19,6 +19,10 @@ import { signatureOf } from '../recovery/signature.ts'
 import type { MemberServer } from '../server/server.ts'
 import type { SupervisedJob } from '../server/supervisor.ts'
 import type { ThreadData } from './backup-worker.ts'
+import { addExposedThread } from './process-exit.ts'
+
+/** At an exit, a thread that does not answer within this time counts as stuck. */
+const PULSE_MS = 3000
 
 export interface BackedUpMember {
   readonly server: MemberServer
@@ -60,13 +64,15 @@ function scratchFolderOf({ memberFolder }: BackedUpMember): string {
 }
 
 function startThread(
-  data: Omit<ThreadData, 'memberPort' | 'backupPort'>,
+  data: Omit<ThreadData, 'memberPort' | 'backupPort' | 'pulse'>,
   member: MemberCalls,
   accept: (port: MessagePort) => void,
 ): RunningBackup {
   const toMember = new MessageChannel()
   const toBackup = new MessageChannel()
-  const workerData: ThreadData = { ...data, memberPort: toMember.port2, backupPort: toBackup.port2 }
+  const pulse = new Int32Array(new SharedArrayBuffer(4))
+  const ports = { memberPort: toMember.port2, backupPort: toBackup.port2 }
+  const workerData: ThreadData = { ...data, ...ports, pulse }
   // This is the file's name after the build.
   const url = new URL('./backup-worker.js', import.meta.url)
   const transferList = [toMember.port2, toBackup.port2]
@@ -75,14 +81,27 @@ function startThread(
   answerCalls(toMember.port1, member)
   worker.on('message', accept)
   worker.on('error', (error) => exit.abort(error))
-  const ended = new Promise((resolve) => worker.once('exit', resolve)).then(async () => {
+  const exited = new Promise((resolve) => worker.once('exit', resolve))
+  const ended = exited.then(async () => {
     exit.abort(new Error("the backup's thread has ended"))
     // A thread that is stopped leaves its snapshot behind.
     await rm(data.scratchFolder, { recursive: true, force: true }).catch(() => undefined)
   })
-  return {
-    calls: callsOver<MemberBackup>(toBackup.port1, exit.signal),
-    ended,
-    kill: () => void worker.terminate(),
+  let isKilled = false
+  addExposedThread({ ended: exited, isStuck: () => isKilled || !hasPulse(worker, pulse) })
+  const kill = (): void => {
+    isKilled = true
+    // A thread that hangs in a call ends only when that returns. No other starts until then.
+    exit.abort(new Error(`the backup's thread is still waiting for ${data.settings.location}`))
+    void worker.terminate()
   }
+  return { calls: callsOver<MemberBackup>(toBackup.port1, exit.signal), ended, kill }
+}
+
+function hasPulse(worker: Worker, pulse: Int32Array): boolean {
+  const before = Atomics.load(pulse, 0)
+  // A thread that is still loading has not touched the place.
+  if (before === 0) return true
+  worker.postMessage(undefined, [])
+  return Atomics.wait(pulse, 0, before, PULSE_MS) !== 'timed-out'
 }

@@ -6,11 +6,13 @@
 import { rm } from 'node:fs/promises'
 import { parentPort, workerData, type MessagePort } from 'node:worker_threads'
 import { schemeOf } from '../backup/backup-store.ts'
+import { BLOCKING_CALLS } from '../backup/file-calls.ts'
 import { FolderStore } from '../backup/folder-store.ts'
 import { answerCalls, callsOver } from '../backup/port-calls.ts'
 import { remoteSource } from '../backup/remote-source.ts'
 import { openBackupStore } from '../backup/store-opening.ts'
 import { SYSTEM_CLOCK } from '../backup/system-clock.ts'
+import { NO_PROGRESS } from '../base/progress.ts'
 import { EtcdClient } from '../client/etcd-client.ts'
 import { localClientOptions } from '../client/local-client.ts'
 import type { BackupSettings } from '../config/backup-settings.ts'
@@ -29,15 +31,23 @@ export interface ThreadData {
   readonly memberPort: MessagePort
   /** Carries the calls from the member. */
   readonly backupPort: MessagePort
+  /** One number, which the thread raises at its start and at each message from its parent. */
+  readonly pulse: Int32Array
 }
 
 async function serve(data: ThreadData): Promise<void> {
   const { settings, scratchFolder } = data
   const { location } = settings
+  const beat = (): void => {
+    Atomics.add(data.pulse, 0, 1)
+    Atomics.notify(data.pulse, 0)
+  }
+  beat()
+  parentPort?.on('message', beat)
   await rm(scratchFolder, { recursive: true, force: true })
   const store =
     schemeOf(location) === undefined
-      ? new QueuedFolder(location)
+      ? new QueuedFolder(location, BLOCKING_CALLS)
       : await openBackupStore(location, { ...settings, scratchFolder })
   const client = new EtcdClient(localClientOptions((port) => parentPort?.postMessage(port, [port])))
   const backup = new MemberBackup({
@@ -45,7 +55,7 @@ async function serve(data: ThreadData): Promise<void> {
     place: settings,
     store,
     clock: SYSTEM_CLOCK,
-    source: remoteSource(client),
+    source: remoteSource(client, NO_PROGRESS, BLOCKING_CALLS),
     member: callsOver<MemberCalls>(data.memberPort),
     memory: memoryFileAt(data.memoryPath),
   })
@@ -58,7 +68,7 @@ function memoryFileAt(path: string | undefined): MemoryFile {
   return { read: () => textOf(path), write: (text) => writeSmallFile(path, text) }
 }
 
-/** A folder on a dead NFS server must not block all of libuv's threads, which the Raft log needs. */
+/** The check and the backup share the folder, and two writes of one name would share a partial file. */
 class QueuedFolder extends FolderStore {
   #last: Promise<unknown> = Promise.resolve()
   override list = (prefix?: string) => this.#queue(() => super.list(prefix))

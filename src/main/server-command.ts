@@ -16,6 +16,7 @@ import type { Log } from '../server/monitoring/logger.ts'
 import { notifySystemd } from '../server/monitoring/readiness.ts'
 import { firstSteps } from './first-steps.ts'
 import { keepHeapHeadroom } from './heap-headroom.ts'
+import { exitProcess } from './process-exit.ts'
 import { Shutdown } from './shutdown.ts'
 
 export async function runServerCommand(words: readonly string[]): Promise<void> {
@@ -76,7 +77,7 @@ async function runServer(config: Config, log: Log): Promise<void> {
     logger.error(message, error instanceof Error ? { error } : {})
     if (!logsErrorsToStderr(config)) process.stderr.write(`${message}\n`)
     log.close()
-    process.exit(1)
+    return exitProcess(1)
   }
   // An unexpected error is a bug or a broken invariant. Carrying on could corrupt data.
   process.on('uncaughtException', (error) => exit('server stopped: unexpected error', error))

@@ -3,6 +3,7 @@
 import { isatty } from 'node:tty'
 import type { Logger } from '../base/ports.ts'
 import type { Log } from '../server/monitoring/logger.ts'
+import { exitProcess, exposedThreadsEnded } from './process-exit.ts'
 
 /**
  * A second signal exits at once, but only after this time. One Ctrl-C can arrive twice: from the
@@ -38,7 +39,11 @@ export class Shutdown {
     this.#sinceMs = performance.now()
     setTimeout(() => this.#exit(), STOP_LIMIT_MS + (this.server?.jobStopMs ?? 0))
     if (this.server === undefined) this.#exit()
-    else void this.server.stop().then(() => this.#exit())
+    else
+      void this.server
+        .stop()
+        .then(exposedThreadsEnded)
+        .then(() => this.#exit())
   }
 
   #reopen(signal: NodeJS.Signals): void {
@@ -48,7 +53,7 @@ export class Shutdown {
 
   #stop(signal: NodeJS.Signals): void {
     if (this.#sinceMs !== undefined) {
-      if (performance.now() - this.#sinceMs > SECOND_SIGNAL_MS) process.exit(1)
+      if (performance.now() - this.#sinceMs > SECOND_SIGNAL_MS) exitProcess(1)
       return
     }
     this.#logger.info('received signal; shutting down', { signal })
@@ -58,7 +63,7 @@ export class Shutdown {
   #exit(): void {
     this.#logger.info('server stopped')
     this.#log.close()
-    process.exit(0)
+    exitProcess(0)
   }
 }
 

@@ -29,7 +29,7 @@ export type StartBackup = (member: MemberCalls) => RunningBackup
 export interface RunningBackup {
   /** The calls reject once it has crashed or has been killed. */
   readonly calls: Remote<MemberBackup>
-  /** Resolves when it has crashed or has been killed. */
+  /** Resolves when its thread is gone. After a kill, a hung file system may delay that indefinitely. */
   readonly ended: Promise<void>
   kill(): void
 }
@@ -44,6 +44,8 @@ export interface MemberJobParts extends IdentitySettings {
 /** A backup or a check that takes this long is failing, even without an error: a call may hang. */
 const LONGEST_LAG_MS = 60_000
 const STATUS_MS = 500
+/** A thread that reports no status for this long hangs in its folder. */
+const SILENT_MS = 15_000
 /** Leaves the supervisor time to end the job. */
 const KILL_AFTER_MS = JOB_STOP_MS - 200
 const CHECKING = { kind: 'checking' } as const
@@ -130,20 +132,26 @@ class BackupJobs {
   }
 
   async #lead(signal: AbortSignal, setProblem: SetProblem): Promise<void> {
-    const { server, logger } = this.#parts
+    const { server, settings, logger } = this.#parts
     const running = this.#backup()
     this.#leader = undefined
     this.#leadingSinceMs = server.view.wallMs()
     // A thread that crashes again and again must not look healthy in between.
     const healthyFromMs = this.#nowMs() + (this.#hasCrashed ? LONGEST_LAG_MS : 0)
     let isAsking = false
+    let answeredMs = this.#nowMs()
+    const silence = (limitMs: number): string | undefined =>
+      this.#nowMs() - answeredMs > limitMs ? `${settings.location} does not respond` : undefined
     const refresh = (): void => {
-      if (this.#nowMs() >= healthyFromMs) setProblem(this.#problem())
+      if (this.#nowMs() >= healthyFromMs) setProblem(silence(SILENT_MS) ?? this.#problem())
       if (isAsking) return
       isAsking = true
       void running.calls
         .leaderStatus()
-        .then((status) => (this.#leader = status ?? this.#leader))
+        .then((status) => {
+          answeredMs = this.#nowMs()
+          this.#leader = status ?? this.#leader
+        })
         // `lead` reports a crash.
         .catch(() => undefined)
         .finally(() => (isAsking = false))
@@ -159,7 +167,10 @@ class BackupJobs {
         if (!signal.aborted) throw error
         // A snapshot in progress may outlast the limit, although the log is complete.
         const log = this.#leader?.backup?.log
-        return log === undefined ? 'it did not finish in time' : log.unsaved
+        return (
+          silence(KILL_AFTER_MS / 2) ??
+          (log === undefined ? 'it did not finish in time' : log.unsaved)
+        )
       })
       if (unsaved !== undefined)
         logger.warn(`the backup has stopped, and is incomplete: ${unsaved}`)

@@ -3,6 +3,7 @@
  * server exits when it cannot write its log.
  */
 
+import type { StatsFs } from 'node:fs'
 import { statfs } from 'node:fs/promises'
 
 /** The reserve: this many bytes, or this share of a small disk. */
@@ -11,9 +12,17 @@ const FREE_SHARE_MIN = 0.1
 /** Bytes written between two checks. Other programs fill the disk too. */
 const CHECK_BYTES = 16 * 1024 * 1024
 
+export interface SpaceCalls {
+  statfs(path: string): Promise<StatsFs>
+}
+
 /** Rejects if writing `neededBytes` to `folder` would use up the reserve. */
-export async function checkFreeSpace(folder: string, neededBytes: number): Promise<void> {
-  const { bavail, blocks, bsize } = await statfs(folder)
+export async function checkFreeSpace(
+  folder: string,
+  neededBytes: number,
+  calls: SpaceCalls = { statfs },
+): Promise<void> {
+  const { bavail, blocks, bsize } = await calls.statfs(folder)
   // Some file systems, such as ramfs, report no size.
   if (blocks === 0) return
   const freeBytes = bavail * bsize

@@ -1,14 +1,18 @@
 /** The contract of a backup store, on a folder and on a real S3 server. */
 
 import { createHash, randomUUID } from 'node:crypto'
-import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { existsSync, mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { pipeline } from 'node:stream/promises'
 import { ListObjectsV2Command } from '@aws-sdk/client-s3'
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest'
 import type { BackupStore } from '../../src/backup/backup-store.ts'
+import { BLOCKING_CALLS, POOLED_CALLS } from '../../src/backup/file-calls.ts'
+import { FolderStore } from '../../src/backup/folder-store.ts'
 import { openBackupStore } from '../../src/backup/store-opening.ts'
 import { isMissing, suiteName } from '../support/programs.ts'
 import { BUCKET, SeaweedFs, stubS3Environment, WEED } from '../support/seaweedfs.ts'
+import { temporaryDirectory } from '../support/storage.ts'
 
 const TEXT = Buffer.from('text')
 
@@ -17,8 +21,11 @@ function digest(bytes: Uint8Array): string {
 }
 
 /** `newLocation` returns a place that does not exist yet. */
-function contract(newLocation: () => Promise<string>): void {
-  const newStore = async (): Promise<BackupStore> => openBackupStore(await newLocation())
+function contract(
+  newLocation: () => Promise<string>,
+  open = (location: string): Promise<BackupStore> => openBackupStore(location),
+): void {
+  const newStore = async (): Promise<BackupStore> => open(await newLocation())
 
   test('starts empty, and lists files by name with their sizes', async () => {
     const store = await newStore()
@@ -115,12 +122,27 @@ function contract(newLocation: () => Promise<string>): void {
   })
 }
 
-describe('a folder', () => {
-  contract(async () => {
-    // The usual temporary folder is in memory, which never refuses a direct write.
-    const parent = mkdtempSync(join(import.meta.dirname, '../../node_modules/.backup-store-'))
-    onTestFinished(() => rmSync(parent, { recursive: true }))
-    return join(parent, 'backups')
+describe.each([
+  ['through the pool', POOLED_CALLS],
+  ['with blocking calls', BLOCKING_CALLS],
+])('a folder, %s', (_, calls) => {
+  contract(
+    async () => {
+      // The usual temporary folder is in memory, which never refuses a direct write.
+      const parent = mkdtempSync(join(import.meta.dirname, '../../node_modules/.backup-store-'))
+      onTestFinished(() => rmSync(parent, { recursive: true }))
+      return join(parent, 'backups')
+    },
+    async (location) => new FolderStore(location, calls),
+  )
+
+  test('streams a long private file, and reports a failure', async () => {
+    const path = join(await temporaryDirectory(), 'file')
+    const pieces = [17 << 20, 5].map((length) => Buffer.alloc(length, 'piece'))
+    await pipeline(pieces, calls.createFile(path))
+    expect(digest(readFileSync(path))).toBe(digest(Buffer.concat(pieces)))
+    expect(statSync(path).mode & 0o077).toBe(0)
+    await expect(pipeline(pieces, calls.createFile(join(path, 'below')))).rejects.toThrow('ENOTDIR')
   })
 })
 

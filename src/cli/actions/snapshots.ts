@@ -38,7 +38,7 @@ export async function save({
   for (const file of [path, partial]) await refuseSpecialFile(file)
   const version = await new Progress().during(async (progress) => {
     try {
-      const sent = await downloadSnapshot(client, partial, progress, timeoutMs)
+      const sent = await downloadSnapshot(client, partial, progress, { timeoutMs })
       const problem = withSnapshot(partial, progress, (file) => file.findHashProblem())
       if (problem !== undefined) throw new Error(`cannot save ${path}: ${problem}`)
       await rename(partial, path)
