@@ -11,6 +11,8 @@ import { benchDns, dnsTable } from './dns.ts'
 import { benchEmbedded, embeddedTable } from './embedded.ts'
 import { benchEtcdTool } from './etcd-tool/rows.ts'
 import { benchFailOver, failOverTable } from './fail-over.ts'
+import { growthTables } from './growth/levels.ts'
+import { benchGrowth } from './growth/scenario.ts'
 import { benchH2load, h2loadTable } from './h2load.ts'
 import { benchIdle, idleTable } from './idle.ts'
 import { benchJson, jsonTable } from './json.ts'
@@ -117,6 +119,10 @@ const benchmarks: Readonly<
     return { samples, text: idleTable(targets, options, samples) }
   },
   async soak(targets, options) {
+    if (options.churns.length > 0) {
+      const samples = await benchGrowth(targets, options)
+      return { samples, text: growthTables(samples) }
+    }
     const samples = await benchSoak(targets, options)
     return { samples, text: soakTable(targets, samples) }
   },

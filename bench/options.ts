@@ -2,6 +2,7 @@
 
 import { tmpdir } from 'node:os'
 import { parseArgs } from 'node:util'
+import { CHURNS } from './growth/churns.ts'
 import { STORMS } from './storm/storms.ts'
 
 /** The groups of rows in `all`, by the names that `--only` takes. */
@@ -40,6 +41,9 @@ export interface Options {
   readonly groups: readonly string[]
   /** The storms to run. Empty means every storm. */
   readonly storms: readonly string[]
+  /** The loads that replace the soak's mixed load, and the multiple of their usual work. */
+  readonly churns: readonly string[]
+  readonly work: number
   readonly etcds: readonly string[]
   /** Our server's entry point and extra flags for it. */
   readonly server: string
@@ -57,6 +61,7 @@ export interface Options {
 }
 
 const sides = ['quorate', 'etcd'] as const
+const churnNames = CHURNS.map(({ name }) => name)
 const stormNames = STORMS.map(({ name }) => name)
 
 export const usage = `npm run bench [-- [all] [--report] [options]]
@@ -85,6 +90,8 @@ npm run bench -- put | range | list | txn | lease | auth | responsive | watch-fa
   --storm NAMES          (storm) run only these, separated by commas:
                          ${stormNames.slice(0, 6).join(', ')},
                          ${stormNames.slice(6).join(', ')}
+  --growth NAMES         (soak) follow three members under these loads: ${churnNames.join(',')}
+  --work 10              (soak --growth) the multiple of the usual work
   --etcd PATH            a real etcd to compare with; may be repeated
   --etcd-tool PATH       etcd's benchmark tool (default: built with Go on first use)
   --baseline PATH        the entry point of another build of Quorate to compare with
@@ -110,6 +117,8 @@ export function parseOptions(args: readonly string[]): Options {
       workers: { type: 'string' },
       only: { type: 'string', multiple: true, default: [] },
       storm: { type: 'string', multiple: true, default: [] },
+      growth: { type: 'string', multiple: true, default: [] },
+      work: { type: 'string', default: '10' },
       etcd: { type: 'string', multiple: true, default: [] },
       server: { type: 'string', default: 'dist/server/index.js' },
       'server-flag': { type: 'string', multiple: true, default: [] },
@@ -137,6 +146,8 @@ export function parseOptions(args: readonly string[]): Options {
     only: values.only.filter(isSide).at(-1),
     groups: groupsIn(values.only),
     storms: namesIn('--storm', values.storm, stormNames),
+    churns: namesIn('--growth', values.growth, churnNames),
+    work: positive('--work', values.work),
     etcds: values.etcd,
     server: values.server,
     serverFlags: values['server-flag'],

@@ -77,13 +77,14 @@ async function soakTenth(
 ): Promise<SoakSample> {
   const seconds = Math.max(COMPACT_EVERY_S, Math.round(options.seconds / TENTHS))
   const rssBytes: number[] = []
+  const compact = compactor(admin, KEPT_REVISIONS)
   const fromRevision = await revisionOf(admin)
   const fromMs = performance.now()
   for (let second = 1; second <= seconds; second++) {
     await sleep(1000)
     rssBytes.push(server.usage().rssBytes)
     await comeAndGo(server)
-    if (second % COMPACT_EVERY_S === 0) await compact(admin)
+    if (second % COMPACT_EVERY_S === 0) await compact()
   }
   const revision = await revisionOf(admin)
   const elapsedSeconds = (performance.now() - fromMs) / 1000
@@ -123,9 +124,15 @@ async function revisionOf(admin: GrpcConnection): Promise<number> {
   return readField(readField(message, 1)[0] as Buffer, 3)[0] as number
 }
 
-async function compact(admin: GrpcConnection): Promise<void> {
-  const revision = (await revisionOf(admin)) - KEPT_REVISIONS
-  if (revision > 1) await callOnce(admin, '/etcdserverpb.KV/Compact', varintField(1, revision))
+/** Returns a function that compacts all but the last `keptRevisions`, if there are new ones. */
+export function compactor(admin: GrpcConnection, keptRevisions: number): () => Promise<void> {
+  let compacted = 1
+  return async () => {
+    const revision = (await revisionOf(admin)) - keptRevisions
+    if (revision <= compacted) return
+    compacted = revision
+    await callOnce(admin, '/etcdserverpb.KV/Compact', varintField(1, revision))
+  }
 }
 
 /** Prints progress to stderr, so that stdout has only the result. */

@@ -23,6 +23,7 @@ const POLL_MS = 10
 /** A line of the program's output. */
 type Event =
   | { readonly type: 'ready' }
+  | { readonly type: 'note'; readonly text: string }
   | ({ readonly type: 'write' } & Call)
   | ({ readonly type: 'probe' } & Call)
   | ({ readonly type: 'summary' } & Summary)
@@ -69,6 +70,10 @@ export class Clients {
     this.#child.stdin.on('error', onError)
     this.#child.on('error', onError)
     this.#child.on('close', () => (this.#isClosed = true))
+  }
+
+  get pid(): number {
+    return this.#child.pid!
   }
 
   all<Type extends Event['type']>(type: Type): EventOf<Type>[] {

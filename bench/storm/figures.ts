@@ -36,6 +36,8 @@ export interface Figures extends Summary {
   readonly peakBytes: readonly number[]
   readonly isKilled: boolean
   readonly work: readonly Work[]
+  /** The CPU time of the storm's clients, which share the cores with the members. */
+  readonly clientCpuSeconds: number
   /** Undefined if the cluster did not recover within `RECOVERY_LIMIT_MS`. */
   readonly recoveryMs: number | undefined
   /** The end of each member's log. */

@@ -4,7 +4,7 @@ import { availableParallelism } from 'node:os'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { withTls } from '../certificate.ts'
 import type { Options } from '../options.ts'
-import { anonymousBytes } from '../server-process.ts'
+import { anonymousBytes, readUsage } from '../server-process.ts'
 import type { Target } from '../server-process.ts'
 import { Cleanup } from './cleanup.ts'
 import { builtClients, Clients } from './clients.ts'
@@ -81,6 +81,7 @@ async function measure(run: Run, cleanup: Cleanup, notes: string[]): Promise<Fig
   const cluster = await StormCluster.start(setup, cleanup)
   const { members } = cluster
   const loads = await startClients(run, cluster, storm.loads, cleanup)
+  notes.push(...loads.all('note').map(({ text }) => text))
   const bystander = await startClients(run, cluster, ['bystander'], cleanup)
   const peakBytes = trackPeaks(members, cleanup)
   await sleep(SETTLE_MS)
@@ -88,10 +89,12 @@ async function measure(run: Run, cleanup: Cleanup, notes: string[]): Promise<Fig
   const stormMs = options.seconds * 1000
   cluster.harmDisks()
   const startedAt = Date.now()
+  const cpuBefore = readUsage(loads.pid).cpuSeconds
   loads.proceed()
   await sleep(stormMs * FREEZE_AT_SHARE)
   cluster.freezeLeader()
   const { work } = await loads.first('work', stormMs + REPORT_LIMIT_MS)
+  const clientCpuSeconds = readUsage(loads.pid).cpuSeconds - cpuBefore
   loads.kill()
   cluster.heal()
 
@@ -106,6 +109,7 @@ async function measure(run: Run, cleanup: Cleanup, notes: string[]): Promise<Fig
     writes: bystander
       .all('write')
       .filter(({ plannedAt }) => plannedAt >= startedAt && plannedAt < normalAt),
+    clientCpuSeconds,
     probes: bystander.all('probe'),
     isKilled: members.some(({ cgroups }) => cgroups.hasKilled),
     logs: members.map(({ process }) => process.log),

@@ -41,12 +41,15 @@ func runBystander() {
 	session := must(b.acquire(running))
 	go b.hold(running, session)
 	go b.watch(first.Revision + 1)
-	go onSchedule(running.Done(), callPeriod, b.write)
-	emit(fields{"type": "ready"})
-	<-signals
-	go onSchedule(running.Done(), callPeriod, probe)
-	<-signals
-	stop()
+	go func() {
+		emit(fields{"type": "ready"})
+		<-signals
+		go onSchedule(running.Done(), callPeriod, probe)
+		<-signals
+		stop()
+	}()
+	// This also waits for the writes in flight, which would otherwise escape the percentiles.
+	onSchedule(running.Done(), callPeriod, b.write)
 	b.checkLock()
 	emit(fields{
 		"type":         "summary",

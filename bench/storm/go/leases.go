@@ -3,7 +3,6 @@ package main
 import (
 	"context"
 	"fmt"
-	"log"
 	"math"
 	"sync/atomic"
 	"time"
@@ -18,29 +17,33 @@ const (
 	leaseBatch = 50
 	granters   = 200
 	// The load reports that it is ready this long before the leases expire.
-	leadTime = 3 * time.Second
+	leadTime     = 3 * time.Second
+	longestSetup = time.Minute
 )
 
 // expiringLeases grants leases that all expire in the same second, each with one key. It must be the
 // last load to prepare, because its clock is running.
 func expiringLeases(setup *clientv3.Client) func(context.Context, *tally) {
 	ctx := context.Background()
-	readyAt := time.Now().Add(timeToGrant(setup))
+	readyAt := time.Now().Add(min(timeToGrant(setup), longestSetup))
 	expiry := readyAt.Add(leadTime)
 	var claimed, granted atomic.Int64
 	inParallel(granters, func(int) {
-		for time.Now().Before(readyAt) && claimed.Add(leaseBatch) <= leaseCount {
-			keys := make([]clientv3.Op, leaseBatch)
-			for index := range keys {
+		for claimed.Add(leaseBatch) <= leaseCount {
+			keys := make([]clientv3.Op, 0, leaseBatch)
+			for len(keys) < leaseBatch && time.Now().Before(readyAt) {
 				lease := must(setup.Grant(ctx, int64(math.Ceil(time.Until(expiry).Seconds())))).ID
-				keys[index] = clientv3.OpPut(fmt.Sprintf("%s%x", leasePrefix, lease), "", clientv3.WithLease(lease))
+				keys = append(keys, clientv3.OpPut(fmt.Sprintf("%s%x", leasePrefix, lease), "", clientv3.WithLease(lease)))
+			}
+			if len(keys) == 0 {
+				return
 			}
 			must(setup.Txn(ctx).Then(keys...).Commit())
-			granted.Add(leaseBatch)
+			granted.Add(int64(len(keys)))
 		}
 	})
 	if granted.Load() < leaseCount {
-		log.Fatalf("only %d of %d leases were granted in time; the machine's speed varies too much", granted.Load(), leaseCount)
+		emit(fields{"type": "note", "text": fmt.Sprintf("only %d%% of the leases were granted in time", granted.Load()*100/leaseCount)})
 	}
 	deletions := setup.Watch(ctx, leasePrefix, clientv3.WithPrefix(), clientv3.WithFilterPut())
 	time.Sleep(time.Until(readyAt))

@@ -85,6 +85,7 @@ func runLoads(names []string, duration time.Duration) {
 		work[index] = fields{"load": names[index], "done": t.done, "errors": t.errors}
 	}
 	emit(fields{"type": "work", "work": work})
+	<-signals
 }
 
 // lists has each client list all of `keys` keys, again and again.

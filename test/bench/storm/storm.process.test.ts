@@ -71,7 +71,7 @@ it('shows a killed member, failed calls, missed events and a skipped storm', () 
   const result: Figures = {
     ...{ leasesLost: 1, elections: 2, missedEvents: 3, startedAt: 0, probes: [], logs: [] },
     writes: [...calls([7]), { plannedAt: 130, ms: 5000, error: 'deadline exceeded' }],
-    ...{ peakBytes: [2 ** 29], isKilled: true, recoveryMs: undefined },
+    ...{ peakBytes: [2 ** 29], isKilled: true, clientCpuSeconds: 1, recoveryMs: undefined },
     work: [{ load: 'large-lists', done: 4, errors: { closed: 90, refused: 10 } }],
   }
   const lines = stormTable([

@@ -1,0 +1,57 @@
+/** Judges whether a member's resources level off, and prints their table. */
+
+import { count, median, table } from '../table.ts'
+
+export interface Resources {
+  /** RssAnon. */
+  readonly memoryMiB: number
+  readonly openFiles: number
+  readonly diskMiB: number
+}
+
+export interface GrowthSample {
+  readonly target: string
+  readonly churn: string
+  /** For example "2,000,000 distinct keys". */
+  readonly work: string
+  readonly seconds: number
+  /** The medians of each tenth of the work, for each member. The first leader comes first. */
+  readonly members: readonly (readonly Resources[])[]
+}
+
+/** A rise of up to `slack` is noise, even where it exceeds `TOLERANCE`. */
+const MEASURES = [
+  { key: 'memoryMiB', title: 'memory MiB', slack: 4 },
+  { key: 'openFiles', title: 'open files', slack: 5 },
+  { key: 'diskMiB', title: 'disk MiB', slack: 16 },
+] as const
+
+export const TENTHS = 10
+const TOLERANCE = 0.05
+
+/** Compares the last three tenths with the three before them. The first four are the warm-up. */
+export function levelsOff(tenths: readonly number[], slack: number): boolean {
+  const before = median(tenths.slice(-6, -3))
+  return median(tenths.slice(-3)) - before <= Math.max(slack, before * TOLERANCE)
+}
+
+export function mediansOf(readings: readonly Resources[]): Resources {
+  const of = (key: keyof Resources): number => median(readings.map((reading) => reading[key]))
+  return { memoryMiB: of('memoryMiB'), openFiles: of('openFiles'), diskMiB: of('diskMiB') }
+}
+
+export function growthTables(samples: readonly GrowthSample[]): string {
+  const shares = Array.from({ length: TENTHS }, (_, tenth) => `${(tenth + 1) * 10} %`)
+  const head = ['resource', 'member', ...shares, 'levels off']
+  const tables = samples.map(({ target, work, seconds, members }) => {
+    const rows = MEASURES.flatMap(({ key, title, slack }) =>
+      members.map((tenths, index) => {
+        const values = tenths.map((resources) => resources[key])
+        const member = index === 0 ? 'leader' : `follower ${index}`
+        return [title, member, ...values.map(count), levelsOff(values, slack) ? 'yes' : 'NO']
+      }),
+    )
+    return `${target}: ${work} in ${count(seconds)} s\n\n${table(head, rows, { names: 2 })}`
+  })
+  return tables.join('\n\n')
+}

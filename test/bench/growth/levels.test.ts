@@ -1,0 +1,25 @@
+import { expect, it } from 'vitest'
+import { growthTables, levelsOff } from '../../../bench/growth/levels.ts'
+
+const rising = (from: number, step: number): number[] =>
+  Array.from({ length: 10 }, (_, tenth) => from + tenth * step)
+
+it.each([
+  ['a rise during the warm-up', [50, 90, 120, 140, 150, 151, 149, 152, 150, 153], true],
+  ['a single spike near the end', [150, 150, 150, 150, 150, 150, 150, 150, 150, 300], true],
+  ['a rise within the slack', rising(10, 1), true],
+  ['a steady rise', rising(150, 4), false],
+  ['a rise that starts late', [150, 150, 150, 150, 150, 150, 150, 160, 170, 180], false],
+])('the soak judges whether %s levels off', (_, tenths, expected) => {
+  expect(levelsOff(tenths, 4)).toBe(expected)
+})
+
+it('the table gives each resource of each member its own verdict', () => {
+  const member = (step: number) =>
+    rising(100, step).map((openFiles) => ({ memoryMiB: 100, openFiles, diskMiB: 100 }))
+  const members = [member(0), member(10)]
+  const text = growthTables([{ target: 'a', churn: 'keys', work: '9 keys', seconds: 1, members }])
+  expect(text.split('\n').filter((line) => line.includes('NO'))).toEqual([
+    expect.stringMatching(/^\| open files \| follower 1 \| +100 \|.* 190 \| +NO \|$/),
+  ])
+})
