@@ -155,8 +155,8 @@ describe.each([
     const first = (await mustOpenState(directory)).store
     for (const key of ['a', 'b', 'c', 'd']) first.put(bytes(key), bytes('old'))
     const second = await reopened(first, directory)
-    // The snapshot makes LevelDB keep the older entries.
-    await second.exportRecords(() => undefined)
+    // The scan's snapshot makes LevelDB keep the older entries.
+    await second.scan(bytes('a'), bytes('e'))[Symbol.asyncIterator]().next()
     const value = Buffer.alloc(TABLE_BYTES, 'new')
     second.put(bytes('b'), value)
     second.delete(bytes('c'))
