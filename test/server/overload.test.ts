@@ -84,6 +84,23 @@ test('a pause during a write of the log does not count as a stall of the disk', 
   expect(cluster.currentLeader()).toBe(leader)
 })
 
+test('a follower whose log hangs does not gather a response for every heartbeat', async () => {
+  const { cluster, leader, far } = await start()
+  far.logDisk.hold()
+  await cluster.run(put(leader, 'a'))
+  await cluster.advance(10_000)
+  let responses = 0
+  leader.onMessage = (message) => {
+    if (message.type === 'MsgAppResp' && message.from === far.id) responses++
+    return message
+  }
+  far.logDisk.release()
+  await cluster.settle()
+  // Those of the first election timeout, in which the write does not count as stalled yet.
+  expect(responses).toBeLessThan(20)
+  expect(await contents(far, true)).toEqual(['a=a'])
+})
+
 describe('a slow state disk', () => {
   const LIMIT = 100_000
   const OPTIONS = { memory: { ...memoryBudgetOf(2 ** 32), unwrittenBytes: LIMIT } }
@@ -175,14 +192,24 @@ describe('a slow state disk', () => {
     expect(leader.logger.messages).not.toContain('leadership transfer starting')
   })
 
-  test('stops the applying of entries that were already in the log', async () => {
-    const cluster = await TestCluster.start({ size: 1, options: OPTIONS })
+  test('of the leader lets renewals pass after a burst far beyond the limit', async () => {
+    const { cluster, leader, near } = await start(OPTIONS)
+    await cluster.run(grant(leader, 1, 2))
+    leader.recordDisk.hold()
+    for (let i = 0; i < 300; i++) void outcomeOf(put(leader, 'key', VALUE))
+    await cluster.advance(200)
+    expect(await cluster.run(keepAlive(near, 1), 100)).toBe(2)
+  })
+
+  test('stops even a leader from applying entries in the end', async () => {
+    const memory = { ...OPTIONS.memory, uncommittedBytes: LIMIT }
+    const cluster = await TestCluster.start({ size: 1, options: { memory } })
     const member = cluster.member(1)
     member.recordDisk.hold()
     const puts = Promise.all(Array.from({ length: 300 }, () => put(member, 'key', VALUE)))
     await cluster.advance(500)
     // One Ready applies up to 1 MiB.
-    expect(unwritten(member)).toBeLessThan(2 * LIMIT + 2 ** 20)
+    expect(unwritten(member)).toBeLessThan(3 * LIMIT + 2 ** 20)
     member.recordDisk.release()
     await cluster.run(puts)
   })

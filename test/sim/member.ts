@@ -440,12 +440,13 @@ export class SimMember {
     if (this.#isDamaged) report('damage-served', `${this.name} serves from a damaged disk`)
   }
 
-  /** A member applies nothing while its unwritten bytes exceed twice their limit. */
+  /** A follower applies nothing while its unwritten bytes exceed twice their limit. */
   #watchBacklog(raw: RawNode, limit: number): void {
     const { ready } = raw
     raw.ready = (mayDelayCommit) => {
       const taken = ready.call(raw, mayDelayCommit)
-      if (taken.committedEntries.length > 0 && this.unwrittenBytes > 2 * limit) {
+      const isApplying = taken.committedEntries.length > 0 && raw.role !== 'leader'
+      if (isApplying && this.unwrittenBytes > 2 * limit) {
         const sentence = `${this.name} applies entries with ${this.unwrittenBytes} unwritten bytes`
         this.#env.report('unwritten-unbounded', sentence)
       }

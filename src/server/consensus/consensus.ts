@@ -65,10 +65,7 @@ export class Consensus {
     const { clusterId, memberId, clock, requestTimeoutMs, electionTimeoutMs } = options
     const { raw, state, applier, activeSinceMs } = ports
     const unappliedBytes = (): number => raw.unappliedBytes
-    const backlog = new StateBacklog(
-      { state, unappliedBytes, logger: options.logger },
-      { electionTimeoutMs, unwrittenBytesMax: options.memory.unwrittenBytes },
-    )
+    const backlog = new StateBacklog({ state, unappliedBytes, logger: options.logger }, options)
     const raftNode = new RaftNode(raw, ports.log, { ...options, ...ports, backlog })
     this.backlog = backlog
     this.#ports = ports

@@ -11,7 +11,7 @@
  * once. So followers write in parallel with their leader.
  *
  * While the state disk's backlog is full, a leader refuses forwarded proposals and a follower holds
- * back its leader's entries.
+ * back its leader's entries. So does a follower whose log stalls, or its responses would pile up.
  */
 
 import type { Clock, Logger } from '../../base/ports.ts'
@@ -360,8 +360,8 @@ export class RaftNode {
 
   /** A message of an earlier term passes, because it adds nothing and needs a response. */
   #mustHold({ term }: MsgApp): boolean {
-    if (this.#heldAppends.isEmpty && !this.#ports.backlog.isPressed) return false
-    return term >= this.#raw.term
+    const isWaiting = !this.#heldAppends.isEmpty || this.#ports.backlog.isPressed || this.isStalled
+    return isWaiting && term >= this.#raw.term
   }
 
   /** A membership change passes, so that an operator can replace the member. */
@@ -372,8 +372,8 @@ export class RaftNode {
   /** Lets Raft take and apply as much as the state disk has room for. */
   #followBacklog(): void {
     const { backlog } = this.#ports
-    this.#raw.delayApply(backlog.isOverrun)
-    if (this.#heldAppends.isEmpty) return
+    this.#raw.delayApply(backlog.isOverrun(this.isLeader))
+    if (this.#heldAppends.isEmpty || this.isStalled) return
     this.#heldAppends.dropBefore(this.#raw.term)
     // Each message restarts the election timer, which would hide the loss of the leader.
     if (this.#raw.leader === NO_MEMBER || this.#raw.isLeaderSilent) return

@@ -3,13 +3,14 @@
  *
  *     unwritten    0 ──── ¼ ──── ½ ──────── limit ──────────────── twice the limit
  *                  at ease       │ entries in the log count too    │
- *                                           │ no more entries      │ nothing is applied
+ *                                           │ no more entries      │ a follower stops applying
  *
  * A burst fills the backlog of any disk, so being full is no fault. A disk is behind only if it then
  * needs several election timeouts for that backlog.
  */
 
 import type { Logger } from '../../base/ports.ts'
+import type { MemoryBudget } from '../../config/memory-budget.ts'
 import type { StateStore } from '../../storage/ports.ts'
 import { inBackground } from '../job.ts'
 
@@ -25,12 +26,13 @@ export interface StateBacklogPorts {
 
 export interface StateBacklogOptions {
   readonly electionTimeoutMs: number
-  readonly unwrittenBytesMax: number
+  readonly memory: Pick<MemoryBudget, 'unwrittenBytes' | 'uncommittedBytes'>
 }
 
 export class StateBacklog {
   readonly #ports: StateBacklogPorts
   readonly #limit: number
+  readonly #uncommittedBytesMax: number
   readonly #behindAfterMs: number
   /** For how long the disk has been writing a full backlog. Pauses of the process do not count. */
   #flushMs: number | undefined
@@ -38,7 +40,8 @@ export class StateBacklog {
 
   constructor(ports: StateBacklogPorts, options: StateBacklogOptions) {
     this.#ports = ports
-    this.#limit = options.unwrittenBytesMax
+    this.#limit = options.memory.unwrittenBytes
+    this.#uncommittedBytesMax = options.memory.uncommittedBytes
     this.#behindAfterMs = BEHIND_AFTER * options.electionTimeoutMs
   }
 
@@ -67,9 +70,13 @@ export class StateBacklog {
     return this.room <= 0
   }
 
-  /** Entries that were in the log already, or that write more than their size, went too far. */
-  get isOverrun(): boolean {
-    return this.#ports.state.pendingBytes > 2 * this.#limit
+  /**
+   * Whether to stop applying entries. A leader first applies all that it may have accepted at once,
+   * because it confirms no lease renewal while a committed entry waits.
+   */
+  isOverrun(isLeader: boolean): boolean {
+    const acceptedBytes = isLeader ? this.#uncommittedBytesMax : 0
+    return this.#ports.state.pendingBytes > 2 * this.#limit + acceptedBytes
   }
 
   get isBehind(): boolean {

@@ -86,7 +86,7 @@ export class NodeHarness implements RaftNodeEvents {
         room: Infinity,
         isPressed: false,
         isFull: false,
-        isOverrun: false,
+        isOverrun: () => false,
       },
       onSynced,
       callCount: () => this.callCount,

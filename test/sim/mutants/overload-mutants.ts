@@ -55,9 +55,9 @@ export const OVERLOAD_MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'applies-without-bound',
-    bug: 'a member applies entries however much its state disk has left to write',
+    bug: 'a follower applies entries however much its state disk has left to write',
     file: 'server/consensus/raft-node.ts',
-    was: 'this.#raw.delayApply(backlog.isOverrun)',
+    was: 'this.#raw.delayApply(backlog.isOverrun(this.isLeader))',
     is: '',
     profile: 'tight-limits',
   },
@@ -100,5 +100,6 @@ export const OVERLOAD_MUTANTS: readonly Mutant[] = [
     was: 'proposal.isInOwnLog = false',
     is: '',
     profile: 'snapshots',
+    isOutOfReach: true,
   },
 ]
