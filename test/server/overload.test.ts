@@ -96,7 +96,7 @@ test('a follower whose log hangs does not gather a response for every heartbeat'
   }
   far.logDisk.release()
   await cluster.settle()
-  // Those of the first election timeout, in which the write does not count as stalled yet.
+  // These come from the first election timeout, in which the write does not count as stalled yet.
   expect(responses).toBeLessThan(20)
   expect(await contents(far, true)).toEqual(['a=a'])
 })
@@ -192,7 +192,7 @@ describe('a slow state disk', () => {
     expect(leader.logger.messages).not.toContain('leadership transfer starting')
   })
 
-  test('of the leader lets renewals pass after a burst far beyond the limit', async () => {
+  test('a leader with one lets renewals pass after a burst far beyond the limit', async () => {
     const { cluster, leader, near } = await start(OPTIONS)
     await cluster.run(grant(leader, 1, 2))
     leader.recordDisk.hold()

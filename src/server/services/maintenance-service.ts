@@ -39,7 +39,7 @@ import type { TransferOutcome } from '../consensus/leadership.ts'
 import { EtcdSnapshot } from '../etcd-files/etcd-snapshot.ts'
 import type { Compactor } from '../upkeep/compactor.ts'
 import { checkDowngrade } from './downgrade.ts'
-import { SnapshotSlots } from './snapshot-slots.ts'
+import { CallSlots } from './call-slots.ts'
 import { streamSnapshot } from './snapshot-stream.ts'
 import { serverStream, type ServiceMethod, unary } from './rpc.ts'
 import { type Caller, type ClientCall, SERVER } from '../caller.ts'
@@ -73,7 +73,10 @@ export class MaintenanceService {
   readonly #parts: MaintenanceParts
   /** A run holds one thread of libuv's pool until it ends, even if its client has given up. */
   readonly #defragmentation = new SharedRun(() => this.#defragment())
-  readonly #snapshots = new SnapshotSlots()
+  readonly #snapshots = new CallSlots()
+  /** The member's own backup must not wait for slow clients. */
+  readonly #ownSnapshots = new CallSlots()
+  readonly #hashes = new CallSlots()
 
   constructor(parts: MaintenanceParts) {
     this.#parts = parts
@@ -84,8 +87,8 @@ export class MaintenanceService {
     return [
       unary(status, () => this.status()),
       unary(alarm, (request, call) => this.alarm(request, call)),
-      unary(hash, (_request, call) => this.hash(call)),
-      unary(hashKV, (request, call) => this.hashKv(request, call)),
+      unary(hash, (_request, call) => this.#hashes.run(call, () => this.hash(call))),
+      unary(hashKV, (request, call) => this.#hashes.run(call, () => this.hashKv(request, call))),
       unary(defragment, () => this.defragment()),
       serverStream(snapshot, (_request, stream, call) => this.snapshot(stream, call)),
       unary(moveLeader, (request) => this.moveLeader(request)),
@@ -168,7 +171,8 @@ export class MaintenanceService {
 
   /** Any member can serve this, from its applied state. */
   snapshot(stream: ResponseStream<SnapshotResponseInput>, context: ClientCall): void {
-    const sent = this.#snapshots.run(context, () =>
+    const slots = context.identity.type === 'server' ? this.#ownSnapshots : this.#snapshots
+    const sent = slots.run(context, () =>
       this.#parts.measureSnapshot(() => this.#sendSnapshot(stream, context)),
     )
     sent.catch((error: unknown) => {

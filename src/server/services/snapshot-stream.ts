@@ -9,6 +9,7 @@ import type { SnapshotResponseInput } from '../../codec/etcdserverpb.ts'
 import { etcdError } from '../errors.ts'
 import type { EtcdSnapshot } from '../etcd-files/etcd-snapshot.ts'
 import { nextTurn } from '../turn.ts'
+import { drainWaiter } from './drain-waiter.ts'
 import { STORAGE_VERSION } from '../../config/version.ts'
 
 /** The same size as etcd's. */
@@ -31,7 +32,7 @@ export async function streamSnapshot(
       hash.update(blob)
       remainingBytes -= blob.length
       const hasRoom = stream.send({ remainingBytes, blob, version: STORAGE_VERSION })
-      if (!hasRoom) await drained()
+      if (!hasRoom) await withinStallLimit(drained())
     }
     await nextTurn()
   }
@@ -46,18 +47,9 @@ function* blobsOf(chunks: readonly Uint8Array[]): Generator<Uint8Array> {
   }
 }
 
-/** Registers one listener for cancellation, because a call keeps all of them until it ends. */
-function drainWaiter(stream: ResponseStream<never>, context: CallContext): () => Promise<void> {
-  let goOn: (() => void) | undefined
-  context.onCancel(() => goOn?.())
-  return () =>
-    new Promise((resolve, reject) => {
-      if (context.cancelled) return resolve()
-      const timer = setTimeout(() => reject(etcdError('timeout')), STALL_LIMIT_MS)
-      goOn = () => {
-        clearTimeout(timer)
-        resolve()
-      }
-      stream.onDrain(goOn)
-    })
+function withinStallLimit(drained: Promise<void>): Promise<void> {
+  return new Promise((resolve, reject) => {
+    const timer = setTimeout(() => reject(etcdError('timeout')), STALL_LIMIT_MS)
+    void drained.then(resolve).finally(() => clearTimeout(timer))
+  })
 }

@@ -9,7 +9,7 @@ import {
   MaintenanceService,
 } from '../../../src/server/services/maintenance-service.ts'
 import type { ResponseStream } from '../../../src/rpc/engine.ts'
-import { SERVER, type ClientCall } from '../../../src/server/caller.ts'
+import { ANONYMOUS, SERVER, type ClientCall } from '../../../src/server/caller.ts'
 import type { TransferOutcome } from '../../../src/server/consensus/leadership.ts'
 import { SlicedReads } from '../../../src/server/consensus/sliced-reads.ts'
 import { unmeasured } from '../../../src/server/monitoring/measure.ts'
@@ -17,6 +17,7 @@ import { Sweeper } from '../../../src/server/upkeep/sweeper.ts'
 import { ViewEndedError } from '../../../src/storage/transfer-errors.ts'
 import { deferred } from '../../support/deferred.ts'
 import { changeEntry, requestEntry } from '../support/arbitrary-entries.ts'
+import { CONTEXT } from '../../support/call-context.ts'
 import { ManualClock, recordingLogger, turns, turnsUntil } from '../support/doubles.ts'
 import { CLUSTER_ID, Member, MEMBER_ID } from '../support/member.ts'
 import { deleteRequest, k, putRequest } from '../support/requests.ts'
@@ -172,7 +173,7 @@ test('overlapping Defragment calls share one run, and those that come too late o
   expect([runs.length, answered]).toEqual([2, 10])
 })
 
-test('four Snapshot calls run at once; others wait in order, unless they are canceled', async () => {
+test('four Snapshot calls run beside the own backup; others wait in order, unless canceled', async () => {
   const started: number[] = []
   const ends = Array.from({ length: 7 }, () => deferred())
   const cancels: (() => void)[] = []
@@ -188,14 +189,35 @@ test('four Snapshot calls run at once; others wait in order, unless they are can
   const stream = { fail: () => undefined } as unknown as ResponseStream<SnapshotResponseInput>
   for (const number of ends.keys()) {
     const onCancel = (listener: () => void): void => void (cancels[number] = listener)
-    limited.snapshot(stream, { number, onCancel } as unknown as ClientCall)
+    limited.snapshot(stream, { number, onCancel, identity: ANONYMOUS } as unknown as ClientCall)
   }
   await turns(5)
   expect(started).toEqual([0, 1, 2, 3])
+  limited.snapshot(stream, { ...SERVER, number: -1 } as unknown as ClientCall)
+  expect(started.splice(4)).toEqual([-1])
   cancels[4]?.()
   ends[1]?.resolve()
   await turns(5)
   expect(started).toEqual([0, 1, 2, 3, 5])
   ends[5]?.resolve()
   await turnsUntil(() => started.includes(6))
+})
+
+test('four hashes of the store run at once', async () => {
+  const ends: (() => void)[] = []
+  const reads = { run: () => new Promise<void>((resolve) => ends.push(resolve)) }
+  const parts = {
+    reads,
+    applier: member.applier,
+    headers: { at: () => ({}) },
+    measureHash: unmeasured,
+  }
+  const methods = new MaintenanceService(parts as unknown as MaintenanceParts).methods()
+  const hash = methods.find(({ path }) => path.endsWith('/Hash'))
+  if (hash?.kind !== 'unary') throw new Error('no Hash method')
+  for (let i = 0; i < 6; i++) void hash.handle({}, { ...CONTEXT, identity: ANONYMOUS })
+  await turns(5)
+  expect(ends).toHaveLength(4)
+  ends[0]?.()
+  await turnsUntil(() => ends.length === 5)
 })

@@ -14,6 +14,7 @@ import {
   type RangeStreamResponseInput,
   type ResponseHeaderInput,
 } from '../../../codec/etcdserverpb.ts'
+import { drainWaiter } from '../drain-waiter.ts'
 import { type ErrorName, etcdError } from '../../errors.ts'
 import type { Yield, WaitOutside } from '../../consensus/sliced-reads.ts'
 import { nextTurn } from '../../turn.ts'
@@ -62,6 +63,7 @@ export async function streamRange(
   try {
     const source = sourceOf(store, request, revision)
     while (source.prepare?.() === false) await yieldTurn()
+    const drained = drainWaiter(stream, context)
     let chunkKeys = FIRST_CHUNK_KEYS
     let kvs = source.next(chunkKeys)
     while (!context.cancelled) {
@@ -75,7 +77,7 @@ export async function streamRange(
         return
       }
       if (stream.send({ rangeResponse: { kvs } })) await yieldTurn()
-      else await history.unpinDuring(drained(stream, context))
+      else await history.unpinDuring(drained())
       kvs = following
     }
   } finally {
@@ -208,11 +210,4 @@ function nextChunkKeys(
   const bytes = kvs.reduce((sum, kv) => sum + kv.length, 0)
   if (bytes > maxBytes) return Math.max(1, chunkKeys >> 1)
   return bytes * 2 <= maxBytes ? Math.min(CHUNK_KEYS_MAX, chunkKeys * 2) : chunkKeys
-}
-
-function drained(stream: ResponseStream<never>, context: CallContext): Promise<void> {
-  return new Promise((resolve) => {
-    stream.onDrain(resolve)
-    context.onCancel(resolve)
-  })
 }

@@ -1,20 +1,25 @@
-/** Limits the snapshots that clients read at once. Each holds tables in memory and on disk. */
+/** Limits the calls of one kind that read the whole store at once. Each holds buffers and files. */
 
 import type { CallContext } from '../../rpc/engine.ts'
+import { STATUS, StatusError } from '../../rpc/status.ts'
 
-const SNAPSHOTS_MAX = 4
+const CALLS_MAX = 4
 
-export class SnapshotSlots {
+export class CallSlots {
   #usedCount = 0
   /** In arrival order. */
   readonly #waiting = new Set<() => void>()
 
-  /** Runs `send` once a slot is free, unless the client cancels first. */
-  async run(context: Pick<CallContext, 'onCancel'>, send: () => Promise<void>): Promise<void> {
-    if (this.#usedCount < SNAPSHOTS_MAX) this.#usedCount++
-    else if (!(await this.#wait(context))) return
+  /** Runs `work` once a slot is free. Rejects if the client cancels first. */
+  async run<Result>(
+    context: Pick<CallContext, 'onCancel'>,
+    work: () => Promise<Result>,
+  ): Promise<Result> {
+    if (this.#usedCount < CALLS_MAX) this.#usedCount++
+    else if (!(await this.#wait(context)))
+      throw new StatusError(STATUS.CANCELLED, 'context canceled')
     try {
-      await send()
+      return await work()
     } finally {
       const [next] = this.#waiting
       if (next === undefined) this.#usedCount--
