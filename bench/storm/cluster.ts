@@ -107,12 +107,14 @@ export function findObstacles(parentDir: string): Partial<Record<Fault | 'memory
   const newDisk = (cleanup: Cleanup): LoopDisk =>
     new LoopDisk(join(newFolder(parentDir, cleanup), 'disk'), cleanup)
   return {
-    ...attempt('memory', (cleanup) => new Cgroups(cleanup).limitMemory(BUDGET_MIB * 2 ** 20)),
-    ...attempt('slow-disk', (cleanup) => {
+    ...attempt('memory', 'make a memory cgroup', (cleanup) =>
+      new Cgroups(cleanup).limitMemory(BUDGET_MIB * 2 ** 20),
+    ),
+    ...attempt('slow-disk', 'slow down a loop device', (cleanup) => {
       const { device } = newDisk(cleanup)
       new Cgroups(cleanup).limitWrites(device, SLOW_BYTES_PER_SECOND)
     }),
-    ...attempt('hung-backup', (cleanup) => {
+    ...attempt('hung-backup', 'freeze a loop device', (cleanup) => {
       const disk = newDisk(cleanup)
       disk.freeze()
       disk.thaw()
@@ -120,13 +122,20 @@ export function findObstacles(parentDir: string): Partial<Record<Fault | 'memory
   }
 }
 
-function attempt(name: string, action: (cleanup: Cleanup) => void): Record<string, string> {
+function attempt(
+  name: string,
+  goal: string,
+  action: (cleanup: Cleanup) => void,
+): Record<string, string> {
   const cleanup = new Cleanup()
   try {
     action(cleanup)
     return {}
   } catch (error) {
-    return { [name]: (error as Error).message.trim().split('\n').at(-1)! }
+    const { code, message } = error as NodeJS.ErrnoException
+    const reason =
+      process.getuid?.() === 0 ? (code ?? message.trim().split('\n').at(-1)) : 'not root'
+    return { [name]: `cannot ${goal} (${reason})` }
   } finally {
     cleanup.run()
   }

@@ -56,7 +56,7 @@ export async function benchStorm(
   }
   const budget = hasCgroups
     ? `Each member has a cgroup of ${BUDGET_MIB} MiB.`
-    : `Quorate has --memory-budget ${BUDGET_MIB}MiB, and etcd has no limit: no cgroup could be made (${obstacles.memory}).`
+    : `Quorate has --memory-budget ${BUDGET_MIB}MiB, and etcd has no limit: ${obstacles.memory}.`
   const legend = `Each storm lasts ${options.seconds} s. Leases, latencies and failed writes are the bystander's.`
   return { samples, text: `${budget}\n${legend}\n\n${stormTable(samples)}` }
 }

@@ -25,7 +25,8 @@ const (
 // last load to prepare, because its clock is running.
 func expiringLeases(setup *clientv3.Client) func(context.Context, *tally) {
 	ctx := context.Background()
-	readyAt := time.Now().Add(min(timeToGrant(setup), longestSetup))
+	estimate := timeToGrant(setup)
+	readyAt := time.Now().Add(min(estimate, longestSetup))
 	expiry := readyAt.Add(leadTime)
 	var claimed, granted atomic.Int64
 	inParallel(granters, func(int) {
@@ -56,15 +57,20 @@ func expiringLeases(setup *clientv3.Client) func(context.Context, *tally) {
 	}
 }
 
-// timeToGrant estimates how long the grants will take, with a margin, from a sample that it revokes.
+// timeToGrant estimates how long the grants will take, with a margin. Its own leases stay, because
+// revoking them can take far longer than granting them.
 func timeToGrant(setup *clientv3.Client) time.Duration {
-	const sample, margin = 6000, 1.5
+	const sample, margin = 3000, 1.5
+	grantSample := func() {
+		inParallel(granters, func(int) {
+			for range sample / granters {
+				must(setup.Grant(context.Background(), 3600))
+			}
+		})
+	}
+	// The first round warms the server up.
+	grantSample()
 	start := time.Now()
-	inParallel(granters, func(int) {
-		for range sample / granters {
-			lease := must(setup.Grant(context.Background(), 60)).ID
-			must(setup.Revoke(context.Background(), lease))
-		}
-	})
-	return time.Duration(float64(time.Since(start))*leaseCount/(2*sample)*margin) + 2*time.Second
+	grantSample()
+	return time.Duration(float64(time.Since(start))*leaseCount/sample*margin) + 2*time.Second
 }
