@@ -4,6 +4,7 @@
  */
 
 import { keepAlive } from '../server/support/client.ts'
+import type { TestServer } from '../server/support/test-server.ts'
 import { SeededRandom } from '../support/seeded-random.ts'
 import type { Outcome, Request } from './check/history.ts'
 import { ask } from './client.ts'
@@ -103,26 +104,28 @@ export class Overload {
     const { world, report } = this.#env
     const leader = this.#leader
     const ids = Array.from({ length: BACKLOG }, (_, i) => BACKLOG_FIRST_ID + i)
-    const granted = ids.map((id) => ({ id: BigInt(id), ttl: 2 }))
-    await ask(this.#env, this.#draws, leader, TIMEOUT_MS, (test) =>
-      Promise.all(granted.map((request) => test.call('Lease.LeaseGrant', request))),
-    )
-    // The last lease is granted a little later, so that it is the last to expire.
-    await world.sleep(10)
-    const last = BACKLOG_FIRST_ID + BACKLOG
-    await ask(this.#env, this.#draws, leader, TIMEOUT_MS, (test) =>
-      test.call('Lease.LeaseGrant', { id: BigInt(last), ttl: 2 }),
-    )
+    const [first, last] = [BACKLOG_FIRST_ID - 1, BACKLOG_FIRST_ID + BACKLOG]
+    const exists = (id: number): boolean => leader.applier?.leases.has(BigInt(id)) === true
+    const call = (run: (test: TestServer) => Promise<object>): Promise<unknown> =>
+      ask(this.#env, this.#draws, leader, TIMEOUT_MS, run)
+    for (const group of [[first], ids, [last]]) {
+      const requests = group.map((id) => ({ id: BigInt(id), ttl: 2 }))
+      await call((test) => Promise.all(requests.map((one) => test.call('Lease.LeaseGrant', one))))
+    }
+    // All expire during the stall, in which the revocation of the first is already in flight.
     await world.sleep(1700)
     for (const member of this.#context.members) member.stall('log', 800)
     await world.sleep(600)
-    await ask(this.#env, this.#draws, leader, TIMEOUT_MS, async (test) => {
+    let firstTtl = 0
+    void call(async (test) => ({ ttl: (firstTtl = await keepAlive({ test }, first)) }))
+    await call(async (test) => {
       await keepAlive({ test }, last)
-      if (!granted.some(({ id }) => leader.applier?.leases.has(id))) {
-        report('lease-held-up', 'a late renewal waited for the whole backlog')
-      }
+      if (!ids.some(exists)) report('lease-held-up', 'a late renewal waited for the whole backlog')
       return {}
     })
+    await world.sleep(500)
+    if (firstTtl > 0 && !exists(first))
+      report('lease-early', 'a lease ends right after its renewal')
   }
 
   async #slowFollowers(): Promise<void> {

@@ -62,6 +62,7 @@ export const LEASE_MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'expired-is-renewed',
+    profile: 'overload',
     bug: 'an expired lease is renewed while it is being revoked (etcd PR 20615)',
     file: 'lease/lessor.ts',
     was: `    if (this.#checkExpired(term, nowMs)) return { ok: false, error: 'expired', lease }
