@@ -32,6 +32,8 @@ export interface MemoryBudget {
   readonly heldLogBytes: number
   /** Entries that the leader has accepted and not yet committed. */
   readonly uncommittedBytes: number
+  /** Entries that the leader has sent to one follower, and that it has not acknowledged. */
+  readonly inflightBytes: number
   /** Applied records that wait for the state disk. */
   readonly unwrittenBytes: number
   /** Proposals that wait for a leader or for the disk. */
@@ -68,6 +70,7 @@ function divide(totalBytes: number, source: MemoryBudget['source']): MemoryBudge
     checkpointBytes: share(32, 64 * MIB),
     heldLogBytes: share(8, 512 * MIB),
     uncommittedBytes: share(8, GIB),
+    inflightBytes: share(32, 64 * MIB),
     unwrittenBytes: share(32, 64 * MIB),
     heldProposalBytes: share(8, 64 * MIB),
     heapHeadroomBytes: share(16, 96 * MIB),

@@ -341,6 +341,7 @@ class StartAttempt {
       electionTicks: Math.ceil(config.electionTimeoutMs / config.heartbeatIntervalMs),
       heartbeatTicks: 1,
       preVote: config.preVote,
+      maxInflightBytes: config.memory.inflightBytes,
       maxUncommittedBytes: config.memory.uncommittedBytes,
       random,
       clock,

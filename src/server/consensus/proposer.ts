@@ -317,11 +317,7 @@ export class Proposer {
 
   #offer(proposal: Proposal): void {
     const outcome = this.#sink.propose(proposal.type, proposal.data)
-    if (!outcome.ok) {
-      if (outcome.error === 'uncommitted-size') this.#fail(proposal, 'too-many-requests')
-      else this.#hold(proposal)
-      return
-    }
+    if (!outcome.ok) return this.#hold(proposal)
     const { forwardId } = outcome
     const { term, target } = this.#sink
     proposal.term = term

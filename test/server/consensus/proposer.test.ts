@@ -225,12 +225,13 @@ describe('admission', () => {
     expect(sink.proposed).toHaveLength(1)
   })
 
-  test("rejects a request that exceeds the leader's limit of uncommitted bytes", async () => {
+  test("holds a request that exceeds the leader's limit of uncommitted bytes", async () => {
     const { sink, proposer } = setUp()
     sink.error = 'uncommitted-size'
-    expect(await put(proposer)).toEqual(failed('too-many-requests'))
-    expect(proposer.pendingCount).toBe(0)
-    expect(proposer.failedCount).toBe(1)
+    expect(await isSettled(put(proposer))).toBe(false)
+    sink.error = undefined
+    proposer.retryHeld()
+    expect(sink.proposed).toHaveLength(1)
   })
 
   test('rejects requests while more than 64 MiB wait for a leader', async () => {

@@ -115,8 +115,9 @@ spec:
           # The response waits for the leader, hence the long timeout.
           readinessProbe:
             # A standby has to stay in the service when its source is gone. The values
-            # do not show one that "quorate standby" feeds.
-            httpGet: { path: '/readyz?exclude=standby', port: metrics }
+            # do not show one that "quorate standby" feeds. Equally slow disks would
+            # take all members out at once.
+            httpGet: { path: '/readyz?exclude=standby&exclude=state_disk', port: metrics }
             periodSeconds: 5
             timeoutSeconds: 5
           resources:
