@@ -6,6 +6,7 @@ import { memoryBudgetOf } from '../../src/config/memory-budget.ts'
 import { Health } from '../../src/gateway/health.ts'
 import type { StateStore } from '../../src/storage/ports.ts'
 import { contents, grant, keepAlive, leaseIds, put } from './support/client.ts'
+import { isSettled } from './support/doubles.ts'
 import { fakeTimers, TestCluster, type TestMember } from './support/test-cluster.ts'
 
 fakeTimers()
@@ -162,6 +163,28 @@ describe('a slow state disk', () => {
     far.recordDisk.release()
     expect(new Set(await cluster.run(Promise.all(outcomes)))).toEqual(new Set(['ok']))
     expect((await cluster.run(put(near, 'last'))).header?.revision).toBe(42)
+  })
+
+  test('a leader with one takes small writes while large ones wait, up to a reserve', async () => {
+    const roles = await start(OPTIONS)
+    const { cluster, leader, near } = roles
+    leader.recordDisk.hold()
+    const large = await write(roles, near, 15)
+    const small = Array.from({ length: 3 }, () => outcomeOf(put(near, 'small')))
+    await cluster.advance(100)
+    expect(await Promise.all([...small, large.at(-1)!].map(isSettled))).toEqual([
+      true,
+      true,
+      true,
+      false,
+    ])
+    for (let i = 0; i < 40; i++) {
+      large.push(outcomeOf(put(leader, 'small', 'v'.repeat(3000))))
+      await cluster.settle()
+    }
+    expect(unwritten(leader)).toBeLessThan(1.6 * LIMIT)
+    leader.recordDisk.release()
+    expect(new Set(await cluster.run(Promise.all(large)))).toEqual(new Set(['ok']))
   })
 
   test('on every member keeps the leader, and the leases', async () => {

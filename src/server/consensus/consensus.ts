@@ -175,9 +175,7 @@ export class Consensus {
       get applyBacklog() {
         return raftNode.committedIndex - applier.appliedIndex
       },
-      get isFull() {
-        return backlog.isFull
-      },
+      hasRoomFor: (bytes) => backlog.hasRoomFor(bytes),
     }
   }
 

@@ -29,6 +29,7 @@ import type { Identity } from '../../auth/identity.ts'
 import type { Caller } from '../caller.ts'
 import type { TimedOutWrite } from '../stages.ts'
 import type { ReadOutcome, ReadWaiter } from './read-index.ts'
+import { SMALL_WRITE_BYTES } from './state-backlog.ts'
 
 /** New proposals are rejected while more committed entries than this wait to be applied. */
 const APPLY_BACKLOG_MAX = 5000
@@ -66,8 +67,8 @@ export interface ProposalSink {
   readonly term: number
   /** Entries committed and not yet applied. */
   readonly applyBacklog: number
-  /** Whether the state disk has too much left to write. */
-  readonly isFull: boolean
+  /** False while the state disk has too much left to write. */
+  hasRoomFor(bytes: number): boolean
 }
 
 export interface ProposerOptions {
@@ -230,7 +231,6 @@ export class Proposer {
   ): void {
     if (this.#stopped) return listener.onOutcome(STOPPED)
     if (lane === 'client' && caller.cancelled) return listener.onOutcome(ABANDONED)
-    if (lane === 'client' && this.#isOverloaded()) return listener.onOutcome(OVERLOADED)
     const { identity } = caller
     if (identity.type === 'invalid-token') return listener.onOutcome(INVALID_TOKEN)
     if (identity.type === 'client' && identity.user === '' && this.#options.needsUser()) {
@@ -254,6 +254,7 @@ export class Proposer {
     if (lane === 'client' && bytes > this.#options.maxRequestBytes && request.case !== 'standby') {
       return listener.onOutcome(TOO_LARGE)
     }
+    if (lane === 'client' && this.#isOverloaded(bytes)) return listener.onOutcome(OVERLOADED)
     this.#begin(requestId, lane, caller, 'EntryNormal', data, listener)
   }
 
@@ -289,8 +290,9 @@ export class Proposer {
     })
   }
 
-  #isOverloaded(): boolean {
-    const { heldBytesMax } = this.#options
+  /** Small writes have a reserve here too; see state-backlog.ts. */
+  #isOverloaded(bytes: number): boolean {
+    const heldBytesMax = this.#options.heldBytesMax * (bytes <= SMALL_WRITE_BYTES ? 1.125 : 1)
     return this.#sink.applyBacklog > APPLY_BACKLOG_MAX || this.#heldBytes > heldBytesMax
   }
 
@@ -310,9 +312,9 @@ export class Proposer {
   }
 
   /** As in etcd, a heavy writer waits for the disk instead of getting an error. */
-  #mustWait({ lane, type }: Proposal): boolean {
+  #mustWait({ lane, type, data }: Proposal): boolean {
     if (!this.#sink.isReachable) return true
-    return lane === 'client' && type === 'EntryNormal' && this.#sink.isFull
+    return lane === 'client' && type === 'EntryNormal' && !this.#sink.hasRoomFor(data.length)
   }
 
   #offer(proposal: Proposal): void {
@@ -348,14 +350,18 @@ export class Proposer {
     // A leader without room would get all held bytes, and refuse them, on every tick.
     let room = this.#sink.target === this.#refuser ? this.#retryBytes : Infinity
     this.#retryBytes *= 2
-    for (const proposal of [...this.#held.values()]) {
+    const held = [...this.#held.values()]
+    // The leader takes or refuses one turn's proposals together, so small ones go without the others.
+    const sendsOnlySmall = room < this.#heldBytes && held.some(isSmall)
+    for (const proposal of held) {
       if (proposal.caller.cancelled) {
         this.#fail(proposal, 'timeout')
         continue
       }
       // The next tick fails one that is overdue.
       if (nowMs - proposal.requestedMs >= timeoutMs || this.#mustWait(proposal)) continue
-      if (room <= 0 && proposal.lane === 'client') continue
+      const hasRoom = room > 0 && (!sendsOnlySmall || isSmall(proposal))
+      if (!hasRoom && proposal.lane === 'client') continue
       room -= proposal.data.length
       this.#release(proposal)
       proposal.acceptedMs = nowMs
@@ -482,6 +488,10 @@ export class Proposer {
       this.#forwarded.delete(forwardId)
     }
   }
+}
+
+function isSmall({ data }: Proposal): boolean {
+  return data.length <= SMALL_WRITE_BYTES
 }
 
 /** Sorts by arrival, which is also deadline order because all have the same timeout. */

@@ -71,7 +71,7 @@ export interface RaftNodeEvents {
 export interface RaftNodePorts {
   readonly clock: Clock
   readonly logger: Logger
-  readonly backlog: Pick<StateBacklog, 'limit' | 'room' | 'isPressed' | 'isFull' | 'isOverrun'>
+  readonly backlog: Pick<StateBacklog, 'limit' | 'room' | 'isPressed' | 'hasRoomFor' | 'isOverrun'>
   /** Receives the duration and the entry bytes of each synced write. */
   readonly onSynced: (seconds: number, bytes: number) => void
   /** Returns the number of client calls so far. */
@@ -366,7 +366,8 @@ export class RaftNode {
 
   /** A membership change passes, so that an operator can replace the member. */
   #mustRefuse({ entries }: MsgProp): boolean {
-    return this.#ports.backlog.isFull && entries[0]?.type !== 'EntryConfChange'
+    const hasRoom = this.#ports.backlog.hasRoomFor(entryBytes(entries))
+    return !hasRoom && entries[0]?.type !== 'EntryConfChange'
   }
 
   /** Lets Raft take and apply as much as the state disk has room for. */
@@ -497,7 +498,7 @@ export class RaftNode {
   }
 }
 
-function entryBytes(entries: readonly Entry[]): number {
+function entryBytes(entries: readonly Pick<Entry, 'data'>[]): number {
   let bytes = 0
   for (const { data } of entries) bytes += data.length
   return bytes

@@ -3,7 +3,7 @@
  *
  *     unwritten    0 ──── ¼ ──── ½ ──────── limit ──────────────── twice the limit
  *                  at ease       │ entries in the log count too    │
- *                                           │ no more entries      │ a follower stops applying
+ *                                           │ only small writes    │ a follower stops applying
  *
  * A burst fills the backlog of any disk, so being full is no fault. A disk is behind only if it then
  * needs several election timeouts for that backlog.
@@ -16,6 +16,8 @@ import { inBackground } from '../job.ts'
 
 /** In election timeouts. With a limit of 64 MiB, a disk that writes under about 10 MB/s is behind. */
 const BEHIND_AFTER = 5
+
+export const SMALL_WRITE_BYTES = 4 * 1024
 
 export interface StateBacklogPorts {
   readonly state: Pick<StateStore, 'pendingBytes' | 'flush'>
@@ -66,8 +68,9 @@ export class StateBacklog {
     return this.#limit - state.pendingBytes - (this.isPressed ? unappliedBytes() : 0)
   }
 
-  get isFull(): boolean {
-    return this.room <= 0
+  /** Small writes have a reserve, so that a heavy writer does not hold up locks and registrations. */
+  hasRoomFor(bytes: number): boolean {
+    return this.room + (bytes <= SMALL_WRITE_BYTES ? this.#limit / 2 : 0) > 0
   }
 
   /**

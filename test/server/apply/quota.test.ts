@@ -74,7 +74,7 @@ describe('the guard', () => {
         isReachable: true,
         term: 1,
         applyBacklog: 0,
-        isFull: false,
+        hasRoomFor: () => true,
       }
       const clock = new ManualClock()
       super(sink, {

@@ -22,6 +22,7 @@ const MAX_BYTES = 1000
 
 class Sink implements ProposalSink {
   isFull = false
+  hasRoomFor = (): boolean => !this.isFull
   isReachable = true
   term = 1
   target = 'the first'
@@ -234,10 +235,10 @@ describe('admission', () => {
     expect(sink.proposed).toHaveLength(1)
   })
 
-  test('rejects requests while more than 64 MiB wait for a leader', async () => {
+  test('rejects requests while 64 MiB and the reserve for small ones wait for a leader', async () => {
     const { sink, clock, proposer } = setUp()
     sink.error = 'no-leader'
-    const value = { memberId: MEMBER, name: 'n', clientUrls: ['u'.repeat(64 * 1024 * 1024)] }
+    const value = { memberId: MEMBER, name: 'n', clientUrls: ['u'.repeat(72 * 1024 * 1024)] }
     const large = proposer.propose({ case: 'memberAttributes', value }, SERVER, 'upkeep')
     expect(await put(proposer)).toEqual(failed('too-many-requests'))
     clock.advance(TIMEOUT_MS)

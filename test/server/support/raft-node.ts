@@ -85,7 +85,7 @@ export class NodeHarness implements RaftNodeEvents {
         limit: Infinity,
         room: Infinity,
         isPressed: false,
-        isFull: false,
+        hasRoomFor: () => true,
         isOverrun: () => false,
       },
       onSynced,

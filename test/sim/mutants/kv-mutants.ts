@@ -114,8 +114,8 @@ export const KV_MUTANTS: readonly Mutant[] = [
     name: 'proposed-twice',
     bug: 'a request with unknown outcome is proposed again (etcd PR 8335)',
     file: 'server/consensus/proposer.ts',
-    was: 'for (const proposal of [...this.#held.values()]) {',
-    is: 'for (const proposal of [...this.#waiting.values()].slice(0, 20)) {',
+    was: 'const held = [...this.#held.values()]',
+    is: 'const held = [...this.#waiting.values()].slice(0, 20)',
     uses: ['const proposal = this.#waiting.delete(applied.requestId)'],
   },
   {

@@ -49,7 +49,7 @@ export const OVERLOAD_MUTANTS: readonly Mutant[] = [
     name: 'leader-takes-all',
     bug: 'a leader accepts forwarded proposals that its state disk has no room for',
     file: 'server/consensus/raft-node.ts',
-    was: 'return this.#ports.backlog.isFull &&',
+    was: 'return !hasRoom &&',
     is: 'return false &&',
     profile: 'overload',
   },
