@@ -42,11 +42,12 @@ export function measured(
     return { finding: findingOf(error), isFinal: true }
   }
   const tookMs = performance.now() - startMs
-  if (tookMs > INPUT_MS_MAX) return excess(`an input took ${Math.round(tookMs)} ms`)
   const taken = allocatedBytes() - memory
   const { freeBytes = FREE_BYTES } = decoder
   const bound = BYTES_PER_INPUT_BYTE * bytes.length + freeBytes
-  return taken > bound ? excess(`an input took ${taken} bytes of memory`) : undefined
+  // Memory comes first, because a large allocation can also start a long GC.
+  if (taken > bound) return excess(`an input took ${taken} bytes of memory`)
+  return tookMs > INPUT_MS_MAX ? excess(`an input took ${Math.round(tookMs)} ms`) : undefined
 }
 
 /**
