@@ -72,6 +72,8 @@ describe('the fuzzer', () => {
   test('finds an input that takes too long', async () => {
     const decoder: Decoder = {
       ...base,
+      // Reading the clock allocates.
+      freeBytes: Infinity,
       run: (bytes) => {
         const startMs = performance.now()
         while (bytes[0] === 0xff && performance.now() - startMs < 60);
