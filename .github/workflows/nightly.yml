@@ -21,6 +21,8 @@ jobs:
           # Both simulator runs fail if their schedules miss a rare event.
           - name: simulator profiles
             run: QUORATE_TEST_FACTOR=6 npm run test:slow -- test/sim/profiles
+          - name: thorough slow tier
+            run: QUORATE_TEST_FACTOR=2 npm run test:slow
           # Each night has new seeds. Those above 100,000 include standbys and reverts.
           - name: simulator
             run: >-
@@ -44,6 +46,8 @@ jobs:
       - uses: actions/checkout@v4
         with:
           persist-credentials: false
+          # The tests of upgrades build earlier releases.
+          fetch-depth: 0
       - uses: actions/setup-node@v4
         with:
           node-version: '24'

@@ -1,17 +1,15 @@
 /** Chaos runs of the process faults, one with TLS and users, and a control that must be caught. */
 
 import { describe, expect, it } from 'vitest'
-import { TEST_FACTOR } from '../support/test-factor.ts'
+import { IS_THOROUGH, TEST_FACTOR } from '../support/test-factor.ts'
 import { expectCorrectRun, shortRun } from './short-run.ts'
 
 describe.concurrent('real processes under faults', () => {
   it.each([
-    'kill-follower',
     'kill-all',
     'stop-leader',
-    'stop-follower',
-    'stop-in-turn',
     'lose-lone-leader',
+    ...(IS_THOROUGH ? ['kill-follower', 'stop-follower', 'stop-in-turn'] : []),
   ])('the history stays correct under %s', async (name) => {
     for (let seed = 1; seed <= TEST_FACTOR; seed++) await expectCorrectRun([name], seed)
   })

@@ -10,6 +10,7 @@ import { until } from '../support/until.ts'
 import { LocalKubernetes } from './local-kubernetes.ts'
 import { CHART, render } from './manifests.ts'
 import { missingTool } from './tools.ts'
+import { IS_THOROUGH } from '../support/test-factor.ts'
 
 const PODS = ['quorate-0', 'quorate-1', 'quorate-2']
 const UPGRADE = { isUpgrade: true }
@@ -108,7 +109,8 @@ describe.skipIf(missing !== undefined)(`an installation${missing ?? ''}`, () => 
 // The chart of 0.3.0 had one token for all namespaces.
 describe.for(['0.3.0', LAST_RELEASE] as const)('an installation of %s', (version) => {
   const release = findRelease(version)
-  test.skipIf(missing !== undefined || isMissing(release))(
+  const isDue = IS_THOROUGH || version === LAST_RELEASE
+  test.skipIf(!isDue || missing !== undefined || isMissing(release))(
     suiteName('keeps its ID and data in an upgrade', release),
     { timeout: 900_000 },
     async () => {

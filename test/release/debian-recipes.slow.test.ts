@@ -10,6 +10,7 @@ import { CertificateFolder } from '../support/certificates.ts'
 import { isMissing, suiteName } from '../support/programs.ts'
 import { builtRelease, findRelease, LAST_RELEASE, type ReleaseName } from '../support/releases.ts'
 import { missingScratchRoot, scratchRoot, type Shell } from './scratch-root.ts'
+import { IS_THOROUGH } from '../support/test-factor.ts'
 
 const BUILD_TIMEOUT_MS = 900_000
 const PAGE = readFileSync(join(ROOT, 'docs/deployment.md'), 'utf8')
@@ -76,7 +77,7 @@ describe.skipIf(missing !== undefined)(`the Debian package${missing ?? ''}`, () 
     expect(await shell(`${COLOR} --cacert ca.pem`)).toBe('blue\n')
   })
 
-  test('starts on a new disk that is mounted at its folder', async () => {
+  test.runIf(IS_THOROUGH)('starts on a new disk that is mounted at its folder', async () => {
     const mount =
       'mkdir /mnt/ssd/lost+found /var/lib/quorate; mount --bind /mnt/ssd /var/lib/quorate'
     const shell = await installed('new', mount)
@@ -93,22 +94,28 @@ describe.skipIf(missing !== undefined)(`the Debian package${missing ?? ''}`, () 
   })
 
   const dynamic = findRelease('0.3.0')
-  describe.skipIf(isMissing(dynamic))(suiteName('over a unit with a dynamic user', dynamic), () => {
-    beforeAll(() => buildPackages(builtRelease('0.3.0'), '0.3.0'), BUILD_TIMEOUT_MS)
+  describe.skipIf(!IS_THOROUGH || isMissing(dynamic))(
+    suiteName('over a unit with a dynamic user', dynamic),
+    () => {
+      beforeAll(() => buildPackages(builtRelease('0.3.0'), '0.3.0'), BUILD_TIMEOUT_MS)
 
-    test('keeps the data and the settings, and leaves the private folder', async () => {
-      const shell = await installed('0.3.0')
-      await upgrade(shell)
-      expect(await shell('realpath /var/{lib,log}/quorate')).toBe(
-        '/var/lib/quorate\n/var/log/quorate\n',
-      )
-    })
+      test('keeps the data and the settings, and leaves the private folder', async () => {
+        const shell = await installed('0.3.0')
+        await upgrade(shell)
+        expect(await shell('realpath /var/{lib,log}/quorate')).toBe(
+          '/var/lib/quorate\n/var/log/quorate\n',
+        )
+      })
 
-    test('keeps using a disk that is mounted in the private folder', async () => {
-      const folder = '/var/lib/private/quorate'
-      const shell = await installed('0.3.0', `mkdir -p ${folder}; mount --bind /mnt/ssd ${folder}`)
-      await upgrade(shell)
-      expect(await shell('realpath /var/lib/quorate; ls /mnt/ssd')).toBe(`${folder}\nmember\n`)
-    })
-  })
+      test('keeps using a disk that is mounted in the private folder', async () => {
+        const folder = '/var/lib/private/quorate'
+        const shell = await installed(
+          '0.3.0',
+          `mkdir -p ${folder}; mount --bind /mnt/ssd ${folder}`,
+        )
+        await upgrade(shell)
+        expect(await shell('realpath /var/lib/quorate; ls /mnt/ssd')).toBe(`${folder}\nmember\n`)
+      })
+    },
+  )
 })

@@ -3,3 +3,6 @@
  * fixed seeds. The nightly run of the simulator's profiles uses 6.
  */
 export const TEST_FACTOR = Number(process.env['QUORATE_TEST_FACTOR'] ?? 1)
+
+/** A run with a factor also has the cases that take too long for each merge. */
+export const IS_THOROUGH = TEST_FACTOR > 1

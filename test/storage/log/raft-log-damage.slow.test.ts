@@ -31,7 +31,7 @@ const MARKER = 'durable-mark'
 /** The distance between flipped bits. It is odd, so every bit position in a byte is covered. */
 const BIT_STEP = TEST_FACTOR > 1 ? 31 : 201
 /** The distance between cuts: also odd, and shorter than any record. */
-const CUT_STEP = TEST_FACTOR > 1 ? 1 : 17
+const CUT_STEP = TEST_FACTOR > 1 ? 1 : 37
 
 interface Written {
   readonly directory: string

@@ -19,7 +19,7 @@ import {
 } from '../../support/programs.ts'
 import { builtRelease, findRelease } from '../../support/releases.ts'
 import { TestBed, type RunningServer } from '../../support/test-bed.ts'
-import { TEST_FACTOR } from '../../support/test-factor.ts'
+import { IS_THOROUGH, TEST_FACTOR } from '../../support/test-factor.ts'
 import { TEST_SEED } from '../../support/test-seed.ts'
 import { AS_NOBODY, Machine, restoreWithEtcd, run, type Site } from './machine.ts'
 import { Operator, steps, type Restore } from './steps.ts'
@@ -73,8 +73,13 @@ const LAYOUTS: Readonly<Record<string, Layout>> = {
   },
 }
 
-const CASES = Object.keys(LAYOUTS).flatMap((layout) =>
-  ['no', 'an inside', 'an outside'].map((walDir) => ({ layout, walDir })),
+const WAL_DIRS = ['no', 'an inside', 'an outside']
+/** A short run gives each layout one kind of --wal-dir. */
+const CASES = Object.keys(LAYOUTS).flatMap((layout, row) =>
+  WAL_DIRS.filter((_, column) => IS_THOROUGH || column === row % WAL_DIRS.length).map((walDir) => ({
+    layout,
+    walDir,
+  })),
 )
 
 describe.skipIf(isMissing(etcd, etcdctl, release))(

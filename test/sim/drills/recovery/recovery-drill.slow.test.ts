@@ -10,7 +10,7 @@ function drills(...flags: string[]): { status: number | null; stdout: string } {
 }
 
 test('the laws of places and restores hold in further drills', () => {
-  const count = 4 * TEST_FACTOR
+  const count = 2 * TEST_FACTOR
   const stdout = expect.stringMatching(`^drills ${count}, failed 0, `)
   expect(drills('--from', '2', '--count', `${count}`)).toEqual({ status: 0, stdout })
 })
