@@ -22,7 +22,7 @@ export interface MemoryBudget {
   readonly responseBytes: number
   /** A longer response is refused, because it alone could exceed the budget. */
   readonly longestResponseBytes: number
-  /** The number of reads that wait for their turn. Each takes about 2 KiB. */
+  /** The number of reads that wait for their turn. */
   readonly waitingReads: number
   /** Events that wait on all watch streams. */
   readonly watchBytes: number

@@ -256,7 +256,7 @@ export class Recorder {
     }
   }
 
-  /** Runs before each file, so that a restore never has keys that are newer than its users. */
+  /** Runs before each timed write. A file that fills up sooner may precede its users by one interval. */
   async #pollUsers(): Promise<void> {
     const { source, failures } = this.#parts
     if (source.usersUnless === undefined || this.log.isFull) return
