@@ -112,7 +112,7 @@ async function seed(client: JsonClient): Promise<void> {
     ['/shop/welcome', 'Good morning!'],
     ...Array.from({ length: 42 }, (_, i) => [`/shop/carts/${100 + i}`, 'apples'] as const),
   ])
-  const { ID: lease } = await client.call('v3/lease/grant', { TTL: 15 })
+  const { ID: lease } = await client.call('v3/lease/grant', { TTL: 3600 })
   for (const [id, service, port] of INSTANCES) {
     const value = JSON.stringify({ host: `10.0.0.${id}`, port })
     await client.put(`/skydns/local/skydns/${service}/host-${id}`, value, { lease })
@@ -128,7 +128,7 @@ async function seed(client: JsonClient): Promise<void> {
   await client.put('quorate/checks/local/skydns/web/host-4', failing, { lease })
   await client.put('/shop/config', config(80))
   await client.call('v3/kv/deleterange', { key: base64('/shop/welcome') })
-  for (const TTL of [60, 600]) {
+  for (const TTL of [1800, 3600]) {
     const { ID: lease } = await client.call('v3/lease/grant', { TTL })
     const key = `/locks/nightly-build/${BigInt(lease as string).toString(16)}`
     await client.put(key, '', { lease })

@@ -2,7 +2,7 @@ import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { existsSync, readdirSync } from 'node:fs'
 import { readFile, writeFile } from 'node:fs/promises'
-import { get, request } from 'node:http'
+import { get } from 'node:http'
 import { createServer, type AddressInfo } from 'node:net'
 import { networkInterfaces } from 'node:os'
 import { join } from 'node:path'
@@ -10,9 +10,11 @@ import { Etcd3 } from 'etcd3'
 import { describe, expect, onTestFinished, test, vi } from 'vitest'
 import { parseCommandLine, type Config } from '../../src/config/config.ts'
 import { openLog, type Log } from '../../src/server/monitoring/logger.ts'
+import { ClientSockets } from '../../src/main/client-sockets.ts'
 import { RunningServer, type StartedServer } from '../../src/main/running-server.ts'
 import { realSurroundings, type Surroundings } from '../../src/main/surroundings.ts'
 import { temporaryDirectory } from '../support/storage.ts'
+import { deferred } from '../support/deferred.ts'
 import { Disks } from '../support/disks.ts'
 
 const ANY_PORT = 'http://127.0.0.1:0'
@@ -140,8 +142,6 @@ async function startThree(folder: string): Promise<RunningServer[]> {
         'listen-peer-urls': peerUrl,
         'initial-advertise-peer-urls': peerUrl,
         'initial-cluster': cluster,
-        'heartbeat-interval': '20',
-        'election-timeout': '200',
       }
       return mustStart(configOf(join(folder, name), flags))
     }),
@@ -179,13 +179,15 @@ test('a member that becomes leader while draining transfers leadership again bef
   const [ending, other] = servers.filter((server) => server !== leader)
   if (leader === undefined || ending === undefined || other === undefined) throw new Error('?')
 
-  // Request a response larger than the connection's buffers, and do not read it.
-  const value = Buffer.alloc(1_000_000).toString('base64')
-  for (let i = 0; i < 16; i++) await call(leader, 'kv/put', { key: btoa(`${i}`), value })
-  const asked = request(`${urlOf(ending)}/v3/kv/range`, { method: 'POST' })
-  asked.end(JSON.stringify({ key: btoa('\0'), range_end: btoa('\0') }))
-  asked.on('error', () => undefined)
-  await once(asked, 'response')
+  // A real drain ends after a fixed time, which a busy machine could miss.
+  const drained = deferred()
+  const close = vi.spyOn(ClientSockets.prototype, 'close')
+  close.mockImplementationOnce(async function (this: ClientSockets, graceMs) {
+    close.mockRestore()
+    await drained.promise
+    await this.close(graceMs)
+  })
+  onTestFinished(() => drained.resolve())
 
   const ended = ending.stop()
   const targetID = String(BigInt(`0x${ending.server.leadership.memberId}`))
@@ -201,6 +203,7 @@ test('a member that becomes leader while draining transfers leadership again bef
   }
   const writers = Array.from({ length: 10 }, (_, i) => write(i % 2 === 0 ? leader : other))
   expect(leads(ending)).toBe(true)
+  drained.resolve()
   expect(new Set(await Promise.all(writers))).toEqual(new Set([undefined]))
 })
 

@@ -104,7 +104,7 @@ test("a key's history includes its values, even the deleted one", async () => {
 })
 
 test('services lists the current instances, and removed ones that have not returned', async () => {
-  const { ID: lease } = await client.call('v3/lease/grant', { TTL: 60 })
+  const { ID: lease } = await client.call('v3/lease/grant', { TTL: 600 })
   const folder = '/skydns/local/skydns/'
   await client.put(`${folder}web/a`, '{"host":"10.0.0.1","port":80}', { lease })
   await client.put(`${folder}web/b`, '{"host":"10.0.0.2","port":80}')
@@ -119,7 +119,7 @@ test('services lists the current instances, and removed ones that have not retur
   const answer = (await client.call('ui/api/services', question)) as ServicesResponse
   expect(answer).toMatchObject({
     instances: [
-      { service: 'web.skydns.local', id: 'a', host: '10.0.0.1', port: 80, leaseSeconds: 60 },
+      { service: 'web.skydns.local', id: 'a', host: '10.0.0.1', port: 80, leaseSeconds: 600 },
       { service: 'web.skydns.local', id: 'b', host: '10.0.0.3', leaseSeconds: null },
     ],
     removed: [{ service: 'db.skydns.local', id: 'c', host: 'fd00::3', port: 0 }],

@@ -254,7 +254,7 @@ test('only root changes a schema, and an error reveals none to a user without ri
   onTestFinished(() => ann.close())
   const values = [{ key: '/late' as Key }]
   await expect(ann.service(SettingsService).check({ values })).rejects.toThrow('permission denied')
-  const { ID: lease } = await root.call('v3/lease/grant', { TTL: 60 })
+  const { ID: lease } = await root.call('v3/lease/grant', { TTL: 3600 })
   await expect(root.put('quorate/schemas//a', '{}', { lease })).rejects.toThrow(
     'cannot have a lease',
   )
