@@ -119,6 +119,11 @@ export class RawNode {
     return this.#raft.log.unappliedBytes
   }
 
+  /** Whether the next Ready will have committed entries. */
+  get hasEntriesToApply(): boolean {
+    return this.#hasCommitted()
+  }
+
   /** Whether this follower has missed several heartbeats in a row. */
   get isLeaderSilent(): boolean {
     return this.#raft.isLeaderSilent

@@ -9,9 +9,6 @@
  * At most one write is in flight; entries that arrive during it form the next block. Raft holds
  * back the messages that depend on the write until `appended` is called, and sends the rest at
  * once. So followers write in parallel with their leader.
- *
- * While the state disk's backlog is full, a leader refuses forwarded proposals and a follower holds
- * back its leader's entries. So does a follower whose log stalls, or its responses would pile up.
  */
 
 import type { Clock, Logger } from '../../base/ports.ts'
@@ -26,8 +23,6 @@ import {
   type EntryType,
   type MemberId,
   type Message,
-  type MsgApp,
-  type MsgProp,
   type ReadState,
   type Role,
   type SnapshotMetadata,
@@ -35,10 +30,9 @@ import {
 import type { RaftLogStore } from '../../storage/ports.ts'
 import { inBackground } from '../job.ts'
 import { COMMIT_DELAY_MS, CommitDelay } from './commit-delay.ts'
-import { HeldAppends } from './held-appends.ts'
 import { LoneWriter } from './lone-writer.ts'
+import { MessageIntake, type IntakeBacklog } from './message-intake.ts'
 import type { Stages } from '../stages.ts'
-import type { StateBacklog } from './state-backlog.ts'
 import { WriteDelay } from './write-delay.ts'
 import { BlockWrites, type WriteTimes } from './write-stages.ts'
 
@@ -71,7 +65,7 @@ export interface RaftNodeEvents {
 export interface RaftNodePorts {
   readonly clock: Clock
   readonly logger: Logger
-  readonly backlog: Pick<StateBacklog, 'limit' | 'room' | 'isPressed' | 'hasRoomFor' | 'isOverrun'>
+  readonly backlog: IntakeBacklog
   /** Receives the duration and the entry bytes of each synced write. */
   readonly onSynced: (seconds: number, bytes: number) => void
   /** Returns the number of client calls so far. */
@@ -86,7 +80,7 @@ export class RaftNode {
   readonly #raw: RawNode
   readonly #log: RaftLogStore
   readonly #ports: RaftNodePorts
-  readonly #heldAppends: HeldAppends
+  readonly #intake: MessageIntake
   #events: RaftNodeEvents | undefined
   #scheduled = false
   #stopped = false
@@ -112,7 +106,7 @@ export class RaftNode {
     this.#raw = raw
     this.#log = log
     this.#ports = ports
-    this.#heldAppends = new HeldAppends(ports.backlog.limit)
+    this.#intake = new MessageIntake(raw, ports.backlog, () => this.isStalled)
   }
 
   /** Call before the first `schedule`. */
@@ -171,7 +165,7 @@ export class RaftNode {
   /** Whether entries or a snapshot have arrived, and wait for one of the disks. */
   get awaitsDisk(): boolean {
     const { queuedEntries, pendingSnapshot } = this.#raw
-    return queuedEntries > 0 || pendingSnapshot !== undefined || !this.#heldAppends.isEmpty
+    return queuedEntries > 0 || pendingSnapshot !== undefined || this.#intake.isHolding
   }
 
   /** The disk has not completed a write for an election timeout. */
@@ -194,7 +188,7 @@ export class RaftNode {
     this.#noteLateTick(afterMs)
     this.#raw.tick()
     if (this.isLeader && this.isStalled) this.handOver('its disk stalls')
-    this.#followBacklog()
+    this.#intake.advance(this.isLeader)
     // Most ticks of a member without work change nothing.
     if (this.#raw.hasReady() || this.proposalTarget !== this.#proposalTarget) this.schedule()
   }
@@ -291,10 +285,7 @@ export class RaftNode {
   }
 
   step(message: Message): void {
-    if (message.type === 'MsgApp' && this.#mustHold(message)) this.#heldAppends.add(message)
-    else if (message.type === 'MsgProp' && this.#mustRefuse(message)) {
-      this.#raw.refuseProposals(message)
-    } else this.#raw.step(message)
+    this.#intake.step(message)
     this.schedule()
   }
 
@@ -335,7 +326,7 @@ export class RaftNode {
     this.#onSoftState(this.#raw.leader, this.#raw.role)
     this.#noteProposalTarget()
     this.#events?.onBeforeReady()
-    this.#followBacklog()
+    this.#intake.advance(this.isLeader)
     this.#timeWrite()
     if (!this.#raw.hasReady()) return
     const ready = this.#raw.ready(this.#commitDelay.isLikely)
@@ -356,29 +347,6 @@ export class RaftNode {
     this.#events?.onAdvanced()
     this.#timeCommit()
     if (this.#raw.hasReady()) this.schedule()
-  }
-
-  /** A message of an earlier term passes, because it adds nothing and needs a response. */
-  #mustHold({ term }: MsgApp): boolean {
-    const isWaiting = !this.#heldAppends.isEmpty || this.#ports.backlog.isPressed || this.isStalled
-    return isWaiting && term >= this.#raw.term
-  }
-
-  /** A membership change passes, so that an operator can replace the member. */
-  #mustRefuse({ entries }: MsgProp): boolean {
-    const hasRoom = this.#ports.backlog.hasRoomFor(entryBytes(entries))
-    return !hasRoom && entries[0]?.type !== 'EntryConfChange'
-  }
-
-  /** Lets Raft take and apply as much as the state disk has room for. */
-  #followBacklog(): void {
-    const { backlog } = this.#ports
-    this.#raw.delayApply(backlog.isOverrun(this.isLeader))
-    if (this.#heldAppends.isEmpty || this.isStalled) return
-    this.#heldAppends.dropBefore(this.#raw.term)
-    // Each message restarts the election timer, which would hide the loss of the leader.
-    if (this.#raw.leader === NO_MEMBER || this.#raw.isLeaderSilent) return
-    for (const message of this.#heldAppends.take(backlog.room)) this.#raw.step(message)
   }
 
   /** Holds back the next write while more entries are expected for it. */

@@ -16,6 +16,7 @@ interface NodeSettings {
   readonly disk?: Disks
   readonly applied?: number
   readonly maxBytes?: number
+  readonly backlogBytes?: number
   readonly voters?: readonly string[]
 }
 
@@ -42,7 +43,7 @@ export class NodeHarness implements RaftNodeEvents {
     disk: Disks,
     { log, recoveredLog }: Stores,
     writes: (() => void)[],
-    { applied = 0, maxBytes = 1_000_000, voters = [VOTER] }: NodeSettings,
+    { applied = 0, maxBytes = 1_000_000, backlogBytes = Infinity, voters = [VOTER] }: NodeSettings,
   ) {
     this.disk = disk
     this.#writes = writes
@@ -82,8 +83,8 @@ export class NodeHarness implements RaftNodeEvents {
       clock: this.clock,
       logger: this.logger,
       backlog: {
-        limit: Infinity,
-        room: Infinity,
+        limit: backlogBytes,
+        room: backlogBytes,
         isPressed: false,
         hasRoomFor: () => true,
         isOverrun: () => false,

@@ -40,7 +40,7 @@ export const OVERLOAD_MUTANTS: readonly Mutant[] = [
   {
     name: 'follower-takes-all',
     bug: 'a follower accepts entries that its state disk has no room for',
-    file: 'server/consensus/raft-node.ts',
+    file: 'server/consensus/message-intake.ts',
     was: 'this.#heldAppends.take(backlog.room)',
     is: 'this.#heldAppends.take(Infinity)',
     profile: 'overload',
@@ -48,7 +48,7 @@ export const OVERLOAD_MUTANTS: readonly Mutant[] = [
   {
     name: 'leader-takes-all',
     bug: 'a leader accepts forwarded proposals that its state disk has no room for',
-    file: 'server/consensus/raft-node.ts',
+    file: 'server/consensus/message-intake.ts',
     was: 'return !hasRoom &&',
     is: 'return false &&',
     profile: 'overload',
@@ -56,8 +56,8 @@ export const OVERLOAD_MUTANTS: readonly Mutant[] = [
   {
     name: 'applies-without-bound',
     bug: 'a follower applies entries however much its state disk has left to write',
-    file: 'server/consensus/raft-node.ts',
-    was: 'this.#raw.delayApply(backlog.isOverrun(this.isLeader))',
+    file: 'server/consensus/message-intake.ts',
+    was: 'this.#raw.delayApply(backlog.isOverrun(isLeader))',
     is: '',
     profile: 'tight-limits',
   },
