@@ -14,7 +14,8 @@ import { bytesField } from './load-generator/protobuf.ts'
 import { startOthers, type DnsServer, type ServiceEntry } from './dns-servers.ts'
 import type { DnsTransport } from '../src/discovery/dns/forwarder.ts'
 import type { Options } from './options.ts'
-import { freePort, ServerProcess, type Target } from './server-process.ts'
+import { ServerProcess, type Target } from './server-process.ts'
+import { freePort } from '../test/support/free-port.ts'
 import { count, fixed, median, table } from './table.ts'
 
 export interface DnsSample {

@@ -7,8 +7,8 @@ import { spawn } from 'node:child_process'
 import type { ChildProcess } from 'node:child_process'
 import { once } from 'node:events'
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
-import net from 'node:net'
 import path from 'node:path'
+import { freePort } from '../test/support/free-port.ts'
 import type { ServerCertificate } from './certificate.ts'
 import { switchOnUsers } from './users.ts'
 
@@ -250,25 +250,6 @@ function flags(
 
 function peerUrl({ peerPort, relayPort = peerPort }: Place): string {
   return `http://127.0.0.1:${relayPort}`
-}
-
-/** Stay below the ephemeral port range, where an outgoing connection could take a server's port. */
-const FIRST_PORT = 10_000
-const LAST_PORT = 32_000
-
-export async function freePort(): Promise<number> {
-  for (;;) {
-    const port = FIRST_PORT + Math.floor(Math.random() * (LAST_PORT - FIRST_PORT))
-    const server = net.createServer()
-    const isFree = await new Promise<boolean>((resolve) => {
-      server.once('error', () => resolve(false))
-      server.listen(port, '127.0.0.1', () => resolve(true))
-    })
-    if (!isFree) continue
-    server.close()
-    await once(server, 'close')
-    return port
-  }
 }
 
 /** Returns RssAnon, which leaves out mapped files: the kernel can drop those. 0 after an exit. */
