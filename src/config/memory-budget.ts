@@ -26,6 +26,8 @@ export interface MemoryBudget {
   readonly waitingReads: number
   /** Events that wait on all watch streams. */
   readonly watchBytes: number
+  /** Large writes of all clients, from their first bytes until their responses. */
+  readonly uploadBytes: number
   /** The log between two checkpoints. As much again is kept for members that are behind. */
   readonly checkpointBytes: number
   /** The log that is kept for a member while it receives a snapshot. */
@@ -67,6 +69,7 @@ function divide(totalBytes: number, source: MemoryBudget['source']): MemoryBudge
     longestResponseBytes: Math.max(share(2, Infinity), totalBytes - BUDGET_BYTES_MIN),
     waitingReads: share(32 * KIB, 200_000),
     watchBytes: share(16, 256 * MIB),
+    uploadBytes: share(64, 32 * MIB),
     checkpointBytes: share(32, 64 * MIB),
     heldLogBytes: share(8, 512 * MIB),
     uncommittedBytes: share(8, GIB),

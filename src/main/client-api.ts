@@ -98,6 +98,7 @@ function engineSettingsOf(config: Config): EngineSettings {
   return {
     maxReceiveBytes: config.maxRequestBytes + GRPC_OVERHEAD_BYTES,
     maxConcurrentStreams: config.maxConcurrentStreams,
+    maxUploadBytes: config.memory.uploadBytes,
     services: SERVICES,
     ...(grpcKeepaliveIntervalMs && { keepaliveMs: grpcKeepaliveIntervalMs }),
     ...(grpcKeepaliveTimeoutMs && { keepaliveTimeoutMs: grpcKeepaliveTimeoutMs }),

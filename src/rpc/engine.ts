@@ -197,6 +197,8 @@ export interface EngineOptions {
   readonly responsePool?: ResponsePool
   /** Maximum bytes of incomplete or undelivered requests per connection. Native engine only. */
   readonly maxHeldBytes?: number
+  /** Maximum bytes of all clients' large writes in progress; more wait. Native engine only. */
+  readonly maxUploadBytes?: number
   /** A connection that is idle for this long is pinged. */
   readonly keepaliveMs?: number
   /** A connection that leaves a ping unanswered for this long is closed. */

@@ -25,13 +25,15 @@ import type { RequestBuffers } from './request-buffers.ts'
 import { NO_TIMEOUT, type RequestHead } from './request-head.ts'
 import { RequestMessages, type MessageSink } from './request-messages.ts'
 import type { Stream, StreamListener } from './stream.ts'
+import { SMALL_REQUEST_BYTES, type Upload, type Uploader, type UploadPool } from './upload-pool.ts'
 
 /** The connection, as a call sees it. */
-export interface CallHost {
+export interface CallHost extends Uploader {
   readonly options: EngineOptions
   readonly deadlines: DeadlineWheel
   readonly decompressor: Decompressor
   readonly requestBuffers: RequestBuffers
+  readonly uploads: UploadPool
   readonly responseBudget: ResponseBudget
   /** Whether enough responses are pending that small ones also count against the budget. */
   readonly hasManySmallResponses: boolean
@@ -63,6 +65,7 @@ export class Call
   readonly #requests: BidiRequests | undefined
   /** The request of a unary or server-streaming call, held until the client half-closes. */
   #request: Buffer | undefined
+  #upload: Upload | undefined
   /** The handler returned a promise that has not settled yet. */
   #isAwaited = false
   #isOrphan = false
@@ -200,9 +203,21 @@ export class Call
   }
 
   get requestBuffers(): RequestBuffers | undefined {
-    const method = this.#method
-    const isCopied = method.kind === 'unary' && method.copiesRequest === true
-    return isCopied ? this.#host.requestBuffers : undefined
+    return this.#copiesRequest ? this.#host.requestBuffers : undefined
+  }
+
+  get #copiesRequest(): boolean {
+    return this.#method.kind === 'unary' && this.#method.copiesRequest === true
+  }
+
+  get isWaiting(): boolean {
+    return this.#upload?.isRunning === false
+  }
+
+  /** Only puts and transactions are uploads. A campaign, for one, could keep its room for days. */
+  onAnnounced(bytes: number): void {
+    if (bytes <= SMALL_REQUEST_BYTES || !this.#copiesRequest) return
+    this.#upload ??= this.#host.uploads.enter(this.#host, this.#stream, bytes)
   }
 
   onRequestMessage(bytes: Buffer): void {
@@ -347,6 +362,8 @@ export class Call
     this.#messages.drop()
     this.#requests?.drop()
     this.#dropRequest()
+    if (this.#upload !== undefined) this.#host.uploads.leave(this.#upload)
+    this.#upload = undefined
   }
 
   #dropRequest(): void {

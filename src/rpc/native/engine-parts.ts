@@ -11,6 +11,7 @@ import type { HuffmanDecoder } from './huffman.ts'
 import type { RequestBuffers } from './request-buffers.ts'
 import type { SendTurns } from './send-turns.ts'
 import type { SlabPool } from './slab-pool.ts'
+import type { UploadPool } from './upload-pool.ts'
 
 export interface EngineParts {
   readonly options: EngineOptions
@@ -24,6 +25,7 @@ export interface EngineParts {
   readonly huffman: HuffmanDecoder
   readonly slabs: SlabPool
   readonly requestBuffers: RequestBuffers
+  readonly uploads: UploadPool
   readonly decompressor: Decompressor
   nowMs(): number
 }

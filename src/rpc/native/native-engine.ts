@@ -18,6 +18,7 @@ import { HuffmanDecoder } from './huffman.ts'
 import { RequestBuffers } from './request-buffers.ts'
 import { SendTurns } from './send-turns.ts'
 import { SlabPool } from './slab-pool.ts'
+import { UploadPool } from './upload-pool.ts'
 
 /** Connections are checked at least every second, and four times per shortest timeout. */
 const TICK_MS_MAX = 1000
@@ -44,6 +45,7 @@ export class NativeEngine implements Engine {
       huffman: new HuffmanDecoder(),
       slabs: new SlabPool(),
       requestBuffers: new RequestBuffers(),
+      uploads: new UploadPool(options.maxUploadBytes ?? Infinity),
       decompressor: new Decompressor(),
       nowMs: () => performance.now(),
     }

@@ -60,13 +60,17 @@ export class PartialMessage {
     return at
   }
 
-  /** Like `takePrefix`, for the body. The buffer grows with the bytes that have arrived. */
-  takeBody(bytes: Buffer, at: number, end: number): number {
+  /**
+   * Like `takePrefix`, for the body. The buffer grows with the bytes that have arrived. `isWaiting`
+   * means that the rest is not expected soon.
+   */
+  takeBody(bytes: Buffer, at: number, end: number, isWaiting = false): number {
     const messageBytes = this.messageBytes
     const stop = Math.min(end, at + messageBytes - this.#bodyBytes)
     const needed = this.#bodyBytes + stop - at
     if (needed > this.#body.length) {
-      const isTrusted = needed >= messageBytes * TRUSTED_SHARE || messageBytes <= FIRST_BYTES
+      const trustedShare = isWaiting ? 1 / 2 : TRUSTED_SHARE
+      const isTrusted = needed >= messageBytes * trustedShare || messageBytes <= FIRST_BYTES
       const capacity = isTrusted ? messageBytes : Math.max(needed * 2, FIRST_BYTES)
       const buffers = isTrusted ? this.#buffers : undefined
       const grown = buffers?.take(capacity) ?? Buffer.allocUnsafeSlow(capacity)

@@ -17,6 +17,10 @@ export interface MessageSink {
   readonly isOver: boolean
   /** Set if the sink calls `recycle` when it is done with its message. */
   readonly requestBuffers?: RequestBuffers | undefined
+  /** True while the client may not send the rest of its message. */
+  readonly isWaiting?: boolean
+  /** Reports the size of a message that spans several frames, before its body. */
+  onAnnounced?(bytes: number): void
   /** `bytes` may be a view into the chunk that was read. */
   onRequestMessage(bytes: Buffer): void
   /** Called after `end`, once all messages have been delivered. */
@@ -108,8 +112,9 @@ export class RequestMessages {
       at = partial.takePrefix(bytes, at, end)
       if (!partial.hasPrefix) return at
       if (!this.#isAllowed(partial.isCompressed, partial.messageBytes)) return end
+      this.#sink.onAnnounced?.(partial.messageBytes)
     }
-    at = partial.takeBody(bytes, at, end)
+    at = partial.takeBody(bytes, at, end, this.#sink.isWaiting)
     if (partial.isComplete) {
       this.#dropPartial()
       if (this.#sink.requestBuffers !== undefined) this.#lent = partial

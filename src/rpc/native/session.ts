@@ -40,10 +40,13 @@ import { HeaderEncoder } from './response-headers.ts'
 import { SendFlow } from './send-flow.ts'
 import { StreamTable } from './stream-table.ts'
 import { Stream, type Http2StreamHost } from './stream.ts'
+import { SMALL_REQUEST_BYTES, type UploadPool } from './upload-pool.ts'
 
 /** Receive windows: the unprocessed bytes allowed per connection and per stream. */
 const CONNECTION_WINDOW_BYTES = 16 * 1024 * 1024
 const STREAM_WINDOW_BYTES = 1024 * 1024
+/** The part of each stream's window that `narrowWindows` takes away. */
+const WITHHELD_BYTES = STREAM_WINDOW_BYTES - SMALL_REQUEST_BYTES
 /** A later cancellation is a timeout or a caller that gave up, not a rapid-reset flood. */
 const RAPID_RESET_MS = 10
 /** Late DATA of this size is an upload in flight, and costs the sender more than it costs us. */
@@ -82,6 +85,8 @@ export class Session implements FrameListener, Http2StreamHost, CallHost, Contro
   /** DATA bytes received since the last connection-level WINDOW_UPDATE. */
   #uncreditedBytes = 0
   requestFrames = 0
+  runningUploads = 0
+  #hasNarrowWindows = false
   #heldBytes = 0
   #orphanCount = 0
   #responseBudget: ResponseBudget | undefined
@@ -114,6 +119,10 @@ export class Session implements FrameListener, Http2StreamHost, CallHost, Contro
 
   get hasManySmallResponses(): boolean {
     return this.flow.isCrowded(this.#responseBudget?.usedBytes)
+  }
+
+  get uploads(): UploadPool {
+    return this.#parts.uploads
   }
 
   get decompressor(): Decompressor {
@@ -304,6 +313,7 @@ export class Session implements FrameListener, Http2StreamHost, CallHost, Contro
     const { admission } = head
     const stream = new Stream(this, streamId, isLast, contentLength, this.#parts.nowMs())
     streams.add(stream)
+    if (this.#hasNarrowWindows) stream.withhold(WITHHELD_BYTES)
     if (!admission.ok && admission.error === 'http' && this.#host.onHttp !== undefined) {
       const call = new HttpCall(this, stream, head)
       stream.listen(call)
@@ -378,6 +388,23 @@ export class Session implements FrameListener, Http2StreamHost, CallHost, Contro
   }
 
   // StreamHost
+
+  /**
+   * Most uploads fit into the first window, so they could not be made to wait. A small window costs
+   * each of them a round trip, so a connection gets it only once an upload has found no room.
+   *
+   * The setting also shrinks the windows of open streams (RFC 9113 §6.9.2). We keep accepting the
+   * full window, so it does not matter when the client learns of the change.
+   */
+  narrowWindows(): void {
+    if (this.#hasNarrowWindows) return
+    this.#hasNarrowWindows = true
+    this.#writer.settings([[SETTING.INITIAL_WINDOW_SIZE, SMALL_REQUEST_BYTES]])
+    for (const stream of this.#streams.all()) {
+      stream.withhold(WITHHELD_BYTES)
+      stream.restoreWindow()
+    }
+  }
 
   onStreamClosed(stream: Stream, isReset: boolean): void {
     this.#streams.remove(stream, isReset)

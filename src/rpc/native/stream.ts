@@ -16,13 +16,16 @@ import { ReceiveWindow } from './receive-window.ts'
 import type { HeaderEncoder } from './response-headers.ts'
 import type { SendFlow } from './send-flow.ts'
 import { SendQueue, type QueueOwner } from './send-queue.ts'
+import type { UploadStream } from './upload-pool.ts'
 
 /** The connection, as a stream sees it. */
 export interface Http2StreamHost {
   readonly flow: SendFlow
   readonly responseHeaders: HeaderEncoder
-  /** SETTINGS_INITIAL_WINDOW_SIZE as announced. */
+  /** SETTINGS_INITIAL_WINDOW_SIZE as first announced. */
   readonly receiveWindowBytes: number
+  /** Lowers the window of every stream, and calls `withhold` on each. */
+  narrowWindows(): void
   /** `isReset` is true if the server reset the stream. */
   onStreamClosed(stream: Stream, isReset: boolean): void
   /** Called when the client violates the protocol on this stream. */
@@ -43,7 +46,7 @@ export interface StreamListener {
   onRoom(): void
 }
 
-export class Stream implements QueueOwner {
+export class Stream implements QueueOwner, UploadStream {
   readonly id: number
   readonly openedMs: number
   /** The call whose response counts against the response budget until the stream closes. */
@@ -53,6 +56,9 @@ export class Stream implements QueueOwner {
   sendWindow: number
   #queue: SendQueue | undefined
   #window: ReceiveWindow | undefined
+  /** The part of the receive window that the client has not been given. */
+  #withheldBytes = 0
+  #isUploadPaused = false
   #isRemoteClosed: boolean
   #isClosed = false
   #hasSentHeaders = false
@@ -107,6 +113,20 @@ export class Stream implements QueueOwner {
       this.#host.onNoise()
     }
     if (isLast) this.onRemoteEnd()
+    else this.restoreWindow()
+  }
+
+  /** Records that the client's window for this stream is `bytes` smaller than ours. */
+  withhold(bytes: number): void {
+    this.#withheldBytes = bytes
+  }
+
+  /** Gives the client the withheld part of the window, unless its upload must wait. */
+  restoreWindow(): void {
+    if (this.#withheldBytes === 0 || this.#isUploadPaused) return
+    if (this.#isRemoteClosed || this.#isClosed) return
+    this.#host.flow.writer.windowUpdate(this.id, this.#withheldBytes)
+    this.#withheldBytes = 0
   }
 
   /**
@@ -146,6 +166,18 @@ export class Stream implements QueueOwner {
     if (this.#isClosed) return
     this.#close(false)
     this.#listener?.onStreamGone()
+  }
+
+  // UploadStream
+
+  pauseUpload(): void {
+    this.#isUploadPaused = true
+    this.#host.narrowWindows()
+  }
+
+  resumeUpload(): void {
+    this.#isUploadPaused = false
+    this.restoreWindow()
   }
 
   // QueueOwner
