@@ -41,6 +41,9 @@ interface LogWrite {
   readonly lastTerm: number
 }
 
+/** A limit on bytes alone would allow a batch of 30,000 lease revocations. */
+const APPLY_ENTRIES_MAX = 1000
+
 export class RaftLog {
   #entries: Entry[] = []
   /** Indexes of the membership changes among the entries, ascending. */
@@ -264,7 +267,8 @@ export class RaftLog {
   beginApply(maxBytes: number, limit = Infinity): Entry[] {
     const to = Math.min(this.#committed, this.#durable, limit)
     if (this.#applying >= to) return []
-    const entries = this.slice(this.#applying + 1, to, maxBytes)
+    const last = Math.min(to, this.#applying + APPLY_ENTRIES_MAX)
+    const entries = this.slice(this.#applying + 1, last, maxBytes)
     this.#applying += entries.length
     for (const { data } of entries) this.#unappliedBytes -= data.length
     return entries

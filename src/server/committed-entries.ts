@@ -49,8 +49,9 @@ export class CommittedEntries {
       metrics.observeRequest(operation, outcome.ok, tookMs / 1000)
       const { slowRequests } = this.#ports
       if (!slowRequests.isSlow(tookMs, appliedMs - startMs)) continue
-      const stages = raftNode.stagesOf(entry.index, { ...proposal, committedMs, appliedMs })
-      slowRequests.onWrite(entry, tookMs, stages)
+      const { requestedMs, acceptedMs } = proposal
+      const times = { requestedMs, acceptedMs, committedMs, appliedMs }
+      slowRequests.onWrite(entry, tookMs, raftNode.stagesOf(entry.index, times))
     }
   }
 }

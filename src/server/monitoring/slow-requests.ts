@@ -1,5 +1,5 @@
 /**
- * Logs slow requests with a breakdown of their time: at most one line a second, with the latest
+ * Logs slow requests with a breakdown of their time: at most one line a second, with a recent
  * request and a count. The message is the one that etcd's operators search for. The console shows
  * the most recent ones.
  */
@@ -32,6 +32,8 @@ const INTERVAL_MS = 1000
 /** The number of requests to keep. */
 const LAST_MAX = 200
 const TIMEOUTS_PER_TICK = 10
+/** Under overload every request is slow, and describing a write costs as much as applying it. */
+const DESCRIBED_PER_TICK = 20
 const MESSAGE = 'apply request took too long'
 /** Keys are truncated to this many bytes. */
 const KEY_LENGTH_MAX = 200
@@ -42,6 +44,8 @@ export class SlowRequests {
   readonly #warnings: CountedWarnings
   readonly #last: SlowRequest[] = []
   #timeoutsInTick = 0
+  #writesInTick = 0
+  #lastFields: LogFields = {}
 
   constructor(limits: SlowLimits, clock: Clock, logger: Logger) {
     this.#limits = limits
@@ -58,7 +62,11 @@ export class SlowRequests {
     return tookMs > this.#limits.warningRequestMs || workMs > this.#limits.warningApplyMs
   }
 
+  /** Beyond a few in each tick, writes are only counted. */
   onWrite(entry: Entry, tookMs: number, stages: Stages): void {
+    if (++this.#writesInTick > DESCRIBED_PER_TICK) {
+      return this.#warnings.warn('slow', MESSAGE, this.#lastFields)
+    }
     this.#warn(tookMs, { ...writeFields(entry), bytes: entry.data.length }, stages)
   }
 
@@ -78,6 +86,7 @@ export class SlowRequests {
   tick(): void {
     this.#warnings.tick()
     this.#timeoutsInTick = 0
+    this.#writesInTick = 0
   }
 
   #keep(tookMs: number, about: LogFields, stages: Stages): void {
@@ -91,7 +100,8 @@ export class SlowRequests {
     for (const [name, ms] of Object.entries({ 'took-ms': tookMs, ...stages })) {
       times[name] = Math.round(ms * 10) / 10
     }
-    this.#warnings.warn('slow', MESSAGE, { ...about, ...times })
+    this.#lastFields = { ...about, ...times }
+    this.#warnings.warn('slow', MESSAGE, this.#lastFields)
   }
 }
 

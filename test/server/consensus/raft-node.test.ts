@@ -96,6 +96,14 @@ describe('a turn', () => {
     expect(harness.events).toEqual(['committed 2', 'read r at 2', 'advanced'])
   })
 
+  test('applies at most 1,000 entries, however small they are', async () => {
+    const harness = await NodeHarness.leading()
+    harness.propose(...Array<string>(1500).fill('a'))
+    await harness.settle()
+    const batches = harness.events.filter((event) => event.startsWith('committed'))
+    expect(batches.map((event) => event.split(' ').length - 1)).toEqual([1000, 500])
+  })
+
   test('applies a bounded batch of entries, and leaves the rest to the next turn', async () => {
     const harness = await NodeHarness.start({ maxBytes: 100 })
     harness.node.campaign()

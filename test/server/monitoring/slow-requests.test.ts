@@ -2,6 +2,7 @@ import { describe, expect, onTestFinished, test } from 'vitest'
 
 import type { LogFields } from '../../../src/base/ports.ts'
 import { BlockWrites } from '../../../src/server/consensus/write-stages.ts'
+import { SlowRequests } from '../../../src/server/monitoring/slow-requests.ts'
 import { ManualClock, recordingLogger } from '../support/doubles.ts'
 import { bytes, deleteRequest, k, putRequest, rangeRequest } from '../support/requests.ts'
 import { TestServer } from '../support/test-server.ts'
@@ -76,4 +77,20 @@ test('a slow request is logged with its key and a breakdown of its time', async 
     ...{ request: 'delete', 'range-end': 'z' },
   })
   expect(JSON.stringify(lines)).not.toContain('secret')
+})
+
+test('a flood of slow writes is counted in full, but only a few in each tick are described', () => {
+  const clock = new ManualClock()
+  const lines: (LogFields | undefined)[] = []
+  const warn = (_message: string, fields?: LogFields): void => void lines.push(fields)
+  const limits = { warningApplyMs: 0, warningRequestMs: 0 }
+  const slow = new SlowRequests(limits, clock, { ...recordingLogger(), warn })
+  const entry = { type: 'EntryNormal', index: 1, term: 1, data: bytes('') } as const
+  for (let i = 0; i < 100; i++) slow.onWrite(entry, 500, {})
+  expect(slow.last).toHaveLength(20)
+  clock.advance(1000)
+  slow.tick()
+  expect(lines.at(-1)).toMatchObject({ 'took-ms': 500, count: 99 })
+  slow.onWrite(entry, 500, {})
+  expect(slow.last).toHaveLength(21)
 })
