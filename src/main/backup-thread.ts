@@ -23,6 +23,8 @@ import { addExposedThread } from './process-exit.ts'
 
 /** At an exit, a thread that does not answer within this time counts as stuck. */
 const PULSE_MS = 3000
+/** Node's default for a thread is 48 MiB, whatever the container's limit. */
+const YOUNG_HEAP_MIB = 6
 
 export interface BackedUpMember {
   readonly server: MemberServer
@@ -76,7 +78,8 @@ function startThread(
   // This is the file's name after the build.
   const url = new URL('./backup-worker.js', import.meta.url)
   const transferList = [toMember.port2, toBackup.port2]
-  const worker = new Worker(url, { workerData, transferList, execArgv: [] })
+  const resourceLimits = { maxYoungGenerationSizeMb: YOUNG_HEAP_MIB }
+  const worker = new Worker(url, { workerData, transferList, resourceLimits, execArgv: [] })
   const exit = new AbortController()
   answerCalls(toMember.port1, member)
   worker.on('message', accept)

@@ -102,8 +102,12 @@ export function withStandby<State extends Pick<Checkpoint, 'format'>>(
   return standby === undefined ? checkpoint : { ...checkpoint, format: STANDBY_FORMAT, standby }
 }
 
-/** Asserts the checks of `decodeCheckpoint`, so that a member can start from what it wrote. */
 export function encodeCheckpoint(checkpoint: Checkpoint): Uint8Array {
+  return pack(storedCheckpoint(checkpoint))
+}
+
+/** Asserts the checks of `decodeCheckpoint`, so that a member can start from what it wrote. */
+export function storedCheckpoint(checkpoint: Checkpoint): Checkpoint {
   assert(isCheckpoint(checkpoint), 'an encoded checkpoint is decodable')
   const { voters, learners } = checkpoint.confState
   const confState: StoredConfState = {
@@ -113,7 +117,7 @@ export function encodeCheckpoint(checkpoint: Checkpoint): Uint8Array {
     learnersNext: [],
     autoLeave: false,
   }
-  return pack({ ...checkpoint, confState })
+  return { ...checkpoint, confState }
 }
 
 /** Defaults for the fields that version 0.1.0 did not write. */
@@ -200,7 +204,7 @@ function isAlarm({ memberId, type }: Fields<Alarm>): boolean {
 }
 
 function isLease({ id, ttl, grantIndex, remainingTtl }: Fields<LeaseState>): boolean {
-  return typeof id === 'bigint' && [ttl, grantIndex, remainingTtl].every(isCount)
+  return typeof id === 'bigint' && isCount(ttl) && isCount(grantIndex) && isCount(remainingTtl)
 }
 
 function isStandby(state: Fields<StandbyState>): boolean {

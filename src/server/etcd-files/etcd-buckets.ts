@@ -7,8 +7,9 @@
  */
 
 import type { BackendRecord } from '../../base/ports.ts'
+import type { BucketSize } from '../../bbolt/file-size.ts'
 import { encodeAlarmMember } from '../../codec/etcdserverpb.ts'
-import { encodeLease } from '../../codec/etcdpb.ts'
+import { encodeLease, sizeOfLease } from '../../codec/etcdpb.ts'
 import type { LeaseState } from '../../lease/lease-table.ts'
 import { encodeRevisionParts } from '../../mvcc/revision.ts'
 import type { ConfState } from '../../raft/types.ts'
@@ -19,11 +20,14 @@ import { authRecords, roleRecord, userRecord } from './etcd-auth.ts'
 
 export interface EtcdBucket {
   readonly name: string
-  /** Sorted by key. */
-  readonly records: readonly BackendRecord[]
+  readonly size: BucketSize
+  /** The records in key order. It can be iterated once. */
+  readonly batches: Iterable<readonly BackendRecord[]> | AsyncIterable<readonly BackendRecord[]>
 }
 
 const NOTHING = new Uint8Array(0)
+const LEASE_KEY_BYTES = 8
+const BATCH_LEASES = 500
 
 /** Returns all buckets except `key`, unsorted. */
 export function etcdBuckets(checkpoint: Checkpoint): EtcdBucket[] {
@@ -37,15 +41,42 @@ export function etcdBuckets(checkpoint: Checkpoint): EtcdBucket[] {
     authRoles: auth.roles.map(roleRecord),
     authUsers: auth.users.map(userRecord),
     cluster: [],
-    lease: leases.map(leaseRecord),
     members: membership.members.map((member) => textRecord(shortId(member.id), memberJson(member))),
     members_removed: membership.removed.map((id) => textRecord(shortId(id), 'removed')),
     meta: metaRecords(checkpoint),
   }
-  return Object.entries(buckets).map(([name, records]) => ({
-    name,
-    records: records.toSorted((a, b) => Buffer.compare(a.key, b.key)),
-  }))
+  const small = Object.entries(buckets).map(([name, records]) => smallBucket(name, records))
+  return [...small, leaseBucket(leases)]
+}
+
+function smallBucket(name: string, records: readonly BackendRecord[]): EtcdBucket {
+  const size = { records: records.length, bytes: 0, longestKey: 0 }
+  for (const { key, value } of records) {
+    size.bytes += key.length + value.length
+    size.longestKey = Math.max(size.longestKey, key.length)
+  }
+  return { name, size, batches: [records.toSorted((a, b) => Buffer.compare(a.key, b.key))] }
+}
+
+/** There may be very many leases, so each batch is encoded only when it is needed. */
+function leaseBucket(leases: readonly LeaseState[]): EtcdBucket {
+  const size = { records: leases.length, bytes: 0, longestKey: LEASE_KEY_BYTES }
+  for (const lease of leases) size.bytes += LEASE_KEY_BYTES + sizeOfLease(lease)
+  return { name: 'lease', size, batches: leaseBatches(leases) }
+}
+
+function* leaseBatches(leases: readonly LeaseState[]): Generator<BackendRecord[]> {
+  const sorted = leases.toSorted(byLeaseKey)
+  for (let start = 0; start < sorted.length; start += BATCH_LEASES) {
+    yield sorted.slice(start, start + BATCH_LEASES).map(leaseRecord)
+  }
+}
+
+/** A key is the id as an unsigned number, so negative ids come last. No two ids are equal. */
+function byLeaseKey({ id: a }: LeaseState, { id: b }: LeaseState): number {
+  if (a < 0n && b >= 0n) return 1
+  if (b < 0n && a >= 0n) return -1
+  return a < b ? -1 : 1
 }
 
 /** An etcd that starts from this snapshot completes any unfinished compaction. */

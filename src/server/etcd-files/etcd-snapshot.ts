@@ -8,7 +8,8 @@
  */
 
 import type { BackendRecord } from '../../base/ports.ts'
-import { DatabaseWriter, type PlannedBucket } from '../../bbolt/database-writer.ts'
+import { DatabaseWriter } from '../../bbolt/database-writer.ts'
+import type { BucketSize } from '../../bbolt/file-size.ts'
 import { REVISION_BYTES } from '../../mvcc/revision.ts'
 import type { RecordView, StateStore } from '../../storage/ports.ts'
 import type { Checkpoint } from '../apply/checkpoint.ts'
@@ -25,16 +26,13 @@ export class EtcdSnapshot {
   readonly #writer: DatabaseWriter
   #chunks: Uint8Array[]
 
-  private constructor(records: RecordView, checkpoint: Checkpoint, keys: PlannedBucket) {
+  private constructor(records: RecordView, checkpoint: Checkpoint, keys: BucketSize) {
     this.checkpoint = checkpoint
     this.#records = records
     this.#chunks = []
-    this.#buckets = [...etcdBuckets(checkpoint), { name: KEY_BUCKET, records: [] }].toSorted(
-      (a, b) => (a.name < b.name ? -1 : 1),
-    )
-    const planned = this.#buckets.map(({ name, records: small }) =>
-      name === KEY_BUCKET ? keys : planOf(name, small),
-    )
+    const buckets = [...etcdBuckets(checkpoint), { name: KEY_BUCKET, size: keys, batches: records }]
+    this.#buckets = buckets.toSorted((a, b) => (a.name < b.name ? -1 : 1))
+    const planned = this.#buckets.map(({ name, size }) => ({ name: Buffer.from(name), ...size }))
     this.#writer = new DatabaseWriter(planned, (bytes) => this.#chunks.push(bytes))
     this.totalBytes = this.#writer.totalBytes
   }
@@ -47,9 +45,8 @@ export class EtcdSnapshot {
       checkpoint: checkpoint(),
       size: { records: state.recordsInUse, bytes: state.bytesInUse },
     }))
-    const name = Buffer.from(KEY_BUCKET)
     // A tombstone's key is one byte longer.
-    const keys = { name, ...captured.size, longestKey: REVISION_BYTES + 1 }
+    const keys = { ...captured.size, longestKey: REVISION_BYTES + 1 }
     return new EtcdSnapshot(records, captured.checkpoint, keys)
   }
 
@@ -69,13 +66,9 @@ export class EtcdSnapshot {
   }
 
   async *#made(): AsyncGenerator<readonly Uint8Array[], void> {
-    for (const { name, records } of this.#buckets) {
+    for (const { batches } of this.#buckets) {
       this.#writer.begin()
-      if (name === KEY_BUCKET) {
-        for await (const batch of this.#records) yield this.#write(batch)
-      } else {
-        yield this.#write(records)
-      }
+      for await (const batch of batches) yield this.#write(batch)
     }
     this.#writer.finish()
     yield this.#taken()
@@ -91,14 +84,4 @@ export class EtcdSnapshot {
     this.#chunks = []
     return chunks
   }
-}
-
-function planOf(name: string, records: readonly BackendRecord[]): PlannedBucket {
-  let bytes = 0
-  let longestKey = 0
-  for (const { key, value } of records) {
-    bytes += key.length + value.length
-    longestKey = Math.max(longestKey, key.length)
-  }
-  return { name: Buffer.from(name), records: records.length, bytes, longestKey }
 }

@@ -85,7 +85,12 @@ function decodeAll<Item>(
   bucket: string,
   decode: (record: BackendRecord) => Item,
 ): Item[] {
-  return all(database, bucket).map((record) => decoding(bucket, () => decode(record)))
+  // Page by page, because a lease's raw record takes more memory than the decoded one.
+  const items: Item[] = []
+  for (const records of database.records(bucket)) {
+    for (const record of records) items.push(decoding(bucket, () => decode(record)))
+  }
+  return items
 }
 
 function decoding<Result>(bucket: string, decode: () => Result): Result {

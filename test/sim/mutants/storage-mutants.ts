@@ -7,8 +7,8 @@ export const STORAGE_MUTANTS: readonly Mutant[] = [
     name: 'log-cut-early',
     bug: 'the log is cut before the checkpoint that covers it is durable (etcd #3591, #2819)',
     file: 'server/upkeep/snapshotter.ts',
-    was: 'await this.#measure(() => this.#state.saveCheckpoint(encodeCheckpoint(checkpoint)))',
-    is: `const $saved = this.#measure(() => this.#state.saveCheckpoint(encodeCheckpoint(checkpoint)))
+    was: 'await this.#measure(() => this.#state.saveCheckpoint(encoded))',
+    is: `const $saved = this.#measure(() => this.#state.saveCheckpoint(encoded))
     const $early = mark.index - this.#options.catchUpEntries
     if ($early > 0) await this.#compactLog(Math.min($early, this.#options.heldIndex()))
     await $saved`,
