@@ -3,7 +3,7 @@
 import { reasonOf } from '../../base/reason.ts'
 import { UsageError } from '../../base/usage-error.ts'
 import { keepLeaseAlive } from '../../client/lease-keeper.ts'
-import { WaitQueue } from '../../client/wait-queue.ts'
+import { WaitQueue } from '../../client/locks/wait-queue.ts'
 import * as pb from '../../codec/etcdserverpb.ts'
 import { decodeKeyValue } from '../../codec/mvccpb.ts'
 import { exitOnSignal } from '../client-command.ts'

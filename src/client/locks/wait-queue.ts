@@ -3,12 +3,12 @@
  * a leased key under one prefix, and the oldest key is the owner.
  */
 
-import { endOfPrefix } from '../base/key-range.ts'
-import { ZERO_KEY, type Key } from '../base/key.ts'
-import * as pb from '../codec/etcdserverpb.ts'
-import { decodeKeyValue, Event_EventType, type Event } from '../codec/mvccpb.ts'
-import type { EtcdClient } from './etcd-client.ts'
-import { cancelReasonOf, untilAnswered, watchAndResume } from './watch.ts'
+import { endOfPrefix } from '../../base/key-range.ts'
+import { ZERO_KEY, type Key } from '../../base/key.ts'
+import * as pb from '../../codec/etcdserverpb.ts'
+import { decodeKeyValue, Event_EventType, type Event } from '../../codec/mvccpb.ts'
+import type { EtcdClient } from '../etcd-client.ts'
+import { cancelReasonOf, untilAnswered, watchAndResume } from '../watch.ts'
 
 const { ASCEND, DESCEND } = pb.RangeRequest_SortOrder
 
