@@ -11,7 +11,10 @@ interface TlsFunction extends NoOptions {
 
 /** The cluster to connect to, and the credentials. */
 export interface ClusterAddress {
-  /** `host:port` or URLs; the next is used when one fails. Defaults to 127.0.0.1:2379. */
+  /**
+   * `host:port` or URLs, as a list or separated by commas. The next is used when one fails.
+   * Defaults to 127.0.0.1:2379.
+   */
   readonly endpoints?: string | readonly string[] | undefined
   readonly user?: { readonly name: string; readonly password: string } | undefined
   /** A function is called for each connection, so it can read a certificate that gets renewed. */

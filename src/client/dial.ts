@@ -18,8 +18,8 @@ export interface DialOptions {
   readonly dialTimeoutMs: number
   /** Replaces the socket, for a server in the same process. */
   readonly connection?: () => Duplex
-  /** Defaults to the global flags of the commands. */
-  readonly flagNames?: FlagNames
+  /** Defaults to the global flags of the commands. A library has options instead of flags. */
+  readonly flagNames?: FlagNames | 'library'
 }
 
 /** The names of the flags that error messages tell the user to check. */
@@ -30,6 +30,17 @@ export interface FlagNames {
 }
 
 const GLOBAL_FLAGS: FlagNames = { endpoints: '--endpoints', prefix: '--' }
+
+/** The settings that error messages tell the user to check. */
+type SettingNames = Readonly<Record<'endpoints' | 'ca' | 'cert' | 'key', string>>
+
+function settingNames(flagNames: DialOptions['flagNames'] = GLOBAL_FLAGS): SettingNames {
+  if (flagNames === 'library') {
+    return { endpoints: 'the option "endpoints"', ca: 'tls.ca', cert: 'tls.cert', key: 'tls.key' }
+  }
+  const { endpoints, prefix } = flagNames
+  return { endpoints, ca: `${prefix}cacert`, cert: `${prefix}cert`, key: `${prefix}key` }
+}
 
 export interface DialTls {
   /** Called for each handshake, because certificates are renewed while a command runs. */
@@ -78,11 +89,11 @@ export async function dialFirst(options: DialOptions): Promise<Dialled> {
       reasons.push(connectionReason(error, options.flagNames))
     }
   }
-  throw new DialError(reasons.join('; '), options.flagNames?.endpoints)
+  throw new DialError(reasons.join('; '), settingNames(options.flagNames).endpoints)
 }
 
 function dial(endpoint: string, dialOptions: DialOptions): Promise<ClientHttp2Session> {
-  const { tls, dialTimeoutMs, connection, flagNames = GLOBAL_FLAGS } = dialOptions
+  const { tls, dialTimeoutMs, connection, flagNames } = dialOptions
   const { url, socketPath, host } = placeOf(endpoint, tls !== undefined)
   return new Promise((resolve, reject) => {
     const settings = { initialWindowSize: WINDOW_BYTES }
@@ -117,7 +128,7 @@ function dial(endpoint: string, dialOptions: DialOptions): Promise<ClientHttp2Se
     // This listener stays, to swallow later errors: the session's streams report them.
     session.on('error', fail)
     session.once('close', () => {
-      const cause = `does it want https:// and ${flagNames.prefix}cacert, or is it the port for members?`
+      const cause = `does it want https:// and ${settingNames(flagNames).ca}, or is it the port for members?`
       fail(new Error(`${endpoint} closed the connection; ${cause}`))
     })
     // Only the server's first frame proves that it speaks HTTP/2: a TLS port accepts TCP too.
@@ -160,23 +171,23 @@ const UNKNOWN_AUTHORITY_CODES = [
 ]
 
 /** Replaces the messages of Node and OpenSSL, which do not say what to do. */
-export function connectionReason(error: unknown, flagNames = GLOBAL_FLAGS): string {
+export function connectionReason(error: unknown, flagNames?: DialOptions['flagNames']): string {
   // A host with several addresses, such as localhost, fails with an AggregateError without a message.
   if (error instanceof AggregateError) {
     return error.errors.map((one) => connectionReason(one, flagNames)).join(', ')
   }
   if (!(error instanceof Error)) return String(error)
   const { code = '' }: NodeJS.ErrnoException = error
-  const { prefix } = flagNames
+  const { ca, cert, key } = settingNames(flagNames)
   // Node gives this failure the code of any other reset.
   if (code === 'ERR_INVALID_URL') return 'an endpoint is not an address such as 10.0.0.1:2379'
   if (error.message.includes('before secure TLS')) return 'it does not speak TLS; try http://'
   if (code === 'ERR_TLS_CERT_ALTNAME_INVALID') return otherNameReason(error as OtherNameError)
   if (code === 'ERR_SSL_TLSV13_ALERT_CERTIFICATE_REQUIRED') {
-    return `it wants a certificate; name one with ${prefix}cert and ${prefix}key`
+    return `it wants a certificate; name one with ${cert} and ${key}`
   }
   if (!UNKNOWN_AUTHORITY_CODES.includes(code)) return error.message
-  return `no known authority has signed its certificate; name one with ${prefix}cacert`
+  return `no known authority has signed its certificate; name one with ${ca}`
 }
 
 /** Node's ERR_TLS_CERT_ALTNAME_INVALID. */
