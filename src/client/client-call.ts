@@ -94,6 +94,17 @@ export class OutgoingCall {
   /** Fails the call with a timeout. */
   expire(): void {
     this.#hasTimedOut = true
+    this.#reset()
+  }
+
+  /** Ends a call that is no longer needed. Unlike a timeout, this says nothing about the member. */
+  cancel(): void {
+    this.#status ??= new CallError(STATUS.CANCELLED, 'the call was cancelled')
+    this.#reset()
+  }
+
+  #reset(): void {
+    clearTimeout(this.#deadline)
     this.#stream.close(constants.NGHTTP2_CANCEL)
     // The reset cannot be written while a frozen member leaves the socket full.
     this.#stream.destroy()
@@ -101,9 +112,28 @@ export class OutgoingCall {
 
   send(message: Uint8Array): void {
     if (this.#exceeds('request', message, this.#limits?.sendBytes)) return
-    const prefix = Buffer.alloc(MESSAGE_PREFIX_BYTES)
-    prefix.writeUInt32BE(message.length, 1)
-    this.#stream.write(Buffer.concat([prefix, message]))
+    this.#stream.write(framed(message))
+  }
+
+  /** Runs a unary call. It listens to events, because iterating a stream costs much more. */
+  async exchange(request: Uint8Array): Promise<Uint8Array> {
+    const stream = this.#stream
+    const splitter = new MessageSplitter()
+    let response: Uint8Array | undefined
+    stream.on('data', (chunk: Buffer) => {
+      for (const message of splitter.take(chunk)) {
+        if (!this.#exceeds('response', message, this.#limits?.receiveBytes)) response ??= message
+      }
+    })
+    if (!this.#exceeds('request', request, this.#limits?.sendBytes)) stream.end(framed(request))
+    if (!stream.destroyed) {
+      await new Promise((resolve) => stream.on('end', resolve).on('close', resolve))
+    }
+    clearTimeout(this.#deadline)
+    stream.destroy()
+    this.#throwIfFailed(stream.errored)
+    if (response === undefined) throw new CallError(STATUS.INTERNAL, 'the server sent no response')
+    return response
   }
 
   end(): void {
@@ -124,6 +154,10 @@ export class OutgoingCall {
       clearTimeout(this.#deadline)
       this.#stream.destroy()
     }
+    this.#throwIfFailed(failure)
+  }
+
+  #throwIfFailed(failure: unknown): void {
     if (this.#status?.code === STATUS.OK) return
     const error = this.#status ?? this.#errorWithoutStatus(failure)
     this.#onFailure(error)
@@ -171,19 +205,39 @@ function openStream(session: ClientHttp2Session, headers: OutgoingHttpHeaders): 
   }
 }
 
-/** Yields the messages of a response, however they are split across DATA frames. */
+function framed(message: Uint8Array): Buffer {
+  const frame = Buffer.allocUnsafe(MESSAGE_PREFIX_BYTES + message.length)
+  frame.writeUInt8(0, 0)
+  frame.writeUInt32BE(message.length, 1)
+  frame.set(message, MESSAGE_PREFIX_BYTES)
+  return frame
+}
+
 async function* messagesIn(stream: AsyncIterable<Buffer>): AsyncGenerator<Uint8Array, void> {
-  let partial = new PartialMessage()
+  const splitter = new MessageSplitter()
   for await (const chunk of stream) {
+    for (const message of splitter.take(chunk)) yield message
+  }
+}
+
+/** Finds the messages of a response, however they are split across DATA frames. */
+class MessageSplitter {
+  #partial: PartialMessage | undefined
+
+  /** Returns the messages that `chunk` completes. */
+  take(chunk: Buffer): Uint8Array[] {
+    const messages: Uint8Array[] = []
     let at = 0
     while (at < chunk.length) {
+      const partial = (this.#partial ??= new PartialMessage())
       at = partial.takePrefix(chunk, at, chunk.length)
       if (!partial.hasPrefix) break
       at = partial.takeBody(chunk, at, chunk.length)
       if (!partial.isComplete) break
-      yield partial.message
-      partial = new PartialMessage()
+      messages.push(partial.message)
+      this.#partial = undefined
     }
+    return messages
   }
 }
 

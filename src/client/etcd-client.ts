@@ -16,13 +16,7 @@ import {
   MaintenanceService,
 } from '../codec/etcdserverpb.ts'
 import { STATUS } from '../rpc/status.ts'
-import {
-  hasCode,
-  onlyAnswer,
-  type CallOptions,
-  type OutgoingCall,
-  type MessageLimits,
-} from './client-call.ts'
+import { hasCode, type CallOptions, type OutgoingCall, type MessageLimits } from './client-call.ts'
 import { ClientConnection } from './connection.ts'
 import { dialFirst, type DialOptions } from './dial.ts'
 import type { Keepalive } from './keepalive.ts'
@@ -69,6 +63,7 @@ export class EtcdClient implements Channel {
   readonly #connections = new Set<ClientConnection>()
   /** Counts the calls of `close`, which also stop retries. */
   #closings = 0
+  #isShutDown = false
 
   constructor(options: ClientOptions) {
     this.#options = options
@@ -102,7 +97,7 @@ export class EtcdClient implements Channel {
       try {
         const needsLeader = mayRepeat && hasChoice
         trace?.(`calling ${path} with ${request.length} bytes`)
-        return await unaryCall(connection, path, request, { timeoutMs, needsLeader, limits })
+        return await connection.start(path, { timeoutMs, needsLeader, limits }).exchange(request)
       } catch (error) {
         const isUnavailable = hasCode(error, STATUS.UNAVAILABLE)
         if (isStaleLogin(error) && mayLogIn) mayLogIn = false
@@ -150,6 +145,12 @@ export class EtcdClient implements Channel {
     await (await current?.catch(() => undefined))?.close()
   }
 
+  /** Like `close`, but later calls fail. */
+  shutDown(): Promise<void> {
+    this.#isShutDown = true
+    return this.close()
+  }
+
   /**
    * Whether an endpoint is left that has not failed. Until then a call that may be repeated asks
    * for a leader, so that a member without one refuses at once. Later it waits for an election.
@@ -159,6 +160,7 @@ export class EtcdClient implements Channel {
   }
 
   #connect(): Promise<ClientConnection> {
+    if (this.#isShutDown) return Promise.reject(new Error('the client is closed'))
     if (this.#current !== undefined) return this.#current
     const forget = (): void => {
       if (this.#current === opened) this.#current = undefined
@@ -217,25 +219,15 @@ export class EtcdClient implements Channel {
     try {
       const request = encodeAuthenticateRequest(user)
       const options = { timeoutMs: this.#options.callTimeoutMs, needsLeader }
-      const answer = await unaryCall(connection, AuthService.authenticate.path, request, options)
+      const answer = await connection
+        .start(AuthService.authenticate.path, options)
+        .exchange(request)
       connection.token = decodeAuthenticateResponse(answer).token
     } catch (error) {
       // While authentication is off, the client continues without a token.
       if (!isRefusal(error, 'auth-not-enabled')) throw error
     }
   }
-}
-
-function unaryCall(
-  connection: ClientConnection,
-  path: string,
-  request: Uint8Array,
-  options: CallOptions,
-): Promise<Uint8Array> {
-  const call = connection.start(path, options)
-  call.send(request)
-  call.end()
-  return onlyAnswer(call.answers())
 }
 
 function rotated(endpoints: readonly string[], first: number): readonly string[] {

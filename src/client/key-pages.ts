@@ -1,6 +1,7 @@
 /** Reads the keys of a range in order, in pages of about a megabyte. */
 
-import type { Key } from '../base/key.ts'
+import { endOfPrefix } from '../base/key-range.ts'
+import { ZERO_KEY, type Key } from '../base/key.ts'
 import type { RangeRequestInput, RangeResponse } from '../codec/etcdserverpb.ts'
 import { decodeKeyValue, type KeyValue } from '../codec/mvccpb.ts'
 
@@ -15,6 +16,11 @@ export type KeyPages = AsyncIterable<readonly KeyValue[]>
 export interface WireRange {
   readonly key: Key
   readonly rangeEnd: Key
+}
+
+/** The empty prefix covers all keys. */
+export function wirePrefix(prefix: Key): WireRange {
+  return { key: prefix || ZERO_KEY, rangeEnd: endOfPrefix(prefix) ?? ZERO_KEY }
 }
 
 export interface RangeReader {

@@ -14,9 +14,11 @@ export const REFUSAL_TEXTS = {
   'invalid-auth-token': 'etcdserver: invalid auth token',
   'lease-exists': 'etcdserver: lease already exists',
   'lease-not-found': 'etcdserver: requested lease not found',
+  'no-leader': 'etcdserver: no leader',
   'no-space': 'etcdserver: mvcc: database space exceeded',
   'not-standby': 'etcdserver: this cluster is not a standby',
   'not-supported-for-learner': 'etcdserver: rpc not supported for learner',
+  'permission-denied': 'etcdserver: permission denied',
   'request-too-large': 'etcdserver: request is too large',
   'role-already-exists': 'etcdserver: role name already exists',
   'root-role-not-exist': 'etcdserver: root user does not have root role',
@@ -35,6 +37,7 @@ const REFUSAL_PATTERNS = {
   'from-server': /^etcdserver:/,
   'message-too-large': /larger than max|the request has \d+ bytes/,
   'no-password-user': /no password user/,
+  'received-too-large': /received message larger than max/,
 } as const
 
 export type RefusalName = keyof typeof REFUSAL_TEXTS | keyof typeof REFUSAL_PATTERNS

@@ -21,6 +21,8 @@ const REPEATABLE: ReadonlySet<string> = new Set(
 
 const FIRST_PAUSE_MS = 25
 const LONGEST_PAUSE_MS = 1000
+/** A watch that has lasted this long has worked, so its failure starts a new outage. */
+export const STEADY_MS = 60_000
 
 export function isRepeatable(path: string): boolean {
   return REPEATABLE.has(path)

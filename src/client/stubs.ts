@@ -24,6 +24,8 @@ export interface Duplex<Request, Response> {
   end(): void
   /** Fails the call with a timeout. */
   expire(): void
+  /** Fails the call without blaming the member. */
+  cancel(): void
   answers(): AsyncGenerator<Response, void>
 }
 
@@ -69,6 +71,7 @@ function bind(channel: Channel, { path, client }: ClientMethod): unknown {
       send: (request) => call.send(encode(request)),
       end: () => call.end(),
       expire: () => call.expire(),
+      cancel: () => call.cancel(),
       async *answers() {
         for await (const message of call.answers()) yield decode(message)
       },

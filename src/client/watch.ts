@@ -29,6 +29,8 @@ export interface WatchAnswer {
 export interface WatchStreamOptions extends Pick<StreamOptions, 'metadata'> {
   /** Aborting it makes the stream throw. */
   readonly signal?: AbortSignal | undefined
+  /** Set it if an abort means that the caller is done, and not that the member is too slow. */
+  readonly keepsMember?: boolean
   /** Asks for progress this often, while the caller waits for a response. */
   readonly progressMs?: number
 }
@@ -39,7 +41,7 @@ const PROGRESS_REQUEST: WatchRequestInput = { requestUnion: { case: 'progressReq
 export async function* watchOnce(
   client: EtcdClient,
   watches: readonly WatchCreateRequestInput[],
-  { signal, progressMs, metadata }: WatchStreamOptions = {},
+  { signal, keepsMember = false, progressMs, metadata }: WatchStreamOptions = {},
 ): AsyncGenerator<WatchAnswer, never> {
   const call = await client.service(WatchService).watch({ metadata })
   for (const [index, watch] of watches.entries()) {
@@ -50,7 +52,7 @@ export async function* watchOnce(
   // Requests would pile up while the caller is busy.
   let isWaiting = true
   const timer = progressMs && setInterval(() => isWaiting && askProgress(), progressMs)
-  const abort = (): void => call.expire()
+  const abort = (): void => (keepsMember ? call.cancel() : call.expire())
   signal?.addEventListener('abort', abort)
   if (signal?.aborted === true) abort()
   try {
@@ -157,7 +159,7 @@ export function cancelReasonOf({ compactRevision, cancelReason }: WatchResponse)
 }
 
 /** The first revision that a watch has not seen after this response. 0 means "from now". */
-function nextRevision(before: number, { header, created, events }: WatchResponse): number {
+export function nextRevision(before: number, { header, created, events }: WatchResponse): number {
   const last = events.at(-1)?.kv
   // The header of a response with events may be ahead of them.
   if (last !== undefined) return decodeKeyValue(last).modRevision + 1

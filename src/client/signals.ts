@@ -1,0 +1,58 @@
+/**
+ * Helpers for AbortSignals. Each removes its listeners, because a signal may live as long as the
+ * process.
+ */
+
+import { setMaxListeners } from 'node:events'
+
+/** Calls `listener` when the signal aborts, or now if it has. Returns a function that unsubscribes. */
+export function onAbort(signal: AbortSignal | undefined, listener: () => void): () => void {
+  if (signal?.aborted === true) listener()
+  else signal?.addEventListener('abort', listener, { once: true })
+  return () => signal?.removeEventListener('abort', listener)
+}
+
+/** Aborts `controller` along with any of the signals, until the returned function is called. */
+export function forwardAborts(
+  controller: AbortController,
+  ...signals: readonly (AbortSignal | undefined)[]
+): () => void {
+  const stops = signals.map((signal) => onAbort(signal, () => controller.abort(signal?.reason)))
+  return () => stops.forEach((stop) => stop())
+}
+
+/** Rejects with the signal's reason as soon as it aborts. The work itself goes on. */
+export function unlessAborted<Result>(
+  work: Promise<Result>,
+  signal: AbortSignal | undefined,
+): Promise<Result> {
+  if (signal === undefined) return work
+  return new Promise((resolve, reject) => {
+    const stop = onAbort(signal, () => reject(signal.reason as Error))
+    work.finally(stop).then(resolve, reject)
+  })
+}
+
+/**
+ * Returns a controller whose signal runs `check` before it reports its state. No timer fires while
+ * the event loop is blocked, so an ordinary signal would look fine long after its deadline.
+ */
+export function checkedController(check: () => void): AbortController {
+  const controller = new AbortController()
+  const { signal } = controller
+  const isAborted = (): boolean => Reflect.get(AbortSignal.prototype, 'aborted', signal)
+  Object.defineProperty(signal, 'aborted', {
+    get() {
+      if (!isAborted()) check()
+      return isAborted()
+    },
+  })
+  Object.defineProperty(signal, 'throwIfAborted', {
+    value() {
+      if (signal.aborted) throw signal.reason
+    },
+  })
+  // Any number of concurrent calls may use the signal.
+  setMaxListeners(0, signal)
+  return controller
+}
