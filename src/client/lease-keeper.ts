@@ -1,4 +1,4 @@
-/** Keeps one lease alive, across failures of members. */
+/** Keeps a lease alive that another client has granted, across failures of members. */
 
 import { setTimeout as elapse } from 'node:timers/promises'
 import type { LeaseKeepAliveResponse } from '../codec/etcdserverpb.ts'
@@ -12,25 +12,20 @@ const MAX_PAUSE_MS = 3_600_000
 export interface KeeperOptions {
   /** For one renewal. */
   readonly timeoutMs: number
-  /** In seconds. If it is unknown, the first renewal must succeed. */
-  readonly ttl?: number
-  readonly signal?: AbortSignal
   readonly onRenewed?: (response: LeaseKeepAliveResponse) => void
 }
 
 /**
  * Renews the lease after each third of its TTL. Resolves when the server reports it gone. Rejects
- * when no renewal has succeeded for a whole TTL, or when `signal` aborts.
+ * if the first renewal fails, and when none has succeeded for a whole TTL.
  */
 export async function keepLeaseAlive(
   client: EtcdClient,
   id: bigint,
-  { timeoutMs, ttl = 0, signal, onRenewed }: KeeperOptions,
+  { timeoutMs, onRenewed }: KeeperOptions,
 ): Promise<void> {
-  // A frozen member must leave time to try another one before the lease expires.
-  const limitMs = ttl > 0 ? Math.min(timeoutMs, (ttl * 1000) / 3) : timeoutMs
-  const renewals = new LeaseRenewals(client, limitMs)
-  let expiresMs = performance.now() + ttl * 1000
+  const renewals = new LeaseRenewals(client, timeoutMs)
+  let expiresMs = performance.now()
   for (let failures = 0; ;) {
     const sentMs = performance.now()
     let pauseMs: number
@@ -45,6 +40,6 @@ export async function keepLeaseAlive(
       if (!isTemporary(error) || performance.now() >= expiresMs) throw error
       pauseMs = retryPauseMs(++failures, client.endpointCount)
     }
-    await elapse(pauseMs, undefined, signal && { signal })
+    await elapse(pauseMs)
   }
 }

@@ -34,10 +34,10 @@ export class LeaseRenewals {
   }
 
   /** Like `renew`, but returns the whole response. */
-  async request(id: bigint): Promise<LeaseKeepAliveResponse> {
+  async request(id: bigint, timeoutMs = this.#timeoutMs): Promise<LeaseKeepAliveResponse> {
     this.#call ??= this.#open()
     const call = await this.#call
-    const timer = setTimeout(() => call.expire(), this.#timeoutMs)
+    const timer = setTimeout(() => call.expire(), timeoutMs)
     try {
       return await new Promise<LeaseKeepAliveResponse>((resolve, reject) => {
         this.#pending.push({ resolve, reject })

@@ -98,11 +98,19 @@ test("lock exits with the program's code, and releases the lock", async () => {
 })
 
 test('lock fails when its lease is revoked', async () => {
-  const holder = start([...QUORATE, 'lock', 'mutex', '--ttl', '2'])
+  const holder = start([...QUORATE, 'lock', 'mutex', '--ttl', '3600'])
   await expect.poll(holder.output).toMatch(/^mutex\/\w+\n/)
   await run(`lease revoke ${/\/(\w+)/.exec(holder.output())?.[1]}`)
   expect(await holder.exitCode).toBe(1)
   expect(holder.output()).toContain('Error: lost mutex: its lease has expired or was revoked')
+})
+
+test('lock fails when its key is deleted', async () => {
+  const holder = start([...QUORATE, 'lock', 'deleted', '--ttl', '3600'])
+  await expect.poll(holder.output).toMatch(/^deleted\/\w+\n/)
+  await run('del deleted/ --prefix')
+  expect(await holder.exitCode).toBe(1)
+  expect(holder.output()).toContain('Error: lost deleted: its key was deleted')
 })
 
 test('elect -l prints each new leader and each new proposal', async () => {

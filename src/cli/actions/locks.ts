@@ -2,8 +2,11 @@
 
 import { reasonOf } from '../../base/reason.ts'
 import { UsageError } from '../../base/usage-error.ts'
-import { keepLeaseAlive } from '../../client/lease-keeper.ts'
+import type { EtcdClient } from '../../client/etcd-client.ts'
+import { Claim, claimParts } from '../../client/locks/claim.ts'
+import { KeptLease } from '../../client/locks/kept-lease.ts'
 import { WaitQueue } from '../../client/locks/wait-queue.ts'
+import { onAbort } from '../../client/signals.ts'
 import * as pb from '../../codec/etcdserverpb.ts'
 import { decodeKeyValue } from '../../codec/mvccpb.ts'
 import { exitOnSignal } from '../client-command.ts'
@@ -19,7 +22,7 @@ import { runProgram } from './program.ts'
 /** In seconds. Go's client uses it for elections, and for a lock whose TTL is not positive. */
 const DEFAULT_TTL = 60
 
-interface Claim {
+interface Wanted {
   readonly name: string
   readonly ttl: number
   readonly value?: Uint8Array
@@ -54,35 +57,51 @@ export async function elect(
   for (;;) printOwner((await owners.next()).value, flags)
 }
 
-async function hold(invocation: Invocation<unknown>, claim: Claim): Promise<number> {
+async function hold(invocation: Invocation<unknown>, wanted: Wanted): Promise<number> {
   const { client, flags, options } = invocation
-  const { id, ttl } = await client.lease.leaseGrant({ ttl: claim.ttl })
-  const renewing = new AbortController()
-  const { signal } = renewing
-  const lost = keepLeaseAlive(client, id, { timeoutMs: options.callTimeoutMs, ttl, signal }).then(
-    () => new Error(`lost ${claim.name}: its lease has expired or was revoked`),
-    (error) => new Error(`lost ${claim.name}: cannot renew its lease (${reasonOf(error)})`),
-  )
+  const parts = claimParts(client, options.callTimeoutMs, reportBreak)
+  const lease = await KeptLease.grant(parts, () => client.lease.leaseGrant({ ttl: wanted.ttl }))
+  const claim = new Claim(parts, keyOfText(wanted.name), lease)
+  let isDone = false
+  const lost = new Promise<Error>((resolve) => {
+    onAbort(lease.signal, () => {
+      if (!isDone) resolve(lossOf(client, wanted.name, lease))
+    })
+  })
   return withInterruption(async (interrupted) => {
     try {
-      const queue = new WaitQueue(client, keyOfText(claim.name), reportBreak)
-      const own = await Promise.race([queue.acquire(id, claim.value), lost, interrupted])
-      if (own === undefined) throw new Error(`interrupted while waiting for ${claim.name}`)
+      const acquired = claim.acquire({ value: wanted.value }).catch((error: unknown) => {
+        if (lease.signal.aborted) return lost
+        throw error
+      })
+      const own = await Promise.race([acquired, interrupted])
+      if (own === undefined) throw new Error(`interrupted while waiting for ${wanted.name}`)
       if (own instanceof Error) throw own
-      if (claim.program?.length) {
-        void lost.then(({ message }) => signal.aborted || warn(`quorate: ${message}`))
-        return await runProgram(claim.program, variablesOf(own))
+      if (wanted.program?.length) {
+        void lost.then(({ message }) => warn(`quorate: ${message}`))
+        return await runProgram(wanted.program, variablesOf(own))
       }
       printOwner(own, flags)
       const error = await Promise.race([lost, interrupted])
       if (error !== undefined) throw error
       return 0
     } finally {
-      renewing.abort()
-      // This deletes the key. If it fails, the key expires with the lease.
-      await client.lease.leaseRevoke({ id }).catch(() => undefined)
+      isDone = true
+      await claim.release()
     }
   })
+}
+
+/** Asks the server why the key is gone, because a revocation and a deletion look the same. */
+async function lossOf(client: EtcdClient, name: string, lease: KeptLease): Promise<Error> {
+  const { cause } = lease.signal.reason as Error
+  if (cause !== undefined) {
+    return new Error(`lost ${name}: cannot renew its lease (${reasonOf(cause)})`)
+  }
+  const left = await client.lease.leaseTimeToLive({ id: lease.id }).catch(() => undefined)
+  const isAlive = left !== undefined && left.ttl > 0
+  const reason = isAlive ? reasonOf(lease.signal.reason) : 'its lease has expired or was revoked'
+  return new Error(`lost ${name}: ${reason}`)
 }
 
 function variablesOf({

@@ -3,54 +3,57 @@
  * a leased key under one prefix, and the oldest key is the owner.
  */
 
-import { endOfPrefix } from '../../base/key-range.ts'
-import { ZERO_KEY, type Key } from '../../base/key.ts'
+import type { Key } from '../../base/key.ts'
 import * as pb from '../../codec/etcdserverpb.ts'
 import { decodeKeyValue, Event_EventType, type Event } from '../../codec/mvccpb.ts'
 import type { EtcdClient } from '../etcd-client.ts'
+import { wirePrefix, type WireRange } from '../key-pages.ts'
 import { cancelReasonOf, untilAnswered, watchAndResume } from '../watch.ts'
 
 const { ASCEND, DESCEND } = pb.RangeRequest_SortOrder
+const { CREATE } = pb.RangeRequest_SortTarget
 
+function queueRange(name: Key): WireRange {
+  return wirePrefix(`${name}/` as Key)
+}
+
+/** Reads the key that owns the queue. */
+export function ownerRequest(name: Key): pb.RangeRequestInput {
+  return { ...queueRange(name), sortTarget: CREATE, sortOrder: ASCEND, limit: 1 }
+}
+
+/** Reads the key just ahead of the one that was created at `revision`. */
+export function predecessorRequest(name: Key, revision: number): pb.RangeRequestInput {
+  return { ...ownerRequest(name), sortOrder: DESCEND, maxCreateRevision: revision - 1 }
+}
+
+/** Holds if the key was created at `revision`, or if it is absent and `revision` is 0. */
+export function createdAt(key: Key, revision: number): pb.CompareInput {
+  const target = pb.Compare_CompareTarget.CREATE
+  return { key, target, targetUnion: { case: 'createRevision', value: revision } }
+}
+
+/** Observes a queue without joining it. */
 export class WaitQueue {
   readonly #client: EtcdClient
-  readonly #range: { readonly key: Key; readonly rangeEnd: Key }
+  readonly #name: Key
   readonly #onBreak: (error: unknown) => void
   #hasRead = false
 
   /** `onBreak` runs when a watch loses its member. */
   constructor(client: EtcdClient, name: Key, onBreak: (error: unknown) => void) {
-    const key = `${name}/` as Key
     this.#client = client
-    this.#range = { key, rangeEnd: endOfPrefix(key) ?? ZERO_KEY }
+    this.#name = name
     this.#onBreak = onBreak
-  }
-
-  /** Joins the queue and waits to own it. Returns the response to a read of the owner's key. */
-  async acquire(lease: bigint, value?: Uint8Array): Promise<pb.RangeResponse> {
-    const key = (this.#range.key + lease.toString(16)) as Key
-    const { header } = await this.#client.kv.put({ key, value, lease })
-    const maxCreateRevision = (header?.revision ?? 0) - 1
-    for (;;) {
-      const ahead = await this.#first({ sortOrder: DESCEND, maxCreateRevision })
-      if (ahead.kvs[0] === undefined) break
-      // Watching only the predecessor wakes one waiter for each release.
-      const predecessor = { key: decodeKeyValue(ahead.kvs[0]).key }
-      for await (const { event } of this.#eventsAfter(ahead, predecessor))
-        if (isDelete(event)) break
-    }
-    const own = await this.#read({ key })
-    if (own.kvs.length === 0) throw new Error('the lease expired while waiting')
-    return own
   }
 
   /** Yields the owner's key, and again whenever the owner or its value changes. */
   async *owners(): AsyncGenerator<pb.RangeResponseInput, never> {
     for (;;) {
-      const oldest = await this.#first({ sortOrder: ASCEND })
+      const oldest = await this.#read(ownerRequest(this.#name))
       let owner: pb.RangeResponseInput = { header: oldest.header, kvs: oldest.kvs }
       if (oldest.kvs.length === 0) {
-        for await (const { event, header } of this.#eventsAfter(oldest, this.#range)) {
+        for await (const { event, header } of this.#eventsAfter(oldest, queueRange(this.#name))) {
           if (event.kv === undefined || isDelete(event)) continue
           const revision = decodeKeyValue(event.kv).modRevision
           owner = { header: { ...header, revision }, kvs: [event.kv] }
@@ -64,11 +67,6 @@ export class WaitQueue {
         yield { header, kvs: [event.kv] }
       }
     }
-  }
-
-  #first(request: pb.RangeRequestInput): Promise<pb.RangeResponse> {
-    const sortTarget = pb.RangeRequest_SortTarget.CREATE
-    return this.#read({ ...this.#range, ...request, sortTarget, limit: 1 })
   }
 
   /** Only the first read gives up during an outage, because the endpoints may be wrong. */

@@ -1,0 +1,207 @@
+/**
+ * One place in the queue of a lock or an election, from joining to leaving. A claim has a lease of
+ * its own, whose signal aborts when the place is lost for any reason.
+ */
+
+import { setTimeout as elapse } from 'node:timers/promises'
+import type { Key } from '../../base/key.ts'
+import { reasonOf } from '../../base/reason.ts'
+import * as pb from '../../codec/etcdserverpb.ts'
+import { decodeKeyValue, type KeyValue } from '../../codec/mvccpb.ts'
+import { ClientError } from '../client-error.ts'
+import type { EtcdClient } from '../etcd-client.ts'
+import { LeaseRenewals } from '../lease-renewals.ts'
+import { isRefusal } from '../refusals.ts'
+import { isTemporary, retryPauseMs, STEADY_MS } from '../retry-policy.ts'
+import { unlessAborted } from '../signals.ts'
+import { MONOTONIC_CLOCK } from './alarm-clock.ts'
+import type { KeptLease, KeptLeaseParts } from './kept-lease.ts'
+import { KeyDeletions } from './key-deletions.ts'
+import { createdAt, ownerRequest, predecessorRequest } from './wait-queue.ts'
+
+const KEY_GONE = 'its key was deleted'
+
+/** All claims of a client share these. */
+export interface ClaimParts extends KeptLeaseParts {
+  readonly client: EtcdClient
+  readonly deletions: KeyDeletions
+  /** Runs once for each outage while a claim waits. */
+  readonly onBreak: (error: unknown) => void
+}
+
+export function claimParts(
+  client: EtcdClient,
+  timeoutMs: number,
+  onBreak: ClaimParts['onBreak'],
+  clock = MONOTONIC_CLOCK,
+): ClaimParts {
+  const renewals = new LeaseRenewals(client, timeoutMs)
+  return { client, timeoutMs, onBreak, clock, renewals, deletions: new KeyDeletions(client) }
+}
+
+export interface AcquireOptions {
+  readonly value?: Uint8Array | undefined
+  /** Ends the wait when it aborts. A free lock is still taken. */
+  readonly patience?: AbortSignal | undefined
+}
+
+/** The queue at one revision. */
+interface Position {
+  readonly revision: number
+  /** The response to a read of the claim's key. */
+  readonly own: pb.RangeResponse
+  /** The key of an older claim, or undefined if this one is the owner. */
+  readonly ahead: Key | undefined
+}
+
+export class Claim {
+  readonly key: Key
+  readonly lease: KeptLease
+  readonly #parts: ClaimParts
+  readonly #name: Key
+  #token = 0
+
+  constructor(parts: ClaimParts, name: Key, lease: KeptLease) {
+    this.key = `${name}/${lease.id.toString(16)}` as Key
+    this.lease = lease
+    this.#parts = parts
+    this.#name = name
+  }
+
+  /** The revision that created the key. Keys own the queue in that order, so each owner's is higher. */
+  get token(): number {
+    return this.#token
+  }
+
+  /**
+   * Joins the queue and waits to own it. Returns the response to a read of the claim's key. Call
+   * `release` afterwards, even if this rejects.
+   */
+  async acquire({ value, patience }: AcquireOptions): Promise<pb.RangeResponse> {
+    const { onBreak } = this.#parts
+    let position = await this.#persist(() => this.#join(value), onBreak, patience)
+    void this.#monitor(position.revision)
+    if (position.ahead !== undefined) {
+      patience?.throwIfAborted()
+      const turn = this.#persist(() => this.#awaitTurn(), onBreak)
+      position = await unlessAborted(turn, patience)
+    }
+    this.lease.signal.throwIfAborted()
+    return position.own
+  }
+
+  /** Rejects unless the cluster confirms that the place was never lost. The watch may lag. */
+  async confirm(): Promise<void> {
+    await this.#persist(() => this.#readOwnKey())
+  }
+
+  /** Revokes the lease, which deletes the key. If that fails, the lease expires by itself. */
+  async release(): Promise<void> {
+    this.lease.abandon('the lock was released')
+    await this.#parts.client.lease.leaseRevoke({ id: this.lease.id }).catch(() => undefined)
+  }
+
+  /** It is safe to repeat after an unknown outcome, because a key that exists keeps its place. */
+  async #join(value: Uint8Array | undefined): Promise<Position> {
+    const { key, lease } = this
+    const put = { request: { case: 'requestPut', value: { key, value, lease: lease.id } } } as const
+    const reads = [read({ key }), read(ownerRequest(this.#name))]
+    const request = { compare: [createdAt(key, 0)], success: [put, ...reads], failure: reads }
+    const position = this.#positionIn(await this.#txn(request))
+    this.#token = firstOf(position.own)?.createRevision ?? 0
+    return position
+  }
+
+  /** Watches only the predecessor, so that a release wakes one waiter. */
+  async #awaitTurn(): Promise<Position> {
+    const reads = [read({ key: this.key }), read(predecessorRequest(this.#name, this.#token))]
+    const request = { compare: [createdAt(this.key, this.#token)], success: reads }
+    for (;;) {
+      const position = this.#positionIn(await this.#txn(request))
+      if (position.ahead === undefined) return position
+      await this.#parts.deletions.next(position.ahead, position.revision, this.lease.signal)
+    }
+  }
+
+  /** Gives the claim up when somebody deletes its key or revokes its lease. */
+  async #monitor(joinedRevision: number): Promise<void> {
+    let isFirst = true
+    try {
+      await this.#persist(async () => {
+        const revision = isFirst ? joinedRevision : await this.#readOwnKey()
+        isFirst = false
+        await this.#parts.deletions.next(this.key, revision, this.lease.signal)
+      })
+      this.lease.abandon(KEY_GONE)
+    } catch (error) {
+      if (this.lease.signal.aborted) return
+      this.lease.abandon(`its key cannot be watched: ${reasonOf(error)}`)
+    }
+  }
+
+  /** Returns a revision at which the key still exists. */
+  async #readOwnKey(): Promise<number> {
+    const { succeeded, header } = await this.#txn({ compare: [createdAt(this.key, this.#token)] })
+    if (!succeeded) throw this.#lose(KEY_GONE)
+    return header?.revision ?? 0
+  }
+
+  #positionIn({ header, responses }: pb.TxnResponse): Position {
+    const [own, other] = responses.flatMap(({ response }) =>
+      response?.case === 'responseRange' ? [response.value] : [],
+    )
+    if (own === undefined || other === undefined) throw this.#lose(KEY_GONE)
+    const otherKey = firstOf(other)?.key
+    const ahead = otherKey === this.key ? undefined : otherKey
+    return { revision: header?.revision ?? 0, own: { ...own, header }, ahead }
+  }
+
+  #txn(request: pb.TxnRequestInput): Promise<pb.TxnResponse> {
+    const { client, timeoutMs } = this.#parts
+    // Opened this way, the call fails at once on a member that is cut off.
+    const response = client
+      .open(pb.KVService.txn.path, timeoutMs)
+      .then((call) => call.exchange(pb.encodeTxnRequest(request)))
+      .then(pb.decodeTxnResponse)
+    return unlessAborted(response, this.lease.signal)
+  }
+
+  #lose(reason: string): Error {
+    this.lease.abandon(reason)
+    return new ClientError('ERR_LEASE_LOST', reason)
+  }
+
+  /** Repeats `attempt` after temporary failures, until the lease or the patience ends. */
+  async #persist<Result>(
+    attempt: () => Promise<Result>,
+    onBreak?: ClaimParts['onBreak'],
+    patience?: AbortSignal,
+  ): Promise<Result> {
+    const { signal } = this.lease
+    const { endpointCount } = this.#parts.client
+    for (let failures = 0; ;) {
+      signal.throwIfAborted()
+      const startMs = performance.now()
+      try {
+        return await attempt()
+      } catch (error) {
+        if (isRefusal(error, 'lease-not-found')) throw this.#lose(reasonOf(error))
+        // The first failure may be an expired login, which is no reason to give up.
+        const isOverdue = patience?.aborted === true && failures > 0
+        if (!isTemporary(error) || isOverdue) throw error
+        if (patience === undefined && performance.now() - startMs > STEADY_MS) failures = 0
+        if (failures === 0) onBreak?.(error)
+      }
+      const pauseMs = retryPauseMs(++failures, endpointCount)
+      await elapse(pauseMs, undefined, { signal }).catch(() => undefined)
+    }
+  }
+}
+
+function read(value: pb.RangeRequestInput): pb.RequestOpInput {
+  return { request: { case: 'requestRange', value } }
+}
+
+function firstOf({ kvs: [record] }: pb.RangeResponse): KeyValue | undefined {
+  return record && decodeKeyValue(record)
+}

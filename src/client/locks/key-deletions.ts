@@ -1,0 +1,89 @@
+/**
+ * Waits for keys to be deleted. All waits of a client share one watch stream, because a busy lock
+ * would otherwise open and reset two streams for each hand-over.
+ */
+
+import type { Key } from '../../base/key.ts'
+import * as pb from '../../codec/etcdserverpb.ts'
+import { STATUS } from '../../rpc/status.ts'
+import { CallError } from '../client-call.ts'
+import type { EtcdClient } from '../etcd-client.ts'
+import { isStaleLogin } from '../retry-policy.ts'
+import { unlessAborted } from '../signals.ts'
+import type { Duplex } from '../stubs.ts'
+import { cancelReasonOf } from '../watch.ts'
+
+const ONLY_DELETIONS = [pb.WatchCreateRequest_FilterType.NOPUT]
+/** The id in the response to a watch that the server has refused to create. */
+const NO_WATCH = -1n
+
+interface Wait {
+  readonly resolve: () => void
+  readonly reject: (error: unknown) => void
+}
+
+interface SharedStream {
+  readonly call: Promise<Duplex<pb.WatchRequestInput, pb.WatchResponse>>
+  readonly waits: Map<bigint, Wait>
+}
+
+export class KeyDeletions {
+  readonly #client: EtcdClient
+  #stream: SharedStream | undefined
+  #lastId = 0n
+
+  constructor(client: EtcdClient) {
+    this.#client = client
+  }
+
+  /**
+   * Resolves when `key` is deleted after `revision`. If it rejects, a deletion may have been
+   * missed, so read the key before you wait again.
+   */
+  async next(key: Key, revision: number, signal: AbortSignal): Promise<void> {
+    signal.throwIfAborted()
+    const stream = (this.#stream ??= this.#open())
+    const watchId = ++this.#lastId
+    const deleted = new Promise<void>((resolve, reject) => {
+      stream.waits.set(watchId, { resolve, reject })
+    })
+    const watch = { key, watchId, startRevision: revision + 1, filters: ONLY_DELETIONS }
+    send(stream, { case: 'createRequest', value: watch })
+    try {
+      await unlessAborted(deleted, signal)
+    } finally {
+      stream.waits.delete(watchId)
+      if (this.#stream === stream) send(stream, { case: 'cancelRequest', value: { watchId } })
+    }
+  }
+
+  #open(): SharedStream {
+    const call = this.#client.service(pb.WatchService).watch()
+    const stream: SharedStream = { call, waits: new Map() }
+    this.#listen(stream).catch((error: unknown) => {
+      this.#stream = undefined
+      for (const { reject } of stream.waits.values()) reject(error)
+    })
+    return stream
+  }
+
+  async #listen({ call, waits }: SharedStream): Promise<never> {
+    for await (const response of (await call).answers()) {
+      const wait = waits.get(response.watchId)
+      if (response.events.length > 0) wait?.resolve()
+      const isRefused = response.canceled && (wait !== undefined || response.watchId === NO_WATCH)
+      if (!isRefused) continue
+      // A stream keeps the token that it was opened with, so all waits move to a new one.
+      const reason = `the watch was cancelled: ${cancelReasonOf(response)}`
+      const error = new CallError(STATUS.CANCELLED, reason)
+      if (isStaleLogin(error)) this.#client.renewLogin()
+      throw error
+    }
+    throw new CallError(STATUS.UNAVAILABLE, 'the server has ended the watch')
+  }
+}
+
+/** Ignores a stream that did not open: its listener fails the waits. */
+function send({ call }: SharedStream, requestUnion: pb.WatchRequestInput['requestUnion']): void {
+  call.then((open) => open.send({ requestUnion })).catch(() => undefined)
+}
