@@ -1,0 +1,74 @@
+/** Assembles the library's client from its parts, and closes them in order. */
+
+import { setMaxListeners } from 'node:events'
+import { reasonOf } from '../../base/reason.ts'
+import { KVService } from '../../codec/etcdserverpb.ts'
+import { optionsOfAddress } from '../address-options.ts'
+import { ClientError } from '../client-error.ts'
+import { EtcdClient } from '../etcd-client.ts'
+import { LONGEST_TIMER_MS, type AlarmClock } from '../locks/alarm-clock.ts'
+import { claimParts } from '../locks/claim.ts'
+import { changeStream } from './change-stream.ts'
+import { ClientLeases } from './client-leases.ts'
+import { ClientLocks } from './client-locks.ts'
+import { keyCalls } from './key-calls.ts'
+import { wholeNumber } from './messages.ts'
+import { Requests } from './requests.ts'
+import type { Client, ConnectOptions } from './types.ts'
+
+/** It allows for two attempts that run into the server's own timeout of 7 seconds. */
+const DEFAULT_TIMEOUT_MS = 15_000
+
+export async function openClient(options: ConnectOptions, clock: AlarmClock): Promise<Client> {
+  const { timeoutMs = DEFAULT_TIMEOUT_MS, onProblem = (text) => process.emitWarning(text) } =
+    options
+  wholeNumber('timeoutMs', timeoutMs, 1, LONGEST_TIMER_MS)
+  const client = new EtcdClient({ ...optionsOfAddress(options), callTimeoutMs: timeoutMs })
+  if (client.endpointCount === 0) throw new TypeError('the option "endpoints" names no server')
+  const closing = new AbortController()
+  const closed = closing.signal
+  setMaxListeners(0, closed)
+  const requests = new Requests(client, closed, timeoutMs)
+  await greet(requests, options.signal)
+
+  const onBreak = (error: unknown): void => {
+    onProblem(`the wait for a lock was interrupted: ${reasonOf(error)}`)
+  }
+  const parts = claimParts(client, timeoutMs, onBreak, clock)
+  const leases = new ClientLeases(requests, parts)
+  const locks = new ClientLocks({ ...parts, leases, closed, onProblem })
+
+  async function shutDown(): Promise<void> {
+    closing.abort(new ClientError('ERR_CLOSED', 'the client is closed'))
+    // The wait has a limit, because work may ignore its signal, or be the caller of `close`.
+    await new Promise<void>((resolve) => {
+      const cancel = clock.at(clock.nowMs() + timeoutMs, resolve)
+      void locks.settled().then(cancel).then(resolve)
+    })
+    await leases.close()
+    await client.shutDown()
+  }
+  let shutdown: Promise<void> | undefined
+  const close = (): Promise<void> => (shutdown ??= shutDown())
+
+  return {
+    ...keyCalls(requests),
+    watch: (key, given) => changeStream(requests, onProblem, key, given),
+    lease: (given) => leases.grantToUser(given),
+    withLock: (name, work, given) => locks.withLock(name, work, given),
+    whileLeader: (name, work, given) => locks.whileLeader(name, work, given),
+    close,
+    [Symbol.asyncDispose]: close,
+  }
+}
+
+/** An empty transaction tests the address and the login, and needs no permission. */
+async function greet(requests: Requests, signal: AbortSignal | undefined): Promise<void> {
+  try {
+    await requests.repeatable(KVService.txn, {}, signal)
+  } catch (error) {
+    // An abort must not wait for a dial that is under way.
+    void requests.client.shutDown()
+    throw error
+  }
+}

@@ -1,0 +1,172 @@
+/** Runs the user's work under a lock or as a leader. */
+
+import { hostname } from 'node:os'
+import { setTimeout as elapse } from 'node:timers/promises'
+import { keyFromText } from '../../base/key.ts'
+import { reasonOf } from '../../base/reason.ts'
+import { ClientError } from '../client-error.ts'
+import { Claim, type AcquireOptions, type ClaimParts } from '../locks/claim.ts'
+import { retryPauseMs } from '../retry-policy.ts'
+import { checkedController, forwardAborts, onAbort, unlessAborted } from '../signals.ts'
+import type { ClientLeases } from './client-leases.ts'
+import { abortError, clientErrorOf, hasClientCode } from './failures.ts'
+import { keyText, valueBytes } from './messages.ts'
+import type { LockedWork, LockOptions } from './types.ts'
+
+/** The end of one turn as the holder, unless the work has failed by itself. */
+type Term<Result> =
+  | { readonly type: 'held'; readonly result: Result }
+  | { readonly type: 'lost'; readonly error: ClientError }
+
+export interface ClientLocksParts extends ClaimParts {
+  readonly leases: ClientLeases
+  readonly closed: AbortSignal
+  readonly onProblem: (reason: string) => void
+}
+
+export class ClientLocks {
+  readonly #parts: ClientLocksParts
+  readonly #terms = new Set<Promise<unknown>>()
+  readonly #defaultValue = `${hostname()}:${process.pid}`
+
+  constructor(parts: ClientLocksParts) {
+    this.#parts = parts
+  }
+
+  async withLock<Result>(
+    name: string,
+    work: LockedWork<Result>,
+    options: LockOptions = {},
+  ): Promise<Result> {
+    const term = await this.#tracked(this.#serve(name, work, options))
+    if (term.type === 'lost') throw term.error
+    return term.result
+  }
+
+  async whileLeader<Result>(
+    name: string,
+    work: LockedWork<Result>,
+    options: LockOptions = {},
+  ): Promise<Result> {
+    for (;;) {
+      const term = await this.#tracked(this.#serve(name, work, options))
+      if (term.type === 'held') return term.result
+      this.#parts.onProblem(term.error.message)
+    }
+  }
+
+  /** Resolves when all work has ended and its locks are released. */
+  async settled(): Promise<void> {
+    await Promise.allSettled(this.#terms)
+  }
+
+  #tracked<Result>(term: Promise<Result>): Promise<Result> {
+    this.#terms.add(term)
+    return term.finally(() => this.#terms.delete(term))
+  }
+
+  /** An abort only asks the work to stop. The lock stays held until the work has done so. */
+  async #serve<Result>(
+    name: string,
+    work: LockedWork<Result>,
+    options: LockOptions,
+  ): Promise<Term<Result>> {
+    if (typeof name !== 'string' || name === '') throw new TypeError('a lock needs a name')
+    if (typeof work !== 'function') throw new TypeError('pass the work first, then the options')
+    let claim: Claim | undefined
+    const stop = checkedController(() => {
+      claim?.lease.checkDeadline()
+      // The caller's signal may be that of an outer lock, with a deadline of its own.
+      if (options.signal?.aborted === true) stop.abort(options.signal.reason)
+    })
+    const stopForwarding = forwardAborts(stop, options.signal, this.#parts.closed)
+    try {
+      claim = await this.#acquire(name, options, stop.signal)
+      return await hold(name, claim, work, stop)
+    } finally {
+      stopForwarding()
+      await claim?.release()
+    }
+  }
+
+  /** Outlasts outages. A waiter that loses its place has done nothing yet, so it queues again. */
+  async #acquire(name: string, options: LockOptions, signal: AbortSignal): Promise<Claim> {
+    const value = valueBytes(options.value ?? this.#defaultValue)
+    const { patience, cancel } = this.#limitWait(name, options.waitMs)
+    try {
+      for (let failures = 0; ;) {
+        try {
+          return await this.#queue(name, options.ttl, { value, patience }, signal)
+        } catch (error) {
+          if (signal.aborted) throw abortError(signal)
+          const mayRetry = hasClientCode(error, 'ERR_UNAVAILABLE', 'ERR_LEASE_LOST')
+          if (!mayRetry || patience?.aborted === true) throw error
+          if (failures === 0) this.#parts.onBreak(error)
+          await elapse(retryPauseMs(++failures, 1), undefined, { signal }).catch(() => undefined)
+        }
+      }
+    } finally {
+      cancel?.()
+    }
+  }
+
+  async #queue(
+    name: string,
+    ttl: number | undefined,
+    options: AcquireOptions,
+    signal: AbortSignal,
+  ): Promise<Claim> {
+    const lease = await this.#parts.leases.grant({ ttl, signal })
+    const claim = new Claim(this.#parts, keyFromText(name), lease)
+    try {
+      await unlessAborted(claim.acquire(options), signal)
+      return claim
+    } catch (error) {
+      await claim.release()
+      throw clientErrorOf(error)
+    }
+  }
+
+  #limitWait(name: string, waitMs = Infinity): { patience?: AbortSignal; cancel?: () => void } {
+    if (typeof waitMs !== 'number' || !(waitMs >= 0)) {
+      throw new RangeError(`waitMs must be a number from 0 on, not ${waitMs}`)
+    }
+    if (waitMs === Infinity) return {}
+    const { clock } = this.#parts
+    const limit = new AbortController()
+    const giveUp = (): void => limit.abort(new ClientError('ERR_LOCK_BUSY', `${name} is taken`))
+    if (waitMs === 0) giveUp()
+    return { patience: limit.signal, cancel: clock.at(clock.nowMs() + waitMs, giveUp) }
+  }
+}
+
+/** A loss outranks the work's own error, which is usually just its reaction to the signal. */
+async function hold<Result>(
+  name: string,
+  claim: Claim,
+  work: LockedWork<Result>,
+  stop: AbortController,
+): Promise<Term<Result>> {
+  const lost = claim.lease.signal
+  const lossOf = (reason: unknown, cause = reason): ClientError =>
+    new ClientError('ERR_LOCK_LOST', `lost ${name}: ${reasonOf(reason)}`, cause)
+  const stopListening = onAbort(lost, () => stop.abort(lossOf(lost.reason)))
+  let outcome: { readonly result: Result } | { readonly error: unknown }
+  try {
+    if (stop.signal.aborted) throw abortError(stop.signal)
+    const lock = { signal: stop.signal, token: claim.token, key: keyText(claim.key) }
+    outcome = { result: await work(lock) }
+  } catch (error) {
+    outcome = { error }
+  }
+  stopListening()
+  // Tasks that the work has left running must stop before the next holder starts.
+  stop.abort(new ClientError('ERR_LOCK_LOST', `${name} was released`))
+  try {
+    await claim.confirm()
+  } catch (reason) {
+    return { type: 'lost', error: lossOf(reason, 'error' in outcome ? outcome.error : reason) }
+  }
+  if ('error' in outcome) throw outcome.error
+  return { type: 'held', result: outcome.result }
+}

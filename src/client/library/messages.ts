@@ -1,0 +1,121 @@
+/** Converts between the library's types and etcd's messages. */
+
+import { isUint8Array } from 'node:util/types'
+import { keyFromText, type Key } from '../../base/key.ts'
+import * as pb from '../../codec/etcdserverpb.ts'
+import { decodeKeyValue, type KeyValue } from '../../codec/mvccpb.ts'
+import { wirePrefix } from '../key-pages.ts'
+import type {
+  PutOptions,
+  StoredKey,
+  Transaction,
+  TxnCondition,
+  TxnStep,
+  WriteOptions,
+} from './types.ts'
+
+const { EQUAL, NOT_EQUAL, LESS, GREATER } = pb.Compare_CompareResult
+const RESULTS = { '=': EQUAL, '!=': NOT_EQUAL, '<': LESS, '>': GREATER }
+const { VALUE, VERSION, CREATE, MOD } = pb.Compare_CompareTarget
+const TARGETS = { value: VALUE, version: VERSION, createRevision: CREATE, modRevision: MOD }
+
+export function valueBytes(value: string | Uint8Array): Uint8Array {
+  if (typeof value === 'string') return Buffer.from(value)
+  // Unlike instanceof, this accepts an array from another realm, as under jest.
+  if (isUint8Array(value)) return value
+  throw new TypeError(`a value must be a string or a Uint8Array, not ${typeof value}`)
+}
+
+export function wholeNumber(
+  name: string,
+  value: unknown,
+  min: number,
+  max = Number.MAX_SAFE_INTEGER,
+): number {
+  if (typeof value === 'number' && Number.isInteger(value) && value >= min && value <= max)
+    return value
+  throw new RangeError(`${name} must be an integer from ${min} to ${max}, not ${String(value)}`)
+}
+
+export function leaseIdOf(lease: PutOptions['lease']): bigint | undefined {
+  if (lease === undefined || typeof lease.id === 'bigint') return lease?.id
+  throw new TypeError('pass the lease itself, or { id } with a bigint')
+}
+
+/** A lock or a lease has a `signal`, so it would type-check as the options, and have no effect. */
+export function checkWriteOptions(options: WriteOptions): void {
+  if ('token' in options) throw new TypeError('pass a lock as { lock }')
+  if ('id' in options) throw new TypeError('pass a lease as { lease }')
+}
+
+export function keyText(key: Key): string {
+  return Buffer.from(key, 'latin1').toString()
+}
+
+export function storedKeyOf(record: KeyValue): StoredKey {
+  const { createRevision, modRevision, version } = record
+  // A view would keep the whole response in memory.
+  const bytes = Buffer.from(record.value)
+  const key = keyText(record.key)
+  return { key, value: bytes.toString(), bytes, createRevision, modRevision, version }
+}
+
+export function firstKeyOf({ kvs: [record] }: pb.RangeResponse): StoredKey | undefined {
+  return record && storedKeyOf(decodeKeyValue(record))
+}
+
+export function readsOf({ responses }: pb.TxnResponse): (StoredKey | undefined)[] {
+  return responses.flatMap(({ response }) =>
+    response?.case === 'responseRange' ? [firstKeyOf(response.value)] : [],
+  )
+}
+
+export function rangeOf(key: string, isPrefix = false): { key: Key; rangeEnd?: Key } {
+  return isPrefix ? wirePrefix(keyFromText(key)) : { key: keyFromText(key) }
+}
+
+/** Refuses unknown fields, because a misspelt `compare` would make the write unconditional. */
+export function txnRequestOf(transaction: Transaction): pb.TxnRequestInput {
+  const { compare = [], success = [], failure = [], ...others } = transaction
+  const [unknown] = Object.keys(others)
+  if (unknown !== undefined) {
+    throw new TypeError(`a transaction has compare, success and failure, but no "${unknown}"`)
+  }
+  return {
+    compare: compare.map(compareOf),
+    success: success.map(operationOf),
+    failure: failure.map(operationOf),
+  }
+}
+
+export function compareOf({ key, is = '=', ...fields }: TxnCondition): pb.CompareInput {
+  const [name = '', ...others] = Object.keys(fields)
+  if (!Object.hasOwn(TARGETS, name) || others.length > 0) {
+    throw new TypeError(`a condition needs exactly one of ${Object.keys(TARGETS).join(', ')}`)
+  }
+  if (!Object.hasOwn(RESULTS, is)) throw new TypeError(`"is" must be =, !=, < or >, not ${is}`)
+  const shared = { key: keyFromText(key), result: RESULTS[is] }
+  if ('value' in fields) {
+    const value = valueBytes(fields.value)
+    return { ...shared, target: VALUE, targetUnion: { case: 'value', value } }
+  }
+  const field = name as Exclude<keyof typeof TARGETS, 'value'>
+  const value = wholeNumber(field, Object.values(fields)[0], 0)
+  return { ...shared, target: TARGETS[field], targetUnion: { case: field, value } }
+}
+
+export function operationOf(step: TxnStep): pb.RequestOpInput {
+  if ('get' in step) return { request: { case: 'requestRange', value: rangeOf(step.get) } }
+  if ('put' in step) {
+    const value = {
+      ...rangeOf(step.put),
+      value: valueBytes(step.value),
+      lease: leaseIdOf(step.lease),
+    }
+    return { request: { case: 'requestPut', value } }
+  }
+  if (!('delete' in step)) throw new TypeError('a step needs get, put or delete')
+  // An unset variable must not wipe the store.
+  if (step.delete === '') throw new TypeError('the key or prefix to delete is empty')
+  return { request: { case: 'requestDeleteRange', value: rangeOf(step.delete, step.prefix) } }
+}
