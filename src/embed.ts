@@ -2,7 +2,7 @@
  * Runs Quorate inside your program: `import { startServer } from 'quorate'`.
  *
  *     await using etcd = await startServer()
- *     const client = new Etcd3({ hosts: etcd.endpoints })
+ *     await using db = await connect({ endpoints: etcd.endpoints })
  *
  * Several servers may run in one process. They never exit the process or handle its signals.
  */
@@ -17,7 +17,7 @@ import { World } from './embed/world.ts'
 export { StartError, type StartErrorCode } from './embed/start-error.ts'
 export type { FlagOptions, ServerOptions } from './embed/options.ts'
 export { watchConfig } from './client/settings/watch-config.ts'
-export type { ConfigOptions, ConfigSchema, WatchedConfig } from './client/settings/watch-config.ts'
+export type { ConfigOptions, ConfigSchema, WatchedConfig } from './client/settings/config-types.ts'
 export { registerService, watchService } from './discovery/client/services.ts'
 export type {
   RegisteredService,
@@ -28,7 +28,7 @@ export type {
 
 /** A server in this process. */
 export interface Server {
-  /** The client URLs: `new Etcd3({ hosts: server.endpoints })`. */
+  /** The client URLs: `connect({ endpoints: server.endpoints })`. */
   readonly endpoints: string[]
   /**
    * Resolves with the error if the server's disk fails, after which it stops serving. An in-memory

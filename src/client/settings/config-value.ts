@@ -1,36 +1,50 @@
 /** Turns the keys of a folder into a nested object. */
 
-import { reasonOf } from '../../base/reason.ts'
 import { toText, type Bytes } from '../../transfer/byte-text.ts'
 import type { FileEntry } from '../../transfer/file-keys.ts'
 import { nested, type Nested } from '../../transfer/value-tree.ts'
+
+export interface ParsedConfig {
+  readonly value: unknown
+  /** The keys that are named like documents. One that does not parse stays text. */
+  readonly documents: ReadonlyMap<string, 'parsed' | 'text'>
+}
 
 /**
  * A value stays text, because only the program knows whether `1.10` is a number. A key named
  * `*.json` or `*.yaml` is parsed, and so is a JSON list or object, which `quorate apply` stores.
  */
-export async function configValue(entries: readonly FileEntry[]): Promise<unknown> {
+export async function configValue(entries: readonly FileEntry[]): Promise<ParsedConfig> {
   const yaml = entries.some(({ key }) => /\.ya?ml$/i.test(key))
-    ? await import('js-yaml')
+    ? await import('./yaml-document.ts')
     : undefined
-  const convert = (name: string, node: Bytes | Nested): unknown => {
-    if (typeof node !== 'string') {
-      return Object.fromEntries(
-        [...node].map(([key, inner]) => [toText(key) ?? key, convert(key, inner)]),
-      )
-    }
-    const text = toText(node)
-    if (text === undefined) return Buffer.from(node, 'latin1')
-    const isNamed = /\.(?:json|ya?ml)$/i.test(name)
+  const documents = new Map<string, 'parsed' | 'text'>()
+  const parse = (path: string, text: string): unknown => {
+    if (!yaml || !/\.ya?ml$/i.test(path)) return JSON.parse(text.replace(/^\ufeff/, ''))
+    return yaml.parseYamlDocument(text)
+  }
+  const valueOf = (path: string, bytes: Bytes): unknown => {
+    const text = toText(bytes)
+    if (text === undefined) return Buffer.from(bytes, 'latin1')
+    const isNamed = /\.(?:json|ya?ml)$/i.test(path)
     if (!isNamed && !/^[[{]/.test(text)) return text
     try {
-      if (!yaml || !/\.ya?ml$/i.test(name)) return JSON.parse(text.replace(/^\ufeff/, ''))
-      return yaml.load(text, { schema: yaml.CORE_SCHEMA.withTags(yaml.mergeTag) })
-    } catch (error) {
-      if (isNamed)
-        throw new Error(`${name}: ${reasonOf(error).split('\n', 1)[0]}`, { cause: error })
+      const value = parse(path, text)
+      if (isNamed) documents.set(path, 'parsed')
+      return value
+    } catch {
+      // The parser's message is dropped, because it quotes the value, which may be a secret.
+      if (isNamed) documents.set(path, 'text')
       return text
     }
   }
-  return convert('', nested(entries))
+  const objectOf = (folder: string, node: Nested): unknown => {
+    const fields = [...node].map(([key, inner]) => {
+      const name = toText(key) ?? key
+      const path = folder + name
+      return [name, typeof inner === 'string' ? valueOf(path, inner) : objectOf(`${path}/`, inner)]
+    })
+    return Object.fromEntries(fields)
+  }
+  return { value: objectOf('', nested(entries)), documents }
 }

@@ -1,58 +1,115 @@
-/** Follows a folder: its whole contents now, and after each revision that changes it. */
+/** Follows some folders: their whole contents now, and after each revision that changes them. */
 
-import { endOfPrefix } from '../../base/key-range.ts'
-import { ZERO_KEY, type Key } from '../../base/key.ts'
-import { decodeKeyValue, Event_EventType as EventType, type KeyValue } from '../../codec/mvccpb.ts'
+import type { Key } from '../../base/key.ts'
+import { decodeKeyValue, Event_EventType, type Event, type KeyValue } from '../../codec/mvccpb.ts'
 import type { Bytes } from '../../transfer/byte-text.ts'
 import type { FileEntry } from '../../transfer/file-keys.ts'
 import type { EtcdClient } from '../etcd-client.ts'
-import { keyPages } from '../key-pages.ts'
-import { watchOnce } from '../watch.ts'
+import { keyPages, wirePrefix } from '../key-pages.ts'
+import { cancelReasonOf, watchOnce } from '../watch.ts'
 
 export interface FolderState {
   readonly revision: number
-  /** In key order, by their names below the folder. */
-  readonly entries: readonly FileEntry[]
+  /** The keys of each folder, in key order, by their names below the folder. */
+  readonly layers: readonly (readonly FileEntry[])[]
 }
+
+export type FolderUpdate =
+  | { readonly type: 'read' | 'changed'; readonly state: FolderState }
+  | { readonly type: 'watching' }
+  | { readonly type: 'cancelled'; readonly reason: string }
 
 /**
  * Ends when the server cancels the watch, and throws when the member fails. The caller then starts
  * again, and that new read covers a compaction and a restored cluster alike.
+ *
+ * Several folders need a watch each, because the user may not read the keys between them. Those
+ * watches are not in step, so after a change all folders are read again at its revision.
  */
 export async function* folderStates(
   client: EtcdClient,
-  folder: Key,
+  folders: readonly Key[],
   signal: AbortSignal,
-): AsyncGenerator<FolderState, void> {
-  const range = { key: folder || ZERO_KEY, rangeEnd: endOfPrefix(folder) ?? ZERO_KEY }
-  const values = new Map<Bytes, Bytes>()
-  const nameOf = ({ key }: KeyValue): Bytes => key.slice(folder.length) as Bytes
-  // Locks and instances come and go with their leases, and are not settings.
-  const store = (record: KeyValue): unknown =>
-    record.lease === 0n
-      ? values.set(nameOf(record), Buffer.from(record.value).toString('latin1') as Bytes)
-      : values.delete(nameOf(record))
-  const stateAt = (revision: number): FolderState => ({
-    revision,
-    entries: [...values]
-      .map(([key, value]) => ({ key, value }))
-      .sort((a, b) => (a.key < b.key ? -1 : 1)),
-  })
-  const start = (await client.kv.range({ ...range, countOnly: true })).header?.revision ?? 0
-  for await (const page of keyPages(client.kv, range, start)) page.forEach(store)
-  yield stateAt(start)
-  for await (const { response } of watchOnce(client, [{ ...range, startRevision: start + 1 }], {
-    signal,
-  })) {
-    if (response.canceled) return
-    const events = response.events.flatMap(({ type, kv }) =>
-      kv ? { type, record: decodeKeyValue(kv) } : [],
-    )
-    for (const [i, { type, record }] of events.entries()) {
-      if (type === EventType.DELETE) values.delete(nameOf(record))
-      else store(record)
-      if (events[i + 1]?.record.modRevision !== record.modRevision)
-        yield stateAt(record.modRevision)
+): AsyncGenerator<FolderUpdate, void> {
+  const ranges = folders.map(wirePrefix)
+  let revision = (await client.kv.range({ ...ranges[0], countOnly: true })).header?.revision ?? 0
+  const readAll = (): Promise<FolderCopy[]> =>
+    Promise.all(folders.map((folder) => readFolder(client, folder, revision)))
+  let copies = await readAll()
+  const state = (): FolderState => ({ revision, layers: copies.map((copy) => copy.entries()) })
+  yield { type: 'read', state: state() }
+
+  const watches = ranges.map((range) => ({ ...range, startRevision: revision + 1 }))
+  for await (const { response } of watchOnce(client, watches, { signal })) {
+    if (response.canceled) {
+      yield { type: 'cancelled', reason: cancelReasonOf(response) }
+      return
+    }
+    if (response.created) yield { type: 'watching' }
+    for (const [changedAt, changes] of byRevision(response.events)) {
+      if (changedAt <= revision) continue
+      const hasChanged = copies[Number(response.watchId)]?.apply(changes)
+      if (hasChanged !== true) continue
+      revision = changedAt
+      if (folders.length > 1) copies = await readAll()
+      yield { type: 'changed', state: state() }
     }
   }
+}
+
+export async function readFolder(
+  client: EtcdClient,
+  folder: Key,
+  revision: number,
+): Promise<FolderCopy> {
+  const copy = new FolderCopy(folder)
+  for await (const page of keyPages(client.kv, wirePrefix(folder), revision)) {
+    copy.apply(page.map((record) => ({ record, isDeleted: false })))
+  }
+  return copy
+}
+
+interface RecordChange {
+  readonly record: KeyValue
+  readonly isDeleted: boolean
+}
+
+class FolderCopy {
+  readonly #folder: Key
+  readonly #values = new Map<Bytes, Bytes>()
+
+  constructor(folder: Key) {
+    this.#folder = folder
+  }
+
+  /** Returns whether any of the changes concerns a setting. */
+  apply(changes: readonly RecordChange[]): boolean {
+    let hasChanged = false
+    for (const { record, isDeleted } of changes) {
+      const name = record.key.slice(this.#folder.length) as Bytes
+      // Locks and instances come and go with their leases, and are not settings.
+      const isSetting = !isDeleted && record.lease === 0n
+      hasChanged ||= isSetting || this.#values.has(name)
+      if (isSetting) this.#values.set(name, Buffer.from(record.value).toString('latin1') as Bytes)
+      else this.#values.delete(name)
+    }
+    return hasChanged
+  }
+
+  entries(): FileEntry[] {
+    const entries = [...this.#values].map(([key, value]) => ({ key, value }))
+    return entries.sort((a, b) => (a.key < b.key ? -1 : 1))
+  }
+}
+
+function byRevision(events: readonly Event[]): Map<number, RecordChange[]> {
+  const revisions = new Map<number, RecordChange[]>()
+  for (const { type, kv } of events) {
+    if (kv === undefined) continue
+    const record = decodeKeyValue(kv)
+    const changes = revisions.get(record.modRevision) ?? []
+    changes.push({ record, isDeleted: type === Event_EventType.DELETE })
+    revisions.set(record.modRevision, changes)
+  }
+  return revisions
 }

@@ -1,0 +1,39 @@
+/** The file in which `watchConfig` keeps its last good state. */
+
+import { randomUUID } from 'node:crypto'
+import { readFile, rename, rm, writeFile } from 'node:fs/promises'
+import { reasonOf } from '../../base/reason.ts'
+import type { FileEntry } from '../../transfer/file-keys.ts'
+import type { FolderState } from './folder-states.ts'
+
+/** The first layer has a field of its own, so that 0.4.0 can share the file of a single folder. */
+interface CacheContents {
+  readonly folder: string
+  readonly revision: number
+  readonly entries: readonly FileEntry[]
+  readonly overrides?: FolderState['layers']
+}
+
+/** Several processes may share the file, so each replaces it whole. The values may be secrets. */
+export async function writeCache(path: string, folder: string, state: FolderState): Promise<void> {
+  const [entries = [], ...overrides] = state.layers
+  const contents: CacheContents = { folder, revision: state.revision, entries, overrides }
+  const temporary = `${path}.${randomUUID()}`
+  try {
+    await writeFile(temporary, JSON.stringify(contents), { mode: 0o600, flush: true })
+    await rename(temporary, path)
+  } finally {
+    await rm(temporary, { force: true })
+  }
+}
+
+export async function readCache(path: string, folder: string): Promise<FolderState | undefined> {
+  try {
+    const cached = JSON.parse(await readFile(path, 'utf8')) as CacheContents
+    if (cached.folder !== folder) throw new Error(`it is for the folder ${cached.folder}`)
+    return { revision: cached.revision, layers: [cached.entries, ...(cached.overrides ?? [])] }
+  } catch (error) {
+    if ((error as NodeJS.ErrnoException).code === 'ENOENT') return undefined
+    throw new Error(`the cache file ${path} is ignored: ${reasonOf(error)}`, { cause: error })
+  }
+}

@@ -1,0 +1,178 @@
+/** The loop behind `watchConfig`: it keeps the last good value through outages and bad states. */
+
+import { setTimeout as elapse } from 'node:timers/promises'
+import { isDeepStrictEqual } from 'node:util'
+import { keyFromText } from '../../base/key.ts'
+import { reasonOf } from '../../base/reason.ts'
+import { mergeLayers } from './config-layers.ts'
+import { optionsOfAddress } from '../address-options.ts'
+import { EtcdClient } from '../etcd-client.ts'
+import { isTemporary, retryPauseMs, STEADY_MS } from '../retry-policy.ts'
+import { checkedConfig, type CheckedConfig } from './checked-config.ts'
+import { readCache, writeCache } from './config-cache.ts'
+import type { ConfigOptions } from './config-types.ts'
+import { folderStates, type FolderState } from './folder-states.ts'
+import { SetbackGuard } from './setback-guard.ts'
+
+/** Without a cache file, the start keeps trying for this long, which outlasts an election. */
+const START_MS = 7000
+
+export class ConfigFollower<Value> {
+  current: CheckedConfig<Value> | undefined
+  readonly #folders: readonly string[]
+  /** Names the folders in reports and in the cache file. */
+  readonly #label: string
+  readonly #options: ConfigOptions<Value>
+  readonly #client: EtcdClient
+  readonly #guard: SetbackGuard
+  readonly #stop = new AbortController()
+  #start: { resolve(): void; reject(error: unknown): void } | undefined
+  #following: Promise<void> | undefined
+  /** Both count since a watch last worked. A read does not reset them: the watch may fail again. */
+  #restarts = 0
+  #cancellations = 0
+  #isInOutage = false
+
+  constructor(folders: readonly string[], options: ConfigOptions<Value>) {
+    this.#folders = folders
+    this.#label = folders.join(' + ')
+    this.#options = options
+    this.#client = new EtcdClient(optionsOfAddress(options))
+    this.#guard = new SetbackGuard(this.#client, folders.map(keyFromText))
+  }
+
+  /** Resolves once `current` is set. */
+  start(): Promise<void> {
+    return new Promise((resolve, reject) => {
+      this.#start = { resolve, reject }
+      this.#following = this.#follow()
+    })
+  }
+
+  async close(): Promise<void> {
+    this.#stop.abort()
+    await this.#client.shutDown()
+    await this.#following
+  }
+
+  async #follow(): Promise<void> {
+    const { signal } = this.#stop
+    const deadline = AbortSignal.timeout(START_MS)
+    while (!signal.aborted) {
+      const startMs = performance.now()
+      try {
+        await this.#readAndWatch()
+      } catch (error) {
+        if (signal.aborted) return
+        // One attempt proves little: this process may have been held up.
+        const isOverdue = deadline.aborted && this.#restarts > 0
+        await this.#fail(error, !isTemporary(error) || isOverdue, !this.#isInOutage)
+        this.#isInOutage = true
+      }
+      if (performance.now() - startMs > STEADY_MS) this.#resetBackoff()
+      const pauseMs = retryPauseMs(++this.#restarts, 1)
+      await elapse(pauseMs, undefined, { signal }).catch(() => undefined)
+    }
+  }
+
+  async #readAndWatch(): Promise<void> {
+    const folders = this.#folders.map(keyFromText)
+    for await (const update of folderStates(this.#client, folders, this.#stop.signal)) {
+      if (update.type === 'watching') {
+        this.#isInOutage = false
+      } else if (update.type === 'cancelled') {
+        // A single cancellation is routine: a compaction, or an expired login.
+        if (++this.#cancellations !== 2) continue
+        this.#report(`the server keeps cancelling the watch: ${update.reason}`)
+      } else {
+        if (update.type === 'changed') this.#resetBackoff()
+        await this.#consider(update.state, update.type === 'read')
+      }
+    }
+  }
+
+  #resetBackoff(): void {
+    this.#restarts = 0
+    this.#cancellations = 0
+  }
+
+  async #consider(state: FolderState, isFresh: boolean): Promise<void> {
+    const known = this.current ?? (await this.#cached().catch(() => undefined))
+    if (known === undefined || (await this.#guard.admits(state, known, isFresh))) {
+      return this.#adopt(state, known).catch((error: unknown) => this.#fail(error, true))
+    }
+    this.#startWith(known)
+    if (!isFresh) return
+    this.#report(
+      `the cluster has gone back: it is at revision ${state.revision}, without the settings of ` +
+        `revision ${known.revision}; those stay in use until you write the settings again`,
+    )
+  }
+
+  async #adopt(state: FolderState, known: CheckedConfig<Value> | undefined): Promise<void> {
+    const previous = this.current
+    if (previous !== undefined && hasSameSettings(state, previous)) {
+      // The guard needs the new layers, or the lower revision of a new cluster.
+      const isSameOrigin =
+        state.revision >= previous.revision && isDeepStrictEqual(state.layers, previous.layers)
+      if (!isSameOrigin) await this.#keep({ ...previous, ...state })
+      return
+    }
+    const next = await checkedConfig(state, this.#options.schema, known)
+    await this.#keep(next)
+    this.#reportOddities(next, previous)
+    if (previous === undefined) this.#startWith(next)
+    else if (!this.#stop.signal.aborted) this.#options.onChange?.(next.value, previous.value)
+  }
+
+  async #keep(config: CheckedConfig<Value>): Promise<void> {
+    const { cacheFile } = this.#options
+    if (cacheFile !== undefined) {
+      await writeCache(cacheFile, this.#label, config).catch((error) => this.#report(error))
+    }
+    this.current = config
+  }
+
+  #reportOddities(next: CheckedConfig<Value>, previous: CheckedConfig<Value> | undefined): void {
+    for (const [key, form] of next.documents) {
+      const isNew = previous?.documents.has(key) !== true
+      if (form === 'text' && isNew) this.#report(`${key} does not parse, so it stays text`)
+    }
+    if (previous !== undefined) return
+    for (const [i, folder] of this.#folders.entries()) {
+      if (next.layers[i]?.length === 0) this.#report('the folder has no settings', folder)
+    }
+  }
+
+  /** Reports a failure. Before the first value it tries the cache, and else may fail the start. */
+  async #fail(error: unknown, isFinal: boolean, isNew = true): Promise<void> {
+    const known = this.current ?? (await this.#cached().catch((cause) => this.#report(cause)))
+    if (known === undefined) {
+      if (isFinal) this.#start?.reject(error)
+      return
+    }
+    this.#startWith(known)
+    if (isNew) this.#report(error)
+  }
+
+  #startWith(config: CheckedConfig<Value>): void {
+    this.current ??= config
+    this.#start?.resolve()
+  }
+
+  async #cached(): Promise<CheckedConfig<Value> | undefined> {
+    const { cacheFile, schema } = this.#options
+    if (cacheFile === undefined) return undefined
+    const state = await readCache(cacheFile, this.#label)
+    return state && checkedConfig(state, schema)
+  }
+
+  #report(problem: unknown, where = this.#label): undefined {
+    const { onProblem = (reason) => process.emitWarning(reason) } = this.#options
+    onProblem(`${where}: ${reasonOf(problem)}`)
+  }
+}
+
+function hasSameSettings(one: FolderState, other: FolderState): boolean {
+  return isDeepStrictEqual(mergeLayers(one.layers), mergeLayers(other.layers))
+}
