@@ -39,7 +39,7 @@ export const SERVER_LAYERS = [
 const SERVER_TOP = ['server', 'server-parts', 'member-view', 'committed-entries']
 /** No folder of src imports from these. */
 const OUTSIDE = ['test', 'bench', 'scripts', 'examples']
-const ENTRY_POINTS = ['**/embed.ts', '**/vitest.ts']
+const ENTRY_POINTS = ['**/embed.ts', '**/client.ts', '**/vitest.ts']
 
 const draw = (layers) => layers.map((layer) => layer.join(' | ')).join(' <- ')
 const ORDER = `Imports run one way: ${draw(LAYERS)}.`

@@ -5,6 +5,7 @@
  *     dist/server/index.js     the program; it loads the folder's other files on demand
  *     dist/server/console/     the console's pages
  *     dist/embed.js            the module 'quorate'
+ *     dist/client.js, .mjs     the module 'quorate/client', for require and for import
  *     dist/vitest.js           the module 'quorate/vitest'
  *     dist/licenses.txt        the licences of the bundled packages
  *
@@ -119,7 +120,44 @@ async function bundle() {
   for (const { type, fileName, code } of output) {
     if (type === 'chunk') writeFileSync(join(OUTPUT, fileName), oneByteCode(code))
   }
+  return [...output, ...(await bundleClient())]
+}
+
+/**
+ * The client shares no file with the server, so that a user's bundler finds nothing else. It also
+ * comes as an ES module, because an ESM bundle cannot `require` Node's modules.
+ */
+async function bundleClient() {
+  const client = await rolldown({
+    cwd: ROOT,
+    input: 'src/client.ts',
+    platform: 'node',
+    // Some files that the client shares with the server import prom-client, which it does not use.
+    treeshake: { moduleSideEffects: false },
+    plugins: [{ name: 'client-codecs', transform: withoutServerCodecs }],
+  })
+  // Short local names make it smaller, and functions keep theirs for stack traces.
+  const minify = {
+    compress: true,
+    mangle: { toplevel: false },
+    codegen: { removeWhitespace: false },
+  }
+  const shared = { minify, codeSplitting: false, comments: { jsdoc: false } }
+  await client.write({ ...shared, format: 'esm', file: join(OUTPUT, 'client.mjs') })
+  const { output } = await client.write({
+    ...shared,
+    format: 'cjs',
+    file: join(OUTPUT, 'client.js'),
+  })
+  await client.close()
   return output
+}
+
+/** Drops the server's half of each generated method, which decodes requests and encodes responses. */
+function withoutServerCodecs(code, id) {
+  return id.endsWith('/codec/etcdserverpb.ts')
+    ? code.replace(/^ {4}codec: \{[^}]*\},\n/gm, '')
+    : null
 }
 
 /** Keeps only the native part of classic-level external: its JavaScript is many small files. */

@@ -1,5 +1,5 @@
 /**
- * Writes the package's types: only the declarations that src/embed.ts and src/vitest.ts reach.
+ * Writes the package's types: only the declarations that its entry points reach.
  *
  *     dist/esm/embed.d.ts     for import
  *     dist/cjs/embed.d.ts     for require
@@ -17,7 +17,7 @@ const DECLARATIONS = join(ROOT, 'node_modules', '.cache', 'quorate', 'types')
 const RELATIVE_IMPORT = /(\bfrom |\bimport\()(['"])(\.[^'"]*)\.ts\2/g
 
 export function writeTypes() {
-  const texts = reachable(['embed', 'vitest'])
+  const texts = reachable(['embed', 'client', 'vitest'])
   for (const [name, type] of [
     ['esm', 'module'],
     ['cjs', 'commonjs'],

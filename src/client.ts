@@ -1,0 +1,27 @@
+/**
+ * A client for Quorate and etcd, without the server: `import { connect } from 'quorate/client'`.
+ *
+ *     await using db = await connect({ endpoints: 'a:2379,b:2379' })
+ *     await db.withLock('/locks/report', ({ signal }) => sendReport(signal))
+ */
+
+import { openClient } from './client/library/client-assembly.ts'
+import type { Client, ConnectOptions } from './client/library/types.ts'
+import { MONOTONIC_CLOCK } from './client/locks/alarm-clock.ts'
+
+export { ClientError, type ClientErrorCode } from './client/client-error.ts'
+export type * from './client/library/types.ts'
+export { watchConfig } from './client/settings/watch-config.ts'
+export type { ConfigOptions, ConfigSchema, WatchedConfig } from './client/settings/config-types.ts'
+export { registerService, watchService } from './discovery/client/services.ts'
+export type {
+  RegisteredService,
+  ServiceConnection,
+  ServiceInstance,
+  ServiceRegistration,
+} from './discovery/client/services.ts'
+
+/** Resolves once a member has answered. The client keeps the process alive until it is closed. */
+export function connect(options: ConnectOptions = {}): Promise<Client> {
+  return openClient(options, MONOTONIC_CLOCK)
+}
