@@ -1,12 +1,15 @@
 import { once } from 'node:events'
-import { mkdirSync, readdirSync, statSync } from 'node:fs'
+import { mkdirSync, readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs'
 import { createServer, type AddressInfo } from 'node:net'
 import { join } from 'node:path'
 import { expect, expectTypeOf, onTestFinished, test, vi } from 'vitest'
 import { z } from 'zod'
+import { encodeWatchResponse } from '../../src/codec/etcdserverpb.ts'
 import { startCluster, startServer, watchConfig } from '../../src/embed.ts'
 import { base64, JsonClient } from '../console/json-client.ts'
 import { temporaryDirectory } from '../support/storage.ts'
+import { answer, mockMember } from './library/mock-member.ts'
+import { open, operator } from './library/support.ts'
 
 const schema = z.object({ min: z.coerce.number(), max: z.coerce.number() })
 
@@ -108,7 +111,10 @@ test('reports a cache file that it cannot write, and leaves no copy of the value
     onProblem,
   })
   expect([config.value, readdirSync(folder)]).toEqual([{}, ['cache']])
-  expect(onProblem.mock.calls).toEqual([[expect.stringContaining('EISDIR')]])
+  expect(onProblem.mock.calls).toEqual([
+    [expect.stringContaining('EISDIR')],
+    ['/c/: the folder has no settings'],
+  ])
 })
 
 test('gives up the start by time, because each attempt may wait for a leader', async () => {
@@ -124,4 +130,116 @@ test('gives up the start by time, because each attempt may wait for a leader', a
   const endpoints = `127.0.0.1:${(listener.address() as AddressInfo).port}`
   await expect(watchConfig('/c/', { endpoints })).rejects.toThrow(endpoints)
   expect(connections).toBeLessThan(5)
+})
+
+async function setUp(values: Record<string, string>) {
+  const server = await startServer()
+  onTestFinished(() => server.stop())
+  const { endpoints } = server
+  const cacheFile = join(await temporaryDirectory(), 'cache')
+  /** Each write has a new connection, because a test may have restarted the server. */
+  const write = async (pairs: Record<string, string | undefined>): Promise<number> => {
+    const success = Object.entries(pairs).map(([key, value]) =>
+      value === undefined ? { delete: key } : { put: key, value },
+    )
+    return (await (await open({ endpoints })).txn({ success })).revision
+  }
+  await write(values)
+  const options = { endpoints, cacheFile, onProblem: vi.fn(), onChange: vi.fn() }
+  const problems = (): string => options.onProblem.mock.calls.join('\n')
+  const changes = (): unknown[] => options.onChange.mock.calls.map(([value]) => value)
+  return { server, write, options, problems, changes }
+}
+
+test('keeps its value and its cache when the cluster comes back empty, until all layers are written', async () => {
+  const { server, write, options, problems, changes } = await setUp({ '/a/x': '1', '/b/x': '2' })
+  await using config = await watchConfig(['/a', '/b'], options)
+  const cache = readFileSync(options.cacheFile, 'utf8')
+  await server.clear()
+  await expect.poll(problems).toContain('the cluster has gone back')
+  expect([config.value, readFileSync(options.cacheFile, 'utf8')]).toEqual([{ x: '2' }, cache])
+  await write({ '/a/x': '1' })
+  await write({ '/b/x': '3' })
+  await expect.poll(changes).toEqual([{ x: '3' }])
+})
+
+test.each([false, true])(
+  'starts from its cache if a new cluster has passed its revision (compacted: %s)',
+  async (isCompacted) => {
+    const { server, write, options, problems } = await setUp({ '/c/x': '1' })
+    await (await watchConfig('/c', options)).close()
+    await server.clear()
+    await write({ other: '' })
+    const revision = await write({ other: '' })
+    if (isCompacted) await operator(options).kv.compact({ revision })
+    await using config = await watchConfig('/c', options)
+    await expect.poll(problems).toContain('the cluster has gone back')
+    expect(config.value).toEqual({ x: '1' })
+  },
+)
+
+test('follows a real deletion of the whole folder while it was stopped', async () => {
+  const { write, options } = await setUp({ '/c/x': '1' })
+  await (await watchConfig('/c', options)).close()
+  await write({ '/c/x': undefined })
+  await using config = await watchConfig('/c', options)
+  await expect.poll(() => config.value).toEqual({})
+})
+
+test('reads a cache file of 0.4.0, and prefers it to older settings', async () => {
+  const { options, problems } = await setUp({ '/c/x': 'old' })
+  const entries = [{ key: 'x', value: 'new' }]
+  writeFileSync(options.cacheFile, JSON.stringify({ folder: '/c/', revision: 9, entries }))
+  await using config = await watchConfig('/c', options)
+  await expect.poll(problems).toContain('the cluster has gone back')
+  expect(config.value).toEqual({ x: 'new' })
+})
+
+test('merges layers in order, and delivers a write to both as one change', async () => {
+  const { write, options, changes } = await setUp({
+    '/z/db/a': '1',
+    '/z/db/b': '1',
+    '/p/db/b': '2',
+  })
+  await using config = await watchConfig(['/z', '/p'], options)
+  expect(config.value).toEqual({ db: { a: '1', b: '2' } })
+  await write({ '/z/db/b': 'hidden' })
+  await write({ '/z/db/a': '3', '/p/db/b': '3' })
+  await write({ '/p/db/b': undefined })
+  await expect.poll(changes).toEqual([{ db: { a: '3', b: '3' } }, { db: { a: '3', b: 'hidden' } }])
+  await expect(watchConfig([], options)).rejects.toThrow('at least one folder')
+})
+
+test('lets a later layer put a value in the place of a folder, and the reverse', async () => {
+  const { options } = await setUp({ '/a/x/y': '1', '/a/z': '1', '/b/x': '2', '/b/z/y': '2' })
+  await using config = await watchConfig(['/a', '/b'], options)
+  expect(config.value).toEqual({ x: '2', z: { y: '2' } })
+})
+
+test('keeps a key that only looks like a document as text, but rejects a document that breaks', async () => {
+  const values = { '/c/types.json': 'secret/json', '/c/extra.yaml': '', '/c/app.json': '[1]' }
+  const { write, options, problems } = await setUp(values)
+  await using config = await watchConfig('/c', options)
+  expect(problems()).toContain('types.json does not parse, so it stays text')
+  await write({ '/c/app.json': '[secret' })
+  await expect.poll(problems).toContain('is rejected: app.json no longer parses')
+  expect(config.value).toEqual({ 'types.json': 'secret/json', 'extra.yaml': '', 'app.json': [1] })
+  expect(problems()).not.toContain('secret')
+})
+
+test('backs off, and reports once, when the server cancels every watch', async () => {
+  const timesMs: number[] = []
+  const endpoints = await mockMember((method, stream) => {
+    if (method !== 'Watch') return answer(stream)
+    timesMs.push(performance.now())
+    answer(stream, encodeWatchResponse({ created: true, canceled: true, cancelReason: 'no' }))
+  })
+  const onProblem = vi.fn()
+  await using _ = await watchConfig('/c', { endpoints, onProblem })
+  await expect.poll(() => timesMs.length).toBeGreaterThan(5)
+  // The fifth pause is 400 ms, and a slow machine only makes it longer.
+  expect(timesMs[5]! - timesMs[4]!).toBeGreaterThan(300)
+  expect(onProblem.mock.calls.flat().filter((text) => text.includes('cancel'))).toEqual([
+    '/c/: the server keeps cancelling the watch: no',
+  ])
 })

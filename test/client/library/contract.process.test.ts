@@ -1,0 +1,252 @@
+/** The library behaves the same with Quorate and with a real etcd. */
+
+import { getEventListeners } from 'node:events'
+import { afterAll, beforeAll, describe, expect, onTestFinished, test, vi } from 'vitest'
+import { keyFromText } from '../../../src/base/key.ts'
+import type { HeldLock, StoredKey, TxnCondition } from '../../../src/client.ts'
+import { wirePrefix } from '../../../src/client/key-pages.ts'
+import { CertificateFolder } from '../../support/certificates.ts'
+import { Child } from '../../support/child-process.ts'
+import { freePort } from '../../support/free-port.ts'
+import { findEtcd, findEtcdctl, isMissing, programOf, suiteName } from '../../support/programs.ts'
+import { TcpRelay } from '../../support/tcp-relay.ts'
+import { TestBed } from '../../support/test-bed.ts'
+import { ManualAlarmClock } from '../locks/manual-clock.ts'
+import { aborted, codeOf, keysOf, open, operator, take, ttl, untilQueued } from './support.ts'
+
+const [etcd, etcdctl] = [findEtcd(), findEtcdctl()]
+const bed = new TestBed()
+afterAll(() => bed.cleanUp())
+
+const SERVERS = [
+  { name: 'Quorate', needs: [], start: (args: string[]) => bed.startQuorate({ args }) },
+  {
+    name: 'etcd',
+    needs: [etcd],
+    start: (args: string[]) => bed.startEtcd(programOf(etcd), { args }),
+  },
+]
+
+for (const { name, needs, start } of SERVERS) {
+  describe.skipIf(isMissing(...needs))(suiteName(`with ${name}`, ...needs), () => {
+    let endpoints: string
+    beforeAll(async () => {
+      endpoints = (await start([])).clientUrl
+    })
+
+    test('puts, gets and deletes text and bytes, and reads the past', async () => {
+      const db = await open({ endpoints })
+      const { revision } = await db.put('/kv/é', 'größe')
+      await db.put('/kv/é', Uint8Array.of(0, 255))
+      await db.put('/kv/b', '')
+      expect([...(await db.get('/kv/é'))!.bytes]).toEqual([0, 255])
+      expect(await db.get('/kv/é', { revision })).toMatchObject({ key: '/kv/é', value: 'größe' })
+      expect((await db.delete('/kv/')).deleted).toBe(0)
+      expect((await db.delete('/kv/', { prefix: true })).deleted).toBe(2)
+      expect(await db.get('/kv/b')).toBeUndefined()
+      expect(await codeOf(db.put('', 'x'))).toBe('ERR_REFUSED')
+      expect(await codeOf(db.put('/kv/large', Buffer.alloc(3e6)))).toBe('ERR_REFUSED')
+    })
+
+    test('lists all pages at one revision', async () => {
+      const db = await open({ endpoints })
+      const keys = Array.from({ length: 120 }, (_, i) => `/list/${100 + i}`)
+      await db.txn({ success: keys.map((put) => ({ put, value: '' })) })
+      const listing = await db.list('/list/')
+      await db.delete('/list/219')
+      const listed: string[] = []
+      for await (const { key } of listing) listed.push(key)
+      expect(listed).toEqual(keys)
+    })
+
+    test('runs the branch of a transaction that its conditions choose', async () => {
+      const db = await open({ endpoints })
+      const key = '/txn'
+      const created = (await db.put(key, 'a')).revision
+      await db.put(key, 'b')
+      const cases: [TxnCondition, boolean][] = [
+        [{ key, value: 'b' }, true],
+        [{ key, is: '!=', value: 'b' }, false],
+        [{ key, is: '<', version: 3 }, true],
+        [{ key, is: '>', modRevision: created }, true],
+        [{ key, is: '>', createRevision: created }, false],
+      ]
+      for (const [condition, succeeded] of cases) {
+        const branches = { success: [{ get: key }], failure: [{ get: '/absent' }] }
+        const reads = [succeeded ? { value: 'b' } : undefined]
+        expect(await db.txn({ compare: [condition], ...branches })).toMatchObject({
+          succeeded,
+          reads,
+        })
+      }
+    })
+
+    test('loses none of many concurrent updates', async () => {
+      const db = await open({ endpoints })
+      const add = (current?: StoredKey): string => String(Number(current?.value ?? 0) + 1)
+      await Promise.all(Array.from({ length: 9 }, () => db.update('/count', add)))
+      expect(await db.update('/count', add)).toMatchObject({ value: '10', version: 10 })
+    })
+
+    test('deletes the keys of a lease on revoke and on close, even after an update', async () => {
+      const [db, other] = [await open({ endpoints }), await open({ endpoints })]
+      const lease = await db.lease({ ttl })
+      await db.put('/leased/a', '', { lease })
+      await db.update('/leased/a', () => 'new')
+      await other.put('/leased/b', '', { lease: await other.lease({ ttl }) })
+      await lease.revoke()
+      await lease.revoke()
+      expect(await keysOf(db, '/leased/')).toEqual(['/leased/b'])
+      expect(await codeOf(db.put('/leased/a', '', { lease }))).toBe('ERR_LEASE_LOST')
+      await other.close()
+      expect(await keysOf(db, '/leased/')).toEqual([])
+      expect(await codeOf(other.get('a'))).toBe('ERR_CLOSED')
+    })
+
+    test('finds a revoked lease with its next renewal', async () => {
+      const clock = new ManualAlarmClock()
+      const { id, signal } = await (await open({ endpoints }, clock)).lease({ ttl })
+      await operator({ endpoints }).lease.leaseRevoke({ id })
+      clock.advance(ttl * 500)
+      await aborted(signal)
+      expect(signal.reason.message).toContain('revoked')
+    })
+
+    test('resumes a watch after a lost connection, and reports a compaction', async () => {
+      using relay = await TcpRelay.start(endpoints)
+      const [db, watcher] = [await open({ endpoints }), await open({ endpoints: relay.address })]
+      const after = (await db.put('/w/0', '')).revision
+      const changes = watcher.watch('/w/', { prefix: true, after })
+      await db.put('/w/1', 'one')
+      expect((await changes.next()).value).toMatchObject({ type: 'put', value: 'one' })
+      relay.redirect(endpoints)
+      const { revision } = await db.delete('/w/1')
+      expect((await changes.next()).value).toEqual({ type: 'delete', key: '/w/1', revision })
+      await operator({ endpoints }).kv.compact({ revision })
+      expect(await codeOf(db.watch('/w/1', { after }).next())).toBe('ERR_HISTORY_LOST')
+    })
+
+    test('hands a lock over in order and with rising tokens, even when a waiter leaves', async () => {
+      const db = await open({ endpoints })
+      const first = await take(db, '/fair', { value: 'first' })
+      const [stay, leave] = [new AbortController().signal, new AbortController()]
+      const turns: [number, number][] = []
+      const calls: Promise<string>[] = []
+      for (const [i, signal] of [leave.signal, stay, stay, stay].entries()) {
+        const work = ({ token }: HeldLock): number => turns.push([i, token - first.token])
+        calls.push(codeOf(db.withLock('/fair', work, { ttl, signal })))
+        await untilQueued(db, '/fair', i + 2)
+      }
+      leave.abort()
+      expect(await calls.shift()).toBe('ERR_ABORTED')
+      expect([(await db.holder('/fair'))?.value, turns]).toEqual(['first', []])
+      expect(await Promise.all([first.finish(), ...calls])).toEqual(['ok', 'ok', 'ok', 'ok'])
+      expect(turns.join(' ')).toBe('1,2 2,3 3,4')
+      expect([first.signal.aborted, await db.holder('/fair')]).toEqual([true, undefined])
+      expect(getEventListeners(stay, 'abort')).toEqual([])
+    })
+
+    test.each([0, 1])('takes a free lock with waitMs %i, and leaves a held one', async (waitMs) => {
+      const db = await open({ endpoints })
+      const held = await take(db, '/try', { waitMs })
+      expect(await codeOf(take(db, '/try', { waitMs }))).toBe('ERR_LOCK_BUSY')
+      expect(await keysOf(db, '/try/')).toEqual([held.key])
+    })
+
+    test.each(['deletion', 'revocation'])('aborts, fences and rejects after a %s', async (how) => {
+      const db = await open({ endpoints })
+      const lock = await take(db, '/lost')
+      await db.put('/guarded', 'held', { lock })
+      const id = BigInt(`0x${lock.key.split('/').at(-1)}`)
+      if (how === 'deletion') await db.delete(lock.key)
+      else await operator({ endpoints }).lease.leaseRevoke({ id })
+      await aborted(lock.signal)
+      const compare = [{ key: '/guarded', version: 0 }]
+      const writes = [
+        db.put('/guarded', 'late', { lock }),
+        db.delete('/guarded', { lock }),
+        db.update('/guarded', () => 'late', { lock }),
+        db.txn({ compare, failure: [{ delete: '/guarded' }] }, { lock }),
+      ]
+      expect(await Promise.all(writes.map(codeOf))).toEqual(Array(4).fill('ERR_LOCK_LOST'))
+      expect((await db.get('/guarded'))?.value).toBe('held')
+      expect(await lock.finish()).toBe('ERR_LOCK_LOST')
+    })
+
+    test('campaigns again after a loss, but not after an error of the work', async () => {
+      const onProblem = vi.fn()
+      const db = await open({ endpoints, onProblem })
+      let terms = 0
+      const work = async ({ key }: HeldLock): Promise<void> => {
+        if (++terms === 2) throw new Error('a bug')
+        await db.delete(key)
+      }
+      await expect(db.whileLeader('/leader', work, { ttl })).rejects.toThrow('a bug')
+      expect(onProblem).toHaveBeenCalledWith('lost /leader: its key was deleted')
+      expect(await db.holder('/leader')).toBeUndefined()
+    })
+
+    test.skipIf(isMissing(etcdctl)).each([
+      ['lock', ['--ttl', String(ttl)]],
+      ['elect', ['theirs']],
+    ])('makes etcdctl %s wait, and waits for it', async (command, rest) => {
+      const db = await open({ endpoints })
+      const first = await take(db, command)
+      const words = ['--endpoints', endpoints, '--dial-timeout=100s', command, command, ...rest]
+      const theirs = bed.track(new Child(programOf(etcdctl).path, words))
+      await untilQueued(db, command, 2)
+      expect(theirs.stdout).toHaveLength(0)
+      await first.finish()
+      await theirs.waitForOutput(new RegExp(`^${command}/`, 'm'))
+      expect(await codeOf(take(db, command, { waitMs: 0 }))).toBe('ERR_LOCK_BUSY')
+      const next = take(db, command)
+      await untilQueued(db, command, 2)
+      theirs.signal('SIGINT')
+      expect(await (await next).finish()).toBe('ok')
+    })
+
+    test('works over TLS for a user with one folder, and logs in again by itself', async () => {
+      const files = new CertificateFolder()
+      onTestFinished(() => files.remove())
+      const url = `https://127.0.0.1:${await freePort()}`
+      await start([
+        ...['--listen-client-urls', url, '--advertise-client-urls', url, '--bcrypt-cost', '4'],
+        ...['--cert-file', files.certFile, '--key-file', files.keyFile],
+      ])
+      const address = { endpoints: url, tls: { ca: files.authority.cert } }
+      const [root, user] = [
+        { name: 'root', password: 'r' },
+        { name: 'ann', password: 'a' },
+      ]
+      const { auth } = operator({ ...address, user: root })
+      for (const login of [root, user]) {
+        await auth.userAdd(login)
+        await auth.roleAdd({ name: login.name })
+        await auth.userGrantRole({ user: login.name, role: login.name })
+      }
+      const perm = { permType: 2, ...wirePrefix(keyFromText('/ann/')) }
+      await auth.roleGrantPermission({ name: 'ann', perm })
+      await auth.authEnable({})
+
+      const db = await open({ ...address, user })
+      const lock = await take(db, '/ann/lock')
+      // This invalidates the token, also that of the open watch stream.
+      await auth.userChangePassword(user)
+      const { revision } = await db.put('/ann/a', '1', { lock })
+      const next = take(db, '/ann/lock')
+      await untilQueued(db, '/ann/lock', 2)
+      expect([await lock.finish(), await (await next).finish()]).toEqual(['ok', 'ok'])
+      expect((await db.watch('/ann/a', { after: revision - 1 }).next()).value?.type).toBe('put')
+      const denied = [
+        db.put('/bob/a', ''),
+        db.watch('/bob/a').next(),
+        take(db, '/bob/lock'),
+        open({ ...address, user: { ...user, password: 'wrong' } }),
+      ]
+      expect(await Promise.all(denied.map(codeOf))).toEqual(Array(4).fill('ERR_DENIED'))
+      const untrusting = (): Promise<unknown> =>
+        open({ endpoints: url, timeoutMs: 1 }).catch(String)
+      await expect.poll(untrusting).toContain('name one with tls.ca')
+    })
+  })
+}

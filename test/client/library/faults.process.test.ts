@@ -1,0 +1,145 @@
+/** Single faults of locks and watches, each at a chosen moment. */
+
+import { join } from 'node:path'
+import { expect, onTestFinished, test, vi } from 'vitest'
+import type { HeldLock } from '../../../src/client.ts'
+import { CallError, OutgoingCall } from '../../../src/client/client-call.ts'
+import { KeyDeletions } from '../../../src/client/locks/key-deletions.ts'
+import { startServer, type ServerOptions } from '../../../src/embed.ts'
+import { STATUS } from '../../../src/rpc/status.ts'
+import { runInProcess } from '../../cli/in-process.ts'
+import { JsonClient } from '../../console/json-client.ts'
+import { temporaryDirectory } from '../../support/storage.ts'
+import { PATIENCE_MS } from '../../support/patience.ts'
+import { TcpRelay } from '../../support/tcp-relay.ts'
+import { ManualAlarmClock } from '../locks/manual-clock.ts'
+import { aborted, codeOf, keysOf, open, take, ttl, untilQueued } from './support.ts'
+
+async function setUp(options: ServerOptions = {}) {
+  const server = await startServer(options)
+  onTestFinished(() => server.stop())
+  const endpoints = server.endpoints[0]!
+  const clock = new ManualAlarmClock()
+  return { server, endpoints, clock, db: await open({ endpoints }, clock) }
+}
+
+test('work that blocks the event loop for too long sees the abort, and the call rejects', async () => {
+  const { db, clock } = await setUp()
+  const seen: boolean[] = []
+  const work = ({ signal }: HeldLock): void => {
+    for (const share of [0.8, 0.1]) {
+      clock.block(ttl * 1000 * share)
+      seen.push(signal.aborted)
+    }
+  }
+  expect(await codeOf(db.withLock('/l', work, { ttl }))).toBe('ERR_LOCK_LOST')
+  expect(seen).toEqual([false, true])
+})
+
+test('rejects after a deletion that the watch has not reported yet', async () => {
+  const { db } = await setUp()
+  const silent = vi.spyOn(KeyDeletions.prototype, 'next').mockReturnValue(new Promise(() => {}))
+  onTestFinished(() => silent.mockRestore())
+  expect(await codeOf(db.withLock('/l', ({ key }) => db.delete(key), { ttl }))).toBe(
+    'ERR_LOCK_LOST',
+  )
+})
+
+test('keeps its place when the response to joining the queue is lost', async () => {
+  const { db } = await setUp()
+  const { exchange } = OutgoingCall.prototype
+  const spy = vi.spyOn(OutgoingCall.prototype, 'exchange')
+  onTestFinished(() => spy.mockRestore())
+  spy.mockImplementation(async function (this: OutgoingCall, request) {
+    const response = await exchange.call(this, request)
+    if (!Buffer.from(request).includes('/rejoined/')) return response
+    spy.mockRestore()
+    throw new CallError(STATUS.UNAVAILABLE, 'the connection was lost')
+  })
+  const { key, token } = await take(db, '/rejoined')
+  expect([token, (await db.get(key))?.version]).toEqual([2, 1])
+})
+
+test('a waiter whose key is deleted queues again', async () => {
+  const { db } = await setUp()
+  const first = await take(db, '/l')
+  const second = take(db, '/l')
+  await untilQueued(db, '/l', 2)
+  const { revision } = await db.delete((await keysOf(db, '/l/')).find((key) => key !== first.key)!)
+  await first.finish()
+  expect((await second).token).toBeGreaterThan(revision)
+})
+
+test.each(['an abort', 'close'])('holds the lock after %s until the work returns', async (how) => {
+  const { db, endpoints } = await setUp()
+  const other = await open({ endpoints })
+  const stop = new AbortController()
+  const held = await take(db, '/l', { signal: stop.signal })
+  if (how === 'close') void db.close()
+  else stop.abort()
+  expect(held.signal.aborted).toBe(true)
+  expect(await codeOf(take(other, '/l', { waitMs: 0 }))).toBe('ERR_LOCK_BUSY')
+  expect([await held.finish(), await other.holder('/l')]).toEqual(['ok', undefined])
+})
+
+test('close leaves the lock of work that does not stop to expire', async () => {
+  const { db, endpoints, clock } = await setUp()
+  const held = await take(db, '/l')
+  const closing = db.close()
+  clock.advance(PATIENCE_MS)
+  await closing
+  expect((await (await open({ endpoints })).holder('/l'))?.key).toBe(held.key)
+  expect(await held.finish()).toBe('ERR_LOCK_LOST')
+})
+
+test('a holder and a watch notice that the cluster has come back empty', async () => {
+  const { db, server } = await setUp()
+  const held = await take(db, '/l')
+  const changes = db.watch('/l/', { prefix: true, after: 1 })
+  await changes.next()
+  await server.clear()
+  await aborted(held.signal)
+  expect(await codeOf(changes.next())).toBe('ERR_HISTORY_LOST')
+})
+
+test('an aborted watch throws, and the client keeps its connection', async () => {
+  using relay = await TcpRelay.start((await setUp()).endpoints)
+  const db = await open({ endpoints: relay.address })
+  const stop = new AbortController()
+  await db.put('a', '')
+  const changes = db.watch('a', { after: 0, signal: stop.signal })
+  await changes.next()
+  const { connections } = relay
+  const next = codeOf(changes.next())
+  stop.abort()
+  expect(await next).toBe('ERR_ABORTED')
+  await db.get('a')
+  expect(relay.connections).toBe(connections)
+})
+
+test('many large writes at once succeed beside a watch that nobody reads', async () => {
+  const { db } = await setUp()
+  await db.put('a', '')
+  await db.watch('a', { after: 0 }).next()
+  const writes = Array.from({ length: 30 }, () => codeOf(db.put('a', Buffer.alloc(1e6))))
+  expect(new Set(await Promise.all(writes))).toEqual(new Set(['ok']))
+})
+
+test('tokens rise across a restore that has lost the last holder', async () => {
+  const { db, endpoints } = await setUp()
+  const folder = await temporaryDirectory()
+  const [file, dataDir] = [join(folder, 'backup.db'), join(folder, 'data')]
+  await runInProcess(['snapshot', 'save', file, '--endpoints', endpoints, '--dial-timeout=100s'])
+  const { token } = await take(db, '/l')
+  const bump = ['--bump-revision', '1000', '--mark-compacted']
+  expect((await runInProcess(['restore', file, '--data-dir', dataDir, ...bump])).code).toBe(0)
+  const restored = await setUp({ dataDir })
+  expect((await take(restored.db, '/l')).token).toBeGreaterThan(token)
+})
+
+test('the console lists the lock with its holder', async () => {
+  const { db, endpoints } = await setUp()
+  await take(db, '/l', { value: 'me' })
+  const { queues } = await new JsonClient(endpoints).call('ui/api/locks', {})
+  expect(queues).toMatchObject([{ places: [{ value: btoa('me') }] }])
+})

@@ -1,0 +1,30 @@
+/** A gRPC server on loopback whose responses the test writes. */
+
+import { once } from 'node:events'
+import { createServer, type ServerHttp2Stream } from 'node:http2'
+import type { AddressInfo } from 'node:net'
+import { onTestFinished } from 'vitest'
+
+/** Returns the address. `onCall` gets the method's name, such as "Put", with the first request. */
+export async function mockMember(
+  onCall: (method: string, stream: ServerHttp2Stream) => void,
+): Promise<string> {
+  const server = createServer().on('stream', (stream, headers) => {
+    stream.on('error', () => undefined)
+    stream.once('data', () => onCall(headers[':path']!.split('/').at(-1)!, stream))
+  })
+  await once(server.listen(0, '127.0.0.1'), 'listening')
+  onTestFinished(() => void server.close())
+  return `127.0.0.1:${(server.address() as AddressInfo).port}`
+}
+
+/** The message must be shorter than 256 bytes. */
+export function answer(stream: ServerHttp2Stream, message: Uint8Array = Buffer.of()): void {
+  stream.respond({}, { waitForTrailers: true })
+  stream.once('wantTrailers', () => stream.sendTrailers({ 'grpc-status': 0 }))
+  stream.end(Buffer.of(0, 0, 0, 0, message.length, ...message))
+}
+
+export function refuse(stream: ServerHttp2Stream, error: { code: number; message: string }): void {
+  stream.respond({ 'grpc-status': error.code, 'grpc-message': error.message }, { endStream: true })
+}

@@ -1,0 +1,74 @@
+import { expect, onTestFinished, test, vi } from 'vitest'
+import type { Client } from '../../../src/client.ts'
+import { etcdError } from '../../../src/server/errors.ts'
+import { freePort } from '../../support/free-port.ts'
+import { answer, mockMember, refuse } from './mock-member.ts'
+import { codeOf, open } from './support.ts'
+
+test.each([
+  ['Put', 'timeout', 'ERR_OUTCOME_UNKNOWN', 1],
+  ['Put', 'no-space', 'ERR_OUTCOME_UNKNOWN', 1],
+  ['Put', 'a lost connection', 'ERR_OUTCOME_UNKNOWN', 1],
+  ['Put', 'an abort', 'ERR_OUTCOME_UNKNOWN', 1],
+  ['Put', 'standby', 'ERR_REFUSED', 1],
+  ['Put', 'no-leader', 'ok', 2],
+  ['Put', 'too-many-requests', 'ok', 2],
+  ['Range', 'timeout', 'ok', 2],
+  ['Range', 'a lost connection', 'ok', 2],
+  ['Range', 'an abort', 'ERR_ABORTED', 1],
+] as const)('a %s that meets %s gives %s after %i sends', async (wanted, fault, code, count) => {
+  const stop = new AbortController()
+  let sends = 0
+  const endpoints = await mockMember((method, stream) => {
+    if (method !== wanted || ++sends > 1) answer(stream)
+    else if (fault === 'an abort') stop.abort()
+    else if (fault === 'a lost connection') setImmediate(() => stream.session?.destroy())
+    else refuse(stream, etcdError(fault))
+  })
+  const db = await open({ endpoints })
+  const call = wanted === 'Put' ? db.put('a', '', stop) : db.get('a', stop)
+  expect([await codeOf(call), sends]).toEqual([code, count])
+})
+
+test('splits endpoints at commas, and names no flag when none answers', async () => {
+  const dead = `127.0.0.1:${await freePort()}`
+  await open({ endpoints: `${dead}, ${await mockMember((_, stream) => answer(stream))}` })
+  await expect(open({ endpoints: dead, timeoutMs: 1 })).rejects.toMatchObject({
+    code: 'ERR_UNAVAILABLE',
+    message: expect.stringContaining('name one with the option "endpoints"'),
+  })
+  await expect(open({ endpoints: '' })).rejects.toThrow('names no server')
+})
+
+test('gives up an update that loses every race', async () => {
+  const random = vi.spyOn(Math, 'random').mockReturnValue(0)
+  onTestFinished(() => random.mockRestore())
+  const db = await open({ endpoints: await mockMember((_, stream) => answer(stream)) })
+  expect(await codeOf(db.update('a', () => ''))).toBe('ERR_CONFLICT')
+})
+
+test.each<[string, (db: Client) => Promise<unknown>]>([
+  ['was aborted', (db) => db.put('a', '', { signal: AbortSignal.abort() })],
+  ['a value must be', (db) => db.put('a', 5 as never)],
+  ['to delete is empty', (db) => db.delete('', { prefix: true })],
+  ['lock.token must be', (db) => db.put('a', '', { lock: { key: 'l', token: 0 } })],
+  ['as { lock }', (db) => db.delete('a', { key: 'l', token: 1 } as never)],
+  ['as { lease }', (db) => db.put('a', '', { id: 1n } as never)],
+  ['the lease itself', (db) => db.put('a', '', { lease: 1n as never })],
+  ['but no "if"', (db) => db.txn({ if: [] } as never)],
+  ['exactly one of', (db) => db.txn({ compare: [{ key: 'a', version: 1, value: '' }] })],
+  ['"is" must be', (db) => db.txn({ compare: [{ key: 'a', is: '>=' as never, version: 1 }] })],
+  ['a step needs', (db) => db.txn({ success: [{} as never] })],
+  ['ttl must be', (db) => db.withLock('l', () => 1, { ttl: 0.5 })],
+  ['waitMs must be', (db) => db.withLock('l', () => 1, { waitMs: NaN })],
+  ['needs a name', (db) => db.withLock('', () => 1)],
+  ['the work first', (db) => db.withLock('l', {} as never)],
+])('rejects with "%s" before it sends anything', async (message, call) => {
+  let calls = 0
+  const endpoints = await mockMember((_, stream) => {
+    if (++calls === 1) answer(stream)
+    else refuse(stream, etcdError('standby'))
+  })
+  await expect(call(await open({ endpoints }))).rejects.toThrow(message)
+  expect(calls).toBe(1)
+})
