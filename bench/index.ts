@@ -4,6 +4,7 @@ import { readFileSync, writeFileSync } from 'node:fs'
 import { authTable, benchAuth } from './auth.ts'
 import { backupTable, benchBackup } from './backup.ts'
 import { withTls } from './certificate.ts'
+import { benchClient, clientTable } from './client.ts'
 import { comparisonTable } from './comparison.ts'
 import { benchContinuous, continuousTable } from './continuous-backup.ts'
 import { benchControlPlane, controlPlaneTable } from './control-plane/scenario.ts'
@@ -134,6 +135,10 @@ const benchmarks: Readonly<
     const samples = await benchEmbedded(targets, options)
     return { samples, text: embeddedTable(samples) }
   },
+  async client(targets, options) {
+    const samples = await benchClient(targets, options)
+    return { samples, text: clientTable(samples) }
+  },
   async dns(targets, options) {
     const samples = await benchDns(targets, options)
     return { samples, text: dnsTable(options, samples) }
@@ -182,6 +187,7 @@ const defaults: Readonly<Record<string, readonly string[]>> = {
     ...['--seconds', '30', '--rounds', '1'],
   ],
   soak: ['--only', 'quorate', '--seconds', '1500'],
+  client: ['--only', 'quorate', '--clients', '1,32', '--seconds', '2', '--warm-up', '1'],
   embedded: ['--rounds', '5'],
   'fail-over': ['--nodes', '3', '--rounds', '50'],
   'watch-fanout': ['--clients', '1,100,1000'],

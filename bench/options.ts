@@ -69,7 +69,7 @@ npm run bench -- report FILE       draw the report from the output of "all --jso
 npm run bench -- etcd-tool         the rows that etcd's own benchmark tool drives
 npm run bench -- put | range | list | txn | lease | auth | responsive | watch-fanout |
                  watch-memory | size | backup | soak | h2load | kubernetes | json | dns | services |
-                 continuous | control-plane | storm | embedded | idle | fail-over [options]
+                 continuous | control-plane | storm | embedded | client | idle | fail-over [options]
 
   --clients 1,32,256     numbers of clients to measure (watch-…: of watchers)
   --rounds 3             runs per server, alternating (fail-over: 50 fail-overs each)
