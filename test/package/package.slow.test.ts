@@ -2,7 +2,11 @@
 
 import { copyFileSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { buildSync } from 'esbuild'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
+import { readPage } from '../docs/pages.ts'
+import { Child } from '../support/child-process.ts'
+import { TestBed } from '../support/test-bed.ts'
 import { Installation, ROOT } from './installation.ts'
 import { surfaceOf, type Surface } from './surface.ts'
 
@@ -77,6 +81,66 @@ describe('the package', () => {
     for (const flags of [[], ['--exactOptionalPropertyTypes']]) {
       expect(typeCheck('--module', 'node16', ...flags, 'program.mts')).toBe('')
     }
+  })
+})
+
+describe('quorate/client', () => {
+  const blocks = readPage('docs/node.md').match(/(?<=^```js\n).*?(?=^```$)/gms) ?? []
+  const page = blocks.join('\n')
+  const printed = page.match(/(?<=console\.log.* \/\/ ).*\n/g)?.join('')
+  const bed = new TestBed()
+  let endpoint: string
+  beforeAll(async () => {
+    endpoint = (await bed.startQuorate()).endpoint
+  })
+  afterAll(() => bed.cleanUp())
+
+  function save(name: string, code: string): string {
+    const path = join(installed.project, name)
+    writeFileSync(path, code)
+    return path
+  }
+
+  async function outputOf(path: string): Promise<string> {
+    const env = { ETCDCTL_ENDPOINTS: endpoint }
+    const child = bed.track(new Child(process.execPath, [path], { env }))
+    expect((await child.waitForExit()).code, child.output).toBe(0)
+    return child.stdout.toString()
+  }
+
+  /** CommonJS has no top-level await. */
+  function wrapped(imports: string, more = ''): string {
+    return `${imports}\nvoid (async () => {\n${more}\n${page.replace(/^import .*/, '')}})()`
+  }
+
+  test('runs the page "From Node" as printed, and with require', async () => {
+    expect(await outputOf(save('page.mjs', page))).toBe(printed)
+    const required = wrapped("const { ClientError, connect } = require('quorate/client')")
+    expect(await outputOf(save('page.cjs', required))).toBe(printed)
+  })
+
+  test('type-checks that page, for import and require', () => {
+    save('page.mts', `${page}\n// @ts-expect-error: a value is text or bytes\nawait db.put('a', 1)`)
+    save('page.cts', wrapped("import { ClientError, connect } from 'quorate/client'"))
+    expect(typeCheck('--module', 'node16', 'page.mts', 'page.cts')).toBe('')
+  })
+
+  test.each([
+    ['esm', 'bundle.mjs'],
+    ['cjs', 'bundle.cjs'],
+  ] as const)('bundles whole as %s in under 300 kB, and runs alone', async (format, name) => {
+    const settings = `const { ClientError, connect, watchConfig } = Object.assign({}, all)
+      const address = { endpoints: process.env.ETCDCTL_ENDPOINTS }
+      const writer = await connect(address)
+      await writer.put('/c/a.yaml', 'b: parsed')
+      const config = await watchConfig('/c', address)
+      console.log(config.value['a.yaml'].b)
+      await Promise.all([config.close(), writer.close()])`
+    const entry = save('entry.mjs', wrapped("import * as all from 'quorate/client'", settings))
+    const outfile = join(bed.temporaryDirectory(), name)
+    buildSync({ entryPoints: [entry], bundle: true, platform: 'node', format, outfile })
+    expect(readFileSync(outfile).length).toBeLessThan(300_000)
+    expect(await outputOf(outfile)).toBe(`parsed\n${printed}`)
   })
 })
 

@@ -42,7 +42,7 @@ export async function surfaceOf(installed: Installation, wanted: Surface): Promi
   const paths = wanted.paths.filter((path) => resolves(installed, path))
   return {
     paths,
-    exports: ['quorate', 'quorate/vitest']
+    exports: ['quorate', 'quorate/client', 'quorate/vitest']
       .filter((path) => paths.includes(path))
       .flatMap((path) => exportsOf(installed, path)),
     types: typesOf(installed),

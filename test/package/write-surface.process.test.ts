@@ -14,7 +14,7 @@ import { loadMethods } from '../support/grpc-client.ts'
 import { Installation } from './installation.ts'
 import { optionsIn, surfaceOf, type Surface } from './surface.ts'
 
-const ENTRIES = ['', '/vitest', '/package', '/package.json']
+const ENTRIES = ['', '/client', '/vitest', '/package', '/package.json']
 const PROGRAM = ['/dist/server', '/dist/server/index', '/dist/server/index.js']
 const PAGES = [
   ...['/health', '/version', '/metrics', '/debug/vars', '/livez', '/readyz', '/ui', '/ui/'],
