@@ -1,7 +1,8 @@
 /** A web server that is listed only while it is healthy. */
 
 import { createServer } from 'node:http'
-import { registerService, startServer, watchService } from 'quorate'
+import { startServer } from 'quorate'
+import { registerService, watchService } from 'quorate/client'
 
 // An in-process server for this example. In your program, use the endpoints of a real one.
 const etcd = await startServer()

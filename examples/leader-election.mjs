@@ -1,27 +1,28 @@
-/** Instances of a program elect a leader, and another one when it resigns. */
+/** Instances of a program elect a leader, and another one when it shuts down. */
 
-import { Etcd3 } from 'etcd3'
+import { once } from 'node:events'
 import { startCluster } from 'quorate'
+import { connect } from 'quorate/client'
 
 // An in-process cluster for this example. In your program, use the endpoints of a real one.
 const etcd = await startCluster(3)
-const client = new Etcd3({ hosts: etcd.endpoints })
 
-/** Resolves when this instance leads. It stays leader until it resigns or its lease expires. */
-async function lead(name) {
-  const campaign = client.election('report-job', 10).campaign(name)
-  campaign.on('error', (error) => console.error(`${name} has lost its campaign:`, error))
-  await campaign.wait()
-  console.log(`${name} leads`)
-  return campaign
+/** Resolves with the instance's client once it leads. */
+async function startInstance(name) {
+  const db = await connect({ endpoints: etcd.endpoints })
+  return new Promise((resolve, reject) => {
+    async function lead({ signal }) {
+      console.log(`${name} leads`)
+      resolve(db)
+      // A real leader does its work here, until the signal aborts.
+      await once(signal, 'abort')
+    }
+    db.whileLeader('report-job', lead, { value: name }).catch(reject)
+  })
 }
 
-const first = await lead('instance 1')
-const second = lead('instance 2')
-await first.resign()
-await (await second).resign()
-
-client.close()
+const first = await startInstance('instance 1')
+const second = startInstance('instance 2')
+await first.close()
+await (await second).close()
 await etcd.stop()
-// Exit now: the client's lease timers would keep the process alive for a whole TTL.
-process.exit()

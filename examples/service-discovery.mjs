@@ -1,42 +1,37 @@
 /** Instances register with a lease, so a crashed one drops off the list when its lease expires. */
 
-import { Etcd3 } from 'etcd3'
 import { startServer } from 'quorate'
-
-const TTL_SECONDS = 10
-
-/** The client renews the lease for as long as the process lives. */
-async function register(client, service, address, options) {
-  const lease = client.lease(TTL_SECONDS, options)
-  await lease.put(`services/${service}/${address}`).value(JSON.stringify({ since: Date.now() }))
-  return lease
-}
-
-async function addressesOf(client, service) {
-  const prefix = `services/${service}/`
-  const keys = await client.getAll().prefix(prefix).keys()
-  return keys.map((key) => key.slice(prefix.length))
-}
+import { connect } from 'quorate/client'
 
 // An in-process server for this example. In your program, use the endpoints of a real one.
 const etcd = await startServer()
-const client = new Etcd3({ hosts: etcd.endpoints })
+const db = await connect({ endpoints: etcd.endpoints })
 
-const first = await register(client, 'web', '10.0.0.1:80')
-const second = await register(client, 'web', '10.0.0.2:80')
-await register(client, 'web', '10.0.0.3:80', { autoKeepAlive: false })
-console.log('all are up:', await addressesOf(client, 'web'))
+/** The client renews the lease for as long as the process lives. */
+async function register(service, address, ttl) {
+  const lease = await db.lease({ ttl })
+  await db.put(`services/${service}/${address}`, address, { lease })
+  return lease
+}
+
+async function addressesOf(service) {
+  const addresses = []
+  for await (const { value } of await db.list(`services/${service}/`)) addresses.push(value)
+  return addresses
+}
+
+const first = await register('web', '10.0.0.1:80', 300)
+await register('web', '10.0.0.2:80', 300)
+const third = await register('web', '10.0.0.3:80', 60)
+console.log('all are up:', await addressesOf('web'))
 
 await first.revoke()
-console.log('one has signed off:', await addressesOf(client, 'web'))
+console.log('one has signed off:', await addressesOf('web'))
 
 // The third lease is not renewed, as after a crash. Move the server's clock to expire it now.
-await etcd.advance(6000)
-await second.keepaliveOnce()
-await etcd.advance(6000)
-console.log('one has crashed:', await addressesOf(client, 'web'))
+third.abandon()
+await etcd.advance(65_000)
+console.log('one has crashed:', await addressesOf('web'))
 
-client.close()
+await db.close()
 await etcd.stop()
-// Exit now: the client's lease timers would keep the process alive for a whole TTL.
-process.exit()

@@ -3,53 +3,42 @@
  * service discovery, settings and a lock. In a real system, each shop would be its own process.
  */
 
-import { once } from 'node:events'
+import { EventEmitter, once } from 'node:events'
 import { createServer } from 'node:http'
-import { setTimeout as delay } from 'node:timers/promises'
-import { Etcd3, EtcdLockFailedError } from 'etcd3'
-import { registerService, startCluster, watchService } from 'quorate'
-
-const RETRY_MS = 5
-
-/** Acquires the lock, runs `work`, and releases it. */
-async function withLock(client, name, work) {
-  for (;;) {
-    try {
-      return await client.lock(name).ttl(10).do(work)
-    } catch (error) {
-      if (!(error instanceof EtcdLockFailedError)) throw error
-      await delay(RETRY_MS)
-    }
-  }
-}
+import { startCluster } from 'quorate'
+import { connect, registerService, watchConfig, watchService } from 'quorate/client'
 
 /** Opens a shop that sells one item per request. */
 async function openShop(endpoints, name) {
-  const client = new Etcd3({ hosts: endpoints })
-  let price = await client.get('shop/price').number()
-  const prices = await client.watch().key('shop/price').create()
-  prices.on('put', ({ value }) => (price = Number(value)))
+  const db = await connect({ endpoints })
+  const prices = new EventEmitter()
+  const config = await watchConfig('shop/', { endpoints, onChange: () => prices.emit('change') })
 
   const sell = () =>
-    withLock(client, 'stock-lock', async () => {
-      const stock = await client.get('shop/stock').number()
+    db.withLock('stock-lock', async (lock) => {
+      const stock = Number((await db.get('stock')).value)
       if (stock === 0) return `${name} has nothing left`
-      await client.put('shop/stock').value(stock - 1)
-      return `${name} sold one for ${price}`
+      await db.put('stock', String(stock - 1), { lock })
+      return `${name} sold one for ${Number(config.value.price)}`
     })
   const web = createServer((_request, response) => void sell().then((text) => response.end(text)))
   await new Promise((resolve) => web.listen(0, '127.0.0.1', resolve))
   const { port } = web.address()
   const listed = await registerService({ endpoints, name: 'shop', id: name, port })
-  return { prices, close: () => listed.close() }
+  async function close() {
+    await listed.close()
+    web.close()
+    await Promise.all([config.close(), db.close()])
+  }
+  return { prices, close }
 }
 
 // An in-process cluster for this example. In your program, use the endpoints of a real one.
 const etcd = await startCluster(3)
 const { endpoints } = etcd
-const office = new Etcd3({ hosts: endpoints })
-await office.put('shop/price').value(5)
-await office.put('shop/stock').value(4)
+const office = await connect({ endpoints })
+await office.put('shop/price', '5')
+await office.put('stock', '4')
 const [north, south] = [await openShop(endpoints, 'north'), await openShop(endpoints, 'south')]
 
 const openShops = watchService({ endpoints, name: 'shop' })
@@ -61,14 +50,13 @@ async function buyInEach() {
 }
 await buyInEach()
 
-const changed = Promise.all([once(north.prices, 'put'), once(south.prices, 'put')])
-await office.put('shop/price').value(4)
+const changed = Promise.all([once(north.prices, 'change'), once(south.prices, 'change')])
+await office.put('shop/price', '4')
 await changed
 await north.close()
 await buyInEach()
 
 await openShops.return()
 await south.close()
+await office.close()
 await etcd.stop()
-// Exit now: the clients' lease timers would keep the process alive for a whole TTL.
-process.exit()

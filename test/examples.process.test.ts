@@ -11,8 +11,8 @@ const ROOT = fileURLToPath(new URL('..', import.meta.url))
 const FOLDER = join(ROOT, 'examples')
 
 const OUTPUTS: Readonly<Record<string, string>> = {
-  'config-reload.mjs': `at the start: { 'app/log-level': 'info' }
-after a change: { 'app/log-level': 'debug' }
+  'config-reload.mjs': `at the start: { 'log-level': 'info', workers: '8' }
+after a change: { 'log-level': 'debug', workers: '8' }
 `,
   'health-check.mjs': `found while it is well
 not found while it is not

@@ -1,24 +1,25 @@
 /** A test file with its own server. Each test starts with it empty and can move its clock. */
 
-import { Etcd3 } from 'etcd3'
 import { startServer } from 'quorate'
+import { connect } from 'quorate/client'
 import { afterAll, afterEach, expect, test } from 'vitest'
 
 const etcd = await startServer()
-const client = new Etcd3({ hosts: etcd.endpoints })
+const db = await connect({ endpoints: etcd.endpoints })
 afterEach(() => etcd.clear())
 afterAll(async () => {
-  client.close()
+  await db.close()
   await etcd.stop()
 })
 
 test('a session expires when it is not renewed', async () => {
-  await client.lease(3600, { autoKeepAlive: false }).put('session').value('alive')
-  expect(await client.get('session').string()).toBe('alive')
+  await db.put('user', 'ann')
+  await db.put('session', 'alive', { lease: await db.lease({ ttl: 3600 }) })
+  expect((await db.get('session')).value).toBe('alive')
   await etcd.advance(3_600_000)
-  expect(await client.get('session').string()).toBeNull()
+  expect(await db.get('session')).toBeUndefined()
 })
 
 test('the next test starts with an empty server', async () => {
-  expect(await client.getAll().keys()).toEqual([])
+  expect(await db.get('user')).toBeUndefined()
 })
