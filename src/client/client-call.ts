@@ -26,6 +26,9 @@ export class CallError extends Error {
   }
 }
 
+/** Successful calls share this status, because an error's stack trace is expensive. */
+const SUCCESS = new CallError(STATUS.OK, '')
+
 export function hasCode(error: unknown, ...codes: readonly number[]): boolean {
   return error instanceof CallError && codes.includes(error.code)
 }
@@ -130,7 +133,8 @@ export class OutgoingCall {
       await new Promise((resolve) => stream.on('end', resolve).on('close', resolve))
     }
     clearTimeout(this.#deadline)
-    stream.destroy()
+    // A stream that both sides have ended closes by itself, and a reset would cost a system call.
+    if (!stream.writableFinished) stream.destroy()
     this.#throwIfFailed(stream.errored)
     if (response === undefined) throw new CallError(STATUS.INTERNAL, 'the server sent no response')
     return response
@@ -183,6 +187,10 @@ export class OutgoingCall {
   #readStatus(headers: IncomingHttpHeaders): void {
     if (this.#stream.destroyed && this.#status !== undefined) return
     const code = headers['grpc-status']
+    if (code === '0') {
+      this.#status = SUCCESS
+      return
+    }
     if (code !== undefined) {
       this.#status = new CallError(Number(code), decoded(String(headers['grpc-message'] ?? '')))
       return

@@ -35,6 +35,7 @@ export class KeptLease {
   readonly #ended = checkedController(() => this.checkDeadline())
   /** Aborts with a ClientError. Its cause, if any, is the failure of the last renewal. */
   readonly signal: AbortSignal = this.#ended.signal
+  #isAbandoned = false
   #ttlMs = 0
   #deadlineMs = 0
   #failures = 0
@@ -63,9 +64,10 @@ export class KeptLease {
 
   /** Stops the renewals and aborts the signal. The first reason stays. */
   abandon(reason: string, cause?: unknown): void {
+    if (this.#isAbandoned) return
+    this.#isAbandoned = true
     this.#cancelDeadline()
     this.#cancelRenewal()
-    this.#deadlineMs = Infinity
     this.#ended.abort(new ClientError('ERR_LEASE_LOST', reason, cause))
   }
 
