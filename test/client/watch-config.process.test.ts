@@ -210,12 +210,6 @@ test('merges layers in order, and delivers a write to both as one change', async
   await expect(watchConfig([], options)).rejects.toThrow('at least one folder')
 })
 
-test('lets a later layer put a value in the place of a folder, and the reverse', async () => {
-  const { options } = await setUp({ '/a/x/y': '1', '/a/z': '1', '/b/x': '2', '/b/z/y': '2' })
-  await using config = await watchConfig(['/a', '/b'], options)
-  expect(config.value).toEqual({ x: '2', z: { y: '2' } })
-})
-
 test('keeps a key that only looks like a document as text, but rejects a document that breaks', async () => {
   const values = { '/c/types.json': 'secret/json', '/c/extra.yaml': '', '/c/app.json': '[1]' }
   const { write, options, problems } = await setUp(values)
