@@ -2,6 +2,7 @@
 
 import { toText, type Bytes } from '../../transfer/byte-text.ts'
 import type { FileEntry } from '../../transfer/file-keys.ts'
+import { namedSyntax, syntaxInFolder } from '../../transfer/value-syntax.ts'
 import { nested, type Nested } from '../../transfer/value-tree.ts'
 
 export interface ParsedConfig {
@@ -15,19 +16,19 @@ export interface ParsedConfig {
  * `*.json` or `*.yaml` is parsed, and so is a JSON list or object, which `quorate apply` stores.
  */
 export async function configValue(entries: readonly FileEntry[]): Promise<ParsedConfig> {
-  const yaml = entries.some(({ key }) => /\.ya?ml$/i.test(key))
+  const yaml = entries.some(({ key }) => namedSyntax(key) === 'yaml')
     ? await import('./yaml-document.ts')
     : undefined
   const documents = new Map<string, 'parsed' | 'text'>()
   const parse = (path: string, text: string): unknown => {
-    if (!yaml || !/\.ya?ml$/i.test(path)) return JSON.parse(text.replace(/^\ufeff/, ''))
+    if (!yaml || namedSyntax(path) !== 'yaml') return JSON.parse(text.replace(/^\ufeff/, ''))
     return yaml.parseYamlDocument(text)
   }
   const valueOf = (path: string, bytes: Bytes): unknown => {
     const text = toText(bytes)
     if (text === undefined) return Buffer.from(bytes, 'latin1')
-    const isNamed = /\.(?:json|ya?ml)$/i.test(path)
-    if (!isNamed && !/^[[{]/.test(text)) return text
+    const isNamed = namedSyntax(path) !== undefined
+    if (syntaxInFolder(path, text) === undefined) return text
     try {
       const value = parse(path, text)
       if (isNamed) documents.set(path, 'parsed')
