@@ -7,6 +7,7 @@ import { promiseOf, type Pending } from '../base/pending.ts'
 import type { CallContext, Method, ResponseStream } from '../rpc/engine.ts'
 import type { HttpHandler } from '../rpc/http-exchange.ts'
 import type { RequestStream } from '../rpc/request-stream.ts'
+import { StatusError } from '../rpc/status.ts'
 
 export class Pause {
   /** The steps to run on resuming. Undefined while not paused. */
@@ -62,7 +63,9 @@ export class Pause {
         return {
           ...method,
           handle: (request: unknown, responses: ResponseStream<unknown>, context: CallContext) =>
-            this.run(() => method.handle(request, responses, context)),
+            this.run(
+              this.#reportingTo(responses, () => method.handle(request, responses, context)),
+            ),
         }
       case 'bidi':
         return {
@@ -71,13 +74,29 @@ export class Pause {
             requests: RequestStream<unknown>,
             responses: ResponseStream<unknown>,
             context: CallContext,
-          ) => this.#runFor(requests, () => method.handle(requests, responses, context)),
+          ) => {
+            const handle = (): void => method.handle(requests, responses, context)
+            this.#runFor(requests, this.#reportingTo(responses, handle))
+          },
         }
     }
   }
 
   http(handler: HttpHandler): HttpHandler {
     return (request, body, response) => this.#runFor(body, () => handler(request, body, response))
+  }
+
+  /** A handler that runs after a pause has no engine above it to catch its refusal. */
+  #reportingTo(responses: ResponseStream<unknown>, handle: () => void): () => void {
+    if (!this.isOn) return handle
+    return () => {
+      try {
+        handle()
+      } catch (error) {
+        if (!(error instanceof StatusError)) throw error
+        responses.fail(error)
+      }
+    }
   }
 
   /** Pauses the incoming stream too, because it has no listener until the step runs. */

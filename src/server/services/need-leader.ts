@@ -31,6 +31,8 @@ export class NeedLeader {
   bind(responses: ResponseStream<unknown>, call: ClientCall): LeaderBoundStream {
     const stream = new LeaderBoundStream(responses, call, () => this.#streams.delete(stream))
     this.#streams.add(stream)
+    // This runs at once if the client has already left.
+    call.onCancel(() => stream.onClientLeft())
     return stream
   }
 
@@ -62,7 +64,6 @@ export class LeaderBoundStream implements ResponseStream<unknown>, ClientCall {
     this.#responses = responses
     this.#call = call
     this.#onOver = onOver
-    call.onCancel(() => this.#end())
   }
 
   get identity(): Identity {
@@ -112,6 +113,10 @@ export class LeaderBoundStream implements ResponseStream<unknown>, ClientCall {
 
   fail(error: StatusError): void {
     if (this.#end()) this.#responses.fail(error)
+  }
+
+  onClientLeft(): void {
+    this.#end()
   }
 
   /** Fails the call. Its service sees this as a cancellation by the client. */
