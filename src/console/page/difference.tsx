@@ -2,7 +2,7 @@
 
 import type { JSX } from 'preact'
 import { hexDump, NO_BYTES, type Bytes } from './bytes.ts'
-import { differenceOf } from './difference-lines.ts'
+import { differenceOf } from '../../transfer/difference-lines.ts'
 import { t } from './history/texts.ts'
 import { editable } from './value-format.ts'
 

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { differenceOf } from '../../src/console/page/difference-lines.ts'
+import { differenceOf } from '../../src/transfer/difference-lines.ts'
 
 const lines = (from: number, to: number): string =>
   Array.from({ length: to - from + 1 }, (_, i) => `line ${from + i}`).join('\n')
