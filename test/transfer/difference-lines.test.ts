@@ -33,3 +33,13 @@ test('a diff shows a long line only around its change', () => {
     { type: 'added', text: `…${line('new', 200)}…` },
   ])
 })
+
+test('a diff shows a final line break that only one text has', () => {
+  expect(differenceOf('a', 'a\n').at(-1)).toEqual({ type: 'added', text: '' })
+})
+
+test('a diff masks an unchanged line that is a secret in either text', () => {
+  const [open, secret] = ['list:\n- hunter2', 'tokens:\n- hunter2']
+  const both = [differenceOf(open, secret, true), differenceOf(secret, open, true)]
+  expect(JSON.stringify(both)).not.toContain('hunter2')
+})
