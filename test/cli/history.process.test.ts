@@ -104,6 +104,7 @@ test('history keeps binary, huge and multi-line values on one short line', async
   const values = [Buffer.of(0xff, 0), '界'.repeat(300_000), 'a\n\x1b[2J', long(80), long(81)]
   for (const value of values) await run('put odd', value)
   const lines = (await run('history odd')).split('\n').slice(1, -1)
+  expect(lines.pop()).toContain('add --full')
   expect(lines.map((line) => line.split(' odd  ')[1])).toEqual([
     `'…xx","port":80}' (120 B) → '…xx","port":81}' (120 B)`,
     `"a\\n\\x1b[2J" → '{"name":"${'x'.repeat(23)}…' (120 B)`,

@@ -13,20 +13,29 @@ import { leaseText, quote } from '../formats/go-text.ts'
 import { jsonText } from '../formats/json.ts'
 import { print, warn } from '../output.ts'
 import { textOfKey } from '../raw-text.ts'
+import {
+  changesSecret,
+  differsAfter,
+  diffLines,
+  hasSeveralLines,
+  maskedValue,
+  masksOnScreen,
+  SECRET_CHANGED,
+  type DiffFlags,
+} from '../revert/value-diff.ts'
 import { showTime, warnIfBeforeFirstWrite } from '../time-argument.ts'
 import { backupOf, rangeOf, type FromFlags, type RangeArgs, type RangeFlags } from './request.ts'
 
-interface HistoryFlags extends RangeFlags, FromFlags {
+interface HistoryFlags extends RangeFlags, FromFlags, DiffFlags {
   readonly since?: number
   readonly limit?: number
-  readonly showSecrets?: boolean
 }
 
 type HistoryInvocation = Invocation<RangeArgs, HistoryFlags>
 
 /** A line shows this many characters of a value. */
 const SHOWN_LENGTH = 32
-/** The server sends this much of each value, so that a change further in can still be shown. */
+/** Without diffs, the server sends this much of each value. */
 const PREVIEW_BYTES = 1024
 /** The characters that are shown before the first difference between two values. */
 const CONTEXT_LENGTH = 12
@@ -44,27 +53,23 @@ export async function history(invocation: HistoryInvocation): Promise<void> {
   const range = rangeOf(args, flags)
   const from = backupOf(flags)
   if (flags.since !== undefined) showTime('--since', flags.since)
-  const maxValueBytes = isJson ? 0 : PREVIEW_BYTES
-  // Secrets are masked only on a terminal, because scripts need the values.
-  const masks = process.stdout.isTTY && !flags.showSecrets
+  const maxValueBytes = isJson || showsDiffs(flags) ? 0 : PREVIEW_BYTES
   const widths = HEADINGS.map(() => 0)
   let [count, compacted] = [0, 0]
+  let isAbridged = false
   const query = { ...range, limit: flags.limit, maxValueBytes }
   const pages =
     from === undefined
       ? changePages(client, { ...query, afterRevision: await startOf(invocation) })
       : (await import('./from-backup.ts')).changesInBackup(from, query, flags)
   for await (const { changes, more, compactRevision } of pages) {
-    const headings = count === 0 && changes.length > 0 ? [HEADINGS] : []
-    print(
-      isJson
-        ? changes.map(jsonOf)
-        : aligned([...headings, ...changes.map((change) => cellsOf(change, masks))], widths),
-    )
+    print(isJson ? changes.map(jsonOf) : pageLines(changes, count === 0, widths, flags))
+    isAbridged ||= maxValueBytes > 0 && changes.some(hidesChange)
     count += changes.length
     compacted = more ? 0 : compactRevision
     if (process.stdout.writableNeedDrain) await once(process.stdout, 'drain')
   }
+  if (isAbridged) warn('some rows show only a part of their change; add --full to see all of it')
   const hint = range.rangeEnd === '' ? '; for a folder, add --prefix' : ''
   if (count === 0 && !isJson) warn(`no changes found${hint}`)
   if (flags.since === undefined && compacted > 1) {
@@ -84,6 +89,45 @@ async function startOf({ flags: { since }, client }: HistoryInvocation): Promise
   return earliestRevision
 }
 
+/** Scripts rely on one line for each change. */
+function showsDiffs({ full }: DiffFlags): boolean {
+  return full || process.stdout.isTTY
+}
+
+function pageLines(
+  changes: readonly pb.Change[],
+  isFirst: boolean,
+  widths: number[],
+  flags: DiffFlags,
+): string[] {
+  const headings = isFirst && changes.length > 0 ? [HEADINGS] : []
+  const cells = changes.map((change) => cellsOf(change, masksOnScreen(flags)))
+  return aligned([...headings, ...cells], widths).flatMap((row, at) => {
+    const change = changes[at - headings.length]
+    if (change === undefined || !needsDiff(change, flags)) return [row]
+    return [row, ...diffLines(change.previous?.data, change.value?.data, flags)]
+  })
+}
+
+function needsDiff(change: pb.Change, flags: DiffFlags): boolean {
+  const masks = masksOnScreen(flags)
+  if (!showsDiffs(flags) || (masks && looksSecret(change.key))) return false
+  const shown = masks ? maskedChange(change) : change
+  const values = [shown.previous, shown.value].flatMap((value) => value?.data ?? [])
+  if (values.every(({ length }) => length <= SHOWN_LENGTH)) return false
+  if (flags.full) return true
+  return values.length === 2 && (values.some(hasSeveralLines) || hidesChange(shown))
+}
+
+/** Whether the row of an update may leave out a difference between two texts. */
+function hidesChange({ value, previous }: pb.Change): boolean {
+  if (value === undefined || previous === undefined) return false
+  const [old, now] = [textOf(previous), textOf(value)]
+  if (old === undefined || now === undefined) return false
+  const isLong = Math.max(value.totalBytes, previous.totalBytes) > PREVIEW_BYTES
+  return isLong || differsAfter(old, now, excerptStart(old, now) + SHOWN_LENGTH)
+}
+
 function cellsOf(change: pb.Change, masks: boolean): string[] {
   const { key, revision, origin, timeMs, user } = change
   const isExact = origin === REQUEST || origin === LEASE_EXPIRY
@@ -94,12 +138,23 @@ function cellsOf(change: pb.Change, masks: boolean): string[] {
     String(revision),
     author,
     word(textOfKey(key)),
-    masks && looksSecret(key) ? maskedText(change) : changeText(change),
+    masks ? maskedText(change) : changeText(change),
   ]
 }
 
+function maskedChange(change: pb.Change): pb.Change {
+  const masked = (value?: pb.Value): pb.Value | undefined =>
+    value && { ...value, data: maskedValue(value.data) }
+  return { ...change, value: masked(change.value), previous: masked(change.previous) }
+}
+
 function maskedText(change: pb.Change): string {
-  if (change.value === undefined) return changeText({ ...change, previous: undefined })
+  const { key, value, previous } = change
+  if (!looksSecret(key)) {
+    const isSecretChanged = value && previous && changesSecret(previous.data, value.data)
+    return changeText(maskedChange(change)) + (isSecretChanged ? SECRET_CHANGED : '')
+  }
+  if (value === undefined) return changeText({ ...change, previous: undefined })
   return `${change.version === 1 ? 'created' : 'set to'} ${MASK}`
 }
 
@@ -109,13 +164,15 @@ function changeText({ value, previous, version, origin }: pb.Change): string {
     return previous === undefined ? verb : `${verb}, was ${valueText(previous)}`
   }
   if (previous === undefined) return `${version === 1 ? 'created' : 'set to'} ${valueText(value)}`
-  const [old, now] = [textOf(previous) ?? '', textOf(value) ?? '']
+  const start = excerptStart(textOf(previous) ?? '', textOf(value) ?? '')
+  return `${valueText(previous, start)} → ${valueText(value, start)}`
+}
+
+function excerptStart(old: string, now: string): number {
   let same = 0
   while (same < old.length && old[same] === now[same]) same++
   const isHidden = same >= SHOWN_LENGTH - CONTEXT_LENGTH && old !== now
-  const start =
-    isHidden && Math.max(old.length, now.length) > SHOWN_LENGTH ? same - CONTEXT_LENGTH : 0
-  return `${valueText(previous, start)} → ${valueText(value, start)}`
+  return isHidden && Math.max(old.length, now.length) > SHOWN_LENGTH ? same - CONTEXT_LENGTH : 0
 }
 
 /** Shows the part of a value from the character `start` on, and its size if that is not all. */

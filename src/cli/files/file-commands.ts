@@ -12,7 +12,6 @@ import { visible } from '../../config/texts.ts'
 import type { Bytes } from '../../transfer/byte-text.ts'
 import { FileError, FileKeys, type FileEntry } from '../../transfer/file-keys.ts'
 import { OutsideError, placeKeys, type PlacedKeys } from '../../transfer/formats.ts'
-import { looksSecret } from '../../transfer/secret-names.ts'
 import { rangeOf } from '../actions/request.ts'
 import type { Invocation } from '../command-spec.ts'
 import { print, warn } from '../output.ts'
@@ -29,13 +28,13 @@ import {
   type Goal,
   type Review,
 } from '../revert/reviewed-write.ts'
+import type { DiffFlags } from '../revert/value-diff.ts'
 import { readLocal, writeLocal, type LocalFormat } from './local-files.ts'
 
-interface FileFlags {
+interface FileFlags extends DiffFlags {
   readonly format?: LocalFormat
   readonly output?: string
   readonly fromPrefix?: string
-  readonly showSecrets?: boolean
   readonly prune?: boolean
   readonly force?: boolean
   readonly dryRun?: boolean
@@ -197,11 +196,10 @@ async function checkSchemas({ client }: FileInvocation, { changed }: FolderGoal)
 }
 
 function printReview({ flags }: FileInvocation, { blocked }: FolderGoal, reviewed: Review): void {
-  const isMasked = (key: Key): boolean => !flags.showSecrets && looksSecret(key)
   const others = reviewed.counts.leased - blocked.size
   if (others > 0) warn(`leaving ${keysText(others)} with a lease`)
   const lines = [
-    ...previewLines(reviewed, { create: 'add', isMasked }),
+    ...previewLines(reviewed, { ...flags, create: 'add', masksRows: !flags.showSecrets }),
     ...listLines(
       `Cannot write ${keysText(blocked.size)} with a lease`,
       blocked.size,

@@ -11,8 +11,9 @@ import { keyOfText } from '../raw-text.ts'
 import { pastOf, type Past, type PastFlags } from './past.ts'
 import { keyText, listLines, previewLines } from './revert-text.ts'
 import { confirm, revertLine, review, writeReviewed, type Review } from './reviewed-write.ts'
+import { masksOnScreen, type DiffFlags } from './value-diff.ts'
 
-interface RevertFlags extends PastFlags {
+interface RevertFlags extends PastFlags, DiffFlags {
   readonly prefix?: boolean
   readonly dryRun?: boolean
   readonly yes?: boolean
@@ -61,7 +62,7 @@ function reviewLines({ args, flags }: RevertInvocation, past: Past, reviewed: Re
   const leaving = `Leaving ${keysText(counts.leased)} with a lease, then or now`
   return [
     heading,
-    ...previewLines(reviewed),
+    ...previewLines(reviewed, { ...flags, masksRows: masksOnScreen(flags) }),
     ...listLines(leaving, counts.leased, leased.slice(0, 3)),
   ]
 }

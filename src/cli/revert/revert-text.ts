@@ -1,12 +1,21 @@
-/** The lines that `quorate revert` prints. Keys and values are escaped and cut to one line each. */
+/** The preview of `revert`, `diff` and `apply`: one row for each key, and a diff if that is too little. */
 
 import { grouped, keysText } from '../../base/amounts.ts'
 import type { Key } from '../../base/key.ts'
 import type { Difference } from '../../client/revert/differences.ts'
 import type { Preview } from '../../client/revert/revert.ts'
-import { MASK } from '../../transfer/secret-names.ts'
+import { looksSecret, MASK } from '../../transfer/secret-names.ts'
 import { quote } from '../formats/go-text.ts'
 import { bytesOfText, textOfBytes, textOfKey } from '../raw-text.ts'
+import {
+  changesSecret,
+  differsAfter,
+  diffLines,
+  hasSeveralLines,
+  maskedValue,
+  SECRET_CHANGED,
+  type DiffFlags,
+} from './value-diff.ts'
 
 const KEY_BYTES = 200
 const VALUE_BYTES = 40
@@ -15,21 +24,22 @@ const CONTEXT_BYTES = 12
 
 const SIGNS = { restore: '+', change: '~', delete: '-' } as const
 
-export interface PreviewStyle {
+export interface PreviewStyle extends DiffFlags {
   /** The verb that the preview uses for a key that will be created. */
   readonly create?: 'restore' | 'add'
-  readonly isMasked?: (key: Key) => boolean
+  /** Masks secrets in the rows. Only `showSecrets` reveals those in a line diff. */
+  readonly masksRows: boolean
 }
 
-export function previewLines(
-  { counts, samples }: Preview,
-  { create = 'restore', isMasked }: PreviewStyle = {},
-): string[] {
-  const values = (one: Difference): string => (isMasked?.(one.key) ? MASK : valuesText(one))
+export function previewLines({ counts, samples }: Preview, style: PreviewStyle): string[] {
+  const { create = 'restore' } = style
   const kinds = (['restore', 'change', 'delete'] as const).filter((kind) => counts[kind] > 0)
   const lines = kinds.flatMap((kind) => {
     const shown = samples.filter((one) => one.kind === kind)
-    const rows = shown.map((one) => `${SIGNS[kind]} ${keyText(one.key)}  ${values(one)}`)
+    const rows = shown.flatMap((one) => {
+      const [summary, ...diff] = valueLines(one, style)
+      return [`${SIGNS[kind]} ${keyText(one.key)}  ${summary}`, ...diff]
+    })
     return [...rows, ...moreLine(counts[kind] - shown.length)]
   })
   const totals = kinds.map(
@@ -66,18 +76,54 @@ function moreLine(count: number): string[] {
   return count > 0 ? [`  … and ${grouped(count)} more`] : []
 }
 
-function valuesText({ past, now }: Difference): string {
-  if (past === undefined || now === undefined)
-    return excerpt((past ?? now)?.value ?? Buffer.of(), 0)
-  const isShort = Math.max(now.value.length, past.value.length) <= VALUE_BYTES
-  const differs = now.value.findIndex((byte, at) => byte !== past.value[at])
-  const start = isShort ? 0 : (differs === -1 ? now.value.length : differs) - CONTEXT_BYTES
-  return `${excerpt(now.value, start)} → ${excerpt(past.value, start)}`
+interface Summary {
+  readonly text: string
+  readonly needsDiff: boolean
+}
+
+/** Returns the text for the key's row, and then the lines below it. */
+function valueLines({ key, past, now }: Difference, style: PreviewStyle): string[] {
+  const isSecret = !style.showSecrets && looksSecret(key)
+  if (isSecret && style.masksRows) return [MASK]
+  const { text, needsDiff } =
+    past === undefined || now === undefined
+      ? valueSummary((past ?? now)?.value ?? Buffer.of(), style)
+      : changeSummary(now.value, past.value, style)
+  return needsDiff && !isSecret ? [text, ...diffLines(now?.value, past?.value, style)] : [text]
+}
+
+function valueSummary(value: Uint8Array, { masksRows, full = false }: PreviewStyle): Summary {
+  const shown = masksRows ? maskedValue(value) : value
+  return { text: excerpt(shown, 0), needsDiff: full && shown.length > VALUE_BYTES }
+}
+
+function changeSummary(before: Uint8Array, after: Uint8Array, style: PreviewStyle): Summary {
+  const old = style.masksRows ? maskedValue(before) : before
+  const wanted = style.masksRows ? maskedValue(after) : after
+  const isCut = Math.max(old.length, wanted.length) > VALUE_BYTES
+  const start = isCut ? excerptStart(old, wanted) : 0
+  const end = Math.min(excerptEnd(old, start), excerptEnd(wanted, start))
+  const isSecretChanged = style.masksRows && changesSecret(before, after)
+  const prefersDiff = style.full || (process.stdout.isTTY && hasSeveralLines(after))
+  return {
+    text: `${excerpt(old, start)} → ${excerpt(wanted, start)}${isSecretChanged ? SECRET_CHANGED : ''}`,
+    needsDiff: isCut && (prefersDiff || isSecretChanged || differsAfter(old, wanted, end)),
+  }
+}
+
+function excerptStart(before: Uint8Array, after: Uint8Array): number {
+  if (Buffer.compare(before, after) === 0) return 0
+  const differs = before.findIndex((byte, at) => byte !== after[at])
+  return Math.max(0, (differs === -1 ? before.length : differs) - CONTEXT_BYTES)
+}
+
+function excerptEnd(value: Uint8Array, from: number): number {
+  return characterStart(value, characterStart(value, from) + VALUE_BYTES)
 }
 
 function excerpt(value: Uint8Array, from: number): string {
-  const start = characterStart(value, Math.max(from, 0))
-  const end = characterStart(value, start + VALUE_BYTES)
+  const start = characterStart(value, from)
+  const end = excerptEnd(value, from)
   const text = quote(textOfBytes(value.subarray(start, end)))
   return `${start > 0 ? '…' : ''}${text}${end < value.length ? '…' : ''}`
 }

@@ -10,7 +10,7 @@ import {
   parseWholeNumber,
 } from '../value-parsers.ts'
 import { fromFlags } from './restore.ts'
-import { CONSISTENCY, KEY, RANGE_END, RANGE_FLAGS, WITH_FIELDS } from './shared.ts'
+import { DIFF_FLAGS, CONSISTENCY, KEY, RANGE_END, RANGE_FLAGS, WITH_FIELDS } from './shared.ts'
 
 const keys = () => import('../actions/keys.ts')
 
@@ -137,10 +137,7 @@ A request is a put, get or del, with the flags of that command.`,
         help: 'print at most this many changes',
         parse: parseWholeNumber,
       },
-      {
-        syntax: '--show-secrets',
-        help: 'on a terminal, show values whose names look like secrets',
-      },
+      ...DIFF_FLAGS,
       ...fromFlags('the changes'),
     ],
     formats: ['simple', 'json'],
@@ -158,6 +155,7 @@ A request is a put, get or del, with the flags of that command.`,
       { syntax: '--rev <revision>', help: 'go back to this revision', parse: parseRevision },
       { syntax: '--at <time>', help: `go back to this time: ${TIME_FORMS}`, parse: parseTimeFlag },
       ...fromFlags('the past'),
+      ...DIFF_FLAGS,
       { syntax: '--dry-run', help: 'only show the difference' },
       { syntax: '-y, --yes', help: 'do not ask; required without a terminal' },
     ],

@@ -3,6 +3,7 @@
 import type { CommandEntry, FlagSpec, ValueSpec } from '../command-spec.ts'
 import type * as Schemas from '../actions/schemas.ts'
 import type * as Files from '../files/file-commands.ts'
+import { DIFF_FLAGS } from './shared.ts'
 
 const files = (): Promise<typeof Files> => import('../files/file-commands.ts')
 const schemas = (): Promise<typeof Schemas> => import('../actions/schemas.ts')
@@ -35,7 +36,7 @@ const SOURCE = {
       kind: 'key',
     },
     FORMAT,
-    { syntax: '--show-secrets', help: 'show values whose names look like secrets' },
+    ...DIFF_FLAGS,
   ],
 } as const
 

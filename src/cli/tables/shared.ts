@@ -54,3 +54,9 @@ export function sourceFlags(other: string, isRequired = true): readonly FlagSpec
   ]
   return flags.map((flag) => ({ ...flag, isConnection: true }))
 }
+
+/** The flags of the commands that show how values change. */
+export const DIFF_FLAGS: readonly FlagSpec[] = [
+  { syntax: '--full', help: 'show every line that is added, changed or deleted' },
+  { syntax: '--show-secrets', help: 'do not mask passwords, tokens and private keys' },
+]
