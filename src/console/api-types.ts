@@ -39,6 +39,8 @@ export interface FolderEntry {
 export interface KeyDetails {
   /** The whole value if it is short, and otherwise the part that starts at `offset`. */
   readonly excerpt: string
+  /** The excerpt shows a password or a token. */
+  readonly hasSecret?: true
   readonly offset: number
   /** The length of the whole value in bytes. */
   readonly size: number

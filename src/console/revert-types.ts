@@ -50,6 +50,8 @@ export interface RevertSample {
 export interface Excerpt {
   /** The start of the value. */
   readonly value: string
+  /** The excerpt shows a password or a token. */
+  readonly hasSecret?: true
   readonly size: number
   /** A revision at which the whole value can be read. */
   readonly revision: number

@@ -333,6 +333,46 @@ describe.skipIf(isMissing(chromium))(suiteName('the Keys page', chromium), () =>
     await inDialog('Close').click()
   })
 
+  test('Compare opens a masked diff, and deletes only the keys that are ticked one by one', async () => {
+    const value = (mode: string): string =>
+      `url: pg://a:hunter-${mode}@db\n# ${'-'.repeat(60)}\npayments: ${mode}\n`
+    await client.putAll([
+      ['/m/a/app', value('test')],
+      ['/m/a/own', '1'],
+      ['/m/b/app', value('live')],
+    ])
+    await person.goTo('#keys?folder=/m/a/')
+    await person.link('own').waitFor()
+    await person.button('Compare').click()
+    await person.field('Other folder').fill('/m/b')
+    await press('Enter')
+    await person.sees('payments: live')
+    expect(await person.page.content()).not.toContain('hunter')
+    await person.field('All').check()
+    await inDialog('Copy 1 key to /m/a/…').waitFor()
+    await person.field('own').check()
+    await inDialog('Copy 1 key and delete 1…').waitFor()
+    await inDialog('Show the value').click()
+    await person.sees('hunter-live')
+    await inDialog('Close').click()
+  })
+
+  test('masks a password inside a value, and shows that such a key was deleted', async () => {
+    await client.put('/shape/url', 'postgres://app:a-long-shared-start-hunter1@db')
+    await client.put('/shape/url', 'postgres://app:a-long-shared-start-hunter2@db')
+    await client.put('/shape/token', 'hunter3')
+    await client.call('v3/kv/deleterange', { key: base64('/shape/token') })
+    for (const [hash, place] of [
+      ['#keys?key=/shape/url', 'article'],
+      ['#history?key=/shape/url', '.changes'],
+      ['#history?folder=/shape/', '.change-line:has(.deletedAt)'],
+    ] as const) {
+      await person.goTo(hash)
+      await person.page.locator(`${place} .secret`).first().waitFor()
+      expect(await person.page.content()).not.toContain('hunter')
+    }
+  })
+
   test('compares two folders, masks a password, and copies the chosen keys', async () => {
     for (const [stage, value] of [
       ['prod', 'old'],

@@ -4,13 +4,12 @@ import { useSignal } from '@preact/signals'
 import type { JSX } from 'preact'
 import type { ListedChange, HistoryResponse, HistoryRequest } from '../api-types.ts'
 import { fromBase64, NO_BYTES, shown, toBase64, type Bytes } from './bytes.ts'
-import { Difference } from './difference.tsx'
+import { MaskedDifference } from './difference.tsx'
 import { useLoaded } from './loaded.ts'
 import { Problem } from './ui/problem.tsx'
 import { ask } from './server.ts'
 import { t } from './history/texts.ts'
 import { Loading } from './ui/loading.tsx'
-import { Secret } from './ui/secret.tsx'
 import { Clock } from './ui/time.tsx'
 import { BackButton, revertCount, UndoButton } from './undo/undo-button.tsx'
 
@@ -113,15 +112,14 @@ function ChangeView(props: ChangeViewProps): JSX.Element {
           )}
           {isCurrent && !isDeletion && <span class="badge">{t('isCurrent')}</span>}
         </summary>
-        <Secret name={name}>
-          {value === null ? (
-            <p class="quiet">{t('unknownValue')}</p>
-          ) : isDeletion ? (
-            <Difference before={bytes(value)} after={undefined} />
-          ) : (
-            <Difference before={bytes(previous)} after={bytes(value)} />
-          )}
-        </Secret>
+
+        {value === null ? (
+          <p class="quiet">{t('unknownValue')}</p>
+        ) : isDeletion ? (
+          <MaskedDifference name={name} before={bytes(value)} after={undefined} />
+        ) : (
+          <MaskedDifference name={name} before={bytes(previous)} after={bytes(value)} />
+        )}
       </details>
       {lease === '0' && (
         <p class="actions">

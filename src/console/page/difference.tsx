@@ -1,9 +1,12 @@
 /** Shows a line diff of two values, with unchanged lines collapsed. */
 
 import type { JSX } from 'preact'
-import { hexDump, NO_BYTES, type Bytes } from './bytes.ts'
+import { useMemo } from 'preact/hooks'
 import { differenceOf } from '../../transfer/difference-lines.ts'
+import { containsSecret } from '../../transfer/secret-shapes.ts'
+import { hexDump, NO_BYTES, toText, type Bytes } from './bytes.ts'
 import { t } from './history/texts.ts'
+import { isMasked, RevealButton, Secret } from './ui/secret.tsx'
 import { editable } from './value-format.ts'
 
 /** A browser renders this many lines without a noticeable delay. */
@@ -14,8 +17,33 @@ interface DifferenceProps {
   readonly after: Bytes | undefined
 }
 
-export function Difference({ before, after }: DifferenceProps): JSX.Element {
-  const lines = differenceOf(readable(before, after), readable(after, before))
+/** Masks the secrets inside the values of the key `name`, and shows the other changes. */
+export function MaskedDifference({
+  name,
+  before = NO_BYTES,
+  after = NO_BYTES,
+}: DifferenceProps & { readonly name: Bytes }): JSX.Element {
+  const hasSecret = useMemo(() => [before, after].some(containsSecret), [before, after])
+  const masks = isMasked(name, hasSecret)
+  // A hex dump cannot be masked in part.
+  const masksAll = masks && [before, after].some((value) => toText(value) === undefined)
+  return (
+    <Secret name={name} hasSecret={masksAll}>
+      <Difference before={before} after={after} masks={masks} />
+      {masks && <RevealButton name={name} />}
+    </Secret>
+  )
+}
+
+export function Difference({
+  before,
+  after,
+  masks,
+}: DifferenceProps & { readonly masks?: boolean }): JSX.Element {
+  const lines = useMemo(
+    () => differenceOf(readable(before, after), readable(after, before), masks),
+    [before, after, masks],
+  )
   if (lines.length === 0) {
     return <p class="quiet">{t(before?.length || after?.length ? 'sameValue' : 'emptyValue')}</p>
   }

@@ -8,6 +8,7 @@ import { leaseOf, valueOf } from '../../mvcc/kv.ts'
 import type { KeyVersion, Store } from '../../mvcc/store.ts'
 import { etcdError } from '../../server/errors.ts'
 import type { RevisionTimes } from './key-history.ts'
+import { secretMark } from './secret-mark.ts'
 
 /** Fills a table cell, and covers the values that are short enough to edit there. */
 const EXCERPT_BYTES = 512
@@ -69,6 +70,7 @@ export class ReadableKeys {
     const start = value.length > EXCERPT_BYTES ? offset : 0
     return {
       excerpt: Buffer.from(value.subarray(start, start + EXCERPT_BYTES)).toString('base64'),
+      ...secretMark(value, start, EXCERPT_BYTES),
       offset: start,
       size: value.length,
       revision: modRevision.main,

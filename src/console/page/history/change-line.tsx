@@ -36,9 +36,7 @@ export function KeyLine({ change, folder = NO_BYTES }: KeyLineProps): JSX.Elemen
       note={count > 1 ? t('times', { count }) : ''}
       action={!isLeased && <UndoButton name={key} revisions={[revision]} />}
     >
-      <Secret name={key}>
-        <Values change={change} />
-      </Secret>
+      <Values change={change} />
     </Line>
   )
 }
@@ -102,9 +100,11 @@ function Values({ change }: { readonly change: KeyChange }): JSX.Element {
   return (
     <>
       {!isUpdate && <span class={`kind ${kind}`}>{t(isExpiry ? 'expired' : kind)}</span>}
-      {before !== null && <del class="code">{text(before)}</del>}
-      {isUpdate && <span class="quiet">→</span>}
-      {after !== null && <ins class="code">{text(after)}</ins>}
+      <Secret name={fromBase64(change.key)} hasSecret={before?.hasSecret ?? after?.hasSecret}>
+        {before !== null && <del class="code">{text(before)}</del>}
+        {isUpdate && <span class="quiet">→</span>}
+        {after !== null && <ins class="code">{text(after)}</ins>}
+      </Secret>
     </>
   )
 }

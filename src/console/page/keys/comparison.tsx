@@ -2,32 +2,25 @@
 
 import { useSignal } from '@preact/signals'
 import type { JSX } from 'preact'
-import { fromShown, shown, toBase64, type Bytes } from '../bytes.ts'
+import { fromShown, shown, type Bytes } from '../bytes.ts'
 import { readFolder } from '../key-value.ts'
 import { mayWritePrefix } from '../own-permissions.ts'
 import { Dialog } from '../ui/dialog.tsx'
 import { focused } from '../ui/focused.ts'
 import { Problem } from '../ui/problem.tsx'
-import { maskedText } from '../ui/secret.tsx'
-import { excerptText } from '../undo/excerpt-text.ts'
 import { openUndo } from '../undo/undo-button.tsx'
 import { parentOf } from './address.ts'
+import { ComparisonRow, type ComparedKey } from './comparison-row.tsx'
 import { useTask } from './task.ts'
 import { t } from './texts.ts'
 
 const ROWS_SHOWN = 500
-const VALUE_BYTES = 60
-
-/** A name below both folders whose values differ. */
-interface Row {
-  readonly name: Bytes
-  readonly here: Bytes | undefined
-  readonly there: Bytes | undefined
-}
+/** The diffs of this many rows start expanded. */
+const ROWS_OPEN = 20
 
 interface Compared {
   readonly other: Bytes
-  readonly rows: readonly Row[]
+  readonly rows: readonly ComparedKey[]
   readonly leasedCount: number
 }
 
@@ -52,7 +45,7 @@ function Chooser({
 }): JSX.Element {
   const typed = useSignal(shown(parentOf(folder)))
   const compared = useSignal<Compared | undefined>(undefined)
-  const chosen = useSignal<ReadonlySet<Row>>(new Set())
+  const chosen = useSignal<ReadonlySet<ComparedKey>>(new Set())
   const { isBusy, error, start } = useTask()
   const submit = (event: Event): void => {
     event.preventDefault()
@@ -62,7 +55,7 @@ function Chooser({
     })
   }
   const { other = folder, rows = [], leasedCount = 0 } = compared.value ?? {}
-  const toggle = (row: Row): void => {
+  const toggle = (row: ComparedKey): void => {
     const next = new Set(chosen.value)
     if (!next.delete(row)) next.add(row)
     chosen.value = next
@@ -74,18 +67,9 @@ function Chooser({
     onClose()
     openUndo({ name: folder, isFolder: true, source: shown(other), entries, surplus: [] })
   }
-  const cell = (from: Bytes, { name }: Row, value: Bytes | undefined): JSX.Element => {
-    if (value === undefined) return <td class="quiet">{t('absent')}</td>
-    const excerpt = {
-      value: toBase64(value.slice(0, VALUE_BYTES) as Bytes),
-      size: value.length,
-      revision: 0,
-    }
-    return (
-      <td class="code">{maskedText((from + name) as Bytes, excerptText(excerpt, VALUE_BYTES))}</td>
-    )
-  }
-  const isAll = chosen.value.size === rows.length
+  // A key that the other folder lacks would be deleted, so "All" leaves it out.
+  const copyable = rows.filter(({ there }) => there !== undefined)
+  const isAll = copyable.length > 0 && copyable.every((row) => chosen.value.has(row))
   const title = t('compareWith', { folder: shown(folder) })
   return (
     <Dialog label={title} class="wide" onClose={onClose}>
@@ -113,7 +97,10 @@ function Chooser({
                   <input
                     type="checkbox"
                     checked={isAll}
-                    onChange={() => (chosen.value = new Set(isAll ? [] : rows))}
+                    disabled={copyable.length === 0}
+                    onChange={() =>
+                      (chosen.value = new Set(isAll ? [] : [...chosen.value, ...copyable]))
+                    }
                   />
                   {t('allDiffering')}
                 </label>
@@ -123,21 +110,16 @@ function Chooser({
             </tr>
           </thead>
           <tbody>
-            {rows.slice(0, ROWS_SHOWN).map((row) => (
-              <tr key={row.name}>
-                <td>
-                  <label class="check code">
-                    <input
-                      type="checkbox"
-                      checked={chosen.value.has(row)}
-                      onChange={() => toggle(row)}
-                    />
-                    {shown(row.name || folder)}
-                  </label>
-                </td>
-                {cell(folder, row, row.here)}
-                {cell(other, row, row.there)}
-              </tr>
+            {rows.slice(0, ROWS_SHOWN).map((row, at) => (
+              <ComparisonRow
+                key={row.name}
+                row={row}
+                folder={folder}
+                other={other}
+                startsOpen={at < ROWS_OPEN}
+                isChosen={chosen.value.has(row)}
+                onToggle={() => toggle(row)}
+              />
             ))}
           </tbody>
         </table>
@@ -151,12 +133,19 @@ function Chooser({
         </button>
         {rows.length > 0 && mayWritePrefix(folder) && (
           <button type="button" class="primary" disabled={chosen.value.size === 0} onClick={copy}>
-            {t('copyChosen', { count: chosen.value.size, folder: shown(folder) })}
+            {actionText([...chosen.value], shown(folder))}
           </button>
         )}
       </p>
     </Dialog>
   )
+}
+
+function actionText(chosen: readonly ComparedKey[], folder: string): string {
+  const deleted = chosen.filter(({ there }) => there === undefined).length
+  const count = chosen.length - deleted
+  if (deleted === 0) return t('copyChosen', { count, folder })
+  return t(count === 0 ? 'deleteChosen' : 'copyAndDelete', { count, deleted, folder })
 }
 
 async function compare(folder: Bytes, other: Bytes): Promise<Compared> {

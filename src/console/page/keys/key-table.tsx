@@ -71,7 +71,7 @@ export function KeyTable({ rows, folder, onLeaveTop }: KeyTableProps): JSX.Eleme
     if (editing.value !== key) {
       const onEdit = mayWrite(key) ? () => edit(row) : undefined
       return (
-        <Secret name={key}>
+        <Secret name={key} hasSecret={details.hasSecret}>
           <ValueCell details={details} isTabStop={index === tabStop} onEdit={onEdit} />
         </Secret>
       )

@@ -3,6 +3,7 @@
 import { useSignal, type Signal } from '@preact/signals'
 import type { JSX } from 'preact'
 import { useEffect, useMemo } from 'preact/hooks'
+import { containsSecret } from '../../../transfer/secret-shapes.ts'
 import type { KeyDetails } from '../../api-types.ts'
 import { shown, toText, type Bytes } from '../bytes.ts'
 import { useCommands } from '../commands.ts'
@@ -37,6 +38,7 @@ export function KeyView({ name }: { readonly name: Bytes }): JSX.Element {
   const kv = known.value
   const draft = drafts.find('edit', name)
   const isText = useMemo(() => kv && toText(kv.value) !== undefined, [kv]) === true
+  const hasSecret = useMemo(() => containsSecret(kv?.value ?? ''), [kv])
   // A draft stays within reach, even if its key is gone or can no longer be read or written.
   const mayEdit = draft ? kv !== undefined || error.value !== undefined : isText && mayWrite(name)
   const isEditing = mayEdit && parameter('edit') !== undefined
@@ -83,7 +85,7 @@ export function KeyView({ name }: { readonly name: Bytes }): JSX.Element {
           {kv === undefined && error.value === undefined && <Loading />}
           {kv === null && <Missing name={name} />}
           {kv && (
-            <Secret name={name}>
+            <Secret name={name} hasSecret={hasSecret}>
               <ValueView value={kv.value} />
             </Secret>
           )}

@@ -162,6 +162,16 @@ export const t = translator({
   differing: ['{count} {count|key differs|keys differ}.', '有 {count} 个键不同。'],
   allDiffering: ['All', '全部'],
   absent: ['no such key', '没有这个键'],
+  lineDiff: ['Difference', '差异'],
+  toBeDeleted: ['will be deleted', '将被删除'],
+  deleteChosen: [
+    'Delete {deleted} {deleted|key|keys} from {folder}…',
+    '从 {folder} 删除 {deleted} 个键……',
+  ],
+  copyAndDelete: [
+    'Copy {count} {count|key|keys} and delete {deleted}…',
+    '复制 {count} 个键并删除 {deleted} 个……',
+  ],
   copyChosen: ['Copy {count} {count|key|keys} to {folder}…', '将 {count} 个键复制到 {folder}……'],
 })
 

@@ -3,6 +3,7 @@
 import { useSignal } from '@preact/signals'
 import type { JSX } from 'preact'
 import { useEffect, useRef } from 'preact/hooks'
+import { containsSecret } from '../../../transfer/secret-shapes.ts'
 import { fromShown, shown, toText } from '../bytes.ts'
 import { followKeys } from '../follow.ts'
 import type { KeyEvent } from '../key-value.ts'
@@ -30,6 +31,7 @@ interface Line {
   readonly isDeletion: boolean
   readonly revision: number
   readonly text: string
+  readonly hasSecret: boolean
   readonly time: number
 }
 
@@ -153,7 +155,7 @@ function Changes({
       <Problem error={isSilence(error.value) ? undefined : error.value} />
       {seen.length === 0 && error.value === undefined && <p class="empty quiet">{t('waiting')}</p>}
       <ol class="lines">
-        {seen.map(({ id, name, isDeletion, revision, text, time }) => (
+        {seen.map(({ id, name, isDeletion, revision, text, hasSecret, time }) => (
           <li key={id}>
             <Clock time={time} withSeconds />
             <a href={linkTo('history', { key: name })} title={String(revision)}>
@@ -163,7 +165,9 @@ function Changes({
               <span class="absent">{t('deleted')}</span>
             ) : (
               <span class="text">
-                <Secret name={fromShown(name)}>{text}</Secret>
+                <Secret name={fromShown(name)} hasSecret={hasSecret}>
+                  {text}
+                </Secret>
               </span>
             )}
           </li>
@@ -179,7 +183,9 @@ function lineOf({ now, isDeletion }: KeyEvent, id: number, time: number): Line {
     toText(now.value)?.slice(0, PREVIEW) ??
     t('size', { bytes: now.value.length })
   const { modRevision: revision } = now
-  return { id, name: shown(now.key), isDeletion, revision, text, time }
+  // A character has up to four bytes.
+  const hasSecret = containsSecret(now.value.slice(0, 4 * PREVIEW))
+  return { id, name: shown(now.key), isDeletion, revision, text, hasSecret, time }
 }
 
 function matches({ name, text }: Line, wanted: string): boolean {

@@ -1,4 +1,4 @@
-/** Masks the value of a key whose name looks like a secret, until the user asks for it. */
+/** Masks a secret, known by its key's name or by its shape, until the user asks for it. */
 
 import { effect, signal } from '@preact/signals'
 import type { ComponentChildren, JSX } from 'preact'
@@ -14,23 +14,33 @@ effect(() => {
   if (route.value) revealed.value = []
 })
 
-export function isMasked(name: Bytes): boolean {
-  return looksSecret(name) && !revealed.value.includes(name)
+interface SecretProps {
+  readonly name: Bytes
+  /** The value contains a secret, whatever the key's name is. */
+  readonly hasSecret?: boolean | undefined
+  readonly children: ComponentChildren
+}
+
+export function isMasked(name: Bytes, hasSecret = false): boolean {
+  return (hasSecret || looksSecret(name)) && !revealed.value.includes(name)
 }
 
 /** For places that cannot hold a button. */
-export function maskedText(name: Bytes, text: string): string {
-  return isMasked(name) ? MASK : text
+export function maskedText(name: Bytes, text: string, hasSecret = false): string {
+  return isMasked(name, hasSecret) ? MASK : text
 }
 
-export function Secret({
+export function Secret({ name, hasSecret, children }: SecretProps): JSX.Element {
+  return isMasked(name, hasSecret) ? <RevealButton name={name} text={MASK} /> : <>{children}</>
+}
+
+export function RevealButton({
   name,
-  children,
+  text = t('showSecret'),
 }: {
   readonly name: Bytes
-  readonly children: ComponentChildren
+  readonly text?: string
 }): JSX.Element {
-  if (!isMasked(name)) return <>{children}</>
   return (
     <button
       type="button"
@@ -39,7 +49,7 @@ export function Secret({
       aria-label={t('showSecret')}
       onClick={() => (revealed.value = [...revealed.value, name])}
     >
-      {MASK}
+      {text}
     </button>
   )
 }

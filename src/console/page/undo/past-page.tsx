@@ -181,7 +181,9 @@ function Entries({
                   {entry.isLeased && <span class="badge plain">{t('withLease')}</span>}
                 </td>
                 <td class="code wide">
-                  <Secret name={fromBase64(entry.key)}>{excerptText(entry, 160)}</Secret>
+                  <Secret name={fromBase64(entry.key)} hasSecret={entry.hasSecret}>
+                    {excerptText(entry, 160)}
+                  </Secret>
                 </td>
               </tr>
             )

@@ -11,13 +11,13 @@ import {
   type RevertSample,
 } from '../../revert-types.ts'
 import { fromBase64, shown, type Bytes } from '../bytes.ts'
-import { Difference } from '../difference.tsx'
+import { MaskedDifference } from '../difference.tsx'
 import type { WireKeyValue } from '../key-value.ts'
 import { useLoaded } from '../loaded.ts'
 import { ask } from '../server.ts'
 import { Loading } from '../ui/loading.tsx'
 import { Problem } from '../ui/problem.tsx'
-import { maskedText, Secret } from '../ui/secret.tsx'
+import { maskedText } from '../ui/secret.tsx'
 import { excerptText } from './excerpt-text.ts'
 import type { RevertTarget } from './revert-target.ts'
 import { differentCount, previewSteps } from './steps.ts'
@@ -132,26 +132,24 @@ function Row({ target, sample, isOpen }: RowProps & { readonly isOpen: boolean }
           <code class="quiet">
             {values
               .map((value) =>
-                value === null ? t('absentNow') : maskedText(name, excerptText(value, 48)),
+                value === null
+                  ? t('absentNow')
+                  : maskedText(name, excerptText(value, 48), value.hasSecret),
               )
               .join(' → ')}
           </code>
         </summary>
-        {wasOpened.value && (
-          <Secret name={name}>
-            <Values target={target} sample={sample} />
-          </Secret>
-        )}
+        {wasOpened.value && <Values target={target} sample={sample} />}
       </details>
     </li>
   )
 }
 
 function Values({ target, sample }: RowProps): JSX.Element {
+  const name = fromBase64(sample.key)
   const values = useSignal<readonly (Bytes | undefined)[] | undefined>(undefined)
   const error = useSignal<unknown>(undefined)
   const load = async (): Promise<void> => {
-    const name = fromBase64(sample.key)
     const wanted =
       'entries' in target
         ? target.entries.find(({ key }) => key === name)?.value
@@ -161,7 +159,7 @@ function Values({ target, sample }: RowProps): JSX.Element {
   useLoaded(load, error, [])
   if (error.value !== undefined) return <Problem error={error.value} />
   return values.value ? (
-    <Difference before={values.value[0]} after={values.value[1]} />
+    <MaskedDifference name={name} before={values.value[0]} after={values.value[1]} />
   ) : (
     <Loading />
   )

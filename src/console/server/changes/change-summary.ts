@@ -15,6 +15,7 @@ import type * as Api from '../../changes-types.ts'
 import type { Excerpt } from '../../revert-types.ts'
 import type { ConsoleRequest } from '../console-request.ts'
 import { base64 } from '../prefix.ts'
+import { secretMark } from '../secret-mark.ts'
 import { changedKeys, type DeletedKeyGroup, type KeyQuery } from './changed-keys.ts'
 import { KeyGroup, type ChangedKey } from './folder-groups.ts'
 
@@ -145,8 +146,8 @@ class Summary {
     return {
       ...{ key: base64(key), count, version, ...this.#origin(main) },
       users: this.#usersOf(changed),
-      before: before ? excerptOf(before.subarray(offset), main - 1) : null,
-      after: after ? excerptOf(after.subarray(offset), main) : null,
+      before: before ? excerptOf(before, offset, main - 1) : null,
+      after: after ? excerptOf(after, offset, main) : null,
       skipsStart: offset > 0,
       isLeased: newest !== undefined && leaseOf(newest) !== 0n,
     }
@@ -188,7 +189,11 @@ function sharedLength<Unit>(a: ArrayLike<Unit>, b: ArrayLike<Unit>): number {
   return length
 }
 
-function excerptOf(value: Uint8Array, revision: number): Excerpt {
-  const start = Buffer.from(value.subarray(0, EXCERPT_BYTES))
-  return { value: start.toString('base64'), size: value.length, revision }
+function excerptOf(value: Uint8Array, offset: number, revision: number): Excerpt {
+  return {
+    value: Buffer.from(value.subarray(offset, offset + EXCERPT_BYTES)).toString('base64'),
+    ...secretMark(value, offset, EXCERPT_BYTES),
+    size: value.length - offset,
+    revision,
+  }
 }
