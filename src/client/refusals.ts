@@ -36,6 +36,7 @@ const REFUSAL_PATTERNS = {
   /** Tells a server's own error from a failure of the connection or of a proxy. */
   'from-server': /^etcdserver:/,
   'message-too-large': /larger than max|the request has \d+ bytes/,
+  'bad-value': /" breaks the schema "|^the schema ".*" is invalid: /,
   'no-password-user': /no password user/,
   'received-too-large': /received message larger than max/,
 } as const

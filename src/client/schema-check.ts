@@ -7,37 +7,29 @@ import { SettingsService, type CheckedValue } from '../codec/settingspb.ts'
 import { STATUS } from '../rpc/status.ts'
 import { hasCode } from './client-call.ts'
 import type { EtcdClient } from './etcd-client.ts'
-import { isRefusal } from './refusals.ts'
 import { RemoteKeys } from './revert/remote-keys.ts'
+import { ValueScreen, type CheckPort } from './revert/value-screen.ts'
 
-const BATCH_KEYS = 500
-const BATCH_BYTES = 256 * 1024
-
-/** Returns one sentence for each bad value, and none from etcd or a release without schemas. */
-export async function schemaProblems(
-  client: EtcdClient,
-  values: readonly CheckedValue[],
-): Promise<string[]> {
-  const problems: string[] = []
-  for (let at = 0, maxKeys = BATCH_KEYS; at < values.length;) {
-    let bytes = 0
-    const batch = values
-      .slice(at, at + maxKeys)
-      .filter(({ key, value }, i) => (bytes += key.length + value.length) <= BATCH_BYTES || i === 0)
+/** Finds nothing wrong on etcd, or on a release without schemas. */
+export function remoteCheck(client: EtcdClient): CheckPort {
+  return async (values) => {
     try {
-      const response = await client.service(SettingsService).check({ values: batch })
-      problems.push(...response.problems)
-      if (!response.hasSchemas) break
+      return await client.service(SettingsService).check({ values })
     } catch (error) {
-      if (hasCode(error, STATUS.UNIMPLEMENTED)) break
-      if (!isRefusal(error, 'request-too-large', 'message-too-large')) throw error
-      // A single value that is too large to check cannot be written either, and the write names it.
-      if (batch.length > 1) {
-        maxKeys = Math.ceil(batch.length / 2)
-        continue
-      }
+      if (!hasCode(error, STATUS.UNIMPLEMENTED)) throw error
+      return { problems: [], warnings: [], hasSchemas: false, maxRequestBytes: 0 }
     }
-    at += batch.length
+  }
+}
+
+/** Returns one sentence for each bad value. */
+export async function schemaProblems(
+  check: CheckPort,
+  values: readonly CheckedValue[],
+): Promise<Map<Key, string>> {
+  const problems = new Map<Key, string>()
+  for (const [key, refusal] of await new ValueScreen(check).check(values)) {
+    if (refusal.outcome === 'bad-value') problems.set(key, refusal.problem)
   }
   return problems
 }
@@ -54,12 +46,9 @@ export async function findInvalidSchemas(client: EtcdClient): Promise<InvalidSch
   const keys = new RemoteKeys(client)
   const { header } = await keys.range({ ...range, countOnly: true })
   for await (const page of keys.pages(range, header?.revision ?? 0)) {
-    if ((await schemaProblems(client, page)).length === 0) continue
-    for (const { key, value } of page) {
-      const problems = await schemaProblems(client, [{ key, value }])
+    for (const [key, problem] of await schemaProblems(remoteCheck(client), page)) {
       // The limits on a schema's size, pattern and number do not keep a stored one from working.
-      const problem = problems.find((one) => one.startsWith('the schema '))
-      if (problem !== undefined) invalid.push({ key, problem })
+      if (problem.startsWith('the schema ')) invalid.push({ key, problem })
     }
   }
   return invalid

@@ -474,6 +474,7 @@ export const MESSAGES: Readonly<Record<string, readonly FieldRow[]>> = {
     [1, 'problems', 'string', 'repeated'],
     [2, 'warnings', 'string', 'repeated'],
     [3, 'has_schemas', 'bool'],
+    [4, 'max_request_bytes', 'int64'],
   ],
   'settingspb.AwaitSchemasRequest': [],
   'settingspb.AwaitSchemasResponse': [[1, 'missing', 'settingspb.MissingMember', 'repeated']],

@@ -164,18 +164,21 @@ export interface CheckResponse {
   readonly problems: readonly string[]
   readonly warnings: readonly string[]
   readonly hasSchemas: boolean
+  readonly maxRequestBytes: number
 }
 
 export interface CheckResponseInput {
   problems?: readonly string[] | undefined
   warnings?: readonly string[] | undefined
   hasSchemas?: boolean | undefined
+  maxRequestBytes?: number | undefined
 }
 
 export function readCheckResponse(reader: Reader): CheckResponse {
   const problems: string[] = []
   const warnings: string[] = []
   let hasSchemas = false
+  let maxRequestBytes = 0
   while (reader.pos < reader.end) {
     const tag = reader.tag()
     switch (tag) {
@@ -188,15 +191,18 @@ export function readCheckResponse(reader: Reader): CheckResponse {
       case 0x18:
         hasSchemas = reader.bool()
         break
+      case 0x20:
+        maxRequestBytes = reader.int64()
+        break
       default:
         reader.skip(tag)
     }
   }
-  return { problems, warnings, hasSchemas }
+  return { problems, warnings, hasSchemas, maxRequestBytes }
 }
 
 export function sizeOfCheckResponse(message: CheckResponseInput): number {
-  const { problems, warnings, hasSchemas } = message
+  const { problems, warnings, hasSchemas, maxRequestBytes } = message
   let size = 0
   if (problems !== undefined) {
     for (const value of problems) size += 1 + sizeOfString(value)
@@ -207,6 +213,9 @@ export function sizeOfCheckResponse(message: CheckResponseInput): number {
   if (hasSchemas === true) {
     size += 1 + 1
   }
+  if (maxRequestBytes !== undefined && maxRequestBytes !== 0) {
+    size += 1 + sizeOfInt(maxRequestBytes)
+  }
   return size
 }
 
@@ -215,8 +224,12 @@ export function writeCheckResponse(
   end: number,
   message: CheckResponseInput,
 ): number {
-  const { problems, warnings, hasSchemas } = message
+  const { problems, warnings, hasSchemas, maxRequestBytes } = message
   let pos = end
+  if (maxRequestBytes !== undefined && maxRequestBytes !== 0) {
+    pos = writeInt(buffer, pos, maxRequestBytes)
+    buffer[--pos] = 0x20
+  }
   if (hasSchemas === true) {
     buffer[--pos] = 1
     buffer[--pos] = 0x18

@@ -18,9 +18,18 @@ export interface RevertRequest {
 
 /**
  * In the order of a preview, the most harmful first. The first three are written. `denied` means
- * that the user may not write the key.
+ * that the user may not write the key, and `badValue` that its value would break a schema.
  */
-export const KINDS = ['delete', 'change', 'restore', 'conflict', 'leased', 'denied'] as const
+export const KINDS = [
+  'delete',
+  'change',
+  'restore',
+  'conflict',
+  'leased',
+  'denied',
+  'badValue',
+  'tooLarge',
+] as const
 export type Kind = (typeof KINDS)[number]
 
 /** The most keys that one step compares. */
@@ -45,6 +54,8 @@ export interface RevertSample {
   /** Null if the key did not exist. */
   readonly past: Excerpt | null
   readonly now: Excerpt | null
+  /** The schema's reason for refusing the value. */
+  readonly problem?: string | undefined
 }
 
 export interface Excerpt {
@@ -62,6 +73,7 @@ export interface RevertResponse {
   /** The keys that somebody else changed first, and those too large for a guarded write. */
   readonly conflict: LeftKeys
   readonly tooLarge: LeftKeys
+  readonly badValue: LeftKeys
   /** The revisions that this step wrote; null if a lost response may have hidden one. */
   readonly revisions: readonly number[] | null
   /** The reason why the step did not finish. `next` then repeats it. */

@@ -6,7 +6,7 @@ import type { Key } from '../../base/key.ts'
 import { keyPattern, SCHEMA_PREFIX } from '../../base/schema-keys.ts'
 import type { EtcdClient } from '../../client/etcd-client.ts'
 import { RemoteKeys } from '../../client/revert/remote-keys.ts'
-import { findInvalidSchemas, schemaProblems } from '../../client/schema-check.ts'
+import { findInvalidSchemas, remoteCheck, schemaProblems } from '../../client/schema-check.ts'
 import { decodeKeyValue } from '../../codec/mvccpb.ts'
 import { MissingMember_Reason as Reason, SettingsService } from '../../codec/settingspb.ts'
 import { visible } from '../../config/texts.ts'
@@ -93,10 +93,10 @@ async function checkStored(client: EtcdClient, text: Key): Promise<boolean> {
   let [count, bad] = [0, 0]
   for await (const page of keys.pages(range, header?.revision ?? 0)) {
     const values = page.filter(({ key }) => pattern.matches(key))
-    const problems = await schemaProblems(client, values)
-    print(problems.map(visible))
+    const problems = await schemaProblems(remoteCheck(client), values)
+    print([...problems.values()].map(visible))
     count += values.length
-    bad += problems.length
+    bad += problems.size
   }
   print([`${keyText(text)} covers ${keysText(count)}, with ${counted(bad, 'bad value')}.`])
   return bad === 0

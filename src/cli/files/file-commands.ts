@@ -6,7 +6,6 @@ import { UsageError } from '../../base/usage-error.ts'
 import type { KeyPages } from '../../client/key-pages.ts'
 import { differencesOf, type States } from '../../client/revert/differences.ts'
 import { RemoteKeys } from '../../client/revert/remote-keys.ts'
-import { schemaProblems } from '../../client/schema-check.ts'
 import type { KeyValue } from '../../codec/mvccpb.ts'
 import { visible } from '../../config/texts.ts'
 import type { Bytes } from '../../transfer/byte-text.ts'
@@ -23,11 +22,11 @@ import {
   EXIT_KEYS_LEFT,
   revertLine,
   review,
-  SHOWN,
   writeReviewed,
   type Goal,
   type Review,
 } from '../revert/reviewed-write.ts'
+import { SHOWN } from '../revert/tally.ts'
 import type { DiffFlags } from '../revert/value-diff.ts'
 import { readLocal, writeLocal, type LocalFormat } from './local-files.ts'
 
@@ -46,8 +45,6 @@ type FileInvocation = Invocation<readonly [folder: string, file?: string], FileF
 interface FolderGoal extends Goal {
   /** The keys that the goal names, but that belong to a lease now. A comparison fills it. */
   readonly blocked: ReadonlySet<Key>
-  /** The values to write, by key. A comparison fills it too. */
-  readonly changed: ReadonlyMap<Key, KeyValue>
 }
 
 const PAGE_KEYS = 1000
@@ -67,7 +64,10 @@ export async function diffFolder(invocation: FileInvocation): Promise<number> {
   // A reader that stops early, as `| head` does, must not make the two look equal.
   if (code !== 0) process.stdout.prependOnceListener('error', () => process.exit(code))
   printReview(invocation, goal, reviewed)
-  await checkSchemas(invocation, goal)
+  checkSchemas(reviewed)
+  if (reviewed.refused.skipped > 0) {
+    throw new Error(`the server would refuse ${keysText(reviewed.refused.skipped)} as too large`)
+  }
   return code
 }
 
@@ -79,18 +79,18 @@ export async function applyToFolder(invocation: FileInvocation): Promise<number>
   }
   const goal = await goalOf(invocation, flags.prune === true)
   const reviewed = await review(invocation, goal)
-  const { counts, keyCount, total } = reviewed
+  const { counts, keyCount, total, refused } = reviewed
   printReview(invocation, goal, reviewed)
-  await checkSchemas(invocation, goal)
+  checkSchemas(reviewed)
   const before = keyCount - counts.leased
   if (counts.delete - counts.restore > before / 2 && !flags.force) {
     const loss = `this would delete ${counts.delete} of the folder's ${keysText(before)}`
     throw new Error(`nothing was changed: ${loss}; if the source is complete, add --force`)
   }
-  if (flags.dryRun) return 0
+  if (flags.dryRun) return refused.skipped > 0 ? EXIT_KEYS_LEFT : 0
   const left = goal.blocked.size > 0 ? EXIT_KEYS_LEFT : 0
   if (total === 0) return left
-  if (!flags.yes) await confirm(invocation, `Write ${keysText(total)}?`)
+  if (!flags.yes) await confirm(invocation, `Write ${keysText(total - refused.skipped)}?`)
   const code = await writeReviewed(invocation, goal, reviewed, {
     doing: 'writing',
     done: 'Wrote',
@@ -164,12 +164,10 @@ async function goalOf(invocation: FileInvocation, prunes: boolean): Promise<Fold
     value: Buffer.from(value, 'latin1'),
   })
   const blocked = new Set<Key>()
-  const changed = new Map<Key, KeyValue>()
   return {
     range: rangeOf([folderOf(invocation.args[0])], { prefix: true }),
     count: entries.length,
     blocked,
-    changed,
     async *pages(): KeyPages {
       for (let at = 0; at < entries.length; at += PAGE_KEYS) {
         yield entries.slice(at, at + PAGE_KEYS).map(recordOf)
@@ -179,7 +177,6 @@ async function goalOf(invocation: FileInvocation, prunes: boolean): Promise<Fold
       for await (const page of differencesOf(states)) {
         for (const { kind, key, past } of page) {
           if (past && kind === 'leased') blocked.add(key)
-          else if (past) changed.set(key, past)
         }
         yield page.filter(({ kind, key, past }) => past || kind === 'leased' || isPruned(key))
       }
@@ -188,11 +185,10 @@ async function goalOf(invocation: FileInvocation, prunes: boolean): Promise<Fold
 }
 
 /** The server would refuse a bad value anyway, but only after the earlier transactions. */
-async function checkSchemas({ client }: FileInvocation, { changed }: FolderGoal): Promise<void> {
-  const problems = await schemaProblems(client, [...changed.values()])
+function checkSchemas({ problems, refused }: Review): void {
   for (const problem of problems) warn(visible(problem))
-  if (problems.length > 0)
-    throw new Error(`nothing was changed: ${keysText(problems.length)} would break a schema`)
+  const count = refused.counts['bad-value']
+  if (count > 0) throw new Error(`nothing was changed: ${keysText(count)} would break a schema`)
 }
 
 function printReview({ flags }: FileInvocation, { blocked }: FolderGoal, reviewed: Review): void {
@@ -205,6 +201,7 @@ function printReview({ flags }: FileInvocation, { blocked }: FolderGoal, reviewe
       blocked.size,
       [...blocked].slice(0, SHOWN),
     ),
+    ...reviewed.refused.linesOf('too-large', 'Cannot write'),
   ]
   print(lines.length > 0 ? lines : ['Nothing to change.'])
 }

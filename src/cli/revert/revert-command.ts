@@ -4,13 +4,22 @@ import { keysText } from '../../base/amounts.ts'
 import { reasonOf } from '../../base/reason.ts'
 import { UsageError } from '../../base/usage-error.ts'
 import { isRefusal } from '../../client/refusals.ts'
+import { visible } from '../../config/texts.ts'
 import { rangeOf } from '../actions/request.ts'
 import type { Invocation } from '../command-spec.ts'
-import { print } from '../output.ts'
+import { print, warn } from '../output.ts'
 import { keyOfText } from '../raw-text.ts'
 import { pastOf, type Past, type PastFlags } from './past.ts'
 import { keyText, listLines, previewLines } from './revert-text.ts'
-import { confirm, revertLine, review, writeReviewed, type Review } from './reviewed-write.ts'
+import {
+  confirm,
+  EXIT_KEYS_LEFT,
+  revertLine,
+  review,
+  writeReviewed,
+  type Review,
+} from './reviewed-write.ts'
+import { SHOWN } from './tally.ts'
 import { masksOnScreen, type DiffFlags } from './value-diff.ts'
 
 interface RevertFlags extends PastFlags, DiffFlags {
@@ -30,8 +39,10 @@ export async function revertKeys(invocation: RevertInvocation): Promise<number> 
     const goal = { ...past, range }
     const reviewed = await review(invocation, goal)
     print(reviewLines(invocation, past, reviewed))
-    if (reviewed.total === 0 || flags.dryRun) return 0
-    if (!flags.yes) await confirm(invocation, `Revert ${keysText(reviewed.total)}?`)
+    const { total, refused, problems } = reviewed
+    for (const problem of problems.slice(0, SHOWN)) warn(visible(problem))
+    if (total === 0 || flags.dryRun) return refused.skipped > 0 ? EXIT_KEYS_LEFT : 0
+    if (!flags.yes) await confirm(invocation, `Revert ${keysText(total - refused.skipped)}?`)
     return await writeReviewed(invocation, goal, reviewed, {
       doing: 'reverting',
       done: 'Reverted',
@@ -64,6 +75,8 @@ function reviewLines({ args, flags }: RevertInvocation, past: Past, reviewed: Re
     heading,
     ...previewLines(reviewed, { ...flags, masksRows: masksOnScreen(flags) }),
     ...listLines(leaving, counts.leased, leased.slice(0, 3)),
+    ...reviewed.refused.linesOf('too-large', 'Cannot write'),
+    ...reviewed.refused.linesOf('bad-value', 'Cannot write'),
   ]
 }
 

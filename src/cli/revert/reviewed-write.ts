@@ -8,19 +8,23 @@ import type { KeyPages, WireRange } from '../../client/key-pages.ts'
 import { isTemporary } from '../../client/retry-policy.ts'
 import {
   differencesOf,
+  type Difference,
   type DifferencePages,
   type States,
 } from '../../client/revert/differences.ts'
 import { RemoteKeys } from '../../client/revert/remote-keys.ts'
 import { previewOf, revert, type RevertOutcome, type Preview } from '../../client/revert/revert.ts'
+import { ValueScreen } from '../../client/revert/value-screen.ts'
+import { remoteCheck } from '../../client/schema-check.ts'
 import { withInterruption } from '../actions/interruption.ts'
 import type { Invocation } from '../command-spec.ts'
 import { print } from '../output.ts'
 import { Progress } from '../progress.ts'
-import { listLines, shellWord } from './revert-text.ts'
+import { shellWord } from './revert-text.ts'
+import { SHOWN, Tally } from './tally.ts'
 
-/** The most keys that one list names. */
-export const SHOWN = 20
+/** The most errors of schemas that a review keeps. */
+const PROBLEMS_MAX = 1000
 export const EXIT_KEYS_LEFT = 3
 
 /** The state that a range of keys should get. */
@@ -39,8 +43,12 @@ export interface Review extends Preview {
   readonly base: number
   /** The number of keys in the range at that revision. */
   readonly keyCount: number
-  /** The number of keys to write. */
+  /** The number of keys to write, including the refused ones. */
   readonly total: number
+  /** The keys that the server would refuse. */
+  readonly refused: Tally
+  /** The reasons of their schemas. */
+  readonly problems: readonly string[]
 }
 
 export interface Wording {
@@ -63,6 +71,18 @@ export async function review(
   const keys = new RemoteKeys(client)
   const { header, count: keyCount } = await keys.range({ ...range, countOnly: true })
   const base = header?.revision ?? 0
+  const screen = new ValueScreen(remoteCheck(client))
+  const refused = new Tally()
+  const problems: string[] = []
+  async function* screened(pages: DifferencePages): AsyncGenerator<readonly Difference[], void> {
+    for await (const page of pages) {
+      for (const [key, refusal] of await screen.refusalsOf(page)) {
+        refused.add(key, refusal.outcome)
+        if ('problem' in refusal && problems.length < PROBLEMS_MAX) problems.push(refusal.problem)
+      }
+      yield page
+    }
+  }
   const preview = await new Progress().during((progress) => {
     async function* counted(pages: KeyPages): KeyPages {
       for await (const page of pages) {
@@ -71,10 +91,10 @@ export async function review(
       }
     }
     const states = { past: counted(goal.pages(keys)), base: counted(keys.pages(range, base)) }
-    return previewOf(compare(states), shown)
+    return previewOf(screened(compare(states)), shown)
   })
   const { restore, change, delete: deleted } = preview.counts
-  return { ...preview, base, keyCount, total: restore + change + deleted }
+  return { ...preview, base, keyCount, total: restore + change + deleted, refused, problems }
 }
 
 export async function confirm({ input }: Invocation<unknown>, question: string): Promise<void> {
@@ -90,7 +110,7 @@ export async function confirm({ input }: Invocation<unknown>, question: string):
 export async function writeReviewed(
   { client }: Invocation<unknown>,
   goal: Goal,
-  { base, total }: Review,
+  { base, total, refused }: Review,
   wording: Wording,
 ): Promise<number> {
   const { range, compare = differencesOf } = goal
@@ -103,6 +123,8 @@ export async function writeReviewed(
     now: start === base ? undefined : keys.pages(range, start),
   })
   const tally = new Tally()
+  const screen = new ValueScreen(remoteCheck(client))
+  const writable = refused.skipped === 0 ? pages : withoutRefused(pages, screen, tally)
   const undo = `To undo this: ${wording.undo(start)}`
   try {
     await withInterruption((interrupted) => {
@@ -112,7 +134,7 @@ export async function writeReviewed(
           tally.add(key, outcome)
           if (outcome !== 'leased') progress.add(wording.doing, 1, total, 'keys')
         }
-        return revert(pages, keys, { onOutcome })
+        return revert(writable, keys, { onOutcome })
       })
     })
   } catch (error) {
@@ -134,6 +156,19 @@ export async function writeReviewed(
   return left.length > 0 ? EXIT_KEYS_LEFT : 0
 }
 
+/** Keeps refused values out of the batches, so that a small write stays one transaction. */
+async function* withoutRefused(
+  pages: DifferencePages,
+  screen: ValueScreen,
+  tally: Tally,
+): AsyncGenerator<readonly Difference[], void> {
+  for await (const page of pages) {
+    const refusals = await screen.refusalsOf(page)
+    for (const [key, { outcome }] of refusals) tally.add(key, outcome)
+    yield page.filter(({ key }) => !refusals.has(key))
+  }
+}
+
 /** Includes --endpoints, so that the command goes to the same cluster, but never a password. */
 export function revertLine(
   { command, options }: Invocation<unknown>,
@@ -153,32 +188,4 @@ export function revertLine(
   ]
   const all = key.startsWith('-') ? [...words, '--', key] : [key, ...words]
   return `quorate revert ${all.map(shellWord).join(' ')}`
-}
-
-/** Counts outcomes, and remembers the first keys that were skipped. */
-class Tally {
-  readonly #counts = { reverted: 0, conflict: 0, 'too-large': 0, leased: 0 }
-  readonly #keys: Readonly<Partial<Record<RevertOutcome, Key[]>>> = {
-    conflict: [],
-    'too-large': [],
-  }
-
-  get written(): number {
-    return this.#counts.reverted
-  }
-
-  add(key: Key, outcome: RevertOutcome): void {
-    if (++this.#counts[outcome] <= SHOWN) this.#keys[outcome]?.push(key)
-  }
-
-  leftLines(): string[] {
-    const lines = (outcome: RevertOutcome, reason: string): string[] => {
-      const [count, keys = []] = [this.#counts[outcome], this.#keys[outcome]]
-      return listLines(`Left ${keysText(count)} ${reason}`, count, keys.toSorted())
-    }
-    return [
-      ...lines('conflict', 'that somebody changed in the meantime'),
-      ...lines('too-large', 'too large for a guarded write under --max-request-bytes'),
-    ]
-  }
 }

@@ -10,7 +10,7 @@ import {
   parseWholeNumber,
 } from '../value-parsers.ts'
 import { fromFlags } from './restore.ts'
-import { DIFF_FLAGS, CONSISTENCY, KEY, RANGE_END, RANGE_FLAGS, WITH_FIELDS } from './shared.ts'
+import { CONSISTENCY, DIFF_FLAGS, KEY, RANGE_END, RANGE_FLAGS, WITH_FIELDS } from './shared.ts'
 
 const keys = () => import('../actions/keys.ts')
 
@@ -148,7 +148,7 @@ A request is a put, get or del, with the flags of that command.`,
     summary: 'Make keys what they were at an earlier revision or time',
     details:
       'Shows the difference, asks, and writes it as new revisions. It leaves keys with a lease alone. ' +
-      'It also leaves keys that somebody changes in the meantime, and then exits with 3.',
+      'It also leaves keys that the server refuses or that somebody changes in the meantime, and then exits with 3.',
     args: [{ ...KEY, help: 'the key, or the prefix' }],
     flags: [
       { syntax: '--prefix', help: 'all keys that start with the key' },

@@ -6,6 +6,7 @@
 import type { Key } from '../../base/key.ts'
 import {
   Compare_CompareTarget as CompareTarget,
+  encodeTxnRequest,
   type RequestOpInput,
   type TxnRequestInput,
   type TxnResponse,
@@ -32,7 +33,7 @@ export interface GuardedChange {
 }
 
 /** A change is too large if its value fits in a request, but not together with its guard. */
-export type WriteOutcome = 'reverted' | 'conflict' | 'too-large'
+export type WriteOutcome = 'reverted' | 'conflict' | 'too-large' | 'bad-value'
 
 export interface WriteListener {
   onOutcome(key: Key, outcome: WriteOutcome): void
@@ -50,7 +51,7 @@ const CHANGE_OVERHEAD = 40
 export class GuardedWriter {
   readonly #port: WritePort
   readonly #listener: WriteListener
-  /** No API reports the server's limits, so these shrink whenever it refuses a batch. */
+  /** etcd does not report its limits, so these shrink whenever it refuses a batch. */
   #maxKeys = BATCH_KEYS
   #maxBytes = BATCH_BYTES
 
@@ -84,6 +85,7 @@ export class GuardedWriter {
         response = await this.#port.txn(requestOf(batch))
       } catch (error) {
         if (this.#lowerLimits(error, batch)) return this.#writeInParts(batch, isInDoubt)
+        if (isRefusal(error, 'bad-value')) return this.#writeGoodValues(batch, isInDoubt)
         if (!(await this.#port.shouldRetry(error, ++failures))) throw error
         isInDoubt = true
         continue
@@ -108,6 +110,15 @@ export class GuardedWriter {
     const [only] = batch
     if (only && batch.length === 1) return this.#listener.onOutcome(only.key, 'too-large')
     for (const part of this.batchesOf(batch)) await this.write(part, isInDoubt)
+  }
+
+  /** Halves a batch until its bad values stand alone. Their schema is newer than the preview. */
+  async #writeGoodValues(batch: readonly GuardedChange[], isInDoubt: boolean): Promise<void> {
+    const [only] = batch
+    if (only && batch.length === 1) return this.#listener.onOutcome(only.key, 'bad-value')
+    const half = batch.length >> 1
+    await this.write(batch.slice(0, half), isInDoubt)
+    await this.write(batch.slice(half), isInDoubt)
   }
 
   async #report(
@@ -136,6 +147,12 @@ export class GuardedWriter {
     const stored = decodeKeyValue(record)
     return stored.lease === 0n && Buffer.compare(stored.value, value) === 0
   }
+}
+
+/** Whether a change is certainly too large. The server adds a header of a few bytes to it. */
+export function exceeds(change: GuardedChange, maxRequestBytes: number): boolean {
+  if (sizeOf(change) <= maxRequestBytes) return false
+  return encodeTxnRequest(guardedTxn(change)).length > maxRequestBytes
 }
 
 /** Gives each change its own nested transaction, so that a conflict leaves the others alone. */

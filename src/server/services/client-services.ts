@@ -104,7 +104,8 @@ export class ClientServices {
       { ...parts, access },
       options.memory.schemaHeapBytes,
     ))
-    this.settings = new SettingsService({ ...parts, access, schemaGuard })
+    const { maxRequestBytes } = options
+    this.settings = new SettingsService({ ...parts, access, schemaGuard, maxRequestBytes })
     parts.reports.watchesOf = (key, revision) => this.watch.watchesOf(key, revision)
     this.#kv = newKv({ ...parts, schemaGuard }, options, access)
     this.#lease = newLease(parts, options, access)

@@ -195,6 +195,7 @@ function Result({ target, sum, count, isRunning }: ResultProps): JSX.Element {
       )}
       <Left reason="conflict" left={sum.conflict} />
       <Left reason="tooLarge" left={sum.tooLarge} />
+      <Left reason="badValue" left={sum.badValue} />
     </>
   )
 }
@@ -203,7 +204,7 @@ function Left({
   reason,
   left: { count, keys },
 }: {
-  readonly reason: 'conflict' | 'tooLarge'
+  readonly reason: 'conflict' | 'tooLarge' | 'badValue'
   readonly left: LeftKeys
 }): JSX.Element | null {
   if (count === 0) return null

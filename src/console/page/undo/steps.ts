@@ -20,6 +20,7 @@ export const NO_PROGRESS: RevertResponse = {
   reverted: 0,
   conflict: { count: 0, keys: [] },
   tooLarge: { count: 0, keys: [] },
+  badValue: { count: 0, keys: [] },
   revisions: [],
   error: null,
   next: '',
@@ -51,6 +52,8 @@ export async function revertStep(
     reverted: sum.reverted + step.reverted,
     conflict: addLeft(sum.conflict, step.conflict),
     tooLarge: addLeft(sum.tooLarge, step.tooLarge),
+    // A member of release 0.4.0 may answer behind the same address.
+    badValue: addLeft(sum.badValue, step.badValue ?? NO_PROGRESS.badValue),
     revisions: sum.revisions && step.revisions && [...sum.revisions, ...step.revisions],
   }
 }
@@ -60,7 +63,7 @@ export function writtenCount({ counts }: PreviewResponse): number {
 }
 
 export function differentCount({ counts }: PreviewResponse): number {
-  return KINDS.reduce((sum, kind) => sum + counts[kind], 0)
+  return KINDS.reduce((sum, kind) => sum + (counts[kind] ?? 0), 0)
 }
 
 async function askStep<Response extends { readonly next: string | null }>(
@@ -93,7 +96,7 @@ export function entriesFrom(entries: Apply['entries'], start: number): (string |
 
 function addPreview(sum: PreviewResponse, step: PreviewResponse): PreviewResponse {
   const counts: Record<Kind, number> = { ...sum.counts }
-  for (const kind of KINDS) counts[kind] += step.counts[kind]
+  for (const kind of KINDS) counts[kind] = (counts[kind] ?? 0) + (step.counts[kind] ?? 0)
   const all = [...sum.samples, ...step.samples]
   const samples = KINDS.flatMap((kind) =>
     all.filter((one) => one.kind === kind).slice(0, SAMPLES_MAX),

@@ -39,6 +39,10 @@ const TEXTS = {
     '{count} {count|key is|keys are} left because your roles may not write there',
     '您的角色无权写入 {count} 个键，保持不变',
   ],
+  badValue: [
+    '{count} {count|key|keys} would break a schema, and {count|is|are} left',
+    '{count} 个键不符合 Schema，保持不变',
+  ],
   tooLarge: [
     '{count} {count|key is|keys are} too large to write safely',
     '{count} 个键过大，无法安全写入',

@@ -7,6 +7,7 @@ import { prefixRange, type KeyRange } from '../../../base/key-range.ts'
 import { EMPTY_KEY, type Key } from '../../../base/key.ts'
 import { isWritten, type Difference } from '../../../client/revert/differences.ts'
 import { revert, type RevertOutcome } from '../../../client/revert/revert.ts'
+import { ValueScreen, type ValueRefusal } from '../../../client/revert/value-screen.ts'
 import type { Method } from '../../../rpc/engine.ts'
 import type { CheckedValue } from '../../../codec/settingspb.ts'
 import { StatusError } from '../../../rpc/status.ts'
@@ -27,10 +28,12 @@ import { excerptOf } from './excerpt.ts'
 import { LocalWrites } from './local-writes.ts'
 import { readEntries, readStep, targetOf, type Step } from './stored-differences.ts'
 
-export interface RevertPorts extends Pick<MemberView, 'applier' | 'reads' | 'access'> {
+export interface RevertPorts extends Pick<MemberView, 'applier' | 'reads' | 'access' | 'settings'> {
   /** etcd's API, behind its interceptors. */
   readonly api: readonly Method[]
 }
+
+const REFUSED_KINDS = { 'bad-value': 'badValue', 'too-large': 'tooLarge' } as const
 
 export async function previewStep(
   ports: RevertPorts,
@@ -38,16 +41,29 @@ export async function previewStep(
   call: ClientCall,
 ): Promise<PreviewResponse> {
   const { differences, next, revision, isPartial } = await readable(ports, request, call)
+  const refusals = await refusalsOf(ports, differences, call)
   const { compactedRevision } = ports.applier.store
-  const counts = { restore: 0, change: 0, delete: 0, conflict: 0, leased: 0, denied: 0 }
+  const counts = {
+    restore: 0,
+    change: 0,
+    delete: 0,
+    conflict: 0,
+    leased: 0,
+    denied: 0,
+    badValue: 0,
+    tooLarge: 0,
+  }
   const samples: RevertSample[] = []
   for (const difference of differences) {
-    const kind: Kind = isDenied(ports, difference, call) ? 'denied' : difference.kind
+    const refusal = refusals.get(difference.key)
+    let kind: Kind = refusal === undefined ? difference.kind : REFUSED_KINDS[refusal.outcome]
+    if (isDenied(ports, difference, call)) kind = 'denied'
     if (++counts[kind] > SAMPLES_MAX) continue
     const [past = null, now = null] = [difference.past, difference.now].map(
       (record) => record && excerptOf(record, compactedRevision),
     )
-    samples.push({ kind, key: base64(difference.key), past, now })
+    const problem = refusal?.outcome === 'bad-value' ? refusal.problem : undefined
+    samples.push({ kind, key: base64(difference.key), past, now, problem })
   }
   return { revision, counts, samples, isPartial, next: next === undefined ? null : base64(next) }
 }
@@ -65,13 +81,16 @@ export async function revertStep(
     reverted: [],
     conflict: [],
     'too-large': [],
+    'bad-value': [],
     leased: [],
   }
   const revisions: number[] = []
   let { next } = step
   let error: string | null = null
   try {
-    await revert([allowed], writes, {
+    const refusals = await refusalsOf(ports, allowed, call)
+    for (const [key, { outcome }] of refusals) keys[outcome].push(key)
+    await revert([allowed.filter(({ key }) => !refusals.has(key))], writes, {
       onOutcome: (key, outcome) => keys[outcome].push(key),
       onRevision: (revision) => revisions.push(revision),
     })
@@ -89,6 +108,7 @@ export async function revertStep(
     reverted: keys.reverted.length,
     conflict: left(keys.conflict),
     tooLarge: left(keys['too-large']),
+    badValue: left(keys['bad-value']),
     revisions: writes.isInDoubt ? null : revisions,
     error,
     next: next === undefined ? null : base64(next),
@@ -138,6 +158,14 @@ function readable(
     const step = await readStep(store, target, intervals, request.key('after'), yieldTurn)
     return { ...step, revision, isPartial: !allowed.holds(range) }
   })
+}
+
+function refusalsOf(
+  { settings }: RevertPorts,
+  differences: readonly Difference[],
+  call: ClientCall,
+): Promise<Map<Key, ValueRefusal>> {
+  return new ValueScreen((values) => settings.checkLocally(values, call)).refusalsOf(differences)
 }
 
 /** Keeps one forbidden key from failing its whole transaction. The applier has the last word. */

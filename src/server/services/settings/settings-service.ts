@@ -21,6 +21,7 @@ export interface SettingsParts {
   readonly access: KeyAccess
   readonly reports: MemberReports
   readonly readIndex: ReadIndex
+  readonly maxRequestBytes: number
 }
 
 const { UNREACHABLE, OLDER, BEHIND } = pb.MissingMember_Reason
@@ -51,16 +52,25 @@ export class SettingsService {
 
   /** A reader may check too, so that a pull request's job needs no right to write. */
   async check(values: readonly pb.CheckedValue[], caller: Caller): Promise<pb.CheckResponse> {
-    const { access, schemas, schemaGuard } = this.#parts
     if (values.length > VALUES_MAX) throw etcdError('too-many-ops')
     await this.#catchUp()
+    return this.checkLocally(values, caller)
+  }
+
+  /** Uses the schemas that this member has applied, so it works without a leader. */
+  async checkLocally(
+    values: readonly pb.CheckedValue[],
+    caller: Caller,
+  ): Promise<pb.CheckResponse> {
+    const { access, schemas, schemaGuard, maxRequestBytes } = this.#parts
     for (const { key } of values) {
       const value = { key, rangeEnd: EMPTY_KEY, prevKv: false }
       const mayWrite =
         access.problemWith({ case: 'deleteRange', value }, caller.identity) === undefined
       if (!mayWrite) access.check({ case: 'range', value }, caller)
     }
-    return { ...(await schemaGuard.check(values, caller)), hasSchemas: schemas.all.length > 0 }
+    const result = await schemaGuard.check(values, caller)
+    return { ...result, hasSchemas: schemas.all.length > 0, maxRequestBytes }
   }
 
   async watchers(key: Key, caller: Caller): Promise<pb.WatchersResponse> {

@@ -68,7 +68,7 @@ test('setting a schema lists the bad values, and every member then refuses them 
     '/c/*/workers covers 1 key, with 0 bad values.\n',
   ])
   expect(await quorate('revert /c/a/workers --rev 2 --yes')).toEqual([
-    1,
+    3,
     expect.stringContaining(BROKEN),
   ])
   expect(await quorate('schema check /typo')).toEqual([1, expect.stringContaining('no schema')])
