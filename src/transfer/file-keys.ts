@@ -8,6 +8,16 @@ export const KEYS_MAX = 1_000_000
 export const DEPTH_MAX = 64
 
 const NAME_SHOWN = 200
+const WARNINGS_MAX = 20
+
+export interface ReadOptions {
+  /** The active Spring profiles. */
+  readonly profiles?: readonly string[] | undefined
+  /** The encoding of the values in a list of keys. */
+  readonly listValues?: 'base64' | 'text' | undefined
+  /** Decides about the keys in such a list whose names look like those of locks. */
+  readonly lockKeys?: 'skip' | 'write' | undefined
+}
 
 export interface FileEntry {
   readonly key: Bytes
@@ -28,6 +38,12 @@ export class FileKeys {
   isAbsolute = false
   /** The keys that are left out because they belong to a lease. */
   readonly leased: Bytes[] = []
+  /** The part of `leased` that only looks so, and may be data. */
+  readonly doubtful: Bytes[] = []
+  /** The names of empty maps, which give no key. */
+  readonly emptyMaps: Bytes[] = []
+  /** The first places at which the keys may not be what the author meant. */
+  readonly warnings: string[] = []
   readonly entries: FileEntry[] = []
   readonly #lines = new Map<Bytes, number | undefined>()
   #bytes = 0
@@ -38,6 +54,21 @@ export class FileKeys {
     if (this.#lines.size === KEYS_MAX || this.#bytes > BYTES_MAX) throw tooLarge()
     this.#lines.set(key, line)
     this.entries.push({ key, value })
+  }
+
+  has(key: Bytes): boolean {
+    return this.#lines.has(key)
+  }
+
+  addEmptyMap(name: Bytes): void {
+    this.#bytes += name.length
+    if (this.#bytes > BYTES_MAX) throw tooLarge()
+    this.emptyMaps.push(name)
+  }
+
+  warn(warning: string): void {
+    if (this.warnings.length < WARNINGS_MAX) this.warnings.push(warning)
+    else this.warnings[WARNINGS_MAX] = 'there are more such warnings'
   }
 }
 

@@ -12,6 +12,7 @@ import {
   tooLarge,
   type FileEntry,
   type FileKeys,
+  type ReadOptions,
 } from './file-keys.ts'
 import { textOfFile } from './file-text.ts'
 import { readJson } from './json-format.ts'
@@ -34,9 +35,13 @@ export function formatOfName(fileName: string): FileFormat | undefined {
 }
 
 /** Throws a FileError. */
-export function readKeys(file: Uint8Array, format: FileFormat): FileKeys {
+export function readKeys(
+  file: Uint8Array,
+  format: FileFormat,
+  options: ReadOptions = {},
+): FileKeys {
   if (file.length > BYTES_MAX) throw tooLarge()
-  return FORMATS[format].read(textOfFile(file, format === 'properties'))
+  return FORMATS[format].read(textOfFile(file, format === 'properties'), options)
 }
 
 /**
@@ -59,6 +64,10 @@ export interface PlacedKeys {
   readonly entries: readonly FileEntry[]
   /** The keys that the file has but skips, by their full names. Pruning must leave them. */
   readonly skipped: ReadonlySet<Bytes>
+  /** The number of skipped keys that may be data. */
+  readonly doubtful: number
+  /** The full names of the file's empty maps. */
+  readonly emptyMaps: readonly Bytes[]
   /** The number of the file's keys that are outside `source`. */
   readonly outside: number
 }
@@ -82,8 +91,15 @@ export function placeKeys(file: FileKeys, folder: Bytes, source?: Bytes): Placed
     else if (source === undefined) throw new OutsideError(key, folder)
   }
   entries.sort((a, b) => (a.key < b.key ? -1 : 1))
-  const skipped = new Set(file.leased.filter((key) => key.startsWith(start)).map(place))
-  return { entries, skipped, outside: file.entries.length - entries.length }
+  const inside = (keys: readonly Bytes[]): Bytes[] =>
+    keys.filter((key) => key.startsWith(start)).map(place)
+  return {
+    entries,
+    skipped: new Set(inside(file.leased)),
+    doubtful: inside(file.doubtful).length,
+    emptyMaps: inside(file.emptyMaps),
+    outside: file.entries.length - entries.length,
+  }
 }
 
 export class OutsideError extends FileError {

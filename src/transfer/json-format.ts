@@ -1,11 +1,11 @@
 /** JSON, with the comments and trailing commas that editors allow. Numbers keep their digits. */
 
 import { printParseErrorCode, visit } from 'jsonc-parser'
-import { bytesOf, FileError, type FileKeys } from './file-keys.ts'
-import { keysOfDump } from './key-dumps.ts'
+import { bytesOf, FileError, type FileKeys, type ReadOptions } from './file-keys.ts'
+import { isConsoleExport, keysOfDump } from './key-dumps.ts'
 import { keysOfTree, TreeBuilder } from './value-tree.ts'
 
-export function readJson(text: string): FileKeys {
+export function readJson(text: string, options: ReadOptions): FileKeys {
   const builder = new TreeBuilder()
   const scalar = (value: unknown, offset: number, length: number, row: number): void => {
     const isPlain = typeof value !== 'string'
@@ -29,5 +29,9 @@ export function readJson(text: string): FileKeys {
     { allowTrailingComma: true, allowEmptyContent: true },
   )
   const [root] = builder.roots
-  return (root && keysOfDump(root)) ?? keysOfTree(root)
+  if (options.listValues !== undefined && root?.type !== 'list') {
+    throw new FileError('this format needs a JSON list of keys', root?.line)
+  }
+  const listValues = options.listValues ?? (isConsoleExport(text) ? 'text' : undefined)
+  return (root && keysOfDump(root, { ...options, listValues })) ?? keysOfTree(root)
 }

@@ -7,7 +7,7 @@
  */
 
 import { fromShown, toText, type Bytes } from './byte-text.ts'
-import { binaryOf, FileError, FileKeys } from './file-keys.ts'
+import { binaryOf, FileError, FileKeys, type ReadOptions } from './file-keys.ts'
 import { TreeWalk, type Tree } from './value-tree.ts'
 
 type Fields = (name: string) => Tree | undefined
@@ -18,12 +18,22 @@ type Fields = (name: string) => Tree | undefined
  */
 const LOCK_KEY = /\/(?:[\da-f]{13,16}|\d{17,19})$/
 
+/** A timestamp or an order number has no letters, and a lock has no value. */
+const HEX_ENDING = /[a-f]\d{0,15}$/
+const BASE64 = /^[A-Za-z\d+/]*={0,2}$/
+
+/** Recognizes the console's own file by its exact layout. */
+export function isConsoleExport(text: string): boolean {
+  return text.startsWith('[\n  {"key":"') && text.endsWith('"}\n]\n')
+}
+
 /** Returns undefined for a file of nested settings. */
-export function keysOfDump(root: Tree): FileKeys | undefined {
+export function keysOfDump(root: Tree, options: ReadOptions): FileKeys | undefined {
   const keys = new FileKeys()
   keys.isAbsolute = true
   if (root.type === 'list') {
-    for (const item of root.items) addListed(keys, fieldsOf(item), item.line)
+    const listValues = options.listValues ?? encodingOf(root.items)
+    for (const item of root.items) addListed(keys, item, { ...options, listValues })
     return keys
   }
   const response = fieldsOf(root)
@@ -42,9 +52,32 @@ export function keysOfDump(root: Tree): FileKeys | undefined {
   return keys
 }
 
-function addListed(keys: FileKeys, field: Fields, line: number): void {
+/** Throws if the list may be Consul's without its `flags`. */
+function encodingOf(items: readonly Tree[]): 'base64' | 'text' {
+  const hasField = (name: string): boolean => items.some((item) => fieldsOf(item)(name))
+  if (hasField('base64')) return 'text'
+  const unmarked = items.filter((item) => fieldsOf(item)('flags') === undefined)
+  const values = unmarked.map((item) => stringOf(fieldsOf(item), 'value', item.line))
+  if (!values.every((value) => value.length % 4 === 0 && BASE64.test(value))) return 'text'
+  if (hasField('flags')) return 'base64'
+  if (!values.some(looksEncoded)) return 'text'
+  throw new FileError(
+    'the values may be base64; add --format consul to decode them, or --format key-list to keep them',
+  )
+}
+
+/** Words such as `true` and `8080` are valid base64 too, but they decode to no text. */
+function looksEncoded(base64: string): boolean {
+  if (base64.endsWith('=')) return true
+  const text = toText(atob(base64) as Bytes) ?? ''
+  return text !== '' && !/[^\P{C}\s]/u.test(text)
+}
+
+function addListed(keys: FileKeys, item: Tree, { listValues, lockKeys }: ReadOptions): void {
+  const field = fieldsOf(item)
+  const { line } = item
   const name = stringOf(field, 'key', line)
-  if (field('flags') !== undefined) {
+  if (listValues === 'base64' || field('flags') !== undefined) {
     const value = binaryOf(stringOf(field, 'value', line), line)
     // Consul's UI stores an empty key for each folder.
     if (value !== '' || !name.endsWith('/')) keys.add(name, value, line)
@@ -53,8 +86,12 @@ function addListed(keys: FileKeys, field: Fields, line: number): void {
   const key = fromShown(toText(name) ?? '')
   const isBinary = field('value') === undefined && field('base64') !== undefined
   const value = stringOf(field, isBinary ? 'base64' : 'value', line)
-  if (LOCK_KEY.test(key)) keys.leased.push(key)
-  else keys.add(key, isBinary ? binaryOf(value, line) : value, line)
+  if (lockKeys === 'write' || !LOCK_KEY.test(key)) {
+    return keys.add(key, isBinary ? binaryOf(value, line) : value, line)
+  }
+  keys.leased.push(key)
+  const isCertain = value === '' && HEX_ENDING.test(key)
+  if (lockKeys === undefined && !isCertain) keys.doubtful.push(key)
 }
 
 function fieldsOf(node: Tree | undefined): Fields {

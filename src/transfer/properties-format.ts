@@ -10,13 +10,20 @@ import {
   textsOf,
   tooLarge,
   type FileEntry,
+  type ReadOptions,
 } from './file-keys.ts'
 import { lineFinder } from './file-text.ts'
+import { checkDocumentCount, isCondition, mergeProfiles } from './spring-profiles.ts'
 
 /** A comment, an escape, or a `\u` without four hex digits, as in `C:\users`. */
 const BAD_ESCAPE = /^[ \t\f]*[#!].*|\\[^u]|(\\u(?![\da-fA-F]{4}))/gm
 
-export function readProperties(text: string): FileKeys {
+/** Spring starts a new document at such a line. */
+const SEPARATOR = /^[#!]---[ \t]*$/
+
+type Property = ReturnType<Properties['getProperties']>[number]
+
+export function readProperties(text: string, { profiles }: ReadOptions): FileKeys {
   const lineAt = lineFinder(text)
   // The parser holds an object for each line.
   if (lineFinder(text)(text.length) > 2 * KEYS_MAX) throw tooLarge()
@@ -24,8 +31,44 @@ export function readProperties(text: string): FileKeys {
     if (bad)
       throw new FileError('\\u needs four hex digits; write a backslash as \\\\', lineAt(index))
   }
+  const properties = new Properties(text).getProperties()
+  const hasCondition = properties.some(({ key }) => isCondition(key))
+  if (profiles === undefined && !hasCondition) return keysOf(properties)
+  const documents = documentsOf(properties, text.split('\n'))
+  if (profiles === undefined && documents.length === 1) return keysOf(properties)
+  return mergeProfiles(documents.map(keysOf), profiles)
+}
+
+function documentsOf(properties: readonly Property[], lines: readonly string[]): Property[][] {
+  const documents: Property[][] = []
+  let previousEnd = 0
+  for (const property of properties) {
+    const gap = lines.slice(previousEnd, property.startingLineNumber - 1)
+    if (documents.length === 0 || hasSeparator(gap, previousEnd + 1)) documents.push([])
+    checkDocumentCount(documents.length)
+    documents.at(-1)?.push(property)
+    previousEnd = property.endingLineNumber
+  }
+  return documents
+}
+
+/** Spring ignores a separator next to a comment, which its author hardly expects. */
+function hasSeparator(gap: readonly string[], firstLine: number): boolean {
+  const at = gap.findIndex((line) => SEPARATOR.test(line))
+  const sign = gap[at]?.charAt(0)
+  if (sign === undefined) return false
+  if ([gap[at - 1], gap[at + 1]].some((line) => line?.startsWith(sign))) {
+    throw new FileError(
+      `next to a comment, ${sign}--- may or may not start a document; remove one of them`,
+      firstLine + at,
+    )
+  }
+  return true
+}
+
+function keysOf(properties: readonly Property[]): FileKeys {
   const keys = new FileKeys()
-  for (const { key, value, startingLineNumber: line } of new Properties(text).getProperties()) {
+  for (const { key, value, startingLineNumber: line } of properties) {
     keys.add(bytesOf(key, line), bytesOf(value, line), line)
   }
   return keys

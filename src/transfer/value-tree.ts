@@ -11,6 +11,7 @@ import {
   FileError,
   FileKeys,
   KEYS_MAX,
+  nameOf,
   textsOf,
   tooDeep,
   tooLarge,
@@ -39,6 +40,7 @@ export type Nested = Map<Bytes, Bytes | Nested>
 
 /** Limits the parts of a file, and the work that aliases can cause. */
 export const NODES_MAX = 8 * KEYS_MAX
+export const NULL_WORD = /^(?:null|Null|NULL|~)$/
 const JSON_LITERAL = /^(?:true|false|null|-?(?:0|[1-9]\d*)(?:\.\d+)?(?:[eE][+-]?\d+)?)$/
 
 /** Assembles a tree from a parser's events. */
@@ -65,11 +67,11 @@ export class TreeBuilder {
   }
 }
 
-export function keysOfTree(root: Tree | undefined): FileKeys {
+export function keysOfTree(root: Tree | undefined, walk = new TreeWalk()): FileKeys {
   if (root !== undefined && root.type !== 'map') {
     throw new FileError('the top level must be a map of names to values', root.line)
   }
-  return new TreeWalk().keysOf(root)
+  return walk.keysOf(root)
 }
 
 /** Walks a tree in which aliases may repeat a branch, or make a cycle. */
@@ -80,8 +82,12 @@ export class TreeWalk {
   keysOf(root: ValueBranch | undefined): FileKeys {
     const keys = new FileKeys()
     const visit = (map: ValueBranch, folder: string, depth: number): void => {
-      for (const [name, [value, line]] of this.fieldsOf(map, depth)) {
+      const fields = this.fieldsOf(map, depth)
+      if (fields.size === 0 && folder !== '') keys.addEmptyMap(folder.slice(0, -1) as Bytes)
+      for (const [name, [value, line]] of fields) {
         const key = (folder + name) as Bytes
+        if (isSplit(name, fields)) keys.warn(`line ${line}: ${slashWarning(name)}`)
+        if (isNull(value)) keys.warn(`line ${line}: ${nullWarning(key, value)}`)
         if (value.type === 'map') visit(value, `${key}/`, depth + 1)
         else keys.add(key, value.type === 'scalar' ? value.value : this.#json(value, depth), line)
       }
@@ -136,6 +142,24 @@ export class TreeWalk {
     if (depth >= DEPTH_MAX) throw tooDeep(line)
     if ((this.#steps += items.length + 1) > NODES_MAX) throw tooLarge()
   }
+}
+
+/** An export keeps a slash at the start of a name, and below a name that has a value. */
+function isSplit(name: Bytes, siblings: ReadonlyMap<Bytes, unknown>): boolean {
+  const slash = name.indexOf('/', 1)
+  return slash !== -1 && !siblings.has(name.slice(0, slash) as Bytes)
+}
+
+function slashWarning(name: Bytes): string {
+  return `the slash in ${nameOf(name)} makes a subfolder; to keep the name whole, write its map as JSON in quotes`
+}
+
+function isNull(node: Tree): node is Scalar & { readonly isPlain: true } {
+  return node.type === 'scalar' && node.isPlain && NULL_WORD.test(node.value)
+}
+
+function nullWarning(key: Bytes, { value }: Scalar): string {
+  return `${nameOf(key)} gets the text "${value}"; remove the key, or quote the text if you mean it`
 }
 
 /**

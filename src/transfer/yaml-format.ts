@@ -4,26 +4,57 @@ import * as yaml from 'js-yaml'
 import { toArray, toText, type Bytes } from './byte-text.ts'
 import {
   binaryOf,
+  BYTES_MAX,
   bytesOf,
   DEPTH_MAX,
   FileError,
   tooLarge,
   type FileEntry,
   type FileKeys,
+  type ReadOptions,
 } from './file-keys.ts'
 import { lineFinder } from './file-text.ts'
-import { keysOfTree, nested, NODES_MAX, TreeBuilder, type Nested, type Tree } from './value-tree.ts'
+import { checkDocumentCount, isCondition, mergeProfiles } from './spring-profiles.ts'
+import {
+  keysOfTree,
+  nested,
+  NODES_MAX,
+  TreeBuilder,
+  TreeWalk,
+  type Nested,
+  type Tree,
+} from './value-tree.ts'
+import { withLenientBrackets } from './yaml-brackets.ts'
 
 const { EVENT_ID } = yaml
 /** These tags change nothing, because every value is stored as it was typed. */
 const NEUTRAL_TAG = /^(?:!|!!(?:str|int|float|bool|null|timestamp|map|seq))?$/
 const SCHEMA = yaml.FAILSAFE_SCHEMA.withTags(yaml.realMapTag, yaml.binaryTag, yaml.mergeTag)
 
-export function readYaml(text: string): FileKeys {
-  const documents = treesOf(text).filter((root) => root.type !== 'scalar' || root.value !== '')
-  const [root, second] = documents
-  if (second !== undefined) throw new FileError('the file must have one document', second.line)
-  return keysOfTree(root)
+export function readYaml(text: string, { profiles }: ReadOptions): FileKeys {
+  const roots = treesOf(text).filter((root) => root.type !== 'scalar' || root.value !== '')
+  const [root, second] = roots
+  if (second === undefined && profiles === undefined) return keysOfTree(root)
+  const documents = documentsOf(roots)
+  const hasCondition = documents.some(({ entries }) => entries.some(({ key }) => isCondition(key)))
+  if (hasCondition || profiles !== undefined) return mergeProfiles(documents, profiles)
+  throw new FileError(
+    'the file must have one document; to merge them as Spring does, add --profile default',
+    second?.line,
+  )
+}
+
+/** The limits apply to all documents together. */
+function documentsOf(roots: readonly Tree[]): FileKeys[] {
+  checkDocumentCount(roots.length)
+  const walk = new TreeWalk()
+  let bytes = 0
+  return roots.map((root) => {
+    const keys = keysOfTree(root, walk)
+    for (const { key, value } of keys.entries) bytes += key.length + value.length
+    if (bytes > BYTES_MAX) throw tooLarge()
+    return keys
+  })
 }
 
 export function writeYaml(entries: readonly FileEntry[]): string {
@@ -34,11 +65,12 @@ export function writeYaml(entries: readonly FileEntry[]): string {
   return yaml.dump(dumpable(nested(entries)), { schema: SCHEMA, lineWidth: -1, noRefs: true })
 }
 
-function treesOf(text: string): readonly Tree[] {
+function treesOf(source: string): readonly Tree[] {
+  const { text, events } = eventsOf(source)
   const builder = new TreeBuilder()
   const anchors = new Map<string, Tree>()
   const lineAt = lineFinder(text)
-  for (const event of eventsOf(text)) {
+  for (const event of events) {
     if (event.type === EVENT_ID.POP) builder.close()
     if (event.type === EVENT_ID.POP || event.type === EVENT_ID.DOCUMENT) continue
     const anchor = text.slice(event.anchorStart, event.anchorEnd)
@@ -67,14 +99,18 @@ function treesOf(text: string): readonly Tree[] {
   return builder.roots
 }
 
-function eventsOf(text: string): readonly yaml.Event[] {
+/** The events' offsets refer to the returned text. */
+function eventsOf(source: string): { text: string; events: readonly yaml.Event[] } {
   // The parser holds all its events at once, and each needs one of these characters.
   let separators = 0
-  for (const separator = /[\n,:[{]|- /g; separator.test(text);) {
+  for (const separator = /[\n,:[{]|- /g; separator.test(source);) {
     if (++separators > NODES_MAX) throw tooLarge()
   }
   try {
-    return yaml.parseEvents(text, { maxDepth: 2 * DEPTH_MAX })
+    return withLenientBrackets(source, (text) => ({
+      text,
+      events: yaml.parseEvents(text, { maxDepth: 2 * DEPTH_MAX }),
+    }))
   } catch (error) {
     if (!(error instanceof yaml.YAMLException)) throw error
     throw new FileError(error.reason, error.mark && error.mark.line + 1)

@@ -62,8 +62,9 @@ export async function importFile(file: File, folder: Bytes): Promise<void> {
     .filter(({ key, lease }) => lease === '' && !names.has(key) && !skipped.has(key))
     .map(({ key }) => key)
   const [count, first] = [keys.leased.length, keys.leased[0]]
-  const note = first && t('importLeased', { count, key: shown(first) })
-  openUndo({ name: folder, isFolder: true, source: file.name, entries, surplus, note })
+  const leased = first === undefined ? [] : [t('importLeased', { count, key: shown(first) })]
+  const notes = [...leased, ...keys.warnings]
+  openUndo({ name: folder, isFolder: true, source: file.name, entries, surplus, notes })
 }
 
 /** Names the file after the folder and the local time, as in `config-prod-2026-01-31-0941`. */

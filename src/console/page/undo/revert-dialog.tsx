@@ -130,7 +130,7 @@ function Revert({ target }: { readonly target: RevertTarget }): JSX.Element {
 
 /** Choosing to prune opens the dialog again, with a preview of those deletions. */
 function ApplyOptions({ target }: { readonly target: Apply }): JSX.Element {
-  const { entries, surplus, source, note } = target
+  const { entries, surplus, source, notes = [] } = target
   const kept = entries.filter(({ value }) => value !== undefined)
   const prunes = kept.length < entries.length
   const toggle = (): void => {
@@ -139,7 +139,11 @@ function ApplyOptions({ target }: { readonly target: Apply }): JSX.Element {
   }
   return (
     <>
-      {note && <p class="caution">{note}</p>}
+      {notes.map((note) => (
+        <p key={note} class="caution">
+          {note}
+        </p>
+      ))}
       {surplus.length > 0 && (
         <label class="check">
           <input type="checkbox" checked={prunes} onChange={toggle} />

@@ -26,8 +26,8 @@ export interface Apply extends Keys {
   readonly entries: readonly { readonly key: Bytes; readonly value: Bytes | undefined }[]
   /** The folder's keys that the source lacks. The user may choose to delete them too. */
   readonly surplus: readonly Bytes[]
-  /** A sentence on the source's keys that are left out. */
-  readonly note?: string | undefined
+  /** Sentences on the source's keys that are left out, or may be misread. */
+  readonly notes?: readonly string[]
 }
 
 export type RevertTarget = Undo | Back | Apply

@@ -1,0 +1,45 @@
+/** Files that could be read in more than one way. */
+
+import { expect, test } from 'vitest'
+import type { FileKeys, ReadOptions } from '../../src/transfer/file-keys.ts'
+import { readKeys } from '../../src/transfer/formats.ts'
+
+const yaml = (text: string): FileKeys => readKeys(Buffer.from(text), 'yaml')
+const json = (text: string, options?: ReadOptions): FileKeys =>
+  readKeys(Buffer.from(text), 'json', options)
+const valuesOf = ({ entries }: FileKeys): string[] => entries.map(({ value }) => value)
+const listOf = (...values: string[]): string =>
+  JSON.stringify(values.map((value, i) => ({ key: `k${i}`, value })))
+
+test.each(['hi', 'yes'])('asks for the format of a list that holds %j in base64', (text) => {
+  const file = listOf(btoa(text))
+  expect(() => json(file)).toThrow('--format consul')
+  expect(valuesOf(json(file, { listValues: 'base64' }))).toEqual([text])
+  expect(valuesOf(json(file, { listValues: 'text' }))).toEqual([btoa(text)])
+})
+
+test('reads a list without asking if its values, its flags or its layout decide', () => {
+  expect(valuesOf(json(listOf('true', '8080', '')))).toEqual(['true', '8080', ''])
+  expect(valuesOf(json(listOf('aGk=', 'a b')))).toEqual(['aGk=', 'a b'])
+  expect(valuesOf(json('[\n  {"key":"/a","value":"aGk="}\n]\n'))).toEqual(['aGk='])
+  expect(valuesOf(json(listOf('aGk=', 'aGk=').replace('{', '{"flags":0,')))).toEqual(['hi', 'hi'])
+})
+
+test('doubts that a timestamp is a lock, but not an empty key with a hexadecimal id', () => {
+  const items = ['/jobs/1767225600000', '/lock/694d81417acd4756'].map((key) => ({ key, value: '' }))
+  expect(json(JSON.stringify(items)).doubtful).toEqual(['/jobs/1767225600000'])
+})
+
+test('warns of a slash in a name and of null, but not of their safe forms', () => {
+  expect(yaml('notes:\n  prometheus.io/scrape: "true"\npassword: null').warnings).toEqual([
+    expect.stringContaining('line 2: the slash in "prometheus.io/scrape" makes a subfolder'),
+    expect.stringContaining('line 3: "password" gets the text "null"'),
+  ])
+  expect(yaml(`notes: '{"a/b": 1}'\ndb: on\ndb/host: a\n/c: "null"`).warnings).toEqual([])
+})
+
+test("takes a closing bracket in its key's column, and changes no text", () => {
+  const file = 'a:\n  test: [\n    x,\n  ]\nb: {\n  c: 1\n}\nd: |\n  [\n  ]\n'
+  expect(valuesOf(yaml(file))).toEqual(['["x"]', '1', '[\n]\n'])
+  expect(() => yaml('a: [\n  x,\nb: 1\n')).toThrow('line 3: deficient indentation')
+})
