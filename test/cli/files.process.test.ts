@@ -99,6 +99,20 @@ function commonTests(): void {
     expect(await contents('/shop/')).toEqual(before)
   })
 
+  test('export merges several folders in order, at one revision', async () => {
+    const layers = { 'all/db/host': 'a', 'all/db/port': '1', 'prod/db/port': '2', 'prod/z': '3' }
+    for (const [key, value] of Object.entries(layers)) await put(`/y/${key}`, value)
+    const range = vi.spyOn(RemoteKeys.prototype, 'range')
+    onTestFinished(() => range.mockRestore())
+    range.mockImplementationOnce(async function (this: RemoteKeys, request) {
+      const response = await this.range(request)
+      for (const key of ['/y/all/late', '/y/prod/late']) await put(key, '1')
+      return response
+    })
+    const { out } = await quorate('export', '/y/all', '/y/prod/')
+    expect(out).toBe('db:\n  host: a\n  port: 2\nz: 3\n')
+  })
+
   test('an export of any bytes applies to another folder as a copy without the leased keys', async () => {
     const values = { '': 'folder', a: '\xff\0', 'a/b': ' two\nlines\n', '\xfe': '', 'c//d': 'no' }
     for (const [key, value] of Object.entries(values)) await put(`/from/${key}`, value)
@@ -167,6 +181,49 @@ describe('with Quorate', () => {
     const items = ['1767225600000', 'a', 'b'].map((key) => ({ key: `/old/${key}`, value: '1' }))
     await quorate('apply', '/old/', file('old.json', JSON.stringify(items)), '--prune', '--yes')
     expect(Object.keys(await contents('/old/'))).toEqual(['1767225600000', 'a', 'b'])
+  })
+
+  test('apply exits with 3 for a key that may be a lock, until --lock-keys decides', async () => {
+    const path = file('jobs.json', '[{"key": "/jobs/1767225600000", "value": "new"}]')
+    const apply = async (...flags: string[]): Promise<unknown[]> => [
+      (await quorate('apply', '/jobs/', path, '--yes', ...flags)).code,
+      await contents('/jobs/'),
+    ]
+    expect(await apply()).toEqual([3, {}])
+    expect(await apply('--lock-keys', 'skip')).toEqual([0, {}])
+    expect(await apply('--lock-keys', 'write')).toEqual([0, { 1767225600000: 'new' }])
+  })
+
+  test('apply takes --profile and --format consul, and prints the warnings of a file', async () => {
+    const spring = file('spring.yaml', 'a: null\n---\nspring.profiles: dev\nb: 2')
+    const { err } = await quorate('apply', '/s/', spring, '--profile', 'default,dev', '--yes')
+    expect(err).toContain('Warning: line 1: "a" gets the text "null"')
+    const consul = file('consul.json', '[{"key": "s/c", "value": "aGk="}]')
+    expect((await quorate('apply', '/s/', consul, '--profile', 'dev')).err).toContain(
+      'needs a YAML',
+    )
+    await quorate('apply', '/s/', consul, '--format', 'consul', '--yes')
+    expect(await contents('/s/')).toEqual({ a: 'null', b: '2', c: 'hi' })
+  })
+
+  test("a link may lead into a ConfigMap's data, but into no other hidden name", async () => {
+    const folder = join(scratch, 'mount')
+    for (const name of ['..2026_01_31_09_41_00.123', '.git']) {
+      mkdirSync(join(folder, name), { recursive: true })
+      file(`mount/${name}/config`, 'text')
+    }
+    symlinkSync('..2026_01_31_09_41_00.123', join(folder, '..data'))
+    symlinkSync('..data/config', join(folder, 'config'))
+    await quorate('apply', '/mount/', folder, '--yes')
+    symlinkSync('.git/config', join(folder, 'leak'))
+    expect((await quorate('apply', '/mount/', folder, '--yes')).err).toContain('the link "leak"')
+    expect(await contents('/mount/')).toEqual({ config: 'text' })
+  })
+
+  test('diff of two folders points to --from-prefix', async () => {
+    expect((await quorate('diff', '/a/', join(scratch, 'none/'))).err).toContain(
+      'use --from-prefix',
+    )
   })
 
   test('the process exits only after a pipe has taken its whole output', async () => {

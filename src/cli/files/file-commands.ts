@@ -5,18 +5,15 @@ import type { Key } from '../../base/key.ts'
 import { UsageError } from '../../base/usage-error.ts'
 import type { KeyPages } from '../../client/key-pages.ts'
 import { differencesOf, type States } from '../../client/revert/differences.ts'
-import { RemoteKeys } from '../../client/revert/remote-keys.ts'
 import type { KeyValue } from '../../codec/mvccpb.ts'
 import { visible } from '../../config/texts.ts'
 import type { Bytes } from '../../transfer/byte-text.ts'
-import { FileError, FileKeys, type FileEntry } from '../../transfer/file-keys.ts'
-import { OutsideError, placeKeys, type PlacedKeys } from '../../transfer/formats.ts'
+import type { FileEntry } from '../../transfer/file-keys.ts'
+import type { PlacedKeys } from '../../transfer/formats.ts'
 import { rangeOf } from '../actions/request.ts'
 import type { Invocation } from '../command-spec.ts'
 import { print, warn } from '../output.ts'
-import { Progress } from '../progress.ts'
-import { keyOfText } from '../raw-text.ts'
-import { keyText, listLines, previewLines } from '../revert/revert-text.ts'
+import { listLines, previewLines } from '../revert/revert-text.ts'
 import {
   confirm,
   EXIT_KEYS_LEFT,
@@ -28,12 +25,15 @@ import {
 } from '../revert/reviewed-write.ts'
 import { SHOWN } from '../revert/tally.ts'
 import type { DiffFlags } from '../revert/value-diff.ts'
-import { readLocal, writeLocal, type LocalFormat } from './local-files.ts'
+import { folderOf, inFile, readFolders, sourceOf, type KeySourceFlags } from './key-sources.ts'
+import { writeLocal, type LocalFormat } from './local-files.ts'
 
-interface FileFlags extends DiffFlags {
+interface ExportFlags {
   readonly format?: LocalFormat
   readonly output?: string
-  readonly fromPrefix?: string
+}
+
+interface FileFlags extends DiffFlags, KeySourceFlags {
   readonly prune?: boolean
   readonly force?: boolean
   readonly dryRun?: boolean
@@ -43,6 +43,7 @@ interface FileFlags extends DiffFlags {
 type FileInvocation = Invocation<readonly [folder: string, file?: string], FileFlags>
 
 interface FolderGoal extends Goal {
+  readonly source: PlacedKeys
   /** The keys that the goal names, but that belong to a lease now. A comparison fills it. */
   readonly blocked: ReadonlySet<Key>
 }
@@ -51,16 +52,19 @@ const PAGE_KEYS = 1000
 /** A revision, a version and a lease mean nothing in a file. */
 const UNWRITTEN = { createRevision: 0, modRevision: 0, version: 0, lease: 0n }
 
-export async function exportFolder(invocation: FileInvocation): Promise<void> {
-  const { args, flags } = invocation
-  const keys = await readFolder(invocation, folderOf(args[0]))
+export async function exportFolder({
+  args: [folders],
+  flags,
+  client,
+}: Invocation<readonly [folders: readonly string[]], ExportFlags>): Promise<void> {
+  const keys = await readFolders(client, folders.map(folderOf))
   await inFile(flags.output, () => writeLocal(keys.entries, flags.output, flags.format))
 }
 
 export async function diffFolder(invocation: FileInvocation): Promise<number> {
   const goal = await goalOf(invocation, true)
   const reviewed = await review(invocation, goal, Infinity)
-  const code = reviewed.total + goal.blocked.size > 0 ? 1 : 0
+  const code = reviewed.total + goal.blocked.size + goal.source.doubtful > 0 ? 1 : 0
   // A reader that stops early, as `| head` does, must not make the two look equal.
   if (code !== 0) process.stdout.prependOnceListener('error', () => process.exit(code))
   printReview(invocation, goal, reviewed)
@@ -87,8 +91,8 @@ export async function applyToFolder(invocation: FileInvocation): Promise<number>
     const loss = `this would delete ${counts.delete} of the folder's ${keysText(before)}`
     throw new Error(`nothing was changed: ${loss}; if the source is complete, add --force`)
   }
-  if (flags.dryRun) return refused.skipped > 0 ? EXIT_KEYS_LEFT : 0
-  const left = goal.blocked.size > 0 ? EXIT_KEYS_LEFT : 0
+  if (flags.dryRun) return refused.skipped + goal.source.doubtful > 0 ? EXIT_KEYS_LEFT : 0
+  const left = goal.blocked.size + goal.source.doubtful > 0 ? EXIT_KEYS_LEFT : 0
   if (total === 0) return left
   if (!flags.yes) await confirm(invocation, `Write ${keysText(total - refused.skipped)}?`)
   const code = await writeReviewed(invocation, goal, reviewed, {
@@ -101,62 +105,9 @@ export async function applyToFolder(invocation: FileInvocation): Promise<number>
   return code || left
 }
 
-/** Adds the final slash, so that `/config/shop` never reaches `/config/shop2`. */
-function folderOf(prefix: string): string {
-  return prefix === '' || prefix.endsWith('/') ? prefix : `${prefix}/`
-}
-
-function bytesOf(text: string): Bytes {
-  return keyOfText(text) as string as Bytes
-}
-
-/** Reads a folder at one revision, by the names below it. */
-async function readFolder({ client }: FileInvocation, folder: string): Promise<FileKeys> {
-  const range = rangeOf([folder], { prefix: true })
-  const remote = new RemoteKeys(client)
-  const { header, count } = await remote.range({ ...range, countOnly: true })
-  const [keys, { length }] = [new FileKeys(), bytesOf(folder)]
-  let leased = 0
-  await new Progress().during(async (progress) => {
-    for await (const page of remote.pages(range, header?.revision ?? 0)) {
-      progress.add('reading', page.length, count, 'keys')
-      for (const { key, value, lease } of page) {
-        if (lease !== 0n) leased++
-        else keys.add(key.slice(length) as Bytes, Buffer.from(value).toString('latin1') as Bytes)
-      }
-    }
-  })
-  if (leased > 0) warn(`skipping ${keysText(leased)} with a lease`)
-  if (count === 0) warn(`there are no keys below ${keyText(keyOfText(folder))}`)
-  return keys
-}
-
-async function sourceOf(invocation: FileInvocation): Promise<PlacedKeys> {
-  const { args, flags } = invocation
-  const [folder, path] = [bytesOf(folderOf(args[0])), args[1]]
-  const source = flags.fromPrefix === undefined ? undefined : folderOf(flags.fromPrefix)
-  if (path === undefined) {
-    if (source === undefined) throw new UsageError('name a file, or a folder with --from-prefix')
-    return placeKeys(await readFolder(invocation, source), folder)
-  }
-  return inFile(path, async () => {
-    const keys = await readLocal(path, flags.format)
-    const placed = placeKeys(keys, folder, source === undefined ? source : bytesOf(source))
-    const { entries, outside } = placed
-    const leased = keys.leased.slice(0, 3) as string[] as Key[]
-    listLines(
-      `skipping ${keysText(keys.leased.length)} of leases or locks`,
-      keys.leased.length,
-      leased,
-    ).forEach(warn)
-    if (outside > 0) warn(`skipping ${keysText(outside)} outside --from-prefix`)
-    if (entries.length === 0) warn(`${path} has no keys`)
-    return placed
-  })
-}
-
 async function goalOf(invocation: FileInvocation, prunes: boolean): Promise<FolderGoal> {
-  const { entries, skipped } = await sourceOf(invocation)
+  const source = await sourceOf(invocation)
+  const { entries, skipped } = source
   const isPruned = (key: Key): boolean => prunes && !skipped.has(key as string as Bytes)
   const recordOf = ({ key, value }: FileEntry): KeyValue => ({
     ...UNWRITTEN,
@@ -167,6 +118,7 @@ async function goalOf(invocation: FileInvocation, prunes: boolean): Promise<Fold
   return {
     range: rangeOf([folderOf(invocation.args[0])], { prefix: true }),
     count: entries.length,
+    source,
     blocked,
     async *pages(): KeyPages {
       for (let at = 0; at < entries.length; at += PAGE_KEYS) {
@@ -204,18 +156,4 @@ function printReview({ flags }: FileInvocation, { blocked }: FolderGoal, reviewe
     ...reviewed.refused.linesOf('too-large', 'Cannot write'),
   ]
   print(lines.length > 0 ? lines : ['Nothing to change.'])
-}
-
-/** Adds the file's name to its errors. */
-async function inFile<Result>(
-  path: string | undefined,
-  work: () => Result | Promise<Result>,
-): Promise<Result> {
-  try {
-    return await work()
-  } catch (error) {
-    if (!(error instanceof FileError) || path === undefined) throw error
-    const hint = error instanceof OutsideError ? "; name the file's folder with --from-prefix" : ''
-    throw new FileError(`${path === '-' ? 'standard input' : path}: ${error.message}${hint}`)
-  }
 }

@@ -2,6 +2,7 @@
 
 import {
   createReadStream,
+  existsSync,
   mkdirSync,
   readdirSync,
   readFileSync,
@@ -22,21 +23,31 @@ import {
   tooDeep,
   tooLarge,
   type FileEntry,
+  type ReadOptions,
 } from '../../transfer/file-keys.ts'
 import { formatOfName, readKeys, writeKeys, type FileFormat } from '../../transfer/formats.ts'
 import { warn } from '../output.ts'
 import { keyOfText } from '../raw-text.ts'
 
 export type LocalFormat = FileFormat | 'dir'
+/** The last two are JSON lists of keys, with values in base64 and as text. */
+export type SourceFormat = LocalFormat | 'consul' | 'key-list'
 
 const NAME_MAX = 255
 /** The values may be secrets. */
 const PRIVATE = { mode: 0o600 }
 
 /** `-` is standard input. */
-export async function readLocal(path: string, format?: LocalFormat): Promise<FileKeys> {
+export async function readLocal(
+  path: string,
+  format: SourceFormat | undefined,
+  options: ReadOptions,
+): Promise<FileKeys> {
   const isDirectory = path !== '-' && statSync(path).isDirectory()
   const chosen = format ?? (isDirectory ? 'dir' : formatOf(path))
+  if (options.profiles !== undefined && chosen !== 'yaml' && chosen !== 'properties') {
+    throw new UsageError('--profile needs a YAML or .properties file')
+  }
   if (chosen === 'dir') return readDirectory(keyOfText(path))
   const chunks: Buffer[] = []
   let bytes = 0
@@ -46,7 +57,9 @@ export async function readLocal(path: string, format?: LocalFormat): Promise<Fil
     if ((bytes += chunk.length) > BYTES_MAX) throw tooLarge()
     chunks.push(chunk)
   }
-  return readKeys(Buffer.concat(chunks), chosen)
+  const file = Buffer.concat(chunks)
+  if (chosen !== 'consul' && chosen !== 'key-list') return readKeys(file, chosen, options)
+  return readKeys(file, 'json', { ...options, listValues: chosen === 'consul' ? 'base64' : 'text' })
 }
 
 /** Without a path, it writes to standard output. */
@@ -75,6 +88,7 @@ function formatOf(path: string): FileFormat {
 function readDirectory(path: string): FileKeys {
   const resolve = (one: string): string => realpathSync.native(bytesOf(one), 'latin1')
   const root = `${resolve(path)}/`
+  const isConfigMap = existsSync(bytesOf(`${root}..data`))
   const keys = new FileKeys()
   const hidden: Bytes[] = []
   let visits = 0
@@ -91,6 +105,8 @@ function readDirectory(path: string): FileKeys {
       const target = resolve(root + key)
       if (!target.startsWith(root))
         throw new FileError(`the link ${nameOf(key)} leads out of the directory`)
+      if (isHidden(target.slice(root.length), isConfigMap))
+        throw new FileError(`the link ${nameOf(key)} leads to a name that starts with a dot`)
       const stats = statSync(bytesOf(target))
       if (stats.isDirectory()) visit(`${key}/`, depth + 1)
       else if (!stats.isFile()) throw new FileError(`${nameOf(key)} is not a regular file`)
@@ -102,6 +118,12 @@ function readDirectory(path: string): FileKeys {
   if (hidden.length > 0)
     warn(`skipping names that start with a dot: ${hidden.slice(0, 5).map(nameOf).join(', ')}`)
   return keys
+}
+
+/** Kubernetes mounts a ConfigMap as links through `..data` into a directory named `..` and a time. */
+function isHidden(path: string, isConfigMap: boolean): boolean {
+  const inside = isConfigMap ? path.replace(/^\.\.(?:data|\d[\d_.]*)\//, '') : path
+  return inside.split('/').some((name) => name.startsWith('.'))
 }
 
 /** Checks every name before it writes anything. */

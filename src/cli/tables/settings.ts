@@ -19,10 +19,11 @@ const FOLDER: ValueSpec = {
   help: 'a key prefix; a missing final / is added',
   kind: 'key',
 }
+const FORMATS = ['yaml', 'json', 'env', 'properties', 'dir']
 const FORMAT: FlagSpec = {
   syntax: '--format <format>',
   help: "the file's format, if its name does not tell",
-  choices: ['yaml', 'json', 'env', 'properties', 'dir'],
+  choices: FORMATS,
 }
 const SOURCE = {
   args: [
@@ -35,16 +36,32 @@ const SOURCE = {
       help: 'take the keys of this folder, in the cluster or in the file',
       kind: 'key',
     },
-    FORMAT,
+    { ...FORMAT, choices: [...FORMATS, 'consul', 'key-list'] },
+    {
+      syntax: '--profile <names>',
+      help: "merge a Spring file's documents for these profiles, separated by commas",
+      parse: appendNames,
+    },
+    {
+      syntax: '--lock-keys <action>',
+      help: 'how to treat names in a JSON list of keys that look like locks',
+      choices: ['skip', 'write'],
+    },
     ...DIFF_FLAGS,
   ],
 } as const
 
+function appendNames(text: string, earlier: readonly string[] = []): readonly string[] {
+  return [...earlier, ...text.split(',').map((name) => name.trim())]
+}
+
 export const SETTINGS_COMMANDS = {
   export: {
     summary: 'Write a folder of keys as a file',
-    details: 'Prints YAML by default. It skips keys with a lease.',
-    args: [FOLDER],
+    details:
+      'Prints YAML by default. It skips keys with a lease. ' +
+      "Several folders are merged: a later folder's key replaces the same key of an earlier one.",
+    args: [{ ...FOLDER, syntax: '<folder...>' }],
     flags: [
       {
         syntax: '-o, --output <path>',

@@ -1,0 +1,119 @@
+/** Reads the keys that `export`, `diff` and `apply` start from: a file, or folders of the cluster. */
+
+import { existsSync } from 'node:fs'
+import { keysText } from '../../base/amounts.ts'
+import type { Key } from '../../base/key.ts'
+import { UsageError } from '../../base/usage-error.ts'
+import type { EtcdClient } from '../../client/etcd-client.ts'
+import { RemoteKeys } from '../../client/revert/remote-keys.ts'
+import { visible } from '../../config/texts.ts'
+import type { Bytes } from '../../transfer/byte-text.ts'
+import { FileError, FileKeys, type ReadOptions } from '../../transfer/file-keys.ts'
+import { OutsideError, placeKeys, type PlacedKeys } from '../../transfer/formats.ts'
+import { rangeOf } from '../actions/request.ts'
+import type { Invocation } from '../command-spec.ts'
+import { warn } from '../output.ts'
+import { Progress } from '../progress.ts'
+import { keyOfText } from '../raw-text.ts'
+import { keyText, listLines } from '../revert/revert-text.ts'
+import { readLocal, type SourceFormat } from './local-files.ts'
+
+export interface KeySourceFlags extends Pick<ReadOptions, 'lockKeys'> {
+  readonly format?: SourceFormat
+  readonly fromPrefix?: string
+  readonly profile?: readonly string[]
+}
+
+/** Adds the final slash, so that `/config/shop` never reaches `/config/shop2`. */
+export function folderOf(prefix: string): string {
+  return prefix === '' || prefix.endsWith('/') ? prefix : `${prefix}/`
+}
+
+/** Reads folders at one revision, by the names below them. A later folder's key replaces an earlier one. */
+export async function readFolders(
+  client: EtcdClient,
+  folders: readonly string[],
+): Promise<FileKeys> {
+  const remote = new RemoteKeys(client)
+  const keys = new FileKeys()
+  let revision = 0
+  let leased = 0
+  for (const folder of folders.toReversed()) {
+    const range = rangeOf([folder], { prefix: true })
+    const { header, count } = await remote.range({ ...range, revision, countOnly: true })
+    revision ||= header?.revision ?? 0
+    const { length } = bytesOf(folder)
+    await new Progress().during(async (progress) => {
+      for await (const page of remote.pages(range, revision)) {
+        progress.add('reading', page.length, count, 'keys')
+        for (const { key, value, lease } of page) {
+          const name = key.slice(length) as Bytes
+          if (lease !== 0n) leased++
+          else if (!keys.has(name)) keys.add(name, Buffer.from(value).toString('latin1') as Bytes)
+        }
+      }
+    })
+    if (count === 0) warn(`there are no keys below ${keyText(keyOfText(folder))}`)
+  }
+  if (leased > 0) warn(`skipping ${keysText(leased)} with a lease`)
+  keys.entries.sort((a, b) => (a.key < b.key ? -1 : 1))
+  return keys
+}
+
+export async function sourceOf({
+  args,
+  flags,
+  client,
+}: Invocation<readonly [folder: string, file?: string], KeySourceFlags>): Promise<PlacedKeys> {
+  const [folder, path] = [bytesOf(folderOf(args[0])), args[1]]
+  const source = flags.fromPrefix === undefined ? undefined : folderOf(flags.fromPrefix)
+  if (path === undefined) {
+    if (source === undefined) throw new UsageError('name a file, or a folder with --from-prefix')
+    if (flags.profile !== undefined) throw new UsageError('--profile needs a file')
+    return placeKeys(await readFolders(client, [source]), folder)
+  }
+  if (path.endsWith('/') && !existsSync(path)) {
+    throw new Error(
+      `there is no directory ${path}; for a folder of keys, use --from-prefix ${path}`,
+    )
+  }
+  return inFile(path, async () => {
+    const keys = await readLocal(path, flags.format, {
+      profiles: flags.profile,
+      lockKeys: flags.lockKeys,
+    })
+    const placed = placeKeys(keys, folder, source === undefined ? source : bytesOf(source))
+    printWarnings(path, keys, placed)
+    return placed
+  })
+}
+
+function printWarnings(path: string, { leased, warnings }: FileKeys, placed: PlacedKeys): void {
+  const { entries, outside, doubtful } = placed
+  for (const warning of warnings) warn(`Warning: ${visible(warning)}`)
+  const heading = `skipping ${keysText(leased.length)} of leases or locks`
+  listLines(heading, leased.length, leased.slice(0, 3) as string[] as Key[]).forEach(warn)
+  if (doubtful > 0) {
+    warn(`${keysText(doubtful)} among them may be data; add --lock-keys write or --lock-keys skip`)
+  }
+  if (outside > 0) warn(`skipping ${keysText(outside)} outside --from-prefix`)
+  if (entries.length === 0) warn(`${path} has no keys`)
+}
+
+function bytesOf(text: string): Bytes {
+  return keyOfText(text) as string as Bytes
+}
+
+/** Adds the file's name to its errors. */
+export async function inFile<Result>(
+  path: string | undefined,
+  work: () => Result | Promise<Result>,
+): Promise<Result> {
+  try {
+    return await work()
+  } catch (error) {
+    if (!(error instanceof FileError) || path === undefined) throw error
+    const hint = error instanceof OutsideError ? "; name the file's folder with --from-prefix" : ''
+    throw new FileError(`${path === '-' ? 'standard input' : path}: ${error.message}${hint}`)
+  }
+}
