@@ -1,28 +1,24 @@
 /** Recognizes JSON and YAML values, and checks that an edit does not break them. */
 
+import { apparentSyntax, namedSyntax, type ValueSyntax } from '../../../transfer/value-syntax.ts'
 import { toText, type Bytes } from '../bytes.ts'
 import { problemWithJson } from '../json-text.ts'
 import type * as YamlText from './yaml-text.ts'
 
 export type Yaml = typeof YamlText
-export type Syntax = 'json' | 'yaml'
 
 export interface SyntaxProblem {
-  readonly syntax: Syntax
+  readonly syntax: ValueSyntax
   /** The parser's message, with the line and column. */
   readonly problem: string
 }
 
 /** The characters that `syntaxOf` looks at. */
 export const START_LENGTH = 4096
-/** A YAML mapping or list starts with one of these, after any comments and `---`. */
-const YAML_START = /^(?:[ \t]*(?:#.*|---)?\r?\n)*[ \t]*(?:- |[\w"'./-]+:(?:\s|$))/
 
 /** Guesses from the start of the text, so it also works while the text is incomplete. */
-export function syntaxOf(text: string): Syntax | undefined {
-  const start = text.slice(0, START_LENGTH)
-  if (/^\s*[[{]/.test(start)) return 'json'
-  return YAML_START.test(start) ? 'yaml' : undefined
+export function syntaxOf(text: string): ValueSyntax | undefined {
+  return apparentSyntax(text.slice(0, START_LENGTH))
 }
 
 /**
@@ -46,17 +42,13 @@ export function syntaxProblem(
   return problem !== undefined && wasValid ? { syntax, problem } : undefined
 }
 
-export function namedSyntax(name: Bytes): Syntax | undefined {
-  return /\.json$/i.test(name) ? 'json' : /\.ya?ml$/i.test(name) ? 'yaml' : undefined
-}
-
 /** A bracket alone may also start an INI section, a template or an IPv6 address. */
-function syntaxOfNew(text: string): Syntax | undefined {
+function syntaxOfNew(text: string): ValueSyntax | undefined {
   return /^\s*(?:\[\s*)?(?:\{\s*|\[\s*)"/.test(text.slice(0, START_LENGTH)) ? 'json' : undefined
 }
 
 /** A single line such as "note: a b" is more often prose than YAML. */
-function syntaxOfOld(text: string): Syntax | undefined {
+function syntaxOfOld(text: string): ValueSyntax | undefined {
   const syntax = syntaxOf(text)
   return syntax === 'yaml' && !text.trim().includes('\n') ? undefined : syntax
 }

@@ -1,0 +1,61 @@
+/** Turns the text of a JSON Schema into a validator. */
+
+import { Ajv, type Options, type ValidateFunction } from 'ajv'
+import formats from 'ajv-formats'
+import { Ajv2019 } from 'ajv/dist/2019.js'
+import { Ajv2020 } from 'ajv/dist/2020.js'
+import { RE2JS } from 're2js'
+import { bounded } from './value-data.ts'
+
+export interface CompiledSchema {
+  readonly validate: ValidateFunction
+  readonly warnings: readonly string[]
+}
+
+const DRAFTS = { '2020-12': Ajv2020, '2019-09': Ajv2019, 'draft-07': Ajv, 'draft-06': Ajv }
+/** Helm's charts name no draft in this way. */
+const ANY_DRAFT = /json-schema\.org\/schema#?$/
+const NO_TYPE = 'the schema has no "type", so values of other types pass its rules'
+
+/** Throws if the schema is invalid. With `allErrors`, the validator goes on after the first error. */
+export function compileSchema(text: string, allErrors = false): CompiledSchema {
+  // With $async, Ajv would return a promise, which counts as a pass.
+  const { $schema = '2020-12', $async: _, ...schema } = objectOf(bounded(JSON.parse(text)))
+  const draft = String($schema).replace(ANY_DRAFT, '2020-12')
+  const [, Draft] = Object.entries(DRAFTS).find(([name]) => draft.includes(name)) ?? []
+  if (Draft === undefined) throw new Error(`$schema must name ${Object.keys(DRAFTS).join(', ')}`)
+  const warnings = new Set<string>()
+  const warn = (message: string): void => {
+    // Published schemas often omit a type further down, but at the top any text would pass.
+    if (/missing type .*#" \(strictTypes/.test(message)) warnings.add(NO_TYPE)
+    else if (!message.endsWith('(strictTypes)')) warnings.add(message.replace('strict mode: ', ''))
+  }
+  const options: Options = {
+    ...{ strict: false, strictSchema: 'log', strictTypes: 'log', strictNumbers: true },
+    allErrors,
+    ownProperties: true,
+    logger: { log: warn, warn, error: warn },
+    code: { regExp: Object.assign(linearPattern, { code: 'linearPattern' }) },
+  }
+  const ajv = formats.default(new Draft(options), { keywords: false })
+  // Ajv would refuse an unknown format. `url` is in no draft, and its regular expression backtracks.
+  const get = (all: Ajv['formats'], name: string): unknown => {
+    if (Object.hasOwn(all, name) && name !== 'url') return all[name]
+    warnings.add(`unknown format: ${JSON.stringify(name)}`)
+    return true
+  }
+  Object.assign(ajv, { formats: new Proxy(ajv.formats, { get }) })
+  return { validate: ajv.compile(schema), warnings: [...warnings] }
+}
+
+function objectOf(schema: unknown): Readonly<Record<string, unknown>> {
+  if (typeof schema === 'boolean') return schema ? {} : { not: {} }
+  if (typeof schema === 'object' && schema !== null && !Array.isArray(schema)) return { ...schema }
+  throw new Error('a schema is a JSON object')
+}
+
+/** Ajv tells patterns apart by their `toString`. */
+function linearPattern(pattern: string): { test(text: string): boolean; toString(): string } {
+  const expression = RE2JS.compile(RE2JS.translateRegExp(pattern))
+  return { test: (text) => expression.matcher(text).find(), toString: () => pattern }
+}
