@@ -1,6 +1,7 @@
 /**
  * A schema is an ordinary key, so backups and standbys carry it. Its name is a prefix followed by a
- * pattern, in which `*` stands for any part of one name, and a final `**` for any rest.
+ * pattern, in which `*` stands for any part of one name, and a final `**` for any rest. A pattern
+ * that ends in `/` names whole folders, and matches no key.
  */
 
 import type { Key } from './key.ts'
@@ -19,22 +20,45 @@ export function problemWithPattern(pattern: string): string | undefined {
   if (pattern === '' || pattern.length > PATTERN_BYTES_MAX) {
     return `a pattern needs 1 to ${PATTERN_BYTES_MAX} bytes`
   }
-  if (pattern.endsWith('/')) return 'a pattern cannot end in /; add ** for the keys of a folder'
   return pattern.slice(0, -1).includes('**') ? '** may only end a pattern' : undefined
 }
 
 /** Matching never backtracks, so no key can make it slow. */
 export function keyPattern(pattern: string): KeyPattern {
   const isOpen = pattern.endsWith('**')
+  const isFolder = isFolderPattern(pattern)
   const names = (isOpen ? pattern.slice(0, -1) : pattern).split('/').map((name) => name.split('*'))
   const prefix = (pattern.split('*', 1)[0] ?? '') as Key
   const matches = (key: Key): boolean => {
-    if (!key.startsWith(prefix) || key.startsWith(SCHEMA_PREFIX)) return false
+    if (isFolder || !key.startsWith(prefix) || key.startsWith(SCHEMA_PREFIX)) return false
     const parts = key.split('/', names.length + 1)
     if (isOpen ? parts.length < names.length : parts.length !== names.length) return false
     return names.every((pieces, i) => hasPieces(parts[i] ?? '', pieces))
   }
   return { prefix, matches }
+}
+
+export function isFolderPattern(pattern: string): boolean {
+  return pattern.endsWith('/')
+}
+
+/** Returns the folder that holds `key` and matches a folder pattern, if there is one. */
+export function matchingFolder(pattern: string, key: Key): Key | undefined {
+  const depth = pattern.split('/').length - 1
+  const names = key.split('/', depth + 1)
+  if (names.length <= depth || key.startsWith(SCHEMA_PREFIX)) return undefined
+  const folder = `${names.slice(0, depth).join('/')}/` as Key
+  return overlapsFolder(pattern, folder) ? folder : undefined
+}
+
+/** Whether a folder pattern can match this folder, or one above or below it. */
+export function overlapsFolder(pattern: string, folder: Key): boolean {
+  const wanted = pattern.split('/').slice(0, -1)
+  const names = folder.split('/', wanted.length + 1).slice(0, -1)
+  return (
+    isFolderPattern(pattern) &&
+    names.every((name, i) => hasPieces(name, wanted[i]?.split('*') ?? []))
+  )
 }
 
 /** Whether a name consists of these pieces, with anything between them. */

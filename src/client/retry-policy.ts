@@ -16,7 +16,11 @@ const REPEATABLE: ReadonlySet<string> = new Set(
   })
     .flatMap(([service, methods]) => methods.map((name) => `/etcdserverpb.${service}/${name}`))
     .concat('/historypb.History/RevisionAt', '/historypb.History/Changes')
-    .concat(['Check', 'AwaitSchemas', 'Watchers'].map((name) => `/settingspb.Settings/${name}`)),
+    .concat(
+      ['Check', 'AwaitSchemas', 'Schemas', 'Watchers'].map(
+        (name) => `/settingspb.Settings/${name}`,
+      ),
+    ),
 )
 
 const FIRST_PAUSE_MS = 25

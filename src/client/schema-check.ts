@@ -1,12 +1,13 @@
 /** Asks the server which values would break their schemas, without writing them. */
 
 import { endOfPrefix } from '../base/key-range.ts'
-import type { Key } from '../base/key.ts'
-import { SCHEMA_PREFIX } from '../base/schema-keys.ts'
-import { SettingsService, type CheckedValue } from '../codec/settingspb.ts'
+import { keyToBytes, type Key } from '../base/key.ts'
+import { overlapsFolder, SCHEMA_PREFIX } from '../base/schema-keys.ts'
+import { SettingsService, type CheckedValue, type PatternSchema } from '../codec/settingspb.ts'
 import { STATUS } from '../rpc/status.ts'
 import { hasCode } from './client-call.ts'
 import type { EtcdClient } from './etcd-client.ts'
+import type { KeyPages } from './key-pages.ts'
 import { RemoteKeys } from './revert/remote-keys.ts'
 import { ValueScreen, type CheckPort } from './revert/value-screen.ts'
 
@@ -42,14 +43,51 @@ export interface InvalidSchema {
 /** Finds the values below the schemas' prefix that are no schemas. Releases before 0.4.0 stored any. */
 export async function findInvalidSchemas(client: EtcdClient): Promise<InvalidSchema[]> {
   const invalid: InvalidSchema[] = []
-  const range = { key: SCHEMA_PREFIX, rangeEnd: endOfPrefix(SCHEMA_PREFIX) as Key }
-  const keys = new RemoteKeys(client)
-  const { header } = await keys.range({ ...range, countOnly: true })
-  for await (const page of keys.pages(range, header?.revision ?? 0)) {
+  for await (const page of schemaPages(client)) {
     for (const [key, problem] of await schemaProblems(remoteCheck(client), page)) {
       // The limits on a schema's size, pattern and number do not keep a stored one from working.
       if (problem.startsWith('the schema ')) invalid.push({ key, problem })
     }
   }
   return invalid
+}
+
+/** Returns the folder schemas of a folder, and of the folders above and below it. */
+export async function folderSchemas(client: EtcdClient, folder: Key): Promise<PatternSchema[]> {
+  const found: PatternSchema[] = []
+  try {
+    for (;;) {
+      const request = { key: folder, isFolder: true, after: found.at(-1)?.pattern }
+      const { schemas, more } = await client.service(SettingsService).schemas(request)
+      found.push(...schemas)
+      if (!more) return found
+    }
+  } catch (error) {
+    if (!hasCode(error, STATUS.UNIMPLEMENTED)) throw error
+    return readableFolderSchemas(client, folder)
+  }
+}
+
+/** A member of release 0.4.0 has the schemas as keys, which not every user may read. */
+async function readableFolderSchemas(client: EtcdClient, folder: Key): Promise<PatternSchema[]> {
+  const found: PatternSchema[] = []
+  try {
+    for await (const page of schemaPages(client)) {
+      for (const { key, value } of page) {
+        const pattern = key.slice(SCHEMA_PREFIX.length) as Key
+        if (overlapsFolder(pattern, folder))
+          found.push({ pattern: keyToBytes(pattern), text: new TextDecoder().decode(value) })
+      }
+    }
+  } catch (error) {
+    if (!hasCode(error, STATUS.PERMISSION_DENIED)) throw error
+  }
+  return found
+}
+
+async function* schemaPages(client: EtcdClient): KeyPages {
+  const range = { key: SCHEMA_PREFIX, rangeEnd: endOfPrefix(SCHEMA_PREFIX) as Key }
+  const keys = new RemoteKeys(client)
+  const { header } = await keys.range({ ...range, countOnly: true })
+  yield* keys.pages(range, header?.revision ?? 0)
 }

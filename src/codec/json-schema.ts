@@ -482,6 +482,19 @@ export const MESSAGES: Readonly<Record<string, readonly FieldRow[]>> = {
     [1, 'name', 'string'],
     [2, 'reason', 'settingspb.MissingMember.Reason'],
   ],
+  'settingspb.SchemasRequest': [
+    [1, 'key', 'bytes'],
+    [2, 'is_folder', 'bool'],
+    [3, 'after', 'bytes'],
+  ],
+  'settingspb.SchemasResponse': [
+    [1, 'schemas', 'settingspb.PatternSchema', 'repeated'],
+    [2, 'more', 'bool'],
+  ],
+  'settingspb.PatternSchema': [
+    [1, 'pattern', 'bytes'],
+    [2, 'text', 'string'],
+  ],
   'settingspb.WatchersRequest': [[1, 'key', 'bytes']],
   'settingspb.WatchersResponse': [
     [1, 'revision', 'int64'],
@@ -758,6 +771,7 @@ export const METHOD_TYPES: Readonly<Record<string, readonly [string, string]>> =
     'settingspb.AwaitSchemasRequest',
     'settingspb.AwaitSchemasResponse',
   ],
+  '/settingspb.Settings/Schemas': ['settingspb.SchemasRequest', 'settingspb.SchemasResponse'],
   '/settingspb.Settings/Watchers': ['settingspb.WatchersRequest', 'settingspb.WatchersResponse'],
   '/grpc.health.v1.Health/Check': [
     'grpc.health.v1.HealthCheckRequest',

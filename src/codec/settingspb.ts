@@ -27,6 +27,11 @@ export const SettingsService = {
     codec: { decode: decodeAwaitSchemasRequest, encode: encodeAwaitSchemasResponse },
     client: { encode: encodeAwaitSchemasRequest, decode: decodeAwaitSchemasResponse },
   },
+  schemas: {
+    path: '/settingspb.Settings/Schemas',
+    codec: { decode: decodeSchemasRequest, encode: encodeSchemasResponse },
+    client: { encode: encodeSchemasRequest, decode: decodeSchemasResponse },
+  },
   watchers: {
     path: '/settingspb.Settings/Watchers',
     codec: { decode: decodeWatchersRequest, encode: encodeWatchersResponse },
@@ -259,6 +264,235 @@ export function encodeCheckResponse(message: CheckResponseInput): Uint8Array {
   const size = sizeOfCheckResponse(message)
   const buffer = Buffer.allocUnsafe(size)
   return finish(buffer, writeCheckResponse(buffer, size, message))
+}
+
+export interface SchemasRequest {
+  readonly key: Key
+  readonly isFolder: boolean
+  readonly after: Uint8Array
+}
+
+export interface SchemasRequestInput {
+  key?: Key | undefined
+  isFolder?: boolean | undefined
+  after?: Uint8Array | undefined
+}
+
+export function readSchemasRequest(reader: Reader): SchemasRequest {
+  let key = '' as Key
+  let isFolder = false
+  let after: Uint8Array = NO_BYTES
+  while (reader.pos < reader.end) {
+    const tag = reader.tag()
+    switch (tag) {
+      case 0x0a:
+        key = reader.key()
+        break
+      case 0x10:
+        isFolder = reader.bool()
+        break
+      case 0x1a:
+        after = reader.view()
+        break
+      default:
+        reader.skip(tag)
+    }
+  }
+  return { key, isFolder, after }
+}
+
+export function sizeOfSchemasRequest(message: SchemasRequestInput): number {
+  const { key, isFolder, after } = message
+  let size = 0
+  if (key !== undefined && key.length !== 0) {
+    size += 1 + sizeOfDelimited(key.length)
+  }
+  if (isFolder === true) {
+    size += 1 + 1
+  }
+  if (after !== undefined && after.length !== 0) {
+    size += 1 + sizeOfDelimited(after.length)
+  }
+  return size
+}
+
+export function writeSchemasRequest(
+  buffer: Buffer,
+  end: number,
+  message: SchemasRequestInput,
+): number {
+  const { key, isFolder, after } = message
+  let pos = end
+  if (after !== undefined && after.length !== 0) {
+    pos = writeBytes(buffer, pos, after)
+    buffer[--pos] = 0x1a
+  }
+  if (isFolder === true) {
+    buffer[--pos] = 1
+    buffer[--pos] = 0x10
+  }
+  if (key !== undefined && key.length !== 0) {
+    pos = writeKey(buffer, pos, key)
+    buffer[--pos] = 0x0a
+  }
+  return pos
+}
+
+export function decodeSchemasRequest(bytes: Uint8Array): SchemasRequest {
+  return readSchemasRequest(new Reader(bytes))
+}
+
+export function encodeSchemasRequest(message: SchemasRequestInput): Uint8Array {
+  const size = sizeOfSchemasRequest(message)
+  const buffer = Buffer.allocUnsafe(size)
+  return finish(buffer, writeSchemasRequest(buffer, size, message))
+}
+
+export interface SchemasResponse {
+  readonly schemas: readonly PatternSchema[]
+  readonly more: boolean
+}
+
+export interface SchemasResponseInput {
+  schemas?: readonly PatternSchemaInput[] | undefined
+  more?: boolean | undefined
+}
+
+export function readSchemasResponse(reader: Reader): SchemasResponse {
+  const schemas: PatternSchema[] = []
+  let more = false
+  while (reader.pos < reader.end) {
+    const tag = reader.tag()
+    switch (tag) {
+      case 0x0a: {
+        const outer = reader.enter()
+        schemas.push(readPatternSchema(reader))
+        reader.leave(outer)
+        break
+      }
+      case 0x10:
+        more = reader.bool()
+        break
+      default:
+        reader.skip(tag)
+    }
+  }
+  return { schemas, more }
+}
+
+export function sizeOfSchemasResponse(message: SchemasResponseInput): number {
+  const { schemas, more } = message
+  let size = 0
+  if (schemas !== undefined) {
+    for (const value of schemas) size += 1 + sizeOfDelimited(sizeOfPatternSchema(value))
+  }
+  if (more === true) {
+    size += 1 + 1
+  }
+  return size
+}
+
+export function writeSchemasResponse(
+  buffer: Buffer,
+  end: number,
+  message: SchemasResponseInput,
+): number {
+  const { schemas, more } = message
+  let pos = end
+  if (more === true) {
+    buffer[--pos] = 1
+    buffer[--pos] = 0x10
+  }
+  if (schemas !== undefined) {
+    for (let i = schemas.length - 1; i >= 0; i--) {
+      const value = schemas[i]!
+      {
+        const start = writePatternSchema(buffer, pos, value)
+        pos = writeLength(buffer, start, pos - start)
+        buffer[--pos] = 0x0a
+      }
+    }
+  }
+  return pos
+}
+
+export function decodeSchemasResponse(bytes: Uint8Array): SchemasResponse {
+  return readSchemasResponse(new Reader(bytes))
+}
+
+export function encodeSchemasResponse(message: SchemasResponseInput): Uint8Array {
+  const size = sizeOfSchemasResponse(message)
+  const buffer = Buffer.allocUnsafe(size)
+  return finish(buffer, writeSchemasResponse(buffer, size, message))
+}
+
+export interface PatternSchema {
+  readonly pattern: Uint8Array
+  readonly text: string
+}
+
+export interface PatternSchemaInput {
+  pattern?: Uint8Array | undefined
+  text?: string | undefined
+}
+
+export function readPatternSchema(reader: Reader): PatternSchema {
+  let pattern: Uint8Array = NO_BYTES
+  let text = ''
+  while (reader.pos < reader.end) {
+    const tag = reader.tag()
+    switch (tag) {
+      case 0x0a:
+        pattern = reader.view()
+        break
+      case 0x12:
+        text = reader.string()
+        break
+      default:
+        reader.skip(tag)
+    }
+  }
+  return { pattern, text }
+}
+
+export function sizeOfPatternSchema(message: PatternSchemaInput): number {
+  const { pattern, text } = message
+  let size = 0
+  if (pattern !== undefined && pattern.length !== 0) {
+    size += 1 + sizeOfDelimited(pattern.length)
+  }
+  if (text !== undefined && text.length !== 0) {
+    size += 1 + sizeOfString(text)
+  }
+  return size
+}
+
+export function writePatternSchema(
+  buffer: Buffer,
+  end: number,
+  message: PatternSchemaInput,
+): number {
+  const { pattern, text } = message
+  let pos = end
+  if (text !== undefined && text.length !== 0) {
+    pos = writeString(buffer, pos, text)
+    buffer[--pos] = 0x12
+  }
+  if (pattern !== undefined && pattern.length !== 0) {
+    pos = writeBytes(buffer, pos, pattern)
+    buffer[--pos] = 0x0a
+  }
+  return pos
+}
+
+export function decodePatternSchema(bytes: Uint8Array): PatternSchema {
+  return readPatternSchema(new Reader(bytes))
+}
+
+export function encodePatternSchema(message: PatternSchemaInput): Uint8Array {
+  const size = sizeOfPatternSchema(message)
+  const buffer = Buffer.allocUnsafe(size)
+  return finish(buffer, writePatternSchema(buffer, size, message))
 }
 
 export type AwaitSchemasRequest = Readonly<Record<never, never>>

@@ -297,6 +297,12 @@ describe.skipIf(isMissing(etcd, etcdctl))(suiteName('with etcd', etcd, etcdctl),
 
   commonTests()
 
+  test("apply reads a folder's schema from its key if the server cannot look it up", async () => {
+    await put('quorate/schemas//strict/', '{"required": ["a"]}')
+    expect((await quorate('apply', '/strict/', file('b.env', 'b=1'), '--yes')).code).toBe(1)
+    expect((await quorate('apply', '/strict/', file('a.env', 'a=1'), '--yes')).code).toBe(0)
+  })
+
   test("apply reads etcdctl's JSON, without the leased keys", async () => {
     const args = ['--endpoints', endpoint, 'get', '--prefix', '/from/', '-w', 'json']
     const dump = file('dump.json', execFileSync(programOf(etcdctl).path, args))

@@ -2,8 +2,8 @@
 
 import { readFile } from 'node:fs/promises'
 import { counted, keysText } from '../../base/amounts.ts'
-import type { Key } from '../../base/key.ts'
-import { keyPattern, SCHEMA_PREFIX } from '../../base/schema-keys.ts'
+import { EMPTY_KEY, type Key } from '../../base/key.ts'
+import { isFolderPattern, keyPattern, SCHEMA_PREFIX } from '../../base/schema-keys.ts'
 import type { EtcdClient } from '../../client/etcd-client.ts'
 import { RemoteKeys } from '../../client/revert/remote-keys.ts'
 import { findInvalidSchemas, remoteCheck, schemaProblems } from '../../client/schema-check.ts'
@@ -12,6 +12,7 @@ import { MissingMember_Reason as Reason, SettingsService } from '../../codec/set
 import { visible } from '../../config/texts.ts'
 import { textOfFile } from '../../transfer/file-text.ts'
 import type { Invocation } from '../command-spec.ts'
+import { checkFolders, storedRule } from '../files/folder-schemas.ts'
 import { print, warn } from '../output.ts'
 import { keyOfText, textOfKey } from '../raw-text.ts'
 import { keyText } from '../revert/revert-text.ts'
@@ -28,7 +29,12 @@ export async function setSchema({
   const schema = { key: keyOf(pattern), value: Buffer.from(textOfFile(file, false).trim()) }
   const settings = client.service(SettingsService)
   // etcd would store the key and check nothing, so ask first.
-  const { warnings } = await settings.check({ values: [schema] }).catch(explainAbsence)
+  const { problems, warnings } = await settings.check({ values: [schema] }).catch(explainAbsence)
+  if (isFolderPattern(pattern) && problems.some((one) => one.includes('cannot end in /'))) {
+    throw new Error(
+      'this member runs release 0.4.0, which has no folder schemas; add ** for each key',
+    )
+  }
   await client.kv.put(schema)
   for (const warning of warnings) warn(`Warning: ${visible(warning)}`)
   const { missing } = await settings.awaitSchemas({})
@@ -86,6 +92,7 @@ export async function checkSchemas({
 
 /** Prints the stored values that break a schema, and returns whether there are none. */
 async function checkStored(client: EtcdClient, text: Key): Promise<boolean> {
+  if (isFolderPattern(text)) return checkStoredFolders(client, text)
   const pattern = keyPattern(text)
   const range = rangeOf([textOfKey(pattern.prefix)], { prefix: true })
   const keys = new RemoteKeys(client)
@@ -100,6 +107,26 @@ async function checkStored(client: EtcdClient, text: Key): Promise<boolean> {
   }
   print([`${keyText(text)} covers ${keysText(count)}, with ${counted(bad, 'bad value')}.`])
   return bad === 0
+}
+
+async function checkStoredFolders(client: EtcdClient, pattern: Key): Promise<boolean> {
+  const { header, kvs } = await client.kv.range({ key: (SCHEMA_PREFIX + pattern) as Key })
+  if (kvs[0] === undefined) throw noSchema(textOfKey(pattern))
+  const rule = await storedRule(pattern, new TextDecoder().decode(decodeKeyValue(kvs[0]).value))
+  if (rule === undefined) return false
+  const noChange = {
+    folder: EMPTY_KEY,
+    revision: header?.revision ?? 0,
+    entries: [],
+    emptyMaps: [],
+    isPruned: () => false,
+  }
+  const { count, badCount, problems } = await checkFolders(client, rule, noChange)
+  print([
+    ...problems,
+    `${keyText(pattern)} covers ${counted(count, 'folder')}, with ${counted(badCount, 'bad one')}.`,
+  ])
+  return badCount === 0
 }
 
 async function patternsOf(client: EtcdClient): Promise<Key[]> {

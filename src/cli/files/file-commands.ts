@@ -1,6 +1,6 @@
 /** `export`, `diff` and `apply`: a folder of keys, and the file or the folder that it should equal. */
 
-import { keysText } from '../../base/amounts.ts'
+import { counted, keysText } from '../../base/amounts.ts'
 import type { Key } from '../../base/key.ts'
 import { UsageError } from '../../base/usage-error.ts'
 import type { KeyPages } from '../../client/key-pages.ts'
@@ -13,6 +13,7 @@ import type { PlacedKeys } from '../../transfer/formats.ts'
 import { rangeOf } from '../actions/request.ts'
 import type { Invocation } from '../command-spec.ts'
 import { print, warn } from '../output.ts'
+import { keyOfText } from '../raw-text.ts'
 import { listLines, previewLines } from '../revert/revert-text.ts'
 import {
   confirm,
@@ -25,6 +26,7 @@ import {
 } from '../revert/reviewed-write.ts'
 import { SHOWN } from '../revert/tally.ts'
 import type { DiffFlags } from '../revert/value-diff.ts'
+import { checkFolders, rulesOf } from './folder-schemas.ts'
 import { folderOf, inFile, readFolders, sourceOf, type KeySourceFlags } from './key-sources.ts'
 import { writeLocal, type LocalFormat } from './local-files.ts'
 
@@ -34,6 +36,7 @@ interface ExportFlags {
 }
 
 interface FileFlags extends DiffFlags, KeySourceFlags {
+  readonly schema?: string
   readonly prune?: boolean
   readonly force?: boolean
   readonly dryRun?: boolean
@@ -44,6 +47,8 @@ type FileInvocation = Invocation<readonly [folder: string, file?: string], FileF
 
 interface FolderGoal extends Goal {
   readonly source: PlacedKeys
+  /** Whether a key that the source lacks is deleted. */
+  readonly isPruned: (key: Key) => boolean
   /** The keys that the goal names, but that belong to a lease now. A comparison fills it. */
   readonly blocked: ReadonlySet<Key>
 }
@@ -69,6 +74,7 @@ export async function diffFolder(invocation: FileInvocation): Promise<number> {
   if (code !== 0) process.stdout.prependOnceListener('error', () => process.exit(code))
   printReview(invocation, goal, reviewed)
   checkSchemas(reviewed)
+  await checkFolderSchemas(invocation, goal, reviewed)
   if (reviewed.refused.skipped > 0) {
     throw new Error(`the server would refuse ${keysText(reviewed.refused.skipped)} as too large`)
   }
@@ -86,6 +92,7 @@ export async function applyToFolder(invocation: FileInvocation): Promise<number>
   const { counts, keyCount, total, refused } = reviewed
   printReview(invocation, goal, reviewed)
   checkSchemas(reviewed)
+  await checkFolderSchemas(invocation, goal, reviewed)
   const before = keyCount - counts.leased
   if (counts.delete - counts.restore > before / 2 && !flags.force) {
     const loss = `this would delete ${counts.delete} of the folder's ${keysText(before)}`
@@ -119,6 +126,7 @@ async function goalOf(invocation: FileInvocation, prunes: boolean): Promise<Fold
     range: rangeOf([folderOf(invocation.args[0])], { prefix: true }),
     count: entries.length,
     source,
+    isPruned,
     blocked,
     async *pages(): KeyPages {
       for (let at = 0; at < entries.length; at += PAGE_KEYS) {
@@ -141,6 +149,28 @@ function checkSchemas({ problems, refused }: Review): void {
   for (const problem of problems) warn(visible(problem))
   const count = refused.counts['bad-value']
   if (count > 0) throw new Error(`nothing was changed: ${keysText(count)} would break a schema`)
+}
+
+/** The server cannot check these, because a folder may be incomplete between two writes. */
+async function checkFolderSchemas(
+  { args, flags, client }: FileInvocation,
+  { source, blocked, isPruned }: FolderGoal,
+  { base, refused }: Review,
+): Promise<void> {
+  const folder = keyOfText(folderOf(args[0]))
+  const entries = source.entries.filter(({ key }) => !blocked.has(key as string as Key))
+  const change = { folder, revision: base, entries, emptyMaps: source.emptyMaps, isPruned }
+  let broken = 0
+  for (const rule of await rulesOf(client, folder, flags.schema)) {
+    const { count, badCount, problems } = await checkFolders(client, rule, change)
+    problems.forEach(warn)
+    if (badCount > 0) broken++
+    if (count > 0 && refused.skipped > 0) {
+      throw new Error('nothing was changed: a value is too large, and the folder has a schema')
+    }
+  }
+  if (broken > 0)
+    throw new Error(`nothing was changed: the result would break ${counted(broken, 'schema')}`)
 }
 
 function printReview({ flags }: FileInvocation, { blocked }: FolderGoal, reviewed: Review): void {

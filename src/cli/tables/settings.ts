@@ -10,7 +10,7 @@ const schemas = (): Promise<typeof Schemas> => import('../actions/schemas.ts')
 
 const PATTERN: ValueSpec = {
   syntax: '<pattern>',
-  help: 'keys, with * for any part of a name and a final ** for any rest',
+  help: 'keys, with * for any part of a name and a final ** for any rest; a final / for whole folders',
   kind: 'key',
 }
 const OWN = { formats: ['simple'], isExtension: true } as const
@@ -46,6 +46,11 @@ const SOURCE = {
       syntax: '--lock-keys <action>',
       help: 'how to treat names in a JSON list of keys that look like locks',
       choices: ['skip', 'write'],
+    },
+    {
+      syntax: '--schema <file>',
+      help: 'check the resulting folder against this JSON Schema',
+      kind: 'file',
     },
     ...DIFF_FLAGS,
   ],

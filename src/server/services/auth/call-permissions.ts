@@ -129,6 +129,7 @@ const CALL_PERMISSIONS: Readonly<Record<CallPath, RequiredPermission>> = {
   '/historypb.History/Changes': 'keys',
   '/settingspb.Settings/Check': 'user',
   '/settingspb.Settings/AwaitSchemas': 'administrator',
+  '/settingspb.Settings/Schemas': 'keys',
   '/settingspb.Settings/Watchers': 'keys',
   '/quorate.Keys/changes': 'keys',
   '/quorate.Keys/check': 'user',

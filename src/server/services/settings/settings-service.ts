@@ -1,18 +1,27 @@
 /** settingspb.Settings: checks values against schemas, and lists the watchers of a key. */
 
-import { EMPTY_KEY, type Key } from '../../../base/key.ts'
+import { prefixRange } from '../../../base/key-range.ts'
+import { EMPTY_KEY, keyFromBytes, keyToBytes, type Key } from '../../../base/key.ts'
+import {
+  isFolderPattern,
+  matchingFolder,
+  overlapsFolder,
+  SCHEMA_PREFIX,
+} from '../../../base/schema-keys.ts'
 import * as pb from '../../../codec/settingspb.ts'
 import type { MemberReport } from '../../../codec/quoratepb.ts'
+import { valueOf } from '../../../mvcc/kv.ts'
 import type { Applier } from '../../apply/applier.ts'
 import type { Caller } from '../../caller.ts'
 import type { MemberReports } from '../../cluster/member-reports.ts'
 import type { ReadIndex } from '../../consensus/read-index.ts'
+import type { SlicedReads } from '../../consensus/sliced-reads.ts'
 import { etcdError } from '../../errors.ts'
 import { delay } from '../../turn.ts'
 import type { KeyAccess } from '../auth/key-access.ts'
 import { unary, type ServiceMethod } from '../rpc.ts'
 import type { SchemaGuard } from './schema-guard.ts'
-import type { SchemaTable } from './schema-table.ts'
+import type { SchemaTable, StoredSchema } from './schema-table.ts'
 
 export interface SettingsParts {
   readonly applier: Applier
@@ -21,12 +30,15 @@ export interface SettingsParts {
   readonly access: KeyAccess
   readonly reports: MemberReports
   readonly readIndex: ReadIndex
+  readonly reads: SlicedReads
   readonly maxRequestBytes: number
 }
 
 const { UNREACHABLE, OLDER, BEHIND } = pb.MissingMember_Reason
 /** Each value is compared with every pattern, in one turn. */
 const VALUES_MAX = 2000
+/** A page ends with the schema that exceeds this. */
+const PAGE_BYTES = 256 * 1024
 /** A last round may add 2 seconds, and a client's usual timeout is 5. */
 const AWAIT_MS = 2500
 const AWAIT_PAUSE_MS = 100
@@ -39,10 +51,14 @@ export class SettingsService {
   }
 
   methods(): ServiceMethod[] {
-    const { check, awaitSchemas, watchers } = pb.SettingsService
+    const { check, awaitSchemas, schemas, watchers } = pb.SettingsService
     return [
       unary(check, ({ values }, call) => this.check(values, call)),
       unary(awaitSchemas, (_request, call) => this.awaitSchemas(call)),
+      unary(schemas, async (request, call) => {
+        await this.#catchUp()
+        return this.schemas(request, call)
+      }),
       unary(watchers, async ({ key }, call) => {
         await this.#catchUp()
         return this.watchers(key, call)
@@ -71,6 +87,31 @@ export class SettingsService {
     }
     const result = await schemaGuard.check(values, caller)
     return { ...result, hasSchemas: schemas.all.length > 0, maxRequestBytes }
+  }
+
+  /** A reader of the keys needs no right to read the schemas' own prefix. */
+  schemas(
+    { key, isFolder, after }: pb.SchemasRequest,
+    caller: Caller,
+  ): Promise<pb.SchemasResponse> {
+    const { access, applier, reads, schemas: table } = this.#parts
+    return reads.run(caller, async () => {
+      const range = isFolder ? prefixRange(key) : ({ type: 'point', key } as const)
+      if (!access.readableKeys(caller).holds(range)) throw etcdError('permission-denied')
+      const schemas: pb.PatternSchema[] = []
+      const last = keyFromBytes(after)
+      let bytes = 0
+      for (const schema of table.all) {
+        const pattern = patternOf(schema)
+        const applies = isFolder ? overlapsFolder(pattern, key) : coversKey(schema, key)
+        if (pattern <= last || !applies) continue
+        if (bytes > PAGE_BYTES) return { schemas, more: true }
+        const value = valueOf(applier.store.recordOnce(schema.modRevision))
+        bytes += value.length
+        schemas.push({ pattern: keyToBytes(pattern), text: new TextDecoder().decode(value) })
+      }
+      return { schemas, more: false }
+    })
   }
 
   async watchers(key: Key, caller: Caller): Promise<pb.WatchersResponse> {
@@ -134,4 +175,13 @@ export class SettingsService {
     const outcome = await this.#parts.readIndex.wait()
     if (outcome !== 'ready') throw etcdError(outcome)
   }
+}
+
+function patternOf({ key }: StoredSchema): Key {
+  return key.slice(SCHEMA_PREFIX.length) as Key
+}
+
+function coversKey(schema: StoredSchema, key: Key): boolean {
+  const pattern = patternOf(schema)
+  return isFolderPattern(pattern) ? matchingFolder(pattern, key) !== undefined : schema.matches(key)
 }

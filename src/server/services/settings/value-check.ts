@@ -2,6 +2,7 @@
 
 import type { ValidateFunction } from 'ajv'
 import { reasonOf } from '../../../base/reason.ts'
+import { isFolderPattern } from '../../../base/schema-keys.ts'
 import { apparentSyntax, literalOf, namedSyntax } from '../../../transfer/value-syntax.ts'
 import { compileSchema, type CompiledSchema } from './schema-compiler.ts'
 import { asksForText, errorText } from './schema-errors.ts'
@@ -34,7 +35,7 @@ export function checkValues({ schemas, values }: CheckTask): ValueCheckResult {
   for (const { name, value, schemas: indexes } of values) {
     let subject = `the schema ${name} is invalid`
     try {
-      if (indexes === undefined) result.warnings.push(...compile(textOf(value)).warnings)
+      if (indexes === undefined) result.warnings.push(...schemaWarnings(name, textOf(value)))
       for (const { pattern, text } of indexes?.flatMap((index) => schemas[index] ?? []) ?? []) {
         const validate = validatorOf(text)
         if (validate === undefined) continue
@@ -47,6 +48,18 @@ export function checkValues({ schemas, values }: CheckTask): ValueCheckResult {
     }
   }
   return result
+}
+
+/** Throws if the schema is invalid, or if no folder could satisfy it. */
+function schemaWarnings(name: string, text: string): readonly string[] {
+  const { validate, warnings } = compile(text)
+  const { type = 'object' } = validate.schema as { readonly type?: string | string[] }
+  if (isFolderPattern(name.slice(1, -1)) && !type.includes('object')) {
+    throw new Error(
+      'a whole folder is of type "object"; add ** to the pattern for each of its keys',
+    )
+  }
+  return warnings
 }
 
 /** Releases before 0.4.0 let anybody store anything under a schema's key. Such a value guards nothing. */

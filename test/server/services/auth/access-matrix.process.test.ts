@@ -126,6 +126,8 @@ const ROWS: readonly Row[] = [
   ['historypb.History/Changes', beyond, ROOT],
   ['settingspb.Settings/Check', {}, ANY_USER],
   ['settingspb.Settings/AwaitSchemas', {}, ROOT],
+  ['settingspb.Settings/Schemas', one, READ_ONE],
+  ['settingspb.Settings/Schemas', { key: bytes('k/'), is_folder: true }, READ_ALL],
   ['settingspb.Settings/Watchers', one, READ_ONE],
   ['grpc.health.v1.Health/Check', {}, ANYBODY],
   ['grpc.health.v1.Health/Watch', {}, ANYBODY],

@@ -13,10 +13,10 @@ function problemOf(schema: object, value: string, key = 'k'): string | undefined
   return checkValues({ schemas, values }).problems[0]
 }
 
-function asSchema(text: string): ValueCheckResult {
+function asSchema(text: string, pattern = '*'): ValueCheckResult {
   return checkValues({
     schemas: [],
-    values: [{ name: '"*"', value: Buffer.from(text), schemas: undefined }],
+    values: [{ name: `"${pattern}"`, value: Buffer.from(text), schemas: undefined }],
   })
 }
 
@@ -108,11 +108,11 @@ test.each([
   expect(asSchema(text)).toEqual({ problems: [], warnings })
 })
 
-test('refuses a pattern that names a folder but none of its keys', () => {
-  expect(['/a/', '/a/**'].map(problemWithPattern)).toEqual([
+test("refuses a folder's schema unless it allows an object", () => {
+  expect(asSchema(JSON.stringify(WORKERS), '/a/').problems).toEqual([
     expect.stringContaining('add **'),
-    undefined,
   ])
+  expect(asSchema(JSON.stringify(LIMITS), '/a/').problems).toEqual([])
 })
 
 test('a pattern matches the same keys as its regular expression', () => {
@@ -123,7 +123,9 @@ test('a pattern matches the same keys as its regular expression', () => {
     const expression = new RegExp(
       `^${pattern.replace(/\*\*$|\*/g, (stars) => (stars === '*' ? '[^/]*' : '.*'))}$`,
     )
-    expect(keyPattern(pattern).matches(key as Key)).toBe(expression.test(key))
+    expect(keyPattern(pattern).matches(key as Key)).toBe(
+      expression.test(key) && !pattern.endsWith('/'),
+    )
   })
   fc.assert(law, { numRuns: 3000 })
 })

@@ -1,0 +1,87 @@
+/** Schemas through the commands, on one server. */
+
+import { join } from 'node:path'
+import { beforeAll, expect, test } from 'vitest'
+import { JsonClient } from '../console/json-client.ts'
+import { ROOT } from '../docs/pages.ts'
+import { useSettingsBed, type Printed } from './settings-bed.ts'
+
+const { quorate, url } = useSettingsBed()
+
+const SHOP = JSON.stringify({
+  type: 'object',
+  properties: {
+    workers: { type: 'integer' },
+    db: { type: 'object', properties: { port: { type: 'integer' } } },
+  },
+  required: ['workers', 'db'],
+  additionalProperties: false,
+})
+const TYPO = 'worker: 800\ndb: {port: 1}'
+
+function apply(folder: string, yaml: string, flags = ''): Promise<Printed> {
+  return quorate(`apply ${folder} - --format yaml --yes${flags}`, yaml)
+}
+
+beforeAll(async () => {
+  await quorate('schema set /c/*/shop/ -', SHOP)
+  await apply('/c/prod/shop/', 'workers: 8\ndb: {port: 1}')
+})
+
+test("a folder's schema stops a typo in diff and apply", async () => {
+  const err = `"/c/prod/shop/" breaks the schema "/c/*/shop/":
+  the folder must have required property 'workers' (required)
+  the folder must not have additional properties (additionalProperties: "worker")
+Error: nothing was changed: the result would break 1 schema
+`
+  expect(await quorate('diff /c/prod/shop/ - --format yaml', TYPO)).toMatchObject({ code: 2, err })
+  expect(await apply('/c/prod/shop/', TYPO, ' --prune')).toMatchObject({ code: 1, err })
+  expect((await quorate('get /c/prod/shop/workers')).out).toContain('8')
+})
+
+test.each([
+  ['/c/prod/shop/', 'workers: 9', '', 0],
+  ['/c/prod/shop/', 'workers: 9', ' --prune', 1],
+  ['/c/prod/shop/', 'workers: 9\ndb: {}', ' --prune', 0],
+  ['/c/prod/shop/', 'db: {}', '', 0],
+  ['/c/prod/shop/', '', ' --prune --force', 1],
+  ['/c/prod/shop/db/', 'port: 2', ' --prune', 0],
+  ['/c/prod/shop/db/', 'port: two', '', 1],
+  ['/c/', 'dev: {mail: {a: 1}}', '', 0],
+  ['/c/', 'dev: {shop: {workers: 1}}', '', 1],
+])(
+  'the resulting folder decides: apply %s %j%s exits with %i',
+  async (folder, yaml, flags, code) => {
+    const err = code === 0 ? '' : expect.stringContaining('breaks the schema')
+    expect(await apply(folder, yaml, `${flags} --dry-run`)).toMatchObject({ code, err })
+  },
+)
+
+test('schema check finds a folder that a single put has broken', async () => {
+  expect((await quorate('schema check /c/*/shop/')).code).toBe(0)
+  await quorate('put /c/test/shop/workers 1')
+  expect(await quorate('schema check /c/*/shop/')).toMatchObject({
+    code: 3,
+    out: expect.stringContaining('covers 2 folders, with 1 bad one.'),
+  })
+})
+
+test("--schema takes a Helm chart's schema", async () => {
+  const chart = join(ROOT, 'deploy/helm/quorate')
+  const flag = ` --schema ${chart}/values.schema.json`
+  expect(await quorate(`apply /helm/ ${chart}/values.yaml --yes${flag}`)).toMatchObject({ code: 0 })
+  expect((await apply('/helm/', 'image: {tga: 1}', flag)).err).toContain('"tga"')
+})
+
+test('a schema on a later page of the response applies too', async () => {
+  const large = JSON.stringify({ description: 'x'.repeat(200_000) })
+  for (const pattern of ['/p*/', '/pa*/']) await quorate(`schema set ${pattern} -`, large)
+  await quorate('schema set /page/ -', SHOP)
+  expect((await apply('/page/', TYPO)).err).toContain('breaks the schema "/page/"')
+})
+
+test("a user who may only read the folder gets its schema's errors", async () => {
+  await new JsonClient(url()).enableAuth('/c/prod/', '/c/prod0')
+  const { err } = await quorate('diff /c/prod/shop/ - --format yaml --user ann:ann', TYPO)
+  expect(err).toContain("required property 'workers'")
+})
