@@ -11,11 +11,12 @@ import type { KeyPages } from './key-pages.ts'
 import { RemoteKeys } from './revert/remote-keys.ts'
 import { ValueScreen, type CheckPort } from './revert/value-screen.ts'
 
-/** Finds nothing wrong on etcd, or on a release without schemas. */
-export function remoteCheck(client: EtcdClient): CheckPort {
+/** Finds nothing wrong on etcd, or on a release without schemas. `only` is one schema's pattern. */
+export function remoteCheck(client: EtcdClient, only?: Key): CheckPort {
+  const pattern = only === undefined ? undefined : keyToBytes(only)
   return async (values) => {
     try {
-      return await client.service(SettingsService).check({ values })
+      return await client.service(SettingsService).check({ values, pattern })
     } catch (error) {
       if (!hasCode(error, STATUS.UNIMPLEMENTED)) throw error
       return { problems: [], warnings: [], hasSchemas: false, maxRequestBytes: 0 }

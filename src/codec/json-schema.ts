@@ -465,7 +465,10 @@ export const MESSAGES: Readonly<Record<string, readonly FieldRow[]>> = {
     [2, 'total_bytes', 'int64'],
     [3, 'lease', 'int64'],
   ],
-  'settingspb.CheckRequest': [[1, 'values', 'settingspb.CheckedValue', 'repeated']],
+  'settingspb.CheckRequest': [
+    [1, 'values', 'settingspb.CheckedValue', 'repeated'],
+    [2, 'pattern', 'bytes'],
+  ],
   'settingspb.CheckedValue': [
     [1, 'key', 'bytes'],
     [2, 'value', 'bytes'],

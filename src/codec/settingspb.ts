@@ -41,14 +41,17 @@ export const SettingsService = {
 
 export interface CheckRequest {
   readonly values: readonly CheckedValue[]
+  readonly pattern: Uint8Array
 }
 
 export interface CheckRequestInput {
   values?: readonly CheckedValueInput[] | undefined
+  pattern?: Uint8Array | undefined
 }
 
 export function readCheckRequest(reader: Reader): CheckRequest {
   const values: CheckedValue[] = []
+  let pattern: Uint8Array = NO_BYTES
   while (reader.pos < reader.end) {
     const tag = reader.tag()
     switch (tag) {
@@ -58,25 +61,35 @@ export function readCheckRequest(reader: Reader): CheckRequest {
         reader.leave(outer)
         break
       }
+      case 0x12:
+        pattern = reader.view()
+        break
       default:
         reader.skip(tag)
     }
   }
-  return { values }
+  return { values, pattern }
 }
 
 export function sizeOfCheckRequest(message: CheckRequestInput): number {
-  const { values } = message
+  const { values, pattern } = message
   let size = 0
   if (values !== undefined) {
     for (const value of values) size += 1 + sizeOfDelimited(sizeOfCheckedValue(value))
+  }
+  if (pattern !== undefined && pattern.length !== 0) {
+    size += 1 + sizeOfDelimited(pattern.length)
   }
   return size
 }
 
 export function writeCheckRequest(buffer: Buffer, end: number, message: CheckRequestInput): number {
-  const { values } = message
+  const { values, pattern } = message
   let pos = end
+  if (pattern !== undefined && pattern.length !== 0) {
+    pos = writeBytes(buffer, pos, pattern)
+    buffer[--pos] = 0x12
+  }
   if (values !== undefined) {
     for (let i = values.length - 1; i >= 0; i--) {
       const value = values[i]!

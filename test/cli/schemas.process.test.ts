@@ -1,8 +1,8 @@
 /** Schemas through the commands, on one server. */
 
 import { join } from 'node:path'
-import { beforeAll, expect, test } from 'vitest'
-import { JsonClient } from '../console/json-client.ts'
+import { beforeAll, expect, onTestFinished, test } from 'vitest'
+import { base64, JsonClient } from '../console/json-client.ts'
 import { ROOT } from '../docs/pages.ts'
 import { useSettingsBed, type Printed } from './settings-bed.ts'
 
@@ -80,8 +80,40 @@ test('a schema on a later page of the response applies too', async () => {
   expect((await apply('/page/', TYPO)).err).toContain('breaks the schema "/page/"')
 })
 
+test('schema set counts only its own failures, and has a hint if it covers nothing', async () => {
+  await quorate('put /own/a many')
+  expect(await quorate('schema set /own/* -', '{"type": "integer"}')).toMatchObject({ code: 3 })
+  expect(await quorate('schema set /own/** -', '{"type": "string"}')).toMatchObject({
+    code: 0,
+    err: '',
+  })
+  expect((await quorate('schema set own/* -', '{}')).err).toContain('Hint: a pattern must match')
+})
+
+test('apply and schema check warn of white space around a number', async () => {
+  await quorate('schema set /pad/* -', '{"type": "integer"}')
+  const err = expect.stringMatching(/^Warning: "\/pad\/a" has white space.*\n$/)
+  expect(await apply('/pad/', 'a: "8\\n"\nb: 8')).toMatchObject({ code: 0, err })
+  expect(await quorate('schema check /pad/*')).toMatchObject({ code: 0, err })
+})
+
 test("a user who may only read the folder gets its schema's errors", async () => {
   await new JsonClient(url()).enableAuth('/c/prod/', '/c/prod0')
   const { err } = await quorate('diff /c/prod/shop/ - --format yaml --user ann:ann', TYPO)
   expect(err).toContain("required property 'workers'")
+})
+
+test('watchers hides a range from a user who may not read all of it', async () => {
+  const login = { name: 'root', password: 'root' }
+  const { token } = await new JsonClient(url()).call('v3/auth/authenticate', login)
+  const watch = await fetch(`${url()}/v3/watch`, {
+    method: 'POST',
+    headers: { authorization: token },
+    body: JSON.stringify({ create_request: { key: base64('/a'), range_end: base64('/private') } }),
+  })
+  const reader = watch.body!.getReader()
+  onTestFinished(() => reader.cancel())
+  await reader.read()
+  expect((await quorate('watchers /c/prod/a --user root:root')).out).toContain('/a to /private')
+  expect((await quorate('watchers /c/prod/a --user ann:ann')).out).toContain('a wider range')
 })

@@ -15,11 +15,15 @@ import type { Invocation } from '../command-spec.ts'
 import { checkFolders, storedRule } from '../files/folder-schemas.ts'
 import { print, warn } from '../output.ts'
 import { keyOfText, textOfKey } from '../raw-text.ts'
+import { withWarnings } from '../revert/check-warnings.ts'
 import { keyText } from '../revert/revert-text.ts'
 import { rangeOf } from './request.ts'
 import { explainAbsence, warnOfMissing } from './settings-gaps.ts'
 
 const EXIT_INCOMPLETE = 3
+const NO_MATCH =
+  'Hint: a pattern must match from the first character to the last; * stops at a slash, and a final ** does not'
+
 export async function setSchema({
   args: [pattern, path],
   client,
@@ -97,15 +101,17 @@ async function checkStored(client: EtcdClient, text: Key): Promise<boolean> {
   const range = rangeOf([textOfKey(pattern.prefix)], { prefix: true })
   const keys = new RemoteKeys(client)
   const { header } = await keys.range({ key: range.key, countOnly: true })
+  const check = withWarnings(remoteCheck(client, text))
   let [count, bad] = [0, 0]
   for await (const page of keys.pages(range, header?.revision ?? 0)) {
     const values = page.filter(({ key }) => pattern.matches(key))
-    const problems = await schemaProblems(remoteCheck(client), values)
+    const problems = await schemaProblems(check, values)
     print([...problems.values()].map(visible))
     count += values.length
     bad += problems.size
   }
   print([`${keyText(text)} covers ${keysText(count)}, with ${counted(bad, 'bad value')}.`])
+  if (count === 0) warn(NO_MATCH)
   return bad === 0
 }
 
@@ -126,6 +132,7 @@ async function checkStoredFolders(client: EtcdClient, pattern: Key): Promise<boo
     ...problems,
     `${keyText(pattern)} covers ${counted(count, 'folder')}, with ${counted(badCount, 'bad one')}.`,
   ])
+  if (count === 0) warn(NO_MATCH)
   return badCount === 0
 }
 

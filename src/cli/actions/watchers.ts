@@ -44,7 +44,7 @@ export async function listWatchers({
 }
 
 function rangeText({ key, rangeEnd }: KeyWatch): string {
-  if (rangeEnd === '') return keyText(key)
+  if (rangeEnd === '') return key === '' ? 'a wider range' : keyText(key)
   if (rangeEnd === endOfPrefix(key)) return `${keyText(key)}*`
   if (rangeEnd !== ZERO_KEY) return `${keyText(key)} to ${keyText(rangeEnd)}`
   return key <= ZERO_KEY ? 'all keys' : `from ${keyText(key)}`

@@ -20,6 +20,7 @@ import { withInterruption } from '../actions/interruption.ts'
 import type { Invocation } from '../command-spec.ts'
 import { print } from '../output.ts'
 import { Progress } from '../progress.ts'
+import { withWarnings } from './check-warnings.ts'
 import { shellWord } from './revert-text.ts'
 import { SHOWN, Tally } from './tally.ts'
 
@@ -71,7 +72,7 @@ export async function review(
   const keys = new RemoteKeys(client)
   const { header, count: keyCount } = await keys.range({ ...range, countOnly: true })
   const base = header?.revision ?? 0
-  const screen = new ValueScreen(remoteCheck(client))
+  const screen = new ValueScreen(withWarnings(remoteCheck(client)))
   const refused = new Tally()
   const problems: string[] = []
   async function* screened(pages: DifferencePages): AsyncGenerator<readonly Difference[], void> {

@@ -101,7 +101,7 @@ export class ClientServices {
     this.watch = newWatch(parts, options, access)
     this.authentication = newAuthentication({ ...parts, audit }, options, this.watch)
     const schemaGuard = (this.#schemaGuard = new SchemaGuard(
-      { ...parts, access },
+      { ...parts, access, logger: options.logger },
       options.memory.schemaHeapBytes,
     ))
     const { maxRequestBytes } = options

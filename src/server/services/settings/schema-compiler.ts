@@ -5,6 +5,7 @@ import formats from 'ajv-formats'
 import { Ajv2019 } from 'ajv/dist/2019.js'
 import { Ajv2020 } from 'ajv/dist/2020.js'
 import { RE2JS } from 're2js'
+import { DECIMAL_MULTIPLE } from './decimal-multiple.ts'
 import { bounded } from './value-data.ts'
 
 export interface CompiledSchema {
@@ -38,6 +39,7 @@ export function compileSchema(text: string, allErrors = false): CompiledSchema {
     code: { regExp: Object.assign(linearPattern, { code: 'linearPattern' }) },
   }
   const ajv = formats.default(new Draft(options), { keywords: false })
+  ajv.removeKeyword('multipleOf').addKeyword(DECIMAL_MULTIPLE)
   // Ajv would refuse an unknown format. `url` is in no draft, and its regular expression backtracks.
   const get = (all: Ajv['formats'], name: string): unknown => {
     if (Object.hasOwn(all, name) && name !== 'url') return all[name]

@@ -4,8 +4,9 @@
  */
 
 import type { AuthStore } from '../../../auth/auth-store.ts'
-import { keyRange, rangeContains } from '../../../base/key-range.ts'
+import { keyRange, prefixRange, rangeContains, rangesOverlap } from '../../../base/key-range.ts'
 import { keyToBytes, type Key } from '../../../base/key.ts'
+import type { Logger } from '../../../base/ports.ts'
 import { problemWithPattern, SCHEMA_PREFIX } from '../../../base/schema-keys.ts'
 import type { DeleteRangeRequest, PutRequest, TxnRequest } from '../../../codec/etcdserverpb.ts'
 import type { CheckedValue } from '../../../codec/settingspb.ts'
@@ -33,10 +34,13 @@ export interface SchemaGuardParts {
   readonly access: KeyAccess
   readonly reads: SlicedReads
   readonly readIndex: ReadIndex
+  readonly logger: Logger
 }
 
 const SCHEMA_BYTES_MAX = 256 * 1024
 const NAME_BYTES = 200
+const PATTERNS_LOGGED = 10
+const SCHEMA_RANGE = prefixRange(SCHEMA_PREFIX)
 
 export class SchemaGuard {
   readonly #parts: SchemaGuardParts
@@ -49,9 +53,10 @@ export class SchemaGuard {
 
   /** Whether a write must pass `admit`. It is on the path of every write. */
   concerns(write: CheckedWrite): boolean {
-    const { schemas } = this.#parts
+    const { applier, schemas } = this.#parts
     if (write.case === 'put') return schemas.concerns(write.value.key)
     if (write.case === 'txn') return writesOf(write.value).some((inner) => this.concerns(inner))
+    if (applier.auth.enabled) return mayDeleteSchemas(write)
     return schemas.all.length > 0 && this.#changesSchemas(write)
   }
 
@@ -59,6 +64,11 @@ export class SchemaGuard {
   async admit(write: CheckedWrite, caller: Caller): Promise<void> {
     const { access, applier, readIndex } = this.#parts
     const writes = write.case === 'txn' ? writesOf(write.value) : [write]
+    if (writes.some(mayDeleteSchemas) && problemWithAdministrator(applier.auth, caller.identity)) {
+      // The range may hold a schema that this member has not applied yet.
+      const outcome = await readIndex.wait()
+      if (outcome !== 'ready') throw etcdError(outcome)
+    }
     const needsRoot = writes.some((one) => this.#changesSchemas(one))
     const refusal = (): ErrorName | undefined =>
       needsRoot
@@ -75,20 +85,28 @@ export class SchemaGuard {
       ? ['a schema cannot have a lease']
       : (await this.check(values, caller)).problems
     if (problem !== undefined) throw new StatusError(STATUS.INVALID_ARGUMENT, problem)
+    if (needsRoot) this.#logDeletions(writes, caller)
   }
 
   /** The caller's permissions must have been checked, because a problem reveals a schema's rules. */
-  async check(puts: readonly CheckedValue[], caller: Caller): Promise<ValueCheckResult> {
+  async check(
+    puts: readonly CheckedValue[],
+    caller: Caller,
+    pattern?: Key,
+  ): Promise<ValueCheckResult> {
     const { schemas: table, applier, reads } = this.#parts
     const used = new Map<StoredSchema, number>()
     const problems: string[] = []
     const task = await reads.run(caller, async () => {
+      const chosen = pattern
+        ? table.all.filter(({ key }) => key === SCHEMA_PREFIX + pattern)
+        : table.all
       const values = puts.flatMap(({ key, value }) => {
         if (!table.concerns(key)) return []
         const isSchema = key.startsWith(SCHEMA_PREFIX)
         const problem = isSchema ? this.#problemWithSchema(key, value) : undefined
         if (problem !== undefined) problems.push(problem)
-        const matching = table.all.filter((schema) => schema.matches(key))
+        const matching = chosen.filter((schema) => schema.matches(key))
         for (const schema of matching) if (!used.has(schema)) used.set(schema, used.size)
         const schemas = isSchema ? undefined : matching.map((schema) => used.get(schema) ?? 0)
         // Copy the value: the thread would get the whole buffer behind a view.
@@ -108,6 +126,28 @@ export class SchemaGuard {
     this.#thread.stop()
   }
 
+  /** A wide deletion takes schemas along, and nothing else would show that the checks are gone. */
+  #logDeletions(writes: readonly KeyWrite[], { identity }: Caller): void {
+    const { schemas, logger } = this.#parts
+    const ranges = writes.flatMap((one) =>
+      one.case === 'deleteRange' && one.value.rangeEnd !== ''
+        ? keyRange(one.value.key, one.value.rangeEnd)
+        : [],
+    )
+    const deleted = schemas.all.filter(({ key }) =>
+      ranges.some((range) => rangeContains(range, key)),
+    )
+    if (deleted.length === 0) return
+    logger.warn('a request to delete a range includes schemas', {
+      count: deleted.length,
+      patterns: deleted
+        .slice(0, PATTERNS_LOGGED)
+        .map(({ key }) => nameOf(key))
+        .join(', '),
+      user: identity.type === 'client' ? identity.user : '',
+    })
+  }
+
   #changesSchemas({ case: type, value }: KeyWrite): boolean {
     if (type === 'put') return value.key.startsWith(SCHEMA_PREFIX)
     const range = keyRange(value.key, value.rangeEnd)
@@ -122,6 +162,10 @@ export class SchemaGuard {
     }
     return problemWithPattern(key.slice(SCHEMA_PREFIX.length))
   }
+}
+
+function mayDeleteSchemas({ case: type, value }: KeyWrite): boolean {
+  return type === 'deleteRange' && rangesOverlap(keyRange(value.key, value.rangeEnd), SCHEMA_RANGE)
 }
 
 function writesOf({ success, failure }: TxnRequest, writes: KeyWrite[] = []): KeyWrite[] {

@@ -1,6 +1,6 @@
 /** settingspb.Settings: checks values against schemas, and lists the watchers of a key. */
 
-import { prefixRange } from '../../../base/key-range.ts'
+import { keyRange, prefixRange } from '../../../base/key-range.ts'
 import { EMPTY_KEY, keyFromBytes, keyToBytes, type Key } from '../../../base/key.ts'
 import {
   isFolderPattern,
@@ -53,7 +53,7 @@ export class SettingsService {
   methods(): ServiceMethod[] {
     const { check, awaitSchemas, schemas, watchers } = pb.SettingsService
     return [
-      unary(check, ({ values }, call) => this.check(values, call)),
+      unary(check, ({ values, pattern }, call) => this.check(values, call, keyFromBytes(pattern))),
       unary(awaitSchemas, (_request, call) => this.awaitSchemas(call)),
       unary(schemas, async (request, call) => {
         await this.#catchUp()
@@ -67,16 +67,21 @@ export class SettingsService {
   }
 
   /** A reader may check too, so that a pull request's job needs no right to write. */
-  async check(values: readonly pb.CheckedValue[], caller: Caller): Promise<pb.CheckResponse> {
+  async check(
+    values: readonly pb.CheckedValue[],
+    caller: Caller,
+    pattern?: Key,
+  ): Promise<pb.CheckResponse> {
     if (values.length > VALUES_MAX) throw etcdError('too-many-ops')
     await this.#catchUp()
-    return this.checkLocally(values, caller)
+    return this.checkLocally(values, caller, pattern)
   }
 
   /** Uses the schemas that this member has applied, so it works without a leader. */
   async checkLocally(
     values: readonly pb.CheckedValue[],
     caller: Caller,
+    pattern?: Key,
   ): Promise<pb.CheckResponse> {
     const { access, schemas, schemaGuard, maxRequestBytes } = this.#parts
     for (const { key } of values) {
@@ -85,7 +90,7 @@ export class SettingsService {
         access.problemWith({ case: 'deleteRange', value }, caller.identity) === undefined
       if (!mayWrite) access.check({ case: 'range', value }, caller)
     }
-    const result = await schemaGuard.check(values, caller)
+    const result = await schemaGuard.check(values, caller, pattern)
     return { ...result, hasSchemas: schemas.all.length > 0, maxRequestBytes }
   }
 
@@ -120,10 +125,16 @@ export class SettingsService {
     access.check({ case: 'range', value: { key, rangeEnd: EMPTY_KEY } }, caller)
     const revision = applier.store.newestChanges({ type: 'point', key }, 1)[0]?.main ?? 0
     const members = await this.#reports({ key, keyRevision: revision })
+    const readable = access.readableKeys(caller)
+    const shown = (watch: pb.KeyWatch): pb.KeyWatch =>
+      readable.holds(keyRange(watch.key, watch.rangeEnd))
+        ? watch
+        : { ...watch, key: EMPTY_KEY, rangeEnd: EMPTY_KEY }
     return {
       revision,
       watches: members.flatMap(
-        ({ name, report }) => report?.watches.map((watch) => ({ ...watch, member: name })) ?? [],
+        ({ name, report }) =>
+          report?.watches.map((watch) => ({ ...shown(watch), member: name })) ?? [],
       ),
       count: members.reduce((sum, { report }) => sum + (report?.watchCount ?? 0), 0),
       missing: members.flatMap(({ name, reason }) =>

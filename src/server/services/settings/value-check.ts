@@ -26,6 +26,9 @@ export interface ValueCheckResult {
 
 const COMPILED_MAX = 1000
 const MESSAGE_LENGTH = 300
+const PADDED = 'has white space around its value, which strict parsers refuse'
+/** A longer value is no number that a program would parse. */
+const LITERAL_BYTES_MAX = 100
 
 const compiled = new Map<string, CompiledSchema>()
 const invalid = new Set<string>()
@@ -41,6 +44,7 @@ export function checkValues({ schemas, values }: CheckTask): ValueCheckResult {
         if (validate === undefined) continue
         subject = `${name} breaks the schema ${pattern}`
         if (!admits(validate, name, value)) throw new Error(describe(validate))
+        if (isPadded(validate, name, value)) result.warnings.push(`${name} ${PADDED}`)
       }
     } catch (error) {
       const [reason = ''] = reasonOf(error).split('\n', 1)
@@ -92,6 +96,13 @@ function admits(validate: ValidateFunction, name: string, value: Uint8Array): bo
   if (ownErrors.some((error) => asksForText(text, error))) return validate(text)
   if (syntaxError !== undefined) throw new Error(syntaxError)
   return isValid
+}
+
+/** Whether a value passes only as a number or a boolean, and has the line break of `echo`, or a blank. */
+function isPadded(validate: ValidateFunction, name: string, value: Uint8Array): boolean {
+  if (value.length > LITERAL_BYTES_MAX || namedSyntax(name.slice(1, -1))) return false
+  const text = textOf(value)
+  return text !== text.trim() && literalOf(text) !== undefined && !validate(text)
 }
 
 function compile(text: string): CompiledSchema {

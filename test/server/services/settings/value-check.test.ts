@@ -30,6 +30,7 @@ const LIMITS = {
 
 test.each([
   [WORKERS, '100'],
+  [{ type: 'number', multipleOf: 0.01 }, '19.99'],
   [WORKERS, '5\n'],
   [{ enum: ['debug', 'true', 3] }, 'true'],
   [{ enum: ['debug', 'true', 3] }, '3'],
@@ -56,6 +57,7 @@ const laughs = Array.from({ length: 30 }, (_, i) => `l${i + 1}: &l${i + 1} [*l${
 
 test.each([
   [WORKERS, '101', '"k" breaks the schema "*": the value must be <= 100 (maximum)'],
+  [{ type: 'number', multipleOf: 0.01 }, '19.990000001', 'must be multiple of 0.01 (multipleOf)'],
   [WORKERS, '010', 'the value must be integer (type)'],
   [WORKERS, '', 'the value must be integer (type)'],
   [WORKERS, '\xff', 'the value is not UTF-8'],
