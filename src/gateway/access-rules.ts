@@ -35,12 +35,19 @@ const PORTS: Readonly<Record<string, string>> = { http: ':80', https: ':443' }
 /** Methods that a page may send without a preflight, and that change nothing. */
 const HARMLESS: ReadonlySet<string> = new Set(['GET', 'HEAD', 'OPTIONS'])
 
+/** A page needs these to wait for a change below /kv/. The other routes keep etcd's headers. */
+const VALUE_CORS: HttpHeaders = {
+  'access-control-allow-headers': 'accept, content-type, authorization, if-none-match',
+  'access-control-expose-headers': 'etag, quorate-revision',
+}
+
 /** Wraps a handler so that it enforces the rules. */
 export function withRules(handler: HttpHandler, rules: AccessRules): HttpHandler {
   const hosts = new Set(rules.hostWhitelist.map((host) => host.toLowerCase()))
   const origins = new Set(rules.cors.map(comparableOrigin))
   const allowsAllHosts = hosts.has(ANY)
   const forAnyOrigin = origins.has(ANY) ? new AddedHeaders(corsHeaders(ANY)) : undefined
+  const forValues = new AddedHeaders(VALUE_CORS)
   const isMisdirected = (request: HttpRequest, isTrustedPage: boolean): boolean => {
     // With TLS, the certificate already proves the host name.
     if (allowsAllHosts || request.isSecure) return false
@@ -59,8 +66,11 @@ export function withRules(handler: HttpHandler, rules: AccessRules): HttpHandler
       refuse(response, 421, reason, 'host-whitelist')
       return
     }
-    if (added !== undefined) handler(request, body, new ResponseWithHeaders(response, added))
-    else if (isHarmless(request) || isOwnPage(request)) {
+    if (added !== undefined) {
+      const isValue = pathOf(request.target).startsWith(KEY_PATH)
+      const inner = isValue ? new ResponseWithHeaders(response, forValues) : response
+      handler(request, body, new ResponseWithHeaders(inner, added))
+    } else if (isHarmless(request) || isOwnPage(request)) {
       handler(request, body, response)
     } else refuse(response, 403, `origin ${quoted(origin ?? '')} is not allowed`, 'cors')
   }

@@ -3,9 +3,13 @@
 import { awaitable } from '../base/pending.ts'
 import type { Logger } from '../base/ports.ts'
 import type { WireRange } from '../client/key-pages.ts'
+import { isStaleLogin } from '../client/retry-policy.ts'
 import {
+  AuthService,
+  decodeAuthenticateResponse,
   decodeRangeResponse,
   decodeWatchResponse,
+  encodeAuthenticateRequest,
   encodeRangeRequest,
   encodeWatchRequest,
   KVService,
@@ -31,10 +35,15 @@ const TOO_MANY = new StatusError(
   'too many requests are waiting for changes; retry later or use another member',
 )
 
+type UnaryMethod = Extract<Method, { kind: 'unary' }>
+
 export class LocalKeys {
-  readonly #range: Extract<Method, { kind: 'unary' }>
+  readonly #range: UnaryMethod
+  readonly #authenticate: Method | undefined
   readonly #watch: Extract<Method, { kind: 'bidi' }>
   readonly #logger: Logger
+  /** For a request with a password: the same request with a token. */
+  readonly #loggedIn = new WeakMap<HttpRequest, HttpRequest>()
   #waiting = 0
 
   /** `methods` must include their guards, as for client calls. */
@@ -45,14 +54,22 @@ export class LocalKeys {
       throw new Error('Range and Watch must be registered')
     this.#range = range
     this.#watch = watch
+    this.#authenticate = methods.find(({ path }) => path === AuthService.authenticate.path)
     this.#logger = logger
   }
 
+  /** Logs in only after a refusal, so a password meant for a proxy does no harm while logins are off. */
   async range(asked: RangeRequestInput, request: HttpRequest): Promise<RangeResponse> {
-    const method = this.#range
-    const context = new GatewayContext({ method }, request, { logger: this.#logger })
-    const answer = method.handle(context.state.decode(encodeRangeRequest(asked)), context)
-    return decodeRangeResponse(method.codec.encode(await awaitable(answer)))
+    const read = async (): Promise<RangeResponse> => {
+      const caller = this.#loggedIn.get(request) ?? request
+      return decodeRangeResponse(await this.#call(this.#range, encodeRangeRequest(asked), caller))
+    }
+    try {
+      return await read()
+    } catch (error) {
+      if (!isStaleLogin(error) || !(await this.#logIn(request))) throw error
+      return read()
+    }
   }
 
   /** Resolves when a range changes after `revision`, or when the wait times out. */
@@ -64,7 +81,9 @@ export class LocalKeys {
   ): Promise<void> {
     if (this.#waiting >= WAITING_MAX) throw TOO_MANY
     const method = this.#watch
-    const context = new GatewayContext({ method }, request, { logger: this.#logger })
+    const context = new GatewayContext({ method }, this.#loggedIn.get(request) ?? request, {
+      logger: this.#logger,
+    })
     const creates = ranges.map((range) => {
       const value = { ...range, startRevision: revision + 1 }
       return encodeWatchRequest({ requestUnion: { case: 'createRequest', value } })
@@ -111,6 +130,30 @@ export class LocalKeys {
     this.#logger.error('reading keys for an HTTP request failed unexpectedly', { error: thrown })
     return errorReply(new StatusError(STATUS.INTERNAL, 'internal error'))
   }
+
+  /** Returns false unless the request has a name and a password, as `curl -u` sends them. */
+  async #logIn(request: HttpRequest): Promise<boolean> {
+    const [, encoded = ''] = /^basic (.+)/i.exec(request.headers['authorization'] ?? '') ?? []
+    const [, name, password] =
+      /^([^:]+):(.*)/s.exec(Buffer.from(encoded, 'base64').toString()) ?? []
+    if (name === undefined || this.#authenticate?.kind !== 'unary') return false
+    const login = encodeAuthenticateRequest({ name, password })
+    const { token } = decodeAuthenticateResponse(
+      await this.#call(this.#authenticate, login, withToken(request, '')),
+    )
+    this.#loggedIn.set(request, withToken(request, token))
+    return true
+  }
+
+  async #call(method: UnaryMethod, body: Uint8Array, request: HttpRequest): Promise<Uint8Array> {
+    const context = new GatewayContext({ method }, request, { logger: this.#logger })
+    return method.codec.encode(await awaitable(method.handle(context.state.decode(body), context)))
+  }
+}
+
+function withToken(request: HttpRequest, authorization: string): HttpRequest {
+  const { method, target, headers, peerAddress, isSecure } = request
+  return { method, target, headers: { ...headers, authorization }, peerAddress, isSecure }
 }
 
 export interface Wait {

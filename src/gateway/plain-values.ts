@@ -62,7 +62,7 @@ export class PlainValues {
     if (!path.startsWith(KEY_PATH)) return false
     void this.#answer(path, request, response)
       .catch((thrown: unknown) => this.#keys.replyTo(thrown))
-      .then((reply) => sendReply(response, reply))
+      .then((reply) => send(response, reply))
     return true
   }
 
@@ -125,6 +125,13 @@ export class PlainValues {
     if (ranges.length === 0) throw refusal
     return { reply: errorReply(new StatusError(STATUS.NOT_FOUND, 'no such key')), revision, ranges }
   }
+}
+
+/** A 304 has no Content-Length, which a cache would take for the length of the value. */
+function send(response: HttpResponse, reply: HttpReply): void {
+  if (reply.status !== 304) return sendReply(response, reply)
+  response.start(reply.status, reply.headers)
+  response.end()
 }
 
 /** The ETag comes from the contents, so it holds on every member and after a restore. */

@@ -122,3 +122,13 @@ test.each<[string, Partial<AccessRules>, number]>([
   expect(ask(rules, { host, origin: `http://${host}` }).status).toBe(status)
   expect(ask(rules, { host }).status).toBe(200)
 })
+
+test('an allowed page may send If-None-Match to /kv/, and read the ETag and the revision', () => {
+  const headersFor = (origin: string): HttpHeaders =>
+    ask({ cors: ['http://a.test'] }, { origin }, { method: 'OPTIONS', target: '/kv/a' }).headers
+  expect(headersFor('http://a.test')).toMatchObject({
+    'access-control-allow-headers': expect.stringContaining('if-none-match'),
+    'access-control-expose-headers': 'etag, quorate-revision',
+  })
+  expect(headersFor('http://b.test')).toEqual({ 'content-length': '6' })
+})

@@ -30,6 +30,33 @@ async function untilWatched(key: string): Promise<void> {
     .toBe(1)
 }
 
+test('a 304 has no Content-Length', async () => {
+  const etag = (await fetch(`${url}both`)).headers.get('etag')!
+  const { status, headers } = await fetch(`${url}both`, { headers: { 'if-none-match': etag } })
+  expect([status, headers.get('content-length')]).toEqual([304, null])
+})
+
+test("takes a name and a password, with that user's permissions", async () => {
+  await using own = await builtEmbed().startServer({ bcryptCost: 4 })
+  const root = new JsonClient(own.endpoints[0]!)
+  const read = async (path: string, login: string): Promise<string> => {
+    const headers = { authorization: `Basic ${btoa(login)}` }
+    return (await fetch(`${own.endpoints[0]}/kv/${path}`, { headers })).text()
+  }
+  await root.put('/c/a', 'old')
+  expect(await read('c/a', 'proxy:password')).toBe('old')
+  await root.enableAuth('/c/', '/c0')
+  await root.logIn('root', 'root')
+  expect(await read('c/a', 'ann:wrong')).toContain('authentication failed')
+  expect(await read('other', 'ann:ann')).toContain('permission denied')
+  const waiting = read('c/a?revision=2&wait=10m', 'ann:ann')
+  await expect
+    .poll(() => root.call('ui/api/watchers', { key: base64('/c/a') }))
+    .toMatchObject({ watches: [{ user: 'ann' }] })
+  await root.put('/c/a', 'new')
+  expect(await waiting).toBe('new')
+})
+
 test('serves a value as plain text, and a folder as nested JSON', async () => {
   const response = await fetch(`${url}c/page`)
   expect(await response.text()).toBe('<script>alert(1)</script>')
