@@ -51,6 +51,7 @@ export function bareCommandOf(name: string, spec: CommandSpec): Command {
   }
   for (const flag of spec.flags ?? [])
     command.addOption(flag.isConnection ? connectionFlagOf(withVariableInHelp(flag)) : flagOf(flag))
+  if (spec.usageHint !== undefined) command.showHelpAfterError(spec.usageHint)
   return command.allowExcessArguments(spec.ignoresExtraArgs === true)
 }
 

@@ -61,6 +61,8 @@ export interface CommandSpec extends Described {
   readonly isOffline?: boolean
   /** The exit code of a failure, for a command that uses code 1 to report a result. */
   readonly failureCode?: number
+  /** Follows an error in the arguments or flags. */
+  readonly usageHint?: string
   readonly load: () => Promise<Action>
 }
 

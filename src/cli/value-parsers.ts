@@ -9,10 +9,15 @@ export const DEFAULT_ENDPOINTS: readonly string[] = ['127.0.0.1:2379']
 /** As in etcdctl, a repeated flag adds to the list. */
 export function parseEndpoints(text: string, earlier: readonly string[] = []): readonly string[] {
   // etcdctl reads the list as CSV, and Docker's --env-file keeps the quotes around a value.
-  const endpoints = listItems(text.replaceAll('"', ''))
+  const endpoints = listItems(text.replaceAll('"', '')).map(withoutBrackets)
   const found = endpoints.map(invisibleIn).find((one) => one !== undefined)
   if (found !== undefined) throw new InvalidArgumentError(`An endpoint has ${found}.`)
   return earlier === DEFAULT_ENDPOINTS ? endpoints : [...earlier, ...endpoints]
+}
+
+/** etcdctl takes brackets around any host, but a URL has them only around an IPv6 address. */
+function withoutBrackets(endpoint: string): string {
+  return endpoint.replace(/^(https?:\/\/)?\[([\w.-]+)\](?=:\d+\/?$)/, '$1$2')
 }
 
 /** Returns milliseconds. */

@@ -220,6 +220,13 @@ describe('with Quorate', () => {
     expect(await contents('/mount/')).toEqual({ config: 'text' })
   })
 
+  test('import of a file points to apply', async () => {
+    expect(await quorate('import', 'shop.yaml')).toMatchObject({
+      code: 2,
+      err: expect.stringContaining('quorate apply'),
+    })
+  })
+
   test('diff of two folders points to --from-prefix', async () => {
     expect((await quorate('diff', '/a/', join(scratch, 'none/'))).err).toContain(
       'use --from-prefix',

@@ -71,6 +71,7 @@ export const DATA_COMMANDS: CommandTable = {
     ],
     formats: [],
     isExtension: true,
+    usageHint: 'This command copies a cluster. To load a file, use "quorate apply FOLDER FILE".',
     load: async () => (await import('../actions/import.ts')).importKeys,
   },
   standby: STANDBY,
