@@ -168,6 +168,8 @@ export interface MemberResponse {
   readonly alarms: readonly string[]
   /** The cluster follows another one, and rejects writes. */
   readonly isStandby: boolean
+  /** The leader's --backup-to job is failing. */
+  readonly isBackupFailing?: boolean
   /** Absent unless a follower reports. The lag is null while it is unknown. */
   readonly standby?: {
     readonly health: 'good' | 'behind' | 'broken'
@@ -409,4 +411,10 @@ export interface TrafficResponse {
   readonly folders: readonly { readonly key: string; readonly count: number }[]
   /** The largest records written. */
   readonly values: readonly { readonly key: string; readonly bytes: number }[]
+}
+
+/** The schemas that cover a key, by their patterns in base64. */
+export interface KeySchemasResponse {
+  readonly schemas: readonly { readonly pattern: string; readonly text: string }[]
+  readonly more: boolean
 }

@@ -44,6 +44,7 @@ function answer(absent: string, fields: Partial<MemberResponse> = {}): MemberRes
 
 test.each([
   ['', {}, { level: 'good', text: 'healthy', values: { leader: 'member a', count: 3 } }],
+  ['', { isBackupFailing: true }, { level: 'warn', text: 'backupFailing' }],
   ['b', {}, { level: 'warn', text: 'lastOne', values: { names: 'member b' } }],
   [
     'bc',

@@ -373,6 +373,24 @@ describe.skipIf(isMissing(chromium))(suiteName('the Keys page', chromium), () =>
     }
   })
 
+  test('undoes all keys of one revision together, across subfolders', async () => {
+    await client.putAll([
+      ['/release/a', '1'],
+      ['/release/db/b', '1'],
+    ])
+    await client.put('/release/later', '1')
+    await person.goTo('#history?folder=/release/')
+    await person.link('later').waitFor()
+    await person.button('Undo together').click()
+    await inDialog('Revert 2 keys').click()
+    await person.sees('Reverted 2 keys.')
+    await inDialog('Close').click()
+    expect([await client.get('/release/db/b'), await client.get('/release/later')]).toEqual([
+      undefined,
+      '1',
+    ])
+  })
+
   test('compares two folders, masks a password, and copies the chosen keys', async () => {
     for (const [stage, value] of [
       ['prod', 'old'],
@@ -425,6 +443,7 @@ describe.skipIf(isMissing(chromium))(suiteName('the Keys page', chromium), () =>
     await client.put('quorate/schemas//checked/*', '{"type": "integer", "minimum": 1}')
     await person.goTo('#keys?key=/checked/workers')
     await person.sees('latest change sent')
+    await person.sees('"minimum": 1')
     await person.isAccessible()
     await person.button('Edit').click()
     await replaceText('0')

@@ -31,11 +31,13 @@ export const clusterName = computed(() => member.value?.clusterName ?? location.
 
 export const hasLeader = computed(() => member.value?.leader !== '')
 
+export const isStandby = computed(() => member.value?.isStandby === true)
+
 /** A sentence that says why no write can succeed right now, if that is so. */
 export const writeBlocker = computed(() => {
   if (silentSince.value !== undefined) return t('silentWarning')
   if (!hasLeader.value) return t('noLeaderWarning')
-  return member.value?.isStandby === true ? t('standbyWarning') : undefined
+  return isStandby.value ? t('standbyWarning') : undefined
 })
 
 let clockOffsetMs = 0

@@ -15,7 +15,7 @@ import { checkKeyOf, homeKey, keyIn } from '../../discovery/service-keys.ts'
 import type { ConsolePath } from '../../server/services/auth/call-permissions.ts'
 import type { MemberView } from '../../server/member-view.ts'
 import { unary, type ServiceMethod } from '../../server/services/rpc.ts'
-import type { WatchersResponse } from '../api-types.ts'
+import type { KeySchemasResponse, WatchersResponse } from '../api-types.ts'
 import { viewDeletion } from './deletion-view.ts'
 import { viewDiagnosis, type Listening } from './diagnosis-view.ts'
 import { summarizeChanges } from './changes/change-summary.ts'
@@ -88,6 +88,15 @@ export class ConsoleService {
       own('/quorate.Keys/check', async (request, call) =>
         settings.check(await valuesToWrite(this.#ports, request, call), call),
       ),
+      own('/quorate.Keys/schemas', async (request, call): Promise<KeySchemasResponse> => {
+        const query = { key: request.key('key'), isFolder: false, after: new Uint8Array() }
+        const { schemas, more } = await settings.schemas(query, call)
+        const rows = schemas.map(({ pattern, text }) => ({
+          pattern: Buffer.from(pattern).toString('base64'),
+          text,
+        }))
+        return { schemas: rows, more }
+      }),
       own('/quorate.Keys/watchers', async (request, call): Promise<WatchersResponse> => {
         const { watches, count, missing } = await settings.watchers(request.key('key'), call)
         const rows = watches.map(({ member, address, user, isCurrent }) => ({

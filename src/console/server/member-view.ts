@@ -46,6 +46,8 @@ export async function viewMember(
     ),
     isStandby: applier.standby.isFollowing,
     ...standbyOf(ports),
+    isBackupFailing:
+      led?.jobs.some(({ name, failingMs }) => name === 'backup' && failingMs > 0) ?? false,
     isFenced: alarms.list().some(({ memberId: id, type }) => isFence(id, type)),
     members: membership.members.toSorted(byName).map(({ id, name, clientUrls, isLearner }) => ({
       id,

@@ -27,6 +27,7 @@ export function healthOf(response: MemberResponse): Health {
     lagOf(response) ??
     slownessOf(response.seconds.slice(-MINUTE)) ??
     fullnessOf(response) ??
+    backupFaultOf(response) ??
     healthySummary(response)
   )
 }
@@ -53,6 +54,10 @@ function refusalOf({ leader, alarms, members, isFenced }: MemberResponse): Healt
 function standbyFaultOf({ standby }: MemberResponse): Health | undefined {
   if (standby === undefined || standby.health === 'good') return undefined
   return { level: 'bad', text: standby.health === 'broken' ? 'standbyBroken' : 'standbyBehind' }
+}
+
+function backupFaultOf({ isBackupFailing }: MemberResponse): Health | undefined {
+  return isBackupFailing ? { level: 'warn', text: 'backupFailing' } : undefined
 }
 
 function absenceOf(response: MemberResponse): Health | undefined {

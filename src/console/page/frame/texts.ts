@@ -80,6 +80,7 @@ export const t = translator({
     '{names} {count|is|are} far behind the leader. Writes still work.',
     '{names} 明显落后于领导者。写入照常。',
   ],
+  backupFailing: ['The backup is failing. Writes still work.', '备份失败。写入照常。'],
   standby: [
     'Standby: this cluster follows another, and rejects writes.',
     '备用集群：正在跟随另一个集群，不接受写入。',

@@ -13,6 +13,7 @@ import { Loading } from '../ui/loading.tsx'
 import { Problem } from '../ui/problem.tsx'
 import { linkToPast } from '../undo/undo-button.tsx'
 import { DeletionLine, folderName, KeyLine } from './change-line.tsx'
+import { JointChanges } from './joint-changes.tsx'
 import type { Period } from './period.tsx'
 import { isLeasedFolder, useSummary } from './summary.ts'
 import { t } from './texts.ts'
@@ -54,6 +55,7 @@ export function ChangeGroups({ prefix, period }: GroupsProps): JSX.Element {
       {response.keyCount === 0 && (
         <NoChanges response={response} text={t('noneInPeriod')} prefix={prefix} />
       )}
+      <JointChanges prefix={prefix} groups={groups} />
       {groups.map((group) =>
         group.type === 'deletion' ? (
           <ul key={group.revision} class="change-lines change-box">

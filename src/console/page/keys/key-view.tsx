@@ -21,6 +21,7 @@ import { Editor } from './editor.tsx'
 import { linkAbove } from './folder-view.tsx'
 import { readDetails, storeRevision, useRefreshed } from './listing.ts'
 import { confirmDeletion } from './key-deletion.tsx'
+import { KeySchemas } from './key-schemas.tsx'
 import { t } from './texts.ts'
 import { Title } from './title.tsx'
 import { ValueView } from './value-view.tsx'
@@ -93,6 +94,7 @@ export function KeyView({ name }: { readonly name: Bytes }): JSX.Element {
         </>
       )}
       <StorageWarning draft={draft} />
+      {kv && <KeySchemas name={name} />}
       {kv && !isEditing && <Watchers name={name} />}
     </article>
   )

@@ -46,6 +46,15 @@ export const t = translator({
   created: ['created at revision {revision}', '创建于修订版本 {revision}'],
   version: ['version {version}', '第 {version} 版'],
   leased: ['lease {lease}', '租约 {lease}'],
+  schemas: ['{count|Schema|Schemas}', 'Schema'],
+  folderSchema: [
+    'for the whole folder; edits in the console are not checked against it',
+    '适用于整个文件夹；控制台中的编辑不按它检查',
+  ],
+  moreSchemas: [
+    'More schemas apply; see “quorate schema list”.',
+    '还有其他 Schema，请查看 “quorate schema list”。',
+  ],
   watchers: ['{count} {count|watch|watches}', '{count} 个监听'],
   watchesAt: ['on {member}', '位于 {member}'],
   changeSent: ['latest change sent', '已发送最新变更'],

@@ -7,6 +7,7 @@ import type { RevertTarget } from './revert-target.ts'
 const TEXTS = {
   ...COMMON,
   undoChange: ['Undo this change', '撤销此更改'],
+  undoTogether: ['Undo together', '一并撤销'],
   backToValue: ['Back to this value', '回到此值'],
   putFolderBack: ['Put this folder back as it was', '将此文件夹恢复到当时的状态'],
   allKeys: ['All keys', '所有键'],

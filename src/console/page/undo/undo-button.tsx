@@ -3,6 +3,7 @@
 import { signal } from '@preact/signals'
 import type { JSX } from 'preact'
 import { shown, type Bytes } from '../bytes.ts'
+import { isStandby } from '../cluster-state.ts'
 import { mayWrite, mayWriteAnyKey } from '../own-permissions.ts'
 import { linkTo } from '../route.ts'
 import type { Back, RevertTarget, Undo } from './revert-target.ts'
@@ -21,7 +22,7 @@ export function openUndo(target: RevertTarget): void {
 export function UndoButton({
   label = 'undo',
   ...target
-}: Undo & { readonly label?: 'undo' | 'undoChange' }): JSX.Element | null {
+}: Undo & { readonly label?: 'undo' | 'undoChange' | 'undoTogether' }): JSX.Element | null {
   return <RevertButton target={target} text={t(label)} />
 }
 
@@ -47,6 +48,7 @@ function RevertButton({
   readonly target: RevertTarget
   readonly text: string
 }): JSX.Element | null {
+  if (isStandby.value) return null
   if (!(target.isFolder ? mayWriteAnyKey() : mayWrite(target.name))) return null
   return (
     <button type="button" onClick={() => openUndo(target)}>

@@ -42,6 +42,7 @@ export type ConsolePath =
   | '/quorate.Keys/past'
   | '/quorate.Keys/preview'
   | '/quorate.Keys/revert'
+  | '/quorate.Keys/schemas'
   | '/quorate.Keys/search'
   | '/quorate.Keys/services'
   | '/quorate.Keys/traffic'
@@ -140,6 +141,7 @@ const CALL_PERMISSIONS: Readonly<Record<CallPath, RequiredPermission>> = {
   '/quorate.Keys/past': 'keys',
   '/quorate.Keys/preview': 'keys',
   '/quorate.Keys/revert': 'keys',
+  '/quorate.Keys/schemas': 'keys',
   '/quorate.Keys/search': 'keys',
   '/quorate.Keys/services': 'keys',
   '/quorate.Keys/traffic': 'administrator',
