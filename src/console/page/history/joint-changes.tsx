@@ -26,7 +26,7 @@ export function JointChanges({ prefix, groups }: JointProps): JSX.Element | null
       {joint.map(([revision, changes]) => (
         <li key={revision} class="joint-change">
           <strong>{t('changedTogether')}</strong>
-          <span class="code">{namesOf(changes)}</span>
+          <span class="code">{namesOf(changes, prefix)}</span>
           <span class="quiet">
             <Clock time={changes[0]?.time ?? null} withSeconds /> {changes[0]?.user}
           </span>
@@ -48,7 +48,10 @@ function byRevision(groups: ChangesResponse['groups']): Map<number, KeyChange[]>
 }
 
 /** Gives no count, because a group lists only its newest keys. The preview has the exact one. */
-function namesOf(changes: readonly KeyChange[]): string {
-  const names = changes.slice(0, KEYS_SHOWN).map(({ key }) => shown(fromBase64(key)))
+function namesOf(changes: readonly KeyChange[], prefix: Bytes): string {
+  const start = prefix.lastIndexOf('/') + 1
+  const names = changes
+    .slice(0, KEYS_SHOWN)
+    .map(({ key }) => shown(fromBase64(key).slice(start) as Bytes))
   return names.join(', ') + (changes.length > KEYS_SHOWN ? ', …' : '')
 }

@@ -141,8 +141,7 @@ function Row({ target, sample, isOpen }: RowProps & { readonly isOpen: boolean }
         </summary>
         {wasOpened.value && <Values target={target} sample={sample} />}
       </details>
-      {/* An import lists its problems below the preview. */}
-      {sample.problem && !('entries' in target) && <p class="quiet">{sample.problem}</p>}
+      {sample.problem && <p class="quiet">{sample.problem}</p>}
     </li>
   )
 }

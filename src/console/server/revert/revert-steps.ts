@@ -42,6 +42,10 @@ export async function previewStep(
 ): Promise<PreviewResponse> {
   const { differences, next, revision, isPartial } = await readable(ports, request, call)
   const refusals = await refusalsOf(ports, differences, call)
+  if (request.entries('entries', STEP_KEYS) !== undefined) {
+    // A bad value stops a whole import, so the page reports it through `api/check`.
+    for (const [key, { outcome }] of refusals) if (outcome === 'bad-value') refusals.delete(key)
+  }
   const { compactedRevision } = ports.applier.store
   const counts = {
     restore: 0,
