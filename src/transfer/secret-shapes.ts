@@ -11,6 +11,8 @@ import { MASK } from './secret-names.ts'
 const SHAPES = [
   // A URL's password. Digits before a slash or a comma are a port.
   /:\/\/[^\0- :/"]{0,256}:(?!\d{1,5}[/,])((?:(?!:\/\/)[^\0- "]){1,4096})@/dg,
+  // A token in the place of a URL's user.
+  /:\/\/([\w-]{24,256})@/dg,
   // The password in a data source name of Go's MySQL driver.
   /:([^\0- :"]{1,256})@(?:tcp|unix)\(/dg,
   /-----BEGIN [A-Z ]{0,20}PRIVATE KEY[A-Z ]{0,10}-----([^]*?)(?:-----END|$)/dg,

@@ -9,6 +9,7 @@ import { maskBytes, maskSecrets } from '../../src/transfer/secret-shapes.ts'
 const SAMPLES = [
   'postgres://app:«p@ss/voilà»@db/shop',
   'redis://:«pw»@a:6379,redis://:«pw»@b:6379',
+  `https://«${'0a'.repeat(16)}»@errors.example/1`,
   'app:«pw»@tcp(db:3306)/shop',
   'Server=db;Password=«two words»;Port=1',
   'https://a.example/?api_key=«abc»&page=2',
