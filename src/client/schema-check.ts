@@ -53,8 +53,14 @@ export async function findInvalidSchemas(client: EtcdClient): Promise<InvalidSch
   return invalid
 }
 
-/** Returns the folder schemas of a folder, and of the folders above and below it. */
-export async function folderSchemas(client: EtcdClient, folder: Key): Promise<PatternSchema[]> {
+/**
+ * Returns the folder schemas of a folder, and of the folders above and below it. Returns undefined
+ * if the member has schemas, but cannot show them to this user.
+ */
+export async function folderSchemas(
+  client: EtcdClient,
+  folder: Key,
+): Promise<PatternSchema[] | undefined> {
   const found: PatternSchema[] = []
   try {
     for (;;) {
@@ -70,7 +76,10 @@ export async function folderSchemas(client: EtcdClient, folder: Key): Promise<Pa
 }
 
 /** A member of release 0.4.0 has the schemas as keys, which not every user may read. */
-async function readableFolderSchemas(client: EtcdClient, folder: Key): Promise<PatternSchema[]> {
+async function readableFolderSchemas(
+  client: EtcdClient,
+  folder: Key,
+): Promise<PatternSchema[] | undefined> {
   const found: PatternSchema[] = []
   try {
     for await (const page of schemaPages(client)) {
@@ -82,6 +91,7 @@ async function readableFolderSchemas(client: EtcdClient, folder: Key): Promise<P
     }
   } catch (error) {
     if (!hasCode(error, STATUS.PERMISSION_DENIED)) throw error
+    if ((await remoteCheck(client)([])).hasSchemas) return undefined
   }
   return found
 }

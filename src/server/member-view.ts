@@ -48,7 +48,7 @@ export interface MemberView {
   readonly reports: Pick<MemberReports, 'of' | 'isOlder' | 'absentMs'>
   readonly leaseLoop: LeaseLoop
   readonly access: KeyAccess
-  readonly settings: Pick<SettingsService, 'check' | 'watchers'>
+  readonly settings: Pick<SettingsService, 'check' | 'checkLocally' | 'schemas' | 'watchers'>
   readonly metrics: Metrics
   readonly figures: RecentFigures
   readonly elections: ElectionLog

@@ -1,7 +1,10 @@
 /** Schemas through the commands, on one server. */
 
 import { join } from 'node:path'
-import { beforeAll, expect, onTestFinished, test } from 'vitest'
+import { beforeAll, expect, onTestFinished, test, vi } from 'vitest'
+import { CallError } from '../../src/client/client-call.ts'
+import { EtcdClient } from '../../src/client/etcd-client.ts'
+import { STATUS } from '../../src/rpc/status.ts'
 import { base64, JsonClient } from '../console/json-client.ts'
 import { ROOT } from '../docs/pages.ts'
 import { useSettingsBed, type Printed } from './settings-bed.ts'
@@ -43,7 +46,7 @@ test.each([
   ['/c/prod/shop/', 'workers: 9', '', 0],
   ['/c/prod/shop/', 'workers: 9', ' --prune', 1],
   ['/c/prod/shop/', 'workers: 9\ndb: {}', ' --prune', 0],
-  ['/c/prod/shop/', 'db: {}', '', 0],
+  ['/c/prod/shop/', 'workers: 9\ndb: {}', '', 0],
   ['/c/prod/shop/', '', ' --prune --force', 1],
   ['/c/prod/shop/db/', 'port: 2', ' --prune', 0],
   ['/c/prod/shop/db/', 'port: two', '', 1],
@@ -101,6 +104,19 @@ test("a user who may only read the folder gets its schema's errors", async () =>
   await new JsonClient(url()).enableAuth('/c/prod/', '/c/prod0')
   const { err } = await quorate('diff /c/prod/shop/ - --format yaml --user ann:ann', TYPO)
   expect(err).toContain("required property 'workers'")
+})
+
+test('diff warns if an older member cannot show the schemas to the user', async () => {
+  const { service } = EtcdClient.prototype
+  const schemas = (): Promise<never> => Promise.reject(new CallError(STATUS.UNIMPLEMENTED, ''))
+  const spy = vi.spyOn(EtcdClient.prototype, 'service')
+  onTestFinished(() => spy.mockRestore())
+  spy.mockImplementation(function (this: EtcdClient, ...args) {
+    return { ...service.apply(this, args), schemas }
+  })
+  const diff = 'diff /c/prod/shop/ - --format yaml --user'
+  expect((await quorate(`${diff} ann:ann`, TYPO)).err).toContain('folder schemas are not checked')
+  expect((await quorate(`${diff} root:root`, TYPO)).err).toContain('breaks the schema')
 })
 
 test('watchers hides a range from a user who may not read all of it', async () => {
