@@ -25,6 +25,7 @@ import { RequestBuffers } from '../../../src/rpc/native/request-buffers.ts'
 import { ResponsePool } from '../../../src/rpc/response-pool.ts'
 import { SendTurns } from '../../../src/rpc/native/send-turns.ts'
 import { SlabPool } from '../../../src/rpc/native/slab-pool.ts'
+import { UploadPool } from '../../../src/rpc/native/upload-pool.ts'
 import { CodecError } from '../../../src/codec/wire.ts'
 import { protocolOf } from '../../../src/rpc/connection-sniffer.ts'
 import {
@@ -365,6 +366,7 @@ function converse(chunks: readonly Buffer[]): { socket: FakeSocket; isEnded: boo
       huffman: HUFFMAN,
       slabs: SLABS,
       requestBuffers: new RequestBuffers(),
+      uploads: new UploadPool(Infinity),
       decompressor: new Decompressor(),
       nowMs: clock,
     },

@@ -15,6 +15,7 @@ import { RequestBuffers } from '../../../src/rpc/native/request-buffers.ts'
 import { ResponsePool } from '../../../src/rpc/response-pool.ts'
 import { SendTurns } from '../../../src/rpc/native/send-turns.ts'
 import { SlabPool } from '../../../src/rpc/native/slab-pool.ts'
+import { UploadPool } from '../../../src/rpc/native/upload-pool.ts'
 import { recordingLogger, TEXT_CODEC } from '../engine-harness.ts'
 import { data, frame, headers, message, settings, uint32 } from './raw-client.ts'
 
@@ -76,6 +77,7 @@ function connect(nowMs = (): number => 0): {
       huffman: new HuffmanDecoder(),
       slabs: new SlabPool(),
       requestBuffers: new RequestBuffers(),
+      uploads: new UploadPool(Infinity),
       decompressor: new Decompressor(),
       nowMs,
     },
