@@ -27,7 +27,8 @@ export class SlicedReads {
   readonly gets: ReadQueue
   /** The same for ranges, before their first slice. */
   readonly lists: ReadQueue
-  readonly #slices: ReadQueue
+  /** Long reads that have been given room. */
+  readonly slices: ReadQueue
   #insideCount = 0
   #isStopped = false
   #onIdle: (() => void)[] = []
@@ -39,7 +40,7 @@ export class SlicedReads {
   constructor(clock: Clock, waitingMax?: number) {
     this.gets = new ReadQueue(clock, waitingMax)
     this.lists = new ReadQueue(clock, waitingMax)
-    this.#slices = new ReadQueue(clock)
+    this.slices = new ReadQueue(clock)
   }
 
   /** The number of long reads in progress. */
@@ -71,7 +72,7 @@ export class SlicedReads {
     let inside = true
     this.#insideCount++
     const yieldTurn = async (): Promise<void> => {
-      await this.#slices.wait(caller)
+      await this.slices.wait(caller)
       if (this.#isStopped) throw etcdError('stopped')
       checkNotCancelled(caller)
     }

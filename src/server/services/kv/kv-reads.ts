@@ -143,7 +143,10 @@ export class KvReads {
   ): Promise<EncodableRange> {
     try {
       await response.grow(0)
-      return await this.#readRange(request, caller, waitedMs)
+      checkNotCancelled(caller)
+      // It now has one of a few places, so it must not wait behind the lists that have just arrived.
+      await this.#parts.reads.slices.wait(caller)
+      return await this.#beginRange(request, caller, waitedMs)
     } finally {
       response.finish()
     }

@@ -101,3 +101,18 @@ test.each([
   await ended
   expect(mostRunning).toBe(4)
 })
+
+test('a long list that has waited for room does not wait again behind later lists', async () => {
+  const budget = new ResponseBudget(Infinity, ResponsePool.unlimited(recordingLogger()))
+  const newCall = () => ({ onAdmitted: () => undefined, dropResponse: () => undefined })
+  const running = Array.from({ length: 4 }, () => budget.longResponse(newCall()))
+  const call = newCall()
+  const context = { ...from('storm'), longResponse: () => budget.longResponse(call) }
+  const long = server.call('KV.Range', rangeRequest(LONG), context)
+  await turns(5)
+  const { progress, ended } = storm(400, 'KV.Range', rangeRequest(SHORT))
+  for (const response of running) response.finish()
+  await long
+  expect(progress.done).toBeLessThan(100)
+  await ended
+})
