@@ -31,6 +31,7 @@ const PORT_STEPS = [0, 20_000, 30_000]
 const HOST = '127.0.0.1'
 const COLORS = [36, 33, 35]
 const HEALTH_INTERVAL_MS = 200
+const OCCUPANT_TIMEOUT_MS = 10_000
 /** Flags that differ from member to member, or that all three must agree on. */
 const OWN_FLAGS = [
   'name',
@@ -129,10 +130,20 @@ function problemWithPort(port) {
   return new Promise((resolve) => {
     const server = createServer()
     server.once('error', (error) =>
-      resolve(error.code === 'EADDRINUSE' ? 'another program uses it' : error.message),
+      resolve(error.code === 'EADDRINUSE' ? occupantOf(port) : error.message),
     )
     server.listen(port, HOST, () => server.close(() => resolve(undefined)))
   })
+}
+
+/** The usual occupant is the user's own `npm start`. */
+async function occupantOf(port) {
+  const signal = AbortSignal.timeout(OCCUPANT_TIMEOUT_MS)
+  const version = await fetch(`http://${HOST}:${port}/version`, { signal, redirect: 'error' })
+    .then((response) => response.json())
+    .catch(() => undefined)
+  if (version?.etcdserver === undefined) return 'another program uses it'
+  return 'Quorate or etcd already serves there; stop it first, with Ctrl-C if it is npm start'
 }
 
 /** Imports on demand, because node-forge may have been installed only a moment ago. */

@@ -2,7 +2,7 @@
 
 import { execFileSync } from 'node:child_process'
 import { existsSync } from 'node:fs'
-import { createServer } from 'node:net'
+import { createServer } from 'node:http'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { afterAll, describe, expect, it } from 'vitest'
@@ -110,16 +110,22 @@ describe('npm run cluster', () => {
     }
   })
 
-  it('says in one sentence which port is taken', async () => {
+  it.each([
+    ['hello', 'another program uses it'],
+    [
+      '{"etcdserver":"3.7.0"}',
+      'Quorate or etcd already serves there; stop it first, with Ctrl-C if it is npm start',
+    ],
+  ])('says in one sentence that a port is taken by a server of %s', async (body, problem) => {
     const port = await freeFirstPort()
-    const taken = createServer()
+    const taken = createServer((_request, response) => response.end(body))
     await new Promise<void>((resolve) => taken.listen(port + 20_001, '127.0.0.1', resolve))
     const child = startCluster(`--port=${port}`)
     const { code } = await child.waitForExit()
     await new Promise((resolve) => taken.close(resolve))
     expect(code).toBe(1)
     expect(child.output).toBe(
-      `quorate: n2 needs port ${port + 20_001}, but another program uses it; see --port\n`,
+      `quorate: n2 needs port ${port + 20_001}, but ${problem}; see --port\n`,
     )
   })
 

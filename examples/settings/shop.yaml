@@ -1,0 +1,4 @@
+workers: 8
+db:
+  host: db1
+  port: 5432
