@@ -28,7 +28,7 @@ export const t = translator({
     'Raft 日志的索引。多数成员写入磁盘后，条目即为已提交。',
   ],
   nothingSlow: ['No slow requests.', '没有慢请求。'],
-  noLeaderStage: ['no leader', '没有领导者'],
+  noLeaderStage: ['no leader or no room', '没有领导者或队列已满'],
   leaderStage: ['at the leader', '在领导者处'],
   queueStage: ['queued', '排队'],
   diskStage: ['disk', '磁盘'],
