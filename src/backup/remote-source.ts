@@ -30,7 +30,8 @@ export function remoteSource(
     async saveSnapshot(path) {
       await progress.during((shown) => downloadSnapshot(client, path, shown, { calls }))
     },
-    follow: (from, options) => followRevisions(client, from, { ...options, gathers: true }),
+    follow: (from, options) =>
+      followRevisions(client, from, { ...options, gathers: true, purpose: 'backup' }),
     leaseIds: () => listLeases(client),
     grantedTtls: (ids) => grantedTtls(client, ids),
     async usersVersion() {

@@ -61,6 +61,8 @@ export interface FeedOptions {
   readonly progressMs?: number
   /** Lets Quorate gather events for a moment, which saves it most of its writes to the socket. */
   readonly gathers?: boolean
+  /** Labels the watch in the console's list of a key's watchers. */
+  readonly purpose?: 'standby' | 'backup'
 }
 
 export type FeedBreakKind = 'compacted' | 'gap' | 'rolled-back' | 'other-cluster'
@@ -85,10 +87,13 @@ class WatchRefusal extends CallError {}
 export function followRevisions(
   client: EtcdClient,
   from: FeedPosition,
-  { signal, onOutage, progressMs = 1000, gathers = false }: FeedOptions = {},
+  { signal, onOutage, progressMs = 1000, gathers = false, purpose }: FeedOptions = {},
 ): AsyncGenerator<FeedBatch, void> {
   const cursor = new FeedCursor(from)
-  const options = { signal, progressMs, ...(gathers && { metadata: { 'quorate-gather': 'true' } }) }
+  const metadata: Record<string, string> = {}
+  if (gathers) metadata['quorate-gather'] = 'true'
+  if (purpose !== undefined) metadata['quorate-watcher'] = purpose
+  const options = { signal, progressMs, metadata }
   let mayLogIn = true
   async function* attempt(): AsyncGenerator<FeedBatch, void> {
     const all = { key: ZERO_KEY, rangeEnd: ZERO_KEY, startRevision: cursor.revision }

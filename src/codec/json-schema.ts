@@ -512,6 +512,7 @@ export const MESSAGES: Readonly<Record<string, readonly FieldRow[]>> = {
     [4, 'key', 'bytes'],
     [5, 'range_end', 'bytes'],
     [6, 'is_current', 'bool'],
+    [7, 'purpose', 'string'],
   ],
   'grpc.health.v1.HealthCheckRequest': [[1, 'service', 'string']],
   'grpc.health.v1.HealthCheckResponse': [

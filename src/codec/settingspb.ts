@@ -857,6 +857,7 @@ export interface KeyWatch {
   readonly key: Key
   readonly rangeEnd: Key
   readonly isCurrent: boolean
+  readonly purpose: string
 }
 
 export interface KeyWatchInput {
@@ -866,6 +867,7 @@ export interface KeyWatchInput {
   key?: Key | undefined
   rangeEnd?: Key | undefined
   isCurrent?: boolean | undefined
+  purpose?: string | undefined
 }
 
 export function readKeyWatch(reader: Reader): KeyWatch {
@@ -875,6 +877,7 @@ export function readKeyWatch(reader: Reader): KeyWatch {
   let key = '' as Key
   let rangeEnd = '' as Key
   let isCurrent = false
+  let purpose = ''
   while (reader.pos < reader.end) {
     const tag = reader.tag()
     switch (tag) {
@@ -896,15 +899,18 @@ export function readKeyWatch(reader: Reader): KeyWatch {
       case 0x30:
         isCurrent = reader.bool()
         break
+      case 0x3a:
+        purpose = reader.string()
+        break
       default:
         reader.skip(tag)
     }
   }
-  return { member, address, user, key, rangeEnd, isCurrent }
+  return { member, address, user, key, rangeEnd, isCurrent, purpose }
 }
 
 export function sizeOfKeyWatch(message: KeyWatchInput): number {
-  const { member, address, user, key, rangeEnd, isCurrent } = message
+  const { member, address, user, key, rangeEnd, isCurrent, purpose } = message
   let size = 0
   if (member !== undefined && member.length !== 0) {
     size += 1 + sizeOfString(member)
@@ -924,12 +930,19 @@ export function sizeOfKeyWatch(message: KeyWatchInput): number {
   if (isCurrent === true) {
     size += 1 + 1
   }
+  if (purpose !== undefined && purpose.length !== 0) {
+    size += 1 + sizeOfString(purpose)
+  }
   return size
 }
 
 export function writeKeyWatch(buffer: Buffer, end: number, message: KeyWatchInput): number {
-  const { member, address, user, key, rangeEnd, isCurrent } = message
+  const { member, address, user, key, rangeEnd, isCurrent, purpose } = message
   let pos = end
+  if (purpose !== undefined && purpose.length !== 0) {
+    pos = writeString(buffer, pos, purpose)
+    buffer[--pos] = 0x3a
+  }
   if (isCurrent === true) {
     buffer[--pos] = 1
     buffer[--pos] = 0x30

@@ -116,6 +116,8 @@ export interface WatchersResponse {
     readonly member: string
     readonly address: string
     readonly user: string
+    /** `console`, `standby` or `backup` for Quorate's own watches, and otherwise empty. */
+    readonly purpose: string
     /** It has been sent the key's latest change. */
     readonly isCurrent: boolean
   }[]

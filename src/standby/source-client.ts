@@ -61,7 +61,7 @@ export function sourceOver(client: EtcdClient, options: ClientOptions, folder?: 
   }
   async function* follow(...[from, signal]: Parameters<Source['follow']>) {
     try {
-      yield* followRevisions(client, from, { signal, onOutage })
+      yield* followRevisions(client, from, { signal, onOutage, purpose: 'standby' })
     } catch (error) {
       throw failureOf('source', error)
     }

@@ -443,6 +443,7 @@ describe.skipIf(isMissing(chromium))(suiteName('the Keys page', chromium), () =>
     await client.put('quorate/schemas//checked/*', '{"type": "integer", "minimum": 1}')
     await person.goTo('#keys?key=/checked/workers')
     await person.sees('latest change sent')
+    await person.sees('a console page')
     await person.sees('"minimum": 1')
     await person.isAccessible()
     await person.button('Edit').click()

@@ -19,6 +19,9 @@ import { CertificateFolder } from '../support/certificates.ts'
 import type { GrpcClient, Message } from '../support/grpc-client.ts'
 import { decodeStandbyStatus } from '../../src/codec/standbypb.ts'
 import { NO_BYTES } from '../../src/codec/wire.ts'
+import { keyFromText } from '../../src/base/key.ts'
+import { SettingsService } from '../../src/codec/settingspb.ts'
+import { operator } from '../client/library/support.ts'
 import { runInProcess } from '../cli/in-process.ts'
 import {
   clientOf,
@@ -84,6 +87,19 @@ function hanging(): { call: () => Promise<never>; reached: Promise<void> } {
   const reached = new Promise<void>((resolve) => (reach = resolve))
   return { call: () => new Promise(reach), reached }
 }
+
+test("a standby's watch is labeled among the watchers of its source", async () => {
+  const source = await stoppedWithTest(startServer())
+  const feed = portsOf(source, source).source.follow({ revision: 1 }, NEVER)
+  await put(clientOf(source), 'a')
+  const { watchers } = operator({ endpoints: source.endpoints }).service(SettingsService)
+  let watches: unknown
+  for await (const _ of feed) {
+    watches = (await watchers({ key: keyFromText('a') })).watches
+    break
+  }
+  expect(watches).toMatchObject([{ purpose: 'standby' }])
+})
 
 describe('a promotion', () => {
   test('takes the writes, leases and compactions that arrive just before the fence', async () => {

@@ -95,7 +95,11 @@ async function post(
   abort?: AbortSignal,
   timeoutMs?: number,
 ): Promise<Response> {
-  const headers = { 'content-type': 'application/json', ...(authorization && { authorization }) }
+  const headers = {
+    'content-type': 'application/json',
+    'grpc-metadata-quorate-watcher': 'console',
+    ...(authorization && { authorization }),
+  }
   const timeout = timeoutMs === undefined ? undefined : AbortSignal.timeout(timeoutMs)
   const signal = AbortSignal.any([abort, timeout].filter((one) => one !== undefined))
   try {

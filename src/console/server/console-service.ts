@@ -99,10 +99,11 @@ export class ConsoleService {
       }),
       own('/quorate.Keys/watchers', async (request, call): Promise<WatchersResponse> => {
         const { watches, count, missing } = await settings.watchers(request.key('key'), call)
-        const rows = watches.map(({ member, address, user, isCurrent }) => ({
+        const rows = watches.map(({ member, address, user, purpose, isCurrent }) => ({
           member,
           address,
           user,
+          purpose,
           isCurrent,
         }))
         return { watches: rows, count, missing: missing.map(({ name }) => name) }

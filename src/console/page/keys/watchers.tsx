@@ -8,6 +8,11 @@ import { t } from './texts.ts'
 
 const POLL_MS = 3000
 const SHOWN = 50
+const PURPOSES: Readonly<Record<string, 'consoleWatch' | 'standbyWatch' | 'backupWatch'>> = {
+  console: 'consoleWatch',
+  standby: 'standbyWatch',
+  backup: 'backupWatch',
+}
 
 export function Watchers({ name }: { readonly name: Bytes }): JSX.Element | null {
   const { response } = usePolled<WatchersResponse>('api/watchers', POLL_MS, {
@@ -20,9 +25,10 @@ export function Watchers({ name }: { readonly name: Bytes }): JSX.Element | null
     <section>
       <h2>{t('watchers', { count })}</h2>
       <ul>
-        {laggingFirst.slice(0, SHOWN).map(({ member, address, user, isCurrent }, i) => (
+        {laggingFirst.slice(0, SHOWN).map(({ member, address, user, purpose, isCurrent }, i) => (
           <li key={i} class="facts">
             <span class="code">{address}</span>
+            {PURPOSES[purpose] && <span class="badge">{t(PURPOSES[purpose])}</span>}
             {user !== '' && <span>{user}</span>}
             <span>{t('watchesAt', { member })}</span>
             <span class={isCurrent ? 'badge good' : 'badge warn'}>

@@ -32,6 +32,8 @@ const ENGINE_QUEUE_BYTES = 64 * 1024
 
 /** A client that sends the metadata `quorate-gather` gets its output this late, in fewer writes. */
 const GATHER_MS = 100
+/** Quorate's own watchers name themselves, so that nobody takes them for users of a key. */
+const PURPOSES = ['console', 'standby', 'backup']
 
 export interface WatchCallParts {
   readonly hub: WatchHub
@@ -104,8 +106,14 @@ export class WatchCall {
   watchesOf(key: Key, revision: number): KeyWatch[] {
     const { identity, peerAddress: address } = this.#client
     const user = identity.type === 'client' ? identity.user : ''
+    const claimed = this.#client.metadata('quorate-watcher') ?? ''
+    const purpose = PURPOSES.includes(claimed) ? claimed : ''
     return this.stream.watchesOf(key, revision).map(({ range, isCurrent }) => ({
-      ...{ member: '', address, user, key: rangeStart(range) },
+      member: '',
+      address,
+      user,
+      purpose,
+      key: rangeStart(range),
       rangeEnd: range.type === 'point' ? EMPTY_KEY : (rangeEnd(range) ?? ZERO_KEY),
       // The change may be in the engine's buffer, behind responses that the client does not read.
       isCurrent: isCurrent && !this.#isBlocked,
