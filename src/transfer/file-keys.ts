@@ -10,7 +10,7 @@ export const DEPTH_MAX = 64
 const NAME_SHOWN = 200
 const WARNINGS_MAX = 20
 
-export interface ReadOptions {
+export interface FileReadOptions {
   /** The active Spring profiles. */
   readonly profiles?: readonly string[] | undefined
   /** The encoding of the values in a list of keys. */

@@ -12,7 +12,7 @@ import {
   tooLarge,
   type FileEntry,
   type FileKeys,
-  type ReadOptions,
+  type FileReadOptions,
 } from './file-keys.ts'
 import { textOfFile } from './file-text.ts'
 import { readJson } from './json-format.ts'
@@ -38,7 +38,7 @@ export function formatOfName(fileName: string): FileFormat | undefined {
 export function readKeys(
   file: Uint8Array,
   format: FileFormat,
-  options: ReadOptions = {},
+  options: FileReadOptions = {},
 ): FileKeys {
   if (file.length > BYTES_MAX) throw tooLarge()
   return FORMATS[format].read(textOfFile(file, format === 'properties'), options)

@@ -1,11 +1,11 @@
 /** JSON, with the comments and trailing commas that editors allow. Numbers keep their digits. */
 
 import { printParseErrorCode, visit } from 'jsonc-parser'
-import { bytesOf, FileError, type FileKeys, type ReadOptions } from './file-keys.ts'
+import { bytesOf, FileError, type FileKeys, type FileReadOptions } from './file-keys.ts'
 import { isConsoleExport, keysOfDump } from './key-dumps.ts'
 import { keysOfTree, TreeBuilder } from './value-tree.ts'
 
-export function readJson(text: string, options: ReadOptions): FileKeys {
+export function readJson(text: string, options: FileReadOptions): FileKeys {
   const builder = new TreeBuilder()
   const scalar = (value: unknown, offset: number, length: number, row: number): void => {
     const isPlain = typeof value !== 'string'

@@ -7,7 +7,7 @@
  */
 
 import { fromShown, toText, type Bytes } from './byte-text.ts'
-import { binaryOf, FileError, FileKeys, type ReadOptions } from './file-keys.ts'
+import { binaryOf, FileError, FileKeys, type FileReadOptions } from './file-keys.ts'
 import { TreeWalk, type Tree } from './value-tree.ts'
 
 type Fields = (name: string) => Tree | undefined
@@ -28,7 +28,7 @@ export function isConsoleExport(text: string): boolean {
 }
 
 /** Returns undefined for a file of nested settings. */
-export function keysOfDump(root: Tree, options: ReadOptions): FileKeys | undefined {
+export function keysOfDump(root: Tree, options: FileReadOptions): FileKeys | undefined {
   const keys = new FileKeys()
   keys.isAbsolute = true
   if (root.type === 'list') {
@@ -73,7 +73,7 @@ function looksEncoded(base64: string): boolean {
   return text !== '' && !/[^\P{C}\s]/u.test(text)
 }
 
-function addListed(keys: FileKeys, item: Tree, { listValues, lockKeys }: ReadOptions): void {
+function addListed(keys: FileKeys, item: Tree, { listValues, lockKeys }: FileReadOptions): void {
   const field = fieldsOf(item)
   const { line } = item
   const name = stringOf(field, 'key', line)

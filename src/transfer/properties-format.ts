@@ -10,7 +10,7 @@ import {
   textsOf,
   tooLarge,
   type FileEntry,
-  type ReadOptions,
+  type FileReadOptions,
 } from './file-keys.ts'
 import { lineFinder } from './file-text.ts'
 import { checkDocumentCount, isCondition, mergeProfiles } from './spring-profiles.ts'
@@ -23,7 +23,7 @@ const SEPARATOR = /^[#!]---[ \t]*$/
 
 type Property = ReturnType<Properties['getProperties']>[number]
 
-export function readProperties(text: string, { profiles }: ReadOptions): FileKeys {
+export function readProperties(text: string, { profiles }: FileReadOptions): FileKeys {
   const lineAt = lineFinder(text)
   // The parser holds an object for each line.
   if (lineFinder(text)(text.length) > 2 * KEYS_MAX) throw tooLarge()

@@ -11,7 +11,7 @@ import {
   tooLarge,
   type FileEntry,
   type FileKeys,
-  type ReadOptions,
+  type FileReadOptions,
 } from './file-keys.ts'
 import { lineFinder } from './file-text.ts'
 import { checkDocumentCount, isCondition, mergeProfiles } from './spring-profiles.ts'
@@ -31,7 +31,7 @@ const { EVENT_ID } = yaml
 const NEUTRAL_TAG = /^(?:!|!!(?:str|int|float|bool|null|timestamp|map|seq))?$/
 const SCHEMA = yaml.FAILSAFE_SCHEMA.withTags(yaml.realMapTag, yaml.binaryTag, yaml.mergeTag)
 
-export function readYaml(text: string, { profiles }: ReadOptions): FileKeys {
+export function readYaml(text: string, { profiles }: FileReadOptions): FileKeys {
   const roots = treesOf(text).filter((root) => root.type !== 'scalar' || root.value !== '')
   const [root, second] = roots
   if (second === undefined && profiles === undefined) return keysOfTree(root)

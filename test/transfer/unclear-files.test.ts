@@ -1,11 +1,11 @@
 /** Files that could be read in more than one way. */
 
 import { expect, test } from 'vitest'
-import type { FileKeys, ReadOptions } from '../../src/transfer/file-keys.ts'
+import type { FileKeys, FileReadOptions } from '../../src/transfer/file-keys.ts'
 import { readKeys } from '../../src/transfer/formats.ts'
 
 const yaml = (text: string): FileKeys => readKeys(Buffer.from(text), 'yaml')
-const json = (text: string, options?: ReadOptions): FileKeys =>
+const json = (text: string, options?: FileReadOptions): FileKeys =>
   readKeys(Buffer.from(text), 'json', options)
 const valuesOf = ({ entries }: FileKeys): string[] => entries.map(({ value }) => value)
 const listOf = (...values: string[]): string =>

@@ -8,7 +8,7 @@ import type { EtcdClient } from '../../client/etcd-client.ts'
 import { RemoteKeys } from '../../client/revert/remote-keys.ts'
 import { visible } from '../../config/texts.ts'
 import type { Bytes } from '../../transfer/byte-text.ts'
-import { FileError, FileKeys, type ReadOptions } from '../../transfer/file-keys.ts'
+import { FileError, FileKeys, type FileReadOptions } from '../../transfer/file-keys.ts'
 import { OutsideError, placeKeys, type PlacedKeys } from '../../transfer/formats.ts'
 import { rangeOf } from '../actions/request.ts'
 import type { Invocation } from '../command-spec.ts'
@@ -18,7 +18,7 @@ import { keyOfText } from '../raw-text.ts'
 import { keyText, listLines } from '../revert/revert-text.ts'
 import { readLocal, type SourceFormat } from './local-files.ts'
 
-export interface KeySourceFlags extends Pick<ReadOptions, 'lockKeys'> {
+export interface KeySourceFlags extends Pick<FileReadOptions, 'lockKeys'> {
   readonly format?: SourceFormat
   readonly fromPrefix?: string
   readonly profile?: readonly string[]

@@ -23,7 +23,7 @@ import {
   tooDeep,
   tooLarge,
   type FileEntry,
-  type ReadOptions,
+  type FileReadOptions,
 } from '../../transfer/file-keys.ts'
 import { formatOfName, readKeys, writeKeys, type FileFormat } from '../../transfer/formats.ts'
 import { warn } from '../output.ts'
@@ -41,7 +41,7 @@ const PRIVATE = { mode: 0o600 }
 export async function readLocal(
   path: string,
   format: SourceFormat | undefined,
-  options: ReadOptions,
+  options: FileReadOptions,
 ): Promise<FileKeys> {
   const isDirectory = path !== '-' && statSync(path).isDirectory()
   const chosen = format ?? (isDirectory ? 'dir' : formatOf(path))
