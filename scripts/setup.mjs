@@ -153,7 +153,7 @@ function digestsOfBuild() {
   const settings = ['package.json', 'package-lock.json', 'tsconfig.json', 'tsconfig.build.json']
   const files = [...settings, ...BUNDLERS]
   const all = digestOf(['src'], files)
-  return { server: all, console: digestOf(['src/console'], files), package: all }
+  return { server: all, console: digestOf(['src/console', 'src/transfer'], files), package: all }
 }
 
 /** Hashes names and contents, because file times mean nothing after a clone. */
