@@ -5,7 +5,7 @@
  */
 
 import { pack } from 'msgpackr'
-import { encodeCheckpoint, storedCheckpoint, type Checkpoint } from '../apply/checkpoint.ts'
+import { storedCheckpoint, type Checkpoint } from '../apply/checkpoint.ts'
 import { nextTurn } from '../turn.ts'
 
 const SLICE_LEASES = 1000
@@ -13,8 +13,11 @@ const SLICE_LEASES = 1000
 const MAP_32 = 0xdf
 const ARRAY_32 = 0xdd
 
+export function needsSlices({ leases }: Checkpoint): boolean {
+  return leases.length > SLICE_LEASES
+}
+
 export async function encodeInSlices(checkpoint: Checkpoint): Promise<Uint8Array> {
-  if (checkpoint.leases.length <= SLICE_LEASES) return encodeCheckpoint(checkpoint)
   const { leases, ...others } = storedCheckpoint(checkpoint)
   const fields = Object.entries(others)
   const parts = [containerHeader(MAP_32, fields.length + 1)]

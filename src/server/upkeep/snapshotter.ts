@@ -8,10 +8,11 @@
 import type { Logger } from '../../base/ports.ts'
 import type { StateStore } from '../../storage/ports.ts'
 import type { Applier } from '../apply/applier.ts'
+import { encodeCheckpoint } from '../apply/checkpoint.ts'
 import { Job } from '../job.ts'
 import { unmeasured, type Measure } from '../monitoring/measure.ts'
 import { StampSaver } from '../snapshot/saved-stamps.ts'
-import { encodeInSlices } from './checkpoint-slices.ts'
+import { encodeInSlices, needsSlices } from './checkpoint-slices.ts'
 import { Sweeper } from './sweeper.ts'
 
 /** Checkpoints closer together than this share a mark, so idle compactions add none. */
@@ -137,7 +138,9 @@ export class Snapshotter {
     const { stamps } = this.#applier
     stamps.compact(checkpoint.compactedRevision)
     if (stamps.lastRevision > 0) await this.#stampSaver.save()
-    const encoded = await encodeInSlices(checkpoint)
+    const encoded = needsSlices(checkpoint)
+      ? await encodeInSlices(checkpoint)
+      : encodeCheckpoint(checkpoint)
     await this.#measure(() => this.#state.saveCheckpoint(encoded))
     this.#durableIndex = mark.index
     this.#durableBytes = mark.bytes
