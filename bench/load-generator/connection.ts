@@ -353,7 +353,9 @@ export class GrpcConnection {
     for (let offset = start; offset + 6 <= end; offset += 6) {
       const id = bytes.readUInt16BE(offset)
       const value = bytes.readUInt32BE(offset + 2)
-      if (id === settingId.initialWindowSize) this.#streamWindow = value
+      // Under many large writes Quorate lowers the window, but still accepts the first one.
+      if (id === settingId.initialWindowSize)
+        this.#streamWindow = Math.max(this.#streamWindow, value)
       else if (id === settingId.maxConcurrentStreams) this.#maxConcurrentStreams = value
     }
     this.#write(encodeFrame(frameType.settings, frameFlag.ack, 0, Buffer.alloc(0)))
