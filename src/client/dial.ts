@@ -32,14 +32,14 @@ export interface FlagNames {
 const GLOBAL_FLAGS: FlagNames = { endpoints: '--endpoints', prefix: '--' }
 
 /** The settings that error messages tell the user to check. */
-type SettingNames = Readonly<Record<'endpoints' | 'ca' | 'cert' | 'key', string>>
+type SettingNames = Readonly<Record<'ca' | 'cert' | 'key', string>>
 
 function settingNames(flagNames: DialOptions['flagNames'] = GLOBAL_FLAGS): SettingNames {
   if (flagNames === 'library') {
-    return { endpoints: 'the option "endpoints"', ca: 'tls.ca', cert: 'tls.cert', key: 'tls.key' }
+    return { ca: 'tls.ca', cert: 'tls.cert', key: 'tls.key' }
   }
-  const { endpoints, prefix } = flagNames
-  return { endpoints, ca: `${prefix}cacert`, cert: `${prefix}cert`, key: `${prefix}key` }
+  const { prefix } = flagNames
+  return { ca: `${prefix}cacert`, cert: `${prefix}cert`, key: `${prefix}key` }
 }
 
 export interface DialTls {
@@ -68,8 +68,10 @@ export class DialError extends Error {
   override readonly name = 'DialError'
   readonly reason: string
 
-  constructor(reason: string, flag = GLOBAL_FLAGS.endpoints) {
-    super(`no server answers; name one with ${flag} (${reason})`)
+  constructor(reason: string, flagNames: DialOptions['flagNames'] = GLOBAL_FLAGS) {
+    const advice =
+      flagNames === 'library' ? ' at the endpoints' : `; name one with ${flagNames.endpoints}`
+    super(`no server answers${advice} (${reason})`)
     this.reason = reason
   }
 }
@@ -89,7 +91,7 @@ export async function dialFirst(options: DialOptions): Promise<Dialled> {
       reasons.push(connectionReason(error, options.flagNames))
     }
   }
-  throw new DialError(reasons.join('; '), settingNames(options.flagNames).endpoints)
+  throw new DialError(reasons.join('; '), options.flagNames)
 }
 
 function dial(endpoint: string, dialOptions: DialOptions): Promise<ClientHttp2Session> {

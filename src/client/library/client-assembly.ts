@@ -13,6 +13,7 @@ import { ClientLeases } from './client-leases.ts'
 import { ClientLocks } from './client-locks.ts'
 import { keyCalls } from './key-calls.ts'
 import { wholeNumber } from './messages.ts'
+import { checked, withOptionChecks } from './option-check.ts'
 import { Requests } from './requests.ts'
 import type { Client, ConnectOptions } from './types.ts'
 
@@ -20,6 +21,7 @@ import type { Client, ConnectOptions } from './types.ts'
 const DEFAULT_TIMEOUT_MS = 15_000
 
 export async function openClient(options: ConnectOptions, clock: AlarmClock): Promise<Client> {
+  checked(options, ['endpoints', 'user', 'tls', 'timeoutMs', 'onProblem', 'signal'])
   const { timeoutMs = DEFAULT_TIMEOUT_MS, onProblem = (text) => process.emitWarning(text) } =
     options
   wholeNumber('timeoutMs', timeoutMs, 1, LONGEST_TIMER_MS)
@@ -51,7 +53,7 @@ export async function openClient(options: ConnectOptions, clock: AlarmClock): Pr
   let shutdown: Promise<void> | undefined
   const close = (): Promise<void> => (shutdown ??= shutDown())
 
-  return {
+  return withOptionChecks({
     ...keyCalls(requests),
     watch: (key, given) => changeStream(requests, onProblem, key, given),
     lease: (given) => leases.grantToUser(given),
@@ -59,7 +61,7 @@ export async function openClient(options: ConnectOptions, clock: AlarmClock): Pr
     whileLeader: (name, work, given) => locks.whileLeader(name, work, given),
     close,
     [Symbol.asyncDispose]: close,
-  }
+  })
 }
 
 /** An empty transaction tests the address and the login, and needs no permission. */

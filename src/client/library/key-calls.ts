@@ -7,7 +7,6 @@ import { ClientError } from '../client-error.ts'
 import { keyPages, wirePrefix } from '../key-pages.ts'
 import { createdAt, ownerRequest } from '../locks/wait-queue.ts'
 import {
-  checkWriteOptions,
   compareOf,
   firstKeyOf,
   leaseIdOf,
@@ -32,7 +31,6 @@ export function keyCalls(requests: Requests): KeyCalls {
     update: (key, change, options) => update(requests, key, change, options),
 
     async put(key, value, options = {}) {
-      checkWriteOptions(options)
       const put = {
         key: keyFromText(key),
         value: valueBytes(value),
@@ -128,7 +126,6 @@ async function commit(
   txn: pb.TxnRequestInput,
   options: WriteOptions,
 ): Promise<pb.TxnResponse> {
-  checkWriteOptions(options)
   const { lock, signal } = options
   const operations = [...(txn.success ?? []), ...(txn.failure ?? [])]
   const isRead = operations.every(({ request }) => request?.case === 'requestRange')

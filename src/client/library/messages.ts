@@ -5,14 +5,7 @@ import { keyFromText, type Key } from '../../base/key.ts'
 import * as pb from '../../codec/etcdserverpb.ts'
 import { decodeKeyValue, type KeyValue } from '../../codec/mvccpb.ts'
 import { wirePrefix } from '../key-pages.ts'
-import type {
-  PutOptions,
-  StoredKey,
-  Transaction,
-  TxnCondition,
-  TxnStep,
-  WriteOptions,
-} from './types.ts'
+import type { PutOptions, StoredKey, Transaction, TxnCondition, TxnStep } from './types.ts'
 
 const { EQUAL, NOT_EQUAL, LESS, GREATER } = pb.Compare_CompareResult
 const RESULTS = { '=': EQUAL, '!=': NOT_EQUAL, '<': LESS, '>': GREATER }
@@ -40,12 +33,6 @@ export function wholeNumber(
 export function leaseIdOf(lease: PutOptions['lease']): bigint | undefined {
   if (lease === undefined || typeof lease.id === 'bigint') return lease?.id
   throw new TypeError('pass the lease itself, or { id } with a bigint')
-}
-
-/** A lock or a lease has a `signal`, so it would type-check as the options, and have no effect. */
-export function checkWriteOptions(options: WriteOptions): void {
-  if ('token' in options) throw new TypeError('pass a lock as { lock }')
-  if ('id' in options) throw new TypeError('pass a lease as { lease }')
 }
 
 export function keyText(key: Key): string {

@@ -35,7 +35,7 @@ test('splits endpoints at commas, and names no flag when none answers', async ()
   await open({ endpoints: `${dead}, ${await mockMember((_, stream) => answer(stream))}` })
   await expect(open({ endpoints: dead, timeoutMs: 1 })).rejects.toMatchObject({
     code: 'ERR_UNAVAILABLE',
-    message: expect.stringContaining('name one with the option "endpoints"'),
+    message: expect.stringContaining('no server answers at the endpoints ('),
   })
   await expect(open({ endpoints: '' })).rejects.toThrow('names no server')
 })
@@ -61,6 +61,10 @@ test.each<[string, (db: Client) => Promise<unknown>]>([
   ['a step needs', (db) => db.txn({ success: [{} as never] })],
   ['ttl must be', (db) => db.withLock('l', () => 1, { ttl: 0.5 })],
   ['waitMs must be', (db) => db.withLock('l', () => 1, { waitMs: NaN })],
+  ['no option "ttl"', (db) => db.put('a', '', { ttl: 2 } as never)],
+  ['no option "wait"', (db) => db.withLock('l', () => 1, { wait: 0 } as never)],
+  ['no option "hosts"', () => open({ endpoints: '', hosts: 'a' } as never)],
+  ['as an object', (db) => db.lease(5 as never)],
   ['needs a name', (db) => db.withLock('', () => 1)],
   ['the work first', (db) => db.withLock('l', {} as never)],
 ])('rejects with "%s" before it sends anything', async (message, call) => {

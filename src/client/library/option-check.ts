@@ -1,0 +1,39 @@
+/** Refuses unknown options. Otherwise `put(key, value, { ttl: 5 })` would write a key that never expires. */
+
+import type { Client } from './types.ts'
+
+const READ = ['signal', 'revision']
+const WRITE = ['signal', 'lock']
+const LOCK = ['signal', 'ttl', 'waitMs', 'value']
+
+export function checked<Options extends object | undefined>(
+  options: Options,
+  names: readonly string[],
+): Options {
+  if (options === undefined) return options
+  const known = `the options are ${names.join(', ')}`
+  if (typeof options !== 'object') throw new TypeError(`pass options as an object; ${known}`)
+  // A lock or a lease has a `signal`, so it type-checks as the options.
+  if (names.includes('lock') && 'token' in options) throw new TypeError('pass a lock as { lock }')
+  if (names.includes('lease') && 'id' in options) throw new TypeError('pass a lease as { lease }')
+  const unknown = Object.keys(options).find((name) => !names.includes(name))
+  if (unknown !== undefined) throw new TypeError(`there is no option "${unknown}"; ${known}`)
+  return options
+}
+
+export function withOptionChecks(db: Client): Client {
+  return {
+    ...db,
+    get: async (key, options) => db.get(key, checked(options, READ)),
+    list: async (prefix, options) => db.list(prefix, checked(options, READ)),
+    put: async (key, value, options) => db.put(key, value, checked(options, [...WRITE, 'lease'])),
+    delete: async (key, options) => db.delete(key, checked(options, [...WRITE, 'prefix'])),
+    txn: async (transaction, options) => db.txn(transaction, checked(options, WRITE)),
+    update: async (key, change, options) => db.update(key, change, checked(options, WRITE)),
+    watch: (key, options) => db.watch(key, checked(options, ['signal', 'prefix', 'after'])),
+    lease: async (options) => db.lease(checked(options, ['signal', 'ttl'])),
+    withLock: async (name, work, options) => db.withLock(name, work, checked(options, LOCK)),
+    whileLeader: async (name, work, options) => db.whileLeader(name, work, checked(options, LOCK)),
+    holder: async (name, options) => db.holder(name, checked(options, ['signal'])),
+  }
+}
