@@ -56,6 +56,10 @@ function unquotedEnd(text: string, fieldStart: number, start: number): number {
   if (hasBracket && isNameQuoted) return from
   if (before === ';') return find(/[;\r\n]/g, text, from)
   if (before === '?' || before === '&') return find(/[&"\r\n]/g, text, from)
+  const lineStart = text.slice(Math.max(0, fieldStart - INDENT_MAX), fieldStart)
+  // PostgreSQL's `host=db password=pw sslmode=require`, and YAML's `{password: pw, host: db}`.
+  if (/\w=\S+ $/.test(lineStart)) return find(/ \w+=|[\r\n]/g, text, from)
+  if (/\{[^{}\n]*$/.test(lineStart)) return find(/, [\w.-]+: |\} ?(?:[\r\n]|$)|[\r\n]/g, text, from)
   return blockEnd(text, from, indentOf(text, fieldStart))
 }
 

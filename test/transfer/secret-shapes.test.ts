@@ -11,6 +11,8 @@ const SAMPLES = [
   'redis://:«pw»@a:6379,redis://:«pw»@b:6379',
   `https://«${'0a'.repeat(16)}»@errors.example/1`,
   'app:«pw»@tcp(db:3306)/shop',
+  'host=db password=«two words» sslmode=require',
+  'db: {password: «a,b», host: db, token: «c}d»}\nlog: info',
   'Server=db;Password=«two words»;Port=1',
   'https://a.example/?api_key=«abc»&page=2',
   'db:\r\n  password: «a, b; c»\r\n  host: db1\r\n',
