@@ -5,11 +5,11 @@ import { readPage } from './pages.ts'
 const { quorate, url } = useSettingsBed()
 
 test("the README's commands for settings run as printed", async () => {
-  const [schema, apply] = readPage('README.md').match(
+  const [apply, schema] = readPage('README.md').match(
     /(?<=^quorate )(schema|apply) [^#]*?(?= *#)/gm,
   )!
-  expect(await quorate(schema.replaceAll("'", ''))).toMatchObject({ code: 0 })
   expect(await quorate(`${apply} --yes`)).toMatchObject({ code: 0 })
+  expect(await quorate(schema!.replaceAll("'", ''))).toMatchObject({ code: 0 })
   const response = await fetch(`${url()}/kv/config/prod/shop/`)
   expect(await response.json()).toMatchObject({ workers: '8' })
 })
