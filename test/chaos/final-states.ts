@@ -53,8 +53,10 @@ async function finishWrites(cluster: ProcessCluster, recorder: Recorder): Promis
   const put = { type: 'put', key: TOMBSTONE, value: TOMBSTONE } as const
   if ((await ask(recorder, first, put)) === undefined) throw new Error('the last write failed')
   for (const member of cluster.members) {
-    const read = await ask(recorder, member, { type: 'range', key: TOMBSTONE })
-    if (read === undefined) throw new Error(`the last read of ${member.name} failed`)
+    // A busy machine may cause an election, which fails a read.
+    await until(`the last read of ${member.name}`, () =>
+      ask(recorder, member, { type: 'range', key: TOMBSTONE }),
+    )
   }
 }
 

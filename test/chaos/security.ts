@@ -17,6 +17,7 @@ import {
   type ServerCertificates,
 } from '../support/certificates.ts'
 import type { ClusterMember } from '../support/cluster-member.ts'
+import { until } from '../support/until.ts'
 import type { ClientIdentity, Login } from './client.ts'
 
 /** The user for the load. It may read and write every key, but is not an administrator. */
@@ -66,16 +67,23 @@ export class Security implements ServerCertificates {
 
   /** Enables authentication, and resolves when anonymous requests are refused. */
   async enableAuth(member: ClusterMember): Promise<void> {
+    // A busy machine may time a request out, whether or not it was applied.
+    const ensure = (method: string, request: object): Promise<unknown> =>
+      until(method, async () => {
+        const result = await member.call(method, request)
+        if (result.ok || result.message.includes('already exists')) return true
+        throw new Error(result.message)
+      })
     for (const name of ['root', OPERATOR]) {
-      await member.ok('Auth.UserAdd', { name, options: { no_password: true } })
-      await member.ok('Auth.UserGrantRole', { user: name, role: 'root' })
+      await ensure('Auth.UserAdd', { name, options: { no_password: true } })
+      await ensure('Auth.UserGrantRole', { user: name, role: 'root' })
     }
-    await member.ok('Auth.UserAdd', WORKER)
-    await member.ok('Auth.RoleAdd', { name: 'work' })
+    await ensure('Auth.UserAdd', WORKER)
+    await ensure('Auth.RoleAdd', { name: 'work' })
     const perm = { permType: 'READWRITE', ...EVERYTHING }
-    await member.ok('Auth.RoleGrantPermission', { name: 'work', perm })
-    await member.ok('Auth.UserGrantRole', { user: WORKER.name, role: 'work' })
-    await member.ok('Auth.AuthEnable', {})
+    await ensure('Auth.RoleGrantPermission', { name: 'work', perm })
+    await ensure('Auth.UserGrantRole', { user: WORKER.name, role: 'work' })
+    await ensure('Auth.AuthEnable', {})
   }
 
   /** Takes the next step of the CA rotation, and returns its description. */

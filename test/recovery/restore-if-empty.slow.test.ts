@@ -5,6 +5,8 @@ import { readdirSync, renameSync, rmSync } from 'node:fs'
 import { createServer, type AddressInfo, type Socket } from 'node:net'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, test, type TestContext } from 'vitest'
+import { FolderStore } from '../../src/backup/folder-store.ts'
+import { surveyPlace } from '../../src/recovery/place-survey.ts'
 import type { ClusterMember } from '../support/cluster-member.ts'
 import { readyToServe, type ProcessCluster } from '../support/cluster.ts'
 import { isMissing, suiteName } from '../support/programs.ts'
@@ -166,6 +168,7 @@ test.concurrent('members with their own folders come back with logins on', async
   const disks = bed.temporaryDirectory()
   const cluster = await startCluster(test, (name) => join(disks, name))
   const [first, last] = [cluster.member(0), cluster.member(2)]
+  await noted(cluster.members)
   await cluster.moveLeaderTo(first)
   await first.ok('Auth.UserAdd', { name: 'root', password: 'secret' })
   await first.ok('Auth.UserGrantRole', { user: 'root', role: 'root' })
@@ -175,8 +178,10 @@ test.concurrent('members with their own folders come back with logins on', async
   await saved(last, revision)
   await restorable(last)
   await last.ok('Auth.AuthEnable', {})
-  await until('a snapshot with logins', () => last.output.includes('matches the revisions'))
-  await last.terminate()
+  await until('a backup with logins', async () => {
+    const { newest } = await surveyPlace(new FolderStore(join(disks, last.name)))
+    return newest.kind === 'saved' && newest.usersVersion?.endsWith(' on')
+  })
   await loseVolumes(cluster.members)
   for (const member of cluster.members) member.relaunch()
   await until('a refusal of a read without a login', async () => {
