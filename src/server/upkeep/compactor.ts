@@ -20,14 +20,25 @@ import { delay, nextTurnWithRoom } from '../turn.ts'
 
 /** Keys visited and records deleted per slice: about half a millisecond of work. */
 const SLICE_WORK = 100
+/**
+ * A busy turn adds more records than that, so history would grow despite the compactions. A slice
+ * therefore grows with the records added since the last one. Each needs a visit and a deletion.
+ */
+const WORK_PER_NEW_RECORD = 3
+const SLICE_WORK_MAX = 5000
 /** How often a cut that is waiting for reads checks whether it should stop. */
 const READ_RETRY_MS = 100
 /** How often a blocked cut checks whether it can continue. */
 const BLOCKED_RETRY_MS = 10
 
+type CompactedState = Pick<
+  StateStore,
+  'hasOpenReads' | 'readsEnded' | 'pendingBytes' | 'flushBatch' | 'recordsInUse'
+>
+
 export class Compactor {
   readonly #store: Store
-  readonly #state: Pick<StateStore, 'hasOpenReads' | 'readsEnded' | 'pendingBytes' | 'flushBatch'>
+  readonly #state: CompactedState
   readonly #snapshotter: Snapshotter
   readonly #clock: Clock
   readonly #logger: Logger
@@ -40,7 +51,7 @@ export class Compactor {
 
   constructor(
     store: Store,
-    state: Pick<StateStore, 'hasOpenReads' | 'readsEnded' | 'pendingBytes' | 'flushBatch'>,
+    state: CompactedState,
     snapshotter: Snapshotter,
     clock: Clock,
     logger: Logger,
@@ -90,13 +101,15 @@ export class Compactor {
     await this.#snapshotter.take()
     const compaction = this.#store.compaction(revision)
     if (compaction === undefined) return
+    let knownRecords = this.#state.recordsInUse
     for (;;) {
       if (this.#job.isHalted) return
       if (this.#state.hasOpenReads) {
         await this.#state.readsEnded(READ_RETRY_MS)
         continue
       }
-      const step = compaction.step(SLICE_WORK)
+      const step = compaction.step(sliceWork(this.#state.recordsInUse - knownRecords))
+      knownRecords = this.#state.recordsInUse
       if (step === 'done') break
       if (step === 'barrier') {
         await this.#snapshotter.barrier()
@@ -112,4 +125,8 @@ export class Compactor {
       'took-ms': Math.round(tookMs),
     })
   }
+}
+
+function sliceWork(newRecords: number): number {
+  return Math.min(Math.max(SLICE_WORK, WORK_PER_NEW_RECORD * newRecords), SLICE_WORK_MAX)
 }

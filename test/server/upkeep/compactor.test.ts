@@ -265,3 +265,19 @@ describe('stopping', () => {
     expect(harness.diskWaits).toBe(false)
   })
 })
+
+test('a compaction removes records faster than busy turns add them', async () => {
+  const harness = await Harness.filled(10, 400)
+  harness.compact(4001)
+  await harness.runUntil(() => harness.records < 4000)
+  let added = 0
+  while (harness.store.finishedCompactRevision < 4001) {
+    // One busy turn follows each slice.
+    for (let i = 0; i < 300; i++) harness.put(`a${added++ % 10}`)
+    const before = harness.records
+    await harness.runUntil(
+      () => harness.records < before || harness.store.finishedCompactRevision === 4001,
+    )
+  }
+  expect(added).toBeLessThan(4000)
+})
