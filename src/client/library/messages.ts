@@ -61,13 +61,16 @@ export function rangeOf(key: string, isPrefix = false): { key: Key; rangeEnd?: K
   return isPrefix ? wirePrefix(keyFromText(key)) : { key: keyFromText(key) }
 }
 
-/** Refuses unknown fields, because a misspelt `compare` would make the write unconditional. */
+/** A misspelt `compare` would make a write unconditional, and an ignored `ttl` would make it last. */
+function checkFields(subject: string, given: object, names: readonly string[]): void {
+  const unknown = Object.keys(given).find((name) => !names.includes(name))
+  if (unknown === undefined) return
+  throw new TypeError(`${subject} has { ${names.join(', ')} }, but no "${unknown}"`)
+}
+
 export function txnRequestOf(transaction: Transaction): pb.TxnRequestInput {
-  const { compare = [], success = [], failure = [], ...others } = transaction
-  const [unknown] = Object.keys(others)
-  if (unknown !== undefined) {
-    throw new TypeError(`a transaction has compare, success and failure, but no "${unknown}"`)
-  }
+  checkFields('a transaction', transaction, ['compare', 'success', 'failure'])
+  const { compare = [], success = [], failure = [] } = transaction
   return {
     compare: compare.map(compareOf),
     success: success.map(operationOf),
@@ -92,8 +95,12 @@ export function compareOf({ key, is = '=', ...fields }: TxnCondition): pb.Compar
 }
 
 export function operationOf(step: TxnStep): pb.RequestOpInput {
-  if ('get' in step) return { request: { case: 'requestRange', value: rangeOf(step.get) } }
+  if ('get' in step) {
+    checkFields('a get step', step, ['get'])
+    return { request: { case: 'requestRange', value: rangeOf(step.get) } }
+  }
   if ('put' in step) {
+    checkFields('a put step', step, ['put', 'value', 'lease'])
     const value = {
       ...rangeOf(step.put),
       value: valueBytes(step.value),
@@ -102,6 +109,7 @@ export function operationOf(step: TxnStep): pb.RequestOpInput {
     return { request: { case: 'requestPut', value } }
   }
   if (!('delete' in step)) throw new TypeError('a step needs get, put or delete')
+  checkFields('a delete step', step, ['delete', 'prefix'])
   // An unset variable must not wipe the store.
   if (step.delete === '') throw new TypeError('the key or prefix to delete is empty')
   return { request: { case: 'requestDeleteRange', value: rangeOf(step.delete, step.prefix) } }
