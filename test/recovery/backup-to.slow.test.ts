@@ -6,6 +6,7 @@ import { MessagePort, type Worker } from 'node:worker_threads'
 import { afterAll, expect, onTestFinished, test } from 'vitest'
 import { Source } from '../backup/recording.ts'
 import { builtEmbed } from '../console/built-embed.ts'
+import { JsonClient } from '../console/json-client.ts'
 import { start, stoppedWithTest } from '../standby/sides.ts'
 import { readyToServe } from '../support/cluster.ts'
 import { TestBed } from '../support/test-bed.ts'
@@ -85,15 +86,17 @@ test('a failing backup shows in the metrics, the doctor and the console, and rec
   const member = (await bed.startCluster({ test, size: 1, args: ['--backup-to', place] })).member(0)
   await saved(member, await put(member, 'before'))
   expect(await metricOf(member, FAILING)).toBe(0)
+  const page = new JsonClient(member.clientUrl)
+  const statusBar = () => page.call('ui/api/member', {})
+  await expect.poll(statusBar).toMatchObject({ isBackupFailing: false })
   rmSync(place, { recursive: true })
   writeFileSync(place, 'a file in the way')
   const revision = await put(member, 'during')
   await until('a failure', async () => ((await metricOf(member, FAILING)) ?? 0) > 0)
   const [, doctor] = await run('doctor', '--endpoints', member.endpoint)
   expect(doctor).toMatch(/The backup job of m1 has been failing for \d+ s\./)
-  const headers = { 'content-type': 'application/json' }
-  const url = `${member.clientUrl}/ui/api/diagnosis`
-  const diagnosis = await (await fetch(url, { method: 'POST', headers, body: '{}' })).text()
+  const diagnosis = JSON.stringify(await page.call('ui/api/diagnosis', {}))
+  await expect.poll(statusBar).toMatchObject({ isBackupFailing: true })
   expect(diagnosis).toMatch(/has been failing for \d+ s: cannot .*backups/)
   expect(member.output).toMatch(/"warn".*cannot .*; retrying/)
   expect(await keysOf(member)).toEqual(['before', 'during'])
