@@ -153,7 +153,10 @@ async function bundleClient() {
   return output
 }
 
-/** Drops the server's half of each generated method, which decodes requests and encodes responses. */
+/**
+ * Drops the server's half of each generated method, which decodes requests and encodes responses.
+ * It would add about 60 kB, and take a user's bundle over the promised 300 kB.
+ */
 function withoutServerCodecs(code, id) {
   return id.endsWith('/codec/etcdserverpb.ts')
     ? code.replace(/^ {4}codec: \{[^}]*\},\n/gm, '')

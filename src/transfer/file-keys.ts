@@ -112,3 +112,8 @@ export function textsOf({ key, value }: FileEntry, format: string): [name: strin
 export function nameOf(key: Bytes): string {
   return JSON.stringify((toText(key) ?? key).slice(0, NAME_SHOWN))
 }
+
+/** Orders entries whose keys are distinct. */
+export function byKey(a: FileEntry, b: FileEntry): number {
+  return a.key < b.key ? -1 : 1
+}

@@ -6,6 +6,7 @@
 import type { Bytes } from './byte-text.ts'
 import { readEnv, writeEnv } from './env-format.ts'
 import {
+  byKey,
   BYTES_MAX,
   FileError,
   nameOf,
@@ -90,7 +91,7 @@ export function placeKeys(file: FileKeys, folder: Bytes, source?: Bytes): Placed
     if (key.startsWith(start)) entries.push({ key: placed, value })
     else if (source === undefined) throw new OutsideError(key, folder)
   }
-  entries.sort((a, b) => (a.key < b.key ? -1 : 1))
+  entries.sort(byKey)
   const inside = (keys: readonly Bytes[]): Bytes[] =>
     keys.filter((key) => key.startsWith(start)).map(place)
   return {

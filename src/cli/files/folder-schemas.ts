@@ -10,7 +10,7 @@ import { RemoteKeys } from '../../client/revert/remote-keys.ts'
 import { folderSchemas } from '../../client/schema-check.ts'
 import { visible } from '../../config/texts.ts'
 import type { Bytes } from '../../transfer/byte-text.ts'
-import { FileKeys, nameOf, type FileEntry } from '../../transfer/file-keys.ts'
+import { byKey, FileKeys, nameOf, type FileEntry } from '../../transfer/file-keys.ts'
 import { textOfFile } from '../../transfer/file-text.ts'
 import { rangeOf } from '../actions/request.ts'
 import { warn } from '../output.ts'
@@ -138,7 +138,7 @@ async function resultOf(
     )
   }
   addEmptyMaps(result, change.emptyMaps)
-  return result.entries.sort((a, b) => (a.key < b.key ? -1 : 1))
+  return result.entries.sort(byKey)
 }
 
 /** A file's `resources: {}` is no key, but a schema may require it. */

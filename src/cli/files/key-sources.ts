@@ -8,7 +8,7 @@ import type { EtcdClient } from '../../client/etcd-client.ts'
 import { RemoteKeys } from '../../client/revert/remote-keys.ts'
 import { visible } from '../../config/texts.ts'
 import type { Bytes } from '../../transfer/byte-text.ts'
-import { FileError, FileKeys, type FileReadOptions } from '../../transfer/file-keys.ts'
+import { byKey, FileError, FileKeys, type FileReadOptions } from '../../transfer/file-keys.ts'
 import { OutsideError, placeKeys, type PlacedKeys } from '../../transfer/formats.ts'
 import { rangeOf } from '../actions/request.ts'
 import type { Invocation } from '../command-spec.ts'
@@ -56,7 +56,7 @@ export async function readFolders(
     if (count === 0) warn(`there are no keys below ${keyText(keyOfText(folder))}`)
   }
   if (leased > 0) warn(`skipping ${keysText(leased)} with a lease`)
-  keys.entries.sort((a, b) => (a.key < b.key ? -1 : 1))
+  keys.entries.sort(byKey)
   return keys
 }
 

@@ -3,7 +3,7 @@
 import type { Key } from '../../base/key.ts'
 import { decodeKeyValue, Event_EventType, type Event, type KeyValue } from '../../codec/mvccpb.ts'
 import type { Bytes } from '../../transfer/byte-text.ts'
-import type { FileEntry } from '../../transfer/file-keys.ts'
+import { byKey, type FileEntry } from '../../transfer/file-keys.ts'
 import type { EtcdClient } from '../etcd-client.ts'
 import { keyPages, wirePrefix } from '../key-pages.ts'
 import { cancelReasonOf, watchOnce } from '../watch.ts'
@@ -98,7 +98,7 @@ class FolderCopy {
 
   entries(): FileEntry[] {
     const entries = [...this.#values].map(([key, value]) => ({ key, value }))
-    return entries.sort((a, b) => (a.key < b.key ? -1 : 1))
+    return entries.sort(byKey)
   }
 }
 
