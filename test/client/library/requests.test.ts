@@ -60,7 +60,7 @@ test.each<[string, (db: Client) => Promise<unknown>]>([
   ['"is" must be', (db) => db.txn({ compare: [{ key: 'a', is: '>=' as never, version: 1 }] })],
   ['a step needs', (db) => db.txn({ success: [{} as never] })],
   ['but no "ttl"', (db) => db.txn({ success: [{ put: 'a', value: '', ttl: 5 } as never] })],
-  ['but no "prefix"', (db) => db.txn({ success: [{ get: 'a/', prefix: true } as never] })],
+  ['but no "prefix"', (db) => db.txn({ success: [{ get: 'a/', prefix: true }] })],
   ['but no "delete"', (db) => db.txn({ success: [{ put: 'a', value: '', delete: 'b' }] })],
   ['but no "prefx"', (db) => db.txn({ success: [{ delete: 'a/', prefx: true } as never] })],
   ['ttl must be', (db) => db.withLock('l', () => 1, { ttl: 0.5 })],
