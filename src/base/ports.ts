@@ -42,6 +42,12 @@ export interface Backend {
   put(key: Uint8Array, value: Uint8Array): void
   delete(key: Uint8Array): void
   /**
+   * Gives up a compacted record: scans skip it, and its space is freed later. Until then a restart
+   * finds it again, but never a put without the tombstone that followed it. Discard each record
+   * once, and a key's oldest first.
+   */
+  discard(key: Uint8Array): void
+  /**
    * Records with start <= key < end in key order, in batches of bounded size, as they are at the
    * time of the first batch. Writes made while the scan runs may or may not be seen.
    */
@@ -49,8 +55,8 @@ export interface Backend {
   /**
    * Reads all records, or those from `start` on, in key order and in bounded batches, as fast as
    * possible. For a restore with exclusive use of the backend: the caller must not write during the
-   * read, and may delete only records that it has received. A batch is valid until the next is
-   * requested.
+   * read, and may delete or discard only records that it has received. A batch is valid until the
+   * next is requested.
    */
   readAll(start?: Uint8Array): AsyncIterable<readonly BackendRecord[]>
 }

@@ -1,14 +1,7 @@
 /**
- * The physical half of a compaction, called the cut. It walks the key index in slices, and removes
+ * The second half of a compaction, called the cut. It walks the key index in slices, and removes
  * from the index and the backend every revision that reads at or after the target do not need. It
  * may be abandoned at any point, even by a crash; the next start resumes it.
- *
- * Records are deleted in two passes, because a crash may lose any subset of the unsynced deletes.
- * If a tombstone were deleted and the put before it were not, the key would come back:
- *
- *     k: put@5  deleted@8   compacted at 9   ──crash──►   put@5        alive again?
- *
- * So the puts are deleted first, a barrier makes that durable, and the tombstones are deleted last.
  */
 
 import { EMPTY_KEY, type Key } from '../base/key.ts'
@@ -16,8 +9,7 @@ import type { Backend } from '../base/ports.ts'
 import { Leftovers } from './leftovers.ts'
 import type { TreeIndex } from './tree-index.ts'
 
-/** 'barrier': make all deletes so far durable, then call `barrierPassed` and continue. */
-export type CompactionStep = 'progress' | 'done' | 'blocked' | 'barrier'
+export type CompactionStep = 'progress' | 'done' | 'blocked'
 
 export interface CompactionHost {
   /** Whether a pin below `revision` blocks the cut. */
@@ -36,7 +28,6 @@ export class Compaction {
   #next: Key | undefined
   /** One key may have very many. */
   #leftovers: Leftovers
-  #hasPassedBarrier: boolean
   #isDone: boolean
   #deletedCount: number
 
@@ -47,7 +38,6 @@ export class Compaction {
     this.#host = host
     this.#next = EMPTY_KEY
     this.#leftovers = new Leftovers()
-    this.#hasPassedBarrier = false
     this.#isDone = false
     this.#deletedCount = 0
   }
@@ -66,7 +56,7 @@ export class Compaction {
     return compaction
   }
 
-  /** The number of records deleted so far. */
+  /** The number of records discarded so far. */
   get deletedCount(): number {
     return this.#deletedCount
   }
@@ -77,28 +67,20 @@ export class Compaction {
   }
 
   /**
-   * Visits or deletes about `maxWork` keys and records. Returns 'done' when it has finished or the
+   * Visits or discards about `maxWork` keys and records. Returns 'done' when it has finished or the
    * state was replaced; further calls do nothing.
    */
   step(maxWork: number): CompactionStep {
     if (this.#isDone) return 'done'
     if (this.blocked) return 'blocked'
     this.#host.onCutBegun(this.revision)
-    const { puts, tombstones } = this.#leftovers
-    if (!puts.isEmpty) this.#deletedCount += puts.deleteFrom(this.#backend, maxWork)
+    const leftovers = this.#leftovers
+    if (!leftovers.isEmpty) this.#deletedCount += leftovers.discardFrom(this.#backend, maxWork)
     else if (this.#next !== undefined) this.#cutIndex(this.#next, maxWork)
-    else if (this.#hasPassedBarrier)
-      this.#deletedCount += tombstones.deleteFrom(this.#backend, maxWork)
-    if (this.#next !== undefined || !puts.isEmpty) return 'progress'
-    if (!tombstones.isEmpty) return this.#hasPassedBarrier ? 'progress' : 'barrier'
+    if (this.#next !== undefined || !leftovers.isEmpty) return 'progress'
     this.#isDone = true
     this.#host.onCutFinished(this.revision)
     return 'done'
-  }
-
-  /** Reports that all deletes made before `step` returned 'barrier' are durable. */
-  barrierPassed(): void {
-    this.#hasPassedBarrier = true
   }
 
   /** Moves the compaction to the store that adopted its state. */

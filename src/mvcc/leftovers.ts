@@ -1,53 +1,43 @@
-/** Records that a cut has removed from the key index, but has yet to delete from the backend. */
+/**
+ * Records that a cut has removed from the key index, but has yet to discard from the backend.
+ *
+ * They are discarded in the order in which they were added, so a key loses its oldest versions
+ * first. A snapshot taken in between then has no put without its tombstone, and no gap that would
+ * falsify etcd's count of a key's versions.
+ */
 
 import type { Backend } from '../base/ports.ts'
 import { encodeRevisionParts } from './revision.ts'
 
 export class Leftovers {
-  readonly puts = new DeleteQueue(false)
-  readonly tombstones = new DeleteQueue(true)
-
-  get isEmpty(): boolean {
-    return this.puts.isEmpty && this.tombstones.isEmpty
-  }
-
-  add(main: number, sub: number, tombstone: boolean): void {
-    const queue = tombstone ? this.tombstones : this.puts
-    queue.add(main, sub)
-  }
-}
-
-/**
- * Deletes records in the order in which they were added, so a key loses its oldest versions first.
- * etcd counts a key's versions when it opens a snapshot, and a gap would falsify the count.
- */
-class DeleteQueue {
-  readonly #hasTombstones: boolean
-  /** Pairs of a main and a sub revision. Millions of objects would take three times the memory. */
+  /**
+   * Pairs of a main and a sub revision; the main revision of a tombstone is negated. Millions of
+   * objects would take three times the memory.
+   */
   #parts: number[] = []
   #next = 0
-
-  constructor(hasTombstones: boolean) {
-    this.#hasTombstones = hasTombstones
-  }
 
   get isEmpty(): boolean {
     return this.#parts.length === 0
   }
 
-  add(main: number, sub: number): void {
-    this.#parts.push(main, sub)
+  add(main: number, sub: number, tombstone: boolean): void {
+    this.#parts.push(tombstone ? -main : main, sub)
   }
 
-  /** Returns the number of records deleted, at most `max`. */
-  deleteFrom(backend: Backend, max: number): number {
+  /** Returns the number of records discarded, at most `max`. */
+  discardFrom(backend: Backend, max: number): number {
     const parts = this.#parts
     let count = 0
     for (; count < max && this.#next < parts.length; count++) {
-      const main = parts[this.#next++] ?? 0
-      backend.delete(encodeRevisionParts(main, parts[this.#next++] ?? 0, this.#hasTombstones))
+      const main = parts[this.#next++]!
+      const sub = parts[this.#next++]!
+      backend.discard(encodeRevisionParts(Math.abs(main), sub, main < 0))
     }
-    if (this.#next === parts.length) [this.#parts, this.#next] = [[], 0]
+    if (this.#next === parts.length) {
+      this.#parts = []
+      this.#next = 0
+    }
     return count
   }
 }

@@ -2,9 +2,10 @@
  * Rebuilds the key index from the backend at startup, and deletes the records that are newer than
  * the checkpoint, which the Raft log replays.
  *
- * Records that an unfinished cut had yet to remove stay out of the index, so it never sees a history
- * with holes. Any subset of them may remain, because unsynced deletes survive a crash in no
- * particular order. The cut deletes them in the background, while the member already serves.
+ * Compacted records stay out of the index, so it never sees a history with holes. Any subset of them
+ * may remain, because space is reclaimed in no particular order. Records of a finished cut are
+ * discarded at once, so that they never count as in use. An unfinished cut discards the others in
+ * the background, while the member already serves.
  */
 
 import { assert } from '../base/assert.ts'
@@ -72,7 +73,7 @@ export async function restoreIndex(
 export class IndexRestore {
   readonly index: TreeIndex
   readonly leftovers: Leftovers
-  readonly #backend: Pick<Backend, 'delete'>
+  readonly #backend: Pick<Backend, 'delete' | 'discard'>
   readonly #marks: StoreMarks
   readonly #onLease: OnRestoredLease | undefined
   /** Keys whose newest entry so far is a tombstone below the compacted revision. */
@@ -84,7 +85,7 @@ export class IndexRestore {
   #cutFinished: boolean
 
   constructor(
-    backend: Pick<Backend, 'delete'>,
+    backend: Pick<Backend, 'delete' | 'discard'>,
     marks: StoreMarks,
     onLease?: OnRestoredLease,
     saved?: SavedIndex,
@@ -119,7 +120,7 @@ export class IndexRestore {
       this.#addNext(known, revision, tombstone)
       return
     }
-    if (known !== undefined) this.#drop(known)
+    if (known !== undefined) this.#drop(known, revision.main)
     this.#setOldest(known, revision, tombstone)
   }
 
@@ -159,15 +160,21 @@ export class IndexRestore {
     if (this.#cutFinished) return
     this.#cutFinished = true
     for (const key of this.#deadKeys) {
-      this.#drop(this.index.get(key)!)
+      this.#drop(this.index.get(key)!, Infinity)
       this.index.delete(key)
     }
     this.#deadKeys.clear()
   }
 
-  #drop(index: KeyIndex): void {
-    const tombstone = typeof index !== 'number' && index.version === 0
-    this.leftovers.add(newestMain(index), newestSub(index), tombstone)
+  /** `nextMain` is the revision of the key's next record. */
+  #drop(index: KeyIndex, nextMain: number): void {
+    const main = newestMain(index)
+    const sub = newestSub(index)
+    const tombstone = !isLive(index)
+    const finished = this.#marks.finishedCompactRevision
+    const wasCut = nextMain <= finished || (tombstone && main < finished)
+    if (wasCut) this.#backend.discard(encodeRevisionParts(main, sub, tombstone))
+    else this.leftovers.add(main, sub, tombstone)
   }
 }
 

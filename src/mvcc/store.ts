@@ -63,6 +63,7 @@ export class Store {
   #currentRevision: number
   #compactedRevision: number
   #finishedCompactRevision: number
+  #physicalRevision = -1
   /** The target of the newest cut that has begun. History below it is incomplete. */
   #cutRevision: number
   #isWriting: boolean
@@ -163,9 +164,14 @@ export class Store {
     return this.#compactedRevision
   }
 
-  /** The newest compaction whose records are all deleted from the backend; -1 for none. */
+  /** The newest compaction whose records are all discarded from the backend; -1 for none. */
   get finishedCompactRevision(): number {
     return this.#finishedCompactRevision
+  }
+
+  /** The newest compaction since the start that was asked to be physical; -1 for none. */
+  get physicalRevision(): number {
+    return this.#physicalRevision
   }
 
   /** The number of live keys. */
@@ -290,12 +296,13 @@ export class Store {
     this.#sweeps.write(this.#backend, max)
   }
 
-  /** Makes history below `revision` unreadable. `compaction` deletes the records later. */
-  markCompacted(revision: number): MarkCompactedResult {
+  /** Makes history below `revision` unreadable. `compaction` discards the records later. */
+  markCompacted(revision: number, isPhysical = false): MarkCompactedResult {
     assert(!this.#isWriting, 'no compaction inside a write transaction')
     if (revision <= this.#compactedRevision) return { ok: false, error: 'compacted' }
     if (revision > this.#currentRevision) return { ok: false, error: 'future' }
     this.#compactedRevision = revision
+    if (isPhysical) this.#physicalRevision = revision
     this.#hashes.onCompacted(revision)
     return { ok: true }
   }
@@ -330,7 +337,7 @@ export class Store {
   #finishLater(finishedCompactRevision: number, leftovers: Leftovers): void {
     const target = this.#compactedRevision
     const host = this.#compactionHost()
-    this.#finishedCompactRevision = Math.min(finishedCompactRevision, target - 1)
+    this.#finishedCompactRevision = finishedCompactRevision
     this.#compaction = Compaction.rest(target, leftovers, this.#index, this.#backend, host)
   }
 
@@ -354,7 +361,7 @@ export class Store {
     return hashStore(this, this.#backend, this.#hashes, revision, this.#guarded(onSlice))
   }
 
-  /** Hashes all stored records, including compacted ones that the cut has not deleted yet. */
+  /** Hashes all stored records, including compacted ones that the cut has not discarded yet. */
   hashAll(onSlice: () => Promise<void>): Promise<number> {
     return hashAllRecords(this, this.#backend, this.#guarded(onSlice))
   }

@@ -8,10 +8,11 @@ import { readdir, readFile, rename, rm } from 'node:fs/promises'
 import { dirname } from 'node:path'
 import { promisify } from 'node:util'
 
+import { isNearlyFull } from './free-space.ts'
 import { syncPath, syncTree } from './fsync.ts'
 import { openAppender, SYNC, type LevelAppender } from './leveldb/level-appender.ts'
 import { extendLogFile, findDamage } from './leveldb/level-files.ts'
-import { directoryBytes, openLevel } from './leveldb/level.ts'
+import { directoryBytes, openLevel, trimInfoLog } from './leveldb/level.ts'
 import type { LevelOptions, OpenedLevel } from './leveldb/level.ts'
 import type { PageWriter } from './leveldb/page-writer.ts'
 import { makeMovable } from './movable-directories.ts'
@@ -41,8 +42,14 @@ export interface Files {
   extendLogFile(directory: string, bytes: number): Promise<void>
   /** The size at which the Raft log starts a new segment. */
   readonly logSegmentBytes: number
+  /** The size of a stretch of records; see stretches.ts. */
+  readonly stretchBytes: number
+  /** See free-space.ts. Absent if there is no disk. */
+  readonly isNearlyFull?: (directory: string) => Promise<boolean>
   /** See level.ts. Returns 0 if the directory does not exist. */
   directoryBytes(directory: string, known?: Map<string, number>): Promise<number>
+  /** See level.ts. Absent if the databases write no info log. */
+  readonly trimInfoLog?: (directory: string) => Promise<void>
   /** Lists the directory. The list is empty if it does not exist. */
   names(directory: string): Promise<readonly string[]>
   /** Renames a directory. Resolves when that is durable. */
@@ -65,6 +72,8 @@ export interface Files {
 }
 
 const LOG_SEGMENT_BYTES = 16 * 1024 * 1024
+/** Half a table. */
+const STRETCH_BYTES = 4 * 1024 * 1024
 
 export const REAL_FILES: Files = {
   openLevel,
@@ -74,6 +83,9 @@ export const REAL_FILES: Files = {
   audit: TABLE_AUDIT,
   extendLogFile,
   logSegmentBytes: LOG_SEGMENT_BYTES,
+  stretchBytes: STRETCH_BYTES,
+  isNearlyFull,
+  trimInfoLog,
   directoryBytes,
   syncTree,
   names: (directory) =>

@@ -34,6 +34,14 @@ export async function checkFreeSpace(
   )
 }
 
+/** Whether the reserve is being used up. A disk that cannot report its space counts as full. */
+export function isNearlyFull(folder: string): Promise<boolean> {
+  return checkFreeSpace(folder, 0).then(
+    () => false,
+    () => true,
+  )
+}
+
 /** Rechecks the free space periodically during a long write. */
 export class FreeSpaceCheck {
   readonly #folder: string

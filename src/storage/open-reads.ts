@@ -1,12 +1,17 @@
 /**
- * Tracks the open and starting reads of a state store, and lets the compactor wait until there are
- * none. Records must not be deleted during a read (server/upkeep/compactor.ts).
+ * Tracks the open and starting reads of a state store, and lets the reclaimer wait until there are
+ * none.
+ *
+ * No record is deleted while a read holds a snapshot of LevelDB, which then keeps both a record
+ * and its deletion. If they end up in two tables of one level, it may move only the deletion
+ * down, and the record reappears, permanently if the deletion is then dropped (google/leveldb issue
+ * 320, fixed after the version in Node's package).
  *
  *     scan ──────────┐ delete ┌─ scan ───────────
  *         scan ──────┤ delete │
  *              scan waits ────┴─ scan ─────
  *
- * Back-to-back or overlapping reads would starve the compactor. So new reads wait while a deletion
+ * Back-to-back or overlapping reads would starve the reclaimer. So new reads wait while a deletion
  * is waiting, and briefly afterwards. A slow network can keep an export open indefinitely, so an
  * export is detached from the database as soon as possible, and then blocks nothing. If that fails,
  * new reads do not wait while it is open.

@@ -6,6 +6,7 @@
 import type { Backend, BackendRecord, Logger } from '../base/ports.ts'
 import type { Entry, HardState } from '../raft/types.ts'
 import type { Files } from './files.ts'
+import type { SavedStretch } from './state/stretches.ts'
 
 export interface StorageOptions {
   /**
@@ -112,6 +113,9 @@ export interface StampFiles {
   remove(number: number): Promise<void>
 }
 
+/** 'due' leaves discarded records alone where a rewrite would not pay. */
+export type ReclaimScope = 'due' | 'all'
+
 export interface StateStore extends Backend {
   readonly stamps: StampFiles
   /**
@@ -122,11 +126,9 @@ export interface StateStore extends Backend {
   exportRecords<T>(capture: () => T): Promise<Exported<T>>
   /**
    * Whether a scan is running, or an export still needs a snapshot of the database. Do not delete
-   * records while it is true: see server/upkeep/compactor.ts.
+   * records while it is true: see open-reads.ts.
    */
   readonly hasOpenReads: boolean
-  /** Resolves in the event-loop turn in which the last read ends, or after `withinMs`. */
-  readsEnded(withinMs: number): Promise<void>
   /**
    * Starts staging a state, and removes the remains of earlier ones. The previous one must be
    * aborted, installed or finished. Rejects like write().
@@ -157,9 +159,22 @@ export interface StateStore extends Backend {
   readonly checkpointBytes: number
   /** A running count of live records, exact under the same condition as `bytesInUse`. */
   readonly recordsInUse: number
-  /** Sets the total that restore has counted. Call it before the next write. */
-  setBytesInUse(bytes: number): void
-  setRecordsInUse(records: number): void
+  /** The bytes of discarded records that are still on disk. They are not in use. */
+  readonly deadBytes: number
+  /** Adds stored records to the totals. A restore passes all that it reads, in order. */
+  count(records: readonly BackendRecord[]): void
+  /** Returns all counts, and the discarded records. Later changes do not affect the result. */
+  saveStretches(): readonly SavedStretch[]
+  /** Replaces the counts with saved ones, so that a restore need only count newer records. */
+  loadStretches(saved: readonly SavedStretch[]): void
+  canReclaim(scope: ReclaimScope): boolean
+  /**
+   * Frees the space of some discarded records, with a bounded amount of work. It waits for open
+   * reads until `isCancelled`. Nothing may be discarded, installed or reclaimed until it resolves.
+   */
+  reclaim(scope: ReclaimScope, isCancelled: () => boolean): Promise<void>
+  /** Whether the disk is down to its reserve. Never rejects. */
+  isDiskNearlyFull(): Promise<boolean>
   /**
    * Saves `blocks` as the index file, and resolves when they are durable. If the disk or `blocks`
    * fails, the previous file is kept. Installing another state removes the file.

@@ -269,11 +269,10 @@ describe.each(Object.entries(places))('the state store on %s', (_name, newPlace)
     store.delete(bytes('never'))
     expect(store.bytesInUse).toBe(4)
     expect(store.recordsInUse).toBe(1)
-    store.setBytesInUse(100)
-    store.setRecordsInUse(10)
+    store.count([{ key: bytes('stored'), value: Buffer.alloc(90) }])
     store.put(bytes('a'), bytes('b'))
     expect(store.bytesInUse).toBe(102)
-    expect(store.recordsInUse).toBe(11)
+    expect(store.recordsInUse).toBe(3)
     await store.close()
   })
 
@@ -308,8 +307,7 @@ describe.each(Object.entries(places))('the state store on %s', (_name, newPlace)
     for (let i = 0; i < 3000; i++) store.put(bytes(name(i)), bytes('old'))
     expect(store.hasOpenReads).toBe(false)
     const view = await exported(store)
-    await store.readsEnded(60_000)
-    expect(store.hasOpenReads).toBe(false)
+    await expect.poll(() => store.hasOpenReads).toBe(false)
     for (let i = 0; i < 3000; i++) store.delete(bytes(name(i)))
     store.put(bytes('new'), bytes('new'))
     await store.saveCheckpoint(bytes('checkpoint'))
@@ -553,41 +551,6 @@ describe.each(Object.entries(places))('the state store on %s', (_name, newPlace)
     await installing
     expect(await viewed(await exported(store))).toEqual([['a', '1']])
     await store.close()
-  })
-
-  test('readsEnded lets a deleter wait until no read is open', async () => {
-    const open = await newPlace()
-    const { store } = await open()
-    await store.readsEnded(60_000)
-    for (let i = 0; i < 3000; i++) store.put(bytes(`key ${i}`), bytes('value'))
-    const view = await exported(store)
-    const scan = store.scan(bytes(''), bytes('\xff'))[Symbol.asyncIterator]()
-    const first = scan.next()
-    expect(store.hasOpenReads).toBe(true)
-    let hasEnded = false
-    const ended = store.readsEnded(60_000).then(() => (hasEnded = true))
-    await first
-    await view.close()
-    await store.flush()
-    expect([store.hasOpenReads, hasEnded]).toEqual([true, false])
-    await scan.return?.()
-    await ended
-    expect(store.hasOpenReads).toBe(false)
-    await store.close()
-  })
-
-  test('closing the store aborts an export that is waiting for deletions', async () => {
-    const open = await newPlace()
-    const { store } = await open()
-    store.put(bytes('a'), bytes('1'))
-    const scan = store.scan(bytes(''), bytes('\xff'))[Symbol.asyncIterator]()
-    await scan.next()
-    const ended = store.readsEnded(60_000)
-    await scan.return?.()
-    await ended
-    const exporting = expect(exported(store).then(viewed)).rejects.toThrow(ViewEndedError)
-    await store.close()
-    await exporting
   })
 
   test('install fails an assertion when its preconditions do not hold', async () => {

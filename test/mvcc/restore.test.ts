@@ -22,26 +22,28 @@ function addTombstone(backend: MemoryBackend, main: number): void {
 }
 
 describe('restore of a cut that a crash interrupted', () => {
-  it('keeps the tombstone of a put it deletes until that delete is durable', async () => {
+  it('discards a put before its tombstone', async () => {
     const backend = new MemoryBackend()
     addPut(backend, 2, 2)
     addTombstone(backend, 3)
     const marks = { revision: 4, compactedRevision: 4, finishedCompactRevision: -1 }
     const store = await Store.restore(backend, marks)
     const rest = store.compaction()!
-    expect(rest.step(9)).toBe('barrier')
+    expect(rest.step(1)).toBe('progress')
     expect(backend.get(encodeRevision({ main: 2, sub: 0 }))).toBeUndefined()
     expect(backend.get(encodeRevision({ main: 3, sub: 0 }, true))).toBeDefined()
+    expect(rest.step(1)).toBe('done')
+    expect([backend.size, store.finishedCompactRevision]).toEqual([0, 4])
+  })
 
-    // A second crash undoes the delete of the put; the key is still dead.
-    const undone = backend.copy()
-    addPut(undone, 2, 2)
-    expect((await Store.restore(undone, marks)).keyCount).toBe(0)
-
-    rest.barrierPassed()
-    while (rest.step(9) === 'progress');
-    expect(backend.size).toBe(0)
-    expect(store.finishedCompactRevision).toBe(4)
+  it('discards the records of the last finished cut at once, and leaves the others', async () => {
+    const backend = new MemoryBackend()
+    addPut(backend, 2, 2)
+    addTombstone(backend, 3)
+    for (const main of [5, 6]) addPut(backend, main, 5)
+    const marks = { revision: 6, compactedRevision: 6, finishedCompactRevision: 4 }
+    const store = await Store.restore(backend, marks)
+    expect([backend.size, store.finishedCompactRevision]).toEqual([2, 4])
   })
 
   it('keeps a tombstone at the compacted revision while removing an earlier one', async () => {
@@ -65,8 +67,6 @@ describe('restore of a cut that a crash interrupted', () => {
       onCutFinished: () => undefined,
     }
     const rest = Compaction.rest(3, leftovers, new TreeIndex(), new MemoryBackend(), host)
-    expect(rest.step(1)).toBe('barrier')
-    rest.barrierPassed()
     expect([rest.step(200_000), rest.deletedCount]).toEqual(['done', 200_000])
   })
 

@@ -10,6 +10,7 @@ import type { RangeCursor } from '../../src/mvcc/range-cursor.ts'
 import { Store, type KeyVersion, type Pin } from '../../src/mvcc/store.ts'
 import type { WriteTransaction } from '../../src/mvcc/write-transaction.ts'
 import { HistoryModel, storedForm, type ModelRecord } from '../support/history-model.ts'
+import { decodeRevision } from '../../src/mvcc/revision.ts'
 import { MemoryBackend } from '../support/memory-backend.ts'
 import { TEST_FACTOR } from '../support/test-factor.ts'
 
@@ -138,7 +139,7 @@ interface OpenCursor {
   readonly seen: unknown[]
 }
 
-/** A backend that records its deletes since the last barrier. */
+/** A backend that records the deletes that a crash may undo. */
 class LossyBackend extends MemoryBackend {
   deleted: [string, Uint8Array][] = []
 
@@ -146,6 +147,12 @@ class LossyBackend extends MemoryBackend {
     const value = this.get(key)
     if (value !== undefined) this.deleted.push([Buffer.from(key).toString('latin1'), value])
     super.delete(key)
+  }
+
+  /** No put comes back without its tombstone, so a tombstone makes the earlier deletes final. */
+  override discard(key: Uint8Array): void {
+    if (decodeRevision(key).tombstone) this.deleted = []
+    super.discard(key)
   }
 }
 
@@ -267,10 +274,6 @@ class Subject {
       this.swept.some(([, main]) => main <= revision)
     for (let i = 0; compaction !== undefined && i < steps; i++) {
       const step = compaction.step(keys)
-      if (step === 'barrier') {
-        this.backend.deleted = []
-        compaction.barrierPassed()
-      }
       expect(step === 'blocked').toBe(isPinned)
       expect(step === 'done').toBe(this.store.finishedCompactRevision === compaction.revision)
       if (step === 'done') break
@@ -333,7 +336,6 @@ class Subject {
     this.checkContent()
     const before = this.backend.dump()
     const finished = this.store.finishedCompactRevision
-    old?.barrierPassed()
     expect(old?.step(9) ?? 'done').toBe('done')
     expect(old?.blocked ?? false).toBe(false)
     expect(this.backend.dump()).toEqual(before)
@@ -628,11 +630,7 @@ describe('Store', () => {
       steps++
     }
     expect(steps).toBeGreaterThanOrEqual(10)
-    expect(step).toBe('barrier')
-    expect(backend.size).toBe(2)
-    expect(cut.step(10)).toBe('barrier')
-    cut.barrierPassed()
-    expect(cut.step(10)).toBe('done')
+    expect(step).toBe('done')
     expect(backend.size).toBe(1)
   })
 
@@ -728,13 +726,12 @@ function deleteOne(store: Store, key: string): void {
 
 function stepToEnd(cut: Compaction): void {
   for (let step = cut.step(9); step !== 'done'; step = cut.step(9)) {
-    if (step === 'barrier') cut.barrierPassed()
-    else expect(step).toBe('progress')
+    expect(step).toBe('progress')
   }
 }
 
 function finishCut(store: Store): void {
   for (let cut = store.compaction(); cut !== undefined; cut = store.compaction()) {
-    if (cut.step(2) === 'barrier') cut.barrierPassed()
+    cut.step(2)
   }
 }

@@ -444,9 +444,7 @@ class World {
       this.compactions++
     }
     const compaction = store.compaction()
-    for (let i = 0; i < steps; i++) {
-      if (compaction?.step(2) === 'barrier') compaction.barrierPassed()
-    }
+    for (let i = 0; i < steps; i++) compaction?.step(2)
   }
 }
 

@@ -423,7 +423,7 @@ test("a sweep's deletions arrive in order with their values, despite a compactio
   const compact = (): void => {
     setting.store.markCompacted(newest)
     const cut = setting.store.compaction()
-    for (let i = 0; i < 20; i++) if (cut?.step(9) === 'barrier') cut.barrierPassed()
+    for (let i = 0; i < 20; i++) cut?.step(9)
   }
   expect(typesOf(drain(stream))).toEqual(['created'])
   setting.store.writeSweeps(2)

@@ -40,6 +40,10 @@ export class MemoryBackend implements Backend {
     this.#records.delete(textOf(key))
   }
 
+  discard(key: Uint8Array): void {
+    this.delete(key)
+  }
+
   scan(start: Uint8Array, end: Uint8Array): AsyncGenerator<readonly BackendRecord[]> {
     return batchesOf(this.records(textOf(start), textOf(end)))
   }

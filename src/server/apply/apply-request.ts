@@ -139,7 +139,7 @@ function compact(
   state: ReplicatedState,
   request: CompactionRequest,
 ): Outcome<CompactionResponseInput> {
-  const marked = state.store.markCompacted(request.revision)
+  const marked = state.store.markCompacted(request.revision, request.physical)
   return marked.ok ? done(state, {}) : marked
 }
 

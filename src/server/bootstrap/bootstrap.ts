@@ -112,12 +112,12 @@ export async function bootstrap(
   const startMs = options.clock.nowMs()
   const backend = new RecountingBackend(storage.state)
   const image = await findImage(storage.state, checkpoint, options.logger)
-  storage.state.setBytesInUse(image?.bytesInUse ?? 0)
-  storage.state.setRecordsInUse(image?.recordsInUse ?? 0)
+  storage.state.loadStretches(image?.stretches ?? [])
+  const savedRecords = image && storage.state.recordsInUse
   const { store, leaseOfKey } = await restoreState(backend, checkpoint, image)
   const leases = new LeaseTable(checkpoint.leases, leaseOfKey)
   // The replay rewrites the records that were just deleted after the checkpoint. If LevelDB held
-  // both when a view opens, the deletion could hide the record; see compactor.ts.
+  // both when a view opens, the deletion could hide the record; see open-reads.ts.
   const behind = encodeRevisionParts(checkpoint.revision + 1, 0, false)
   if (backend.hasDeleted) await storage.state.defragment(behind)
   options.logger.info('restored the store from the checkpoint', {
@@ -132,7 +132,6 @@ export async function bootstrap(
   const lastIndex = log.entries.at(-1)?.index ?? checkpoint.appliedIndex
   const initialPeers = peersOf(checkpoint, log)
   const founders = foundersIn(checkpoint, log)
-  const savedRecords = image?.recordsInUse
   return {
     ok: true,
     member: { checkpoint, store, leases, raw, lastIndex, initialPeers, founders, savedRecords },

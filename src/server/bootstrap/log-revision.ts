@@ -55,6 +55,10 @@ class DryBackend implements Backend {
     this.#changes.set(keyFromBytes(key), undefined)
   }
 
+  discard(): void {
+    // Nothing reads a compacted record.
+  }
+
   scan(start: Uint8Array, end: Uint8Array): AsyncIterable<readonly BackendRecord[]> {
     return this.#stored.scan(start, end)
   }

@@ -50,7 +50,7 @@ export interface MaintenanceParts {
   readonly proposer: Proposer
   readonly readIndex: Pick<ReadIndex, 'wait'>
   readonly state: StateStore
-  readonly compactor: Pick<Compactor, 'finished'>
+  readonly compactor: Pick<Compactor, 'purge'>
   /** Resolves once all sweeps have finished. A checkpoint would otherwise do that in one turn. */
   readonly sweepsFinished: () => Promise<void>
   readonly headers: ResponseHeaders
@@ -162,7 +162,7 @@ export class MaintenanceService {
     const { state, compactor, logger, reads, measureDefragment } = this.#parts
     logger.info('starting defragment')
     // Compacted records free no space until they have been deleted.
-    await compactor.finished()
+    await compactor.purge()
     // Run as a read, so that no snapshot replaces the state in the meantime.
     await measureDefragment(() => reads.run(SERVER, () => state.defragment()))
     logger.info('finished defragment')

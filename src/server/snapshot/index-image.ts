@@ -2,7 +2,7 @@
  * The saved index: an image of the key index on disk, so that startup reads only the records
  * written after it.
  *
- *     heading | runs of keys … | leases of keys … | ending
+ *     heading | stretches … | runs of keys … | leases of keys … | ending
  *
  * The store keeps changing while the image is written. A key that changes may appear in its old or
  * new state; the records after the heading's revision bring it up to date.
@@ -22,22 +22,25 @@ import { loadRun, saveRun, type SavedRun } from '../../mvcc/saved-index.ts'
 import type { SavedIndex, Store } from '../../mvcc/store.ts'
 import { TreeIndex } from '../../mvcc/tree-index.ts'
 import type { StateStore } from '../../storage/ports.ts'
+import type { SavedStretch } from '../../storage/state/stretches.ts'
 import type { Checkpoint } from '../apply/checkpoint.ts'
 import { nextTurn } from '../turn.ts'
 
-const FORMAT = 1
+/**
+ * Releases up to 0.4.0 use format 1, and must ignore this one. They would not know of the dead
+ * records that are kept, and would later delete the tombstones that hide them.
+ */
+const FORMAT = 2
 /** Index leaves per slice: about a quarter of a millisecond. */
 const SLICE_RUNS = 32
 const SLICE_LEASES = 1000
+const SLICE_STRETCHES = 4
 
 interface Heading {
   readonly format: number
   readonly revision: number
   readonly compactedRevision: number
   readonly keys: number
-  /** Both counts cover the records up to `revision`. */
-  readonly bytesInUse: number
-  readonly recordsInUse: number
 }
 
 interface Ending {
@@ -47,6 +50,7 @@ interface Ending {
 
 type Block =
   | { readonly heading: Heading }
+  | { readonly stretches: readonly SavedStretch[] }
   | { readonly runs: readonly SavedRun[] }
   | { readonly leases: readonly (readonly [Key, bigint])[] }
   | { readonly ending: Ending }
@@ -54,8 +58,11 @@ type Block =
 /** A loaded image. */
 export interface IndexImage extends SavedIndex {
   readonly leaseOfKey: Map<Key, bigint>
-  readonly bytesInUse: number
-  readonly recordsInUse: number
+  /**
+   * Counts the records up to `revision`. Some of the dead ones may have been reclaimed since, and
+   * deleting those again does no harm.
+   */
+  readonly stretches: readonly SavedStretch[]
 }
 
 /** No image was made, because the store had pending work, was compacted or was replaced. */
@@ -64,7 +71,7 @@ export class OutdatedImageError extends Error {}
 export async function* imageOf(
   store: Store,
   leases: LeaseTable,
-  state: Pick<StateStore, 'bytesInUse' | 'recordsInUse'>,
+  state: Pick<StateStore, 'saveStretches'>,
 ): AsyncGenerator<Uint8Array> {
   const { generation, compactedRevision, currentRevision: revision } = store
   const check = (): void => {
@@ -74,11 +81,12 @@ export async function* imageOf(
   if (store.hasPendingSweeps || store.finishedCompactRevision !== compactedRevision) {
     throw new OutdatedImageError('a sweep or compaction is still pending')
   }
-  const { bytesInUse, recordsInUse } = state
-  const keys = store.index.size
-  yield block({
-    heading: { format: FORMAT, revision, compactedRevision, keys, bytesInUse, recordsInUse },
-  })
+  const stretches = state.saveStretches()
+  yield block({ heading: { format: FORMAT, revision, compactedRevision, keys: store.index.size } })
+  for (let at = 0; at < stretches.length; at += SLICE_STRETCHES) {
+    yield block({ stretches: stretches.slice(at, at + SLICE_STRETCHES) })
+    await nextTurn()
+  }
   let next: Key | undefined = EMPTY_KEY
   while (next !== undefined) {
     check()
@@ -131,6 +139,7 @@ export async function readImage(
   if (finishedCompactRevision !== compactedRevision) return undefined
   const index = new TreeIndex()
   const leaseOfKey = new Map<Key, bigint>()
+  const stretches: SavedStretch[] = []
   let heading: Heading | undefined
   for await (const bytes of blocks) {
     const content = unpack(bytes) as Block
@@ -140,6 +149,10 @@ export async function readImage(
       if (heading.format !== FORMAT || !isOfThisCut) return undefined
     } else if (heading === undefined) {
       return undefined
+    } else if ('stretches' in content) {
+      // The next block reuses the memory of this one.
+      for (const one of content.stretches)
+        stretches.push({ ...one, dead: new Uint8Array(one.dead) })
     } else if ('runs' in content) {
       for (const run of content.runs) index.append(loadRun(run), heading.keys)
       await nextTurn()
@@ -148,15 +161,7 @@ export async function readImage(
     } else {
       const { lastRevision } = content.ending
       if (lastRevision > revision) return undefined
-      const { bytesInUse, recordsInUse } = heading
-      return {
-        index,
-        revision: heading.revision,
-        lastRevision,
-        leaseOfKey,
-        bytesInUse,
-        recordsInUse,
-      }
+      return { index, revision: heading.revision, lastRevision, leaseOfKey, stretches }
     }
   }
   return undefined

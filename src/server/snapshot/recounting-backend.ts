@@ -1,6 +1,6 @@
 /**
  * Wraps the state store during a restore, and counts the records and bytes read to rebuild the
- * store's totals. The store itself subtracts what the restore then deletes.
+ * store's totals. The store itself subtracts what the restore then deletes or discards.
  */
 
 import type { Backend, BackendRecord } from '../../base/ports.ts'
@@ -33,16 +33,17 @@ export class RecountingBackend implements Backend {
     this.#state.delete(key)
   }
 
+  discard(key: Uint8Array): void {
+    this.#state.discard(key)
+  }
+
   scan(start: Uint8Array, end: Uint8Array): AsyncIterable<readonly BackendRecord[]> {
     return this.#state.scan(start, end)
   }
 
   async *readAll(start?: Uint8Array): AsyncIterable<readonly BackendRecord[]> {
     for await (const batch of this.#state.readAll(start)) {
-      let bytes = 0
-      for (const { key, value } of batch) bytes += key.length + value.length
-      this.#state.setBytesInUse(this.#state.bytesInUse + bytes)
-      this.#state.setRecordsInUse(this.#state.recordsInUse + batch.length)
+      this.#state.count(batch)
       yield batch
     }
   }

@@ -144,8 +144,6 @@ export class SnapshotReceiver {
 
   async #rebuild(checkpoint: Checkpoint): Promise<void> {
     const { applier, state, hub } = this.#ports
-    state.setBytesInUse(0)
-    state.setRecordsInUse(0)
     const { store, leaseOfKey } = await restoreState(new RecountingBackend(state), checkpoint)
     // No await from here on, so nothing can observe a partly replaced state.
     applier.store.adopt(store)

@@ -1,89 +1,96 @@
 /**
- * Removes compacted history from disk, in slices, in the background.
+ * Removes compacted history in the background, in two steps. The cut takes it out of the key index
+ * and of the bytes in use. Then its space is reclaimed, where enough is dead to pay for a rewrite.
  *
- * A compaction affects readers as soon as it is applied, but its records may be deleted only once a
- * checkpoint that includes it is durable. Replay from an older checkpoint would need the removed
- * versions to give keys the same create_revision and version.
- *
- * No record is deleted while a read holds a snapshot of LevelDB, which then keeps both a record
- * and its deletion. If they end up in two tables of one level, it may move only the deletion
- * down, and the record reappears, permanently if the deletion is then dropped (google/leveldb issue
- * 320, fixed after the version in Node's package). An export holds one only while it starts.
+ * A compaction affects readers as soon as it is applied, but the cut begins only once a checkpoint
+ * that includes it is durable. Replay from an older checkpoint would need the removed versions to
+ * give keys the same create_revision and version.
  */
 
-import type { Clock, Logger } from '../../base/ports.ts'
+import type { Clock, Logger, Random } from '../../base/ports.ts'
 import type { Store } from '../../mvcc/store.ts'
-import type { StateStore } from '../../storage/ports.ts'
+import type { ReclaimScope, StateStore } from '../../storage/ports.ts'
 import type { Snapshotter } from './snapshotter.ts'
 import { Job } from '../job.ts'
-import { delay, nextTurnWithRoom } from '../turn.ts'
+import { delay, nextTurn } from '../turn.ts'
 
-/** Keys visited and records deleted per slice: about half a millisecond of work. */
+/** Keys visited and records discarded per slice: about half a millisecond of work. */
 const SLICE_WORK = 100
 /**
  * A busy turn adds more records than that, so history would grow despite the compactions. A slice
- * therefore grows with the records added since the last one. Each needs a visit and a deletion.
+ * therefore grows with the records added since the last one. Each is visited and discarded.
  */
 const WORK_PER_NEW_RECORD = 3
 const SLICE_WORK_MAX = 5000
-/** How often a cut that is waiting for reads checks whether it should stop. */
-const READ_RETRY_MS = 100
-/** How often a blocked cut checks whether it can continue. */
-const BLOCKED_RETRY_MS = 10
+/** How often a blocked cut, or a rest, checks whether it can continue. */
+const RETRY_MS = 10
+/** All members cut at the same time. Each waits up to this long, so that they rewrite out of step. */
+const STAGGER_MS = 2000
+/** After reclaiming a run, rest this many times as long as it took. */
+const REST = 3
+/** How often the free space is checked while dead records are kept. */
+const SPACE_CHECK_MS = 1000
 
-type CompactedState = Pick<
-  StateStore,
-  'hasOpenReads' | 'readsEnded' | 'pendingBytes' | 'flushBatch' | 'recordsInUse'
->
+export interface CompactorPorts {
+  readonly store: Store
+  readonly state: Pick<
+    StateStore,
+    'recordsInUse' | 'deadBytes' | 'canReclaim' | 'reclaim' | 'isDiskNearlyFull'
+  >
+  readonly snapshotter: Snapshotter
+  readonly clock: Clock
+  readonly random: Random
+  readonly logger: Logger
+  readonly onCut: (tookMs: number, records: number) => void
+}
 
 export class Compactor {
-  readonly #store: Store
-  readonly #state: CompactedState
-  readonly #snapshotter: Snapshotter
-  readonly #clock: Clock
-  readonly #logger: Logger
-  readonly #onFinished: (tookMs: number, records: number) => void
+  readonly #ports: CompactorPorts
   readonly #job = new Job(
     'the compaction',
     () => this.#run(),
-    () => this.#isDue(),
+    () => !this.#isReclaimed || this.#isCutDue() || this.#isPurgeDue(),
   )
+  /** False at first, because a start may find dead records. */
+  #isReclaimed = false
+  /** Nothing that was compacted up to this revision may stay on disk. */
+  #purgeRevision = -1
+  #purgedRevision = -1
+  #nextSpaceCheckMs = 0
 
-  constructor(
-    store: Store,
-    state: CompactedState,
-    snapshotter: Snapshotter,
-    clock: Clock,
-    logger: Logger,
-    onFinished: (tookMs: number, records: number) => void = () => undefined,
-  ) {
-    this.#store = store
-    this.#state = state
-    this.#snapshotter = snapshotter
-    this.#clock = clock
-    this.#logger = logger
-    this.#onFinished = onFinished
+  constructor(ports: CompactorPorts) {
+    this.#ports = ports
   }
 
-  /** Starts any pending cut. Called at startup and after a compaction is applied. */
+  /** Starts any pending work. Called at startup and after entries are applied. */
   schedule(): void {
     this.#job.schedule()
   }
 
-  /** Resolves once everything compacted so far has been deleted from the store. */
-  async finished(): Promise<void> {
-    const revision = this.#store.compactedRevision
-    while (this.#store.finishedCompactRevision < revision && !this.#job.isStopped) {
-      await (this.#job.isHalted ? delay(BLOCKED_RETRY_MS) : this.#job.run())
+  /** Runs on every heartbeat. Other programs can fill the disk at any time. */
+  tick(): void {
+    const { state, clock } = this.#ports
+    if (state.deadBytes > 0 && clock.nowMs() >= this.#nextSpaceCheckMs) void this.#checkSpace()
+  }
+
+  /** Resolves once everything compacted so far is gone from the state's files. */
+  async purge(): Promise<void> {
+    const revision = this.#ports.store.compactedRevision
+    this.#purgeRevision = revision
+    while (this.#purgedRevision < revision && !this.#job.isStopped) {
+      await (this.#job.isHalted ? delay(RETRY_MS) : this.#job.run())
     }
   }
 
-  /** Resolves once no cut is running. None starts until `resume`. */
+  /** Resolves once nothing is running. Nothing starts until `resume`. */
   pause(): Promise<void> {
     return this.#job.pause()
   }
 
+  /** Resumes after a snapshot was installed, which may have brought dead records of its own. */
   resume(): void {
+    this.#isReclaimed = false
+    this.#purgedRevision = -1
     this.#job.resume()
   }
 
@@ -91,39 +98,78 @@ export class Compactor {
     return this.#job.stop()
   }
 
-  #isDue(): boolean {
-    return this.#store.finishedCompactRevision < this.#store.compactedRevision
+  #isCutDue(): boolean {
+    const { store } = this.#ports
+    return store.finishedCompactRevision < store.compactedRevision
+  }
+
+  #isPurgeDue(): boolean {
+    const { physicalRevision } = this.#ports.store
+    return this.#purgedRevision < Math.max(this.#purgeRevision, physicalRevision)
+  }
+
+  async #checkSpace(): Promise<void> {
+    const { store, state, clock } = this.#ports
+    // One check at a time, even if the file system hangs.
+    this.#nextSpaceCheckMs = Infinity
+    if (await state.isDiskNearlyFull()) {
+      this.#purgeRevision = store.compactedRevision
+      this.#job.schedule()
+    }
+    this.#nextSpaceCheckMs = clock.nowMs() + SPACE_CHECK_MS
   }
 
   async #run(): Promise<void> {
-    const startMs = this.#clock.nowMs()
-    const revision = this.#store.compactedRevision
-    await this.#snapshotter.take()
-    const compaction = this.#store.compaction(revision)
+    if (this.#isCutDue()) await this.#cut()
+    if (!this.#job.isHalted) await this.#reclaim()
+  }
+
+  async #cut(): Promise<void> {
+    const { store, state, snapshotter, clock, logger } = this.#ports
+    const startMs = clock.nowMs()
+    const revision = store.compactedRevision
+    await snapshotter.take()
+    const compaction = store.compaction(revision)
     if (compaction === undefined) return
-    let knownRecords = this.#state.recordsInUse
+    let knownRecords = state.recordsInUse
     for (;;) {
       if (this.#job.isHalted) return
-      if (this.#state.hasOpenReads) {
-        await this.#state.readsEnded(READ_RETRY_MS)
-        continue
-      }
-      const step = compaction.step(sliceWork(this.#state.recordsInUse - knownRecords))
-      knownRecords = this.#state.recordsInUse
+      const step = compaction.step(sliceWork(state.recordsInUse - knownRecords))
+      knownRecords = state.recordsInUse
       if (step === 'done') break
-      if (step === 'barrier') {
-        await this.#snapshotter.barrier()
-        compaction.barrierPassed()
-      } else {
-        await (step === 'blocked' ? delay(BLOCKED_RETRY_MS) : nextTurnWithRoom(this.#state))
-      }
+      await (step === 'blocked' ? delay(RETRY_MS) : nextTurn())
     }
-    const tookMs = this.#clock.nowMs() - startMs
-    this.#onFinished(tookMs, compaction.deletedCount)
-    this.#logger.info('finished scheduled compaction', {
+    const tookMs = clock.nowMs() - startMs
+    this.#ports.onCut(tookMs, compaction.deletedCount)
+    logger.info('finished scheduled compaction', {
       'compact-revision': revision,
       'took-ms': Math.round(tookMs),
     })
+    // Records that the cut is finished. Otherwise a start would count its records as in use.
+    await snapshotter.barrier()
+  }
+
+  async #reclaim(): Promise<void> {
+    const { store, state, clock, random } = this.#ports
+    const scope = (): ReclaimScope => (this.#isPurgeDue() ? 'all' : 'due')
+    let restMs: number | undefined
+    while (state.canReclaim(scope())) {
+      await this.#rest(restMs ?? random.below(STAGGER_MS))
+      if (this.#job.isHalted) return
+      const startMs = clock.nowMs()
+      await state.reclaim(scope(), () => this.#job.isHalted)
+      restMs = REST * (clock.nowMs() - startMs)
+    }
+    this.#isReclaimed = true
+    if (state.deadBytes === 0) this.#purgedRevision = store.finishedCompactRevision
+  }
+
+  /** Ends early if the next cut is waiting, so that reclaiming keeps up with any rate of writes. */
+  async #rest(ms: number): Promise<void> {
+    for (let restedMs = 0; restedMs < ms; restedMs += RETRY_MS) {
+      if (this.#job.isHalted || this.#isCutDue() || this.#isPurgeDue()) return
+      await delay(RETRY_MS)
+    }
   }
 }
 

@@ -51,9 +51,15 @@ export class Upkeep {
       this.sweeper,
     )
     this.snapshotter = snapshotter
-    this.compactor = new Compactor(store, state, snapshotter, clock, logger, (tookMs, records) =>
-      metrics.onCompacted(tookMs, records, options.wallMs()),
-    )
+    this.compactor = new Compactor({
+      store,
+      state,
+      snapshotter,
+      clock,
+      random: options.random,
+      logger,
+      onCut: (tookMs, records) => metrics.onCompacted(tookMs, records, options.wallMs()),
+    })
     this.#indexSaver = new IndexSaver(
       { store, leases, state, snapshotter, clock, logger },
       savedRecords,
@@ -70,6 +76,7 @@ export class Upkeep {
 
   /** Runs on every heartbeat. */
   tick(): void {
+    this.compactor.tick()
     this.#indexSaver.tick()
   }
 

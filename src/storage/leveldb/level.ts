@@ -2,7 +2,7 @@
  * Opens LevelDB databases and classifies the failures. Only this file imports the database package.
  */
 
-import { mkdir, readdir, readFile, stat } from 'node:fs/promises'
+import { mkdir, readdir, readFile, stat, truncate } from 'node:fs/promises'
 import { join } from 'node:path'
 
 import { ClassicLevel, type Iterator } from 'classic-level'
@@ -109,14 +109,28 @@ export async function isLocked(directory: string): Promise<boolean> {
   }
 }
 
+/** LevelDB's diagnostic text. It grows with every flush and merge, and nothing reads it. */
+const INFO_LOG = 'LOG'
+const INFO_LOG_BYTES_MAX = 1024 * 1024
+
+/** Frees the space of a large info log. LevelDB keeps its offset, so the file becomes sparse. */
+export async function trimInfoLog(directory: string): Promise<void> {
+  const path = join(directory, INFO_LOG)
+  try {
+    if ((await stat(path)).blocks * 512 > INFO_LOG_BYTES_MAX) await truncate(path)
+  } catch {
+    // The database works without this file.
+  }
+}
+
 /** Other work waits in libuv's pool behind at most this many calls. */
 const STATS_AT_ONCE = 16
 /** A table that has not grown for this long is finished, and LevelDB never changes it again. */
 const FINISHED_MS = 10_000
 
 /**
- * Returns the total size of the files directly in `directory`, ignoring any that vanish. `known`
- * remembers the sizes of finished tables, for as long as the database stays open.
+ * Returns the total size of the files directly in `directory`, ignoring info logs and any that
+ * vanish. `known` remembers the sizes of finished tables, for as long as the database stays open.
  */
 export async function directoryBytes(
   directory: string,
@@ -139,7 +153,7 @@ export async function directoryBytes(
     if (name.endsWith('.ldb') && Date.now() - found.mtimeMs > FINISHED_MS)
       known.set(name, found.size)
   }
-  const unknown = names.filter((name) => !known.has(name))
+  const unknown = names.filter((name) => !known.has(name) && !name.startsWith(INFO_LOG))
   for (let at = 0; at < unknown.length; at += STATS_AT_ONCE) {
     await Promise.all(unknown.slice(at, at + STATS_AT_ONCE).map(add))
   }

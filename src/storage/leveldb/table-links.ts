@@ -24,8 +24,10 @@ const UNCHECKED_NAME = 'unchecked'
 const EXPORT_PREFIX = 'export-'
 /** The interval between polls of the directory. Nearly all files live longer than this. */
 const POLL_MS = 100
-/** The longest interval. If nothing changes during it, polling stops until the next write. */
+/** If nothing changes for this long, polling stops until the next write. */
 const QUIET_POLL_MS = 1600
+/** A poll lists the folder, so a large one is polled less often, unless tables are being merged. */
+const POLL_MS_PER_FILE = 1
 
 /**
  * Call before opening a database. Links left by a killed process may hold space that it needs, and
@@ -93,6 +95,16 @@ export class TableLinks {
     if (this.#isPaused) this.#schedulePoll()
   }
 
+  /** Polls soon, since a merge deletes files whose space may be needed. */
+  onMerge(): void {
+    this.#isWritten = true
+    this.#pollMs = POLL_MS
+    // A poll in progress schedules the next one itself.
+    if (this.#timer === undefined && !this.#isPaused) return
+    clearTimeout(this.#timer)
+    this.#schedulePoll()
+  }
+
   /** Removes all links. Runs before the database is closed. */
   async close(): Promise<void> {
     this.#isClosed = true
@@ -110,6 +122,7 @@ export class TableLinks {
     if (this.#isClosed) return
     this.#isPaused = false
     this.#timer = setTimeout(() => {
+      this.#timer = undefined
       this.#polling = this.#poll()
         .then((isQuiet) => {
           if (isQuiet && !this.#isWritten) this.#isPaused = true
@@ -133,8 +146,10 @@ export class TableLinks {
     const added = [...files].filter((name) => !this.#linked.has(name))
     const gone = [...this.#linked].filter((name) => !files.has(name))
     const isSame = added.length + gone.length === 0
-    const isQuiet = isSame && this.#pollMs === QUIET_POLL_MS
-    this.#pollMs = isSame ? Math.min(this.#pollMs * 2, QUIET_POLL_MS) : POLL_MS
+    const isQuiet = isSame && this.#pollMs >= QUIET_POLL_MS
+    const isMerging = gone.some((name) => name.endsWith('.ldb'))
+    const longestMs = Math.max(isSame ? QUIET_POLL_MS : POLL_MS, POLL_MS_PER_FILE * files.size)
+    this.#pollMs = isMerging ? POLL_MS : Math.min(this.#pollMs * 2, longestMs)
     for (const name of added) await this.#link(name)
     for (const name of gone) await this.#unlink(name)
     return isQuiet

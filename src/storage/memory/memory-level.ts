@@ -62,6 +62,7 @@ export function openMemoryLevel(database: MemoryDatabase, writer: LevelWriter): 
         put: (key: Uint8Array, value: Uint8Array) => void writes.push(writeOf(key, value)),
         del: (key: Uint8Array) => void writes.push(writeOf(key)),
         write: () => write(writes),
+        close: async () => undefined,
       }
     },
     snapshot: () => ({ records: new Map(live()), close: async () => undefined }),

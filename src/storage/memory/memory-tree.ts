@@ -27,7 +27,9 @@ export class MemoryTree<Database extends MemoryDatabase> {
   }
 
   /** Returns the operations that do not depend on how databases are written. */
-  operations(write: TreeWriter): Omit<Files, 'openLevel' | 'openAppender' | 'logSegmentBytes'> {
+  operations(
+    write: TreeWriter,
+  ): Omit<Files, 'openLevel' | 'openAppender' | 'logSegmentBytes' | 'stretchBytes'> {
     const { databases, files } = this
     return {
       findDamage: async () => undefined,

@@ -5,6 +5,7 @@
 
 import type { Key } from '../../base/key.ts'
 import type { FailStop } from '../fail-stop.ts'
+import type { WriteBatch } from '../leveldb/reused-batch.ts'
 import type { RecordCodec } from '../record-codec.ts'
 import type { StateDatabase } from './state-database.ts'
 import { WriteBuffer, type PendingWrite } from './write-buffer.ts'
@@ -103,17 +104,27 @@ export class RecordFlusher {
   }
 
   /** Moves all written records into tables, then runs `after` before any other write. */
-  async barrier(after?: () => Promise<void>): Promise<void> {
-    // Do not use `idle` here: another write could start before this function resumes.
-    while (this.#writing !== undefined) await this.#writing
-    if (this.#ports.failStop.failed) await this.#ports.failStop.never()
-    await this.#write(this.#database.barrier(this.#newestKey).then(after))
+  barrier(after?: () => Promise<void>): Promise<void> {
+    return this.#writeNext(() => this.#database.barrier(this.#newestKey).then(after))
+  }
+
+  /** See StateDatabase. Other writes are buffered in the meantime. */
+  async writeAlone(batch: WriteBatch, lastKey: Uint8Array): Promise<void> {
+    await this.flush()
+    await this.#writeNext(() => this.#database.writeAlone(batch, lastKey, this.#newestKey))
   }
 
   /** Drops the buffered writes. A write in flight still completes. */
   end(): void {
     this.#isEnded = true
     this.#cancelSchedule()
+  }
+
+  async #writeNext(write: () => Promise<void>): Promise<void> {
+    // Do not use `idle` here: another write could start before this function resumes.
+    while (this.#writing !== undefined) await this.#writing
+    if (this.#ports.failStop.failed) await this.#ports.failStop.never()
+    await this.#write(write())
   }
 
   #schedule(): void {

@@ -1,6 +1,6 @@
 /**
  * A point-in-time view of a state database, read in batches. It merges the stored records with the
- * writes that were still buffered.
+ * writes that were still buffered, and leaves out the discarded ones.
  *
  *     stored     a  b     d  e
  *     pending       b'  c  d̸           ─►  a  b'  c  e
@@ -11,6 +11,7 @@ import type { Key } from '../../base/key.ts'
 import type { BackendRecord } from '../../base/ports.ts'
 import type { OpenRead, ViewHost } from '../open-reads.ts'
 import type { RecordView } from '../ports.ts'
+import type { DeadFilter } from './dead-filter.ts'
 import type { StoredRecords } from './stored-records.ts'
 import { ViewEndedError } from '../transfer-errors.ts'
 import type { PendingWrite } from './write-buffer.ts'
@@ -23,6 +24,7 @@ type Batch = readonly BackendRecord[]
 export class LevelRecordView implements RecordView, OpenRead, AsyncIterator<Batch, undefined> {
   readonly #stored: StoredRecords
   readonly #pending: readonly PendingWrite[]
+  readonly #dead: DeadFilter
   readonly #host: ViewHost
   #pendingAt: number
   /** Not handed out yet. */
@@ -35,9 +37,15 @@ export class LevelRecordView implements RecordView, OpenRead, AsyncIterator<Batc
    * `pending` holds the buffered writes, one per key and in key order. It may include writes that
    * have since been stored.
    */
-  constructor(stored: StoredRecords, pending: readonly PendingWrite[], host: ViewHost) {
+  constructor(
+    stored: StoredRecords,
+    pending: readonly PendingWrite[],
+    dead: DeadFilter,
+    host: ViewHost,
+  ) {
     this.#stored = stored
     this.#pending = pending
+    this.#dead = dead
     this.#host = host
     this.#pendingAt = 0
     this.#merged = []
@@ -79,9 +87,13 @@ export class LevelRecordView implements RecordView, OpenRead, AsyncIterator<Batc
 
   /** Returns an empty batch at the end, and after the view is closed. */
   async #nextBatch(): Promise<Batch> {
-    if (this.#closing !== undefined) return []
     try {
-      return await this.#read()
+      while (this.#closing === undefined) {
+        const batch = await this.#read()
+        const live = this.#dead.apply(batch)
+        if (live.length > 0 || batch.length === 0) return live
+      }
+      return []
     } catch (error) {
       // An error caused by closing the view during a read is not a failure.
       if (this.#closing !== undefined) return []

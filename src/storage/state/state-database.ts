@@ -48,6 +48,13 @@ export const RECORDS = {
 const NOTHING_START = Buffer.from([0xff])
 const NOTHING_END = Buffer.from([0xff, 0xff])
 
+/**
+ * Measuring the files lists their folder. The result is reused for longer as there are more tables,
+ * so the cost per second stays level. A store with few tables is measured every time.
+ */
+const SIZE_VALID_MS_PER_TABLE = 1
+const FEW_TABLES = 100
+
 const RECORD_OPTIONS = {
   writeBufferSize: 16 * 1024 * 1024,
   cacheSize: 64 * 1024 * 1024,
@@ -147,6 +154,7 @@ export class StateDatabase {
   readonly #files: Files
   readonly #directory: string
   readonly #tableSizes = new Map<string, number>()
+  #measured: { readonly bytes: number; readonly untilMs: number } | undefined
 
   constructor(
     records: UsableLevel,
@@ -212,19 +220,48 @@ export class StateDatabase {
     return flushMemtable(this.#copies.db)
   }
 
-  /** Rewrites the records from the stored key `start` on, without the deleted ones. */
-  rewriteRecords(start: Uint8Array): Promise<void> {
-    this.#links?.onWrite()
-    return this.records.compactRange(start, NOTHING_END)
+  /**
+   * Makes `batch` durable in a table of its own. A table that also held the newest records would
+   * overlap everything in between, and LevelDB would rewrite all of that. `lastKey` is the highest
+   * key of the batch; for `newestKey` and the rules, see `barrier`.
+   */
+  async writeAlone(
+    batch: WriteBatch,
+    lastKey: Uint8Array,
+    newestKey: Uint8Array | undefined,
+  ): Promise<void> {
+    await flushMemtable(this.records)
+    await batch.write()
+    await this.barrier(newestKey ?? lastKey)
+    // The barrier's own write is then an old key, which must stay apart from new records too.
+    if (newestKey === undefined) await flushMemtable(this.records)
+  }
+
+  /** Rewrites the records between two stored keys, inclusive, without the deleted ones. */
+  async rewriteRecords(first: Uint8Array, last: Uint8Array = NOTHING_END): Promise<void> {
+    this.#links?.onMerge()
+    await this.records.compactRange(first, last)
+    this.#links?.onMerge()
+    this.#measured = undefined
   }
 
   /** Returns the size of all files of the state. One call at a time. */
   async diskBytes(): Promise<number> {
+    const measured = this.#measured
+    if (measured !== undefined && performance.now() < measured.untilMs) return measured.bytes
     const [records, copies] = await Promise.all([
       this.#files.directoryBytes(this.#directory, this.#tableSizes),
       this.#files.directoryBytes(join(this.#directory, CHECKPOINT)),
     ])
-    return records + copies
+    const bytes = records + copies
+    const validMs = SIZE_VALID_MS_PER_TABLE * (this.#tableSizes.size - FEW_TABLES)
+    this.#measured = { bytes, untilMs: performance.now() + validMs }
+    return bytes
+  }
+
+  async trimInfoLogs(): Promise<void> {
+    await this.#files.trimInfoLog?.(this.#directory)
+    await this.#files.trimInfoLog?.(join(this.#directory, CHECKPOINT))
   }
 
   async close(): Promise<void> {

@@ -3,19 +3,25 @@
  * outlives the database that it started on.
  */
 
+import { EMPTY_KEY, keyFromBytes, type Key } from '../../base/key.ts'
 import { reasonOf } from '../../base/reason.ts'
 import type { BackendRecord } from '../../base/ports.ts'
 import { type OpenRead, OpenReads, type ReadKind, type ViewHost } from '../open-reads.ts'
 import type { Exported } from '../ports.ts'
 import { storedBound } from '../record-codec.ts'
+import { DeadFilter } from './dead-filter.ts'
 import type { RecordFlusher } from './record-flusher.ts'
 import { LevelRecordView } from './record-view.ts'
 import { RECORDS, type StateDatabase } from './state-database.ts'
 import type { StateDirectory } from './state-directory.ts'
 import { IteratedRecords, ScannedRecords, type StoredRecords } from './stored-records.ts'
+import type { SavedStretch } from './stretches.ts'
 import type { TableScan } from '../leveldb/table-scan.ts'
 import { ViewEndedError } from '../transfer-errors.ts'
 import type { PendingWrite } from './write-buffer.ts'
+
+/** How often a deletion that waits for reads checks whether it should stop. */
+const CANCEL_CHECK_MS = 100
 
 /** The state being read. */
 export interface ReadSource extends Omit<ViewHost, 'onEnded'> {
@@ -23,6 +29,8 @@ export interface ReadSource extends Omit<ViewHost, 'onEnded'> {
   readonly database: StateDatabase
   /** Holds the writes that are not in the database yet. */
   readonly flusher: RecordFlusher
+  /** Returns the current stretches, from the one that contains `start` on. */
+  readonly stretchesFrom: (start: Key) => readonly SavedStretch[]
   /** Returns the error to throw for a damaged table. */
   readonly onDamage: (damage: string) => Promise<Error>
 }
@@ -32,6 +40,7 @@ export class StateReads {
   readonly #open: OpenReads<OpenRead>
   readonly #host: ViewHost
   #isRefusing: boolean
+  #deleting: Promise<void> | undefined
   #endAudit: (() => void) | undefined
 
   constructor(source: ReadSource) {
@@ -54,9 +63,16 @@ export class StateReads {
     return this.#open.has(kind)
   }
 
-  /** Resolves in the event-loop turn in which the last read ends, or after `withinMs`. */
-  ended(withinMs: number): Promise<void> {
-    return this.#open.ended(withinMs)
+  /** Runs `deletion` while no read is open. Returns false if it was cancelled before that. */
+  async between(deletion: () => Promise<void>, isCancelled: () => boolean): Promise<boolean> {
+    while (!this.#open.isEmpty) {
+      if (isCancelled()) return false
+      await this.#open.ended(CANCEL_CHECK_MS)
+    }
+    this.#deleting = deletion()
+    await this.#deleting
+    this.#deleting = undefined
+    return true
   }
 
   async *scan(start: Uint8Array, end: Uint8Array): AsyncGenerator<readonly BackendRecord[]> {
@@ -133,6 +149,7 @@ export class StateReads {
 
   async #flush(): Promise<void> {
     this.#checkAllowed()
+    if (this.#deleting !== undefined) await this.#deleting
     await this.#source.flusher.flush()
     this.#checkAllowed()
   }
@@ -165,11 +182,18 @@ export class StateReads {
 
   #iterate(start: Buffer, end: Buffer): LevelRecordView {
     const { records } = this.#source.database
-    return this.#view('scan', new IteratedRecords(records, start, end, this.#host), [])
+    const stored = new IteratedRecords(records, start, end, this.#host)
+    return this.#view('scan', stored, [], keyFromBytes(start, 1))
   }
 
-  #view(kind: ReadKind, stored: StoredRecords, pending: readonly PendingWrite[]): LevelRecordView {
-    const view = new LevelRecordView(stored, pending, this.#host)
+  #view(
+    kind: ReadKind,
+    stored: StoredRecords,
+    pending: readonly PendingWrite[],
+    start = EMPTY_KEY,
+  ): LevelRecordView {
+    const dead = new DeadFilter(this.#source.stretchesFrom(start))
+    const view = new LevelRecordView(stored, pending, dead, this.#host)
     this.#open.add(view, kind)
     return view
   }

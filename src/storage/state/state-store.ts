@@ -10,19 +10,29 @@
  * Invariant: a checkpoint that open() returns has every record written before it was saved.
  */
 
-import { join } from 'node:path'
+import { dirname, join } from 'node:path'
 
 import type { BackendRecord } from '../../base/ports.ts'
 import { assert } from '../../base/assert.ts'
 import { keyFromBytes } from '../../base/key.ts'
 import { reasonOf } from '../../base/reason.ts'
 import { SharedRun } from '../../base/shared-run.ts'
+import { keyOf } from '../../mvcc/kv.ts'
 import { fromPieces, toPieces } from './checked-blocks.ts'
 import { encodeCheckpointCopy } from './checkpoint-record.ts'
+import { hashOfKey } from './dead-records.ts'
 import { FailStop } from '../fail-stop.ts'
 import { REAL_FILES } from '../files.ts'
-import type { Exported, StagedState, StampFiles, StateStore, StorageOptions } from '../ports.ts'
+import type {
+  Exported,
+  ReclaimScope,
+  StagedState,
+  StampFiles,
+  StateStore,
+  StorageOptions,
+} from '../ports.ts'
 import { decodeRecord, RecordCodec, storedBound } from '../record-codec.ts'
+import { Reclaimer } from './reclaimer.ts'
 import { RecordFlusher } from './record-flusher.ts'
 import { LevelStagedState } from './staged-state.ts'
 import { stampFilesIn } from './stamp-files.ts'
@@ -30,6 +40,7 @@ import { COPY_POSITIONS, INDEX_FILE, openStateDatabase, RECORDS } from './state-
 import type { OpenedStateDatabase, StateDatabase } from './state-database.ts'
 import { StateDirectory } from './state-directory.ts'
 import { StateReads } from './state-reads.ts'
+import { type SavedStretch, Stretches } from './stretches.ts'
 import { corrupt, explainFailure, type StorageFailure, unwritable } from '../failure.ts'
 
 export type OpenedStateStore =
@@ -93,8 +104,8 @@ export class LevelStateStore implements StateStore {
   #reads: StateReads
   #checkpointSequence: number
   #checkpointBytes: number
-  #bytesInUse: number
-  #recordsInUse: number
+  #stretches: Stretches
+  #reclaimer: Reclaimer
   #isSaving: boolean
   #defragmenting: Promise<void>
   #staged: LevelStagedState | undefined
@@ -118,8 +129,8 @@ export class LevelStateStore implements StateStore {
     this.#reads = this.#newReads()
     this.#checkpointSequence = saved?.sequence ?? 0
     this.#checkpointBytes = saved?.checkpoint.length ?? 0
-    this.#bytesInUse = 0
-    this.#recordsInUse = 0
+    this.#stretches = new Stretches(this.#directory.files.stretchBytes)
+    this.#reclaimer = this.#newReclaimer()
     this.#isSaving = false
     this.#defragmenting = Promise.resolve()
     this.#staged = undefined
@@ -130,7 +141,7 @@ export class LevelStateStore implements StateStore {
   }
 
   get bytesInUse(): number {
-    return this.#bytesInUse
+    return this.#stretches.liveBytes
   }
 
   get checkpointBytes(): number {
@@ -138,7 +149,7 @@ export class LevelStateStore implements StateStore {
   }
 
   get recordsInUse(): number {
-    return this.#recordsInUse
+    return this.#stretches.liveRecords
   }
 
   get pendingBytes(): number {
@@ -149,12 +160,20 @@ export class LevelStateStore implements StateStore {
     return !this.#reads.isEmpty
   }
 
-  setBytesInUse(bytes: number): void {
-    this.#bytesInUse = bytes
+  get deadBytes(): number {
+    return this.#stretches.deadBytes
   }
 
-  setRecordsInUse(records: number): void {
-    this.#recordsInUse = records
+  count(records: readonly BackendRecord[]): void {
+    this.#stretches.addAll(records)
+  }
+
+  saveStretches(): readonly SavedStretch[] {
+    return this.#stretches.save()
+  }
+
+  loadStretches(saved: readonly SavedStretch[]): void {
+    this.#stretches = new Stretches(this.#directory.files.stretchBytes, saved)
   }
 
   get(key: Uint8Array): Uint8Array | undefined {
@@ -171,18 +190,39 @@ export class LevelStateStore implements StateStore {
     this.#checkLive()
     const name = keyFromBytes(key)
     const replaced = this.#flusher.find(name)?.value
-    if (replaced === undefined) this.#recordsInUse++
-    else this.#bytesInUse -= key.length + replaced.length
-    this.#bytesInUse += key.length + value.length
+    if (replaced !== undefined) this.#stretches.remove(name, key.length + replaced.length)
+    this.#stretches.add(name, key.length + value.length)
     this.#flusher.add(name, value)
   }
 
   delete(key: Uint8Array): void {
     const value = this.get(key)
     if (value === undefined) return
-    this.#bytesInUse -= key.length + value.length
-    this.#recordsInUse--
-    this.#flusher.add(keyFromBytes(key), undefined)
+    const name = keyFromBytes(key)
+    this.#stretches.remove(name, key.length + value.length)
+    this.#flusher.add(name, undefined)
+  }
+
+  discard(key: Uint8Array): void {
+    const value = this.get(key)
+    if (value === undefined) return
+    this.#stretches.discard(keyFromBytes(key), key.length + value.length, hashOfKey(keyOf(value)))
+  }
+
+  canReclaim(scope: ReclaimScope): boolean {
+    return this.#reclaimer.choose(this.#stretches, scope) !== undefined
+  }
+
+  async reclaim(scope: ReclaimScope, isCancelled: () => boolean): Promise<void> {
+    this.#checkLive()
+    const run = this.#reclaimer.choose(this.#stretches, scope)
+    if (run !== undefined) await this.#reclaimer.reclaim(this.#stretches, run, isCancelled)
+  }
+
+  async isDiskNearlyFull(): Promise<boolean> {
+    const { files, live } = this.#directory
+    // The state's own folder is briefly absent while it is replaced.
+    return (await files.isNearlyFull?.(dirname(live))) ?? false
   }
 
   scan(start: Uint8Array, end: Uint8Array): AsyncGenerator<readonly BackendRecord[]> {
@@ -198,10 +238,6 @@ export class LevelStateStore implements StateStore {
   async exportRecords<T>(capture: () => T): Promise<Exported<T>> {
     this.#checkLive()
     return this.#reads.exportRecords(capture)
-  }
-
-  readsEnded(withinMs: number): Promise<void> {
-    return this.#reads.ended(withinMs)
   }
 
   flush(): Promise<void> {
@@ -226,6 +262,7 @@ export class LevelStateStore implements StateStore {
         await this.#database.writeCopy(position, bytes)
       }
       await this.#database.settleCopies()
+      await this.#database.trimInfoLogs()
     } catch (error) {
       this.#fail('saving a checkpoint to', error)
     }
@@ -328,8 +365,8 @@ export class LevelStateStore implements StateStore {
     this.#reads = this.#newReads()
     this.#checkpointSequence = opened.saved.sequence
     this.#checkpointBytes = opened.saved.checkpoint.length
-    this.#bytesInUse = 0
-    this.#recordsInUse = 0
+    this.#stretches = new Stretches(this.#directory.files.stretchBytes)
+    this.#reclaimer = this.#newReclaimer()
     this.#installing = undefined
     this.#removing = this.#removeOld()
   }
@@ -358,6 +395,7 @@ export class LevelStateStore implements StateStore {
       directory: this.#directory,
       database: this.#database,
       flusher: this.#flusher,
+      stretchesFrom: (start) => this.#stretches.save(start),
       decode: (storedKey, stored) => this.#decode(storedKey, stored),
       onReadError: (error) => this.#fail('reading', error),
       onDamage: (damage) => this.#onDamage(damage),
@@ -369,6 +407,16 @@ export class LevelStateStore implements StateStore {
     const { files, live } = this.#directory
     await files.remove(this.#indexPath).catch(() => undefined)
     return this.#failStop.fail(corrupt(live, damage).message)
+  }
+
+  #newReclaimer(): Reclaimer {
+    return new Reclaimer({
+      database: this.#database,
+      flusher: this.#flusher,
+      reads: this.#reads,
+      codec: this.#codec,
+      sizeOf: (key) => key.length + (this.get(key)?.length ?? 0),
+    })
   }
 
   #newFlusher(): RecordFlusher {

@@ -56,7 +56,7 @@ test('a restore rejects the same histories as a start, and counts the same keys'
         compactedRevision: compacted,
         finishedCompactRevision: compacted,
       }
-      const restore = new IndexRestore({ delete: () => undefined }, marks)
+      const restore = new IndexRestore({ delete: () => undefined, discard: () => undefined }, marks)
       for (const record of records) restore.add(record)
       restore.finish()
       return restore.index.liveCount

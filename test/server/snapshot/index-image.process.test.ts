@@ -38,13 +38,7 @@ function applyPuts(member: Member): void {
 async function cut(member: Member): Promise<void> {
   await member.save()
   const compaction = member.applier.store.compaction()
-  for (;;) {
-    const step = compaction?.step(1000) ?? 'done'
-    if (step === 'done') return
-    if (step !== 'barrier') continue
-    await member.save()
-    compaction?.barrierPassed()
-  }
+  while (compaction?.step(1000) === 'progress');
 }
 
 /**
@@ -96,14 +90,13 @@ describe('a saved index', () => {
         const { state } = await member.disk.open()
         const plain = new RecountingBackend(state)
         const expected = await restoreState(plain, checkpoint)
-        const { bytesInUse, recordsInUse } = state
-        state.setBytesInUse(image.bytesInUse)
-        state.setRecordsInUse(image.recordsInUse)
+        const { bytesInUse, recordsInUse, deadBytes } = state
+        state.loadStretches(image.stretches)
         const found = await restoreState(new RecountingBackend(state), checkpoint, image)
         found.store.index.verify()
         expect(found.store.index.dump()).toEqual(expected.store.index.dump())
         expect(new Map(found.leaseOfKey)).toEqual(new Map(expected.leaseOfKey))
-        expect([state.bytesInUse, state.recordsInUse]).toEqual([bytesInUse, recordsInUse])
+        expect(state).toMatchObject({ bytesInUse, recordsInUse, deadBytes })
       }),
       { numRuns: 12 * TEST_FACTOR },
     )
@@ -119,7 +112,7 @@ describe('a saved index', () => {
     const checkpoint = decodeCheckpoint(member.disk.checkpoint!)!
     for (const blocks of [
       [heading!, ...rest],
-      [heading!, rest[1]!, ...rest],
+      [heading!, rest[2]!, ...rest],
     ]) {
       const image = await findImage({ readIndex: () => each(blocks) }, checkpoint, logger)
       expect(image?.index.size).toBe(logger.messages.length === 0 ? KEYS : undefined)

@@ -11,6 +11,7 @@ import {
   initialCheckpoint,
   type Checkpoint,
 } from '../../../src/server/apply/checkpoint.ts'
+import { RecountingBackend } from '../../../src/server/snapshot/recounting-backend.ts'
 import { restoreState } from '../../../src/server/snapshot/restore-state.ts'
 import type { StateStore } from '../../../src/storage/ports.ts'
 import { Disks } from '../../support/disks.ts'
@@ -54,8 +55,7 @@ export class Member {
       saved === undefined ? initialCheckpoint(CLUSTER_ID, MEMBER_ID) : decodeCheckpoint(saved)
     if (from === undefined) throw new Error('the checkpoint cannot be read')
     const { state } = await disk.open()
-    const { store, leaseOfKey } = await restoreState(state, from)
-    state.setRecordsInUse((await disk.records()).size)
+    const { store, leaseOfKey } = await restoreState(new RecountingBackend(state), from)
     const leases = new LeaseTable(from.leases, leaseOfKey)
     return new Member(disk, state, { store, leases }, from, sweptKeysMin)
   }

@@ -13,6 +13,8 @@ import { snapshotterOptions } from '../support/snapshotter.ts'
 class Harness {
   readonly member: Member
   readonly compactor: Compactor
+  readonly clock = new ManualClock()
+  staggerMs = 0
   readonly #steps: (() => void)[]
 
   constructor(member: Member) {
@@ -23,7 +25,15 @@ class Harness {
     const forget = async (): Promise<void> => undefined
     const snapshotter = new Snapshotter(member.applier, state, forget, snapshotterOptions(), logger)
     const { store } = member.applier
-    this.compactor = new Compactor(store, state, snapshotter, new ManualClock(), logger)
+    this.compactor = new Compactor({
+      store,
+      state,
+      snapshotter,
+      clock: this.clock,
+      random: { below: () => this.staggerMs },
+      logger,
+      onCut: () => undefined,
+    })
   }
 
   /** `keys` keys, each put `versions` times. */
@@ -47,12 +57,22 @@ class Harness {
     return (checkpoint && decodeCheckpoint(checkpoint)?.compactedRevision) ?? -1
   }
 
+  /** The finished cut that the checkpoint on disk records. */
+  get durablyCut(): number {
+    const { checkpoint } = this.member.disk
+    return (checkpoint && decodeCheckpoint(checkpoint)?.finishedCompactRevision) ?? -1
+  }
+
+  get deadBytes(): number {
+    return this.member.state.deadBytes
+  }
+
   put(key: string): void {
     this.#apply({ case: 'put', value: putRequest({ key: k(key) }) })
   }
 
-  compact(revision: number): void {
-    this.#apply({ case: 'compaction', value: { revision, physical: false } })
+  compact(revision: number, physical = false): void {
+    this.#apply({ case: 'compaction', value: { revision, physical } })
     this.compactor.schedule()
   }
 
@@ -153,35 +173,9 @@ describe('removing compacted history', () => {
     expect([harness.records, count]).toEqual([2000, 4000])
   })
 
-  test('waits while records are scanned', async () => {
+  test('reclaims space between back-to-back scans', async () => {
     const harness = await Harness.filled(2000, 2)
-    const { state } = harness.member
-    state.put(Buffer.of(1), Buffer.of(1))
-    const read = async (): Promise<() => Promise<unknown>> => {
-      const scan = state.scan(Buffer.of(0), Buffer.of(255))[Symbol.asyncIterator]()
-      await scan.next()
-      return async () => scan.return?.(undefined)
-    }
-    await (
-      await read()
-    )()
-    harness.compact(4001)
-    await harness.runUntil(() => harness.records < 4000)
-    const end = await read()
-    await harness.runUntil(() => !harness.diskWaits)
-    const left = harness.records
-    await turns(50)
-    expect(harness.records).toBe(left)
-    expect(left).toBeGreaterThan(2000)
-    await end()
-    await harness.runUntil(() => harness.store.finishedCompactRevision === 4001)
-    expect(harness.records).toBe(2001) // with the one that is read
-  })
-
-  test('makes progress between back-to-back scans', async () => {
-    const harness = await Harness.filled(2000, 2)
-    harness.member.state.put(Buffer.of(1), Buffer.of(1))
-    harness.compact(4001)
+    harness.compact(4001, true)
     await harness.runUntil(() => harness.records < 4000)
     let isOver = false
     let scans = 0
@@ -192,8 +186,8 @@ describe('removing compacted history', () => {
         await turns(1)
       }
     })()
-    await harness.runUntil(() => harness.store.finishedCompactRevision === 4001)
-    expect(harness.records).toBe(2001) // with the one that is read
+    await harness.runUntil(() => harness.deadBytes === 0)
+    expect(harness.records).toBe(2000)
     isOver = true
     await scanning
     expect(scans).toBeLessThan(60)
@@ -217,31 +211,70 @@ describe('removing compacted history', () => {
   })
 })
 
-describe('finished', () => {
-  test('resolves at once when nothing is due', async () => {
+describe('reclaiming space', () => {
+  /** Leaves six dead records, which are too few to reclaim. */
+  async function withDeadRecords(): Promise<Harness> {
+    const harness = await Harness.filled(3, 3)
+    harness.compact(10)
+    await harness.runUntil(() => harness.durablyCut === 10)
+    await turns(20)
+    expect(harness.deadBytes).toBeGreaterThan(0)
+    return harness
+  }
+
+  test('a purge resolves at once when nothing was compacted', async () => {
     const harness = await Harness.filled(1, 2)
-    await harness.compactor.finished()
+    await harness.compactor.purge()
     expect(harness.diskWaits).toBe(false)
   })
 
-  test('resolves when all history compacted before the call is removed', async () => {
+  test('a purge waits for the cut before it, but not for a later one', async () => {
     const harness = await Harness.filled(3, 3)
+    harness.compact(7)
+    const purged = harness.compactor.purge()
+    expect(await isSettled(purged)).toBe(false)
+    await harness.runUntil(() => harness.durablyCut === 7)
     harness.compact(10)
-    const finished = harness.compactor.finished()
-    expect(await isSettled(finished)).toBe(false)
-    await harness.runUntil(() => harness.store.finishedCompactRevision === 10)
-    await finished
-    expect(harness.records).toBe(3)
+    await purged
+    expect([harness.records, harness.deadBytes]).toEqual([6, 0])
   })
 
-  test('does not wait for compactions that come later', async () => {
-    const harness = await Harness.filled(3, 3)
-    harness.compact(4)
-    const finished = harness.compactor.finished()
-    await harness.runUntil(() => harness.store.finishedCompactRevision === 4)
-    harness.compact(10)
-    await finished
-    expect(harness.store.finishedCompactRevision).toBe(4)
+  test('a physical compaction purges a member that only applies it', async () => {
+    const harness = await withDeadRecords()
+    harness.put('new')
+    harness.compact(11, true)
+    await harness.runUntil(() => harness.deadBytes === 0)
+    expect(harness.records).toBe(4)
+  })
+
+  test('a disk that becomes nearly full is purged, and one with room is not', async () => {
+    const harness = await withDeadRecords()
+    harness.compactor.tick()
+    await turns(20)
+    expect(harness.deadBytes).toBeGreaterThan(0)
+    harness.member.state.isDiskNearlyFull = async () => true
+    harness.clock.advance(1000)
+    harness.compactor.tick()
+    await turnsUntil(() => harness.deadBytes === 0)
+  })
+
+  test('kept records do not count as in use after a crash', async () => {
+    const { member } = await withDeadRecords()
+    await member.crash()
+    expect((await Member.start(member.disk)).state.recordsInUse).toBe(3)
+  })
+
+  test('a member waits before it rewrites, unless the next compaction is waiting', async () => {
+    const harness = await Harness.filled(1, 20_000)
+    harness.staggerMs = Infinity
+    harness.compact(20_000)
+    await harness.runUntil(() => harness.durablyCut === 20_000)
+    const { deadBytes } = harness
+    await turns(100)
+    expect(harness.deadBytes).toBe(deadBytes)
+    harness.compact(20_001)
+    await harness.runUntil(() => harness.deadBytes < deadBytes)
+    await harness.runUntil(() => harness.durablyCut === 20_001)
   })
 })
 
@@ -250,7 +283,7 @@ describe('stopping', () => {
     const harness = await Harness.filled(3, 3)
     harness.store.pin(5)
     harness.compact(10)
-    const finished = harness.compactor.finished()
+    const finished = harness.compactor.purge()
     await harness.runUntil(() => harness.durable === 10)
     await harness.compactor.stop()
     await finished

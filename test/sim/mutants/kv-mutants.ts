@@ -94,19 +94,34 @@ export const KV_MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'tombstones-first',
-    bug: 'a compaction waits until its removal of puts is written, not durable, so a crash brings keys back',
-    file: 'server/upkeep/compactor.ts',
-    was: 'await this.#snapshotter.barrier()',
-    // Long enough for a flush.
-    is: 'await delay(11 * BLOCKED_RETRY_MS)',
-    uses: ["step === 'blocked' ? delay(BLOCKED_RETRY_MS)"],
+    bug: 'a tombstone is reclaimed while an older put of its key is kept, so a start brings the key back',
+    file: 'storage/state/reclaimer.ts',
+    was: 'if (!isTombstone && deleted.has(hash)) held.add(hash)',
+    is: 'if (!isTombstone && deleted.has(hash)) held.delete(hash)',
+    profile: 'crash-storm',
+  },
+  {
+    name: 'index-forgets-dead',
+    bug: 'the saved index lacks the dead records that are kept',
+    file: 'server/snapshot/index-image.ts',
+    was: 'dead: new Uint8Array(one.dead)',
+    is: 'dead: new Uint8Array(0), deadBytes: 0, heldBytes: 0, heldRecords: 0',
+    profile: 'crash-storm',
+  },
+  {
+    name: 'start-forgets-dead',
+    bug: 'a start without the saved index overlooks the dead puts that are kept',
+    file: 'mvcc/restore.ts',
+    was: 'if (wasCut) this.#backend.discard(',
+    is: 'if (wasCut) tombstone && this.#backend.discard(',
+    uses: ['const tombstone = !isLive(index)'],
     profile: 'crash-storm',
   },
   {
     name: 'cut-before-checkpoint',
     bug: 'history is cut before the checkpoint that records the compaction is durable',
     file: 'server/upkeep/compactor.ts',
-    was: `    await this.#snapshotter.take()
+    was: `    await snapshotter.take()
 `,
     is: '',
   },

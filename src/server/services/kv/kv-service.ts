@@ -118,7 +118,7 @@ export class KvService {
   async compact(request: CompactionRequest, caller: Caller): Promise<CompactionResponseInput> {
     const proposed = { case: 'compaction', value: request } as const
     const response = await this.#propose<CompactionResponseInput>(proposed, caller).promise()
-    if (request.physical) await this.#parts.compactor.finished()
+    if (request.physical) await this.#parts.compactor.purge()
     return response
   }
 

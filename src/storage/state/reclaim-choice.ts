@@ -1,0 +1,81 @@
+/**
+ * Chooses the next run of neighbouring stretches to reclaim. Reclaiming rewrites the run's live
+ * records, so it is best where most is dead.
+ */
+
+import type { Stretch, Stretches } from './stretches.ts'
+
+/** Limits the size of one merge, and of its batch of deletions. */
+const RUN_STRETCHES_MAX = 16
+/** Tables reach beyond both ends of a run, so about this many more stretches are rewritten. */
+const EDGE_STRETCHES = 2
+/** Dead bytes may reach this share of the live bytes. */
+const DEAD_SHARE_MAX = 0.5
+/** Held tombstones may reach this share of the live bytes. */
+const HELD_SHARE_MAX = 0.1
+/** Dead records take memory. There may be as many as live ones, or as fill this many stretches. */
+const DEAD_STRETCHES_MAX = 128
+
+export type Run = readonly Stretch[]
+
+/** Returns a run that frees as much as it rewrites, or the best one if too much is dead. */
+export function dueRun(stretches: Stretches): Run | undefined {
+  const best = bestRun(stretches, ({ deadBytes, heldBytes }) => deadBytes - heldBytes)
+  if (best.gainPerByte >= 1) return best.run
+  if (stretches.deadBytes > byteLimit(stretches, DEAD_SHARE_MAX)) return best.run
+  if (sum(stretches, ({ dead }) => dead.count) <= recordLimit(stretches)) return undefined
+  return bestRun(stretches, ({ dead, heldRecords }) => dead.count - heldRecords).run
+}
+
+/** Returns the oldest run with dead records. No older put remains, so it holds no tombstone. */
+export function oldestRun({ all }: Stretches): Run | undefined {
+  const first = all.findIndex(({ dead }) => dead.count > 0)
+  if (first === -1) return undefined
+  const run = all.slice(first, first + RUN_STRETCHES_MAX)
+  const clean = run.findIndex(({ dead }) => dead.count === 0)
+  return clean === -1 ? run : run.slice(0, clean)
+}
+
+/** Whether so many tombstones are held that everything must be reclaimed, oldest first. */
+export function holdsTooMuch(stretches: Stretches): boolean {
+  const bytes = sum(stretches, ({ heldBytes }) => heldBytes)
+  const records = sum(stretches, ({ heldRecords }) => heldRecords)
+  return bytes > byteLimit(stretches, HELD_SHARE_MAX) || records > recordLimit(stretches) / 2
+}
+
+interface RatedRun {
+  /** Undefined if nothing can be gained. */
+  readonly run: Run | undefined
+  /** The gain for each byte that is rewritten. */
+  readonly gainPerByte: number
+}
+
+function bestRun({ all, maxBytes }: Stretches, gainOf: (stretch: Stretch) => number): RatedRun {
+  let best: RatedRun = { run: undefined, gainPerByte: 0 }
+  for (let first = 0; first < all.length; first++) {
+    if (gainOf(all[first]!) === 0) continue
+    const end = Math.min(all.length, first + RUN_STRETCHES_MAX)
+    let gain = 0
+    let rewrittenBytes = EDGE_STRETCHES * maxBytes
+    for (let last = first; last < end; last++) {
+      const stretch = all[last]!
+      gain += gainOf(stretch)
+      rewrittenBytes += Math.max(0, stretch.liveBytes) + stretch.heldBytes
+      const gainPerByte = gain / rewrittenBytes
+      if (gainPerByte > best.gainPerByte) best = { run: all.slice(first, last + 1), gainPerByte }
+    }
+  }
+  return best
+}
+
+function byteLimit({ liveBytes, maxBytes }: Stretches, share: number): number {
+  return Math.max(share * liveBytes, EDGE_STRETCHES * maxBytes)
+}
+
+function recordLimit({ liveRecords, maxRecords }: Stretches): number {
+  return Math.max(liveRecords, DEAD_STRETCHES_MAX * maxRecords)
+}
+
+function sum({ all }: Stretches, numberOf: (stretch: Stretch) => number): number {
+  return all.reduce((total, stretch) => total + numberOf(stretch), 0)
+}

@@ -1,0 +1,142 @@
+/**
+ * Deletes the dead records of one run of stretches, and has LevelDB merge just that range.
+ *
+ * A start without a saved index takes each key's last record for its state. If a tombstone were
+ * deleted while an older put of its key remained, the key would come back:
+ *
+ *     k: put@5  deleted@8   compacted at 9   ──start──►   put@5        alive again?
+ *
+ * So a tombstone is held while an older stretch has a dead put with the same key hash. Within a run,
+ * puts and tombstones are deleted in one atomic batch, which is durable before the next run begins.
+ */
+
+import { keyToBytes, type Key } from '../../base/key.ts'
+import type { WriteBatch } from '../leveldb/reused-batch.ts'
+import type { ReclaimScope } from '../ports.ts'
+import { type RecordCodec, storedBound } from '../record-codec.ts'
+import { DeadRecords } from './dead-records.ts'
+import { dueRun, holdsTooMuch, oldestRun, type Run } from './reclaim-choice.ts'
+import type { RecordFlusher } from './record-flusher.ts'
+import type { StateDatabase } from './state-database.ts'
+import type { StateReads } from './state-reads.ts'
+import type { Stretch, Stretches } from './stretches.ts'
+
+/** Each is about a millisecond of work. */
+const SLICE_DELETIONS = 1000
+const SLICE_LOOKUPS = 30_000
+
+export interface ReclaimerPorts {
+  readonly database: StateDatabase
+  readonly flusher: RecordFlusher
+  readonly reads: StateReads
+  readonly codec: RecordCodec
+  /** Returns the bytes of a record's key and value. */
+  readonly sizeOf: (key: Uint8Array) => number
+}
+
+/** The tombstones that stay in a stretch. */
+interface Remainder {
+  readonly stretch: Stretch
+  readonly held: DeadRecords
+  heldBytes: number
+}
+
+interface Deletions {
+  readonly remainders: readonly Remainder[]
+  /** The lowest and the highest stored key in the batch, unless it is empty. */
+  readonly range: { readonly first: Buffer; readonly last: Buffer } | undefined
+}
+
+export class Reclaimer {
+  readonly #ports: ReclaimerPorts
+  /** Too many tombstones were held. This stays set until nothing is dead. */
+  #isReclaimingAll = false
+
+  constructor(ports: ReclaimerPorts) {
+    this.#ports = ports
+  }
+
+  /** Returns the next run to reclaim. Due runs come first, because they free space soonest. */
+  choose(stretches: Stretches, scope: ReclaimScope): Run | undefined {
+    if (stretches.deadBytes === 0) this.#isReclaimingAll = false
+    else this.#isReclaimingAll ||= holdsTooMuch(stretches)
+    if (this.#isReclaimingAll) return oldestRun(stretches)
+    return dueRun(stretches) ?? (scope === 'all' ? oldestRun(stretches) : undefined)
+  }
+
+  /** Changes nothing if it is cancelled while it waits for reads. */
+  async reclaim(stretches: Stretches, run: Run, isCancelled: () => boolean): Promise<void> {
+    const { database, flusher, reads } = this.#ports
+    const older = stretches.all.slice(0, stretches.all.indexOf(run[0]!))
+    const heldHashes = await hashesToHold(run, older)
+    const batch = database.records.batch()
+    const { remainders, range } = await this.#fill(batch, run, heldHashes)
+    const isDeleted =
+      range === undefined ||
+      (await reads.between(() => flusher.writeAlone(batch, range.last), isCancelled))
+    await batch.close()
+    if (!isDeleted) return
+    for (const { stretch, held, heldBytes } of remainders) {
+      stretches.onReclaimed(stretch, held, heldBytes)
+    }
+    stretches.joinSmall()
+    if (range !== undefined) await database.rewriteRecords(range.first, range.last)
+  }
+
+  async #fill(batch: WriteBatch, run: Run, heldHashes: ReadonlySet<number>): Promise<Deletions> {
+    const { codec, sizeOf } = this.#ports
+    const remainders = run.map((stretch) => ({ stretch, held: new DeadRecords(), heldBytes: 0 }))
+    let first: Key | undefined
+    let last: Key | undefined
+    let work = 0
+    for (const remainder of remainders) {
+      const { dead } = remainder.stretch
+      for (let at = 0; at < dead.count; at++) {
+        const key = dead.revisionKey(at)
+        if (dead.isTombstone(at) && heldHashes.has(dead.keyHash(at))) {
+          remainder.held.add(key, dead.keyHash(at))
+          remainder.heldBytes += sizeOf(keyToBytes(key))
+        } else {
+          batch.del(codec.key(key))
+          if (first === undefined || key < first) first = key
+          if (last === undefined || key > last) last = key
+        }
+        if (++work % SLICE_DELETIONS === 0) await nextTurn()
+      }
+    }
+    if (first === undefined || last === undefined) return { remainders, range: undefined }
+    const range = { first: storedBound(keyToBytes(first)), last: storedBound(keyToBytes(last)) }
+    return { remainders, range }
+  }
+}
+
+/** Returns the key hashes that have both a tombstone in `run` and a dead put in `older`. */
+async function hashesToHold(run: Run, older: readonly Stretch[]): Promise<Set<number>> {
+  const deleted = new Set<number>()
+  await visitDead(run, (hash, isTombstone) => {
+    if (isTombstone) deleted.add(hash)
+  })
+  const held = new Set<number>()
+  if (deleted.size === 0) return held
+  await visitDead(older, (hash, isTombstone) => {
+    if (!isTombstone && deleted.has(hash)) held.add(hash)
+  })
+  return held
+}
+
+async function visitDead(
+  stretches: readonly Stretch[],
+  visit: (keyHash: number, isTombstone: boolean) => void,
+): Promise<void> {
+  let work = 0
+  for (const { dead } of stretches) {
+    for (let at = 0; at < dead.count; at++) {
+      visit(dead.keyHash(at), dead.isTombstone(at))
+      if (++work % SLICE_LOOKUPS === 0) await nextTurn()
+    }
+  }
+}
+
+function nextTurn(): Promise<void> {
+  return new Promise((resolve) => setImmediate(resolve))
+}
