@@ -7,6 +7,7 @@ import { withTls } from './certificate.ts'
 import { benchClient, clientTable } from './client.ts'
 import { comparisonTable } from './comparison.ts'
 import { benchContinuous, continuousTable } from './continuous-backup.ts'
+import { benchFilled, filledTable } from './control-plane/filled.ts'
 import { benchControlPlane, controlPlaneTable } from './control-plane/scenario.ts'
 import { benchDns, dnsTable } from './dns.ts'
 import { benchEmbedded, embeddedTable } from './embedded.ts'
@@ -111,6 +112,10 @@ const benchmarks: Readonly<
     return { samples, text: kubernetesTable(targets, samples) }
   },
   async 'control-plane'(targets, options) {
+    if (options.fillMegabytes.length > 0) {
+      const filled = await benchFilled(targets, options)
+      return { samples: filled, text: filledTable(filled) }
+    }
     const samples = await benchControlPlane(targets, options)
     return { samples, text: controlPlaneTable(samples) }
   },

@@ -44,6 +44,8 @@ export interface Options {
   /** The loads that replace the soak's mixed load, and the multiple of their usual work. */
   readonly churns: readonly string[]
   readonly work: number
+  /** The sizes of the stores that replace the cluster of control-plane. */
+  readonly fillMegabytes: readonly number[]
   readonly etcds: readonly string[]
   /** Our server's entry point and extra flags for it. */
   readonly server: string
@@ -92,6 +94,7 @@ npm run bench -- put | range | list | txn | lease | auth | responsive | watch-fa
                          ${stormNames.slice(6).join(', ')}
   --growth NAMES         (soak) follow three members under these loads: ${churnNames.join(',')}
   --work 10              (soak --growth) the multiple of the usual work
+  --fill 60,600          (control-plane) one member with that many MB, compacted every --seconds
   --etcd PATH            a real etcd to compare with; may be repeated
   --etcd-tool PATH       etcd's benchmark tool (default: built with Go on first use)
   --baseline PATH        the entry point of another build of Quorate to compare with
@@ -119,6 +122,7 @@ export function parseOptions(args: readonly string[]): Options {
       storm: { type: 'string', multiple: true, default: [] },
       growth: { type: 'string', multiple: true, default: [] },
       work: { type: 'string', default: '10' },
+      fill: { type: 'string' },
       etcd: { type: 'string', multiple: true, default: [] },
       server: { type: 'string', default: 'dist/server/index.js' },
       'server-flag': { type: 'string', multiple: true, default: [] },
@@ -148,6 +152,7 @@ export function parseOptions(args: readonly string[]): Options {
     storms: namesIn('--storm', values.storm, stormNames),
     churns: namesIn('--growth', values.growth, churnNames),
     work: positive('--work', values.work),
+    fillMegabytes: values.fill?.split(',').map((size) => positive('--fill', size)) ?? [],
     etcds: values.etcd,
     server: values.server,
     serverFlags: values['server-flag'],

@@ -10,10 +10,11 @@ import { reasonOf } from '../../src/base/reason.ts'
 import { callOnce, type CallResult } from '../load-generator/call.ts'
 import { GrpcConnection } from '../load-generator/connection.ts'
 import { Histogram } from '../load-generator/histogram.ts'
-import { bytesField, readField, varintField } from '../load-generator/protobuf.ts'
+import { bytesField, varintField } from '../load-generator/protobuf.ts'
 import { firstLeaseId, keyOf } from '../load-generator/workload.ts'
 import type { Endpoint } from '../server-process.ts'
 import { Watching } from '../watching.ts'
+import { inParallel, numberAt } from './calls.ts'
 import type { Step } from './rate-search.ts'
 
 const VALUE_BYTES_MIN = 1000
@@ -29,7 +30,6 @@ const COMPACT_EVERY_MS = 5000
 const CONNECTIONS_PER_MEMBER = 4
 /** A step ends early when the calls of this many seconds are waiting. */
 const BACKLOG_SECONDS_MAX = 2
-const SETUP_CALLS = 32
 /** A prime, so that consecutive writes visit all objects, in different namespaces. */
 const STRIDE = 1_000_003
 
@@ -209,19 +209,4 @@ export class Traffic {
     const connection = this.#connections[this.#calls++ % this.#connections.length]!
     return callOnce(connection, `/etcdserverpb.${method}`, Buffer.concat(fields), { keepBody })
   }
-}
-
-/** Returns the number at a path of field numbers, or 0 if it is absent. */
-function numberAt(message: Buffer, ...path: readonly number[]): number {
-  let found: Buffer | number | undefined = message
-  for (const field of path) found = Buffer.isBuffer(found) ? readField(found, field)[0] : undefined
-  return typeof found === 'number' ? found : 0
-}
-
-async function inParallel(count: number, call: (number: number) => Promise<void>): Promise<void> {
-  let next = 0
-  const caller = async (): Promise<void> => {
-    while (next < count) await call(next++)
-  }
-  await Promise.all(Array.from({ length: SETUP_CALLS }, caller))
 }
