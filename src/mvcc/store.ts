@@ -322,13 +322,11 @@ export class Store {
 
   /**
    * Returns the pending cut, if any. Its target is fixed at creation; a later `markCompacted` needs
-   * another cut. Step it only once a checkpoint with a compacted revision >= its target is durable.
-   * Pass that checkpoint's compacted revision as `durableRevision` if the store may have been
-   * marked again since.
+   * another cut. The backend must keep the discarded records until a checkpoint has the compaction.
    */
-  compaction(durableRevision = this.#compactedRevision): Compaction | undefined {
+  compaction(): Compaction | undefined {
     if (this.#compaction !== undefined) return this.#compaction
-    const target = Math.min(durableRevision, this.#compactedRevision)
+    const target = this.#compactedRevision
     if (target <= this.#finishedCompactRevision) return undefined
     this.#compaction = new Compaction(target, this.#index, this.#backend, this.#compactionHost())
     return this.#compaction

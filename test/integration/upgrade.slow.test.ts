@@ -65,6 +65,42 @@ describe.skipIf(isMissing(release, beforeSchemas))(
       }
     })
 
+    it('keeps a deleted key deleted after a step back with a saved index', async (test) => {
+      const { cluster, steps } = await startRelease(test, [])
+      const member = cluster.member(0)
+      const put = (key: string) => member.ok('KV.Put', { key: Buffer.from(key) })
+      const compact = async (physical: boolean): Promise<void> => {
+        const { header } = await put('last')
+        await member.ok('KV.Compact', { revision: header.revision, physical })
+      }
+      const restart = async (step: number): Promise<void> => {
+        await member.terminate()
+        steps[step]!.replace()
+        await restartAsLeader(cluster, member)
+      }
+      await restart(0)
+      await put('replaced')
+      // A smaller store saves no index.
+      for (let txn = 0; txn < 800; txn++) {
+        const keys = Array.from({ length: 128 }, (_, i) => Buffer.from(`${txn}/${i}`))
+        await member.ok('KV.Txn', { success: keys.map((key) => ({ request_put: { key } })) })
+      }
+      await put('replaced')
+      await compact(false)
+      await expect
+        .poll(() => member.output, { timeout: 60_000 })
+        .toMatch(/finished scheduled compaction[^]*saved the key index/)
+
+      // The release deletes the tombstone, so it must know of the first put, which was kept.
+      await restart(cluster.members.length)
+      await member.ok('KV.DeleteRange', { key: Buffer.from('replaced') })
+      await compact(true)
+      await restart(0)
+      const found = await member.ok('KV.Range', { key: Buffer.from('replaced') })
+      expect(found.kvs).toEqual([])
+      expect(member.output).toMatch(/from-saved-index\W+false/)
+    })
+
     it('names the members that cannot check a schema, until they are upgraded', async (test) => {
       const { cluster, steps } = await startRelease(test, [], beforeSchemas)
       const words = ['schema', 'set', '/n', '-', '--endpoints', cluster.member(0).clientUrl]

@@ -267,7 +267,7 @@ class Subject {
   }
 
   cut(steps: number, keys: number): void {
-    const compaction = this.store.compaction(this.checkpointed.model.compacted)
+    const compaction = this.#durableCut()
     const revision = compaction?.revision ?? 0
     const isPinned =
       this.cursors.some(({ pin }) => pin.revision < revision) ||
@@ -288,6 +288,12 @@ class Subject {
     this.checkpointed = { model: this.model.copy(), finished }
     this.sinceCheckpoint = []
     this.backend.deleted = []
+  }
+
+  /** This backend deletes at once, so a cut begins only when the checkpoint has its compaction. */
+  #durableCut(): Compaction | undefined {
+    const isDurable = this.checkpointed.model.compacted === this.store.compactedRevision
+    return isDurable ? this.store.compaction() : undefined
   }
 
   /** Undoes any subset of the deletes since the checkpoint, restores, and replays the log. */
@@ -317,7 +323,7 @@ class Subject {
   async #adopt(ahead: readonly Command[]): Promise<void> {
     const sender = await this.#copy()
     for (const command of ahead) await sender.run(command)
-    const old = this.store.compaction(this.checkpointed.model.compacted)
+    const old = this.#durableCut()
     const cursors = this.cursors
     for (const { pin } of cursors) pin.release()
     this.cursors = []
@@ -599,7 +605,6 @@ describe('Store', () => {
     expect(store.compaction()).toBe(first)
     stepToEnd(first)
     expect(store.finishedCompactRevision).toBe(8)
-    expect(store.compaction(8)).toBeUndefined()
     const second = store.compaction()!
     expect(second.revision).toBe(20)
     const pin = store.pin(20)

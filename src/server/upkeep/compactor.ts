@@ -2,9 +2,8 @@
  * Removes compacted history in the background, in two steps. The cut takes it out of the key index
  * and of the bytes in use. Then its space is reclaimed, where enough is dead to pay for a rewrite.
  *
- * A compaction affects readers as soon as it is applied, but the cut begins only once a checkpoint
- * that includes it is durable. Replay from an older checkpoint would need the removed versions to
- * give keys the same create_revision and version.
+ * The cut changes nothing on disk, and ends with a checkpoint. Records may be deleted only after that:
+ * replay from an older checkpoint would need them to give keys the same create_revision and version.
  */
 
 import type { Clock, Logger, Random } from '../../base/ports.ts'
@@ -127,9 +126,9 @@ export class Compactor {
   async #cut(): Promise<void> {
     const { store, state, snapshotter, clock, logger } = this.#ports
     const startMs = clock.nowMs()
-    const revision = store.compactedRevision
-    await snapshotter.take()
-    const compaction = store.compaction(revision)
+    // The caller may be in the middle of applying entries.
+    await nextTurn()
+    const compaction = store.compaction()
     if (compaction === undefined) return
     let knownRecords = state.recordsInUse
     for (;;) {
@@ -139,14 +138,13 @@ export class Compactor {
       if (step === 'done') break
       await (step === 'blocked' ? delay(RETRY_MS) : nextTurn())
     }
+    await snapshotter.barrier()
     const tookMs = clock.nowMs() - startMs
     this.#ports.onCut(tookMs, compaction.deletedCount)
     logger.info('finished scheduled compaction', {
-      'compact-revision': revision,
+      'compact-revision': compaction.revision,
       'took-ms': Math.round(tookMs),
     })
-    // Records that the cut is finished. Otherwise a start would count its records as in use.
-    await snapshotter.barrier()
   }
 
   async #reclaim(): Promise<void> {

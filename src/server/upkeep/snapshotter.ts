@@ -109,7 +109,7 @@ export class Snapshotter {
     while (this.#durableIndex < index) await this.#job.run()
   }
 
-  /** Resolves when everything written to the state store so far is on disk. */
+  /** Resolves when a checkpoint that began after this call is on disk, even without new entries. */
   async barrier(): Promise<void> {
     await this.#job.idle()
     await this.#job.run()

@@ -16,10 +16,10 @@ const HELD_SHARE_MAX = 0.1
 /** Dead records take memory. There may be as many as live ones, or as fill this many stretches. */
 const DEAD_STRETCHES_MAX = 128
 
-export type Run = readonly Stretch[]
+export type StretchRun = readonly Stretch[]
 
 /** Returns a run that frees as much as it rewrites, or the best one if too much is dead. */
-export function dueRun(stretches: Stretches): Run | undefined {
+export function dueRun(stretches: Stretches): StretchRun | undefined {
   const best = bestRun(stretches, ({ deadBytes, heldBytes }) => deadBytes - heldBytes)
   if (best.gainPerByte >= 1) return best.run
   if (stretches.deadBytes > byteLimit(stretches, DEAD_SHARE_MAX)) return best.run
@@ -28,7 +28,7 @@ export function dueRun(stretches: Stretches): Run | undefined {
 }
 
 /** Returns the oldest run with dead records. No older put remains, so it holds no tombstone. */
-export function oldestRun({ all }: Stretches): Run | undefined {
+export function oldestRun({ all }: Stretches): StretchRun | undefined {
   const first = all.findIndex(({ dead }) => dead.count > 0)
   if (first === -1) return undefined
   const run = all.slice(first, first + RUN_STRETCHES_MAX)
@@ -45,7 +45,7 @@ export function holdsTooMuch(stretches: Stretches): boolean {
 
 interface RatedRun {
   /** Undefined if nothing can be gained. */
-  readonly run: Run | undefined
+  readonly run: StretchRun | undefined
   /** The gain for each byte that is rewritten. */
   readonly gainPerByte: number
 }

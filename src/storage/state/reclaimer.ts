@@ -15,7 +15,7 @@ import type { WriteBatch } from '../leveldb/reused-batch.ts'
 import type { ReclaimScope } from '../ports.ts'
 import { type RecordCodec, storedBound } from '../record-codec.ts'
 import { DeadRecords } from './dead-records.ts'
-import { dueRun, holdsTooMuch, oldestRun, type Run } from './reclaim-choice.ts'
+import { dueRun, holdsTooMuch, oldestRun, type StretchRun } from './reclaim-choice.ts'
 import type { RecordFlusher } from './record-flusher.ts'
 import type { StateDatabase } from './state-database.ts'
 import type { StateReads } from './state-reads.ts'
@@ -57,7 +57,7 @@ export class Reclaimer {
   }
 
   /** Returns the next run to reclaim. Due runs come first, because they free space soonest. */
-  choose(stretches: Stretches, scope: ReclaimScope): Run | undefined {
+  choose(stretches: Stretches, scope: ReclaimScope): StretchRun | undefined {
     if (stretches.deadBytes === 0) this.#isReclaimingAll = false
     else this.#isReclaimingAll ||= holdsTooMuch(stretches)
     if (this.#isReclaimingAll) return oldestRun(stretches)
@@ -65,7 +65,7 @@ export class Reclaimer {
   }
 
   /** Changes nothing if it is cancelled while it waits for reads. */
-  async reclaim(stretches: Stretches, run: Run, isCancelled: () => boolean): Promise<void> {
+  async reclaim(stretches: Stretches, run: StretchRun, isCancelled: () => boolean): Promise<void> {
     const { database, flusher, reads } = this.#ports
     const older = stretches.all.slice(0, stretches.all.indexOf(run[0]!))
     const heldHashes = await hashesToHold(run, older)
@@ -83,7 +83,11 @@ export class Reclaimer {
     if (range !== undefined) await database.rewriteRecords(range.first, range.last)
   }
 
-  async #fill(batch: WriteBatch, run: Run, heldHashes: ReadonlySet<number>): Promise<Deletions> {
+  async #fill(
+    batch: WriteBatch,
+    run: StretchRun,
+    heldHashes: ReadonlySet<number>,
+  ): Promise<Deletions> {
     const { codec, sizeOf } = this.#ports
     const remainders = run.map((stretch) => ({ stretch, held: new DeadRecords(), heldBytes: 0 }))
     let first: Key | undefined
@@ -111,7 +115,7 @@ export class Reclaimer {
 }
 
 /** Returns the key hashes that have both a tombstone in `run` and a dead put in `older`. */
-async function hashesToHold(run: Run, older: readonly Stretch[]): Promise<Set<number>> {
+async function hashesToHold(run: StretchRun, older: readonly Stretch[]): Promise<Set<number>> {
   const deleted = new Set<number>()
   await visitDead(run, (hash, isTombstone) => {
     if (isTombstone) deleted.add(hash)

@@ -112,7 +112,7 @@ describe('a saved index', () => {
     const checkpoint = decodeCheckpoint(member.disk.checkpoint!)!
     for (const blocks of [
       [heading!, ...rest],
-      [heading!, rest[2]!, ...rest],
+      [heading!, rest.at(-3)!, ...rest],
     ]) {
       const image = await findImage({ readIndex: () => each(blocks) }, checkpoint, logger)
       expect(image?.index.size).toBe(logger.messages.length === 0 ? KEYS : undefined)

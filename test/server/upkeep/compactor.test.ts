@@ -51,12 +51,6 @@ class Harness {
     return this.member.state.recordsInUse
   }
 
-  /** The compacted revision of the checkpoint on disk. */
-  get durable(): number {
-    const { checkpoint } = this.member.disk
-    return (checkpoint && decodeCheckpoint(checkpoint)?.compactedRevision) ?? -1
-  }
-
   /** The finished cut that the checkpoint on disk records. */
   get durablyCut(): number {
     const { checkpoint } = this.member.disk
@@ -99,46 +93,30 @@ class Harness {
 }
 
 describe('removing compacted history', () => {
-  test('starts only when a checkpoint with the compaction is on disk', async () => {
+  test('deletes records only when a checkpoint with the compaction is on disk', async () => {
     const harness = await Harness.filled(3, 3)
-    harness.compact(10)
-    await turns(5)
-    expect(harness.records).toBe(9)
+    harness.compact(10, true)
+    await turnsUntil(() => harness.diskWaits)
+    const { deadBytes } = harness
     await harness.diskStep()
-    await turns(5)
-    expect([harness.records, harness.durable]).toEqual([9, -1])
-    await harness.diskStep()
-    await turnsUntil(() => harness.store.finishedCompactRevision === 10)
-    expect([harness.records, harness.durable]).toEqual([3, 10])
-  })
-
-  test("stops at the checkpoint's revision if a later compaction is applied in the meantime", async () => {
-    const harness = await Harness.filled(3, 3)
-    harness.compact(4)
-    await harness.diskStep()
-    harness.compact(10)
-    while (harness.diskWaits && harness.durable < 4) await harness.diskStep()
-    expect(harness.durable).toBe(4)
-    await turnsUntil(() => harness.store.finishedCompactRevision >= 4)
-    expect(harness.store.finishedCompactRevision).toBe(4)
-    expect(harness.records).toBe(9)
-    await harness.runUntil(() => harness.store.finishedCompactRevision === 10)
-    expect([harness.records, harness.durable]).toEqual([3, 10])
+    await turns(20)
+    expect([harness.records, harness.deadBytes, harness.durablyCut]).toEqual([3, deadBytes, -1])
+    await harness.runUntil(() => harness.deadBytes === 0)
+    expect(harness.durablyCut).toBe(10)
   })
 
   test('continues with a compaction that was applied during the previous one', async () => {
     const harness = await Harness.filled(2000, 2)
-    harness.compact(2001)
-    await harness.runUntil(() => harness.durable === 2001)
+    harness.compact(3001)
+    await turnsUntil(() => harness.records < 4000)
     harness.compact(4001)
-    await harness.runUntil(() => harness.store.finishedCompactRevision === 4001)
-    expect([harness.records, harness.durable]).toEqual([2000, 4001])
+    await harness.runUntil(() => harness.durablyCut === 4001)
+    expect(harness.records).toBe(2000)
   })
 
   test('runs in slices and yields between them', async () => {
     const harness = await Harness.filled(2000, 2)
     harness.compact(4001)
-    await harness.runUntil(() => harness.durable === 4001)
     const sizes = new Set<number>()
     await turnsUntil(() => {
       sizes.add(harness.records)
@@ -151,7 +129,6 @@ describe('removing compacted history', () => {
     const harness = await Harness.filled(3, 3)
     const pin = harness.store.pin(5)
     harness.compact(10)
-    await harness.runUntil(() => harness.durable === 10)
     await turns(20)
     expect(harness.records).toBe(9)
     pin.release()
@@ -202,6 +179,9 @@ describe('removing compacted history', () => {
     await stopped
     expect(before.store.finishedCompactRevision).toBe(-1)
     expect(before.records).toBeGreaterThan(2000)
+    const saved = before.member.save()
+    await before.runUntil(() => before.member.disk.checkpoint !== undefined)
+    await saved
     await before.member.crash()
     const after = new Harness(await Member.start(before.member.disk))
     after.compactor.schedule()
@@ -284,7 +264,7 @@ describe('stopping', () => {
     harness.store.pin(5)
     harness.compact(10)
     const finished = harness.compactor.purge()
-    await harness.runUntil(() => harness.durable === 10)
+    await turns(5)
     await harness.compactor.stop()
     await finished
     expect(harness.records).toBe(9)

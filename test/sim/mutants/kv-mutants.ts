@@ -119,9 +119,9 @@ export const KV_MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'cut-before-checkpoint',
-    bug: 'history is cut before the checkpoint that records the compaction is durable',
+    bug: 'history is deleted before the checkpoint that records the compaction is durable',
     file: 'server/upkeep/compactor.ts',
-    was: `    await snapshotter.take()
+    was: `    await snapshotter.barrier()
 `,
     is: '',
   },
