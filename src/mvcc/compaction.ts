@@ -68,14 +68,16 @@ export class Compaction {
 
   /**
    * Visits or discards about `maxWork` keys and records. Returns 'done' when it has finished or the
-   * state was replaced; further calls do nothing.
+   * state was replaced; further calls do nothing. Discarding a record may read it from disk, so
+   * `isLate` can end the step early.
    */
-  step(maxWork: number): CompactionStep {
+  step(maxWork: number, isLate = (): boolean => false): CompactionStep {
     if (this.#isDone) return 'done'
     if (this.blocked) return 'blocked'
     this.#host.onCutBegun(this.revision)
     const leftovers = this.#leftovers
-    if (!leftovers.isEmpty) this.#deletedCount += leftovers.discardFrom(this.#backend, maxWork)
+    if (!leftovers.isEmpty)
+      this.#deletedCount += leftovers.discardFrom(this.#backend, maxWork, isLate)
     else if (this.#next !== undefined) this.#cutIndex(this.#next, maxWork)
     if (this.#next !== undefined || !leftovers.isEmpty) return 'progress'
     this.#isDone = true

@@ -25,14 +25,16 @@ export class Leftovers {
     this.#parts.push(tombstone ? -main : main, sub)
   }
 
-  /** Returns the number of records discarded, at most `max`. */
-  discardFrom(backend: Backend, max: number): number {
+  /** Returns the number of records discarded, at most `max`. Asks `isLate` after each. */
+  discardFrom(backend: Backend, max: number, isLate: () => boolean): number {
     const parts = this.#parts
     let count = 0
-    for (; count < max && this.#next < parts.length; count++) {
+    while (count < max && this.#next < parts.length) {
       const main = parts[this.#next++]!
       const sub = parts[this.#next++]!
       backend.discard(encodeRevisionParts(Math.abs(main), sub, main < 0))
+      count++
+      if (isLate()) break
     }
     if (this.#next === parts.length) {
       this.#parts = []

@@ -21,6 +21,8 @@ const SLICE_WORK = 100
  */
 const WORK_PER_NEW_RECORD = 3
 const SLICE_WORK_MAX = 5000
+/** Records that are not in the page cache take far longer, so a slice is limited in time too. */
+const MS_PER_WORK_MAX = 0.02
 /** How often a blocked cut, or a rest, checks whether it can continue. */
 const RETRY_MS = 10
 /** All members cut at the same time. Each waits up to this long, so that they rewrite out of step. */
@@ -133,7 +135,9 @@ export class Compactor {
     let knownRecords = state.recordsInUse
     for (;;) {
       if (this.#job.isHalted) return
-      const step = compaction.step(sliceWork(state.recordsInUse - knownRecords))
+      const work = sliceWork(state.recordsInUse - knownRecords)
+      const endMs = clock.nowMs() + work * MS_PER_WORK_MAX
+      const step = compaction.step(work, () => clock.nowMs() >= endMs)
       knownRecords = state.recordsInUse
       if (step === 'done') break
       await (step === 'blocked' ? delay(RETRY_MS) : nextTurn())

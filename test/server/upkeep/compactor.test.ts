@@ -125,6 +125,20 @@ describe('removing compacted history', () => {
     expect(sizes.size).toBeGreaterThan(2)
   })
 
+  test('yields after each record that it has to wait for', async () => {
+    const harness = await Harness.filled(1, 21)
+    const { state } = harness.member
+    const discard = state.discard.bind(state)
+    state.discard = (key) => {
+      harness.clock.advance(5)
+      discard(key)
+    }
+    harness.compact(22)
+    const sizes = new Set<number>()
+    await turnsUntil(() => sizes.add(harness.records).has(1))
+    expect(sizes.size).toBe(21)
+  })
+
   test('waits for readers of the history that it would remove', async () => {
     const harness = await Harness.filled(3, 3)
     const pin = harness.store.pin(5)
