@@ -20,9 +20,14 @@ export class DeadFilter {
     return records.filter(({ key }) => !this.#isDead(keyFromBytes(key)))
   }
 
+  #reachesNext(key: Key): boolean {
+    const next = this.#ahead.at(-1)
+    return next !== undefined && next.start <= key
+  }
+
   #isDead(key: Key): boolean {
     let reached: SavedStretch | undefined
-    while (this.#ahead.length > 0 && this.#ahead.at(-1)!.start <= key) reached = this.#ahead.pop()
+    while (this.#reachesNext(key)) reached = this.#ahead.pop()
     if (reached !== undefined) {
       const dead = new DeadRecords(reached.dead)
       this.#keys = new Set()

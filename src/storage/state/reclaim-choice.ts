@@ -52,17 +52,18 @@ interface RatedRun {
 
 function bestRun({ all, maxBytes }: Stretches, gainOf: (stretch: Stretch) => number): RatedRun {
   let best: RatedRun = { run: undefined, gainPerByte: 0 }
-  for (let first = 0; first < all.length; first++) {
-    if (gainOf(all[first]!) === 0) continue
-    const end = Math.min(all.length, first + RUN_STRETCHES_MAX)
+  for (const [position, first] of all.entries()) {
+    if (gainOf(first) === 0) continue
+    const longest = all.slice(position, position + RUN_STRETCHES_MAX)
+    let length = 0
     let gain = 0
     let rewrittenBytes = EDGE_STRETCHES * maxBytes
-    for (let last = first; last < end; last++) {
-      const stretch = all[last]!
+    for (const stretch of longest) {
+      length++
       gain += gainOf(stretch)
       rewrittenBytes += Math.max(0, stretch.liveBytes) + stretch.heldBytes
       const gainPerByte = gain / rewrittenBytes
-      if (gainPerByte > best.gainPerByte) best = { run: all.slice(first, last + 1), gainPerByte }
+      if (gainPerByte > best.gainPerByte) best = { run: longest.slice(0, length), gainPerByte }
     }
   }
   return best

@@ -67,7 +67,8 @@ export class Reclaimer {
   /** Changes nothing if it is cancelled while it waits for reads. */
   async reclaim(stretches: Stretches, run: StretchRun, isCancelled: () => boolean): Promise<void> {
     const { database, flusher, reads } = this.#ports
-    const older = stretches.all.slice(0, stretches.all.indexOf(run[0]!))
+    const position = stretches.all.findIndex((stretch) => stretch === run[0])
+    const older = stretches.all.slice(0, position)
     const heldHashes = await hashesToHold(run, older)
     const batch = database.records.batch()
     const { remainders, range } = await this.#fill(batch, run, heldHashes)

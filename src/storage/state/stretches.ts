@@ -9,6 +9,7 @@
  * a sweep writes below newer records, and a stretch that it splits keeps counting those.
  */
 
+import { assert } from '../../base/assert.ts'
 import { EMPTY_KEY, keyFromBytes, type Key } from '../../base/key.ts'
 import type { BackendRecord } from '../../base/ports.ts'
 import { DeadRecords } from './dead-records.ts'
@@ -73,7 +74,7 @@ export class Stretches {
   /** Counts new records that start at `key`, which lies above every dead record. */
   add(key: Key, bytes: number, records = 1): void {
     const at = this.#positionOf(key)
-    let stretch = this.#all[at]!
+    let stretch = this.#at(at)
     const isFull = bytesOf(stretch) >= this.maxBytes || recordsOf(stretch) >= this.maxRecords
     if (isFull && key > stretch.start) {
       stretch = emptyStretch(key)
@@ -88,18 +89,19 @@ export class Stretches {
     for (let at = 0; at < records.length; at += groupSize) {
       const group = records.slice(at, at + groupSize)
       const bytes = group.reduce((sum, { key, value }) => sum + key.length + value.length, 0)
-      this.add(keyFromBytes(group[0]!.key), bytes, group.length)
+      const [first] = group
+      if (first !== undefined) this.add(keyFromBytes(first.key), bytes, group.length)
     }
   }
 
   /** Counts a record as deleted from the database. */
   remove(key: Key, bytes: number): void {
-    this.#countLive(this.#all[this.#positionOf(key)]!, -bytes, -1)
+    this.#countLive(this.#at(this.#positionOf(key)), -bytes, -1)
   }
 
   /** Counts a record as dead. */
   discard(key: Key, bytes: number, keyHash: number): void {
-    const stretch = this.#all[this.#positionOf(key)]!
+    const stretch = this.#at(this.#positionOf(key))
     this.#countLive(stretch, -bytes, -1)
     stretch.dead.add(key, keyHash)
     stretch.deadBytes += bytes
@@ -144,14 +146,20 @@ export class Stretches {
     this.#liveRecords += records
   }
 
+  #at(position: number): Stretch {
+    const stretch = this.#all[position]
+    assert(stretch !== undefined, 'every key has a stretch')
+    return stretch
+  }
+
   #positionOf(key: Key): number {
     let low = 0
     let high = this.#all.length - 1
     // Nearly every put goes to the last stretch.
-    if (this.#all[high]!.start <= key) return high
+    if (this.#at(high).start <= key) return high
     while (low < high) {
       const middle = (low + high + 1) >>> 1
-      if (this.#all[middle]!.start <= key) low = middle
+      if (this.#at(middle).start <= key) low = middle
       else high = middle - 1
     }
     return low
