@@ -97,7 +97,7 @@ describe.skipIf(isMissing(release, beforeSchemas))(
       await compact(true)
       await restart(0)
       const found = await member.ok('KV.Range', { key: Buffer.from('replaced') })
-      expect(found.kvs).toEqual([])
+      expect(found['kvs']).toEqual([])
       expect(member.output).toMatch(/from-saved-index\W+false/)
     })
 
