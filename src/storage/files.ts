@@ -8,7 +8,7 @@ import { readdir, readFile, rename, rm } from 'node:fs/promises'
 import { dirname } from 'node:path'
 import { promisify } from 'node:util'
 
-import { isNearlyFull } from './free-space.ts'
+import { diskSpace, type DiskSpace } from './free-space.ts'
 import { syncPath, syncTree } from './fsync.ts'
 import { openAppender, SYNC, type LevelAppender } from './leveldb/level-appender.ts'
 import { extendLogFile, findDamage } from './leveldb/level-files.ts'
@@ -45,7 +45,7 @@ export interface Files {
   /** The size of a stretch of records; see stretches.ts. */
   readonly stretchBytes: number
   /** See free-space.ts. Absent if there is no disk. */
-  readonly isNearlyFull?: (directory: string) => Promise<boolean>
+  readonly diskSpace?: (directory: string) => Promise<DiskSpace>
   /** See level.ts. Returns 0 if the directory does not exist. */
   directoryBytes(directory: string, known?: Map<string, number>): Promise<number>
   /** See level.ts. Absent if the databases write no info log. */
@@ -84,7 +84,7 @@ export const REAL_FILES: Files = {
   extendLogFile,
   logSegmentBytes: LOG_SEGMENT_BYTES,
   stretchBytes: STRETCH_BYTES,
-  isNearlyFull,
+  diskSpace,
   trimInfoLog,
   directoryBytes,
   syncTree,

@@ -16,29 +16,36 @@ export interface SpaceCalls {
   statfs(path: string): Promise<StatsFs>
 }
 
+export interface DiskSpace {
+  readonly freeBytes: number
+  /** The reserve. */
+  readonly keptBytes: number
+}
+
+export const UNLIMITED_SPACE: DiskSpace = { freeBytes: Infinity, keptBytes: 0 }
+
+export async function diskSpace(
+  folder: string,
+  calls: SpaceCalls = { statfs },
+): Promise<DiskSpace> {
+  const { bavail, blocks, bsize } = await calls.statfs(folder)
+  // Some file systems, such as ramfs, report no size.
+  if (blocks === 0) return UNLIMITED_SPACE
+  const keptBytes = Math.min(FREE_BYTES_MIN, blocks * bsize * FREE_SHARE_MIN)
+  return { freeBytes: bavail * bsize, keptBytes }
+}
+
 /** Rejects if writing `neededBytes` to `folder` would use up the reserve. */
 export async function checkFreeSpace(
   folder: string,
   neededBytes: number,
   calls: SpaceCalls = { statfs },
 ): Promise<void> {
-  const { bavail, blocks, bsize } = await calls.statfs(folder)
-  // Some file systems, such as ramfs, report no size.
-  if (blocks === 0) return
-  const freeBytes = bavail * bsize
-  const keptBytes = Math.min(FREE_BYTES_MIN, blocks * bsize * FREE_SHARE_MIN)
+  const { freeBytes, keptBytes } = await diskSpace(folder, calls)
   if (freeBytes - neededBytes >= keptBytes) return
   const [needed, free, kept] = [neededBytes, freeBytes, keptBytes].map(megabytes)
   throw new Error(
     `the disk is too full: ${needed} to write, ${free} free, of which ${kept} stay free`,
-  )
-}
-
-/** Whether the reserve is being used up. A disk that cannot report its space counts as full. */
-export function isNearlyFull(folder: string): Promise<boolean> {
-  return checkFreeSpace(folder, 0).then(
-    () => false,
-    () => true,
   )
 }
 

@@ -171,8 +171,9 @@ export interface StateStore extends Backend {
   /**
    * Frees the space of some discarded records, with a bounded amount of work. It waits for open
    * reads until `isCancelled`. Nothing may be discarded, installed or reclaimed until it resolves.
+   * Returns false if the disk has no room for the rewrite.
    */
-  reclaim(scope: ReclaimScope, isCancelled: () => boolean): Promise<void>
+  reclaim(scope: ReclaimScope, isCancelled: () => boolean): Promise<boolean>
   /** Whether the disk is down to its reserve. Never rejects. */
   isDiskNearlyFull(): Promise<boolean>
   /**

@@ -8,6 +8,7 @@
 
 import type { Clock, Logger, Random } from '../../base/ports.ts'
 import type { Store } from '../../mvcc/store.ts'
+import { STATUS, StatusError } from '../../rpc/status.ts'
 import type { ReclaimScope, StateStore } from '../../storage/ports.ts'
 import type { Snapshotter } from './snapshotter.ts'
 import { Job } from '../job.ts'
@@ -25,12 +26,15 @@ const SLICE_WORK_MAX = 5000
 const MS_PER_WORK_MAX = 0.02
 /** How often a blocked cut, or a rest, checks whether it can continue. */
 const RETRY_MS = 10
-/** All members cut at the same time. Each waits up to this long, so that they rewrite out of step. */
+/** All members cut at the same time. Each waits up to this long, so that they write out of step. */
 const STAGGER_MS = 2000
 /** After reclaiming a run, rest this many times as long as it took. */
 const REST = 3
 /** How often the free space is checked while dead records are kept. */
 const SPACE_CHECK_MS = 1000
+
+const NO_ROOM =
+  'the disk is too full to rewrite the files with compacted history; free 128 MiB on it'
 
 export interface CompactorPorts {
   readonly store: Store
@@ -50,13 +54,16 @@ export class Compactor {
   readonly #job = new Job(
     'the compaction',
     () => this.#run(),
-    () => !this.#isReclaimed || this.#isCutDue() || this.#isPurgeDue(),
+    () => this.#isCutDue() || this.#isReclaimDue(),
   )
   /** False at first, because a start may find dead records. */
   #isReclaimed = false
   /** Nothing that was compacted up to this revision may stay on disk. */
   #purgeRevision = -1
   #purgedRevision = -1
+  /** The last run found the disk too full. The next check of the free space tries again. */
+  #lacksRoom = false
+  #hasWarned = false
   #nextSpaceCheckMs = 0
 
   constructor(ports: CompactorPorts) {
@@ -80,6 +87,7 @@ export class Compactor {
     this.#purgeRevision = revision
     while (this.#purgedRevision < revision && !this.#job.isStopped) {
       await (this.#job.isHalted ? delay(RETRY_MS) : this.#job.run())
+      if (this.#lacksRoom) throw new StatusError(STATUS.RESOURCE_EXHAUSTED, NO_ROOM)
     }
   }
 
@@ -104,6 +112,10 @@ export class Compactor {
     return store.finishedCompactRevision < store.compactedRevision
   }
 
+  #isReclaimDue(): boolean {
+    return !this.#lacksRoom && (!this.#isReclaimed || this.#isPurgeDue())
+  }
+
   #isPurgeDue(): boolean {
     const { physicalRevision } = this.#ports.store
     return this.#purgedRevision < Math.max(this.#purgeRevision, physicalRevision)
@@ -113,10 +125,9 @@ export class Compactor {
     const { store, state, clock } = this.#ports
     // One check at a time, even if the file system hangs.
     this.#nextSpaceCheckMs = Infinity
-    if (await state.isDiskNearlyFull()) {
-      this.#purgeRevision = store.compactedRevision
-      this.#job.schedule()
-    }
+    if (await state.isDiskNearlyFull()) this.#purgeRevision = store.compactedRevision
+    this.#lacksRoom = false
+    this.#job.schedule()
     this.#nextSpaceCheckMs = clock.nowMs() + SPACE_CHECK_MS
   }
 
@@ -126,7 +137,7 @@ export class Compactor {
   }
 
   async #cut(): Promise<void> {
-    const { store, state, snapshotter, clock, logger } = this.#ports
+    const { store, state, snapshotter, clock, random, logger } = this.#ports
     const startMs = clock.nowMs()
     // The caller may be in the middle of applying entries.
     await nextTurn()
@@ -142,28 +153,40 @@ export class Compactor {
       if (step === 'done') break
       await (step === 'blocked' ? delay(RETRY_MS) : nextTurn())
     }
-    await snapshotter.barrier()
     const tookMs = clock.nowMs() - startMs
     this.#ports.onCut(tookMs, compaction.deletedCount)
     logger.info('finished scheduled compaction', {
       'compact-revision': compaction.revision,
       'took-ms': Math.round(tookMs),
     })
+    await this.#rest(random.below(STAGGER_MS))
+    await snapshotter.barrier()
   }
 
   async #reclaim(): Promise<void> {
-    const { store, state, clock, random } = this.#ports
+    const { store, state, clock } = this.#ports
     const scope = (): ReclaimScope => (this.#isPurgeDue() ? 'all' : 'due')
-    let restMs: number | undefined
+    this.#isReclaimed = false
+    this.#lacksRoom = false
+    let restMs = 0
     while (state.canReclaim(scope())) {
-      await this.#rest(restMs ?? random.below(STAGGER_MS))
+      await this.#rest(restMs)
       if (this.#job.isHalted) return
       const startMs = clock.nowMs()
-      await state.reclaim(scope(), () => this.#job.isHalted)
+      const hadRoom = await state.reclaim(scope(), () => this.#job.isHalted)
+      if (!hadRoom) return this.#onNoRoom()
       restMs = REST * (clock.nowMs() - startMs)
     }
     this.#isReclaimed = true
+    this.#hasWarned = false
     if (state.deadBytes === 0) this.#purgedRevision = store.finishedCompactRevision
+  }
+
+  #onNoRoom(): void {
+    const { state, logger } = this.#ports
+    this.#lacksRoom = true
+    if (!this.#hasWarned) logger.warn(NO_ROOM, { 'compacted-bytes': state.deadBytes })
+    this.#hasWarned = true
   }
 
   /** Ends early if the next cut is waiting, so that reclaiming keeps up with any rate of writes. */

@@ -95,14 +95,10 @@ export class TableLinks {
     if (this.#isPaused) this.#schedulePoll()
   }
 
-  /** Polls soon, since a merge deletes files whose space may be needed. */
-  onMerge(): void {
-    this.#isWritten = true
+  /** Frees the space of deleted files now, and polls often for a while. Never rejects. */
+  refresh(): Promise<void> {
     this.#pollMs = POLL_MS
-    // A poll in progress schedules the next one itself.
-    if (this.#timer === undefined && !this.#isPaused) return
-    clearTimeout(this.#timer)
-    this.#schedulePoll()
+    return this.#pollNext()
   }
 
   /** Removes all links. Runs before the database is closed. */
@@ -121,15 +117,21 @@ export class TableLinks {
   #schedulePoll(): void {
     if (this.#isClosed) return
     this.#isPaused = false
-    this.#timer = setTimeout(() => {
-      this.#timer = undefined
-      this.#polling = this.#poll()
-        .then((isQuiet) => {
-          if (isQuiet && !this.#isWritten) this.#isPaused = true
-          else this.#schedulePoll()
-        })
-        .catch(() => this.#giveUp())
-    }, this.#pollMs).unref()
+    clearTimeout(this.#timer)
+    this.#timer = setTimeout(() => void this.#pollNext(), this.#pollMs).unref()
+  }
+
+  /** Polls after any poll in progress. */
+  #pollNext(): Promise<void> {
+    this.#polling = this.#polling
+      .then(async () => {
+        if (this.#isClosed) return
+        const isQuiet = await this.#poll()
+        if (isQuiet && !this.#isWritten) this.#isPaused = true
+        else this.#schedulePoll()
+      })
+      .catch(() => this.#giveUp())
+    return this.#polling
   }
 
   /** Removes the links, which would otherwise keep deleted files' space forever. */

@@ -9,6 +9,10 @@ import type { Stretch, Stretches } from './stretches.ts'
 const RUN_STRETCHES_MAX = 16
 /** Tables reach beyond both ends of a run, so about this many more stretches are rewritten. */
 const EDGE_STRETCHES = 2
+/** At worst, two tables of four stretches reach beyond a run, and a third is written first. */
+const EDGE_STRETCHES_MAX = 12
+/** A merge may pass through two levels, and the first copy is freed with a delay. */
+const COPIES_MAX = 2
 /** Dead bytes may reach this share of the live bytes. */
 const DEAD_SHARE_MAX = 0.5
 /** Held tombstones may reach this share of the live bytes. */
@@ -41,6 +45,19 @@ export function holdsTooMuch(stretches: Stretches): boolean {
   const bytes = sum(stretches, ({ heldBytes }) => heldBytes)
   const records = sum(stretches, ({ heldRecords }) => heldRecords)
   return bytes > byteLimit(stretches, HELD_SHARE_MAX) || records > recordLimit(stretches) / 2
+}
+
+/** Returns as much of the run as can be rewritten in `freeBytes`. A failed write would be fatal. */
+export function partThatFits(stretches: Stretches, run: StretchRun, freeBytes: number): StretchRun {
+  let runBytes = EDGE_STRETCHES_MAX * stretches.maxBytes
+  let storeBytes = stretches.liveBytes + stretches.deadBytes
+  let length = 0
+  for (const [position, { liveBytes, deadBytes }] of run.entries()) {
+    runBytes += Math.max(0, liveBytes)
+    storeBytes -= deadBytes
+    if (COPIES_MAX * Math.min(runBytes, storeBytes) <= freeBytes) length = position + 1
+  }
+  return run.slice(0, length)
 }
 
 interface RatedRun {

@@ -239,9 +239,9 @@ export class StateDatabase {
 
   /** Rewrites the records between two stored keys, inclusive, without the deleted ones. */
   async rewriteRecords(first: Uint8Array, last: Uint8Array = NOTHING_END): Promise<void> {
-    this.#links?.onMerge()
+    await this.#links?.refresh()
     await this.records.compactRange(first, last)
-    this.#links?.onMerge()
+    await this.#links?.refresh()
     this.#measured = undefined
   }
 

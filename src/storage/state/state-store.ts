@@ -10,7 +10,7 @@
  * Invariant: a checkpoint that open() returns has every record written before it was saved.
  */
 
-import { dirname, join } from 'node:path'
+import { join } from 'node:path'
 
 import type { BackendRecord } from '../../base/ports.ts'
 import { assert } from '../../base/assert.ts'
@@ -23,6 +23,7 @@ import { encodeCheckpointCopy } from './checkpoint-record.ts'
 import { hashOfKey } from './dead-records.ts'
 import { FailStop } from '../fail-stop.ts'
 import { REAL_FILES } from '../files.ts'
+import { type DiskSpace, UNLIMITED_SPACE } from '../free-space.ts'
 import type {
   Exported,
   ReclaimScope,
@@ -32,6 +33,7 @@ import type {
   StorageOptions,
 } from '../ports.ts'
 import { decodeRecord, RecordCodec, storedBound } from '../record-codec.ts'
+import { partThatFits } from './reclaim-choice.ts'
 import { Reclaimer } from './reclaimer.ts'
 import { RecordFlusher } from './record-flusher.ts'
 import { LevelStagedState } from './staged-state.ts'
@@ -213,16 +215,20 @@ export class LevelStateStore implements StateStore {
     return this.#reclaimer.choose(this.#stretches, scope) !== undefined
   }
 
-  async reclaim(scope: ReclaimScope, isCancelled: () => boolean): Promise<void> {
+  async reclaim(scope: ReclaimScope, isCancelled: () => boolean): Promise<boolean> {
     this.#checkLive()
-    const run = this.#reclaimer.choose(this.#stretches, scope)
-    if (run !== undefined) await this.#reclaimer.reclaim(this.#stretches, run, isCancelled)
+    const { freeBytes } = await this.#diskSpace()
+    const chosen = this.#reclaimer.choose(this.#stretches, scope)
+    if (chosen === undefined) return true
+    const run = partThatFits(this.#stretches, chosen, freeBytes)
+    if (run.length === 0) return false
+    await this.#reclaimer.reclaim(this.#stretches, run, isCancelled)
+    return true
   }
 
   async isDiskNearlyFull(): Promise<boolean> {
-    const { files, live } = this.#directory
-    // The state's own folder is briefly absent while it is replaced.
-    return (await files.isNearlyFull?.(dirname(live))) ?? false
+    const { freeBytes, keptBytes } = await this.#diskSpace()
+    return freeBytes < keptBytes
   }
 
   scan(start: Uint8Array, end: Uint8Array): AsyncGenerator<readonly BackendRecord[]> {
@@ -378,6 +384,12 @@ export class LevelStateStore implements StateStore {
       // The next stage(), or the next start, tries again.
       this.#options.logger.warn('cannot remove the replaced state', { error: reasonOf(error) })
     }
+  }
+
+  /** A file system that cannot report its space must not keep dead records forever. */
+  async #diskSpace(): Promise<DiskSpace> {
+    const { files, live } = this.#directory
+    return (await files.diskSpace?.(live).catch(() => undefined)) ?? UNLIMITED_SPACE
   }
 
   #checkLive(): void {

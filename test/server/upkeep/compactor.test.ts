@@ -1,4 +1,4 @@
-import { describe, expect, test } from 'vitest'
+import { describe, expect, test, vi } from 'vitest'
 
 import { decodeCheckpoint } from '../../../src/server/apply/checkpoint.ts'
 import { Compactor } from '../../../src/server/upkeep/compactor.ts'
@@ -258,17 +258,26 @@ describe('reclaiming space', () => {
     expect((await Member.start(member.disk)).state.recordsInUse).toBe(3)
   })
 
-  test('a member waits before it rewrites, unless the next compaction is waiting', async () => {
-    const harness = await Harness.filled(1, 20_000)
+  test('a purge fails on a full disk, and is finished when there is room', async () => {
+    const harness = await withDeadRecords()
+    const reclaim = vi.spyOn(harness.member.state, 'reclaim').mockResolvedValue(false)
+    await expect(harness.compactor.purge()).rejects.toThrow('the disk is too full')
+    await turns(20)
+    expect(reclaim).toHaveBeenCalledOnce()
+    reclaim.mockRestore()
+    harness.compactor.tick()
+    await turnsUntil(() => harness.deadBytes === 0)
+  })
+
+  test('a member waits before it writes, unless the next compaction is waiting', async () => {
+    const harness = await Harness.filled(3, 3)
     harness.staggerMs = Infinity
-    harness.compact(20_000)
-    await harness.runUntil(() => harness.durablyCut === 20_000)
-    const { deadBytes } = harness
+    harness.compact(9)
     await turns(100)
-    expect(harness.deadBytes).toBe(deadBytes)
-    harness.compact(20_001)
-    await harness.runUntil(() => harness.deadBytes < deadBytes)
-    await harness.runUntil(() => harness.durablyCut === 20_001)
+    expect([harness.records, harness.diskWaits]).toEqual([4, false])
+    harness.staggerMs = 0
+    harness.compact(10)
+    await harness.runUntil(() => harness.durablyCut === 10)
   })
 })
 

@@ -89,6 +89,21 @@ test('one old put does not hold the tombstones of its key without a bound', asyn
   expect(subject.state.saveStretches().length).toBeLessThan(150)
 })
 
+test('a rewrite is shortened to the free space, and is not begun without any', async () => {
+  const space = { freeBytes: 50_000, keptBytes: 1e6 }
+  const files = { ...new MemoryFiles().open(), stretchBytes: 4096, diskSpace: async () => space }
+  const subject = await CompactedStore.open('/member/state', files)
+  for (let i = 0; i < 400; i++) subject.put(i % 8 === 0 ? 'hot' : `k${i}`)
+  await subject.compact()
+  expect(await subject.state.isDiskNearlyFull()).toBe(true)
+  expect([await subject.state.reclaim('all', () => false), subject.deadRecords]).toEqual([
+    false,
+    49,
+  ])
+  space.freeBytes = 115_000
+  expect([await subject.state.reclaim('all', () => false), subject.deadRecords]).toEqual([true, 47])
+})
+
 test('an export shows the records of its moment, whatever is reclaimed later', async () => {
   const subject = await withDead((i) => i % 10 === 0)
   const expected = await subject.exported()
