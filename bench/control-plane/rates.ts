@@ -16,6 +16,7 @@ type Verdict = Pick<Step, 'rate' | 'p99Ms' | 'problem'>
 
 /** Each is about 1.4 times the one before it. */
 const RATES = [140, 200, 280, 400, 560, 800, 1100, 1600, 2200, 3200, 4500, 6400]
+const LOWER_RATES = [100, 70, 50, 35]
 export const P99_LIMIT_MS = 50
 
 function isSustained({ p99Ms, problem }: Verdict): boolean {
@@ -27,8 +28,15 @@ export function highestRate(steps: readonly Verdict[]): number {
   return Math.max(0, ...steps.filter(isSustained).map(({ rate }) => rate))
 }
 
-/** Returns undefined after two failed steps in a row. One alone may come from a stall of the disk. */
+/**
+ * Climbs until two steps in a row fail; one alone may come from a stall of the disk. If the first
+ * two fail, it descends until one passes. Returns undefined at the end.
+ */
 export function nextRate(steps: readonly Verdict[]): number | undefined {
-  const hasFailedTwice = steps.length >= 2 && !steps.slice(-2).some(isSustained)
-  return hasFailedTwice ? undefined : RATES[steps.length]
+  const haveFailed = (two: readonly Verdict[]): boolean =>
+    two.length === 2 && !two.some(isSustained)
+  if (haveFailed(steps.slice(0, 2))) {
+    return steps.some(isSustained) ? undefined : LOWER_RATES[steps.length - 2]
+  }
+  return haveFailed(steps.slice(-2)) ? undefined : RATES[steps.length]
 }

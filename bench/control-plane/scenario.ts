@@ -48,7 +48,8 @@ export function benchControlPlane(
 async function measure(cluster: ServerCluster, label: string, options: Options): Promise<Step[]> {
   const traffic = await Traffic.open(cluster.endpoints, options.keys)
   try {
-    await traffic.run(WARM_UP_RATE, options.warmUpSeconds)
+    const { problem } = await traffic.run(WARM_UP_RATE, options.warmUpSeconds)
+    if (problem !== undefined) console.error(`${label}: the warm-up ended early: ${problem}`)
     const steps: Step[] = []
     for (let rate = nextRate(steps); rate !== undefined; rate = nextRate(steps)) {
       const [startMs, before] = [performance.now(), cluster.usage()]

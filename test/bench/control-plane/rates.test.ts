@@ -17,6 +17,12 @@ test('stops after two failed rates, and reports the last one that passed', () =>
   expect(highestRate(steps)).toBe(280)
 })
 
+test('tries lower rates on a machine that fails the first two', () => {
+  const steps = search((rate) => (rate > 80 ? { p99Ms: 50 } : {}))
+  expect(steps.map(({ rate }) => rate)).toEqual([140, 200, 100, 70])
+  expect(highestRate(steps)).toBe(70)
+})
+
 test('gets past a step that a single stall has failed', () => {
   const steps = search((rate, step) => (step === 1 || rate > 1000 ? { p99Ms: 300 } : {}))
   expect(highestRate(steps)).toBeGreaterThanOrEqual(800)
