@@ -6,6 +6,7 @@
 import { crc32c } from '../../../src/base/crc32c.ts'
 import { reasonOf } from '../../../src/base/reason.ts'
 import { decodeLog, encodeLog } from '../../../src/backup/chain/log-format.ts'
+import { isRefusal } from '../../../src/client/refusals.ts'
 import { isTemporary } from '../../../src/client/retry-policy.ts'
 import { differencesOf } from '../../../src/client/revert/differences.ts'
 import { RemoteKeys } from '../../../src/client/revert/remote-keys.ts'
@@ -45,12 +46,16 @@ export class UndoScenario implements Scenario {
     const { env, members } = context
     const client = new ProductClient(env, members, 'revert')
     const isOver = (): boolean => env.world.nowMs > env.plan.durationMs
-    this.#reverting = repeat(context, 'reverts', 200, isOver, (draws) =>
-      this.#revert(client, draws).catch((error: unknown) => {
+    this.#reverting = repeat(context, 'reverts', 200, isOver, (draws) => {
+      // A call that overlaps AuthEnable is anonymous; see the differences in docs/compatibility.md.
+      const mayBeAnonymous =
+        env.plan.hasUsers && members.some(({ applier }) => applier?.auth.enabled !== true)
+      return this.#revert(client, draws).catch((error: unknown) => {
+        if (mayBeAnonymous && isRefusal(error, 'user-empty')) return
         const isExpected = isTemporary(error) || /has been compacted/.test(reasonOf(error))
         if (!isExpected) env.report('revert-failed', reasonOf(error))
-      }),
-    )
+      })
+    })
     void compactBehind(context, () => this.#recorded)
     this.#record().catch((error: unknown) => env.report('feed-broken', reasonOf(error)))
   }
