@@ -13,11 +13,15 @@ const GIB = 1024 * MIB
 
 /** With less, the memory that does not depend on the budget leaves no room for the shares. */
 export const BUDGET_BYTES_MIN = 256 * MIB
+/** The largest table has 16 MiB, and about 30 bytes of index for each block of 4 KiB. */
+const TABLE_INDEX_BYTES = 128 * KIB
 
 export interface MemoryBudget {
   readonly totalBytes: number
   readonly source: 'setting' | 'container' | 'machine'
   readonly recordCacheBytes: number
+  /** The number of LevelDB's tables that may stay open with their indexes in memory. */
+  readonly extraOpenTables: number
   /** Large responses of all clients, while they are built and until they are read. */
   readonly responseBytes: number
   /** A longer response is refused, because it alone could exceed the budget. */
@@ -65,6 +69,7 @@ function divide(totalBytes: number, source: MemoryBudget['source']): MemoryBudge
     totalBytes,
     source,
     recordCacheBytes: share(16, 128 * MIB),
+    extraOpenTables: share(32 * TABLE_INDEX_BYTES, 16_000),
     responseBytes: share(8, 4 * GIB),
     longestResponseBytes: Math.max(share(2, Infinity), totalBytes - BUDGET_BYTES_MIN),
     waitingReads: share(32 * KIB, 200_000),

@@ -5,6 +5,7 @@ import { BAD_TLS_FILES, Listener, type ListenerOptions } from '../rpc/listener.t
 import { NativeEngine } from '../rpc/native/native-engine.ts'
 import type { TlsSettings } from '../tls/tls-settings.ts'
 import { address, bindFailure, bindHost, type Addresses, type BindFailure } from './addresses.ts'
+import { connectionsMax } from './file-budget.ts'
 import type { HttpApi } from '../gateway/http-api.ts'
 import { isSecure, type ServerUrl } from '../config/server-url.ts'
 import { openFilesLimit } from '../server/monitoring/open-files.ts'
@@ -140,16 +141,4 @@ export class ClientSockets {
     this.#metricsListeners.push(listening.listener)
     return undefined
   }
-}
-
-/** File descriptors reserved for the two databases, their compactions and the process itself. */
-const RESERVED_FILES = 1200
-
-/**
- * Returns the connection limit for each of `listeners`. Connections share the file descriptor limit
- * with the databases, and a database that cannot open a file stops the process.
- */
-export function connectionsMax(openFiles: number, listeners: number, wanted: number): number {
-  const left = Math.max(openFiles - RESERVED_FILES, Math.floor(openFiles / 4))
-  return Math.max(1, Math.floor(Math.min(left, wanted) / listeners))
 }

@@ -28,6 +28,8 @@ import type { PeerGateway } from '../server/cluster/peer-gateway.ts'
 import type { Config } from '../config/config.ts'
 import type { Log } from '../server/monitoring/logger.ts'
 import type { PeerMetrics } from '../server/monitoring/peer-metrics.ts'
+import { openFilesLimit } from '../server/monitoring/open-files.ts'
+import { extraTablesMax } from './file-budget.ts'
 import type { Pause } from './pause.ts'
 import { findDataPlace, holdsMember, memberFolderIn } from '../server/etcd-files/data-place.ts'
 import type { StorageFailure } from '../storage/failure.ts'
@@ -170,8 +172,9 @@ export async function openStorage(
   const unwritten = await makeCertificates(config, log)
   if (unwritten !== undefined) return unwritten
   const startMs = CLOCK.nowMs()
-  const { unsafeNoFsync } = config
-  const stores = await openStores(opened.directory, { ...options, unsafeNoFsync })
+  const { unsafeNoFsync, maxConnections, memory } = config
+  const extraOpenTables = extraTablesMax(openFilesLimit(), maxConnections, memory.extraOpenTables)
+  const stores = await openStores(opened.directory, { ...options, unsafeNoFsync, extraOpenTables })
   if (!stores.ok) return stores
   const { entries, bytes } = stores.storage.recoveredLog
   options.logger.info('opened the data directory', {

@@ -21,6 +21,8 @@ export interface StorageOptions {
   readonly unsafeNoFsync?: boolean
   /** This process has just written the tables, so they need no check. */
   readonly hasNewTables?: boolean
+  /** The tables that may stay open beyond the first 800. Each may take memory and a descriptor. */
+  readonly extraOpenTables?: number
 }
 
 /** One group commit. `entries` are contiguous; their first index may overwrite a conflicting tail. */

@@ -123,13 +123,15 @@ export async function trimInfoLog(directory: string): Promise<void> {
   }
 }
 
+/** These files grow with the uptime instead of the data, and no defragmentation shrinks them. */
+const BOOKKEEPING = /^(LOG|MANIFEST)/
 /** Other work waits in libuv's pool behind at most this many calls. */
 const STATS_AT_ONCE = 16
 /** A table that has not grown for this long is finished, and LevelDB never changes it again. */
 const FINISHED_MS = 10_000
 
 /**
- * Returns the total size of the files directly in `directory`, ignoring info logs and any that
+ * Returns the total size of the files directly in `directory`, ignoring bookkeeping and any that
  * vanish. `known` remembers the sizes of finished tables, for as long as the database stays open.
  */
 export async function directoryBytes(
@@ -153,7 +155,7 @@ export async function directoryBytes(
     if (name.endsWith('.ldb') && Date.now() - found.mtimeMs > FINISHED_MS)
       known.set(name, found.size)
   }
-  const unknown = names.filter((name) => !known.has(name) && !name.startsWith(INFO_LOG))
+  const unknown = names.filter((name) => !known.has(name) && !BOOKKEEPING.test(name))
   for (let at = 0; at < unknown.length; at += STATS_AT_ONCE) {
     await Promise.all(unknown.slice(at, at + STATS_AT_ONCE).map(add))
   }

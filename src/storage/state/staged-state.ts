@@ -62,11 +62,9 @@ export class LevelStagedState implements StagedState {
     return this.#step(async () => {
       await this.#directory.removeStaged()
       await this.#directory.removeOld()
-      const opened = await openStateDatabase(
-        this.#directory.files,
-        this.#directory.staging,
-        this.#logger,
-      )
+      const opened = await openStateDatabase(this.#directory.files, this.#directory.staging, {
+        logger: this.#logger,
+      })
       if (!opened.ok) throw new Error(opened.message)
       this.#database = opened.database
     })

@@ -14,7 +14,6 @@
 import { join } from 'node:path'
 
 import { assert } from '../../base/assert.ts'
-import type { Logger } from '../../base/ports.ts'
 import {
   chooseCheckpoint,
   decodeCheckpointCopy,
@@ -25,6 +24,7 @@ import type { Files } from '../files.ts'
 import { newestLogFile } from '../leveldb/level-files.ts'
 import type { LevelDatabase, UsableLevel } from '../leveldb/level.ts'
 import type { WriteBatch } from '../leveldb/reused-batch.ts'
+import type { StorageOptions } from '../ports.ts'
 import { RECORD_PREFIX } from '../record-codec.ts'
 import { corrupt, type StorageFailure, unwritable } from '../failure.ts'
 import type { TableLinks } from '../leveldb/table-links.ts'
@@ -55,11 +55,17 @@ const NOTHING_END = Buffer.from([0xff, 0xff])
 const SIZE_VALID_MS_PER_TABLE = 1
 const FEW_TABLES = 100
 
+/**
+ * A read from a closed table first opens it, on the main thread. LevelDB maps up to 1,000 open tables
+ * into memory, which costs no heap and no descriptors.
+ */
+const OPEN_TABLES_MIN = 800
+
 const RECORD_OPTIONS = {
   writeBufferSize: 16 * 1024 * 1024,
-  cacheSize: 64 * 1024 * 1024,
+  // Only tables that are not mapped use this cache. The store has its own, of records.
+  cacheSize: 8 * 1024 * 1024,
   maxFileSize: 8 * 1024 * 1024,
-  maxOpenFiles: 800,
 }
 
 const CHECKPOINT_OPTIONS = {
@@ -86,8 +92,7 @@ export type OpenedStateDatabase =
 export async function openStateDatabase(
   files: Files,
   directory: string,
-  logger: Logger,
-  hasNewTables = false,
+  { logger, hasNewTables = false, extraOpenTables = 0 }: Omit<StorageOptions, 'onFatal'>,
 ): Promise<OpenedStateDatabase> {
   const inner = join(directory, CHECKPOINT)
   // Both databases exist before anything is acknowledged, so a crash cannot explain a missing one.
@@ -103,7 +108,8 @@ export async function openStateDatabase(
   // With a saved index, a start needs only the newest records.
   const isChecked = !names.includes(INDEX_FILE) || !(await canCheckLater(files, directory))
   const checkedFrom = isChecked && !hasNewTables ? undefined : NOTHING_END
-  const records = await files.openLevel(directory, RECORD_OPTIONS, checkedFrom)
+  const maxOpenFiles = OPEN_TABLES_MIN + extraOpenTables
+  const records = await files.openLevel(directory, { ...RECORD_OPTIONS, maxOpenFiles }, checkedFrom)
   if (!records.ok) return records
   const copies = await files.openLevel(inner, CHECKPOINT_OPTIONS)
   if (!copies.ok) {

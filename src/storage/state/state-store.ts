@@ -81,7 +81,7 @@ export async function openStateStore(
 
 async function openRecovered(
   directory: StateDirectory,
-  { logger, hasNewTables }: StorageOptions,
+  options: StorageOptions,
 ): Promise<OpenedStateDatabase> {
   const { live } = directory
   try {
@@ -91,7 +91,7 @@ async function openRecovered(
   } catch (error) {
     return unwritable(live, error)
   }
-  return openStateDatabase(directory.files, live, logger, hasNewTables)
+  return openStateDatabase(directory.files, live, options)
 }
 
 export class LevelStateStore implements StateStore {
@@ -359,11 +359,8 @@ export class LevelStateStore implements StateStore {
     await this.#removing
     await this.#database.close()
     await this.#directory.switch()
-    const opened = await openStateDatabase(
-      this.#directory.files,
-      this.#directory.live,
-      this.#options.logger,
-    )
+    const { files, live } = this.#directory
+    const opened = await openStateDatabase(files, live, { ...this.#options, hasNewTables: false })
     if (!opened.ok) throw new Error(opened.message)
     if (opened.saved === undefined) throw new Error('the installed state has no checkpoint')
     this.#database = opened.database

@@ -36,6 +36,13 @@ test('remembers the sizes of finished tables, and of no other file', async () =>
   expect([await directoryBytes(directory, known), known.size]).toEqual([4, 0])
 })
 
+test("leaves LevelDB's info log and manifest out of the size", async () => {
+  const directory = await temporaryDirectory()
+  for (const name of ['1.ldb', 'LOG', 'MANIFEST-000004'])
+    await writeFile(join(directory, name), '1')
+  expect(await directoryBytes(directory)).toBe(1)
+})
+
 test('many requests for the size of a state put few calls into the pool', async () => {
   const directory = await temporaryDirectory()
   const { store } = await mustOpenState(directory)

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { connectionsMax } from '../../src/main/client-sockets.ts'
+import { connectionsMax, extraTablesMax } from '../../src/main/file-budget.ts'
 
 test('the connection limit leaves file descriptors for the databases', () => {
   expect(connectionsMax(20_000, 1, 10_000)).toBe(10_000)
@@ -12,4 +12,10 @@ test('the connection limit leaves file descriptors for the databases', () => {
 test('listeners share the limit, and each gets at least one connection', () => {
   expect(connectionsMax(4096, 2, 10_000)).toBe((4096 - 1200) / 2)
   expect(connectionsMax(4, 3, 10_000)).toBe(1)
+})
+
+test('extra tables get only the descriptors that connections cannot take', () => {
+  expect(extraTablesMax(65_536, 10_000, 4096)).toBe(4096)
+  expect(extraTablesMax(12_000, 10_000, 4096)).toBe(800)
+  expect(extraTablesMax(4096, 10_000, 4096)).toBe(0)
 })
