@@ -39,6 +39,8 @@ export interface Options {
   readonly only: 'quorate' | 'etcd' | undefined
   /** The groups of `all` to measure. Empty means every group. */
   readonly groups: readonly string[]
+  /** Matches the names of the rows of etcd's tool to measure. */
+  readonly rowPattern: RegExp
   /** The storms to run. Empty means every storm. */
   readonly storms: readonly string[]
   /** The loads that replace the soak's mixed load, and the multiple of their usual work. */
@@ -89,6 +91,7 @@ npm run bench -- put | range | list | txn | lease | auth | responsive | watch-fa
   --only ROWS            (all) measure only these rows; may be repeated:
                          ${groupNames.slice(0, 7).join(', ')},
                          ${groupNames.slice(7).join(', ')}
+  --rows PATTERN         (etcd-tool) measure only the rows whose names match
   --storm NAMES          (storm) run only these, separated by commas:
                          ${stormNames.slice(0, 6).join(', ')},
                          ${stormNames.slice(6).join(', ')}
@@ -119,6 +122,7 @@ export function parseOptions(args: readonly string[]): Options {
       connections: { type: 'string' },
       workers: { type: 'string' },
       only: { type: 'string', multiple: true, default: [] },
+      rows: { type: 'string', default: '' },
       storm: { type: 'string', multiple: true, default: [] },
       growth: { type: 'string', multiple: true, default: [] },
       work: { type: 'string', default: '10' },
@@ -149,6 +153,7 @@ export function parseOptions(args: readonly string[]): Options {
     // A benchmark's default side comes before the user's arguments, so the last one wins.
     only: values.only.filter(isSide).at(-1),
     groups: groupsIn(values.only),
+    rowPattern: new RegExp(values.rows),
     storms: namesIn('--storm', values.storm, stormNames),
     churns: namesIn('--growth', values.growth, churnNames),
     work: positive('--work', values.work),

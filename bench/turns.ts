@@ -16,6 +16,11 @@ export async function inTurns<Sample>(
   return samples
 }
 
+/** Returns A B, B A, A B and so on, in which a steady drift of the machine's speed cancels out. */
+export function backAndForth<Item>(items: readonly Item[], turns: number): Item[] {
+  return Array.from({ length: turns }, (_, i) => (i % 2 === 0 ? items : items.toReversed())).flat()
+}
+
 /** Runs `use` with a fresh server that has an empty data directory. */
 export async function withServer<Result>(
   target: Target,

@@ -1,12 +1,15 @@
-/** Measures one server with etcd's `benchmark` program, load by load. */
+/**
+ * Measures running clusters with etcd's `benchmark` program, load by load. They take short turns,
+ * because the speed of a shared machine changes by a third within a minute.
+ */
 
 import { reasonOf } from '../../src/base/reason.ts'
 import type { Options } from '../options.ts'
 import { figureText, MICROS, RATE, type Unit } from '../report/row.ts'
-import type { Server } from '../servers/server-process.ts'
+import { median } from '../report/table.ts'
+import { backAndForth } from '../turns.ts'
 import { WARM_UP, WATCH_PUTS_PER_SECOND, watchWords, type Load } from './loads.ts'
-import { runTool } from './program.ts'
-import type { Summary } from './summary.ts'
+import { Runs, type Contender } from './runs.ts'
 
 export interface RowName extends Unit {
   readonly name: string
@@ -25,105 +28,136 @@ export interface Sample {
   readonly figure: Figure | undefined
 }
 
-/** Limits the data of one run, so that all runs together stay within the quota. */
+/** One server's part in a measurement. */
+export interface Trial {
+  takeTurn(): Promise<unknown>
+  /** Returns one figure for each row, after the last turn. */
+  figures(): readonly Figure[]
+}
+
+type Settings = Pick<Options, 'seconds' | 'warmUpSeconds' | 'rowPattern'>
+
+const TURN_SECONDS = 0.35
+/** Limits the data of one row, so that all rows together stay within the quota. */
 const WRITTEN_BYTES_MAX = 1e9
 /** The first run of a load only estimates its rate. */
 const PROBE_CALLS = 64
 const WARM_RUN_SECONDS_MAX = 1
 /** A fresh server and a single client warm up this many times as long as other rows. */
 const LONG_WARM_UP = 3
+/** The tool sends the first second's puts without a pause, so a turn has two more. */
+const WATCH_TURN_SECONDS = 2
+
+export const WATCH_ROWS: readonly RowName[] = ['mean', 'p99'].map((figure) => {
+  return { name: `event to 100 watchers, ${figure}`, aim: 1, ...MICROS }
+})
 
 export class Measurement {
   readonly samples: Sample[] = []
-  readonly #tool: string
-  readonly #server: Server
-  readonly #target: string
-  readonly #options: Pick<Options, 'seconds' | 'warmUpSeconds'>
+  readonly contenders: readonly Contender[]
+  readonly #settings: Settings
 
-  constructor(tool: string, server: Server, target: string, options: Options) {
-    this.#tool = tool
-    this.#server = server
-    this.#target = target
-    this.#options = options
-  }
-
-  run(words: readonly string[]): Promise<Summary> {
-    return runTool(this.#tool, this.#server.endpoints, words)
+  constructor(contenders: readonly Contender[], settings: Settings) {
+    this.contenders = contenders
+    this.#settings = settings
   }
 
   /** A failure is not reported here: the rows that follow show it. */
   async warmUp(): Promise<void> {
-    const seconds = LONG_WARM_UP * this.#options.warmUpSeconds
-    for (const load of WARM_UP) await this.#warmRate(load, seconds).catch(() => undefined)
+    const seconds = LONG_WARM_UP * this.#settings.warmUpSeconds
+    for (const load of WARM_UP) {
+      for (const one of this.contenders) await warmRate(one, load, seconds).catch(() => undefined)
+    }
   }
 
   async rates(loads: readonly Load[]): Promise<void> {
-    for (const load of loads) {
-      const row = { name: load.name, aim: load.aim, ...RATE }
-      await this.record([row], async () => [await this.#rate(load)])
-    }
+    for (const load of loads) await this.#rate(load)
   }
 
   /** Measures the time from a put's response to its event. */
   watchLatency(): Promise<void> {
-    const rows = ['mean', 'p99'].map((figure) => {
-      return { name: `event to 100 watchers, ${figure}`, aim: 1, ...MICROS }
-    })
-    return this.record(rows, async () => {
-      const { seconds, warmUpSeconds } = this.#options
-      await this.run(watchWords(Math.ceil(warmUpSeconds * WATCH_PUTS_PER_SECOND)))
-      const puts = Math.ceil((seconds + 1) * WATCH_PUTS_PER_SECOND)
-      const { meanSeconds, p99Seconds, cpuMicros } = await this.#timed(watchWords(puts), puts)
-      return [{ value: meanSeconds * 1e6, cpuMicros }, { value: p99Seconds * 1e6 }]
+    const { seconds, warmUpSeconds } = this.#settings
+    const turns = Math.ceil(seconds / WATCH_TURN_SECONDS)
+    return this.record(WATCH_ROWS, turns, async (contender) => {
+      await contender.run(watchWords(Math.ceil(warmUpSeconds * WATCH_PUTS_PER_SECOND)))
+      const puts = (WATCH_TURN_SECONDS + 1) * WATCH_PUTS_PER_SECOND
+      const runs = new Runs(contender)
+      return {
+        takeTurn: () => runs.add(watchWords(puts), puts),
+        figures: () => [
+          { value: runs.medianMicros('meanSeconds'), cpuMicros: runs.cpuMicros },
+          { value: runs.medianMicros('p99Seconds') },
+        ],
+      }
     })
   }
 
-  /** Adds one sample for each row. If `measure` rejects, the rows count as failed. */
-  async record(rows: readonly RowName[], measure: () => Promise<readonly Figure[]>): Promise<void> {
-    const target = this.#target
-    const figures = await measure().catch((error: unknown) => {
-      console.error(`${target}: ${reasonOf(error)}`)
-      return []
-    })
-    for (const [i, row] of rows.entries()) {
-      const figure = figures[i]
-      this.samples.push({ row, target, figure })
-      const cpu = figure?.cpuMicros === undefined ? '' : `, ${figureText(MICROS, figure.cpuMicros)}`
-      const text = figure === undefined ? 'failed' : figureText(row, figure.value) + cpu
-      console.error(`${target}: ${row.name}: ${text}`)
+  /** Adds a sample for each row and server. A server that fails gets no figure, and no more turns. */
+  async record(
+    rows: readonly RowName[],
+    turns: number,
+    prepare: (contender: Contender) => Promise<Trial>,
+  ): Promise<void> {
+    if (!rows.some(({ name }) => this.#settings.rowPattern.test(name))) return
+    const trials = new Map<Contender, Trial>()
+    const drop = (contender: Contender) => (error: unknown) => {
+      console.error(`${contender.target.label}: ${reasonOf(error)}`)
+      trials.delete(contender)
+    }
+    for (const contender of this.contenders) {
+      await prepare(contender).then((trial) => trials.set(contender, trial), drop(contender))
+    }
+    for (const contender of backAndForth(this.contenders, turns)) {
+      await trials.get(contender)?.takeTurn().catch(drop(contender))
+    }
+    for (const contender of this.contenders) {
+      const figures = trials.get(contender)?.figures() ?? []
+      for (const [i, row] of rows.entries()) this.#add(row, contender.target.label, figures[i])
     }
   }
 
-  async #rate(load: Load): Promise<Figure> {
-    const { seconds, warmUpSeconds } = this.#options
+  #add(row: RowName, target: string, figure: Figure | undefined): void {
+    this.samples.push({ row, target, figure })
+    const cpu = figure?.cpuMicros === undefined ? '' : `, ${figureText(MICROS, figure.cpuMicros)}`
+    const text = figure === undefined ? 'failed' : figureText(row, figure.value) + cpu
+    console.error(`${target}: ${row.name}: ${text}`)
+  }
+
+  async #rate(load: Load): Promise<void> {
+    const { seconds, warmUpSeconds } = this.#settings
     const warmSeconds = warmUpSeconds * (load.clients === 1 ? LONG_WARM_UP : 1)
-    const calls = callsFor(load, await this.#warmRate(load, warmSeconds), seconds)
-    const { perSecond, cpuMicros } = await this.#timed(wordsOf(load, calls), calls)
-    if (perSecond > (load.perSecondMax ?? Infinity)) {
-      throw new Error(`${Math.round(perSecond)} puts/s are too many for a slow disk`)
-    }
-    return { value: perSecond, cpuMicros }
+    const turns = Math.ceil(seconds / TURN_SECONDS)
+    const estimates: number[] = []
+    // All servers get the same calls, so that the start and the end of a turn weigh the same.
+    const calls = (): number =>
+      Math.max(load.clients, Math.round(callsFor(load, median(estimates), seconds) / turns))
+    await this.record([{ name: load.name, aim: load.aim, ...RATE }], turns, async (contender) => {
+      const estimate = await warmRate(contender, load, warmSeconds)
+      if (estimate > (load.perSecondMax ?? Infinity)) {
+        throw new Error(`${Math.round(estimate)} puts/s are too many for a slow disk`)
+      }
+      estimates.push(estimate)
+      const runs = new Runs(contender)
+      return {
+        takeTurn: () => runs.add(wordsOf(load, calls()), calls()),
+        figures: () => [{ value: runs.perSecond, cpuMicros: runs.cpuMicros }],
+      }
+    })
   }
+}
 
-  /**
-   * Warms the server up for `seconds` and returns its rate. The tool takes a count, not a duration,
-   * and a cold server's rate is a poor estimate, so this takes several runs.
-   */
-  async #warmRate(load: Load, seconds: number): Promise<number> {
-    const endMs = performance.now() + seconds * 1000
-    let summary = await this.run(wordsOf(load, Math.max(PROBE_CALLS, 5 * load.clients)))
-    do {
-      const calls = callsFor(load, summary.perSecond, Math.min(seconds / 2, WARM_RUN_SECONDS_MAX))
-      summary = await this.run(wordsOf(load, calls))
-    } while (performance.now() < endMs)
-    return summary.perSecond
-  }
-
-  async #timed(words: readonly string[], calls: number): Promise<Summary & { cpuMicros: number }> {
-    const before = this.#server.usage().cpuSeconds
-    const summary = await this.run(words)
-    return { ...summary, cpuMicros: ((this.#server.usage().cpuSeconds - before) * 1e6) / calls }
-  }
+/**
+ * Warms the server up for `seconds` and returns its rate. The tool takes a count, not a duration,
+ * and a cold server's rate is a poor estimate, so this takes several runs.
+ */
+async function warmRate(contender: Contender, load: Load, seconds: number): Promise<number> {
+  const endMs = performance.now() + seconds * 1000
+  let summary = await contender.run(wordsOf(load, Math.max(PROBE_CALLS, 5 * load.clients)))
+  do {
+    const calls = callsFor(load, summary.perSecond, Math.min(seconds / 2, WARM_RUN_SECONDS_MAX))
+    summary = await contender.run(wordsOf(load, calls))
+  } while (performance.now() < endMs)
+  return summary.perSecond
 }
 
 function callsFor({ clients, writtenBytes }: Load, perSecond: number, seconds: number): number {

@@ -9,16 +9,20 @@ import { mediansOf, TIME, type Row } from '../report/row.ts'
 import { ServerCluster } from '../servers/server-cluster.ts'
 import type { Endpoint, Target } from '../servers/server-process.ts'
 import { count, median } from '../report/table.ts'
-import { inTurns } from '../turns.ts'
 import * as loads from './loads.ts'
-import { Measurement, type Sample } from './measurement.ts'
-import { builtTool } from './program.ts'
+import { Measurement, type Sample, WATCH_ROWS } from './measurement.ts'
+import { builtTool, runTool } from './program.ts'
+import type { Contender } from './runs.ts'
 import { canSlowDisk, SYNC_MS, withSlowDisk } from './slow-disk.ts'
 
-/** The measurements that share one fresh cluster. */
-type Session = (measurement: Measurement, endpoint: Endpoint, target: Target) => Promise<void>
+/** The measurements that share fresh clusters, one for each target. */
+interface Session {
+  readonly rows: readonly { readonly name: string }[]
+  run(measurement: Measurement, options: Options): Promise<void>
+}
 
 const RESTORES = 3
+const RESTORE_ROW = { name: `restore of ${count(loads.FULL_STORE_KEYS)} keys`, aim: 1.5, ...TIME }
 
 export async function benchEtcdTool(targets: readonly Target[], options: Options): Promise<Row[]> {
   const tool = options.etcdTool ?? builtTool()
@@ -33,17 +37,11 @@ export async function benchEtcdTool(targets: readonly Target[], options: Options
     nodes: number,
     session: Session,
   ): Promise<Row[]> => {
-    const samples = await inTurns(all, options, async (target) => {
-      const cluster = await ServerCluster.start(target, options.dataDir, nodes)
-      try {
-        const measurement = new Measurement(tool, cluster, target.label, options)
-        await measurement.warmUp()
-        await session(measurement, cluster.endpoints[0]!, target)
-        return measurement.samples
-      } finally {
-        await cluster.stop()
-      }
-    })
+    if (!session.rows.some(({ name }) => options.rowPattern.test(name))) return []
+    const samples: Sample[] = []
+    for (let round = 1; round <= options.rounds; round++) {
+      samples.push(...(await runSession(tool, all, session, { ...options, nodes })))
+    }
     return rowsOf(samples, `etcd's tool, ${nodes} ${nodes === 1 ? 'member' : 'members'}`)
   }
   const slowed = targets.map((target) => withSlowDisk(target, SYNC_MS))
@@ -51,36 +49,74 @@ export async function benchEtcdTool(targets: readonly Target[], options: Options
   for (const nodes of [1, 3]) {
     rows.push(...(await measure(targets, nodes, fastDisk)))
     if (hasSlowDisk) rows.push(...(await measure(slowed, nodes, slowDisk)))
-    if (nodes === 1) rows.push(...(await measure(targets, nodes, fullStore(options))))
+    if (nodes === 1) rows.push(...(await measure(targets, nodes, fullStore)))
+  }
+  if (rows.length === 0) {
+    console.error(`no row matches --rows ${options.rowPattern.source}`)
+    process.exitCode = 2
   }
   return rows
 }
 
-const fastDisk: Session = async (measurement, endpoint) => {
-  await putReadKeys(endpoint)
-  await measurement.rates(loads.SMALL_VALUES)
-  await measurement.watchLatency()
-  await measurement.rates(loads.LARGE_VALUES)
+async function runSession(
+  tool: string,
+  targets: readonly Target[],
+  session: Session,
+  options: Options,
+): Promise<Sample[]> {
+  const contenders: Contender[] = []
+  try {
+    for (const target of targets) {
+      const server = await ServerCluster.start(target, options.dataDir, options.nodes)
+      contenders.push({ target, server, run: (words) => runTool(tool, server.endpoints, words) })
+    }
+    const measurement = new Measurement(contenders, options)
+    await measurement.warmUp()
+    await session.run(measurement, options)
+    return measurement.samples
+  } finally {
+    await Promise.all(contenders.map(({ server }) => server.stop()))
+  }
 }
 
-const slowDisk: Session = (measurement) => measurement.rates(loads.SLOW_DISK)
+const fastDisk: Session = {
+  rows: [...loads.SMALL_VALUES, ...WATCH_ROWS, ...loads.LARGE_VALUES],
+  async run(measurement) {
+    for (const { server } of measurement.contenders) await putReadKeys(server.endpoints[0]!)
+    await measurement.rates(loads.SMALL_VALUES)
+    await measurement.watchLatency()
+    await measurement.rates(loads.LARGE_VALUES)
+  },
+}
 
-function fullStore(options: Options): Session {
-  return async (measurement, endpoint, target) => {
-    await measurement.run(loads.FILL)
-    const folder = mkdtempSync(join(options.dataDir, 'quorate-bench-'))
-    try {
-      await saveBackup(endpoint, options, folder)
-      const row = { name: `restore of ${count(loads.FULL_STORE_KEYS)} keys`, aim: 1.5, ...TIME }
-      await measurement.record([row], async () => {
-        const times: number[] = []
-        while (times.length < RESTORES) times.push((await measureRestore(target, folder)).restoreMs)
-        return [{ value: median(times) }]
-      })
-    } finally {
-      rmSync(folder, { recursive: true, force: true })
-    }
+const slowDisk: Session = {
+  rows: loads.SLOW_DISK,
+  run: (measurement) => measurement.rates(loads.SLOW_DISK),
+}
+
+const fullStore: Session = {
+  rows: [RESTORE_ROW, loads.FULL_STORE],
+  async run(measurement, options) {
+    for (const contender of measurement.contenders) await contender.run(loads.FILL)
+    await measureRestores(measurement, options)
     await measurement.rates([loads.FULL_STORE])
+  },
+}
+
+async function measureRestores(measurement: Measurement, options: Options): Promise<void> {
+  const parent = mkdtempSync(join(options.dataDir, 'quorate-bench-'))
+  try {
+    await measurement.record([RESTORE_ROW], RESTORES, async ({ target, server }) => {
+      const folder = mkdtempSync(join(parent, 'backup-'))
+      await saveBackup(server.endpoints[0]!, options, folder)
+      const times: number[] = []
+      return {
+        takeTurn: async () => times.push((await measureRestore(target, folder)).restoreMs),
+        figures: () => [{ value: median(times) }],
+      }
+    })
+  } finally {
+    rmSync(parent, { recursive: true, force: true })
   }
 }
 
