@@ -15,6 +15,7 @@ import { BUDGET_BYTES_MIN, type MemoryBudget } from '../config/memory-budget.ts'
 import type { Log } from '../server/monitoring/logger.ts'
 import { notifySystemd } from '../server/monitoring/readiness.ts'
 import { firstSteps } from './first-steps.ts'
+import { tuneCompilerWhenBusy } from './compiler-settings.ts'
 import { keepHeapHeadroom } from './heap-headroom.ts'
 import { exitProcess } from './process-exit.ts'
 import { Shutdown } from './shutdown.ts'
@@ -103,6 +104,7 @@ async function runServer(config: Config, log: Log): Promise<void> {
   if (!started.ok) return exit(started.message)
   shutdown.server = started.server
   keepHeapHeadroom(config.memory.heapHeadroomBytes)
+  tuneCompilerWhenBusy()
   notifySystemd(process.env, logger)
   const { config: bound, server } = started.server
   const urls = exposedUrls(bound, server.isAuthEnabled)
