@@ -1,6 +1,6 @@
 /** The number of open file descriptors, and its limit. */
 
-import { readdirSync, readFileSync } from 'node:fs'
+import { readdirSync, readFileSync, statSync } from 'node:fs'
 import type { Registry } from 'prom-client'
 import { registerGauge } from './plain-metric.ts'
 
@@ -15,13 +15,27 @@ export function openFilesLimit(): number {
   }
 }
 
+/** Call it after prom-client has registered its own metrics. */
 export function registerOpenFiles(registry: Registry): void {
   registerGauge(registry, 'os_fd_limit', 'The file descriptor limit.', openFilesLimit)
-  registerGauge(registry, 'os_fd_used', 'The number of used file descriptors.', usedCount)
+  registerGauge(registry, 'os_fd_used', 'The number of used file descriptors.', () =>
+    openFilesCount(),
+  )
+  // prom-client lists the descriptors at every scrape.
+  const standard = 'process_open_fds'
+  if (registry.getSingleMetric(standard) === undefined) return
+  registry.removeSingleMetric(standard)
+  registerGauge(registry, standard, 'Number of open file descriptors.', () => openFilesCount())
 }
 
-function usedCount(): number {
+/**
+ * A large store has thousands of open tables, and listing them takes milliseconds. Since Linux 6.2,
+ * the size of the folder is their number.
+ */
+export function openFilesCount(stat: (path: string) => { size: number } = statSync): number {
   try {
+    const { size } = stat('/proc/self/fd')
+    if (size > 0) return size
     // Listing the folder opens one more.
     return readdirSync('/proc/self/fd').length - 1
   } catch {

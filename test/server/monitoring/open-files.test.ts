@@ -1,0 +1,13 @@
+import { expect, test } from 'vitest'
+import { openFilesCount } from '../../../src/server/monitoring/open-files.ts'
+
+test('takes the number of open files from the kernel without listing them', () => {
+  expect(openFilesCount(() => ({ size: 1_000_000 }))).toBe(1_000_000)
+})
+
+test.runIf(process.platform === 'linux')(
+  'lists the open files on a kernel that gives no number',
+  () => {
+    expect(openFilesCount(() => ({ size: 0 }))).toBeGreaterThanOrEqual(3)
+  },
+)
