@@ -46,10 +46,11 @@ export class UndoScenario implements Scenario {
     const { env, members } = context
     const client = new ProductClient(env, members, 'revert')
     const isOver = (): boolean => env.world.nowMs > env.plan.durationMs
+    let withoutAuth = env.plan.hasUsers ? members : []
     this.#reverting = repeat(context, 'reverts', 200, isOver, (draws) => {
       // A call that overlaps AuthEnable is anonymous; see the differences in docs/compatibility.md.
-      const mayBeAnonymous =
-        env.plan.hasUsers && members.some(({ applier }) => applier?.auth.enabled !== true)
+      withoutAuth = withoutAuth.filter(({ applier }) => applier?.auth.enabled !== true)
+      const mayBeAnonymous = withoutAuth.length > 0
       return this.#revert(client, draws).catch((error: unknown) => {
         if (mayBeAnonymous && isRefusal(error, 'user-empty')) return
         const isExpected = isTemporary(error) || /has been compacted/.test(reasonOf(error))
