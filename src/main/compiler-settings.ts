@@ -1,14 +1,14 @@
 /**
- * Makes V8 optimize sooner and inline more, which saves a busy member up to a tenth of its main
- * thread's time. A write passes through hundreds of small functions that each run once per sync.
+ * Makes V8 optimize sooner. A write passes through hundreds of small functions that each run once
+ * per sync, so with V8's default they stay unoptimized for thousands of writes.
  *
- * V8 rejects cached code once a flag has changed (compiled-code.ts), so the flags wait for load.
+ * V8 rejects cached code once a flag has changed (compiled-code.ts), so the flag waits for load.
  */
 
 import { setFlagsFromString } from 'node:v8'
 
-/** V8's defaults are 67,584 and 920. */
-const FLAGS = ['--interrupt-budget=30000', '--max-inlined-bytecode-size-cumulative=2000']
+/** V8 reconsiders a function after it has run this many bytes of bytecode. The default is 67,584. */
+const FLAG = '--interrupt-budget=12000'
 const CHECK_MS = 1000
 /** A member is busy if its event loop works for this share of the time between two checks. */
 const BUSY_UTILIZATION = 0.25
@@ -26,6 +26,6 @@ export function tuneCompilerWhenBusy(
     activeMs = performance.eventLoopUtilization().active
     if (activeMs - beforeMs < BUSY_UTILIZATION * CHECK_MS) return
     clearInterval(timer)
-    for (const flag of FLAGS) setFlag(flag)
+    setFlag(FLAG)
   }, CHECK_MS).unref()
 }

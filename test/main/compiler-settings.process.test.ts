@@ -25,8 +25,8 @@ test("a calm member leaves V8's flags alone, so that it can save its compiled co
   expect(flagsAfter('20.20.2', [200, 200, 200])).toEqual([])
 })
 
-test('a busy member sets each flag once', () => {
-  expect(flagsAfter('20.20.2', [10, 300, 900])).toHaveLength(2)
+test('a busy member sets the flag once', () => {
+  expect(flagsAfter('20.20.2', [10, 300, 900])).toHaveLength(1)
 })
 
 test('a later version of Node gets no flags', () => {
