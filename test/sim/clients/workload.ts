@@ -35,6 +35,14 @@ export interface ClientContext {
 const LOCKS = ['lock-a', 'lock-b'] as const
 const PREVIOUS = { prevKv: true } as const
 
+/**
+ * A healthy cluster must respond within this time. A physical compaction can wait for dozens of
+ * rewrites, because a simulated stretch may hold a single record.
+ */
+function healthyTimeoutMs(request: Request): number {
+  return request.type === 'compact' && request.physical === true ? 60_000 : 9000
+}
+
 export class SimClient {
   readonly #context: ClientContext
   readonly #plan: ClientPlan
@@ -279,7 +287,7 @@ export class SimClient {
       this.#name,
       this.#draws,
       member,
-      isHealthy ? Math.max(timeoutMs, 9000) : timeoutMs,
+      isHealthy ? Math.max(timeoutMs, healthyTimeoutMs(request)) : timeoutMs,
       request,
     )
     this.#learn(request, outcome)
