@@ -227,9 +227,9 @@ export class SimFiles {
   corruptCheckpoint(copies: readonly (1 | 2)[], draws: SeededRandom): boolean {
     const base = this.#tree.databases.get(CHECKPOINT)?.base
     if (base === undefined) return false
-    const keys = copies.map((copy) => String.fromCharCode(copy))
-    if (keys.some((key) => !base.has(key))) return false
-    for (const key of keys) flip(base, key, draws)
+    // A crash during the first checkpoint can leave one copy, which nothing could repair.
+    if (!base.has('\u0001') || !base.has('\u0002')) return false
+    for (const copy of copies) flip(base, String.fromCharCode(copy), draws)
     return true
   }
 
