@@ -35,9 +35,24 @@ export class Recovery {
       await this.#faults.reconcile()
       await world.sleep(POLL_MS)
     }
+    if (this.#isLeftByItsOnlyPeer()) return false
     const sentence = `the cluster did not recover in ${SETTLE_MS / 1000} s: ${state}`
     this.#context.env.report('not-live', [sentence, ...this.#progressLines()].join('\n'))
     return false
+  }
+
+  /**
+   * One of two voters has applied its own removal, and the other crashed before it had recorded the
+   * commit. Only an operator can end this stall; see RawNode.applyConfChange.
+   */
+  #isLeftByItsOnlyPeer(): boolean {
+    const { members } = this.#context
+    return this.activeMembers().some(({ id, state, status }) => {
+      if (state !== 'starting' || status?.voters.length !== 2) return false
+      const { voters, commit, lastIndex } = status
+      const peer = members.find((other) => other.id !== id && voters.includes(other.id))
+      return voters.includes(id) && commit < lastIndex && peer?.hasSeenRemoval === true
+    })
   }
 
   /** Describes each member's progress for a failure message. */

@@ -71,6 +71,8 @@ export class SimMember {
   readonly name: string
   readonly peerUrl: string
   state: MemberState = 'down'
+  /** Whether it has stopped because it learned that it was removed. */
+  hasSeenRemoval = false
   hasDisk = true
   /** The number of installed snapshots. */
   installs = 0
@@ -550,6 +552,7 @@ export class SimMember {
 
   #onRemoved(): void {
     this.#env.census.count('member removed')
+    this.hasSeenRemoval = true
     if (this.state === 'up') void this.stop('gone')
     else this.#end('gone')
   }
