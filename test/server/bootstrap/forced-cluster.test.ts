@@ -119,6 +119,13 @@ describe('the survivor of a cluster', () => {
     expect(member.raw.status().role).toBe('leader')
   })
 
+  test('completes the removal of the second voter, whose commit it had not recorded', async () => {
+    const removals = [change(ConfChangeType.REMOVE, 3, 4), change(ConfChangeType.REMOVE, 2, 5)]
+    const disks = await history(removals, 0, 4)
+    expect(settle(await booted(disks)).confState.voters).toEqual([MEMBER_ID, idOf(2)])
+    expect(settle(await booted(disks, true)).confState).toEqual(alone)
+  })
+
   test('writes nothing on a second forced start', async () => {
     const disks = await history([put(4)], 3, 4)
     await booted(disks, true)
