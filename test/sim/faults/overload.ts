@@ -140,6 +140,11 @@ export class Overload {
     const { members } = this.#context
     for (const member of slow) member.stall('state', 12_000)
     for (let i = 0; i < 120; i++) {
+      // Such a transfer times out and leaves the term unchanged, but holds up writes meanwhile.
+      const successor = slow.find(({ id }) => id === this.#leader.status?.leadTransferee)
+      if (successor !== undefined) {
+        report('needless-election', `the leader hands over to ${successor.name}, which is slow`)
+      }
       void this.#put(this.#draws.pick(members))
       await world.sleep(100)
       for (const { name, unwrittenBytes } of slow) {
