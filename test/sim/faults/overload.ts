@@ -140,7 +140,7 @@ export class Overload {
     const { members } = this.#context
     for (const member of slow) member.stall('state', 12_000)
     for (let i = 0; i < 120; i++) {
-      // Such a transfer times out and leaves the term unchanged, but holds up writes meanwhile.
+      // A transfer that never completes leaves the term unchanged, but still holds up writes.
       const successor = slow.find(({ id }) => id === this.#leader.status?.leadTransferee)
       if (successor !== undefined) {
         report('needless-election', `the leader hands over to ${successor.name}, which is slow`)

@@ -4,6 +4,7 @@ import type { Faults } from '../faults/faults.ts'
 import type { SimMember } from '../world/member.ts'
 import type { SimWatcher } from '../clients/watcher.ts'
 import type { ClientContext } from '../clients/workload.ts'
+import { isStalledByRemoval } from './removal-stall.ts'
 
 const SETTLE_MS = 60_000
 const POLL_MS = 100
@@ -35,23 +36,22 @@ export class Recovery {
       await this.#faults.reconcile()
       await world.sleep(POLL_MS)
     }
-    if (this.#isLeftByItsOnlyPeer()) return false
+    if (this.#isStalledByRemoval()) {
+      this.#context.env.census.tally('stall after the removal of one of two voters')
+      return false
+    }
     const sentence = `the cluster did not recover in ${SETTLE_MS / 1000} s: ${state}`
     this.#context.env.report('not-live', [sentence, ...this.#progressLines()].join('\n'))
     return false
   }
 
-  /**
-   * One of two voters has applied its own removal, and the other crashed before it had recorded the
-   * commit. Only an operator can end this stall; see RawNode.applyConfChange.
-   */
-  #isLeftByItsOnlyPeer(): boolean {
-    const { members } = this.#context
-    return this.activeMembers().some(({ id, state, status }) => {
-      if (state !== 'starting' || status?.voters.length !== 2) return false
-      const { voters, commit, lastIndex } = status
-      const peer = members.find((other) => other.id !== id && voters.includes(other.id))
-      return voters.includes(id) && commit < lastIndex && peer?.hasSeenRemoval === true
+  #isStalledByRemoval(): boolean {
+    const departed = this.#context.members
+      .filter(({ hasSeenRemoval }) => hasSeenRemoval)
+      .map(({ id }) => id)
+    return this.activeMembers().some(({ state, status, files }) => {
+      if (state !== 'starting' || status === undefined) return false
+      return isStalledByRemoval(status, files.durableLog.state.entries, departed)
     })
   }
 
