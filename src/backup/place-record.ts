@@ -15,7 +15,7 @@ export interface PlaceRecord {
   readonly owner: string
   /** The clusters that the owner has replaced, newest first. None of them takes the place back. */
   readonly formerOwners: readonly string[]
-  /** The operator has named this place, so members accept its id instead of the one they remember. */
+  /** The operator has named this place, so the owner's members accept it instead of the one they know. */
   readonly isClaimed: boolean
 }
 

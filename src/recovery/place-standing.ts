@@ -54,7 +54,7 @@ function copyRefusal({ facts, peers, record, notes }: Evidence): PlaceRefusal | 
   if (signature === undefined || signature.token === facts.signature.token) return undefined
   if (signature.peerUrls.some((url) => facts.signature.peerUrls.includes(url))) return undefined
   if (peers.some(({ backup }) => backup?.isSoleWriter === true)) return undefined
-  const isClaimedSince = record?.isClaimed === true && record.id !== placeId
+  const isClaimedSince = isClaimedFor(facts, record) && record?.id !== placeId
   return isClaimedSince ? undefined : { kind: 'copied' }
 }
 
@@ -63,7 +63,7 @@ function identityRefusal({ facts, memory, record, notes }: Evidence): PlaceRefus
   // The member's own note outlasts a record that has expired, or that a claim has replaced.
   if (ownNote(facts, notes)?.placeId === memory.placeId) return undefined
   if (record === undefined) return { kind: 'emptied' }
-  const isMove = record.isClaimed && !memory.formerIds.includes(record.id)
+  const isMove = isClaimedFor(facts, record) && !memory.formerIds.includes(record.id)
   return isMove ? undefined : { kind: 'different' }
 }
 
@@ -78,7 +78,7 @@ export function peerRefusal({
   const alike = peers.filter(({ backup }) => backup?.location === memory.location)
   const contestedIds = [memory.contestedId, ...alike.map(({ backup }) => backup?.contestedId)]
   if (contestedIds.includes(id)) return { kind: 'contested' }
-  if (record?.isClaimed === true) return undefined
+  if (isClaimedFor(facts, record)) return undefined
   for (const { name, backup } of alike) {
     if (backup === undefined || backup.placeId === '') continue
     if (backup.placeId === (record?.id ?? memory.placeId)) continue
@@ -125,6 +125,14 @@ function isSuccessor({ facts, notes, catalog }: Evidence, owner: string): boolea
   const owners = notes.filter(({ clusterId }) => clusterId === owner)
   // An owner that was lost at once has left no notes, and had the settings of its predecessor.
   return hasSigned(owners.length > 0 ? owners : notes, facts.signature)
+}
+
+/**
+ * A claim counts only for the cluster that it names. Otherwise a cluster that was founded empty, while
+ * the mount was missing, would take over the real backup when the mount returns.
+ */
+function isClaimedFor({ clusterId }: OwnFacts, record: PlaceRecord | undefined): boolean {
+  return record?.isClaimed === true && record.owner === clusterId
 }
 
 function ownNote(facts: OwnFacts, notes: readonly MemberNote[]): MemberNote | undefined {

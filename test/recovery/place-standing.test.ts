@@ -66,6 +66,17 @@ test('a claim moves the backup once, and the place that it replaced does not com
   expect(await kindWith('former')).toBe('different')
 })
 
+test("a claim for another cluster does not move this cluster's backup there", async () => {
+  const claimed = {
+    record: record('new', { owner: OTHER, isClaimed: true }),
+    notes: [note(OTHER, { signature: SIGNATURE })],
+  }
+  const peers = [peer({ placeId: 'known', sharers: ['b', 'c'] })]
+  expect(await kindOf({ ...claimed, memory: KNOWING })).toBe('different')
+  expect(await kindOf({ ...claimed, peers })).toBe('apart')
+  expect(await kindOf(claimed)).toBe('inherited')
+})
+
 test('a member without a memory follows the place that others share, but not their own disks', async () => {
   const shared = peer({ placeId: 'known', sharers: ['b', 'c'] })
   expect(await kindOf({ peers: [shared] })).toBe('apart')
