@@ -85,6 +85,8 @@ class BackupJobs {
   #leader: LeaderStatus | undefined
   /** The Unix time at which this member's turn as the writer began. */
   #leadingSinceMs = 0
+  /** False between turns and after a crash, when `#leader` describes a backup that has ended. */
+  #isBackingUp = false
   #hasCrashed = false
 
   constructor(parts: MemberJobParts) {
@@ -135,6 +137,7 @@ class BackupJobs {
     const { server, settings, logger } = this.#parts
     const running = this.#backup()
     this.#leader = undefined
+    this.#isBackingUp = true
     this.#leadingSinceMs = server.view.wallMs()
     // A thread that crashes again and again must not look healthy in between.
     const healthyFromMs = this.#nowMs() + (this.#hasCrashed ? LONGEST_LAG_MS : 0)
@@ -159,6 +162,7 @@ class BackupJobs {
     const timers = [setInterval(refresh, STATUS_MS)]
     const leading = running.calls.lead()
     signal.addEventListener('abort', () => {
+      this.#isBackingUp = false
       running.calls.stopLeading().catch(() => undefined)
       timers.push(setTimeout(() => running.kill(), KILL_AFTER_MS))
     })
@@ -176,6 +180,7 @@ class BackupJobs {
         logger.warn(`the backup has stopped, and is incomplete: ${unsaved}`)
     } finally {
       for (const timer of timers) clearTimeout(timer)
+      this.#isBackingUp = false
       this.#hasCrashed = !signal.aborted
     }
   }
@@ -222,7 +227,8 @@ class BackupJobs {
     if (!this.#isWriter()) return Restorability.UNKNOWN
     const { kind } = this.#leader?.verdict ?? CHECKING
     if (kind === 'refused' || this.#checked?.state.kind === 'failing') return Restorability.REFUSED
-    return kind === 'restorable' ? Restorability.RESTORABLE : Restorability.UNKNOWN
+    const isRestorable = kind === 'restorable' && this.#isBackingUp
+    return isRestorable ? Restorability.RESTORABLE : Restorability.UNKNOWN
   }
 
   #report(): BackupReport {
