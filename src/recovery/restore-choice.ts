@@ -3,7 +3,7 @@
  * whether they could. It is pure, so every member comes to the same result.
  */
 
-import { membersOf } from '../backup/member-notes.ts'
+import { membersOf, type MemberNote } from '../backup/member-notes.ts'
 import type { BackupOffer, Offer } from './offer.ts'
 import type { SavedState, Survey } from './place-survey.ts'
 
@@ -18,6 +18,8 @@ export type Doubt =
   | { readonly kind: 'lost'; readonly names: readonly string[] }
   /** This member's place has passed from the chosen place's owner to a later cluster. */
   | { readonly kind: 'succeeded'; readonly name: string }
+  /** This member was in the cluster that owns the chosen place, and shows another cluster's place. */
+  | { readonly kind: 'foreign'; readonly name: string }
   /** This member's place has a lower revision, but a later state or newer users. */
   | { readonly kind: 'later' | 'newer-users'; readonly name: string }
   /** This member's place has the same revision, and one of the two does not state its users. */
@@ -54,7 +56,8 @@ export function doubtAbout(
     const kind = conflictBetween(own, offer)
     if (kind !== undefined) return { kind, name: other }
   }
-  return undefined
+  const foreign = memberWithForeignPlace(own, notes, offers)
+  return foreign === undefined ? undefined : { kind: 'foreign', name: foreign }
 }
 
 /** Leaves out a predecessor's backup, once any place has one of the cluster that replaced it. */
@@ -84,6 +87,24 @@ function isAccountedFor(offer: Offer | undefined, chosen: BackupOffer): boolean 
 /** A member that has never led has no revisions in its place, but it has the record of owners. */
 function showsSuccessor(offer: Offer, { owner, clusterId }: BackupOffer): boolean {
   return 'formerOwners' in offer && offer.formerOwners?.includes(owner ?? clusterId) === true
+}
+
+/**
+ * A missing mount need not look empty: the mount point may hold the backup of an earlier cluster, with
+ * a note of the same member. The real place may then have later revisions than the chosen one.
+ */
+function memberWithForeignPlace(
+  { owner, placeId }: BackupOffer,
+  notes: readonly MemberNote[],
+  offers: Offers,
+): string | undefined {
+  if (owner === undefined) return undefined
+  return membersOf(notes, owner).elsewhere.find((member) => {
+    const offer = offers.get(member)
+    if (offer?.kind !== 'used' && offer?.kind !== 'backup') return false
+    // Release 0.4.0 records no owner.
+    return offer.owner !== undefined && offer.owner !== owner && offer.placeId !== placeId
+  })
 }
 
 function conflictBetween(

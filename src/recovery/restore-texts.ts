@@ -87,6 +87,8 @@ export function doubtText(
       return `${location} may be stale, because the backups of ${doubt.names.join(', ')} went to a place that is empty now: check its mount; ${advice}`
     case 'succeeded':
       return `${location} may be stale, because the place of ${doubt.name} belongs to a later cluster: check its mount; ${advice}`
+    case 'foreign':
+      return `${location} may be stale, because the place of ${doubt.name} belongs to another cluster: check its mount; ${advice}`
     case 'later':
       return `${location} has the highest revision, but the place of ${doubt.name} has a later state; ${advice}`
     case 'newer-users':

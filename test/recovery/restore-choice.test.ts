@@ -25,7 +25,7 @@ function backup(revision: number, more: Partial<BackupOffer> = {}): BackupOffer 
 }
 
 /** Each member has a folder of its own. Returns the chosen member, or the doubt about its place. */
-function outcome(byName: Record<string, Offer>): unknown {
+function outcome(byName: Record<string, Offer>, moreNotes: MemberNote[] = []): unknown {
   const offers = new Map(Object.entries(byName))
   const name = chooseMember(offers)
   const offer = offers.get(name ?? '')
@@ -34,7 +34,9 @@ function outcome(byName: Record<string, Offer>): unknown {
   const members = [...offers.keys()]
   const note: MemberNote = { clusterId, memberId: '', name, members, appliedIndex: 1 }
   const state = { plan: { clusterId } } as SavedState
-  return doubtAbout(name, { notes: [note] } as unknown as Survey, state, offers) ?? name
+  return (
+    doubtAbout(name, { notes: [note, ...moreNotes] } as unknown as Survey, state, offers) ?? name
+  )
 }
 
 test('the highest revision wins, and of equal ones the newer users', () => {
@@ -75,6 +77,28 @@ test('a place is refused if another one has passed from its owner to a later clu
     name: 'b',
   })
   expect(outcome({ a: backup(9, passed), b: used })).toBe('a')
+})
+
+test("a place is refused if another member shows one that is not its cluster's", () => {
+  const a = backup(9, { clusterId: NEW, owner: NEW, placeId: 'a' })
+  const b = backup(3, { owner: OLD, placeId: 'b' })
+  expect(outcome({ a, b })).toEqual({ kind: 'foreign', name: 'b' })
+  expect(outcome({ a, b: { ...b, owner: NEW } })).toBe('a')
+  expect(outcome({ a, b: { ...b, placeId: 'a' } })).toBe('a')
+  expect(outcome({ a, b: backup(3) })).toBe('a')
+})
+
+test("a member's place may still be the predecessor's only if that member had not rejoined", () => {
+  const offers = {
+    a: backup(9, { owner: NEW, placeId: 'a' }),
+    b: backup(3, { owner: OLD, placeId: 'b' }),
+  }
+  const note = { clusterId: NEW, memberId: '', name: 'a', appliedIndex: 1 }
+  expect(outcome(offers, [{ ...note, members: ['a'] }])).toBe('a')
+  expect(outcome(offers, [{ ...note, members: ['a', 'b'] }])).toEqual({
+    kind: 'foreign',
+    name: 'b',
+  })
 })
 
 test('an empty place of a member that wrote elsewhere is refused', () => {
