@@ -127,6 +127,15 @@ const CASES: [kind: string, claim: string, run: (hasBug: boolean) => FakeNode][]
       ),
   ],
   [
+    'stale-response-counted',
+    'a leader counts a response from an older term',
+    (hasBug) =>
+      new FakeNode().receives(
+        { type: 'MsgAppResp', term: hasBug ? 2 : 3 },
+        { progress: new Map([['b', { match: 1 }]]), log: [] },
+      ),
+  ],
+  [
     'stepped-down-too-early',
     'a leader steps down before the others know of the commit',
     (hasBug) =>

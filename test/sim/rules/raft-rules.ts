@@ -86,6 +86,7 @@ export class RaftRules {
       case 'MsgHeartbeatResp':
         return this.#checkStepDown(life, step)
       case 'MsgAppResp':
+        if (message.term < life.raw.term) return checkIgnored(life, message, step)
         step()
         return this.#checkMatch(life, message.from)
       default:
@@ -95,7 +96,7 @@ export class RaftRules {
 
   /** The entries that a leader counts for a follower are on that follower's disk. */
   #checkMatch({ raw, report }: Life, follower: MemberId): void {
-    const match = raw.status().progress.get(follower)?.match ?? 0
+    const match = matchOf(raw, follower)
     if (this.#lacks(follower, raw, match)) {
       report('match-not-durable', `counts entry ${match} for ${follower}, whose disk lacks it`)
     }
@@ -207,4 +208,16 @@ function checkCampaign({ raw, report }: Life): void {
     if (raw.entry(index)?.type !== 'EntryConfChange') continue
     report('campaigned-too-early', `campaigns before it has applied membership change ${index}`)
   }
+}
+
+/** A response from an older term is about another log, even if the entries agree (Raft §5.1). */
+function checkIgnored({ raw, report }: Life, { from, term }: Message, step: () => void): void {
+  const before = matchOf(raw, from)
+  step()
+  if (matchOf(raw, from) === before) return
+  report('stale-response-counted', `counts a response of term ${term} in term ${raw.term}`)
+}
+
+function matchOf(leader: RawNode, follower: MemberId): number {
+  return leader.status().progress.get(follower)?.match ?? 0
 }
