@@ -53,10 +53,10 @@ export class LossProbe {
   async probe(): Promise<void> {
     const stage = this.#stage
     const { leader, generation, greenReport, places } = this.#site
-    if (!leader?.serving || !generation || !greenReport) return
+    if (!leader?.run || !leader.serving || !generation || !greenReport) return
     const now = generation.observe(leader.serving.server.view.applier, stage.nowMs)
     const writeMs = 2 * (places[0]?.writeIntervalMs ?? 0)
-    const safeMs = now.atMs - greenReport.lagMs - writeMs - POLLING_MS
+    const safeMs = leader.run.process.timeBefore(now.atMs - greenReport.lagMs, writeMs + POLLING_MS)
     stage.log(`a probe copies the places at revision ${now.revision}`)
     stage.count('probes')
     const data = await this.#restoreCopies()

@@ -10,6 +10,8 @@ export class DrillProcess implements BackupClock {
   readonly owner: Owner
   readonly #world: World
   readonly #skewMs: number
+  /** A freeze that still lasts ends at Infinity. */
+  readonly #freezes: { readonly fromMs: number; toMs: number }[] = []
   readonly #threads: DrillProcess[] = []
 
   /** `skewMs` is the error of its wall clock. */
@@ -96,8 +98,24 @@ export class DrillProcess implements BackupClock {
   freeze(): () => void {
     const owners = [this, ...this.#threads].map(({ owner }) => owner)
     for (const owner of owners) owner.pause()
+    const freeze = { fromMs: this.#world.nowMs, toMs: Infinity }
+    this.#freezes.push(freeze)
     return () => {
+      freeze.toMs = this.#world.nowMs
       for (const owner of owners) owner.resume()
     }
+  }
+
+  get isFrozen(): boolean {
+    return this.#freezes.at(-1)?.toMs === Infinity
+  }
+
+  /** Returns the time from which the process had `runningMs` until `endMs`, without its freezes. */
+  timeBefore(endMs: number, runningMs: number): number {
+    let startMs = endMs - runningMs
+    for (const { fromMs, toMs } of this.#freezes.toReversed()) {
+      if (fromMs < endMs && toMs > startMs) startMs -= Math.min(toMs, endMs) - fromMs
+    }
+    return startMs
   }
 }

@@ -87,6 +87,8 @@ export class Site {
     if (!this.isWhole || this.machines.some((machine) => problemsOf(machine).length > 0))
       return undefined
     if (!this.machines.every((machine) => reportOf(machine)?.placeId)) return undefined
+    // A frozen leader answers no check, and may have been deposed.
+    if (this.leader?.run?.process.isFrozen) return undefined
     const report = this.leader && reportOf(this.leader)
     return report?.restorability === Restorability.RESTORABLE ? report : undefined
   }
