@@ -1,5 +1,6 @@
 /** The summary of its place that a member gives to the others, so that one of them can restore. */
 
+import { orderOfUsers } from '../backup/chain/ledger.ts'
 import { highestRevision } from '../backup/restore-bump.ts'
 import type { Survey } from './place-survey.ts'
 
@@ -51,10 +52,10 @@ export function offerOf({ record, notes, catalog, newest }: Survey, name: string
   return { ...place, kind: 'backup', clusterId, revision, timeMs, usersOrder }
 }
 
-/** Every change raises the auth revision, except `auth enable`. */
 function usersOrderOf(version: string | undefined): number | undefined {
   const [, revision, state] = /^(\d+) (on|off)$/.exec(version ?? '') ?? []
-  return revision === undefined ? undefined : 2 * Number(revision) + (state === 'on' ? 1 : 0)
+  if (revision === undefined) return undefined
+  return orderOfUsers({ revision: Number(revision), enabled: state === 'on' })
 }
 
 /** Release 0.4.0 reads the first four words: a rank, a time, a cluster and whether it has a note. */
