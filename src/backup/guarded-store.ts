@@ -15,13 +15,15 @@ export function guardedStore(
 ): BackupStore {
   const trustMs = store.writeIntervalMs > REMOTE_INTERVAL_MS ? REMOTE_TRUST_MS : 0
   let trustedUntilMs = -Infinity
-  const guarded = async <Result>(change: () => Promise<Result>): Promise<Result> => {
-    if (clock.nowMs() >= trustedUntilMs) {
-      await admit()
-      trustedUntilMs = clock.nowMs() + trustMs
-    }
-    return change()
+  const check = async (): Promise<void> => {
+    if (clock.nowMs() < trustedUntilMs) return
+    await admit()
+    trustedUntilMs = clock.nowMs() + trustMs
   }
+  const guarded = <Result>(change: () => Promise<Result>): Promise<Result> => check().then(change)
+  // A mount may go away after the first check. The file then lands below the mount point, and the log
+  // would have a gap if it counted as saved.
+  const confirmed = (save: () => Promise<void>): Promise<void> => guarded(save).then(check)
   return {
     location: store.location,
     writeIntervalMs: store.writeIntervalMs,
@@ -29,10 +31,10 @@ export function guardedStore(
     list: (prefix) => store.list(prefix),
     read: (name) => store.read(name),
     withFile: (name, use) => store.withFile(name, use),
-    write: (name, bytes) => guarded(() => store.write(name, bytes)),
+    write: (name, bytes) => confirmed(() => store.write(name, bytes)),
     // A folder's scratch file is in the place itself.
     withScratch: (name, use) => guarded(() => store.withScratch(name, use)),
-    store: (name, path) => guarded(() => store.store(name, path)),
+    store: (name, path) => confirmed(() => store.store(name, path)),
     remove: (name) => guarded(() => store.remove(name)),
     removeAbandoned: (isOwn) => guarded(() => store.removeAbandoned(isOwn)),
   }

@@ -1,6 +1,7 @@
 /** A backup place, and the mount through which one machine sees it. */
 
 import { readFileSync } from 'node:fs'
+import { PLACE_RECORD } from '../../../../src/backup/place-record.ts'
 import { MemoryStore } from '../../../backup/memory-store.ts'
 import type { DrillProcess } from './process.ts'
 import type { Stage } from './stage.ts'
@@ -56,6 +57,8 @@ export class MountedStore extends MemoryStore {
   readonly #mount: Mount
   readonly #process: DrillProcess
   readonly #onChange: (change: PlaceChange) => void
+  /** The place in which the process has last looked for the record. */
+  #checked: Place | undefined
 
   constructor(
     stage: Stage,
@@ -76,7 +79,9 @@ export class MountedStore extends MemoryStore {
   }
 
   override async read(name: string): Promise<Buffer> {
-    return (await this.#reach()).read(name)
+    const place = await this.#reach()
+    if (name === PLACE_RECORD) this.#checked = place
+    return place.read(name)
   }
 
   override write(name: string, bytes: Uint8Array): Promise<void> {
@@ -94,8 +99,12 @@ export class MountedStore extends MemoryStore {
   }
 
   async #put(file: Omit<PlaceChange, 'place'> & { readonly bytes: Buffer }): Promise<void> {
+    const wasMounted = this.#checked === this.#mount.place
     const place = await this.#reach()
-    this.#onChange({ ...file, place })
+    // No check can stop a file whose mount goes away while it is written. It is not part of the backup.
+    const isStray = wasMounted && place === this.#mount.point
+    if (isStray) this.#checked = undefined
+    else this.#onChange({ ...file, place })
     await place.write(file.name, file.bytes)
   }
 
