@@ -41,7 +41,7 @@ export class Overload {
     await this.#keepsLeader('pauses of all members', () => this.#pauses())
     await this.#keepsLeader('a backlog of expired leases', () => this.#backlog())
     await this.#keepsLeader('slow logs of the followers', () => this.#slowFollowers())
-    await this.#keepsLeader('slow state disks', () => this.#slowState(this.#context.members))
+    await this.#slowStateOfAll()
     await this.#slowLeader()
     await this.#lostEntries()
     this.#isOver = true
@@ -152,12 +152,26 @@ export class Overload {
         report('unwritten-unbounded', `${name} has ${unwrittenBytes} unwritten bytes`)
       }
     }
-    await world.sleep(3000)
+  }
+
+  /** The disks recover moments apart, so the leader may then hand over, but only once. */
+  async #slowStateOfAll(): Promise<void> {
+    const { world, report } = this.#env
+    const { members } = this.#context
+    const term = this.#leader.status?.term ?? 0
+    const elections = (): number =>
+      Math.max(...members.map(({ status }) => status?.term ?? 0)) - term
+    await this.#slowState(members)
+    if (elections() > 0) report('needless-election', 'the leader changed during slow state disks')
+    await world.sleep(5000)
+    if (elections() > 1)
+      report('needless-election', 'the leadership circles after slow state disks')
   }
 
   async #slowLeader(): Promise<void> {
     const leader = this.#leader
     await this.#slowState([leader])
+    await this.#env.world.sleep(3000)
     if (leader.isLeader) this.#env.report('not-live', 'a leader with a slow state disk stays')
   }
 
