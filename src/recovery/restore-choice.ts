@@ -44,7 +44,12 @@ export function doubtAbout(
   offers: Offers,
 ): Doubt | undefined {
   const own = offers.get(name)
-  const { members, elsewhere } = membersOf(notes, state.plan.clusterId)
+  // The owner may have replaced the cluster that saved the state, and have saved only in other places.
+  const clusterIds = [state.plan.clusterId]
+  if (own?.kind === 'backup' && own.owner !== undefined) clusterIds.push(own.owner)
+  const clusters = clusterIds.map((clusterId) => membersOf(notes, clusterId))
+  const members = [...new Set(clusters.flatMap((cluster) => cluster.members))]
+  const elsewhere = [...new Set(clusters.flatMap((cluster) => cluster.elsewhere))]
   const unlisted = members.filter((member) => !offers.has(member))
   if (unlisted.length > 0) return { kind: 'unlisted', names: unlisted }
   if (own?.kind !== 'backup') return undefined

@@ -105,6 +105,17 @@ test('an empty place of a member that wrote elsewhere is refused', () => {
   expect(outcome({ a: backup(9), b: { kind: 'empty' } })).toEqual({ kind: 'lost', names: ['b'] })
 })
 
+test("the members of a place's owner count too, although it has saved nothing there", () => {
+  const a = backup(9, { owner: NEW })
+  const note = { memberId: '', name: 'a', appliedIndex: 2 }
+  const saver = { ...note, clusterId: OLD, members: ['a'] }
+  const owner = { ...note, clusterId: NEW, members: ['a', 'b'] }
+  const b = { kind: 'empty' } as const
+  expect(outcome({ a, b }, [saver])).toBe('a')
+  expect(outcome({ a, b }, [saver, owner])).toEqual({ kind: 'lost', names: ['b'] })
+  expect(outcome({ a }, [saver, owner])).toEqual({ kind: 'unlisted', names: ['b'] })
+})
+
 test('an unusable place stops the restore, and empty ones choose nobody', () => {
   expect(outcome({ a: backup(9), b: { kind: 'unusable' } })).toBe('b')
   expect(outcome({ a: { kind: 'empty' }, b: { kind: 'empty' } })).toBeUndefined()
