@@ -20,7 +20,7 @@ import { usersEntry } from './chain/ledger.ts'
 import { choosePoint, type ChosenPoint } from './chain/point-choice.ts'
 import type { PointState } from './chain/point-reader.ts'
 import type { BackupTarget } from './chain/restore-plan.ts'
-import { latestNote, membersOf, readNotes, type MemberNote } from './member-notes.ts'
+import { latestNote, membersSince, readNotes, type MemberNote } from './member-notes.ts'
 import { ownersOf, PLACE_RECORD, readPlaceRecord } from './place-record.ts'
 import { chooseBump, type BumpEvidence } from './restore-bump.ts'
 
@@ -140,7 +140,10 @@ async function chooseRestorePoint(
   const point = await choosePoint(store, options)
   const isChosen = (options.history ?? options.revision ?? options.timeMs) !== undefined
   if (isChosen || options.unattended !== undefined) return point
-  const { elsewhere } = membersOf(await readNotes(store), point.clusterId)
+  // A damaged record must not prevent a restore by hand.
+  const record = await readPlaceRecord(store).catch(() => undefined)
+  const successor = record?.formerOwners.includes(point.clusterId) ? record.owner : undefined
+  const { elsewhere } = membersSince(await readNotes(store), point.clusterId, successor)
   if (elsewhere.length === 0) return point
   throw new Error(
     `it may be stale, because only the leader writes the backup, and ${elsewhere.join(', ')} did not ` +

@@ -86,6 +86,23 @@ export function membersOf(
   return { members, elsewhere: members.filter((name) => !writers.includes(name)) }
 }
 
+/**
+ * Like `membersOf`, for the cluster that saved a state and the place's current owner together. An owner
+ * that has replaced that cluster may have saved only in other places.
+ */
+export function membersSince(
+  notes: readonly MemberNote[],
+  saver: string,
+  owner = saver,
+): ReturnType<typeof membersOf> {
+  const former = membersOf(notes, saver)
+  const current = membersOf(notes, owner)
+  return {
+    members: [...new Set([...former.members, ...current.members])],
+    elsewhere: [...new Set([...former.elsewhere, ...current.elsewhere])],
+  }
+}
+
 function parseNote(text: string): MemberNote | undefined {
   try {
     const note = JSON.parse(text) as MemberNote

@@ -3,7 +3,7 @@
  * whether they could. It is pure, so every member comes to the same result.
  */
 
-import { membersOf, type MemberNote } from '../backup/member-notes.ts'
+import { membersOf, membersSince, type MemberNote } from '../backup/member-notes.ts'
 import type { BackupOffer, Offer } from './offer.ts'
 import type { SavedState, Survey } from './place-survey.ts'
 
@@ -44,12 +44,8 @@ export function doubtAbout(
   offers: Offers,
 ): Doubt | undefined {
   const own = offers.get(name)
-  // The owner may have replaced the cluster that saved the state, and have saved only in other places.
-  const clusterIds = [state.plan.clusterId]
-  if (own?.kind === 'backup' && own.owner !== undefined) clusterIds.push(own.owner)
-  const clusters = clusterIds.map((clusterId) => membersOf(notes, clusterId))
-  const members = [...new Set(clusters.flatMap((cluster) => cluster.members))]
-  const elsewhere = [...new Set(clusters.flatMap((cluster) => cluster.elsewhere))]
+  const owner = own?.kind === 'backup' ? own.owner : undefined
+  const { members, elsewhere } = membersSince(notes, state.plan.clusterId, owner)
   const unlisted = members.filter((member) => !offers.has(member))
   if (unlisted.length > 0) return { kind: 'unlisted', names: unlisted }
   if (own?.kind !== 'backup') return undefined

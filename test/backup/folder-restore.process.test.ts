@@ -9,6 +9,8 @@ import { keyFromText } from '../../src/base/key.ts'
 import { readBackupKeys } from '../../src/backup/backup-keys.ts'
 import { decodeLog, encodeLog } from '../../src/backup/chain/log-format.ts'
 import { FolderStore } from '../../src/backup/folder-store.ts'
+import { writeNote } from '../../src/backup/member-notes.ts'
+import { writePlaceRecord } from '../../src/backup/place-record.ts'
 import { instantText } from '../../src/client/local-time.ts'
 import { keyOf } from '../../src/mvcc/kv.ts'
 import { temporaryDirectory } from '../support/storage/storage.ts'
@@ -83,6 +85,18 @@ describe('restore FOLDER', () => {
       'no backups of cluster',
     )
     expect((await tryRestore(folder, '--cluster-id', 'c1')).stdout).toContain('to 2000000004 ')
+  })
+
+  test("asks before it restores a folder whose later owner may have saved on another member's disk", async () => {
+    const { folder, store } = await newFolder()
+    const id = '00000000000000aa'
+    const owner = '00000000000000c2'
+    await writePlaceRecord(store, { id, owner, formerOwners: [CHAIN.clusterId], isClaimed: false })
+    const note = { clusterId: owner, memberId: id, name: 'a', appliedIndex: 1 }
+    await writeNote(store, { ...note, members: ['a', 'b'] })
+    expect((await tryRestore(folder)).stderr).toMatch(/b did not write here.* add --history 1/)
+    await writeNote(store, { ...note, members: ['a'] })
+    expect((await tryRestore(folder)).stdout).toContain('restored revision 4 ')
   })
 
   test('finds the state at a time, and says when the backup does not know it', async () => {
