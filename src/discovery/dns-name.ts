@@ -30,6 +30,16 @@ export function readName(text: string): string | undefined {
 }
 
 /**
+ * Whether a reply can repeat a decoded question. Bytes that are not UTF-8 grow when they are decoded,
+ * and a label may contain dots.
+ */
+export function isRepeatable({ name }: { readonly name: string }): boolean {
+  if (name === '.') return true
+  if (Buffer.byteLength(name) > NAME_MAX) return false
+  return name.split('.').every((label) => label !== '' && Buffer.byteLength(label) < 64)
+}
+
+/**
  * Returns the name as resolvers ask for it: lower case, with Punycode for non-ASCII letters.
  * Returns undefined if resolvers would refuse it.
  */

@@ -19,7 +19,7 @@ import {
   type Question as PacketQuestion,
 } from 'dns-packet'
 import { AnswerCache } from './answer-cache.ts'
-import { isBelow, readName, zoneOf } from '../dns-name.ts'
+import { isBelow, isRepeatable, readName, zoneOf } from '../dns-name.ts'
 import type { DnsTransport, Forwarder } from './forwarder.ts'
 import type { ZoneAnswers } from './zone-answers.ts'
 
@@ -182,7 +182,7 @@ class Reply {
     return {
       type: 'response',
       ...(id !== undefined && { id }),
-      ...(questions && { questions }),
+      ...(questions && { questions: questions.filter(isRepeatable) }),
       flags: flags | asked,
       ...sections,
       additionals: this.#edns ? [...additionals, optRecord(extendedRcode)] : additionals,

@@ -6,6 +6,7 @@
  */
 
 import { decode, encode, RECURSION_DESIRED, type Answer, type RecordType } from 'dns-packet'
+import { isRepeatable } from '../dns-name.ts'
 import { randomBytes, randomInt } from 'node:crypto'
 import { createSocket } from 'node:dgram'
 import { connect } from 'node:net'
@@ -174,6 +175,6 @@ function failure(query: Buffer): Buffer {
     type: 'response',
     flags: SERVER_FAILURE,
     ...(id !== undefined && { id }),
-    ...(questions && { questions }),
+    ...(questions && { questions: questions.filter(isRepeatable) }),
   })
 }

@@ -375,6 +375,14 @@ describe('the protocol', () => {
     expect(answerTo(query)).toMatchObject({ id: 7, type: 'response', rcode })
   })
 
+  test('a reply leaves out a question whose name would not encode again', () => {
+    const bytes = encode({ questions: [{ name: 'a'.repeat(63), type: 'A' }] })
+    const reply = () => decode(responder.respond(bytes, 'udp') as Buffer)
+    expect(reply().questions).toHaveLength(1)
+    bytes[bytes.indexOf('a')] = 0x80
+    expect(reply()).toMatchObject({ rcode: 'REFUSED', questions: [] })
+  })
+
   test('a response is ignored', () => {
     const bytes = encode({ type: 'response', questions: [question] })
     expect(responder.respond(bytes, 'udp')).toBeUndefined()
