@@ -91,6 +91,8 @@ const SURVEY_MS = 3_600_000
 /** The leader's check of a restore needs a recent offer from a member with a place of its own. */
 const OFFER_MS = 60_000
 const PEER_POLL_MS = 250
+/** A member may win an election this long before it has started its jobs, and reports no backup until then. */
+const JOBS_START_MS = 3000
 
 export class PlaceKeeper {
   #state: PlaceState = PENDING
@@ -101,6 +103,8 @@ export class PlaceKeeper {
   #surveyed = { version: '', atMs: 0 }
   /** The time at which this process last wrote the record. */
   #recordMs = -Infinity
+  /** The time since which the leader has responded without a report of its backup. */
+  #unreportedSinceMs: number | undefined
 
   constructor(parts: KeeperParts) {
     this.#parts = parts
@@ -117,12 +121,14 @@ export class PlaceKeeper {
 
   /** Calls must not overlap. */
   async check(): Promise<PlaceCheck> {
-    const { member, store } = this.#parts
+    const { member, store, clock } = this.#parts
     const facts = await member.facts()
     const peers = await member.peers()
     this.#isSoleWriter ||= peers.some(({ backup }) => backup?.isSoleWriter === true)
+    if (isLeaderUnreported(peers)) this.#unreportedSinceMs ??= clock.nowMs()
+    else this.#unreportedSinceMs = undefined
     let pauseMs = PEER_POLL_MS
-    if (facts.isWriter || this.#isSoleWriter || hasOlderLeader(peers)) {
+    if (facts.isWriter || this.#isSoleWriter || this.#hasOlderLeader) {
       this.#state = await this.#examine(facts, peers).catch((error: unknown): PlaceState => ({
         kind: 'failing',
         reason: reasonOf(error),
@@ -153,6 +159,12 @@ export class PlaceKeeper {
     await this.#writeNote(facts, { placeId, stoppedWriter })
   }
 
+  /** A leader that keeps responding without a report of its backup will never check the place. */
+  get #hasOlderLeader(): boolean {
+    const sinceMs = this.#unreportedSinceMs
+    return sinceMs !== undefined && this.#parts.clock.nowMs() - sinceMs >= JOBS_START_MS
+  }
+
   async #examine(facts: OwnFacts, peers: readonly OtherMember[]): Promise<PlaceState> {
     const { store, clock } = this.#parts
     const memory = await this.#recall()
@@ -166,7 +178,7 @@ export class PlaceKeeper {
     // Members that share a place must not each give it an id or an owner.
     const isLeaderDone = peers.some(({ isLeader, backup }) => isLeader && Boolean(backup?.placeId))
     if (standing.kind !== 'own' && !facts.isWriter && !isLeaderDone) {
-      if (standing.kind === 'inherited' || !hasOlderLeader(peers)) return PENDING
+      if (standing.kind === 'inherited' || !this.#hasOlderLeader) return PENDING
       await this.#writeNote(facts, {})
       return { kind: 'unrecorded' }
     }
@@ -318,8 +330,7 @@ function isSameRecord(a: PlaceRecord | undefined, b: PlaceRecord | undefined): b
   return a?.id === b?.id && a?.owner === b?.owner
 }
 
-/** Whether the leader responds without a report of its backup, and so will never check the place. */
-function hasOlderLeader(peers: readonly OtherMember[]): boolean {
+function isLeaderUnreported(peers: readonly OtherMember[]): boolean {
   return peers.some(({ isLeader, responds, backup }) => isLeader && responds && !backup)
 }
 
