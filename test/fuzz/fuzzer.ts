@@ -145,7 +145,12 @@ class FuzzRun {
   async #keep(finding: Finding, bytes: Buffer): Promise<void> {
     const kind = kindOf(finding.message)
     if (this.#found.has(kind)) return
-    const input = await minimise(this.#decoder, bytes, kind)
+    // Each attempt counts as progress, or a long search would look like an input that hangs.
+    const run: Decoder['run'] = (attempt) => {
+      this.#options.onInput?.(attempt)
+      return this.#decoder.run(attempt)
+    }
+    const input = await minimise({ ...this.#decoder, run }, bytes, kind)
     const { message: text, stack = '' } = finding
     const found = { decoder: this.#decoder.name, text, stack, input }
     this.#found.set(kind, found)

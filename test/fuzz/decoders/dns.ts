@@ -66,6 +66,8 @@ function entryDecoder(): Decoder {
     seeds: [Buffer.from(JSON.stringify(ENTRY)), Buffer.from('{"host":"10.0.0.1"}')],
     inputs: FULL_INPUTS / 10,
     form: 'text',
+    // Each question gets the usual allowance.
+    freeBytes: TYPES.length * 1024 * 1024,
     run: (bytes) => {
       const responder = responderOver(bytes)
       const answers = questions.map((question) => answerTo(responder, question))
