@@ -114,9 +114,11 @@ describe.each(Object.keys(REACHED) as ProfileName[])(
     const census = new Census()
     const isShort = ['standby', 'undo', 'overload'].includes(profile)
     const durationMs = isShort ? SCENARIO_MS : DURATION_MS
+    // A standby's schedule has one promotion, and only three in ten are forced.
+    const seeds = profile === 'standby' && TEST_FACTOR >= FULL_RUN ? 2 * TEST_FACTOR : TEST_FACTOR
 
     test('a cluster keeps its guarantees', async () => {
-      for (let seed = 1; seed <= TEST_FACTOR; seed++) {
+      for (let seed = 1; seed <= seeds; seed++) {
         const result = await runPlan(planOf(seed, { profile, durationMs }))
         census.add(result.census)
         expect(failure(result)).toBe('')
