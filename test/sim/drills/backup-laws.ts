@@ -129,7 +129,8 @@ export class BackupLaws {
       ...(due.length > 0 ? [random.pick(due)] : []),
       ...(recent ? [recent.state] : []),
     ]) {
-      if (!(await this.#hasState(state))) {
+      // Revision 1 is the empty store. Any new cluster with the same id continues its history.
+      if (state.revision > 1 && !(await this.#hasState(state))) {
         throw new LawBreach(2, `revision ${state.revision} was removed ahead of its time`)
       }
     }
