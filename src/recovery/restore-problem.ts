@@ -49,7 +49,9 @@ export function restoreProblem(outlook: Outlook): RestoreProblem | undefined {
   const chosen = chooseMember(offers) ?? facts.name
   if (!isSamePlace(offers.get(chosen), offers.get(facts.name))) {
     const list = commandText('backup', place, '--list')
-    const reason = `it would use the place of ${chosen}, which lacks the newest state; run ${list} there`
+    const reason =
+      `it would use the place of ${chosen}, which lacks the newest state; run ${list} there, ` +
+      `and move the leadership to ${chosen} to bring it up to date`
     return { reason, isUncertain: true }
   }
   const doubt = doubtAbout(facts.name, survey, newest, offers)
