@@ -21,7 +21,7 @@ import { choosePoint, type ChosenPoint } from './chain/point-choice.ts'
 import type { PointState } from './chain/point-reader.ts'
 import type { BackupTarget } from './chain/restore-plan.ts'
 import { latestNote, membersSince, readNotes, type MemberNote } from './member-notes.ts'
-import { ownersOf, PLACE_RECORD, readPlaceRecord } from './place-record.ts'
+import { ownersOf, PLACE_RECORD, readIntactRecord, readPlaceRecord } from './place-record.ts'
 import { chooseBump, type BumpEvidence } from './restore-bump.ts'
 
 export interface FolderRestoreOptions
@@ -141,7 +141,7 @@ async function chooseRestorePoint(
   const isChosen = (options.history ?? options.revision ?? options.timeMs) !== undefined
   if (isChosen || options.unattended !== undefined) return point
   // A damaged record must not prevent a restore by hand.
-  const record = await readPlaceRecord(store).catch(() => undefined)
+  const record = await readIntactRecord(store)
   const successor = record?.formerOwners.includes(point.clusterId) ? record.owner : undefined
   const { elsewhere } = membersSince(await readNotes(store), point.clusterId, successor)
   if (elsewhere.length === 0) return point

@@ -40,6 +40,14 @@ export async function readPlaceRecord(store: SmallFiles): Promise<PlaceRecord | 
   )
 }
 
+/** Like `readPlaceRecord`, but a damaged record counts as none. Rejects if the read fails. */
+export function readIntactRecord(store: SmallFiles): Promise<PlaceRecord | undefined> {
+  return readPlaceRecord(store).catch((error: unknown) => {
+    if (!(error instanceof DamagedRecord)) throw error
+    return undefined
+  })
+}
+
 export function writePlaceRecord(store: SmallFiles, record: PlaceRecord): Promise<void> {
   return store.write(PLACE_RECORD, Buffer.from(`${JSON.stringify(record)}\n`))
 }
@@ -60,10 +68,7 @@ export async function claimPlace(
   owner: string,
   id = newPlaceId(),
 ): Promise<PlaceRecord | undefined> {
-  const earlier = await readPlaceRecord(store).catch((error: unknown) => {
-    if (!(error instanceof DamagedRecord)) throw error
-    return undefined
-  })
+  const earlier = await readIntactRecord(store)
   const formerOwners = predecessorsOf(owner, earlier === undefined ? [] : ownersOf(earlier))
   await writePlaceRecord(store, { id, owner, formerOwners, isClaimed: true })
   return earlier

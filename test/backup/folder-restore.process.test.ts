@@ -8,11 +8,13 @@ import { prefixRange } from '../../src/base/key-range.ts'
 import { keyFromText } from '../../src/base/key.ts'
 import { readBackupKeys } from '../../src/backup/backup-keys.ts'
 import { decodeLog, encodeLog } from '../../src/backup/chain/log-format.ts'
+import { restoreFolder, type FolderRestoreOptions } from '../../src/backup/folder-restore.ts'
 import { FolderStore } from '../../src/backup/folder-store.ts'
 import { writeNote } from '../../src/backup/member-notes.ts'
-import { writePlaceRecord } from '../../src/backup/place-record.ts'
+import { PLACE_RECORD, writePlaceRecord } from '../../src/backup/place-record.ts'
 import { instantText } from '../../src/client/local-time.ts'
 import { keyOf } from '../../src/mvcc/kv.ts'
+import { recordingLogger } from '../server/support/doubles.ts'
 import { temporaryDirectory } from '../support/storage/storage.ts'
 import { until } from '../support/until.ts'
 import { CHAIN, ChainFiles, NINE } from './chain-files.ts'
@@ -97,6 +99,23 @@ describe('restore FOLDER', () => {
     expect((await tryRestore(folder)).stderr).toMatch(/b did not write here.* add --history 1/)
     await writeNote(store, { ...note, members: ['a'] })
     expect((await tryRestore(folder)).stdout).toContain('restored revision 4 ')
+  })
+
+  test('restores despite a damaged record, and fails if the record cannot be read', async () => {
+    const { folder, store } = await newFolder()
+    writeFileSync(join(folder, PLACE_RECORD), '{')
+    expect((await tryRestore(folder)).stdout).toContain('restored revision 4 ')
+    const read = store.read.bind(store)
+    store.read = (name) =>
+      name === PLACE_RECORD ? Promise.reject(new Error('input/output error')) : read(name)
+    const build = async () => ({ ok: false, message: 'the restore has begun' }) as const
+    const restored = await restoreFolder(
+      store,
+      {} as FolderRestoreOptions,
+      recordingLogger(),
+      build,
+    )
+    expect(restored).toEqual({ ok: false, message: `cannot restore ${folder}: input/output error` })
   })
 
   test('finds the state at a time, and says when the backup does not know it', async () => {
