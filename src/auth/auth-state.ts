@@ -70,3 +70,11 @@ function isPermission({ type, key, rangeEnd }: Fields<Permission>): boolean {
   const isType = type === 'read' || type === 'write' || type === 'read-write'
   return isType && isText(key, Infinity) && isText(rangeEnd, Infinity)
 }
+
+/** Rises with each change of users. Every change raises the auth revision, except `auth enable`. */
+export function orderOfUsers({
+  revision,
+  enabled,
+}: Pick<AuthState, 'revision' | 'enabled'>): number {
+  return 2 * revision + (enabled ? 1 : 0)
+}

@@ -1,6 +1,6 @@
 /** The summary of its place that a member gives to the others, so that one of them can restore. */
 
-import { orderOfUsers } from '../backup/chain/ledger.ts'
+import { orderOfUsers } from '../auth/auth-state.ts'
 import { highestRevision } from '../backup/restore-bump.ts'
 import type { Survey } from './place-survey.ts'
 

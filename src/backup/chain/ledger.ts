@@ -5,7 +5,7 @@
  * change only once, so an entry yields only to a newer one about the same lease, or about the users.
  */
 
-import type { AuthState } from '../../auth/auth-state.ts'
+import { orderOfUsers, type AuthState } from '../../auth/auth-state.ts'
 import { UNKNOWN_LEASE_TTL } from '../../client/lease-queries.ts'
 import { authRecords, readAuth, roleRecord, userRecord } from '../../server/etcd-files/etcd-auth.ts'
 import type { EtcdState } from '../../server/etcd-files/etcd-state.ts'
@@ -84,14 +84,6 @@ export class Ledger {
       .toSorted((a, b) => (a < b ? -1 : 1))
       .map((id) => ({ id, ttl: this.#ttls.get(id) ?? UNKNOWN_LEASE_TTL, remainingTtl: 0 }))
   }
-}
-
-/** Rises with each change of users. Every change raises the auth revision, except `auth enable`. */
-export function orderOfUsers({
-  revision,
-  enabled,
-}: Pick<AuthState, 'revision' | 'enabled'>): number {
-  return 2 * revision + (enabled ? 1 : 0)
 }
 
 export function usersEntry({

@@ -1,5 +1,6 @@
 /** Applies the changes that only a standby accepts. Each is checked before it changes anything. */
 
+import { orderOfUsers } from '../../auth/auth-state.ts'
 import { assert, AssertionError } from '../../base/assert.ts'
 import type { AuthStore } from '../../auth/auth-store.ts'
 import { EMPTY_KEY } from '../../base/key.ts'
@@ -111,11 +112,7 @@ function operationOf({ kind, key, value, lease, rangeEnd }: KeyChange): RequestO
 function setUsers(auth: AuthStore, request: SetUsersRequest): ErrorName | undefined {
   const state = authStateOf(auth, request)
   if (state === undefined) return 'standby-malformed'
-  // Enabling authentication is the only change that keeps the auth revision.
-  const isNewer =
-    state.revision > auth.revision ||
-    (state.revision === auth.revision && state.enabled && !auth.enabled)
-  if (isNewer) auth.adopt(state)
+  if (orderOfUsers(state) > orderOfUsers(auth)) auth.adopt(state)
   return undefined
 }
 
