@@ -84,6 +84,25 @@ test('a state store on a full disk fails once and keeps its last checkpoint', as
   await again.store.close()
 })
 
+test('an export and a scan succeed on a disk without room for a table', async ({ skip }) => {
+  const mount = await mountTmpfs('4m')
+  if (typeof mount === 'string') return skip(mount)
+  const { onFatal, fatal } = fatalTrap()
+  const opened = await openStateStore(join(mount.path, 'state'), quietOptions(onFatal))
+  if (!opened.ok) throw new Error(opened.message)
+  const { store } = opened
+  for (let i = 0; i < 3000; i++) store.put(bytes(`key ${i}`), Buffer.alloc(1000, i))
+  const read = async (): Promise<number> => {
+    const { records } = await store.exportRecords(() => undefined)
+    let count = 0
+    for await (const batch of records) count += batch.length
+    for await (const batch of store.scan(bytes('k'), bytes('l'))) count += batch.length
+    return count
+  }
+  expect(await Promise.race([read(), fatal])).toBe(2 * 3000)
+  await store.close()
+})
+
 test('staging fails on a full disk, and the live store continues', async ({ skip }) => {
   const mount = await mountTmpfs('6m')
   if (typeof mount === 'string') return skip(mount)

@@ -68,6 +68,9 @@ const RECORD_OPTIONS = {
   maxFileSize: 8 * 1024 * 1024,
 }
 
+/** The tables that a barrier may write: one for each of LevelDB's two buffers. */
+export const BARRIER_BYTES_MAX = 2 * RECORD_OPTIONS.writeBufferSize
+
 const CHECKPOINT_OPTIONS = {
   writeBufferSize: 1024 * 1024,
   cacheSize: 64 * 1024,

@@ -6,13 +6,14 @@
 import { EMPTY_KEY, keyFromBytes, type Key } from '../../base/key.ts'
 import { reasonOf } from '../../base/reason.ts'
 import type { BackendRecord } from '../../base/ports.ts'
+import type { DiskSpace } from '../free-space.ts'
 import { type OpenRead, OpenReads, type ReadKind, type ViewHost } from '../open-reads.ts'
 import type { Exported } from '../ports.ts'
 import { storedBound } from '../record-codec.ts'
 import { DeadFilter } from './dead-filter.ts'
 import type { RecordFlusher } from './record-flusher.ts'
 import { LevelRecordView } from './record-view.ts'
-import { RECORDS, type StateDatabase } from './state-database.ts'
+import { BARRIER_BYTES_MAX, RECORDS, type StateDatabase } from './state-database.ts'
 import type { StateDirectory } from './state-directory.ts'
 import { IteratedRecords, ScannedRecords, type StoredRecords } from './stored-records.ts'
 import type { SavedStretch } from './stretches.ts'
@@ -31,6 +32,8 @@ export interface ReadSource extends Omit<ViewHost, 'onEnded'> {
   readonly flusher: RecordFlusher
   /** Returns the current stretches, from the one that contains `start` on. */
   readonly stretchesFrom: (start: Key) => readonly SavedStretch[]
+  /** Never rejects. */
+  readonly diskSpace: () => Promise<DiskSpace>
   /** Returns the error to throw for a damaged table. */
   readonly onDamage: (damage: string) => Promise<Error>
 }
@@ -103,7 +106,7 @@ export class StateReads {
    * from the start until the view no longer needs a snapshot of LevelDB.
    */
   async exportRecords<T>(capture: () => T): Promise<Exported<T>> {
-    const { database, flusher } = this.#source
+    const { directory, database, flusher } = this.#source
     let scan: TableScan | undefined
     return this.#open.begin(
       async () => {
@@ -116,14 +119,15 @@ export class StateReads {
         const captured = capture()
         const pending = flusher.pending()
         if (scan === undefined) {
-          // The snapshot of a database in memory is a copy.
           const stored = new IteratedRecords(
             database.records,
             RECORDS.start,
             RECORDS.end,
             this.#host,
           )
-          return { records: this.#view('detached', stored, pending), captured }
+          // The snapshot of a database in memory is a copy.
+          const kind = directory.files.scanTables === undefined ? 'detached' : 'export'
+          return { records: this.#view(kind, stored, pending), captured }
         }
         const stored = new ScannedRecords(database.records, scan)
         const records = this.#view('export', stored, pending)
@@ -167,13 +171,18 @@ export class StateReads {
     this.#endAudit = files.audit?.start(live, (found) => void onDamage(found))
   }
 
-  /** Returns a scan of the records stored now, or undefined if the database has no table files. */
+  /**
+   * Moves the newest records into a table, and returns a scan of all tables. Returns undefined if the
+   * database has no table files, or the disk no room for another: a failed write would be fatal.
+   */
   async #fixedScan(): Promise<TableScan | undefined> {
-    const { directory, flusher } = this.#source
+    const { directory, flusher, diskSpace } = this.#source
     // The enclosing view reports the scan's errors and its end.
     const host = { ...this.#host, onReadError: asError, onEnded: () => undefined }
     const scan = directory.files.scanTables?.(directory.live, host)
     if (scan === undefined) return undefined
+    const { freeBytes, keptBytes } = await diskSpace()
+    if (freeBytes - BARRIER_BYTES_MAX < keptBytes) return undefined
     await flusher.idle()
     this.#checkAllowed()
     await flusher.barrier(() => scan.fix())

@@ -405,6 +405,7 @@ export class LevelStateStore implements StateStore {
       database: this.#database,
       flusher: this.#flusher,
       stretchesFrom: (start) => this.#stretches.save(start),
+      diskSpace: () => this.#diskSpace(),
       decode: (storedKey, stored) => this.#decode(storedKey, stored),
       onReadError: (error) => this.#fail('reading', error),
       onDamage: (damage) => this.#onDamage(damage),
