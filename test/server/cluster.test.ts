@@ -507,7 +507,7 @@ describe('a corrupt member', () => {
     return { ...message, entries }
   }
 
-  test('raises an alarm; the cluster refuses requests until it is disarmed, the member permanently', async () => {
+  test('raises an alarm, which stops all writes until it is disarmed, and its own reads for good', async () => {
     const cluster = await start()
     const { leader, near, far } = await roles(cluster)
     far.onMessage = flip
@@ -519,7 +519,10 @@ describe('a corrupt member', () => {
     expect(errors).toEqual([`memberID:${Number(`0x${far.id}`)} alarm:CORRUPT `])
     for (const member of cluster.members) {
       expect(await cluster.refusal(put(member, 'b'))).toBe('etcdserver: corrupt cluster')
-      expect(await cluster.refusal(contents(member))).toBe('etcdserver: corrupt cluster')
+    }
+    expect(await cluster.refusal(contents(far))).toBe('etcdserver: corrupt cluster')
+    for (const sound of [leader, near]) {
+      expect(await cluster.run(contents(sound))).toEqual(['a=right'])
     }
     await cluster.run(
       leader.test.call('Maintenance.Alarm', { action: 2, memberId: far.id, alarm: 2 }),

@@ -2,6 +2,7 @@
 
 import type { Soon } from '../../../base/pending.ts'
 import type { Clock } from '../../../base/ports.ts'
+import { isFence } from '../../../client/fence.ts'
 import type { Store } from '../../../mvcc/store.ts'
 import type { ResponseStream } from '../../../rpc/engine.ts'
 import type { LongResponse } from '../../../rpc/response-pool.ts'
@@ -273,8 +274,13 @@ export class KvReads {
     this.#checkNotCorrupt()
   }
 
+  /** Another member's alarm says nothing about this one's data. Behind a fence, it may be outdated. */
   #checkNotCorrupt(): void {
-    if (this.#parts.alarms.isActive(AlarmType.CORRUPT)) throw etcdError('corrupt')
+    const { alarms, headers } = this.#parts
+    if (!alarms.isActive(AlarmType.CORRUPT)) return
+    for (const { memberId, type } of alarms.list(AlarmType.CORRUPT)) {
+      if (memberId === headers.memberId || isFence(memberId, type)) throw etcdError('corrupt')
+    }
   }
 
   /** Starts a slice, and returns a function that reports when its time is up. */

@@ -18,6 +18,7 @@ import {
   decodeTxnResponse,
 } from '../../../../src/codec/etcdserverpb.ts'
 import { STATUS } from '../../../../src/rpc/status.ts'
+import { fenceOf } from '../../../../src/client/fence.ts'
 import type { Encodable } from '../../../../src/server/services/kv/record-parts.ts'
 import { CLUSTER_ID, MEMBER_ID } from '../../support/member.ts'
 import { plainKv, plainRange, plainTxn } from '../../support/plain.ts'
@@ -270,21 +271,36 @@ describe('the quota', () => {
   })
 })
 
-describe('a corrupt cluster', () => {
-  test('rejects reads and writes', async () => {
+describe('a CORRUPT alarm', () => {
+  const corrupt = { code: STATUS.DATA_LOSS, message: 'etcdserver: corrupt cluster' }
+  const reads = (): Promise<unknown>[] => [
+    range({ key: k('a') }),
+    range({ key: k('a'), serializable: true }),
+    server.call('KV.Txn', txnRequest({ success: [rangeOp({ key: k('a') })] })),
+  ]
+
+  async function raise(memberId: string): Promise<void> {
     await put('a')
-    const value = {
-      action: AlarmRequest_AlarmAction.ACTIVATE,
-      memberId: MEMBER_ID,
-      alarm: AlarmType.CORRUPT,
-    }
-    await server.call('Maintenance.Alarm', value)
-    const corrupt = { code: STATUS.DATA_LOSS, message: 'etcdserver: corrupt cluster' }
+    const action = AlarmRequest_AlarmAction.ACTIVATE
+    await server.call('Maintenance.Alarm', { action, memberId, alarm: AlarmType.CORRUPT })
     await expect(put('a')).rejects.toMatchObject(corrupt)
-    await expect(range({ key: k('a') })).rejects.toMatchObject(corrupt)
-    await expect(range({ key: k('a'), serializable: true })).rejects.toMatchObject(corrupt)
-    const read = txnRequest({ success: [rangeOp({ key: k('a') })] })
-    await expect(server.call('KV.Txn', read)).rejects.toMatchObject(corrupt)
+  }
+
+  test.each([
+    ['names this member', MEMBER_ID],
+    ['is a fence', fenceOf('0123456789abcdef', 1)],
+  ])('stops reads and writes if it %s', async (_, memberId) => {
+    await raise(memberId)
+    await Promise.all(reads().map((read) => expect(read).rejects.toMatchObject(corrupt)))
+  })
+
+  test('stops only writes if it names another member', async () => {
+    await raise('00000000000000aa')
+    expect(await Promise.all(reads())).toMatchObject([
+      { count: 1 },
+      { count: 1 },
+      { succeeded: true },
+    ])
   })
 })
 
