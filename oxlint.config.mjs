@@ -27,6 +27,7 @@ export const LAYERS = [
 export const SERVER_LAYERS = [
   ['apply'],
   ['consensus', 'monitoring'],
+  ['reads'],
   ['snapshot', 'etcd-files'],
   ['cluster'],
   ['upkeep'],

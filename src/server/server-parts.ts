@@ -27,6 +27,7 @@ import { Reconfiguration } from './cluster/reconfiguration.ts'
 import { Removal } from './cluster/removal.ts'
 import { StateGuard } from './cluster/state-guard.ts'
 import { CommittedEntries } from './committed-entries.ts'
+import { SlicedReads } from './reads/sliced-reads.ts'
 import { Consensus } from './consensus/consensus.ts'
 import { ElectionLog } from './monitoring/election-log.ts'
 import { measureSeconds } from './monitoring/measure.ts'
@@ -61,10 +62,8 @@ export interface PartsInput {
 }
 
 /** The replicated state, the Raft node that drives it, and the instruments on both. */
-interface Core extends Pick<
-  Consensus,
-  'raftNode' | 'proposer' | 'readIndex' | 'reads' | 'backlog'
-> {
+interface Core extends Pick<Consensus, 'raftNode' | 'proposer' | 'readIndex' | 'backlog'> {
+  readonly reads: SlicedReads
   readonly applier: Applier
   readonly state: StateStore
   readonly watchHub: WatchHub
@@ -130,12 +129,14 @@ function buildCore({ storage, member, options, onCommit }: PartsInput): Core {
   }
   const applier = new Applier(store, leases, checkpoint, publish, options.manyKeys)
   const time = new ClusterTime({ clock, wallMs, logger })
+  const reads = new SlicedReads(clock, memory.waitingReads)
   const consensus = new Consensus(
     {
       raw: member.raw,
       log,
       applier,
       state,
+      reads,
       activeSinceMs: (id) => transport.activeSinceMs(id),
       onSynced: (seconds, bytes) => {
         metrics.disk.onWalSynced(seconds, bytes)
@@ -146,7 +147,7 @@ function buildCore({ storage, member, options, onCommit }: PartsInput): Core {
     },
     { ...options, clusterId, memberId, requestTimeoutMs: requestTimeoutOf(options) },
   )
-  const { raftNode, proposer, readIndex, reads, backlog } = consensus
+  const { raftNode, proposer, readIndex, backlog } = consensus
   const elections = new ElectionLog({
     clock,
     wallMs,

@@ -173,7 +173,7 @@ export class MemberServer {
     startup.stop()
     this.#parts.autoCompactor?.stop()
     await this.peers.stop()
-    await consensus.reads.stop()
+    await this.#parts.reads.stop()
     await upkeep.stop()
     await consensus.raftNode.stop()
     await upkeep.finish()

@@ -9,7 +9,7 @@
 import { EMPTY_KEY, type Key } from '../../base/key.ts'
 import type { Codec } from '../../rpc/engine.ts'
 import type { ClientCall } from '../../server/caller.ts'
-import type { Yield } from '../../server/consensus/sliced-reads.ts'
+import type { Yield } from '../../server/reads/sliced-reads.ts'
 import type { Datacenters } from '../../discovery/datacenters.ts'
 import { checkKeyOf, homeKey, keyIn } from '../../discovery/service-keys.ts'
 import type { ConsolePath } from '../../server/services/auth/call-permissions.ts'

@@ -4,7 +4,7 @@ import type { ListedChange, HistoryResponse } from '../api-types.ts'
 import { prefixRange, type KeyRange } from '../../base/key-range.ts'
 import { leaseOf, valueOf, type EncodedKeyValue } from '../../mvcc/kv.ts'
 import type { PastChange, Store } from '../../mvcc/store.ts'
-import type { Yield } from '../../server/consensus/sliced-reads.ts'
+import type { Yield } from '../../server/reads/sliced-reads.ts'
 import { base64 } from './prefix.ts'
 import type { ConsoleRequest } from './console-request.ts'
 

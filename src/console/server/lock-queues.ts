@@ -9,7 +9,7 @@ import type { KeySet } from '../../base/key-set.ts'
 import type { Key } from '../../base/key.ts'
 import type { Lease } from '../../lease/lease-table.ts'
 import type { KeyVersion, Store } from '../../mvcc/store.ts'
-import type { Yield } from '../../server/consensus/sliced-reads.ts'
+import type { Yield } from '../../server/reads/sliced-reads.ts'
 
 /** Keys per slice. */
 const SLICE_KEYS = 1000

@@ -3,7 +3,7 @@
 import type { TrafficResponse } from '../api-types.ts'
 import type { Key } from '../../base/key.ts'
 import type { Store } from '../../mvcc/store.ts'
-import type { Yield } from '../../server/consensus/sliced-reads.ts'
+import type { Yield } from '../../server/reads/sliced-reads.ts'
 import { base64 } from './prefix.ts'
 
 /** The number of recent changes to scan. */

@@ -22,7 +22,7 @@ import type { ClusterTime } from './cluster-time.ts'
 import { handlePeerCall, PeerCalls, type PeerHandlers } from './peer-calls.ts'
 import type { RaftNode } from '../consensus/raft-node.ts'
 import type { Measure } from '../monitoring/measure.ts'
-import type { SlicedReads } from '../consensus/sliced-reads.ts'
+import type { SlicedReads } from '../reads/sliced-reads.ts'
 import { SnapshotReceiver } from '../snapshot/snapshot-receiver.ts'
 import { SnapshotSender, type SnapshotProgress } from '../snapshot/snapshot-sender.ts'
 

@@ -17,7 +17,6 @@ import { firstRequestId, Proposer, type ProposalSink } from './proposer.ts'
 import { RaftNode } from './raft-node.ts'
 import { ReadIndex, type ReadIndexSource } from './read-index.ts'
 import { ResponseHeaders } from './response-header.ts'
-import { SlicedReads } from './sliced-reads.ts'
 import { StateBacklog } from './state-backlog.ts'
 import { TimeoutCause } from './timeout-cause.ts'
 
@@ -26,6 +25,8 @@ export interface ConsensusPorts {
   readonly log: RaftLogStore
   readonly applier: Applier
   readonly state: Pick<StateStore, 'pendingBytes' | 'flush'>
+  /** Closed while a snapshot is being installed. */
+  readonly reads: { readonly isOpen: boolean }
   /** Returns the time at which the member connected, or undefined if it is not connected. */
   readonly activeSinceMs: (id: MemberId) => number | undefined
   /** Receives the duration and the entry bytes of each synced log write. */
@@ -57,7 +58,6 @@ export class Consensus {
   readonly headers: ResponseHeaders
   readonly proposer: Proposer
   readonly readIndex: ReadIndex
-  readonly reads: SlicedReads
   readonly #ports: ConsensusPorts
   readonly #timeoutCause: TimeoutCause
 
@@ -70,7 +70,6 @@ export class Consensus {
     this.backlog = backlog
     this.#ports = ports
     this.raftNode = raftNode
-    this.reads = new SlicedReads(clock, options.memory.waitingReads)
     this.leadership = new Leadership(raftNode, clock, electionTimeoutMs, () => applier.appliedTerm)
     this.headers = new ResponseHeaders(clusterId, memberId, () => raftNode.term)
     const timeoutCause = new TimeoutCause({
@@ -180,8 +179,8 @@ export class Consensus {
   }
 
   #readSource(): ReadIndexSource {
-    const { raftNode, reads } = this
-    const { applier } = this.#ports
+    const { raftNode } = this
+    const { applier, reads } = this.#ports
     return {
       get isBlocked() {
         return !reads.isOpen || (raftNode.isLeader && raftNode.isStalled)

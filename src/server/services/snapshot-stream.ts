@@ -9,7 +9,7 @@ import type { SnapshotResponseInput } from '../../codec/etcdserverpb.ts'
 import { etcdError } from '../errors.ts'
 import type { EtcdSnapshot } from '../etcd-files/etcd-snapshot.ts'
 import { nextTurn } from '../turn.ts'
-import { drainWaiter } from './drain-waiter.ts'
+import { drainWaiter } from '../reads/drain-waiter.ts'
 import { STORAGE_VERSION } from '../../config/version.ts'
 
 /** The same size as etcd's. */

@@ -18,7 +18,7 @@ import type { Applier } from '../apply/applier.ts'
 import { decodeCheckpoint, encodeCheckpoint, type Checkpoint } from '../apply/checkpoint.ts'
 import type { Measure } from '../monitoring/measure.ts'
 import { RecountingBackend } from './recounting-backend.ts'
-import type { SlicedReads } from '../consensus/sliced-reads.ts'
+import type { SlicedReads } from '../reads/sliced-reads.ts'
 import { restoreState } from './restore-state.ts'
 
 export interface SnapshotReceiverPorts {

@@ -44,7 +44,7 @@ import {
   prepareReadTxn,
   readTxnResponse,
   type Steppable,
-} from '../../../src/server/services/kv/read-txn.ts'
+} from '../../../src/server/reads/read-txn.ts'
 import { TEST_FACTOR } from '../../support/test-factor.ts'
 
 type Operation =

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest'
 
-import { PendingRead } from '../../../src/server/consensus/pending-read.ts'
+import { PendingRead } from '../../../src/server/reads/pending-read.ts'
 
 /** Records the calls to an answer's listener, in order. */
 function told(pending: PendingRead<string>): string[] {

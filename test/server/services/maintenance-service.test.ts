@@ -11,7 +11,7 @@ import {
 import type { ResponseStream } from '../../../src/rpc/engine.ts'
 import { ANONYMOUS, SERVER, type ClientCall } from '../../../src/server/caller.ts'
 import type { TransferOutcome } from '../../../src/server/consensus/leadership.ts'
-import { SlicedReads } from '../../../src/server/consensus/sliced-reads.ts'
+import { SlicedReads } from '../../../src/server/reads/sliced-reads.ts'
 import { unmeasured } from '../../../src/server/monitoring/measure.ts'
 import { Sweeper } from '../../../src/server/upkeep/sweeper.ts'
 import { ViewEndedError } from '../../../src/storage/transfer-errors.ts'

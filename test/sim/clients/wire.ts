@@ -20,7 +20,7 @@ import type {
   TxnResponseInput,
   WatchResponse as WireWatchResponse,
 } from '../../../src/codec/etcdserverpb.ts'
-import type { Encodable } from '../../../src/server/services/kv/record-parts.ts'
+import type { Encodable } from '../../../src/server/reads/record-parts.ts'
 import {
   bytes,
   compareRequest,

@@ -70,7 +70,7 @@ export const PERMISSION_MUTANTS: readonly Mutant[] = [
   {
     name: 'read-before-rights',
     bug: 'a read is authorized before the member has caught up',
-    file: 'server/services/kv/kv-reads.ts',
+    file: 'server/reads/kv-reads.ts',
     was: '    const pending = new PendingRead((waitedMs) => this.#readRange(request, caller, waitedMs))',
     is: "    this.#parts.access.check({ case: 'range', value: request }, caller)\n    const pending = new PendingRead((waitedMs) => this.#readRange(request, { ...caller, identity: { type: 'server' } }, waitedMs))",
     uses: ['const { readIndex } = this.#parts'],

@@ -6,7 +6,7 @@ import { RevisionAtResponse_Result as Result } from '../../../codec/historypb.ts
 import { leaseOf, valueOf } from '../../../mvcc/kv.ts'
 import { EXPIRY } from '../../../server/apply/stamp-block.ts'
 import type { ClientCall } from '../../../server/caller.ts'
-import type { Yield } from '../../../server/consensus/sliced-reads.ts'
+import type { Yield } from '../../../server/reads/sliced-reads.ts'
 import { etcdError } from '../../../server/errors.ts'
 import type { MemberView } from '../../../server/member-view.ts'
 import { findRevision } from '../../../server/services/history/revision-search.ts'

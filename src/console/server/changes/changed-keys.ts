@@ -5,7 +5,7 @@ import type { Key } from '../../../base/key.ts'
 import { countUpTo, entryAt, isLive, newestMain, type KeyIndex } from '../../../mvcc/key-index.ts'
 import { firstReadable, visitChanged } from '../../../mvcc/past-changes.ts'
 import type { TreeIndex } from '../../../mvcc/tree-index.ts'
-import type { Yield } from '../../../server/consensus/sliced-reads.ts'
+import type { Yield } from '../../../server/reads/sliced-reads.ts'
 import { FolderGroups, KeyGroup, type ChangedKey } from './folder-groups.ts'
 
 /** A key is busy if it changed this often after `busyAfter`. */

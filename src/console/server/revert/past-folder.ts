@@ -7,7 +7,7 @@ import { RevisionAtResponse_Result as Result } from '../../../codec/historypb.ts
 import { decodeKeyValue } from '../../../mvcc/kv.ts'
 import type { KeyVersion } from '../../../mvcc/store.ts'
 import type { Caller } from '../../../server/caller.ts'
-import type { Yield } from '../../../server/consensus/sliced-reads.ts'
+import type { Yield } from '../../../server/reads/sliced-reads.ts'
 import { etcdError } from '../../../server/errors.ts'
 import type { MemberView } from '../../../server/member-view.ts'
 import { findRevision } from '../../../server/services/history/revision-search.ts'

@@ -14,7 +14,7 @@ import {
 } from '../../../mvcc/key-index.ts'
 import { decodeKeyValue, type KeyValue } from '../../../mvcc/kv.ts'
 import type { Store } from '../../../mvcc/store.ts'
-import type { Yield } from '../../../server/consensus/sliced-reads.ts'
+import type { Yield } from '../../../server/reads/sliced-reads.ts'
 import { etcdError } from '../../../server/errors.ts'
 import { STEP_KEYS } from '../../revert-types.ts'
 import { invalidArgument, type ConsoleRequest } from '../console-request.ts'

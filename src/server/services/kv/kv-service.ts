@@ -23,15 +23,21 @@ import {
   type Headed,
 } from '../../consensus/proposed-response.ts'
 import type { ProposedRequest, Proposer } from '../../consensus/proposer.ts'
-import type { EncodableRange } from './range-encoding.ts'
-import type { Encodable } from './record-parts.ts'
-import { encodeDeferred } from './deferred-response.ts'
-import { KvReads, runToEnd, type KvReadParts } from './kv-reads.ts'
+import type { EncodableRange } from '../../reads/range-encoding.ts'
+import type { Encodable } from '../../reads/record-parts.ts'
+import { encodeDeferred } from '../../reads/deferred-response.ts'
+import { KvReads, runToEnd, type KvReadParts } from '../../reads/kv-reads.ts'
 import { hasLargeCompare, precomputeCompares } from './large-compares.ts'
-import { checkDeleteRangeRequest, checkPutRequest, checkTxnRequest } from './request-check.ts'
+import {
+  checkDeleteRangeRequest,
+  checkPutRequest,
+  checkRangeRequest,
+  checkTxnRequest,
+} from './request-check.ts'
 import type { CheckedWrite, SchemaGuard } from '../settings/schema-guard.ts'
+import type { KeyAccess } from '../auth/key-access.ts'
 import type { SpaceGuard } from '../space-guard.ts'
-import { isReadOnly } from './read-txn.ts'
+import { isReadOnly } from '../../reads/read-txn.ts'
 import type { Caller } from '../../caller.ts'
 import { copyingRequest, returningRecords } from '../../../rpc/engine.ts'
 import { txnReturnsRecords, wantsPrevKv } from './record-writes.ts'
@@ -45,6 +51,7 @@ export interface KvServiceOptions {
 }
 
 export interface KvParts extends KvReadParts {
+  readonly access: KeyAccess
   readonly proposer: Proposer
   readonly compactor: Compactor
   readonly spaceGuard: SpaceGuard
@@ -65,9 +72,11 @@ export class KvService {
   methods(): ServiceMethod[] {
     const { range, rangeStream, put, deleteRange, txn, compact } = Rpc
     return [
-      read(inParts(range), (request, call) => this.#reads.startRange(request, call)),
+      read(inParts(range), (request, call) => this.#startRange(request, call)),
       serverStream(rangeStream, (request, stream, call) => {
-        void this.#reads.rangeStream(request, stream, call)
+        const error = checkRangeRequest(request)
+        if (error !== undefined) stream.fail(etcdError(error))
+        else void this.#reads.rangeStream(request, stream, call)
       }),
       // The proposer copies a write into its log entry, and responses are made of stored records.
       returningRecords(
@@ -87,7 +96,13 @@ export class KvService {
   }
 
   async range(request: RangeRequest, caller: Caller): Promise<EncodableRange> {
-    return awaitable(this.#reads.startRange(request, caller))
+    return awaitable(this.#startRange(request, caller))
+  }
+
+  #startRange(request: RangeRequest, caller: Caller): EncodableRange | Soon<EncodableRange> {
+    const error = checkRangeRequest(request)
+    if (error !== undefined) throw etcdError(error)
+    return this.#reads.startRange(request, caller)
   }
 
   put(request: PutRequest, caller: Caller): Soon<PutResponseInput> {

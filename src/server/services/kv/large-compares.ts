@@ -7,7 +7,7 @@ import type { KnownCompare } from '../../../codec/quoratepb.ts'
 import type { Store } from '../../../mvcc/store.ts'
 import { ChangedKeysCompare, CompareExecution } from '../../apply/compare.ts'
 import { comparesOf } from '../../apply/known-compares.ts'
-import type { Steppable } from './read-txn.ts'
+import type { Steppable } from '../../reads/read-txn.ts'
 
 /** Each round takes a small fraction of the time of the one before. */
 const ROUNDS_MAX = 2

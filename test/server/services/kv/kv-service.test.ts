@@ -19,7 +19,7 @@ import {
 } from '../../../../src/codec/etcdserverpb.ts'
 import { STATUS } from '../../../../src/rpc/status.ts'
 import { fenceOf } from '../../../../src/client/fence.ts'
-import type { Encodable } from '../../../../src/server/services/kv/record-parts.ts'
+import type { Encodable } from '../../../../src/server/reads/record-parts.ts'
 import { CLUSTER_ID, MEMBER_ID } from '../../support/member.ts'
 import { plainKv, plainRange, plainTxn } from '../../support/plain.ts'
 import {

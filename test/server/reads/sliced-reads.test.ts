@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest'
-import { SlicedReads, type Yield } from '../../../src/server/consensus/sliced-reads.ts'
+import { SlicedReads, type Yield } from '../../../src/server/reads/sliced-reads.ts'
 import { ManualClock, isSettled, turns } from '../support/doubles.ts'
 import { SERVER } from '../../../src/server/caller.ts'
 

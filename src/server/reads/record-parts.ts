@@ -9,11 +9,11 @@
  * copied: the socket reads it from the store's buffer.
  */
 
-import { encodeDeleteRangeResponse, encodeRangeResponse } from '../../../codec/etcdserverpb.ts'
-import { delimitedHead } from '../../../codec/wire.ts'
-import { LONG_RECORD_BYTES, type EncodedKeyValue } from '../../../mvcc/kv.ts'
-import type { MessageParts } from '../../../rpc/message-parts.ts'
-import { etcdError } from '../../errors.ts'
+import { encodeDeleteRangeResponse, encodeRangeResponse } from '../../codec/etcdserverpb.ts'
+import { delimitedHead } from '../../codec/wire.ts'
+import { LONG_RECORD_BYTES, type EncodedKeyValue } from '../../mvcc/kv.ts'
+import type { MessageParts } from '../../rpc/message-parts.ts'
+import { etcdError } from '../errors.ts'
 
 const SLICE_RECORDS = 1000
 const SLICE_BYTES = 512 * 1024

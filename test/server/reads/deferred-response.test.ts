@@ -6,9 +6,9 @@ import {
   encodeTxnResponse,
   type DeleteRangeResponseInput,
   type TxnResponseInput,
-} from '../../../../src/codec/etcdserverpb.ts'
-import type { DeferredValues } from '../../../../src/server/errors.ts'
-import { encodeDeferred } from '../../../../src/server/services/kv/deferred-response.ts'
+} from '../../../src/codec/etcdserverpb.ts'
+import type { DeferredValues } from '../../../src/server/errors.ts'
+import { encodeDeferred } from '../../../src/server/reads/deferred-response.ts'
 
 const header = { clusterId: '00000000000000c1', memberId: '0000000000000001', revision: 7 }
 const yieldTurn = (): Promise<void> => Promise.resolve()

@@ -8,10 +8,10 @@ import {
   encodeRangeResponse,
   type RangeResponseInput,
   type ResponseHeaderInput,
-} from '../../../codec/etcdserverpb.ts'
-import type { EncodedKeyValue } from '../../../mvcc/kv.ts'
-import { MessageParts } from '../../../rpc/message-parts.ts'
-import type { RangeResult } from '../../apply/range.ts'
+} from '../../codec/etcdserverpb.ts'
+import type { EncodedKeyValue } from '../../mvcc/kv.ts'
+import { MessageParts } from '../../rpc/message-parts.ts'
+import type { RangeResult } from '../apply/range.ts'
 import { RecordParts, type Encodable } from './record-parts.ts'
 
 export type EncodableRange = Encodable<RangeResponseInput>

@@ -2,7 +2,7 @@
 
 import { Pending } from '../../base/pending.ts'
 import { etcdError } from '../errors.ts'
-import type { ReadOutcome, ReadWaiter } from './read-index.ts'
+import type { ReadOutcome, ReadWaiter } from '../consensus/read-index.ts'
 
 export class PendingRead<Response> extends Pending<Response> implements ReadWaiter {
   readonly #read: (waitedMs: number) => Response | Promise<Response>

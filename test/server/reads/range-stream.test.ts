@@ -1,15 +1,15 @@
 import { describe, expect, test } from 'vitest'
 
-import type { ResponseStream } from '../../../../src/rpc/engine.ts'
-import type { RangeRequest, RangeStreamResponseInput } from '../../../../src/codec/etcdserverpb.ts'
-import { applyPut } from '../../../../src/server/apply/apply-txn.ts'
-import { checkStreamable, streamRange } from '../../../../src/server/services/kv/range-stream.ts'
-import type { ModelKv } from '../../model.ts'
-import { isSettled, turns } from '../../support/doubles.ts'
-import { MemoryKv } from '../../support/memory-kv.ts'
-import { plainKv } from '../../support/plain.ts'
-import { Caller } from '../../support/recipe-bench.ts'
-import { bytes, k, putRequest, rangeRequest } from '../../support/requests.ts'
+import type { ResponseStream } from '../../../src/rpc/engine.ts'
+import type { RangeRequest, RangeStreamResponseInput } from '../../../src/codec/etcdserverpb.ts'
+import { applyPut } from '../../../src/server/apply/apply-txn.ts'
+import { checkStreamable, streamRange } from '../../../src/server/reads/range-stream.ts'
+import type { ModelKv } from '../model.ts'
+import { isSettled, turns } from '../support/doubles.ts'
+import { MemoryKv } from '../support/memory-kv.ts'
+import { plainKv } from '../support/plain.ts'
+import { Caller } from '../support/recipe-bench.ts'
+import { bytes, k, putRequest, rangeRequest } from '../support/requests.ts'
 
 /** A client that reads when the test says so. */
 class Client implements ResponseStream<RangeStreamResponseInput> {

@@ -1,12 +1,9 @@
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
 
-import { encodeRangeResponse } from '../../../../src/codec/etcdserverpb.ts'
-import {
-  RangeEncoder,
-  type EncodableRange,
-} from '../../../../src/server/services/kv/range-encoding.ts'
-import { TEST_FACTOR } from '../../../support/test-factor.ts'
+import { encodeRangeResponse } from '../../../src/codec/etcdserverpb.ts'
+import { RangeEncoder, type EncodableRange } from '../../../src/server/reads/range-encoding.ts'
+import { TEST_FACTOR } from '../../support/test-factor.ts'
 
 const header = { clusterId: 'cdf818194e3a8c32', memberId: '8e9e05c52164694d', revision: 7 }
 /** Records of at least this length have their own buffer. */

@@ -1,32 +1,30 @@
 /** The reads of etcdserverpb.KV: ranges, streamed ranges and read-only transactions. */
 
-import type { Soon } from '../../../base/pending.ts'
-import type { Clock } from '../../../base/ports.ts'
-import { isFence } from '../../../client/fence.ts'
-import type { Store } from '../../../mvcc/store.ts'
-import type { ResponseStream } from '../../../rpc/engine.ts'
-import type { LongResponse } from '../../../rpc/response-pool.ts'
-import { StatusError } from '../../../rpc/status.ts'
+import type { Soon } from '../../base/pending.ts'
+import type { Clock } from '../../base/ports.ts'
+import { isFence } from '../../client/fence.ts'
+import type { Store } from '../../mvcc/store.ts'
+import type { ResponseStream } from '../../rpc/engine.ts'
+import type { LongResponse } from '../../rpc/response-pool.ts'
+import { StatusError } from '../../rpc/status.ts'
 import {
   AlarmType,
   type RangeRequest,
   type RangeStreamResponseInput,
   type TxnRequest,
   type TxnResponseInput,
-} from '../../../codec/etcdserverpb.ts'
-import type { Alarms } from '../../apply/alarms.ts'
-import { etcdError } from '../../errors.ts'
-import type { OperationCounts } from '../../monitoring/metric-sources.ts'
-import { PendingRead } from '../../consensus/pending-read.ts'
-import { RangeExecution, type IsOver, type RangeResult } from '../../apply/range.ts'
+} from '../../codec/etcdserverpb.ts'
+import type { Alarms } from '../apply/alarms.ts'
+import { etcdError } from '../errors.ts'
+import type { OperationCounts } from '../monitoring/metric-sources.ts'
+import { PendingRead } from './pending-read.ts'
+import { RangeExecution, type IsOver, type RangeResult } from '../apply/range.ts'
 import { RangeEncoder, type EncodableRange } from './range-encoding.ts'
 import { checkStreamable, streamRange } from './range-stream.ts'
-import type { ReadQueue } from '../../consensus/read-queue.ts'
-import type { ReadIndex } from '../../consensus/read-index.ts'
-import { checkRangeRequest } from './request-check.ts'
-import type { ResponseHeaders } from '../../consensus/response-header.ts'
-import type { Yield, SlicedReads } from '../../consensus/sliced-reads.ts'
-import type { KeyAccess } from '../auth/key-access.ts'
+import type { ReadQueue } from './read-queue.ts'
+import type { ReadIndex } from '../consensus/read-index.ts'
+import type { ResponseHeaders } from '../consensus/response-header.ts'
+import type { Yield, SlicedReads } from './sliced-reads.ts'
 import {
   isSerializable,
   prepareReadTxn,
@@ -34,7 +32,7 @@ import {
   readTxnResponse,
   type Steppable,
 } from './read-txn.ts'
-import { checkNotCancelled, type Caller, type ClientCall } from '../../caller.ts'
+import { checkNotCancelled, type Caller, type ClientCall } from '../caller.ts'
 
 /** Keys read per slice: 0.2 ms of work from memory, 0.7 ms from LevelDB. */
 const SLICE_KEYS = 200
@@ -52,6 +50,10 @@ export type OnRange = (
   workMs: number,
 ) => void
 
+type ReadRequest =
+  | { readonly case: 'range'; readonly value: RangeRequest }
+  | { readonly case: 'txn'; readonly value: TxnRequest }
+
 export interface KvReadParts {
   readonly store: Store
   readonly alarms: Alarms
@@ -59,7 +61,8 @@ export interface KvReadParts {
   readonly headers: ResponseHeaders
   readonly operations: OperationCounts
   readonly reads: SlicedReads
-  readonly access: KeyAccess
+  /** Throws a StatusError if the caller may not read the keys. */
+  readonly access: { check(request: ReadRequest, caller: Caller): void }
   readonly clock: Clock
   readonly onRange: OnRange
 }
@@ -76,8 +79,6 @@ export class KvReads {
 
   /** Avoids a promise where it can, and may throw synchronously. */
   startRange(request: RangeRequest, caller: Caller): EncodableRange | Soon<EncodableRange> {
-    const error = checkRangeRequest(request)
-    if (error !== undefined) throw etcdError(error)
     const { readIndex } = this.#parts
     if (request.serializable || readIndex.isCurrent) return this.#readRange(request, caller, 0)
     const pending = new PendingRead((waitedMs) => this.#readRange(request, caller, waitedMs))
@@ -184,7 +185,7 @@ export class KvReads {
   ): Promise<void> {
     const { access, store, headers, reads } = this.#parts
     try {
-      const error = checkRangeRequest(request) ?? checkStreamable(request)
+      const error = checkStreamable(request)
       if (error !== undefined) throw etcdError(error)
       await this.#awaitReadable(request.serializable)
       access.check({ case: 'range', value: request }, call)

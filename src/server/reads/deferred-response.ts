@@ -16,12 +16,12 @@ import {
   type DeleteRangeResponseInput,
   type ResponseOpInput,
   type TxnResponseInput,
-} from '../../../codec/etcdserverpb.ts'
-import { delimitedHead } from '../../../codec/wire.ts'
-import { MessageParts } from '../../../rpc/message-parts.ts'
-import { etcdError, type DeferredValues } from '../../errors.ts'
-import type { IsOver } from '../../apply/range.ts'
-import type { Yield } from '../../consensus/sliced-reads.ts'
+} from '../../codec/etcdserverpb.ts'
+import { delimitedHead } from '../../codec/wire.ts'
+import { MessageParts } from '../../rpc/message-parts.ts'
+import { etcdError, type DeferredValues } from '../errors.ts'
+import type { IsOver } from '../apply/range.ts'
+import type { Yield } from './sliced-reads.ts'
 import { ANSWER_BYTES_MAX, RecordParts } from './record-parts.ts'
 
 /** Keys read per slice, as for a range. */

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 
 import { SERVER } from '../../../src/server/caller.ts'
-import { ReadQueue } from '../../../src/server/consensus/read-queue.ts'
+import { ReadQueue } from '../../../src/server/reads/read-queue.ts'
 import { nextTurn } from '../../../src/server/turn.ts'
 import { ManualClock } from '../support/doubles.ts'
 

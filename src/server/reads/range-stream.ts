@@ -3,23 +3,23 @@
  * the client's backpressure, so a slow client costs one message of memory.
  */
 
-import { keyRange } from '../../../base/key-range.ts'
-import { withoutValue, type EncodedKeyValue } from '../../../mvcc/kv.ts'
-import type { KeyVersion, Pin, Store } from '../../../mvcc/store.ts'
-import type { CallContext, ResponseStream } from '../../../rpc/engine.ts'
+import { keyRange } from '../../base/key-range.ts'
+import { withoutValue, type EncodedKeyValue } from '../../mvcc/kv.ts'
+import type { KeyVersion, Pin, Store } from '../../mvcc/store.ts'
+import type { CallContext, ResponseStream } from '../../rpc/engine.ts'
 import {
   RangeRequest_SortOrder as SortOrder,
   RangeRequest_SortTarget as SortTarget,
   type RangeRequest,
   type RangeStreamResponseInput,
   type ResponseHeaderInput,
-} from '../../../codec/etcdserverpb.ts'
-import { drainWaiter } from '../drain-waiter.ts'
-import { type ErrorName, etcdError } from '../../errors.ts'
-import type { Yield, WaitOutside } from '../../consensus/sliced-reads.ts'
-import { nextTurn } from '../../turn.ts'
-import { RangeExecution } from '../../apply/range.ts'
-import type { RangeCursor } from '../../../mvcc/range-cursor.ts'
+} from '../../codec/etcdserverpb.ts'
+import { drainWaiter } from './drain-waiter.ts'
+import { type ErrorName, etcdError } from '../errors.ts'
+import type { Yield, WaitOutside } from './sliced-reads.ts'
+import { nextTurn } from '../turn.ts'
+import { RangeExecution } from '../apply/range.ts'
+import type { RangeCursor } from '../../mvcc/range-cursor.ts'
 
 const FIRST_CHUNK_KEYS = 10
 /** Bounds the work of one turn, however small the records are. */

@@ -1,15 +1,15 @@
 /** Many reads at once. The clock advances with each look at it, so every read takes time. */
 
 import { afterEach, beforeEach, expect, test } from 'vitest'
-import { memoryBudgetOf } from '../../../../src/config/memory-budget.ts'
-import type { CallContext } from '../../../../src/rpc/engine.ts'
-import { ResponseBudget } from '../../../../src/rpc/response-budget.ts'
-import { ResponsePool } from '../../../../src/rpc/response-pool.ts'
-import { STATUS } from '../../../../src/rpc/status.ts'
-import { CONTEXT } from '../../../support/members/call-context.ts'
-import { recordingLogger, turns } from '../../support/doubles.ts'
-import { bytes, k, putRequest, rangeOp, rangeRequest, txnRequest } from '../../support/requests.ts'
-import { TestServer } from '../../support/test-server.ts'
+import { memoryBudgetOf } from '../../../src/config/memory-budget.ts'
+import type { CallContext } from '../../../src/rpc/engine.ts'
+import { ResponseBudget } from '../../../src/rpc/response-budget.ts'
+import { ResponsePool } from '../../../src/rpc/response-pool.ts'
+import { STATUS } from '../../../src/rpc/status.ts'
+import { CONTEXT } from '../../support/members/call-context.ts'
+import { recordingLogger, turns } from '../support/doubles.ts'
+import { bytes, k, putRequest, rangeOp, rangeRequest, txnRequest } from '../support/requests.ts'
+import { TestServer } from '../support/test-server.ts'
 
 const KEYS = 1000
 const GET = { key: k('k10000') }

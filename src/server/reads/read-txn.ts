@@ -1,16 +1,16 @@
 /** Serves read-only transactions from the store in slices, without a log entry. */
 
-import { CompareExecution } from '../../apply/compare.ts'
+import { CompareExecution } from '../apply/compare.ts'
 import type {
   RequestOp,
   ResponseOpInput,
   TxnRequest,
   TxnResponseInput,
-} from '../../../codec/etcdserverpb.ts'
-import { RangeExecution, readRevision, unreadableRevision } from '../../apply/range.ts'
-import type { ErrorName } from '../../errors.ts'
-import type { Store } from '../../../mvcc/store.ts'
-import { assert } from '../../../base/assert.ts'
+} from '../../codec/etcdserverpb.ts'
+import { RangeExecution, readRevision, unreadableRevision } from '../apply/range.ts'
+import type { ErrorName } from '../errors.ts'
+import type { Store } from '../../mvcc/store.ts'
+import { assert } from '../../base/assert.ts'
 
 const FEW_KEYS = 2
 
