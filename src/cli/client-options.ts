@@ -1,7 +1,7 @@
 /** Turns the connection flags into the options of a client. */
 
 import { UsageError } from '../base/usage-error.ts'
-import type { DialTls } from '../client/dial.ts'
+import type { DialTls } from '../client/dial-options.ts'
 import type { ClientOptions } from '../client/etcd-client.ts'
 import { DEFAULT_KEEPALIVE } from '../client/keepalive.ts'
 import type { RenewalLogger } from '../tls/renewed-files.ts'

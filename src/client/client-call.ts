@@ -12,6 +12,7 @@ import { timeoutText } from '../rpc/grpc-timeout.ts'
 import { PartialMessage } from '../rpc/native/partial-message.ts'
 import { MESSAGE_PREFIX_BYTES } from '../rpc/native/protocol.ts'
 import { STATUS } from '../rpc/status.ts'
+import { startLimit } from './time-limit.ts'
 
 /** A call ended with a status other than OK. The message usually comes from the server. */
 export class CallError extends Error {
@@ -65,7 +66,7 @@ interface CallParts extends CallOptions {
 
 export class OutgoingCall {
   readonly #stream: ClientHttp2Stream
-  readonly #deadline: NodeJS.Timeout | undefined
+  readonly #cancelLimit: (() => void) | undefined
   readonly #onFailure: (error: CallError) => void
   readonly #limits: MessageLimits | undefined
   #hasTimedOut = false
@@ -75,7 +76,7 @@ export class OutgoingCall {
     const { token, timeoutMs, needsLeader } = parts
     this.#onFailure = parts.onFailure
     this.#limits = parts.limits
-    this.#stream = openStream(session, {
+    this.#stream = openStream(session, parts.onFailure, {
       [constants.HTTP2_HEADER_METHOD]: 'POST',
       [constants.HTTP2_HEADER_PATH]: path,
       [constants.HTTP2_HEADER_CONTENT_TYPE]: 'application/grpc',
@@ -91,7 +92,7 @@ export class OutgoingCall {
     this.#stream.once('close', parts.onClose)
     // `answers` reports the error, even if it is called later.
     this.#stream.on('error', () => undefined)
-    if (timeoutMs !== undefined) this.#deadline = setTimeout(() => this.expire(), timeoutMs)
+    if (timeoutMs !== undefined) this.#cancelLimit = startLimit(timeoutMs, () => this.expire())
   }
 
   /** Fails the call with a timeout. */
@@ -107,7 +108,7 @@ export class OutgoingCall {
   }
 
   #reset(): void {
-    clearTimeout(this.#deadline)
+    this.#cancelLimit?.()
     this.#stream.close(constants.NGHTTP2_CANCEL)
     // The reset cannot be written while a frozen member leaves the socket full.
     this.#stream.destroy()
@@ -132,7 +133,7 @@ export class OutgoingCall {
     if (!stream.destroyed) {
       await new Promise((resolve) => stream.on('end', resolve).on('close', resolve))
     }
-    clearTimeout(this.#deadline)
+    this.#cancelLimit?.()
     // A stream that both sides have ended closes by itself, and a reset would cost a system call.
     if (!stream.writableFinished) stream.destroy()
     this.#throwIfFailed(stream.errored)
@@ -155,7 +156,7 @@ export class OutgoingCall {
     } catch (error) {
       failure = error
     } finally {
-      clearTimeout(this.#deadline)
+      this.#cancelLimit?.()
       this.#stream.destroy()
     }
     this.#throwIfFailed(failure)
@@ -204,12 +205,18 @@ export class OutgoingCall {
   }
 }
 
-function openStream(session: ClientHttp2Session, headers: OutgoingHttpHeaders): ClientHttp2Stream {
+function openStream(
+  session: ClientHttp2Session,
+  onFailure: CallParts['onFailure'],
+  headers: OutgoingHttpHeaders,
+): ClientHttp2Stream {
   try {
     return session.request(headers)
   } catch (error) {
     // The session has ended, but has not emitted its event yet.
-    throw new CallError(STATUS.UNAVAILABLE, `the connection was lost: ${reasonOf(error)}`)
+    const failure = new CallError(STATUS.UNAVAILABLE, `the connection was lost: ${reasonOf(error)}`)
+    onFailure(failure)
+    throw failure
   }
 }
 

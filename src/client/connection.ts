@@ -1,34 +1,69 @@
-/** One HTTP/2 connection of a client to one member. */
+/**
+ * One HTTP/2 connection of a client to one member. Unary calls and streams each get half of the
+ * server's limit on streams, so that watches, which never end, cannot keep the calls waiting.
+ */
 
-import type { ClientHttp2Session } from 'node:http2'
+import type { ClientHttp2Session, Settings } from 'node:http2'
 import { setImmediate as nextTurn } from 'node:timers/promises'
+import { CallQueue } from './call-queue.ts'
 import { OutgoingCall, type CallError, type CallOptions } from './client-call.ts'
 import { keepAlive, type Keepalive } from './keepalive.ts'
+
+export interface ClientConnectionParts {
+  readonly keepalive: Keepalive | undefined
+  readonly onFailure: (error: CallError) => void
+  /** Closes the socket. */
+  readonly hangUp: () => void
+}
 
 export class ClientConnection {
   /** From the login; undefined for an anonymous client. */
   token: string | undefined
+  /** Unary calls take their turn here before they start. */
+  readonly queue = new CallQueue(() => Math.floor(this.#streamLimit / 2))
   readonly #session: ClientHttp2Session
-  readonly #onFailure: (error: CallError) => void
+  readonly #parts: ClientConnectionParts
+  #streamLimit: number
+  /** Includes the streams. */
   #openCalls = 0
+  #openStreams = 0
   #isRetired = false
+  #hasFailed = false
+  #onRetired: (() => void) | undefined
 
-  constructor(
-    session: ClientHttp2Session,
-    keepalive: Keepalive | undefined,
-    onFailure: (error: CallError) => void,
-  ) {
+  constructor(session: ClientHttp2Session, parts: ClientConnectionParts) {
     this.#session = session
-    this.#onFailure = onFailure
-    keepAlive(session, () => this.#openCalls > 0, keepalive)
+    this.#parts = parts
+    this.#streamLimit = session.remoteSettings.maxConcurrentStreams ?? Infinity
+    session.on('remoteSettings', ({ maxConcurrentStreams = Infinity }: Settings) => {
+      this.#streamLimit = maxConcurrentStreams
+    })
+    keepAlive(session, () => this.#openCalls > 0, parts.keepalive)
   }
 
-  start(path: string, options: CallOptions): OutgoingCall {
+  /** A retired connection gets no new calls. */
+  get isRetired(): boolean {
+    return this.#isRetired
+  }
+
+  /** Whether it was retired for a failure, and not just to make way for another. */
+  get hasFailed(): boolean {
+    return this.#hasFailed
+  }
+
+  /** Calls `listener` when the connection retires, or now if it has. */
+  onRetired(listener: () => void): void {
+    if (this.#isRetired) listener()
+    else this.#onRetired = listener
+  }
+
+  start(path: string, options: CallOptions, onClose?: () => void): OutgoingCall {
     const call = new OutgoingCall(this.#session, path, {
       ...options,
       token: this.token,
-      onFailure: this.#onFailure,
+      onFailure: this.#parts.onFailure,
       onClose: () => {
+        onClose?.()
         if (--this.#openCalls === 0 && this.#isRetired) void this.close()
       },
     })
@@ -36,10 +71,24 @@ export class ClientConnection {
     return call
   }
 
+  /** The stream that fills the streams' half retires the connection. */
+  startStream(path: string, options: CallOptions): OutgoingCall {
+    const call = this.start(path, options, () => this.#openStreams--)
+    if (++this.#openStreams >= this.#streamLimit / 2) this.retire()
+    return call
+  }
+
   /** Closes the connection once its open calls have ended: they may still succeed. */
   retire(): void {
     this.#isRetired = true
+    this.#onRetired?.()
+    this.queue.close()
     if (this.#openCalls === 0) void this.close()
+  }
+
+  fail(): void {
+    this.#hasFailed = true
+    this.retire()
   }
 
   /**
@@ -49,5 +98,6 @@ export class ClientConnection {
   async close(): Promise<void> {
     await nextTurn()
     this.#session.destroy()
+    this.#parts.hangUp()
   }
 }

@@ -1,6 +1,6 @@
 /** Calls each server separately, as `quorate status` and `quorate health` do. */
 
-import { connectionReason, DialError } from './dial.ts'
+import { connectionReason, DialError } from './dial-errors.ts'
 import { EtcdClient, type ClientOptions } from './etcd-client.ts'
 
 /** One server's response, or the reason why there is none. */

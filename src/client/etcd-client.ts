@@ -1,10 +1,9 @@
 /**
  * The client of the commands: gRPC calls over Node's HTTP/2, to one member at a time. When that
- * member fails, the next call goes to the next endpoint. Its methods are typed by the generated codecs:
+ * member fails, the next call goes to another one. Its methods are typed by the generated codecs:
  * `await client.kv.range({ key })`.
  */
 
-import { setTimeout as elapse } from 'node:timers/promises'
 import { reasonOf } from '../base/reason.ts'
 import {
   AuthService,
@@ -16,9 +15,16 @@ import {
   MaintenanceService,
 } from '../codec/etcdserverpb.ts'
 import { STATUS } from '../rpc/status.ts'
-import { hasCode, type CallOptions, type OutgoingCall, type MessageLimits } from './client-call.ts'
+import {
+  CallError,
+  hasCode,
+  type CallOptions,
+  type OutgoingCall,
+  type MessageLimits,
+} from './client-call.ts'
 import { ClientConnection } from './connection.ts'
-import { dialFirst, type DialOptions } from './dial.ts'
+import type { DialOptions } from './dial-options.ts'
+import { Dialler } from './dial.ts'
 import type { Keepalive } from './keepalive.ts'
 import { isRefusal } from './refusals.ts'
 import {
@@ -28,6 +34,7 @@ import {
   isStaleLogin,
   retryPauseMs,
 } from './retry-policy.ts'
+import { forwardAborts, onAbort, sleep, unlessAborted } from './signals.ts'
 import { stubOf, type Channel, type ServiceMethods, type Stub } from './stubs.ts'
 
 export interface ClientOptions extends DialOptions {
@@ -48,6 +55,19 @@ interface Login {
   readonly password: string
 }
 
+export interface SendOptions {
+  /** Counts from when the request is sent. */
+  readonly timeoutMs: number
+  /** Defaults to true: a member that is cut off then refuses at once. */
+  readonly needsLeader?: boolean
+  readonly signal?: AbortSignal | undefined
+  /** Runs when the request is about to be sent. A call that fails before that has had no effect. */
+  readonly onSend?: () => void
+}
+
+/** These calls go ahead of a burst, because the time of their lease runs while they wait. */
+const LEASE_PATHS = '/etcdserverpb.Lease/'
+
 export class EtcdClient implements Channel {
   readonly kv = this.service(KVService)
   readonly lease = this.service(LeaseService)
@@ -55,23 +75,29 @@ export class EtcdClient implements Channel {
   readonly maintenance = this.service(MaintenanceService)
   readonly auth = this.service(AuthService)
   readonly #options: ClientOptions
-  /** The next connection tries them in this order. */
-  #endpoints: readonly string[]
-  /** New calls use this one. */
+  readonly #dialler: Dialler
+  /** New calls use this one, unless it is retired. */
   #current: Promise<ClientConnection> | undefined
   /** Includes retired connections that still have calls. */
   readonly #connections = new Set<ClientConnection>()
-  /** Counts the calls of `close`, which also stop retries. */
-  #closings = 0
+  /** `close` aborts and replaces it, which stops dials and retries. */
+  #closing = new AbortController()
   #isShutDown = false
+  #answeredMs = -Infinity
 
   constructor(options: ClientOptions) {
     this.#options = options
-    this.#endpoints = options.endpoints
+    this.#dialler = new Dialler(options)
   }
 
-  get endpointCount(): number {
-    return this.#endpoints.length
+  /** The number of servers to choose from. A name may stand for several. */
+  get serverCount(): number {
+    return this.#dialler.serverCount
+  }
+
+  /** When a unary call last succeeded, by `performance.now()`. */
+  get answeredMs(): number {
+    return this.#answeredMs
   }
 
   /** Returns the methods of any service. A field for every service would load all the codecs. */
@@ -84,30 +110,62 @@ export class EtcdClient implements Channel {
    * or a CallError; a write that fails may still have taken effect.
    */
   async call(path: string, request: Uint8Array): Promise<Uint8Array> {
-    const { callTimeoutMs, user, limits, trace } = this.#options
-    const closings = this.#closings
+    const { callTimeoutMs, user } = this.#options
+    const { signal: closed } = this.#closing
     const mayRepeat = isRepeatable(path)
     let mayLogIn = user !== undefined
     let deadlineMs: number | undefined
+    const startClock = (): number => (deadlineMs ??= performance.now() + callTimeoutMs)
     for (let failures = 0; ;) {
-      const connection = await this.#connect()
-      deadlineMs ??= performance.now() + callTimeoutMs
-      const timeoutMs = Math.max(1, Math.ceil(deadlineMs - performance.now()))
+      // A failure to connect or to log in is final: the dial has tried every server.
+      await this.#connect()
+      const leftMs = deadlineMs === undefined ? callTimeoutMs : deadlineMs - performance.now()
       const hasChoice = this.#hasChoice(failures)
+      let isSent = false
+      const onSend = (): void => {
+        isSent = true
+        startClock()
+      }
       try {
+        const timeoutMs = Math.max(1, Math.ceil(leftMs))
         const needsLeader = mayRepeat && hasChoice
-        trace?.(`calling ${path} with ${request.length} bytes`)
-        return await connection.start(path, { timeoutMs, needsLeader, limits }).exchange(request)
+        return await this.send(path, request, { timeoutMs, needsLeader, onSend })
       } catch (error) {
+        const isSafe = mayRepeat || !isSent || isRefusal(error, 'stream-refused')
         const isUnavailable = hasCode(error, STATUS.UNAVAILABLE)
         if (isStaleLogin(error) && mayLogIn) mayLogIn = false
-        else if (!(isLearnerRefusal(error) ? hasChoice : mayRepeat && isUnavailable)) {
-          throw error
-        }
-        const pauseMs = retryPauseMs(++failures, this.endpointCount)
-        if (performance.now() + pauseMs >= deadlineMs) throw error
-        await elapse(pauseMs)
-        if (this.#closings !== closings) throw error
+        else if (!(isLearnerRefusal(error) ? hasChoice : isSafe && isUnavailable)) throw error
+        const pauseMs = retryPauseMs(++failures, this.serverCount)
+        if (performance.now() + pauseMs >= startClock()) throw error
+        await sleep(pauseMs, closed)
+        if (closed.aborted) throw error
+      }
+    }
+  }
+
+  /** Makes one attempt at a unary call, when its turn has come. */
+  async send(path: string, request: Uint8Array, options: SendOptions): Promise<Uint8Array> {
+    const { timeoutMs, needsLeader = true, signal, onSend } = options
+    const { limits, trace } = this.#options
+    const turn = { bytes: request.length, isUrgent: path.startsWith(LEASE_PATHS), signal }
+    for (;;) {
+      signal?.throwIfAborted()
+      const connection = await unlessAborted(this.#connect(), signal)
+      const isAdmitted = await connection.queue.enter(turn)
+      let unsubscribe: (() => void) | undefined
+      try {
+        signal?.throwIfAborted()
+        if (!isUsable(connection)) continue
+        trace?.(`calling ${path} with ${request.length} bytes`)
+        const call = connection.start(path, { timeoutMs, needsLeader, limits })
+        onSend?.()
+        unsubscribe = onAbort(signal, () => call.cancel())
+        const response = await call.exchange(request)
+        this.#answeredMs = performance.now()
+        return response
+      } finally {
+        unsubscribe?.()
+        if (isAdmitted) connection.queue.leave(turn)
       }
     }
   }
@@ -123,9 +181,12 @@ export class EtcdClient implements Channel {
   ): Promise<OutgoingCall> {
     const needsLeader = path !== MaintenanceService.snapshot.path
     const { limits, trace } = this.#options
-    const connection = await this.#connect()
-    trace?.(`opening ${path}`)
-    return connection.start(path, { needsLeader, timeoutMs, limits, metadata })
+    for (;;) {
+      const connection = await this.#connect()
+      if (!isUsable(connection)) continue
+      trace?.(`opening ${path}`)
+      return connection.startStream(path, { needsLeader, timeoutMs, limits, metadata })
+    }
   }
 
   /** Makes the next call log in again. Returns false if the client has no password to do so. */
@@ -136,14 +197,14 @@ export class EtcdClient implements Channel {
     return true
   }
 
-  /** Fails the open calls. A later call opens a new connection. */
+  /** Fails the open calls, and stops a dial. A later call opens a new connection. */
   async close(): Promise<void> {
-    this.#closings++
-    const current = this.#current
     const open = [...this.#connections]
+    this.#closing.abort(connectionLost())
+    this.#closing = new AbortController()
     this.#current = undefined
+    for (const connection of open) connection.fail()
     await Promise.all(open.map((connection) => connection.close()))
-    await (await current?.catch(() => undefined))?.close()
   }
 
   /** Like `close`, but later calls fail. */
@@ -153,11 +214,11 @@ export class EtcdClient implements Channel {
   }
 
   /**
-   * Whether an endpoint is left that has not failed. Until then a call that may be repeated asks
+   * Whether a server is left that has not failed. Until then a call that may be repeated asks
    * for a leader, so that a member without one refuses at once. Later it waits for an election.
    */
   #hasChoice(failures: number): boolean {
-    return this.endpointCount > 1 && failures < this.endpointCount
+    return this.serverCount > 1 && failures < this.serverCount
   }
 
   #connect(): Promise<ClientConnection> {
@@ -166,54 +227,58 @@ export class EtcdClient implements Channel {
     const forget = (): void => {
       if (this.#current === opened) this.#current = undefined
     }
-    const opened = this.#open(forget)
-    opened.catch(forget)
+    const opened = this.#open(this.#closing.signal)
+    opened.then((connection) => connection.onRetired(forget), forget)
     this.#current = opened
     return opened
   }
 
-  /** Dials and logs in. `onLeft` runs when the connection must get no new calls. */
-  async #open(onLeft: () => void): Promise<ClientConnection> {
-    const { user, keepalive, token, trace } = this.#options
-    const closings = this.#closings
+  /** Dials and logs in. */
+  async #open(closed: AbortSignal): Promise<ClientConnection> {
+    const { user } = this.#options
     for (let failures = 0; ; failures++) {
-      const endpoints = this.#endpoints
-      const { session, index } = await dialFirst({ ...this.#options, endpoints })
-      trace?.(`connected to ${endpoints[index]}`)
-      let state: 'login' | 'current' | 'left' = 'login'
-      const leave = (hasFailed: boolean): void => {
-        if (state === 'left') return
-        if (state === 'current') onLeft()
-        state = 'left'
-        connection.retire()
-        if (hasFailed && this.#closings === closings)
-          this.#endpoints = rotated(endpoints, index + 1)
-      }
-      const connection = new ClientConnection(session, keepalive, (error) => {
-        trace?.(`call failed: ${reasonOf(error)}`)
-        error.renewsLogin = isStaleLogin(error) && user !== undefined
-        if (isMemberFailure(error)) leave(true)
-        else if (error.renewsLogin) leave(false)
-      })
-      connection.token = token
-      this.#endpoints = rotated(endpoints, index)
-      this.#connections.add(connection)
-      session.once('goaway', () => leave(true))
-      session.once('close', () => {
-        this.#connections.delete(connection)
-        leave(true)
-      })
+      const connection = await this.#dial(closed)
       try {
         if (user !== undefined) await this.#logIn(connection, user, this.#hasChoice(failures))
-        if (state === 'login') state = 'current'
-        else onLeft()
         return connection
       } catch (error) {
-        leave(isMemberFailure(error))
-        const mayRetry = this.#hasChoice(failures) && this.#closings === closings
+        connection.retire()
+        const mayRetry = this.#hasChoice(failures) && !closed.aborted
         if (!mayRetry || !isMemberFailure(error)) throw error
       }
     }
+  }
+
+  async #dial(closed: AbortSignal): Promise<ClientConnection> {
+    const { user, keepalive, token, trace } = this.#options
+    const socket = new AbortController()
+    const stopForwarding = forwardAborts(socket, closed)
+    const { session, endpoint, demote } = await this.#dialler
+      .dial(socket.signal)
+      .finally(stopForwarding)
+    if (closed.aborted) socket.abort()
+    closed.throwIfAborted()
+    trace?.(`connected to ${endpoint}`)
+    const fail = (): void => {
+      if (!connection.hasFailed) demote()
+      connection.fail()
+    }
+    const onFailure = (error: CallError): void => {
+      trace?.(`call failed: ${reasonOf(error)}`)
+      error.renewsLogin = isStaleLogin(error) && user !== undefined
+      if (isMemberFailure(error)) fail()
+      else if (error.renewsLogin) connection.retire()
+    }
+    const hangUp = (): void => {
+      session.off('close', fail)
+      this.#connections.delete(connection)
+      socket.abort()
+    }
+    const connection = new ClientConnection(session, { keepalive, onFailure, hangUp })
+    connection.token = token
+    this.#connections.add(connection)
+    session.once('goaway', fail).once('close', fail)
+    return connection
   }
 
   async #logIn(connection: ClientConnection, user: Login, needsLeader: boolean): Promise<void> {
@@ -231,6 +296,12 @@ export class EtcdClient implements Channel {
   }
 }
 
-function rotated(endpoints: readonly string[], first: number): readonly string[] {
-  return [...endpoints.slice(first), ...endpoints.slice(0, first)]
+/** A call moves on at once from a connection that has made way. After a failure, its caller decides. */
+function isUsable({ isRetired, hasFailed }: ClientConnection): boolean {
+  if (hasFailed) throw connectionLost()
+  return !isRetired
+}
+
+function connectionLost(): CallError {
+  return new CallError(STATUS.UNAVAILABLE, 'the connection was lost before the call was sent')
 }

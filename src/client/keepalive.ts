@@ -4,6 +4,7 @@
  */
 
 import type { ClientHttp2Session } from 'node:http2'
+import { startLimit } from './time-limit.ts'
 
 export interface Keepalive {
   /** The time between two pings. */
@@ -24,30 +25,28 @@ export function keepAlive(
   isInUse: () => boolean,
   { intervalMs, timeoutMs }: Keepalive = DEFAULT_KEEPALIVE,
 ): void {
-  let silence: NodeJS.Timeout | undefined
+  let cancelLimit: (() => void) | undefined
   // Any byte counts: on a slow link the ping's response queues behind megabytes of a download.
   const expectBytes = (): void => {
     const { bytesRead } = session.socket
-    const check = (): void => {
-      if (session.destroyed || silence === undefined) return
+    cancelLimit = startLimit(timeoutMs, () => {
+      if (session.destroyed) return
       if (session.socket.bytesRead > bytesRead) expectBytes()
       else session.destroy(new Error(`no answer for ${timeoutMs / 1000} s`))
-    }
-    // If this process was held up, it reads its sockets before the check.
-    silence = setTimeout(() => setImmediate(check), timeoutMs).unref()
+    })
   }
   const timer = setInterval(() => {
-    if (session.destroyed || silence !== undefined || !isInUse()) return
+    if (session.destroyed || cancelLimit !== undefined || !isInUse()) return
     expectBytes()
     session.ping((error) => {
       // A session that is draining after GOAWAY cancels pings, and may be frozen all the same.
       if (error !== null) return
-      clearTimeout(silence)
-      silence = undefined
+      cancelLimit?.()
+      cancelLimit = undefined
     })
   }, intervalMs).unref()
   session.once('close', () => {
     clearInterval(timer)
-    clearTimeout(silence)
+    cancelLimit?.()
   })
 }

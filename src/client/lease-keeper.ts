@@ -38,7 +38,7 @@ export async function keepLeaseAlive(
       pauseMs = Math.min((response.ttl * 1000) / 3, MAX_PAUSE_MS)
     } catch (error) {
       if (!isTemporary(error) || performance.now() >= expiresMs) throw error
-      pauseMs = retryPauseMs(++failures, client.endpointCount)
+      pauseMs = retryPauseMs(++failures, client.serverCount)
     }
     await elapse(pauseMs)
   }

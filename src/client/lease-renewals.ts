@@ -8,6 +8,7 @@ import { STATUS } from '../rpc/status.ts'
 import { CallError } from './client-call.ts'
 import type { EtcdClient } from './etcd-client.ts'
 import type { Duplex } from './stubs.ts'
+import { startLimit } from './time-limit.ts'
 
 type RenewalCall = Duplex<LeaseKeepAliveRequestInput, LeaseKeepAliveResponse>
 
@@ -37,14 +38,14 @@ export class LeaseRenewals {
   async request(id: bigint, timeoutMs = this.#timeoutMs): Promise<LeaseKeepAliveResponse> {
     this.#call ??= this.#open()
     const call = await this.#call
-    const timer = setTimeout(() => call.expire(), timeoutMs)
+    const cancelLimit = startLimit(timeoutMs, () => call.expire())
     try {
       return await new Promise<LeaseKeepAliveResponse>((resolve, reject) => {
         this.#pending.push({ resolve, reject })
         call.send({ id })
       })
     } finally {
-      clearTimeout(timer)
+      cancelLimit()
     }
   }
 

@@ -1,10 +1,11 @@
 /** Reads a server's HTTP pages, such as /health, from its client port. */
 
-import { request as httpRequest } from 'node:http'
-import { request as httpsRequest } from 'node:https'
+import { request } from 'node:http'
+import type { Socket } from 'node:net'
 import { text } from 'node:stream/consumers'
-import { handshakeOptions, placeOf } from './dial.ts'
+import { hangUpReason } from './dial-errors.ts'
 import type { ClientOptions } from './etcd-client.ts'
+import { visit } from './endpoint-route.ts'
 
 export interface Page {
   readonly status: number
@@ -12,24 +13,25 @@ export interface Page {
 }
 
 /** Sends no login. Rejects if the server does not respond. */
-export function readPage(
-  endpoint: string,
-  path: string,
-  { tls, callTimeoutMs }: ClientOptions,
-): Promise<Page> {
-  const { url: base, host, socketPath } = placeOf(endpoint, tls !== undefined)
-  const url = new URL(path, base)
-  const socket = { socketPath, ...(host !== undefined && { hostname: host }) }
-  const request = url.protocol === 'https:' ? httpsRequest : httpRequest
+export function readPage(endpoint: string, path: string, options: ClientOptions): Promise<Page> {
+  const greet = (socket: Socket, { host }: URL): Promise<Page> =>
+    get(socket, host, path).catch(explainHangUp)
+  return visit(endpoint, { ...options, dialTimeoutMs: options.callTimeoutMs }, { greet })
+}
+
+function get(socket: Socket, host: string, path: string): Promise<Page> {
   return new Promise((resolve, reject) => {
-    const signal = AbortSignal.timeout(callTimeoutMs)
-    const late = (): void => reject(new Error(`no answer after ${callTimeoutMs} ms`))
-    signal.addEventListener('abort', late)
-    request(url, { ...handshakeOptions(tls), ...socket, agent: false, signal }, (response) => {
+    request({ path, headers: { host }, createConnection: () => socket }, (response) => {
       const { statusCode: status = 0 } = response
       text(response).then((body) => resolve({ status, body }), reject)
     })
       .on('error', reject)
       .end()
   })
+}
+
+/** A TLS port and a peer port both close the connection on a plain HTTP request. */
+function explainHangUp(error: NodeJS.ErrnoException): never {
+  if (error.code !== 'ECONNRESET' && error.code?.startsWith('HPE_') !== true) throw error
+  throw new Error(`it ${hangUpReason()}`)
 }

@@ -2,7 +2,7 @@
 
 import { STATUS } from '../rpc/status.ts'
 import { CallError, hasCode } from './client-call.ts'
-import { DialError } from './dial.ts'
+import { DialError } from './dial-errors.ts'
 import { isRefusal } from './refusals.ts'
 
 /** Calls that do no harm when they run twice. Any other may have taken effect before it failed. */
@@ -59,8 +59,8 @@ export function isMemberFailure(error: unknown): boolean {
   return hasCode(error, STATUS.UNAVAILABLE, STATUS.DEADLINE_EXCEEDED) || isLearnerRefusal(error)
 }
 
-/** The pause after `failures` failures in a row; none until every endpoint has been tried. */
-export function retryPauseMs(failures: number, endpoints: number): number {
-  if (failures < endpoints) return 0
-  return Math.min(FIRST_PAUSE_MS * 2 ** (failures - endpoints), LONGEST_PAUSE_MS)
+/** The pause after `failures` failures in a row; none until every server has been tried. */
+export function retryPauseMs(failures: number, servers: number): number {
+  if (failures < servers) return 0
+  return Math.min(FIRST_PAUSE_MS * 2 ** (failures - servers), LONGEST_PAUSE_MS)
 }

@@ -11,11 +11,26 @@ export function sleep(ms: number, signal?: AbortSignal): Promise<void> {
   return elapse(ms, undefined, { signal }).catch(() => undefined)
 }
 
+/** A signal takes longer to add a listener the more it has, and a burst of calls may share one. */
+const listenersOf = new WeakMap<AbortSignal, Set<() => void>>()
+
 /** Calls `listener` when the signal aborts, or now if it has. Returns a function that unsubscribes. */
 export function onAbort(signal: AbortSignal | undefined, listener: () => void): () => void {
-  if (signal?.aborted === true) listener()
-  else signal?.addEventListener('abort', listener, { once: true })
-  return () => signal?.removeEventListener('abort', listener)
+  if (signal === undefined || signal.aborted) {
+    if (signal !== undefined) listener()
+    return () => undefined
+  }
+  const listeners = listenersOf.get(signal) ?? new Set()
+  listenersOf.set(signal, listeners.add(listener))
+  signal.addEventListener('abort', notifyListeners)
+  return () => {
+    listeners.delete(listener)
+    if (listeners.size === 0) signal.removeEventListener('abort', notifyListeners)
+  }
+}
+
+function notifyListeners(this: AbortSignal): void {
+  for (const listener of listenersOf.get(this) ?? []) listener()
 }
 
 /** Aborts `controller` along with any of the signals, until the returned function is called. */

@@ -92,7 +92,7 @@ export async function* resuming<Item>(
       if (isAborted()) return
       if (!isTemporary(error)) throw error
       onFailure(error, failures)
-      const pauseMs = retryPauseMs(++failures, client.endpointCount)
+      const pauseMs = retryPauseMs(++failures, client.serverCount)
       await sleep(pauseMs, signal)
     }
   }
@@ -110,7 +110,7 @@ export async function untilAnswered<Answer>(
     } catch (error) {
       if (!isTemporary(error)) throw error
       if (failures === 0) onBreak(error)
-      await sleep(retryPauseMs(++failures, client.endpointCount))
+      await sleep(retryPauseMs(++failures, client.serverCount))
     }
   }
 }
@@ -146,7 +146,7 @@ export function watchAndResume(
   }
   const onFailure = (error: unknown, failures: number): void => {
     const isLearner = isLearnerRefusal(error)
-    const hasOnlyLearners = isLearner && failures >= client.endpointCount
+    const hasOnlyLearners = isLearner && failures >= client.serverCount
     if (!hasStarted && (hasOnlyLearners || !isMemberFailure(error))) throw error
     if (failures === 0 && !isLearner) onBreak(error)
   }

@@ -1,7 +1,7 @@
 /** Turns the errors of a client into the failures that the ports promise. */
 
 import { CallError } from '../client/client-call.ts'
-import { DialError } from '../client/dial.ts'
+import { DialError } from '../client/dial-errors.ts'
 import { isStaleLogin } from '../client/retry-policy.ts'
 import { CallFailure } from './ports.ts'
 

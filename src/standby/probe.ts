@@ -1,16 +1,17 @@
 /** Finds out what listens at an address. */
 
-import { connect } from 'node:net'
 import { reasonOf } from '../base/reason.ts'
-import { connectionReason, DialError, placeOf } from '../client/dial.ts'
+import { connectionReason, DialError } from '../client/dial-errors.ts'
 import { withEndpoint } from '../client/endpoints.ts'
 import type { ClientOptions } from '../client/etcd-client.ts'
+import { visit } from '../client/endpoint-route.ts'
 import { headerOf } from './cluster-reads.ts'
 import type { Probe } from './ports.ts'
 
 export async function probe(options: ClientOptions, url: string): Promise<Probe> {
-  const failure = await tryConnecting(url, options.dialTimeoutMs)
-  if (failure !== undefined) {
+  try {
+    await visit(url, options, { greet: () => Promise.resolve(), skipsTls: true })
+  } catch (failure) {
     if (isRefused(failure)) return { port: 'closed' }
     return { port: 'unreachable', reason: connectionReason(failure) }
   }
@@ -21,22 +22,8 @@ export async function probe(options: ClientOptions, url: string): Promise<Probe>
   }
 }
 
-/** Resolves with undefined if the address accepts a connection. */
-function tryConnecting(endpoint: string, timeout: number): Promise<Error | undefined> {
-  const { url, socketPath: path } = placeOf(endpoint, false)
-  const { protocol, hostname, port } = new URL(url)
-  const host = hostname.replace(/^\[|\]$/g, '')
-  const tcp = { host, port: Number(port || (protocol === 'https:' ? 443 : 80)) }
-  const socket = connect({ ...(path === undefined ? tcp : { path }), timeout })
-  return new Promise<Error | undefined>((resolve) => {
-    socket.on('connect', () => resolve(undefined))
-    socket.on('error', resolve)
-    socket.on('timeout', () => resolve(new Error(`no response in ${timeout} ms`)))
-  }).finally(() => socket.destroy())
-}
-
 /** A name may have several addresses, some of which this machine cannot use, such as IPv6 ones. */
-function isRefused(error: Error): boolean {
+function isRefused(error: unknown): boolean {
   const attempts = (
     error instanceof AggregateError ? error.errors : [error]
   ) as NodeJS.ErrnoException[]

@@ -5,7 +5,7 @@
 
 import { hasCode } from '../../client/client-call.ts'
 import { peerFacts } from '../../client/diagnosis/peer-metrics.ts'
-import { DialError } from '../../client/dial.ts'
+import { DialError } from '../../client/dial-errors.ts'
 import { askEach, type Asked } from '../../client/endpoints.ts'
 import type { ClientOptions } from '../../client/etcd-client.ts'
 import { readPage } from '../../client/page.ts'
@@ -59,18 +59,9 @@ async function explainNoLeader(endpoint: string, options: ClientOptions): Promis
 /** Throws if the server is unhealthy or does not respond. */
 async function check(endpoint: string, path: string, options: ClientOptions): Promise<Healthy> {
   const startMs = performance.now()
-  const { status, body } = await readPage(endpoint, path, options).catch(explainHangUp)
+  const { status, body } = await readPage(endpoint, path, options)
   if (status !== 200) throw new Error(reasonIn(body) ?? `HTTP status ${status}`)
   return { tookMs: performance.now() - startMs, isStandby: body.includes('"standby":true') }
-}
-
-/** A TLS port and a peer port both close the connection on a plain HTTP request. */
-function explainHangUp(error: NodeJS.ErrnoException): never {
-  const isHangUp = error.code === 'ECONNRESET' && !error.message.includes('TLS')
-  if (!isHangUp && error.code?.startsWith('HPE_') !== true) throw error
-  throw new Error(
-    'it closed the connection; does it want https:// and --cacert, or is it the port for members?',
-  )
 }
 
 /** Returns the `reason` field of an unhealthy server's response. */

@@ -10,7 +10,7 @@ import {
   type StatusFacts,
 } from '../../client/diagnosis/facts.ts'
 import { hasLeader } from '../../client/diagnosis/member-rules.ts'
-import { connectionReason, DialError } from '../../client/dial.ts'
+import { connectionReason, DialError } from '../../client/dial-errors.ts'
 import { withClient, withEndpoint } from '../../client/endpoints.ts'
 import type { ClientOptions } from '../../client/etcd-client.ts'
 import { readPage } from '../../client/page.ts'

@@ -1,6 +1,6 @@
 /** The rules about certificates and access. */
 
-import { placeOf } from '../dial.ts'
+import { placeOf } from '../endpoint-address.ts'
 import type { CertificateFacts, ClusterFacts } from './facts.ts'
 import { critical, eachServer, listed, warning, type Verdict } from './verdict.ts'
 

@@ -25,8 +25,10 @@ export async function openClient(options: ConnectOptions, clock: AlarmClock): Pr
   const { timeoutMs = DEFAULT_TIMEOUT_MS, onProblem = (text) => process.emitWarning(text) } =
     options
   wholeNumber('timeoutMs', timeoutMs, 1, LONGEST_TIMER_MS)
-  const client = new EtcdClient({ ...optionsOfAddress(options), callTimeoutMs: timeoutMs })
-  if (client.endpointCount === 0) throw new TypeError('the option "endpoints" names no server')
+  const address = optionsOfAddress(options)
+  const lookupTimeoutMs = Math.max(timeoutMs, address.dialTimeoutMs)
+  const client = new EtcdClient({ ...address, callTimeoutMs: timeoutMs, lookupTimeoutMs })
+  if (client.serverCount === 0) throw new TypeError('the option "endpoints" names no server')
   const closing = new AbortController()
   const closed = closing.signal
   setMaxListeners(0, closed)
@@ -69,8 +71,7 @@ async function greet(requests: Requests, signal: AbortSignal | undefined): Promi
   try {
     await requests.repeatable(KVService.txn, {}, signal)
   } catch (error) {
-    // An abort must not wait for a dial that is under way.
-    void requests.client.shutDown()
+    await requests.client.shutDown()
     throw error
   }
 }

@@ -1,9 +1,8 @@
 /** Sends the library's unary calls, and repeats one only if that cannot apply a write twice. */
 
-import type { OutgoingCall } from '../client-call.ts'
 import type { EtcdClient } from '../etcd-client.ts'
 import { isTemporary, retryPauseMs } from '../retry-policy.ts'
-import { onAbort, sleep, unlessAborted } from '../signals.ts'
+import { sleep } from '../signals.ts'
 import type { ClientMethod } from '../stubs.ts'
 import { abortError, clientErrorOf, provesNotApplied, unknownOutcome } from './failures.ts'
 
@@ -48,22 +47,28 @@ export class Requests {
     signal: AbortSignal | undefined,
   ): Promise<Out> {
     const message = codec.encode(request)
-    const { endpointCount } = this.client
-    const deadlineMs = performance.now() + this.#timeoutMs
-    // A frozen member must leave time to ask another one.
-    const attemptMs = isRepeatable && endpointCount > 1 ? this.#timeoutMs / 2 : this.#timeoutMs
+    const { client } = this
+    let deadlineMs = performance.now() + this.#timeoutMs
+    let isFirstTurn = true
     for (let failures = 1; ; failures++) {
       this.throwIfStopped(signal)
-      const timeoutMs = Math.ceil(Math.min(attemptMs, deadlineMs - performance.now()))
+      // A frozen member must leave time to ask another one.
+      const share = isRepeatable && client.serverCount > 1 ? 1 / 2 : 1
+      const leftMs = isFirstTurn ? Infinity : deadlineMs - performance.now()
+      const timeoutMs = Math.max(1, Math.ceil(Math.min(this.#timeoutMs * share, leftMs)))
       let isSent = false
-      try {
-        const call = await this.#open(path, Math.max(1, timeoutMs), signal)
+      const onSend = (): void => {
         isSent = true
-        return codec.decode(await exchange(call, message, signal))
+        if (isFirstTurn) deadlineMs = this.#afterWait(deadlineMs)
+        isFirstTurn = false
+      }
+      try {
+        return codec.decode(await client.send(path, message, { timeoutMs, signal, onSend }))
       } catch (error) {
         if (isSent && !isRepeatable && !provesNotApplied(error)) throw unknownOutcome(error)
         this.throwIfStopped(signal)
-        const pauseMs = retryPauseMs(failures, endpointCount)
+        if (isFirstTurn) deadlineMs = this.#afterWait(deadlineMs)
+        const pauseMs = retryPauseMs(failures, client.serverCount)
         const hasTime = performance.now() + pauseMs < deadlineMs
         if (!isTemporary(error) || !hasTime) throw clientErrorOf(error)
         await sleep(pauseMs, signal)
@@ -71,23 +76,8 @@ export class Requests {
     }
   }
 
-  /** Connects and logs in if necessary, but sends no message. */
-  #open(path: string, timeoutMs: number, signal: AbortSignal | undefined): Promise<OutgoingCall> {
-    const opening = this.client.open(path, timeoutMs)
-    if (signal === undefined) return opening
-    return unlessAborted(opening, signal).catch((error: unknown) => {
-      opening.then((call) => call.cancel()).catch(() => undefined)
-      throw error
-    })
+  /** The wait for a first turn does not count for as long as the calls ahead were answered. */
+  #afterWait(deadlineMs: number): number {
+    return Math.max(deadlineMs, this.client.answeredMs + this.#timeoutMs)
   }
-}
-
-function exchange(
-  call: OutgoingCall,
-  message: Uint8Array,
-  signal: AbortSignal | undefined,
-): Promise<Uint8Array> {
-  const response = call.exchange(message)
-  if (signal === undefined) return response
-  return response.finally(onAbort(signal, () => call.cancel()))
 }

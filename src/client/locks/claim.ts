@@ -155,14 +155,10 @@ export class Claim {
     return { revision: header?.revision ?? 0, own: { ...own, header }, ahead }
   }
 
-  #txn(request: pb.TxnRequestInput): Promise<pb.TxnResponse> {
+  async #txn(request: pb.TxnRequestInput): Promise<pb.TxnResponse> {
     const { client, timeoutMs } = this.#parts
-    // Opened this way, the call fails at once on a member that is cut off.
-    const response = client
-      .open(pb.KVService.txn.path, timeoutMs)
-      .then((call) => call.exchange(pb.encodeTxnRequest(request)))
-      .then(pb.decodeTxnResponse)
-    return unlessAborted(response, this.lease.signal)
+    const response = client.send(pb.KVService.txn.path, pb.encodeTxnRequest(request), { timeoutMs })
+    return pb.decodeTxnResponse(await unlessAborted(response, this.lease.signal))
   }
 
   #lose(reason: string): Error {
@@ -177,7 +173,7 @@ export class Claim {
     patience?: AbortSignal,
   ): Promise<Result> {
     const { signal } = this.lease
-    const { endpointCount } = this.#parts.client
+    const { serverCount } = this.#parts.client
     for (let failures = 0; ;) {
       signal.throwIfAborted()
       const startMs = performance.now()
@@ -191,7 +187,7 @@ export class Claim {
         if (patience === undefined && performance.now() - startMs > STEADY_MS) failures = 0
         if (failures === 0) onBreak?.(error)
       }
-      const pauseMs = retryPauseMs(++failures, endpointCount)
+      const pauseMs = retryPauseMs(++failures, serverCount)
       await sleep(pauseMs, signal)
     }
   }

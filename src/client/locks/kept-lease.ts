@@ -20,7 +20,7 @@ const RENEWAL_SHARE = 1 / 3
 const ATTEMPT_SHARE = 1 / 4
 
 export interface KeptLeaseParts {
-  readonly client: Pick<EtcdClient, 'endpointCount'>
+  readonly client: Pick<EtcdClient, 'serverCount'>
   readonly renewals: Pick<LeaseRenewals, 'request'>
   readonly clock: AlarmClock
   /** Limits one request. */
@@ -106,7 +106,7 @@ export class KeptLease {
       if (this.signal.aborted) return
       if (!isTemporary(error)) return this.abandon('the lease cannot be renewed', error)
       this.#lastFailure = error
-      this.#renewAt(clock.nowMs() + retryPauseMs(++this.#failures, client.endpointCount))
+      this.#renewAt(clock.nowMs() + retryPauseMs(++this.#failures, client.serverCount))
     }
   }
 }

@@ -118,7 +118,8 @@ function checkTcp(host: string, port: number, timeoutMs: number): Promise<string
 
 async function checkGrpc(endpoint: string, service: string, timeoutMs: number): Promise<string> {
   const options = { endpoints: [endpoint], tls: undefined, user: undefined }
-  const client = new EtcdClient({ ...options, dialTimeoutMs: timeoutMs, callTimeoutMs: timeoutMs })
+  const limits = { lookupTimeoutMs: timeoutMs, dialTimeoutMs: timeoutMs, callTimeoutMs: timeoutMs }
+  const client = new EtcdClient({ ...options, ...limits })
   try {
     const { status } = await client.service(HealthService).check({ service })
     if (status !== ServingStatus.SERVING) throw new Error('not serving')

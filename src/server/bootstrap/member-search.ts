@@ -5,7 +5,7 @@
 
 import type { Logger } from '../../base/ports.ts'
 import { reasonOf } from '../../base/reason.ts'
-import type { DialTls } from '../../client/dial.ts'
+import type { DialTls } from '../../client/dial-options.ts'
 import { EtcdClient } from '../../client/etcd-client.ts'
 import { sleep } from '../../client/signals.ts'
 import { memberIdOf } from '../cluster/member-id.ts'

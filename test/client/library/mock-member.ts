@@ -1,21 +1,28 @@
 /** A gRPC server on loopback whose responses the test writes. */
 
 import { once } from 'node:events'
-import { createServer, type ServerHttp2Stream } from 'node:http2'
+import { createServer, type ServerHttp2Stream, type Settings } from 'node:http2'
 import type { AddressInfo } from 'node:net'
 import { onTestFinished } from 'vitest'
+
+interface MockOptions {
+  readonly host?: string
+  readonly port?: number
+  readonly settings?: Settings
+}
 
 /** Returns the address. `onCall` gets the method's name, such as "Put", with the first request. */
 export async function mockMember(
   onCall: (method: string, stream: ServerHttp2Stream) => void,
+  { host = '127.0.0.1', port = 0, settings = {} }: MockOptions = {},
 ): Promise<string> {
-  const server = createServer().on('stream', (stream, headers) => {
+  const server = createServer({ settings }).on('stream', (stream, headers) => {
     stream.on('error', () => undefined)
     stream.once('data', () => onCall(headers[':path']!.split('/').at(-1)!, stream))
   })
-  await once(server.listen(0, '127.0.0.1'), 'listening')
+  await once(server.listen(port, host), 'listening')
   onTestFinished(() => void server.close())
-  return `127.0.0.1:${(server.address() as AddressInfo).port}`
+  return `${host}:${(server.address() as AddressInfo).port}`
 }
 
 /** The message must be shorter than 256 bytes. */

@@ -18,7 +18,7 @@ async function setUp(...grantDelaysMs: number[]) {
     if (ttl instanceof Error) throw ttl
     return { id, ttl, header: undefined }
   }
-  const parts = { clock, renewals: { request }, client: { endpointCount: 1 }, timeoutMs: 1000 }
+  const parts = { clock, renewals: { request }, client: { serverCount: 1 }, timeoutMs: 1000 }
   const { signal } = await KeptLease.grant(parts, async () => {
     clock.advance(grantDelaysMs.shift() ?? 0)
     return { id: 1n, ttl: 30 }

@@ -1,0 +1,80 @@
+/** Explains why a server could not be reached. */
+
+import type { PeerCertificate } from 'node:tls'
+import type { DialOptions, FlagNames } from './dial-options.ts'
+
+const GLOBAL_FLAGS: FlagNames = { endpoints: '--endpoints', prefix: '--' }
+
+/** The settings that error messages tell the user to check. */
+type SettingNames = Readonly<Record<'ca' | 'cert' | 'key', string>>
+
+function settingNames(flagNames: DialOptions['flagNames'] = GLOBAL_FLAGS): SettingNames {
+  if (flagNames === 'library') {
+    return { ca: 'tls.ca', cert: 'tls.cert', key: 'tls.key' }
+  }
+  const { prefix } = flagNames
+  return { ca: `${prefix}cacert`, cert: `${prefix}cert`, key: `${prefix}key` }
+}
+
+/** No endpoint accepted a connection. */
+export class DialError extends Error {
+  override readonly name = 'DialError'
+  readonly reason: string
+
+  constructor(reason: string, flagNames: DialOptions['flagNames'] = GLOBAL_FLAGS) {
+    const advice =
+      flagNames === 'library' ? ' at the endpoints' : `; name one with ${flagNames.endpoints}`
+    super(`no server answers${advice} (${reason})`)
+    this.reason = reason
+  }
+}
+
+/** An address, or the lookup of a name, has reached its time limit. */
+export class SilenceError extends Error {
+  readonly code = 'ETIMEDOUT'
+}
+
+export function hangUpReason(flagNames?: DialOptions['flagNames']): string {
+  const { ca } = settingNames(flagNames)
+  return `closed the connection; does it want https:// and ${ca}, or is it the port for members?`
+}
+
+const UNKNOWN_AUTHORITY_CODES = [
+  'DEPTH_ZERO_SELF_SIGNED_CERT',
+  'SELF_SIGNED_CERT_IN_CHAIN',
+  'UNABLE_TO_GET_ISSUER_CERT_LOCALLY',
+  'UNABLE_TO_VERIFY_LEAF_SIGNATURE',
+]
+
+/** Replaces the messages of Node and OpenSSL, which do not say what to do. */
+export function connectionReason(error: unknown, flagNames?: DialOptions['flagNames']): string {
+  // A name with several addresses, such as localhost, has an error for each.
+  if (error instanceof AggregateError) {
+    return [...new Set(error.errors.map((one) => connectionReason(one, flagNames)))].join(', ')
+  }
+  if (!(error instanceof Error)) return String(error)
+  const { code = '' }: NodeJS.ErrnoException = error
+  const { ca, cert, key } = settingNames(flagNames)
+  if (code === 'ERR_INVALID_URL') return 'an endpoint is not an address such as 10.0.0.1:2379'
+  // Node gives this failure the code of any other reset.
+  if (error.message.includes('before secure TLS')) return 'it does not speak TLS; try http://'
+  if (code === 'ERR_TLS_CERT_ALTNAME_INVALID') return otherNameReason(error as OtherNameError)
+  if (code === 'ERR_SSL_TLSV13_ALERT_CERTIFICATE_REQUIRED') {
+    return `it wants a certificate; name one with ${cert} and ${key}`
+  }
+  if (!UNKNOWN_AUTHORITY_CODES.includes(code)) return error.message
+  return `no known authority has signed its certificate; name one with ${ca}`
+}
+
+/** Node's ERR_TLS_CERT_ALTNAME_INVALID. */
+type OtherNameError = Error & { readonly host: string; readonly cert: PeerCertificate }
+
+/** A certificate may list many hosts; a few are enough as a hint. */
+const SHOWN_HOSTS = 3
+
+function otherNameReason({ host, cert }: OtherNameError): string {
+  const hosts = [...(cert.subjectaltname ?? '').matchAll(/(?:DNS|IP Address):([^,]+)/g)]
+  const names = hosts.slice(0, SHOWN_HOSTS).map(([, name]) => name)
+  const advice = names.length === 0 ? 'it names no host' : `call the server ${names.join(' or ')}`
+  return `its certificate is not for ${host}; ${advice}`
+}

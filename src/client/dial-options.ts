@@ -1,0 +1,34 @@
+/** The settings for reaching a server. */
+
+import type { Duplex } from 'node:stream'
+import type { SecureContext } from 'node:tls'
+
+export interface DialOptions {
+  /** Tried in this order. */
+  readonly endpoints: readonly string[]
+  /** Undefined when no flag asks for TLS: only endpoints with https:// are encrypted then. */
+  readonly tls: DialTls | undefined
+  /** Limits the attempt at one address. */
+  readonly dialTimeoutMs: number
+  /** Limits the lookup of a name. The default outlasts several name servers that are silent. */
+  readonly lookupTimeoutMs?: number
+  /** Replaces the socket, for a server in the same process. */
+  readonly connection?: () => Duplex
+  /** Defaults to the global flags of the commands. A library has options instead of flags. */
+  readonly flagNames?: FlagNames | 'library'
+}
+
+/** The names of the flags that error messages tell the user to check. */
+export interface FlagNames {
+  readonly endpoints: string
+  /** The start of the TLS flags' names: `--` for `--cacert`, `--from-` for `--from-cacert`. */
+  readonly prefix: string
+}
+
+export interface DialTls {
+  /** Called for each handshake, because certificates are renewed while a command runs. */
+  readonly context?: () => SecureContext
+  readonly rejectUnauthorized: boolean
+  /** The name that the certificate must have, if it is not the endpoint's host. */
+  readonly servername?: string
+}
