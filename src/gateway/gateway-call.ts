@@ -7,7 +7,7 @@ import { CallState, type CallReporting } from '../rpc/call-state.ts'
 import type { CallContext, Method } from '../rpc/engine.ts'
 import { timeoutMsOf } from '../rpc/grpc-timeout.ts'
 import type { HttpRequest, HttpResponse } from '../rpc/http-exchange.ts'
-import type { LongResponse, ResponsePool } from '../rpc/response-pool.ts'
+import type { ResponsePool } from '../rpc/response-pool.ts'
 import { STATUS, StatusError } from '../rpc/status.ts'
 import { encodeJson } from '../codec/json-reader.ts'
 import type { MethodTypes } from '../codec/json-types.ts'
@@ -38,7 +38,8 @@ export class GatewayContext implements CallContext {
   readonly #request: HttpRequest
   #deadline: NodeJS.Timeout | undefined
   /** Set for a unary read. */
-  longResponse?: () => LongResponse
+  reserve?: (bytes: number, expectedBytes: number) => void
+  hasReserved = false
 
   constructor({ method }: Pick<Route, 'method'>, request: HttpRequest, options: CallReporting) {
     this.#request = request

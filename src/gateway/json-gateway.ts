@@ -4,8 +4,7 @@
  */
 
 import { methodTypes } from '../codec/json-types.ts'
-import { ResponseBudgets } from '../rpc/response-budget.ts'
-import { ENGINE_DEFAULTS, type Method } from '../rpc/engine.ts'
+import { type Method } from '../rpc/engine.ts'
 import {
   readBody,
   sendReply,
@@ -32,17 +31,13 @@ export class JsonGateway {
   readonly #methods = new Map<string, Method | undefined>()
   /** Keyed by full path, and created on first use. */
   readonly #routes = new Map<string, Route>()
-  readonly #budgets: ResponseBudgets
+  readonly #responses: ResponsePool
 
   /** `methods` must already be wrapped in their interceptors. */
   constructor(methods: readonly Method[], options: GatewayOptions) {
     const maxBodyBytes = Math.ceil((options.maxReceiveBytes * 4) / 3) + JSON_OVERHEAD_BYTES
     this.#options = { ...options, maxBodyBytes }
-    const { maxUnreadBytes = ENGINE_DEFAULTS.maxUnreadBytes, responsePool, logger } = options
-    this.#budgets = new ResponseBudgets(
-      maxUnreadBytes,
-      responsePool ?? ResponsePool.unlimited(logger),
-    )
+    this.#responses = options.responsePool ?? ResponsePool.unlimited(options.logger)
     const served = new Map(methods.map((method) => [method.path, method]))
     for (const [name, path] of GATEWAY_PATHS) this.#methods.set(name, served.get(path))
   }
@@ -82,7 +77,8 @@ export class JsonGateway {
     }
     readBody(request, body, maxBodyBytes, (bytes) => {
       if (bytes === undefined) sendReply(response, errorReply(tooLarge(maxBodyBytes)))
-      else new UnaryCall(route, request, response, this.#options, this.#budgets).run(method, bytes)
+      else
+        new UnaryCall(route, request, response, this.#options, this.#responses).run(method, bytes)
     })
   }
 }

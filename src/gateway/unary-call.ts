@@ -2,14 +2,14 @@
 
 import { listenTo, type PendingListener } from '../base/pending.ts'
 import { jsonOf, jsonPieces } from '../codec/json-writer.ts'
-import {
-  LARGE_RESPONSE_BYTES,
-  type ResponseBudgets,
-  type WaitingCall,
-} from '../rpc/response-budget.ts'
-import { isLargeWrite, isRead, type Method } from '../rpc/engine.ts'
+import { ENGINE_DEFAULTS, isLargeWrite, isRead, type Method } from '../rpc/engine.ts'
 import { sendReply, type HttpRequest, type HttpResponse } from '../rpc/http-exchange.ts'
-import type { LongResponse } from '../rpc/response-pool.ts'
+import {
+  COUNTED_RESPONSE_BYTES,
+  type Claim,
+  type PooledCall,
+  type ResponsePool,
+} from '../rpc/response-pool.ts'
 import { STATUS } from '../rpc/status.ts'
 import { encodeRequest, GatewayContext, type GatewayOptions, type Route } from './gateway-call.ts'
 import { errorReply } from './gateway-errors.ts'
@@ -20,14 +20,16 @@ const HEADERS = { 'content-type': 'application/json', 'x-content-type-options': 
 
 type UnaryMethod = Extract<Method, { kind: 'unary' }>
 
-export class UnaryCall implements PendingListener<unknown>, WaitingCall {
+export class UnaryCall implements PendingListener<unknown>, PooledCall {
   readonly #route: Route
   readonly #response: HttpResponse
   readonly #options: GatewayOptions
   readonly #context: GatewayContext
-  readonly #budgets: ResponseBudgets
-  #isLargeWrite = false
-  /** Runs the handler; set for calls that may have to wait for the response budget. */
+  readonly #pool: ResponsePool
+  #claim: Claim | undefined
+  /** The pieces sent so far. */
+  progress = 0
+  /** Runs the handler; set for calls that may have to wait for room in the pool. */
   #runHandler: (() => void) | undefined
 
   constructor(
@@ -35,9 +37,9 @@ export class UnaryCall implements PendingListener<unknown>, WaitingCall {
     request: HttpRequest,
     response: HttpResponse,
     options: GatewayOptions,
-    budgets: ResponseBudgets,
+    pool: ResponsePool,
   ) {
-    this.#budgets = budgets
+    this.#pool = pool
     this.#route = route
     this.#response = response
     this.#options = options
@@ -53,18 +55,19 @@ export class UnaryCall implements PendingListener<unknown>, WaitingCall {
       const text = body.toString()
       const bytes = encodeRequest(this.#route, text, this.#options.maxReceiveBytes)
       const request = state.decode(bytes)
-      this.#isLargeWrite = isLargeWrite(method, request)
-      if (this.#isLargeWrite || isRead(method, request)) {
+      const mayWait = isLargeWrite(method, request)
+      if (mayWait || isRead(method, request)) {
         this.#runHandler = () => this.#handle(method, request)
-        if (!this.#isLargeWrite) this.#context.longResponse = () => this.#longResponse()
+        if (!mayWait) this.#context.reserve = (size, expected) => this.#reserve(size, expected)
       }
-      if (!this.#isLargeWrite || this.#enter()) this.#handle(method, request)
+      if (!mayWait || this.#pool.beginWrite(this.#claimed())) this.#handle(method, request)
     } catch (thrown) {
       this.onFailure(thrown)
     }
   }
 
   onAdmitted(): void {
+    this.#context.hasReserved = true
     if (this.#context.state.isFinished) this.#leave()
     else this.#runHandler?.()
   }
@@ -97,8 +100,8 @@ export class UnaryCall implements PendingListener<unknown>, WaitingCall {
       return
     }
     const isCounted = this.#isCounted(bytes)
-    if (this.#isLargeWrite) this.#budgets.settle(this.#context.peerAddress, this, bytes.length)
-    else if (isCounted && !this.#enter(bytes.length)) return
+    const needsClaim = this.#claim !== undefined || (isCounted && this.#runHandler !== undefined)
+    if (needsClaim && !this.#pool.hold(this.#claimed(), bytes.length)) return
     state.onSent(bytes)
     this.#context.finish()
     state.finish(STATUS.OK)
@@ -112,46 +115,44 @@ export class UnaryCall implements PendingListener<unknown>, WaitingCall {
       this.#sendCounted(Buffer.from(body))
       return
     }
-    this.#leave() // it may hold a reservation from an earlier attempt
+    this.#leave()
     sendReply(this.#response, { status: 200, headers: HEADERS, body })
   }
 
   #isCounted({ length }: Buffer): boolean {
-    return length >= LARGE_BYTES || (this.#response.isCrowded ?? length >= LARGE_RESPONSE_BYTES)
+    return length >= LARGE_BYTES || (this.#response.isCrowded ?? length >= COUNTED_RESPONSE_BYTES)
   }
 
-  /** If the connection is over budget, a read discards its response and a write waits to start. */
-  #enter(length?: number): boolean {
-    if (this.#runHandler === undefined) return true
-    this.#leaveWhenGone()
-    return this.#budgets.enter(this.#context.peerAddress, this, length)
+  #reserve(bytes: number, expectedBytes: number): void {
+    if (!this.#context.state.isFinished) this.#pool.reserve(this.#claimed(), bytes, expectedBytes)
   }
 
-  #longResponse(): LongResponse {
-    this.#leaveWhenGone()
-    return this.#budgets.longResponse(this.#context.peerAddress, this)
-  }
-
-  #leaveWhenGone(): void {
+  #claimed(): Claim {
+    if (this.#claim !== undefined) return this.#claim
+    const { maxUnreadBytes = ENGINE_DEFAULTS.maxUnreadBytes } = this.#options
+    const account = this.#pool.accountOf(this.#context.peerAddress, maxUnreadBytes)
+    this.#claim = this.#pool.open(this, account)
     this.#response.onGone(() => {
       this.#leave()
       this.#response.end()
     })
+    return this.#claim
   }
 
   #leave(): void {
-    this.#budgets.leave(this.#context.peerAddress, this)
+    if (this.#claim !== undefined) this.#pool.end(this.#claim)
   }
 
   onFailure(thrown: unknown): void {
-    this.#leave()
     const error = this.#context.state.statusOf(thrown)
+    if (this.#claim !== undefined && this.#pool.postpone(this.#claim)) return
+    this.#leave()
     this.#context.finish()
     if (this.#context.state.finish(error.code)) sendReply(this.#response, errorReply(error))
     else this.#response.end()
   }
 
-  /** Sends a body that counts against the budget until the client has read it. */
+  /** Sends a body that counts in the pool until the client has read it. */
   #sendCounted(body: Buffer): void {
     const response = this.#response
     const end = (): void => {
@@ -167,6 +168,7 @@ export class UnaryCall implements PendingListener<unknown>, WaitingCall {
   #sendPieces(pieces: Iterator<string, void>): void {
     const response = this.#response
     const sendNext = (): void => {
+      this.progress++
       const { done, value } = pieces.next()
       if (done === true || response.isGone) {
         this.#leave()

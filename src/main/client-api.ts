@@ -36,7 +36,7 @@ export async function clientApi(
   const methods = server.methods()
   calls.expect(methods)
   const logger = log.logger('rpc')
-  const responsePool = new ResponsePool(config.memory, surroundings.clock, logger)
+  const responsePool = new ResponsePool(config.memory, logger)
   registerLoadGauges(server.metrics.registry, config.memory, responsePool, server.view.reads)
   const answered = newHttp(server, methods, responsePool, config, surroundings, log)
   const { pause } = surroundings

@@ -89,7 +89,7 @@ export class CallState {
     return bytes
   }
 
-  /** Encodes a response without counting it, since the response budget may discard it. */
+  /** Encodes a response without counting it, since the response pool may discard it. */
   draft(response: unknown): Buffer {
     const bytes = this.method.codec.encode(response)
     if (Buffer.isBuffer(bytes)) return bytes

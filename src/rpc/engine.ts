@@ -10,7 +10,7 @@ import type { ClosedClients } from './connection-limits.ts'
 import type { HttpHandler } from './http-exchange.ts'
 import type { MessageParts } from './message-parts.ts'
 import type { RequestStream } from './request-stream.ts'
-import type { LongResponse, ResponsePool } from './response-pool.ts'
+import type { ResponsePool } from './response-pool.ts'
 import type { StatusError } from './status.ts'
 
 /** The context of one call, for every kind of method. */
@@ -28,10 +28,13 @@ export interface CallContext {
   /** Runs once when the client leaves or its deadline passes; immediately if that has happened. */
   onCancel(listener: () => void): void
   /**
-   * Claims memory for the response of a unary read that takes many turns; undefined for other calls.
-   * Throws a StatusError if too many reads wait. Do not call it after a cancellation.
+   * Reserves memory for a unary read that takes many turns, has `bytes` so far and expects
+   * `expectedBytes`. If it throws, let the call fail: the engine runs it again when there is room.
+   * It has no effect on other calls.
    */
-  longResponse?(): LongResponse | undefined
+  reserve?(bytes: number, expectedBytes: number): void
+  /** Whether memory is reserved for the response, as it is when a call runs again. */
+  readonly hasReserved?: boolean | undefined
 }
 
 /** The sending half of a streaming call. */

@@ -12,7 +12,6 @@ import { commonNameOf } from '../tls/certificate-name.ts'
 import { CallState } from './call-state.ts'
 import type { CallContext, EngineOptions, Method, ResponseStream } from './engine.ts'
 import type { RequestStream } from './request-stream.ts'
-import type { LongResponse } from './response-pool.ts'
 import { STATUS, type StatusError } from './status.ts'
 
 export type GrpcJsUnaryCall = ServerUnaryCall<Buffer, Buffer>
@@ -36,8 +35,6 @@ const SEND_QUEUE_BYTES = 64 * 1024
 export class GrpcJsContext implements CallContext {
   readonly state: CallState
   readonly #call: AnyCall
-  /** Set for a unary read. */
-  longResponse?: () => LongResponse
 
   constructor(call: AnyCall, method: Method, options: EngineOptions) {
     this.state = new CallState(method, options)

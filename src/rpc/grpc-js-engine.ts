@@ -13,7 +13,6 @@ import {
   type handleUnaryCall,
 } from '@grpc/grpc-js'
 import {
-  constants,
   Http2ServerRequest,
   Http2ServerResponse,
   type IncomingHttpHeaders,
@@ -22,26 +21,17 @@ import {
 } from 'node:http2'
 import type { Duplex } from 'node:stream'
 import { unreachable } from '../base/assert.ts'
-import { listenTo } from '../base/pending.ts'
-import { ResponseBudgets, LARGE_RESPONSE_BYTES } from './response-budget.ts'
-import {
-  ENGINE_DEFAULTS,
-  isLargeWrite,
-  isRead,
-  type Engine,
-  type EngineOptions,
-  type Method,
-} from './engine.ts'
+import { ENGINE_DEFAULTS, type Engine, type EngineOptions, type Method } from './engine.ts'
 import {
   GrpcJsContext,
   GrpcJsRequestStream,
   GrpcJsResponseStream,
   type DuplexCall,
 } from './grpc-js-call.ts'
+import { GrpcJsUnary } from './grpc-js-unary.ts'
 import type { HttpHandler } from './http-exchange.ts'
 import { httpListener, type NodeListener } from './http-listener.ts'
 import { ResponsePool } from './response-pool.ts'
-import { STATUS } from './status.ts'
 import { servicesOf, unknownMethod } from './unknown-method.ts'
 
 type MethodOf<Kind extends Method['kind']> = Extract<Method, { kind: Kind }>
@@ -62,26 +52,18 @@ interface ServerInternals {
   _verifyContentType(stream: ServerHttp2Stream, headers: IncomingHttpHeaders): boolean
 }
 
-interface CallInternals {
-  readonly call: { readonly stream: ServerHttp2Stream }
-}
-
 export class GrpcJsEngine implements Engine {
   readonly #options: EngineOptions
   readonly #services: ReadonlySet<string>
   readonly #injector: ReturnType<Server['createConnectionInjector']>
   readonly #sockets = new Set<Duplex>()
-  readonly #responseBudgets: ResponseBudgets
+  readonly #responses: ResponsePool
   #isDraining = false
   #drainWaiters: (() => void)[] = []
 
   constructor(methods: readonly Method[], options: EngineOptions) {
     this.#options = options
-    const { maxUnreadBytes = ENGINE_DEFAULTS.maxUnreadBytes } = options
-    this.#responseBudgets = new ResponseBudgets(
-      maxUnreadBytes,
-      options.responsePool ?? ResponsePool.unlimited(options.logger),
-    )
+    this.#responses = options.responsePool ?? ResponsePool.unlimited(options.logger)
     const paths = methods.map(({ path }) => path)
     this.#services = new Set([...servicesOf(paths), ...(options.services ?? [])])
     const server = new Server(serverOptions(options))
@@ -144,66 +126,8 @@ export class GrpcJsEngine implements Engine {
   }
 
   #unary(method: MethodOf<'unary'>): handleUnaryCall<Buffer, Buffer> {
-    return (call, callback) => {
-      const context = new GrpcJsContext(call, method, this.#options)
-      const { state } = context
-      const fail = (thrown: unknown): void => {
-        const { code, message } = state.statusOf(thrown)
-        if (state.finish(code)) callback({ code, details: message })
-      }
-      const succeed = (response: unknown): void => {
-        if (state.isFinished) return
-        try {
-          const bytes = state.draft(response)
-          if (isWaitingWrite) this.#responseBudgets.settle(peer, read, bytes.length)
-          const isLargeRead = isRetryable && bytes.length >= LARGE_RESPONSE_BYTES
-          if (isLargeRead && !enter(bytes.length)) return
-          state.onSent(bytes)
-          if (state.finish(STATUS.OK)) callback(null, bytes)
-        } catch (thrown) {
-          fail(thrown)
-        }
-      }
-      const handle = (request: unknown): void => {
-        if (state.isFinished) return
-        try {
-          listenTo(method.handle(request, context), { onValue: succeed, onFailure: fail })
-        } catch (thrown) {
-          fail(thrown)
-        }
-      }
-      const read = {
-        onAdmitted: () => handle(method.codec.decode(call.request)),
-        // Clients repeat a refused call, so a write gets another code.
-        dropResponse: () => {
-          const code = isRetryable
-            ? constants.NGHTTP2_REFUSED_STREAM
-            : constants.NGHTTP2_INTERNAL_ERROR
-          ;(call as unknown as CallInternals).call.stream.close(code)
-        },
-      }
-      let peer = ''
-      const join = (): string => {
-        if (peer !== '') return peer
-        peer = call.getPeer()
-        // Also emitted after a normal end, once the client has read everything.
-        call.once('cancelled', () => this.#responseBudgets.leave(peer, read))
-        return peer
-      }
-      const enter = (bytes?: number): boolean => this.#responseBudgets.enter(join(), read, bytes)
-      let isRetryable = false
-      let isWaitingWrite = false
-      try {
-        const request = state.decode(call.request)
-        isRetryable = isRead(method, request)
-        if (isRetryable)
-          context.longResponse = () => this.#responseBudgets.longResponse(join(), read)
-        isWaitingWrite = isLargeWrite(method, request)
-        if (!isWaitingWrite || enter()) handle(request)
-      } catch (thrown) {
-        fail(thrown)
-      }
-    }
+    return (call, callback) =>
+      new GrpcJsUnary(call, callback, method, this.#options, this.#responses).start()
   }
 
   #serverStream(method: MethodOf<'server-stream'>): handleServerStreamingCall<Buffer, Buffer> {

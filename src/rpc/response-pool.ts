@@ -1,24 +1,54 @@
 /**
- * Limits the memory of all clients' large responses together. response-budget.ts does the same for
- * one connection.
+ * Limits the memory of large responses, for each connection and for all together. Its one rule: a
+ * read that finds no room is thrown away, and runs again from the start once there is room. So a
+ * read never waits halfway, and a waiting call holds nothing but its request.
  *
- *     waiting ──► being built, slice by slice ──► unread ──► read by the client
+ *     new ───────────────► building ──► unread ──► ended
+ *      │                    │    ▲
+ *      └──► refused ◄───────┘    │
+ *              └──► queued ──────┘
  *
- * - A long read starts only while the pool has room. A few run at once, and connections take turns.
- * - The size of a response is unknown until it is built. So when the pool is full, the running reads
- *   pause, except the oldest. It pauses only while unread responses alone fill the pool.
- * - A connection that has stopped reading loses its responses if others need the room.
+ * - Small and large responses have separate queues and places, and a full pool still leaves each
+ *   connection some small ones. So a small read never waits for another connection's large one.
+ * - A write cannot run twice. One that returns records waits before it runs, and only for its own
+ *   connection. Its response is assumed to be as large as the recent ones.
+ * - A connection that takes no bytes for a while loses its responses, if the pool is full and
+ *   another connection uses it.
  */
 
 import { sizeText } from '../base/amounts.ts'
+import { assert } from '../base/assert.ts'
 import { FairQueue } from '../base/fair-queue.ts'
-import type { Clock, Logger } from '../base/ports.ts'
+import type { Logger } from '../base/ports.ts'
+import { NO_ADDRESS } from '../base/remote-address.ts'
 import { STATUS, StatusError } from './status.ts'
 
-const RUNNING_MAX = 8
-/** A connection that has not read a whole response in this time counts as stalled. */
-export const STALL_MS = 5000
+const MIB = 1024 * 1024
+
+/** A finished response below this size needs a claim only when very many are pending. */
+export const COUNTED_RESPONSE_BYTES = 64 * 1024
+/** The limit of a small response, and what a connection may hold of them in a full pool. */
+const SMALL_BYTES = 2 * MIB
+/** This many small responses are built at once, and as many large ones. */
+const PLACES = 8
+const PLACES_PER_CONNECTION = 4
+/** A connection may hold this many whatever their size, so one huge response blocks no other. */
+const RESPONSES_MIN = 8
+
+/** A reservation exceeds the forecast, because a read that outgrows it may have to start over. */
+const FORECAST_MARGIN = 1.125
+const GROWTH_MIN = 1.5
+
+/** The assumed size of a write's response. With 64 MiB, 64 writes run at first and 256 later. */
+const FIRST_ESTIMATE_BYTES = MIB
+const MIN_ESTIMATE_BYTES = MIB / 4
+/** The estimate shrinks by this factor with every smaller response. */
+const ESTIMATE_DECAY = 0.95
+
+/** Checks are counted instead of time, so that a pause of the server is not blamed on a client. */
+const STALL_CHECKS = 10
 const STALL_CHECK_MS = 500
+export const STALL_MS = STALL_CHECKS * STALL_CHECK_MS
 
 export interface PoolLimits {
   readonly responseBytes: number
@@ -26,25 +56,13 @@ export interface PoolLimits {
   readonly waitingReads: number
 }
 
-/** A connection, as the pool sees it. */
-export interface PoolUser {
-  /** Whether its own limits allow one more long read beside `running` ones. */
-  mayStartBeside(running: number): boolean
-  /** Fails the calls whose responses are unread. */
-  dropUnread(): void
-}
-
-/** The memory of one response that takes many turns to build. */
-export interface LongResponse {
-  /** False while the read waits to start. */
-  readonly isRunning: boolean
-  /**
-   * Reports the size so far, and resolves when the read may go on or its call has ended. Throws a
-   * StatusError if the response is too long.
-   */
-  grow(bytes: number): Promise<void> | undefined
-  /** Call this when the read ends, for any reason. */
-  finish(): void
+export interface PooledCall {
+  /** Changes whenever the client takes bytes of the response. */
+  readonly progress: number
+  /** Runs the handler now that there is room. Called in its own event-loop turn. */
+  onAdmitted(): void
+  /** Breaks off the response, in a way that makes the client retry a read. */
+  dropResponse(): void
 }
 
 /** UNAVAILABLE makes etcd's clients retry, which etcd's own "too many requests" does not. */
@@ -53,146 +71,301 @@ export function tooManyReads(): StatusError {
   return new StatusError(STATUS.UNAVAILABLE, text)
 }
 
-interface Build {
-  readonly user: PoolUser
+/** Unwinds a refused read. No client sees it, so one instance saves a stack trace for each. */
+const NO_ROOM = new StatusError(STATUS.UNAVAILABLE, 'there is no room for the response')
+
+/** One connection's part of the pool. Only the pool changes it. */
+export class Account {
+  readonly maxBytes: number
+  readonly address: string | undefined
+  /** Its claims that have not ended. */
+  claimCount = 0
+  /** Its reads that are being built, and its unread responses. */
+  readonly held = { count: 0, bytes: 0 }
+  /** Its writes that are running, with their estimates. */
+  readonly writing = { count: 0, bytes: 0 }
+  estimateBytes = FIRST_ESTIMATE_BYTES
+  /** The checks since the client last took bytes. */
+  stalledChecks = 0
+
+  constructor(maxBytes: number, address?: string) {
+    this.maxBytes = maxBytes
+    this.address = address
+  }
+}
+
+type ClaimState = 'new' | 'refused' | 'queued' | 'building' | 'writing' | 'unread' | 'ended'
+
+/** One call's part of the pool. Only the pool changes it. */
+export interface Claim {
+  readonly call: PooledCall
+  readonly account: Account
+  state: ClaimState
+  /** The bytes that it holds, or that it waits for. */
   bytes: number
-  /** Set while the read is paused. */
-  resume: (() => void) | undefined
-  isOver: boolean
+  /** Set while it is queued or building. */
+  lane: Lane | undefined
+  /** The call's progress at the last check. */
+  progress: number | undefined
+}
+
+class Lane {
+  readonly queue = new FairQueue<Account, Claim>()
+  readonly building = new Set<Claim>()
+
+  hasPlaceFor(account: Account): boolean {
+    if (this.building.size >= PLACES) return false
+    let own = 0
+    for (const claim of this.building) if (claim.account === account) own++
+    return own < PLACES_PER_CONNECTION
+  }
 }
 
 export class ResponsePool {
   readonly #limits: PoolLimits
-  readonly #clock: Clock
   readonly #logger: Logger
-  readonly #waiting = new FairQueue<PoolUser, Build>()
+  readonly #small = new Lane()
+  readonly #large = new Lane()
+  /** Only its queue is used, because writes need no place. */
+  readonly #writes = new Lane()
   /** Oldest first. */
-  #running: Build[] = []
-  /** The connections with unread responses and the time of their last progress, earliest first. */
-  readonly #holders = new Map<PoolUser, number>()
-  #unreadBytes = 0
-  #buildingBytes = 0
+  readonly #unread = new Set<Claim>()
+  readonly #accounts = new Map<string, Account>()
+  #usedBytes = 0
   #stallCheck: NodeJS.Timeout | undefined
 
-  constructor(limits: PoolLimits, clock: Clock, logger: Logger) {
+  constructor(limits: PoolLimits, logger: Logger) {
     this.#limits = limits
-    this.#clock = clock
     this.#logger = logger
   }
 
-  /** Returns a pool for an engine that shares none. It limits only the number of running reads. */
+  /** Returns a pool for an engine that shares none. It has only the limits of each connection. */
   static unlimited(logger: Logger): ResponsePool {
     const limits = {
       responseBytes: Infinity,
       longestResponseBytes: Infinity,
       waitingReads: Infinity,
     }
-    return new ResponsePool(limits, { nowMs: () => performance.now() }, logger)
+    return new ResponsePool(limits, logger)
   }
 
   get usedBytes(): number {
-    return this.#unreadBytes + this.#buildingBytes
+    return this.#usedBytes
   }
 
+  /** The number of queued reads. */
   get waitingCount(): number {
-    return this.#waiting.size
+    return this.#small.queue.size + this.#large.queue.size
   }
 
-  get isFull(): boolean {
-    return this.usedBytes >= this.#limits.responseBytes
+  /**
+   * Returns the account of a connection that is known only by its address. Clients without one
+   * cannot be told apart and must not block each other, so each of their calls gets its own.
+   */
+  accountOf(address: string, maxBytes: number): Account {
+    if (address === NO_ADDRESS) return new Account(maxBytes)
+    const account = this.#accounts.get(address) ?? new Account(maxBytes, address)
+    this.#accounts.set(address, account)
+    return account
   }
 
-  /** `onBuilt` must pass the response's size to `onUnread`, unless its call has ended. */
-  start(user: PoolUser, onBuilt: (bytes: number) => void): LongResponse {
-    if (this.#waiting.size >= this.#limits.waitingReads && this.#waiting.has(user)) {
-      throw tooManyReads()
+  /** The caller must `end` the claim. */
+  open(call: PooledCall, account: Account): Claim {
+    account.claimCount++
+    return { call, account, state: 'new', bytes: 0, lane: undefined, progress: undefined }
+  }
+
+  /**
+   * Makes room for a read that has `bytes` so far, and expects `expectedBytes` in the end. Throws a
+   * StatusError if there is none. Pass the call's failure to `postpone` in any case.
+   */
+  reserve(claim: Claim, bytes: number, expectedBytes: number): void {
+    const { state, account } = claim
+    const { longestResponseBytes, waitingReads } = this.#limits
+    if (state === 'ended') return
+    assert(state === 'new' || state === 'building', 'only a running read reserves', { state })
+    if (bytes > longestResponseBytes) throw tooLong(longestResponseBytes)
+    if (state === 'building' && bytes <= claim.bytes) return
+    const wanted = Math.max(bytes, expectedBytes * FORECAST_MARGIN, claim.bytes * GROWTH_MIN)
+    this.#release(claim)
+    claim.bytes = Math.min(Math.ceil(wanted), longestResponseBytes)
+    const lane = this.#laneOf(claim)
+    const fits = this.#mayBuild(lane, account)
+    if (fits) this.#build(claim, lane)
+    if (state === 'building') this.#admit()
+    if (fits) return
+    if (this.waitingCount >= waitingReads && lane.queue.has(account)) throw tooManyReads()
+    claim.state = 'refused'
+    throw NO_ROOM
+  }
+
+  /** Returns true if the call failed only for lack of room. `onAdmitted` is then called later. */
+  postpone(claim: Claim): boolean {
+    if (claim.state !== 'refused') return false
+    this.#enqueue(claim, this.#laneOf(claim))
+    this.#admit()
+    return true
+  }
+
+  /** Returns whether a write that returns records may run. If not, `onAdmitted` is called later. */
+  beginWrite(claim: Claim): boolean {
+    assert(claim.state === 'new', 'a write begins once', { state: claim.state })
+    const fits = this.#mayWrite(claim.account)
+    if (fits) this.#write(claim)
+    else this.#enqueue(claim, this.#writes)
+    return fits
+  }
+
+  /**
+   * Counts a finished response until `end`. Returns false if it has neither a reservation nor room:
+   * it must then be discarded, and `onAdmitted` is called later.
+   */
+  hold(claim: Claim, bytes: number): boolean {
+    const { state, account } = claim
+    if (state === 'ended') return true
+    const isReserved = state === 'building' || state === 'writing'
+    assert(isReserved || state === 'new', 'only a running call responds', { state })
+    if (state === 'writing') {
+      const decayed = Math.ceil(account.estimateBytes * ESTIMATE_DECAY)
+      account.estimateBytes = Math.max(MIN_ESTIMATE_BYTES, bytes, decayed)
     }
-    const build: Build = { user, bytes: 0, resume: undefined, isOver: false }
-    this.#waiting.add(user, build)
-    this.#advance()
-    const isRunning = (): boolean => this.#running.includes(build)
-    return {
-      get isRunning() {
-        return isRunning()
-      },
-      grow: (bytes) => this.#grow(build, bytes),
-      finish: () => this.#finish(build, onBuilt),
+    this.#release(claim)
+    claim.bytes = bytes
+    if (!isReserved && !this.#hasRoom(this.#laneOf(claim), account)) {
+      this.#enqueue(claim, this.#laneOf(claim))
+      return false
+    }
+    if (account.held.count === 0) account.stalledChecks = 0
+    this.#take(claim, 'unread')
+    this.#unread.add(claim)
+    if (isReserved) this.#admit()
+    return true
+  }
+
+  /** Call this when the client has read the response or has gone. It may be called again. */
+  end(claim: Claim): void {
+    const { state, account, bytes } = claim
+    if (state === 'ended') return
+    if (state === 'unread' && bytes >= COUNTED_RESPONSE_BYTES) account.stalledChecks = 0
+    this.#release(claim)
+    claim.state = 'ended'
+    if (--account.claimCount === 0 && account.address !== undefined) {
+      this.#accounts.delete(account.address)
+    }
+    this.#admit()
+  }
+
+  get #isFull(): boolean {
+    return this.#usedBytes >= this.#limits.responseBytes
+  }
+
+  #laneOf({ bytes }: Claim): Lane {
+    return bytes <= SMALL_BYTES ? this.#small : this.#large
+  }
+
+  /** The response's own size does not count, so one that is larger than the pool gets its turn. */
+  #hasRoom(lane: Lane, { held, maxBytes }: Account): boolean {
+    if (this.#isFull) return lane === this.#small && held.bytes < SMALL_BYTES
+    return held.count < RESPONSES_MIN || held.bytes < maxBytes
+  }
+
+  #mayBuild(lane: Lane, account: Account): boolean {
+    return this.#hasRoom(lane, account) && lane.hasPlaceFor(account)
+  }
+
+  #mayWrite({ held, writing, maxBytes }: Account): boolean {
+    return held.count + writing.count < RESPONSES_MIN || held.bytes + writing.bytes < maxBytes
+  }
+
+  /** Runs after every release, so nothing that is still queued could run, and nobody overtakes it. */
+  #admit(): void {
+    while (this.#writes.queue.size > 0) {
+      const claim = this.#writes.queue.take((account) => this.#mayWrite(account))
+      if (claim === undefined) break
+      this.#write(claim)
+      setImmediate(() => claim.call.onAdmitted())
+    }
+    if (!this.#isFull) this.#admitReads(this.#large)
+    this.#admitReads(this.#small)
+  }
+
+  #admitReads(lane: Lane): void {
+    while (lane.queue.size > 0 && lane.building.size < PLACES) {
+      const claim = lane.queue.take((account) => this.#mayBuild(lane, account))
+      if (claim === undefined) return
+      this.#build(claim, lane)
+      setImmediate(() => claim.call.onAdmitted())
     }
   }
 
-  /** Counts a response that its client has yet to read. A negative number corrects its size. */
-  onUnread(user: PoolUser, bytes: number): void {
-    this.#unreadBytes += bytes
-    if (!this.#holders.has(user)) this.#holders.set(user, this.#clock.nowMs())
+  #enqueue(claim: Claim, lane: Lane): void {
+    claim.state = 'queued'
+    claim.lane = lane
+    lane.queue.add(claim.account, claim)
+  }
+
+  #build(claim: Claim, lane: Lane): void {
+    claim.lane = lane
+    lane.building.add(claim)
+    this.#take(claim, 'building')
+  }
+
+  #write(claim: Claim): void {
+    const { writing, estimateBytes } = claim.account
+    claim.state = 'writing'
+    claim.lane = undefined
+    claim.bytes = estimateBytes
+    writing.count++
+    writing.bytes += estimateBytes
+  }
+
+  #take(claim: Claim, state: 'building' | 'unread'): void {
+    claim.state = state
+    claim.account.held.count++
+    claim.account.held.bytes += claim.bytes
+    this.#usedBytes += claim.bytes
     this.#watchStalls()
   }
 
-  onRead(user: PoolUser, bytes: number, hasMore: boolean): void {
-    this.#unreadBytes -= bytes
-    this.#holders.delete(user)
-    if (hasMore) this.#holders.set(user, this.#clock.nowMs())
-    this.#advance()
-  }
-
-  #grow(build: Build, bytes: number): Promise<void> | undefined {
-    if (build.isOver) return undefined
-    if (bytes > this.#limits.longestResponseBytes) throw this.#tooLong()
-    this.#buildingBytes += bytes - build.bytes
-    build.bytes = bytes
-    if (this.#mayGoOn(build)) return undefined
-    this.#watchStalls()
-    return new Promise((resume) => (build.resume = resume))
-  }
-
-  #finish(build: Build, onBuilt: (bytes: number) => void): void {
-    if (build.isOver) return
-    build.isOver = true
-    build.resume?.()
-    this.#waiting.delete(build.user, build)
-    this.#running = this.#running.filter((other) => other !== build)
-    this.#buildingBytes -= build.bytes
-    onBuilt(build.bytes)
-    this.#advance()
-  }
-
-  #mayGoOn(build: Build): boolean {
-    if (build === this.#running[0]) return this.#unreadBytes < this.#limits.responseBytes
-    return !this.isFull && this.#running.includes(build)
-  }
-
-  #advance(): void {
-    while (this.#running.length < RUNNING_MAX && !this.isFull) {
-      const next = this.#waiting.take((user) => user.mayStartBeside(this.#runningOf(user)))
-      if (next === undefined) break
-      this.#running.push(next)
+  /** Gives up whatever the claim holds or waits for. */
+  #release(claim: Claim): void {
+    const { state, account, bytes, lane } = claim
+    if (state === 'queued') lane?.queue.delete(account, claim)
+    else if (state === 'writing') {
+      account.writing.count--
+      account.writing.bytes -= bytes
+    } else if (state === 'building' || state === 'unread') {
+      ;(lane?.building ?? this.#unread).delete(claim)
+      account.held.count--
+      account.held.bytes -= bytes
+      this.#usedBytes -= bytes
+      assert(account.held.bytes >= 0, 'a claim releases only what it holds')
     }
-    for (const build of this.#running) {
-      if (build.resume === undefined || !this.#mayGoOn(build)) continue
-      build.resume()
-      build.resume = undefined
-    }
-  }
-
-  #runningOf(user: PoolUser): number {
-    return this.#running.filter((build) => build.user === user).length
+    claim.state = 'new'
+    claim.lane = undefined
   }
 
   /** Keeps a timer only while the pool is full, so that an idle server does not wake up. */
   #watchStalls(): void {
-    if (!this.isFull || this.#stallCheck !== undefined) return
-    this.#stallCheck = setTimeout(() => {
-      this.#stallCheck = undefined
+    if (!this.#isFull || this.#stallCheck !== undefined) return
+    this.#stallCheck = setInterval(() => {
       this.#dropStalled()
-      this.#watchStalls()
+      if (this.#isFull) return
+      clearInterval(this.#stallCheck)
+      this.#stallCheck = undefined
     }, STALL_CHECK_MS).unref()
   }
 
   #dropStalled(): void {
+    const holders = this.#checkProgress()
     let connections = 0
-    for (const [user, sinceMs] of [...this.#holders]) {
-      if (!this.isFull || this.#clock.nowMs() - sinceMs < STALL_MS) break
-      if (!this.#hasOtherThan(user)) break
-      user.dropUnread()
+    for (const [account, claims] of holders) {
+      if (account.stalledChecks < STALL_CHECKS) continue
+      if (!this.#isFull || !this.#isUsedBeside(account)) break
+      for (const claim of claims) {
+        claim.call.dropResponse()
+        this.end(claim)
+      }
       connections++
     }
     if (connections === 0) return
@@ -200,15 +373,30 @@ export class ResponsePool {
     this.#logger.warn(message, { connections, 'limit-bytes': this.#limits.responseBytes })
   }
 
-  #hasOtherThan(user: PoolUser): boolean {
-    if (this.#holders.size > 1 || this.#runningOf(user) < this.#running.length) return true
-    for (const other of this.#waiting.owners()) if (other !== user) return true
-    return false
+  /** Returns the unread responses of each connection. A client may read them one after another. */
+  #checkProgress(): Map<Account, Claim[]> {
+    const holders = new Map<Account, Claim[]>()
+    for (const claim of this.#unread) {
+      const { account, call } = claim
+      if (holders.get(account)?.push(claim) === undefined) {
+        holders.set(account, [claim])
+        account.stalledChecks++
+      }
+      const { progress } = call
+      if (progress !== (claim.progress ?? progress)) account.stalledChecks = 0
+      claim.progress = progress
+    }
+    return holders
   }
 
-  #tooLong(): StatusError {
-    const size = sizeText(this.#limits.longestResponseBytes)
-    const text = `the response is larger than ${size}, which is all that the member's memory budget allows; read the range in pages`
-    return new StatusError(STATUS.RESOURCE_EXHAUSTED, text)
+  #isUsedBeside(account: Account): boolean {
+    if (this.#usedBytes > account.held.bytes) return true
+    const waiting = [...this.#large.queue.owners(), ...this.#small.queue.owners()]
+    return waiting.some((other) => other !== account)
   }
+}
+
+function tooLong(longestBytes: number): StatusError {
+  const text = `the response is larger than ${sizeText(longestBytes)}, which is all that the member's memory budget allows; read the range in pages`
+  return new StatusError(STATUS.RESOURCE_EXHAUSTED, text)
 }

@@ -6,10 +6,11 @@
 
 import type { Identity } from '../auth/identity.ts'
 import type { CallContext } from '../rpc/engine.ts'
-import type { LongResponse } from '../rpc/response-pool.ts'
 import { STATUS, StatusError } from '../rpc/status.ts'
 
-export interface Caller extends Partial<Pick<CallContext, 'peerAddress' | 'longResponse'>> {
+export interface Caller extends Partial<
+  Pick<CallContext, 'peerAddress' | 'reserve' | 'hasReserved'>
+> {
   readonly identity: Identity
   /** Whether the caller has stopped waiting for the response. */
   readonly cancelled: boolean
@@ -56,8 +57,12 @@ export class IdentifiedCall implements ClientCall {
     this.#context.onCancel(listener)
   }
 
-  longResponse(): LongResponse | undefined {
-    return this.#context.longResponse?.()
+  reserve(bytes: number, expectedBytes: number): void {
+    this.#context.reserve?.(bytes, expectedBytes)
+  }
+
+  get hasReserved(): boolean | undefined {
+    return this.#context.hasReserved
   }
 }
 

@@ -1,7 +1,7 @@
 /** The JSON API's memory limit for a client that does not read its responses. */
 
 import { setImmediate as nextTurn } from 'node:timers/promises'
-import { expect, test } from 'vitest'
+import { expect, onTestFinished, test, vi } from 'vitest'
 import { KVService, type RangeResponseInput } from '../../src/codec/etcdserverpb.ts'
 import { defineRead, type CallContext } from '../../src/rpc/engine.ts'
 import { ResponsePool, STALL_MS } from '../../src/rpc/response-pool.ts'
@@ -19,7 +19,7 @@ import { EngineHarness } from '../rpc/engine-harness.ts'
 import { data, frame, headers, RawClient, settings, uint32 } from '../rpc/native/raw-client.ts'
 import { deferred } from '../support/deferred.ts'
 import { until } from '../support/until.ts'
-import { ManualClock, recordingLogger } from '../server/support/doubles.ts'
+import { recordingLogger } from '../server/support/doubles.ts'
 
 const REQUEST: HttpRequest = {
   method: 'POST',
@@ -64,6 +64,9 @@ class SlowResponse implements HttpResponse {
   goAway(): void {
     this.isGone = true
     for (const listener of this.#onGone) listener()
+  }
+  takePiece(): void {
+    this.#onDrain()
   }
   takeAll(): void {
     while (!this.hasEnded) this.#onDrain()
@@ -177,26 +180,29 @@ test('small responses are deferred when an HTTP/2 client leaves very many unread
   await harness.stop()
 })
 
-test('a stalled client is cut off when another one needs the memory', async () => {
-  const clock = new ManualClock()
+test('a client is cut off once it has stalled, if another one needs the memory', async () => {
+  vi.useFakeTimers({ toFake: ['setInterval', 'clearInterval'] })
+  onTestFinished(() => void vi.useRealTimers())
   const limits = { responseBytes: 2 ** 20, longestResponseBytes: Infinity, waitingReads: 9 }
   const logger = recordingLogger()
-  const responsePool = new ResponsePool(limits, clock, logger)
+  const responsePool = new ResponsePool(limits, logger)
   const { path, codec } = KVService.range
   const longRead = defineRead(path, codec, async (_request, context: CallContext) => {
-    const response = context.longResponse?.()
-    await response?.grow(0)
-    response?.finish()
-    return LARGE
+    context.reserve?.(0, 2 ** 22)
+    return { kvs: Array.from({ length: 10 }, () => LARGE.kvs).flat() }
   })
   const gateway = new JsonGateway([longRead], { logger, maxReceiveBytes: 1000, responsePool })
-  const stalled = ask(gateway)
-  await until('the first response starts', () => stalled.hasStarted)
+  const slow = ask(gateway)
+  await until('the first response starts', () => slow.hasStarted)
   const other = ask(gateway, { peerAddress: '10.0.0.2:1234' })
   await nextTurn()
-  expect([stalled.isCut, other.hasStarted]).toEqual([false, false])
-  clock.advance(STALL_MS)
+  for (let i = 0; i < 3; i++) {
+    vi.advanceTimersByTime(STALL_MS - 1000)
+    slow.takePiece()
+  }
+  expect([slow.isCut, other.hasStarted]).toEqual([false, false])
+  vi.advanceTimersByTime(STALL_MS + 1000)
   await until('the second response starts', () => other.hasStarted)
   other.takeAll()
-  expect([stalled.isCut, responsePool.usedBytes]).toEqual([true, 0])
+  expect([slow.isCut, responsePool.usedBytes]).toEqual([true, 0])
 })

@@ -4,7 +4,7 @@ import { compressionAlgorithms, Metadata } from '@grpc/grpc-js'
 import { once } from 'node:events'
 import { constants, type ClientHttp2Stream } from 'node:http2'
 import type { Socket } from 'node:net'
-import { afterAll, afterEach, describe, expect, test } from 'vitest'
+import { afterAll, afterEach, describe, expect, test, onTestFinished, vi } from 'vitest'
 import { Pending } from '../../src/base/pending.ts'
 import {
   defineBidi,
@@ -16,9 +16,8 @@ import {
   type Method,
   type ResponseStream,
 } from '../../src/rpc/engine.ts'
-import { ResponsePool, STALL_MS } from '../../src/rpc/response-pool.ts'
+import { Account, ResponsePool, STALL_MS } from '../../src/rpc/response-pool.ts'
 import { STATUS, StatusError } from '../../src/rpc/status.ts'
-import { ManualClock } from '../server/support/doubles.ts'
 import { CertificateFolder } from '../support/certificates.ts'
 import { deferred } from '../support/deferred.ts'
 import { until } from '../support/until.ts'
@@ -520,7 +519,8 @@ export function engineConformance(
     describe('large responses that a client does not read', () => {
       const PATH = '/test.Text/Read'
       const WRITE = '/test.Text/Write'
-      const LENGTH = 256 * 1024
+      const LENGTH = 1024 * 1024
+      const PART_BYTES = 320 * 1024
       const COUNT = 24
       const ADMITTED = 16
 
@@ -584,26 +584,50 @@ export function engineConformance(
         streams[0]?.session?.destroy()
       })
 
-      test('a stalled client loses its responses if another one needs the memory', async () => {
-        const clock = new ManualClock()
+      /** Fills a pool with unread responses, and queues another connection's large read. */
+      async function fillPool(): Promise<{ pool: ResponsePool; first: ClientHttp2Stream }> {
+        vi.useFakeTimers({ toFake: ['setInterval', 'clearInterval'] })
+        onTestFinished(() => void vi.useRealTimers())
         const limits = {
           responseBytes: ADMITTED * LENGTH,
           longestResponseBytes: 0,
           waitingReads: 9,
         }
-        const responsePool = new ResponsePool(limits, clock, recordingLogger([]))
-        const { streams } = await askAndWait({ responsePool })
+        const pool = new ResponsePool(limits, recordingLogger([]))
+        const { streams } = await askAndWait({ responsePool: pool })
         const [first] = streams.map((stream) => stream.on('error', () => undefined))
-        const session = first?.session
-        expect(responsePool.usedBytes).toBe(ADMITTED * LENGTH)
-        responsePool.start({ mayStartBeside: () => true, dropUnread: () => undefined }, () => {})
-        clock.advance(STALL_MS)
-        await until(
-          'the stream is reset',
-          () => first?.rstCode === constants.NGHTTP2_REFUSED_STREAM,
-        )
+        expect(pool.usedBytes).toBe(ADMITTED * LENGTH)
+        const other = {
+          progress: 0,
+          onAdmitted: () => pool.end(claim),
+          dropResponse: () => undefined,
+        }
+        const claim = pool.open(other, new Account(Infinity))
+        expect(pool.hold(claim, ADMITTED * LENGTH)).toBe(false)
+        return { pool, first: first! }
+      }
+
+      test('a stalled client loses its responses if another one needs the memory', async () => {
+        const { pool, first } = await fillPool()
+        const { session } = first
+        vi.advanceTimersByTime(STALL_MS)
+        await until('the stream is reset', () => first.rstCode === constants.NGHTTP2_REFUSED_STREAM)
         session?.destroy()
-        await until('the memory is free', () => responsePool.usedBytes === 0)
+        await until('the memory is free', () => pool.usedBytes === 0)
+      })
+
+      test('a client that takes part of a response keeps all of them', async () => {
+        const { pool, first } = await fillPool()
+        vi.advanceTimersByTime(STALL_MS - 1000)
+        // More than the stream's window and buffer hold, so the server has sent bytes since.
+        let taken = 0
+        await until('a part is read', () => {
+          taken += (first.read(8192) as Buffer | null)?.length ?? 0
+          return taken >= PART_BYTES
+        })
+        vi.advanceTimersByTime(STALL_MS - 1000)
+        expect(pool.usedBytes).toBe(ADMITTED * LENGTH)
+        first.session?.destroy()
       })
 
       test('release their budget when the client cancels them', async () => {

@@ -1,136 +1,166 @@
-import { afterEach, beforeEach, expect, test, vi } from 'vitest'
-import { ResponseBudget } from '../../src/rpc/response-budget.ts'
-import { ResponsePool, STALL_MS, type LongResponse } from '../../src/rpc/response-pool.ts'
+import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest'
+import { Account, ResponsePool, STALL_MS, type Claim } from '../../src/rpc/response-pool.ts'
 import { STATUS } from '../../src/rpc/status.ts'
-import { isSettled, ManualClock, recordingLogger } from '../server/support/doubles.ts'
+import { recordingLogger, turns } from '../server/support/doubles.ts'
 
 const MB = 1_000_000
 const LIMITS = { responseBytes: 50 * MB, longestResponseBytes: 200 * MB, waitingReads: 20 }
 
-class Read {
-  isDropped = false
-  readonly #connection: ResponseBudget
-  readonly response: LongResponse
+let pool: ResponsePool
 
-  constructor(connection: ResponseBudget) {
-    this.#connection = connection
-    this.response = connection.longResponse(this)
+class Call {
+  readonly claim: Claim
+  progress = 0
+  admittedCount = 0
+  isDropped = false
+
+  constructor(account = connect()) {
+    this.claim = pool.open(this, account)
   }
 
-  onAdmitted(): void {}
+  onAdmitted(): void {
+    this.admittedCount++
+  }
 
   dropResponse(): void {
     this.isDropped = true
   }
 
-  build(bytes: number): this {
-    void this.response.grow(bytes)
-    this.response.finish()
+  /** Reserves as a read does, and handles a failure as an engine does. */
+  reserve(bytes: number, expectedBytes = bytes): this {
+    try {
+      pool.reserve(this.claim, bytes, expectedBytes)
+    } catch (error) {
+      if (!pool.postpone(this.claim)) throw error
+    }
+    return this
+  }
+
+  respond(bytes: number): this {
+    pool.hold(this.claim, bytes)
     return this
   }
 
   /** The client has read the response, or has cancelled. */
   end(): void {
-    this.#connection.leave(this)
+    pool.end(this.claim)
   }
 }
 
-let clock: ManualClock
-let pool: ResponsePool
-const connect = (): ResponseBudget => new ResponseBudget(64 * MB, pool)
-const reads = (count: number, connection = connect()): Read[] =>
-  Array.from({ length: count }, () => new Read(connection))
-const running = (all: readonly Read[]): number => all.filter((one) => one.response.isRunning).length
-const newCall = () => ({ onAdmitted: () => undefined, dropResponse: () => undefined })
-
-function pass(ms: number): void {
-  clock.advance(ms)
-  vi.advanceTimersByTime(ms)
-}
+const connect = (): Account => new Account(64 * MB)
+const reads = (count: number, bytes: number, account = connect()): Call[] =>
+  Array.from({ length: count }, () => new Call(account).reserve(bytes))
+const building = (all: readonly Call[]): number =>
+  all.filter(({ claim }) => claim.state === 'building').length
+const states = (...all: readonly Call[]): string[] => all.map(({ claim }) => claim.state)
 
 beforeEach(() => {
-  vi.useFakeTimers({ toFake: ['setTimeout'] })
-  clock = new ManualClock()
-  pool = new ResponsePool(LIMITS, clock, recordingLogger())
+  vi.useFakeTimers({ toFake: ['setInterval', 'clearInterval'] })
+  pool = new ResponsePool(LIMITS, recordingLogger())
 })
 afterEach(() => vi.useRealTimers())
 
 test('eight long reads run at once, four of a connection, and connections take turns', () => {
-  const [first, second, third] = [reads(6), reads(6), reads(2)]
-  expect([first, second, third].map(running)).toEqual([4, 4, 0])
-  for (const read of first.slice(0, 3)) read.build(1).end()
-  expect([first, second, third].map(running)).toEqual([3, 4, 1])
+  const [first, second, third] = [reads(6, 1), reads(6, 1), reads(2, 1)]
+  expect([first, second, third].map(building)).toEqual([4, 4, 0])
+  for (const read of first.slice(0, 3)) read.respond(1).end()
+  expect([first, second, third].map(building)).toEqual([3, 4, 1])
 })
 
 test('a connection has at most eight responses beyond its own limit', () => {
   pool = ResponsePool.unlimited(recordingLogger())
-  const all = reads(20)
-  for (let built = 0; running(all) > 0; built++) all[built]?.build(20 * MB)
+  const all = reads(20, 20 * MB)
+  for (let built = 0; building(all) > 0; built++) all[built]?.respond(20 * MB)
   expect(pool.usedBytes).toBe(8 * 20 * MB)
   all[0]?.end()
-  expect(running(all)).toBe(1)
+  expect(building(all)).toBe(1)
 })
 
-test('only the oldest read goes on in a full pool, and none starts', async () => {
-  const [oldest, next] = [new Read(connect()), new Read(connect())]
-  expect(next.response.grow(20 * MB)).toBeUndefined()
-  expect(oldest.response.grow(60 * MB)).toBeUndefined()
-  const paused = next.response.grow(21 * MB)!
-  const late = new Read(connect())
-  oldest.response.finish()
-  expect([await isSettled(paused), late.response.isRunning]).toEqual([false, false])
-  oldest.end()
-  expect([await isSettled(paused), late.response.isRunning]).toEqual([true, true])
+test('a read that is forecast to be large waits with nothing, and then runs again', async () => {
+  const holder = new Call().reserve(MB, 60 * MB).respond(60 * MB)
+  const late = new Call().reserve(MB, 8 * MB)
+  expect([late.claim.state, pool.usedBytes]).toEqual(['queued', 60 * MB])
+  holder.end()
+  await turns()
+  expect([late.claim.state, late.admittedCount, pool.usedBytes]).toEqual(['building', 1, 9 * MB])
 })
 
-test('a cancelled read frees its memory and its place, whether it runs or waits', async () => {
-  const all = reads(6)
-  const waits = all.map(({ response }) => response.grow(response.isRunning ? 30 * MB : 0))
+test('a read keeps its reservation in a full pool, but starts over if it outgrows it', () => {
+  const read = new Call().reserve(MB, 8 * MB)
+  new Call().respond(60 * MB)
+  expect(states(read.reserve(9 * MB))).toEqual(['building'])
+  expect([...states(read.reserve(9 * MB + 1)), pool.usedBytes]).toEqual(['queued', 60 * MB])
+})
+
+test('a read alone may grow beyond the pool, up to the longest size', () => {
+  const read = new Call().reserve(MB, 1000 * MB)
+  expect([...states(read.reserve(200 * MB)), pool.usedBytes]).toEqual(['building', 200 * MB])
+  expect(() => read.reserve(200 * MB + 1)).toThrow(/larger than 200 MB.*in pages/)
+})
+
+test('a cancelled read frees its memory and its place, whether it runs or waits', () => {
+  const all = reads(6, 30 * MB)
   for (const read of all) read.end()
-  await Promise.all(waits.map(async (wait) => wait))
-  for (const read of all) read.build(MB)
-  expect([pool.usedBytes, pool.waitingCount, running(all)]).toEqual([0, 0, 0])
-})
-
-test('a response above the longest size is refused', () => {
-  const { response } = new Read(connect())
-  expect(response.grow(200 * MB)).toBeUndefined()
-  expect(() => response.grow(200 * MB + 1)).toThrow(/larger than 200 MB.*in pages/)
+  for (const read of all) read.reserve(MB).respond(MB)
+  expect([pool.usedBytes, pool.waitingCount, building(all)]).toEqual([0, 0, 0])
 })
 
 test('a full queue refuses with an error that clients retry, but not a new connection', () => {
   const busy = connect()
-  reads(4 + LIMITS.waitingReads, busy)
-  expect(() => new Read(busy)).toThrow(expect.objectContaining({ code: STATUS.UNAVAILABLE }))
-  expect(running(reads(1))).toBe(1)
+  reads(4 + LIMITS.waitingReads, 1, busy)
+  expect(() => reads(1, 1, busy)).toThrow(expect.objectContaining({ code: STATUS.UNAVAILABLE }))
+  expect(building(reads(1, 1))).toBe(1)
 })
 
-test('a full pool leaves a connection its writes, and one short read at a time', () => {
-  new Read(connect()).build(60 * MB)
-  const [reader, writer] = [connect(), connect()]
-  expect([reader.enter(newCall(), MB), reader.enter(newCall(), MB)]).toEqual([true, false])
-  expect([writer.enter(newCall()), writer.enter(newCall())]).toEqual([true, true])
+test('a small read waits neither for the places nor for the memory of large ones', () => {
+  expect(building([...reads(4, 3 * MB), ...reads(4, 3 * MB), ...reads(1, 3 * MB)])).toBe(8)
+  new Call().respond(60 * MB)
+  expect(building(reads(4, MB / 10))).toBe(4)
 })
 
-test('a stalled connection loses its responses once another one needs the room', () => {
-  const connection = connect()
-  const stalled = new Read(connection).build(60 * MB)
-  reads(1, connection)
-  pass(10 * STALL_MS)
+test('a full pool leaves a connection its writes, and about 2 MiB of small responses', () => {
+  new Call().respond(60 * MB)
+  const account = connect()
+  const gets = Array.from({ length: 3 }, () => new Call(account).respond(1.5 * MB))
+  expect(states(...gets)).toEqual(['unread', 'unread', 'queued'])
+  expect(pool.beginWrite(new Call(account).claim)).toBe(true)
+})
+
+test('a connection that is known by its address has one account while it has calls', () => {
+  const accountOf = (): Account => pool.accountOf('10.0.0.1:1', MB)
+  const call = new Call(accountOf())
+  expect(accountOf()).toBe(call.claim.account)
+  call.end()
+  expect(accountOf()).not.toBe(call.claim.account)
+})
+
+describe('a connection that fills the pool', () => {
+  test('loses its responses if it has stalled, once another one needs the room', () => {
+    const account = connect()
+    const stalled = new Call(account).respond(60 * MB)
+    reads(1, 3 * MB, account)
+    vi.advanceTimersByTime(10 * STALL_MS)
+    expect(stalled.isDropped).toBe(false)
+    const other = reads(1, 3 * MB)
+    vi.advanceTimersByTime(STALL_MS)
+    expect([stalled.isDropped, building(other)]).toEqual([true, 1])
+  })
+
+  test('keeps all its responses while it takes bytes of one', () => {
+    const account = connect()
+    const [read, unread] = [new Call(account).respond(30 * MB), new Call(account).respond(30 * MB)]
+    reads(1, 3 * MB)
+    for (let i = 0; i < 100; i++) {
+      vi.advanceTimersByTime(STALL_MS - 500)
+      read.progress++
+    }
+    expect([read.isDropped, unread.isDropped]).toEqual([false, false])
+  })
+})
+
+test('a stalled connection keeps its responses while the pool has room', () => {
+  const stalled = new Call().respond(40 * MB)
+  reads(1, 3 * MB)
+  vi.advanceTimersByTime(10 * STALL_MS)
   expect(stalled.isDropped).toBe(false)
-  const other = reads(1)
-  pass(STALL_MS)
-  expect([stalled.isDropped, running(other), pool.usedBytes]).toEqual([true, 1, 0])
-})
-
-test('a connection that keeps reading, or leaves room in the pool, keeps its responses', () => {
-  const slow = reads(3).map((read) => read.build(24 * MB))
-  const large = new Read(connect())
-  pass(STALL_MS - 1)
-  slow[0]?.end()
-  void large.response.grow(10 * MB)
-  pass(STALL_MS - 1)
-  large.end()
-  pass(10 * STALL_MS)
-  expect(slow.map(({ isDropped }) => isDropped)).toEqual([false, false, false])
 })

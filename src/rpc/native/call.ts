@@ -4,7 +4,6 @@
  */
 
 import { Pending, type PendingListener } from '../../base/pending.ts'
-import { LARGE_RESPONSE_BYTES, type ResponseBudget, type WaitingCall } from '../response-budget.ts'
 import { CallState } from '../call-state.ts'
 import {
   isLargeWrite,
@@ -15,7 +14,13 @@ import {
   type ResponseStream,
 } from '../engine.ts'
 import type { EncodedMessage } from '../message-parts.ts'
-import type { LongResponse } from '../response-pool.ts'
+import {
+  COUNTED_RESPONSE_BYTES,
+  type Account,
+  type Claim,
+  type PooledCall,
+  type ResponsePool,
+} from '../response-pool.ts'
 import { STATUS, StatusError } from '../status.ts'
 import { BidiRequests, type BidiHost } from '../bidi-requests.ts'
 import type { Decompressor } from './compression.ts'
@@ -34,7 +39,8 @@ export interface CallHost extends Uploader {
   readonly decompressor: Decompressor
   readonly requestBuffers: RequestBuffers
   readonly uploads: UploadPool
-  readonly responseBudget: ResponseBudget
+  readonly responses: ResponsePool
+  readonly account: Account
   /** Whether enough responses are pending that small ones also count against the budget. */
   readonly hasManySmallResponses: boolean
   readonly peerAddress: string
@@ -52,7 +58,7 @@ export class Call
     StreamListener,
     MessageSink,
     BidiHost,
-    WaitingCall,
+    PooledCall,
     Timed,
     PendingListener<unknown>
 {
@@ -122,10 +128,12 @@ export class Call
     this.#state.onCancel(listener)
   }
 
-  longResponse(): LongResponse | undefined {
-    if (this.#request === undefined) return undefined
-    this.#stream.budgetHolder = this
-    return this.#host.responseBudget.longResponse(this)
+  reserve(bytes: number, expectedBytes: number): void {
+    if (this.#request !== undefined) this.#host.responses.reserve(this.#claim, bytes, expectedBytes)
+  }
+
+  get hasReserved(): boolean {
+    return this.#stream.claim?.state === 'building'
   }
 
   // ResponseStream
@@ -275,7 +283,7 @@ export class Call
       if (method.kind === 'unary') this.#answer(method.handle(request, this))
       else if (method.kind === 'server-stream') method.handle(request, this, this)
     } catch (thrown) {
-      this.fail(this.#state.statusOf(thrown))
+      this.#failOrPostpone(thrown)
     }
   }
 
@@ -301,7 +309,13 @@ export class Call
 
   onFailure(thrown: unknown): void {
     this.#onSettled()
-    this.fail(this.#state.statusOf(thrown))
+    this.#failOrPostpone(thrown)
+  }
+
+  #failOrPostpone(thrown: unknown): void {
+    const error = this.#state.statusOf(thrown)
+    const { claim } = this.#stream
+    if (claim === undefined || !this.#host.responses.postpone(claim)) this.fail(error)
   }
 
   #succeed(response: unknown): void {
@@ -313,9 +327,7 @@ export class Call
       this.fail(this.#state.statusOf(thrown))
       return
     }
-    const isCounted = message.length >= LARGE_RESPONSE_BYTES || this.#host.hasManySmallResponses
-    if (this.#isLargeWrite) this.#host.responseBudget.settle(this, message.length)
-    else if (isCounted && !this.#fitsBudget(message)) return
+    if (this.#isCounted(message) && !this.#host.responses.hold(this.#claim, message.length)) return
     this.#state.onSent(message)
     if (!this.#state.finish(STATUS.OK)) return
     this.#release()
@@ -323,17 +335,27 @@ export class Call
     this.#messages.recycle()
   }
 
-  /** Returns false if a read's response exceeds the budget and must be discarded. */
-  #fitsBudget({ length }: EncodedMessage): boolean {
-    if (this.#request === undefined) return true
-    this.#stream.budgetHolder = this
-    return this.#host.responseBudget.enter(this, length)
+  /** Only a read still has its request, and so can run again. */
+  #isCounted({ length }: EncodedMessage): boolean {
+    if (this.#stream.claim !== undefined) return true
+    if (this.#request === undefined) return false
+    return length >= COUNTED_RESPONSE_BYTES || this.#host.hasManySmallResponses
   }
 
   #mayWrite(): boolean {
     this.#isLargeWrite = true
-    this.#stream.budgetHolder = this
-    return this.#host.responseBudget.enter(this)
+    return this.#host.responses.beginWrite(this.#claim)
+  }
+
+  /** The session ends it when the stream closes. */
+  get #claim(): Claim {
+    return (this.#stream.claim ??= this.#host.responses.open(this, this.#host.account))
+  }
+
+  // PooledCall
+
+  get progress(): number {
+    return this.#stream.unsentBytes
   }
 
   onAdmitted(): void {

@@ -35,6 +35,10 @@ export class SendQueue {
     this.#owner = owner
   }
 
+  get queuedBytes(): number {
+    return this.#queuedBytes
+  }
+
   push(message: EncodedMessage): void {
     const bytes = message.length + this.#owner.prefixBytes
     this.#messages.push(message)

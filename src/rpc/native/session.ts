@@ -10,7 +10,7 @@
  * §5.4).
  */
 
-import { ResponseBudget } from '../response-budget.ts'
+import { Account, type ResponsePool } from '../response-pool.ts'
 import type { EngineOptions } from '../engine.ts'
 import type { HttpHandler } from '../http-exchange.ts'
 import { Call, type CallHost } from './call.ts'
@@ -89,7 +89,7 @@ export class Session implements FrameListener, Http2StreamHost, CallHost, Contro
   #hasNarrowWindows = false
   #heldBytes = 0
   #orphanCount = 0
-  #responseBudget: ResponseBudget | undefined
+  #account: Account | undefined
 
   constructor(host: SessionHost, parts: EngineParts, writer: FrameWriter) {
     this.#host = host
@@ -110,15 +110,17 @@ export class Session implements FrameListener, Http2StreamHost, CallHost, Contro
     return this.#parts.deadlines
   }
 
+  get responses(): ResponsePool {
+    return this.#parts.responsePool
+  }
+
   /** Created lazily, because most connections never need it. */
-  get responseBudget(): ResponseBudget {
-    const { limits, responsePool } = this.#parts
-    this.#responseBudget ??= new ResponseBudget(limits.maxUnreadBytes, responsePool)
-    return this.#responseBudget
+  get account(): Account {
+    return (this.#account ??= new Account(this.#parts.limits.maxUnreadBytes))
   }
 
   get hasManySmallResponses(): boolean {
-    return this.flow.isCrowded(this.#responseBudget?.usedBytes)
+    return this.flow.isCrowded(this.#account?.held.bytes)
   }
 
   get uploads(): UploadPool {
@@ -408,7 +410,7 @@ export class Session implements FrameListener, Http2StreamHost, CallHost, Contro
 
   onStreamClosed(stream: Stream, isReset: boolean): void {
     this.#streams.remove(stream, isReset)
-    if (stream.budgetHolder !== undefined) this.responseBudget.leave(stream.budgetHolder)
+    if (stream.claim !== undefined) this.responses.end(stream.claim)
     if (this.#streams.size === 0) this.#host.onIdle()
   }
 

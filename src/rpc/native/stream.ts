@@ -8,8 +8,8 @@
  * notifies its call.
  */
 
-import type { WaitingCall } from '../response-budget.ts'
 import type { EncodedMessage } from '../message-parts.ts'
+import type { Claim } from '../response-pool.ts'
 import type { StatusError } from '../status.ts'
 import { ERROR, MAX_WINDOW_BYTES, MESSAGE_PREFIX_BYTES, type ErrorCode } from './protocol.ts'
 import { ReceiveWindow } from './receive-window.ts'
@@ -49,8 +49,8 @@ export interface StreamListener {
 export class Stream implements QueueOwner, UploadStream {
   readonly id: number
   readonly openedMs: number
-  /** The call whose response counts against the response budget until the stream closes. */
-  budgetHolder: WaitingCall | undefined
+  /** The response's memory, which counts until the stream closes. */
+  claim: Claim | undefined
   readonly #host: Http2StreamHost
   #listener: StreamListener | undefined
   sendWindow: number
@@ -94,6 +94,10 @@ export class Stream implements QueueOwner, UploadStream {
 
   get isClosed(): boolean {
     return this.#isClosed
+  }
+
+  get unsentBytes(): number {
+    return this.#queue?.queuedBytes ?? 0
   }
 
   // Events from the session

@@ -30,6 +30,9 @@ const NEVER: IsOver = () => false
 /** Bytes read between checks of the clock. A check costs as much as reading a short record. */
 const CLOCK_CHECK_BYTES = 16 * 1024
 
+/** The memory of a collected key's version. */
+const VERSION_BYTES = 150
+
 /** A RangeResponse without its header. */
 export interface RangeResult {
   readonly kvs: EncodedKeyValue[]
@@ -58,6 +61,7 @@ export class RangeExecution {
   #sortValues: Uint8Array[] = []
   #isChosen = false
   #fetchedBytes = 0
+  #total: number | undefined
 
   /** `revision` must be resolved (> 0) and readable. */
   constructor(store: Store, request: RangeRequest, revision: number) {
@@ -97,6 +101,15 @@ export class RangeExecution {
     return this.#fetchedBytes
   }
 
+  /** Forecasts the memory of the whole range from the part that has been read. */
+  get expectedBytes(): number {
+    const bytes = this.#fetchedBytes
+    const unread = this.#chosen.length - this.#fetched
+    if (this.#isWalk) return (bytes * this.#count()) / Math.max(1, this.#visited - unread)
+    const keys = this.#collected ? this.#chosen.length : Math.min(this.#count(), this.#collectMax)
+    return keys * (VERSION_BYTES + bytes / Math.max(1, this.#fetched))
+  }
+
   /** Returns the records fetched so far, and removes them from the result. */
   takeRecords(): readonly EncodedKeyValue[] {
     const kvs = this.#kvs
@@ -112,7 +125,7 @@ export class RangeExecution {
   /** A walk that reached the end of the range has already counted it. */
   #count(): number {
     if (this.#cursor?.isDone === true) return this.#visited
-    return this.#store.count(this.#range, this.revision)
+    return (this.#total ??= this.#store.count(this.#range, this.revision))
   }
 
   #walk(cursor: RangeCursor, maxKeys: number, isOver: IsOver): boolean {

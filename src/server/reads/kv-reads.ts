@@ -1,11 +1,17 @@
-/** The reads of etcdserverpb.KV: ranges, streamed ranges and read-only transactions. */
+/**
+ * The reads of etcdserverpb.KV: ranges, streamed ranges and read-only transactions. A range takes
+ * these steps in order, and skips each wait that it does not need:
+ *
+ *     read index ─► turn ─► first slice ─► (reserve, yield, slice)* ─► response
+ *
+ * Nothing here waits for memory. Without room, `reserve` throws, and the engine runs the call again.
+ */
 
 import type { Soon } from '../../base/pending.ts'
 import type { Clock } from '../../base/ports.ts'
 import { isFence } from '../../client/fence.ts'
 import type { Store } from '../../mvcc/store.ts'
 import type { ResponseStream } from '../../rpc/engine.ts'
-import type { LongResponse } from '../../rpc/response-pool.ts'
 import { StatusError } from '../../rpc/status.ts'
 import {
   AlarmType,
@@ -18,7 +24,7 @@ import type { Alarms } from '../apply/alarms.ts'
 import { etcdError } from '../errors.ts'
 import type { OperationCounts } from '../monitoring/metric-sources.ts'
 import { PendingRead } from './pending-read.ts'
-import { RangeExecution, type IsOver, type RangeResult } from '../apply/range.ts'
+import { RangeExecution, type IsOver } from '../apply/range.ts'
 import { RangeEncoder, type EncodableRange } from './range-encoding.ts'
 import { checkStreamable, streamRange } from './range-stream.ts'
 import type { ReadQueue } from './read-queue.ts'
@@ -91,9 +97,9 @@ export class KvReads {
     caller: Caller,
     waitedMs: number,
   ): EncodableRange | Promise<EncodableRange> {
-    const queue = this.#queueOf(request)
-    if (queue.hasTime) return this.#beginRange(request, caller, waitedMs)
-    return queue.wait(caller).then(() => this.#beginRange(request, caller, waitedMs))
+    const mayRun = this.#parts.reads.isOpen && this.#queueOf(request).hasTime
+    if (mayRun) return this.#firstSlice(request, caller, waitedMs)
+    return this.#awaitTurn(request, caller, waitedMs)
   }
 
   #queueOf({ rangeEnd }: RangeRequest): ReadQueue {
@@ -101,15 +107,28 @@ export class KvReads {
     return rangeEnd.length === 0 ? gets : lists
   }
 
-  #beginRange(
+  async #awaitTurn(
+    request: RangeRequest,
+    caller: Caller,
+    waitedMs: number,
+  ): Promise<EncodableRange> {
+    const { reads } = this.#parts
+    // A read with a reservation has one of a few places, so it must not wait behind newer ones.
+    const queue = caller.hasReserved === true ? reads.slices : this.#queueOf(request)
+    do {
+      if (!reads.isOpen) await reads.admission()
+      await queue.wait(caller)
+    } while (!reads.isOpen)
+    return this.#firstSlice(request, caller, waitedMs)
+  }
+
+  /** Chooses the revision, so every check belongs here, after the waits. */
+  #firstSlice(
     request: RangeRequest,
     caller: Caller,
     waitedMs: number,
   ): EncodableRange | Promise<EncodableRange> {
-    const { reads, access, clock, store, headers, onRange } = this.#parts
-    if (!reads.isOpen) {
-      return reads.admission().then(() => this.#readRange(request, caller, waitedMs))
-    }
+    const { access, clock, store, headers, operations, onRange } = this.#parts
     checkNotCancelled(caller)
     this.#checkNotCorrupt()
     access.check({ case: 'range', value: request }, caller)
@@ -123,58 +142,25 @@ export class KvReads {
     const workMs = clock.nowMs() - startMs
     this.#queueOf(request).charge(workMs)
     if (result !== undefined) {
-      this.#parts.operations.range++
+      operations.range++
       onRange(request, result, waitedMs, workMs)
       return { header, ...result }
     }
-    const response = caller.longResponse?.()
-    if (response?.isRunning === false)
-      return this.#restartRange(request, caller, waitedMs, response)
-    this.#parts.operations.range++
-    const onRead = (read: RangeResult): void =>
-      onRange(request, read, waitedMs, clock.nowMs() - startMs)
-    return this.#finishRange(execution, new RangeEncoder(header), caller, response, onRead)
-  }
-
-  /** Starts over when there is room, so that a waiting read holds neither records nor history. */
-  async #restartRange(
-    request: RangeRequest,
-    caller: Caller,
-    waitedMs: number,
-    response: LongResponse,
-  ): Promise<EncodableRange> {
-    try {
-      await response.grow(0)
-      checkNotCancelled(caller)
-      // It now has one of a few places, so it must not wait behind the lists that have just arrived.
-      await this.#parts.reads.slices.wait(caller)
-      return await this.#beginRange(request, caller, waitedMs)
-    } finally {
-      response.finish()
-    }
-  }
-
-  async #finishRange(
-    execution: RangeExecution,
-    encoder: RangeEncoder,
-    caller: Caller,
-    response: LongResponse | undefined,
-    onRead: (result: RangeResult) => void,
-  ): Promise<EncodableRange> {
-    try {
-      return await this.readPinned(execution.revision, caller, async (yieldTurn) => {
-        do {
-          encoder.add(execution.takeRecords())
-          await response?.grow(execution.fetchedBytes)
-          await yieldTurn()
-        } while (!execution.step(SLICE_KEYS, this.newSlice()))
-        const result = execution.result()
-        onRead(result)
-        return encoder.finish(result)
-      })
-    } finally {
-      response?.finish()
-    }
+    const reserve = (): void => caller.reserve?.(execution.fetchedBytes, execution.expectedBytes)
+    reserve()
+    return this.readPinned(execution.revision, caller, async (yieldTurn) => {
+      const encoder = new RangeEncoder(header)
+      for (;;) {
+        encoder.add(execution.takeRecords())
+        await yieldTurn()
+        if (execution.step(SLICE_KEYS, this.newSlice())) break
+        reserve()
+      }
+      const rest = execution.result()
+      operations.range++
+      onRange(request, rest, waitedMs, clock.nowMs() - startMs)
+      return encoder.finish(rest)
+    })
   }
 
   /** Never rejects: errors end the stream instead. */
@@ -207,24 +193,11 @@ export class KvReads {
   async readTxn(request: TxnRequest, caller: Caller): Promise<TxnResponseInput> {
     await this.#awaitReadable(isSerializable(request))
     checkNotCancelled(caller)
-    const response = readsFewKeys(request) ? undefined : caller.longResponse?.()
-    try {
-      await response?.grow(0)
-      await this.#awaitReadable(true)
-      return await this.#runReadTxn(request, caller, response)
-    } finally {
-      response?.finish()
-    }
-  }
-
-  #runReadTxn(
-    request: TxnRequest,
-    caller: Caller,
-    response: LongResponse | undefined,
-  ): Promise<TxnResponseInput> {
     const { access, headers, store } = this.#parts
     access.check({ case: 'txn', value: request }, caller)
     const header = headers.at(store.currentRevision)
+    const needsRoom = !readsFewKeys(request)
+    if (needsRoom) caller.reserve?.(0, 0)
     return this.readPinned(store.compactedRevision, caller, async (yieldTurn) => {
       const prepared = await prepareReadTxn(store, request, (one) => runToEnd(one, yieldTurn))
       if (!prepared.ok) throw etcdError(prepared.error)
@@ -234,7 +207,8 @@ export class KvReads {
         // Short ranges share a slice.
         let isDone = !isOver() && execution.step(SLICE_KEYS)
         while (!isDone) {
-          await response?.grow(bytes + execution.fetchedBytes)
+          if (needsRoom)
+            caller.reserve?.(bytes + execution.fetchedBytes, bytes + execution.expectedBytes)
           await yieldTurn()
           isOver = this.newSlice()
           isDone = execution.step(SLICE_KEYS)

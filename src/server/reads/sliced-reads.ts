@@ -1,12 +1,13 @@
 /**
  * Controls reads' access to the store. Long reads yield between slices, and end early if the caller
- * cancels or the server stops. The disk is closed only after the last one has ended.
+ * cancels or the server stops.
  *
- * While a snapshot is being installed, the records on disk and the index in memory do not match, so
- * no read may run. Synchronous reads wait for `admission` first, and the installation waits for
- * long reads to end.
+ *     open ⇄ paused        While a snapshot is being installed, the records on disk and the index in
+ *                          memory do not match. New reads wait, and the installation waits for the
+ *                          running ones. None of those waits for a client.
  */
 
+import { assert } from '../../base/assert.ts'
 import type { Clock } from '../../base/ports.ts'
 import { etcdError } from '../errors.ts'
 import { nextTurn } from '../turn.ts'
@@ -27,7 +28,7 @@ export class SlicedReads {
   readonly gets: ReadQueue
   /** The same for ranges, before their first slice. */
   readonly lists: ReadQueue
-  /** Long reads that have been given room. */
+  /** Long reads, before each later slice. */
   readonly slices: ReadQueue
   #insideCount = 0
   #isStopped = false
@@ -104,12 +105,13 @@ export class SlicedReads {
 
   /** Allows reads again after the state has been replaced. */
   resume(): void {
+    assert(!this.isOpen && this.#insideCount === 0, 'no read runs while the state is replaced')
     this.#generation++
     this.#paused = undefined
     this.#endPause()
   }
 
-  /** Ends every read at its next slice; resolves when none is left. */
+  /** Ends every read at its next slice. Close the disk only after this has resolved. */
   async stop(): Promise<void> {
     this.#isStopped = true
     await this.#idle()

@@ -10,6 +10,10 @@ export class CallSlots {
   /** In arrival order. */
   readonly #waiting = new Set<() => void>()
 
+  get waitingCount(): number {
+    return this.#waiting.size
+  }
+
   /** Runs `work` once a slot is free. Rejects if the client cancels first. */
   async run<Result>(
     context: Pick<CallContext, 'onCancel'>,

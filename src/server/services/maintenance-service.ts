@@ -173,7 +173,7 @@ export class MaintenanceService {
   snapshot(stream: ResponseStream<SnapshotResponseInput>, context: ClientCall): void {
     const slots = context.identity.type === 'server' ? this.#ownSnapshots : this.#snapshots
     const sent = slots.run(context, () =>
-      this.#parts.measureSnapshot(() => this.#sendSnapshot(stream, context)),
+      this.#parts.measureSnapshot(() => this.#sendSnapshot(stream, context, slots)),
     )
     sent.catch((error: unknown) => {
       if (!context.cancelled) stream.fail(snapshotError(error, this.#parts.logger))
@@ -183,6 +183,7 @@ export class MaintenanceService {
   async #sendSnapshot(
     stream: ResponseStream<SnapshotResponseInput>,
     context: ClientCall,
+    slots: CallSlots,
   ): Promise<void> {
     const { applier, state, sweepsFinished, logger, reads } = this.#parts
     // Run as a read until the view is open. The view ends by itself if the state is replaced.
@@ -194,7 +195,7 @@ export class MaintenanceService {
     const size = { revision, bytes: snapshot.totalBytes }
     logger.info('sending database snapshot to client', size)
     try {
-      await streamSnapshot(snapshot, stream, context)
+      await streamSnapshot(snapshot, stream, context, () => slots.waitingCount > 0)
     } finally {
       await snapshot.close()
     }

@@ -6,6 +6,7 @@
 import { createHash } from 'node:crypto'
 import type { CallContext, ResponseStream } from '../../rpc/engine.ts'
 import type { SnapshotResponseInput } from '../../codec/etcdserverpb.ts'
+import { STALL_MS } from '../../rpc/response-pool.ts'
 import { etcdError } from '../errors.ts'
 import type { EtcdSnapshot } from '../etcd-files/etcd-snapshot.ts'
 import { nextTurn } from '../turn.ts'
@@ -14,14 +15,18 @@ import { STORAGE_VERSION } from '../../config/version.ts'
 
 /** The same size as etcd's. */
 const BLOB_BYTES = 32 * 1024
-/** How long a client may stall. Its snapshot holds disk space, and a slot that others wait for. */
+/** How long a client may stall if no other waits for its slot. Its snapshot holds disk space. */
 const STALL_LIMIT_MS = 300_000
 
-/** Sends the snapshot and ends the stream, or returns early if the client cancels. */
+/**
+ * Sends the snapshot and ends the stream, or returns early if the client cancels. `isAwaited` tells
+ * whether another call waits for this one's slot.
+ */
 export async function streamSnapshot(
   snapshot: EtcdSnapshot,
   stream: ResponseStream<SnapshotResponseInput>,
   context: CallContext,
+  isAwaited: () => boolean,
 ): Promise<void> {
   const hash = createHash('sha256')
   let remainingBytes = snapshot.totalBytes
@@ -32,7 +37,7 @@ export async function streamSnapshot(
       hash.update(blob)
       remainingBytes -= blob.length
       const hasRoom = stream.send({ remainingBytes, blob, version: STORAGE_VERSION })
-      if (!hasRoom) await withinStallLimit(drained())
+      if (!hasRoom) await withinStallLimit(drained(), isAwaited)
     }
     await nextTurn()
   }
@@ -47,9 +52,14 @@ function* blobsOf(chunks: readonly Uint8Array[]): Generator<Uint8Array> {
   }
 }
 
-function withinStallLimit(drained: Promise<void>): Promise<void> {
-  return new Promise((resolve, reject) => {
-    const timer = setTimeout(() => reject(etcdError('timeout')), STALL_LIMIT_MS)
-    void drained.then(resolve).finally(() => clearTimeout(timer))
-  })
+function withinStallLimit(drained: Promise<void>, isAwaited: () => boolean): Promise<void> {
+  let stalledMs = 0
+  let timer: NodeJS.Timeout | undefined
+  return new Promise<void>((resolve, reject) => {
+    timer = setInterval(() => {
+      stalledMs += STALL_MS
+      if (stalledMs >= STALL_LIMIT_MS || isAwaited()) reject(etcdError('timeout'))
+    }, STALL_MS)
+    void drained.then(resolve)
+  }).finally(() => clearInterval(timer))
 }

@@ -3,11 +3,11 @@
 import { afterEach, beforeEach, expect, test } from 'vitest'
 import { memoryBudgetOf } from '../../../src/config/memory-budget.ts'
 import type { CallContext } from '../../../src/rpc/engine.ts'
-import { ResponseBudget } from '../../../src/rpc/response-budget.ts'
-import { ResponsePool } from '../../../src/rpc/response-pool.ts'
+import { Account, ResponsePool } from '../../../src/rpc/response-pool.ts'
 import { STATUS } from '../../../src/rpc/status.ts'
 import { CONTEXT } from '../../support/members/call-context.ts'
-import { recordingLogger, turns } from '../support/doubles.ts'
+import { recordingLogger, turns, turnsUntil } from '../support/doubles.ts'
+import { callInPool } from '../support/pooled-call.ts'
 import { bytes, k, putRequest, rangeOp, rangeRequest, txnRequest } from '../support/requests.ts'
 import { TestServer } from '../support/test-server.ts'
 
@@ -89,30 +89,36 @@ test.each([
   ['lists', 'KV.Range', rangeRequest(LONG)],
   ['transactions', 'KV.Txn', txnRequest({ success: [rangeOp(LONG)] })],
 ])('a few long %s run at once, and the first end first', async (_, method, request) => {
-  const budget = new ResponseBudget(Infinity, ResponsePool.unlimited(recordingLogger()))
-  const { progress, ended } = storm(50, method, request, () => {
-    const call = { onAdmitted: () => undefined, dropResponse: () => undefined }
-    return { ...from('storm'), longResponse: () => budget.longResponse(call) }
-  })
+  const pool = ResponsePool.unlimited(recordingLogger())
+  const connection = { pool, account: new Account(Infinity) }
+  let done = 0
+  const calls = Array.from({ length: 50 }, () =>
+    callInPool(connection, (context) => server.call(method, request, context)).then(() => done++),
+  )
   let mostRunning = 0
-  for (; progress.done < 50; await turns()) {
+  await turnsUntil(() => {
     mostRunning = Math.max(mostRunning, server.server.view.reads.runningCount)
-  }
-  await ended
+    return done === 50
+  })
+  await Promise.all(calls)
   expect(mostRunning).toBe(4)
 })
 
 test('a long list that has waited for room does not wait again behind later lists', async () => {
-  const budget = new ResponseBudget(Infinity, ResponsePool.unlimited(recordingLogger()))
-  const newCall = () => ({ onAdmitted: () => undefined, dropResponse: () => undefined })
-  const running = Array.from({ length: 4 }, () => budget.longResponse(newCall()))
-  const call = newCall()
-  const context = { ...from('storm'), longResponse: () => budget.longResponse(call) }
-  const long = server.call('KV.Range', rangeRequest(LONG), context)
-  await turns(5)
   const { progress, ended } = storm(400, 'KV.Range', rangeRequest(SHORT))
-  for (const response of running) response.finish()
-  await long
+  await server.call('KV.Range', rangeRequest(LONG), { ...from('storm'), hasReserved: true })
   expect(progress.done).toBeLessThan(100)
   await ended
+})
+
+test.each([
+  ['in key order', LONG, 1],
+  ['with a limit', { ...LONG, limit: KEYS / 2 }, 0.5],
+])('a list %s forecasts its size from its first records', async (_, fields, share) => {
+  const seen: [bytes: number, expected: number][] = []
+  const reserve = (size: number, expected: number): void => void seen.push([size, expected])
+  await server.call('KV.Range', rangeRequest(fields), { ...CONTEXT, reserve })
+  const [size, expected] = seen.find(([sofar]) => sofar > 0)!
+  expect(expected).toBeGreaterThanOrEqual((size * KEYS * share) / 200)
+  expect(expected).toBeLessThan(200 * KEYS * share)
 })

@@ -1,0 +1,129 @@
+/** A unary call on @grpc/grpc-js, with its claim in the response pool. */
+
+import type { sendUnaryData } from '@grpc/grpc-js'
+import { constants, type ServerHttp2Stream } from 'node:http2'
+import { listenTo, type PendingListener } from '../base/pending.ts'
+import { ENGINE_DEFAULTS, isLargeWrite, isRead, type EngineOptions, type Method } from './engine.ts'
+import { GrpcJsContext, type GrpcJsUnaryCall } from './grpc-js-call.ts'
+import {
+  COUNTED_RESPONSE_BYTES,
+  type Claim,
+  type PooledCall,
+  type ResponsePool,
+} from './response-pool.ts'
+import { STATUS } from './status.ts'
+
+type UnaryMethod = Extract<Method, { kind: 'unary' }>
+
+/** A private member of grpc-js. A test fails if it disappears. */
+interface CallInternals {
+  readonly call: { readonly stream: ServerHttp2Stream }
+}
+
+/** More than pings and their responses add up to. */
+const PROGRESS_BYTES = 16 * 1024
+
+export class GrpcJsUnary extends GrpcJsContext implements PendingListener<unknown>, PooledCall {
+  readonly #call: GrpcJsUnaryCall
+  readonly #respond: sendUnaryData<Buffer>
+  readonly #method: UnaryMethod
+  readonly #pool: ResponsePool
+  readonly #maxUnreadBytes: number
+  #claim: Claim | undefined
+  #isRead = false
+
+  constructor(
+    call: GrpcJsUnaryCall,
+    respond: sendUnaryData<Buffer>,
+    method: UnaryMethod,
+    options: EngineOptions,
+    pool: ResponsePool,
+  ) {
+    super(call, method, options)
+    this.#call = call
+    this.#respond = respond
+    this.#method = method
+    this.#pool = pool
+    this.#maxUnreadBytes = options.maxUnreadBytes ?? ENGINE_DEFAULTS.maxUnreadBytes
+  }
+
+  start(): void {
+    try {
+      const request = this.state.decode(this.#call.request)
+      this.#isRead = isRead(this.#method, request)
+      const mayRun = !isLargeWrite(this.#method, request) || this.#pool.beginWrite(this.#claimed())
+      if (mayRun) this.#handle(request)
+    } catch (thrown) {
+      this.onFailure(thrown)
+    }
+  }
+
+  reserve(bytes: number, expectedBytes: number): void {
+    if (!this.#isRead || this.state.isFinished) return
+    this.#pool.reserve(this.#claimed(), bytes, expectedBytes)
+  }
+
+  get hasReserved(): boolean {
+    return this.#claim?.state === 'building'
+  }
+
+  onValue(response: unknown): void {
+    if (this.state.isFinished) return
+    try {
+      const bytes = this.state.draft(response)
+      const isCounted =
+        this.#claim !== undefined || (this.#isRead && bytes.length >= COUNTED_RESPONSE_BYTES)
+      if (isCounted && !this.#pool.hold(this.#claimed(), bytes.length)) return
+      this.state.onSent(bytes)
+      if (this.state.finish(STATUS.OK)) this.#respond(null, bytes)
+    } catch (thrown) {
+      this.onFailure(thrown)
+    }
+  }
+
+  onFailure(thrown: unknown): void {
+    const { code, message } = this.state.statusOf(thrown)
+    if (this.#claim !== undefined) {
+      if (this.#pool.postpone(this.#claim)) return
+      this.#pool.end(this.#claim)
+    }
+    if (this.state.finish(code)) this.#respond({ code, details: message })
+  }
+
+  /** Node does not tell how much of a message it has sent, so this counts the whole connection. */
+  get progress(): number {
+    return Math.floor((this.#stream.session?.socket.bytesWritten ?? 0) / PROGRESS_BYTES)
+  }
+
+  onAdmitted(): void {
+    this.#handle(this.#method.codec.decode(this.#call.request))
+  }
+
+  /** Clients repeat a refused call, so a write gets another code. */
+  dropResponse(): void {
+    const { NGHTTP2_REFUSED_STREAM, NGHTTP2_INTERNAL_ERROR } = constants
+    this.#stream.close(this.#isRead ? NGHTTP2_REFUSED_STREAM : NGHTTP2_INTERNAL_ERROR)
+  }
+
+  get #stream(): ServerHttp2Stream {
+    return (this.#call as unknown as CallInternals).call.stream
+  }
+
+  #handle(request: unknown): void {
+    if (this.state.isFinished) return
+    try {
+      listenTo(this.#method.handle(request, this), this)
+    } catch (thrown) {
+      this.onFailure(thrown)
+    }
+  }
+
+  #claimed(): Claim {
+    if (this.#claim !== undefined) return this.#claim
+    const pool = this.#pool
+    const claim = pool.open(this, pool.accountOf(this.peerAddress, this.#maxUnreadBytes))
+    // grpc-js also emits this after a normal end, once the client has read everything.
+    this.#call.once('cancelled', () => pool.end(claim))
+    return (this.#claim = claim)
+  }
+}

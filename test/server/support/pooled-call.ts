@@ -1,0 +1,34 @@
+/** Calls a server without a network, and uses a response pool as an engine does. */
+
+import type { CallContext } from '../../../src/rpc/engine.ts'
+import type { Account, Claim, ResponsePool } from '../../../src/rpc/response-pool.ts'
+import { CONTEXT } from '../../support/members/call-context.ts'
+
+export interface PooledConnection {
+  readonly pool: ResponsePool
+  readonly account: Account
+}
+
+/** Runs `call` until it finds room. The response counts until the caller ends the claim. */
+export async function callInPool<Response>(
+  { pool, account }: PooledConnection,
+  call: (context: CallContext) => Promise<Response>,
+  base = CONTEXT,
+): Promise<{ readonly response: Response; readonly claim: Claim }> {
+  let goOn = (): void => undefined
+  const pooled = { progress: 0, onAdmitted: () => goOn(), dropResponse: () => undefined }
+  const claim = pool.open(pooled, account)
+  const reserve = (bytes: number, expected: number): void => pool.reserve(claim, bytes, expected)
+  for (let hasReserved = false; ; hasReserved = true) {
+    try {
+      const response = await call({ ...base, reserve, hasReserved })
+      if (pool.hold(claim, claim.bytes)) return { response, claim }
+    } catch (error) {
+      if (!pool.postpone(claim)) {
+        pool.end(claim)
+        throw error
+      }
+    }
+    await new Promise<void>((resolve) => (goOn = resolve))
+  }
+}
