@@ -30,6 +30,14 @@ export class CallError extends Error {
 /** Successful calls share this status, because an error's stack trace is expensive. */
 const SUCCESS = new CallError(STATUS.OK, '')
 
+export function unsentError(cause?: unknown): CallError {
+  const reason = cause === undefined ? '' : `: ${reasonOf(cause)}`
+  return new CallError(
+    STATUS.UNAVAILABLE,
+    `the connection was lost before the call was sent${reason}`,
+  )
+}
+
 export function hasCode(error: unknown, ...codes: readonly number[]): boolean {
   return error instanceof CallError && codes.includes(error.code)
 }
@@ -214,7 +222,7 @@ function openStream(
     return session.request(headers)
   } catch (error) {
     // The session has ended, but has not emitted its event yet.
-    const failure = new CallError(STATUS.UNAVAILABLE, `the connection was lost: ${reasonOf(error)}`)
+    const failure = unsentError(error)
     onFailure(failure)
     throw failure
   }

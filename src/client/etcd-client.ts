@@ -16,8 +16,9 @@ import {
 } from '../codec/etcdserverpb.ts'
 import { STATUS } from '../rpc/status.ts'
 import {
-  CallError,
   hasCode,
+  unsentError,
+  type CallError,
   type CallOptions,
   type OutgoingCall,
   type MessageLimits,
@@ -61,7 +62,7 @@ export interface SendOptions {
   /** Defaults to true: a member that is cut off then refuses at once. */
   readonly needsLeader?: boolean
   readonly signal?: AbortSignal | undefined
-  /** Runs when the request is about to be sent. A call that fails before that has had no effect. */
+  /** Runs just before the request is sent, and may throw. Until then the call has had no effect. */
   readonly onSend?: () => void
 }
 
@@ -131,7 +132,7 @@ export class EtcdClient implements Channel {
         const needsLeader = mayRepeat && hasChoice
         return await this.send(path, request, { timeoutMs, needsLeader, onSend })
       } catch (error) {
-        const isSafe = mayRepeat || !isSent || isRefusal(error, 'stream-refused')
+        const isSafe = mayRepeat || !isSent || isRefusal(error, 'not-taken')
         const isUnavailable = hasCode(error, STATUS.UNAVAILABLE)
         if (isStaleLogin(error) && mayLogIn) mayLogIn = false
         else if (!(isLearnerRefusal(error) ? hasChoice : isSafe && isUnavailable)) throw error
@@ -157,8 +158,8 @@ export class EtcdClient implements Channel {
         signal?.throwIfAborted()
         if (!isUsable(connection)) continue
         trace?.(`calling ${path} with ${request.length} bytes`)
-        const call = connection.start(path, { timeoutMs, needsLeader, limits })
         onSend?.()
+        const call = connection.start(path, { timeoutMs, needsLeader, limits })
         unsubscribe = onAbort(signal, () => call.cancel())
         const response = await call.exchange(request)
         this.#answeredMs = performance.now()
@@ -200,7 +201,7 @@ export class EtcdClient implements Channel {
   /** Fails the open calls, and stops a dial. A later call opens a new connection. */
   async close(): Promise<void> {
     const open = [...this.#connections]
-    this.#closing.abort(connectionLost())
+    this.#closing.abort(unsentError())
     this.#closing = new AbortController()
     this.#current = undefined
     for (const connection of open) connection.fail()
@@ -298,10 +299,6 @@ export class EtcdClient implements Channel {
 
 /** A call moves on at once from a connection that has made way. After a failure, its caller decides. */
 function isUsable({ isRetired, hasFailed }: ClientConnection): boolean {
-  if (hasFailed) throw connectionLost()
+  if (hasFailed) throw unsentError()
   return !isRetired
-}
-
-function connectionLost(): CallError {
-  return new CallError(STATUS.UNAVAILABLE, 'the connection was lost before the call was sent')
 }

@@ -38,9 +38,9 @@ const REFUSAL_PATTERNS = {
   'message-too-large': /larger than max|the request has \d+ bytes/,
   'bad-value': /" breaks the schema "|^the schema ".*" is invalid: /,
   'no-password-user': /no password user/,
-  /** HTTP/2 promises that the server has not acted on such a call. */
-  'stream-refused':
-    /^the connection was lost: Stream closed with error code NGHTTP2_REFUSED_STREAM$/,
+  /** The call was not sent, or its stream was refused: HTTP/2 promises that this had no effect. */
+  'not-taken':
+    /^the connection was lost(?: before the call was sent|: Stream .* NGHTTP2_REFUSED_STREAM$)/,
   'received-too-large': /received message larger than max/,
 } as const
 

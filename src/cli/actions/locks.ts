@@ -60,7 +60,11 @@ export async function elect(
 async function hold(invocation: Invocation<unknown>, wanted: Wanted): Promise<number> {
   const { client, flags, options } = invocation
   const parts = claimParts(client, options.callTimeoutMs, reportBreak)
-  const lease = await KeptLease.grant(parts, () => client.lease.leaseGrant({ ttl: wanted.ttl }))
+  // The margin before the end of the TTL is for work that stops, and a program is never told to.
+  const leaseParts = wanted.program?.length ? { ...parts, trustedShare: 1 } : parts
+  const lease = await KeptLease.grant(leaseParts, () =>
+    client.lease.leaseGrant({ ttl: wanted.ttl }),
+  )
   const claim = new Claim(parts, keyOfText(wanted.name), lease)
   let isDone = false
   const lost = new Promise<Error>((resolve) => {

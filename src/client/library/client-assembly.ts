@@ -8,6 +8,7 @@ import { ClientError } from '../client-error.ts'
 import { EtcdClient } from '../etcd-client.ts'
 import { LONGEST_TIMER_MS, type AlarmClock } from '../locks/alarm-clock.ts'
 import { claimParts } from '../locks/claim.ts'
+import { withinLimit } from '../time-limit.ts'
 import { changeStream } from './change-stream.ts'
 import { ClientLeases } from './client-leases.ts'
 import { ClientLocks } from './client-locks.ts'
@@ -19,6 +20,9 @@ import type { Client, ConnectOptions } from './types.ts'
 
 /** It allows for two attempts that run into the server's own timeout of 7 seconds. */
 const DEFAULT_TIMEOUT_MS = 15_000
+/** `close` soon gives up on a silent cluster, because locks and leases expire by themselves. */
+const CLOSE_SILENCE_SHARE = 1 / 8
+const MIN_CLOSE_SILENCE_MS = 1000
 
 export async function openClient(options: ConnectOptions, clock: AlarmClock): Promise<Client> {
   checked(options, ['endpoints', 'user', 'tls', 'timeoutMs', 'onProblem', 'signal'])
@@ -45,11 +49,17 @@ export async function openClient(options: ConnectOptions, clock: AlarmClock): Pr
   async function shutDown(): Promise<void> {
     closing.abort(new ClientError('ERR_CLOSED', 'the client is closed'))
     // The wait has a limit, because work may ignore its signal, or be the caller of `close`.
-    await new Promise<void>((resolve) => {
-      const cancel = clock.at(clock.nowMs() + timeoutMs, resolve)
-      void locks.settled().then(cancel).then(resolve)
+    const isIdle = await new Promise<boolean>((resolve) => {
+      const cancel = clock.at(clock.nowMs() + timeoutMs, () => resolve(false))
+      void locks
+        .idle()
+        .then(cancel)
+        .then(() => resolve(true))
     })
-    await leases.close()
+    const silenceMs = Math.max(timeoutMs * CLOSE_SILENCE_SHARE, MIN_CLOSE_SILENCE_MS)
+    const isServed = !isIdle || (await whileAnswered(client, locks.settled(), silenceMs))
+    const revoked = leases.close()
+    if (isServed) await whileAnswered(client, revoked, silenceMs)
     await client.shutDown()
   }
   let shutdown: Promise<void> | undefined
@@ -64,6 +74,23 @@ export async function openClient(options: ConnectOptions, clock: AlarmClock): Pr
     close,
     [Symbol.asyncDispose]: close,
   })
+}
+
+/** Returns true when `calls` has ended, or false when no call has succeeded for `silenceMs`. */
+async function whileAnswered(
+  client: EtcdClient,
+  calls: Promise<void>,
+  silenceMs: number,
+): Promise<boolean> {
+  for (;;) {
+    const { answeredMs } = client
+    try {
+      await withinLimit(calls, silenceMs, () => new Error('the cluster is silent'))
+      return true
+    } catch {
+      if (client.answeredMs === answeredMs) return false
+    }
+  }
 }
 
 /** An empty transaction tests the address and the login, and needs no permission. */

@@ -31,13 +31,15 @@ export class ClientLeases {
     if (closed.aborted) lease.abandon('the client is closed')
     closed.throwIfAborted()
     this.#live.add(lease)
-    onAbort(lease.signal, () => this.#live.delete(lease))
+    onAbort(lease.abandoned, () => this.#live.delete(lease))
     return lease
   }
 
   async grantToUser(options: LeaseOptions = {}): Promise<HeldLease> {
     const lease = await this.grant(options)
     this.#usersOwn.add(lease)
+    // The user takes an aborted lease for gone, and may never revoke it.
+    onAbort(lease.signal, () => lease.abandon('the lease was lost'))
     return {
       id: lease.id,
       signal: lease.signal,

@@ -10,7 +10,7 @@ import { checkedController, forwardAborts, onAbort, sleep, unlessAborted } from 
 import type { ClientLeases } from './client-leases.ts'
 import { abortError, clientErrorOf, hasClientCode } from './failures.ts'
 import { keyText, valueBytes } from './messages.ts'
-import type { LockedWork, LockOptions } from './types.ts'
+import type { HeldLock, LockedWork, LockOptions } from './types.ts'
 
 /** The end of one turn as the holder, unless the work has failed by itself. */
 type Term<Result> =
@@ -26,6 +26,7 @@ export interface ClientLocksParts extends ClaimParts {
 export class ClientLocks {
   readonly #parts: ClientLocksParts
   readonly #terms = new Set<Promise<unknown>>()
+  readonly #works = new Set<Promise<unknown>>()
   readonly #defaultValue = `${hostname()}:${process.pid}`
 
   constructor(parts: ClientLocksParts) {
@@ -37,7 +38,7 @@ export class ClientLocks {
     work: LockedWork<Result>,
     options: LockOptions = {},
   ): Promise<Result> {
-    const term = await this.#tracked(this.#serve(name, work, options))
+    const term = await tracked(this.#terms, this.#serve(name, work, options))
     if (term.type === 'lost') throw term.error
     return term.result
   }
@@ -48,20 +49,20 @@ export class ClientLocks {
     options: LockOptions = {},
   ): Promise<Result> {
     for (;;) {
-      const term = await this.#tracked(this.#serve(name, work, options))
+      const term = await tracked(this.#terms, this.#serve(name, work, options))
       if (term.type === 'held') return term.result
       this.#parts.onProblem(term.error.message)
     }
   }
 
+  /** Resolves when all work has ended. */
+  async idle(): Promise<void> {
+    await Promise.allSettled(this.#works)
+  }
+
   /** Resolves when all work has ended and its locks are released. */
   async settled(): Promise<void> {
     await Promise.allSettled(this.#terms)
-  }
-
-  #tracked<Result>(term: Promise<Result>): Promise<Result> {
-    this.#terms.add(term)
-    return term.finally(() => this.#terms.delete(term))
   }
 
   /** An abort only asks the work to stop. The lock stays held until the work has done so. */
@@ -81,7 +82,9 @@ export class ClientLocks {
     const stopForwarding = forwardAborts(stop, options.signal, this.#parts.closed)
     try {
       claim = await this.#acquire(name, options, stop.signal)
-      return await hold(name, claim, work, stop)
+      // The work is tracked before it starts, because it may be the caller of `close`.
+      const run = (lock: HeldLock) => tracked(this.#works, Promise.resolve(lock).then(work))
+      return await hold(name, claim, run, stop, this.#parts.closed)
     } finally {
       stopForwarding()
       await claim?.release()
@@ -139,12 +142,18 @@ export class ClientLocks {
   }
 }
 
+function tracked<Result>(all: Set<Promise<unknown>>, one: Promise<Result>): Promise<Result> {
+  all.add(one)
+  return one.finally(() => all.delete(one))
+}
+
 /** A loss outranks the work's own error, which is usually just its reaction to the signal. */
 async function hold<Result>(
   name: string,
   claim: Claim,
   work: LockedWork<Result>,
   stop: AbortController,
+  closed: AbortSignal,
 ): Promise<Term<Result>> {
   const lost = claim.lease.signal
   const lossOf = (reason: unknown, cause = reason): ClientError =>
@@ -162,7 +171,7 @@ async function hold<Result>(
   // Tasks that the work has left running must stop before the next holder starts.
   stop.abort(new ClientError('ERR_LOCK_LOST', `${name} was released`))
   try {
-    await claim.confirm()
+    await claim.confirm(closed)
   } catch (reason) {
     return { type: 'lost', error: lossOf(reason, 'error' in outcome ? outcome.error : reason) }
   }

@@ -24,7 +24,7 @@ const REFUSING_CODES = [
  */
 export function provesNotApplied(error: unknown): boolean {
   if (hasCode(error, ...REFUSING_CODES)) return true
-  return isRefusal(error, 'no-leader', 'too-many-requests', 'received-too-large', 'stream-refused')
+  return isRefusal(error, 'no-leader', 'too-many-requests', 'received-too-large', 'not-taken')
 }
 
 export function unknownOutcome(cause: unknown): ClientError {

@@ -58,6 +58,7 @@ export class Requests {
       const timeoutMs = Math.max(1, Math.ceil(Math.min(this.#timeoutMs * share, leftMs)))
       let isSent = false
       const onSend = (): void => {
+        this.closed.throwIfAborted()
         isSent = true
         if (isFirstTurn) deadlineMs = this.#afterWait(deadlineMs)
         isFirstTurn = false

@@ -1,6 +1,6 @@
 /**
  * One place in the queue of a lock or an election, from joining to leaving. A claim has a lease of
- * its own, whose signal aborts when the place is lost for any reason.
+ * its own, whose signal aborts when the place may be lost. It is renewed until `release`.
  */
 
 import type { Key } from '../../base/key.ts'
@@ -8,6 +8,7 @@ import { reasonOf } from '../../base/reason.ts'
 import * as pb from '../../codec/etcdserverpb.ts'
 import { decodeKeyValue, type KeyValue } from '../../codec/mvccpb.ts'
 import { ClientError } from '../client-error.ts'
+import { DialError } from '../dial-errors.ts'
 import type { EtcdClient } from '../etcd-client.ts'
 import { LeaseRenewals } from '../lease-renewals.ts'
 import { isRefusal } from '../refusals.ts'
@@ -89,9 +90,16 @@ export class Claim {
     return position.own
   }
 
-  /** Rejects unless the cluster confirms that the place was never lost. The watch may lag. */
-  async confirm(): Promise<void> {
-    await this.#persist(() => this.#readOwnKey())
+  /**
+   * Rejects unless the cluster confirms that the place was never lost. The watch may lag. Once
+   * `closed` has aborted, it does not wait for a cluster that is out of reach.
+   */
+  async confirm(closed: AbortSignal): Promise<void> {
+    await this.#persist(() =>
+      this.#readOwnKey().catch((error: unknown) => {
+        throw closed.aborted && error instanceof DialError ? this.#lose(error.message) : error
+      }),
+    )
   }
 
   /** Revokes the lease, which deletes the key. If that fails, the lease expires by itself. */
@@ -131,10 +139,9 @@ export class Claim {
         isFirst = false
         await this.#parts.deletions.next(this.key, revision, this.lease.signal)
       })
-      this.lease.abandon(KEY_GONE)
+      this.lease.distrust(KEY_GONE)
     } catch (error) {
-      if (this.lease.signal.aborted) return
-      this.lease.abandon(`its key cannot be watched: ${reasonOf(error)}`)
+      this.lease.distrust(`its key cannot be watched: ${reasonOf(error)}`)
     }
   }
 
@@ -162,7 +169,7 @@ export class Claim {
   }
 
   #lose(reason: string): Error {
-    this.lease.abandon(reason)
+    this.lease.distrust(reason)
     return new ClientError('ERR_LEASE_LOST', reason)
   }
 

@@ -1,5 +1,6 @@
 /**
- * A lease that renews itself, and that is given up before the server can have ended it.
+ * A lease that renews itself, with a signal that aborts before the server can have ended it. The
+ * renewals outlast the signal, because they keep the next holder away from work that still runs.
  *
  * The server starts the TTL at some moment between our request and its response. So the deadline
  * counts from when the last confirmed request was sent, however late the response came.
@@ -18,6 +19,8 @@ const TRUSTED_SHARE = 0.9
 const RENEWAL_SHARE = 1 / 3
 /** A renewal on a frozen member must leave time to try others before the deadline. */
 const ATTEMPT_SHARE = 1 / 4
+/** The pause between attempts must not waste the end of a short TTL. */
+const PAUSE_SHARE = 1 / 20
 
 export interface KeptLeaseParts {
   readonly client: Pick<EtcdClient, 'serverCount'>
@@ -25,6 +28,8 @@ export interface KeptLeaseParts {
   readonly clock: AlarmClock
   /** Limits one request. */
   readonly timeoutMs: number
+  /** The share of the TTL after which the signal aborts. */
+  readonly trustedShare?: number
 }
 
 type Grant = Pick<LeaseGrantResponse, 'id' | 'ttl'>
@@ -32,10 +37,12 @@ type Grant = Pick<LeaseGrantResponse, 'id' | 'ttl'>
 export class KeptLease {
   readonly id: bigint
   readonly #parts: KeptLeaseParts
-  readonly #ended = checkedController(() => this.checkDeadline())
+  readonly #loss = checkedController(() => this.checkDeadline())
   /** Aborts with a ClientError. Its cause, if any, is the failure of the last renewal. */
-  readonly signal: AbortSignal = this.#ended.signal
-  #isAbandoned = false
+  readonly signal: AbortSignal = this.#loss.signal
+  readonly #abandonment = new AbortController()
+  /** Aborts when the renewals stop. */
+  readonly abandoned: AbortSignal = this.#abandonment.signal
   #ttlMs = 0
   #deadlineMs = 0
   #failures = 0
@@ -62,23 +69,29 @@ export class KeptLease {
     this.#extend(sentMs, ttl)
   }
 
-  /** Stops the renewals and aborts the signal. The first reason stays. */
-  abandon(reason: string, cause?: unknown): void {
-    if (this.#isAbandoned) return
-    this.#isAbandoned = true
+  /** Aborts the signal, and goes on renewing. The first reason stays. */
+  distrust(reason: string, cause?: unknown): void {
+    // This also keeps a read of the signal from checking the deadline again.
+    this.#deadlineMs = Infinity
     this.#cancelDeadline()
+    this.#loss.abort(new ClientError('ERR_LEASE_LOST', reason, cause))
+  }
+
+  /** Stops the renewals and aborts the signal. */
+  abandon(reason: string): void {
     this.#cancelRenewal()
-    this.#ended.abort(new ClientError('ERR_LEASE_LOST', reason, cause))
+    this.#abandonment.abort()
+    this.distrust(reason)
   }
 
   checkDeadline(): void {
     if (this.#parts.clock.nowMs() < this.#deadlineMs) return
-    this.abandon('the lease was not renewed in time', this.#lastFailure)
+    this.distrust('the lease was not renewed in time', this.#lastFailure)
   }
 
   #extend(sentMs: number, ttl: number): void {
     this.#ttlMs = ttl * 1000
-    this.#deadlineMs = sentMs + this.#ttlMs * TRUSTED_SHARE
+    this.#deadlineMs = sentMs + this.#ttlMs * (this.#parts.trustedShare ?? TRUSTED_SHARE)
     this.#failures = 0
     this.#lastFailure = undefined
     this.#cancelDeadline()
@@ -88,8 +101,8 @@ export class KeptLease {
 
   #renewAt(timeMs: number): void {
     this.#cancelRenewal = this.#parts.clock.at(timeMs, () => {
-      // After a long pause, a renewal would only keep the next holder waiting.
-      if (!this.signal.aborted) void this.#renew()
+      this.checkDeadline()
+      if (!this.abandoned.aborted) void this.#renew()
     })
   }
 
@@ -99,14 +112,16 @@ export class KeptLease {
     const sentMs = clock.nowMs()
     try {
       const { ttl } = await renewals.request(this.id, limitMs)
-      if (this.signal.aborted) return
+      this.checkDeadline()
+      if (this.abandoned.aborted) return
       if (ttl > 0) this.#extend(sentMs, ttl)
       else this.abandon('the lease has expired or was revoked')
     } catch (error) {
-      if (this.signal.aborted) return
-      if (!isTemporary(error)) return this.abandon('the lease cannot be renewed', error)
       this.#lastFailure = error
-      this.#renewAt(clock.nowMs() + retryPauseMs(++this.#failures, client.serverCount))
+      if (!isTemporary(error)) this.distrust('the lease cannot be renewed', error)
+      if (this.abandoned.aborted) return
+      const pauseMs = retryPauseMs(++this.#failures, client.serverCount)
+      this.#renewAt(clock.nowMs() + Math.min(pauseMs, this.#ttlMs * PAUSE_SHARE))
     }
   }
 }

@@ -100,7 +100,7 @@ export class Registration {
       sleep(CLOSE_LIMIT_MS, late.signal),
     ])
     late.abort()
-    void this.#client.close()
+    void this.#client.shutDown()
   }
 
   async #revoke(): Promise<void> {

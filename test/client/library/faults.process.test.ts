@@ -1,9 +1,13 @@
 /** Single faults of locks and watches, each at a chosen moment. */
 
+import { execFileSync } from 'node:child_process'
+import { open as openFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { expect, onTestFinished, test, vi } from 'vitest'
 import type { HeldLock } from '../../../src/client.ts'
 import { CallError, OutgoingCall } from '../../../src/client/client-call.ts'
+import { LeaseRenewals } from '../../../src/client/lease-renewals.ts'
+import { MONOTONIC_CLOCK } from '../../../src/client/locks/alarm-clock.ts'
 import { KeyDeletions } from '../../../src/client/locks/key-deletions.ts'
 import { startServer, type ServerOptions } from '../../../src/embed.ts'
 import { STATUS } from '../../../src/rpc/status.ts'
@@ -81,6 +85,61 @@ test.each(['an abort', 'close'])('holds the lock after %s until the work returns
   expect(await codeOf(take(other, '/l', { waitMs: 0 }))).toBe('ERR_LOCK_BUSY')
   expect([await held.finish(), await other.holder('/l')]).toEqual(['ok', undefined])
 })
+
+test('renews the lease of a lock past its deadline while the work runs, but not a plain one', async () => {
+  const { db, clock } = await setUp()
+  const [held, plain] = [await take(db, '/l'), await db.lease({ ttl })]
+  const request = vi.spyOn(LeaseRenewals.prototype, 'request')
+  onTestFinished(() => request.mockRestore())
+  clock.advance(ttl * 1000 * 0.91)
+  expect([held.signal.aborted, plain.signal.aborted]).toEqual([true, true])
+  expect(request.mock.calls.map(([id]) => `/l/${id.toString(16)}`)).toEqual([held.key])
+  expect(await held.finish()).toBe('ERR_LOCK_LOST')
+  clock.advance(ttl * 1000)
+  expect(request).toHaveBeenCalledOnce()
+})
+
+test.each([
+  [0.91, ''],
+  [1.5, 'quorate: lost /l: the lease was not renewed in time\n'],
+])('`lock` with a program renews after a gap of %d TTLs', async (gap, warning) => {
+  const { endpoints, clock } = await setUp()
+  const request = vi.spyOn(LeaseRenewals.prototype, 'request')
+  const spies = [
+    request,
+    vi.spyOn(MONOTONIC_CLOCK, 'nowMs').mockImplementation(() => clock.nowMs()),
+    vi.spyOn(MONOTONIC_CLOCK, 'at').mockImplementation((timeMs, ring) => clock.at(timeMs, ring)),
+  ]
+  onTestFinished(() => spies.forEach((spy) => spy.mockRestore()))
+  const fifo = join(await temporaryDirectory(), 'fifo')
+  execFileSync('mkfifo', [fifo])
+  const words = ['lock', '/l', `--ttl=${ttl}`, `--endpoints=${endpoints}`, '--', 'cat', fifo]
+  const ended = runInProcess(words)
+  // This waits for the program, which then runs until the file is closed.
+  const input = await openFile(fifo, 'w')
+  clock.advance(ttl * 1000 * gap)
+  const renewed: unknown = await request.mock.results[0]?.value
+  if (warning !== '') await expect.poll(() => process.stderr.write).toHaveBeenCalled()
+  await input.close()
+  expect([renewed, await ended]).toMatchObject([{ ttl }, { code: 0, stderr: warning }])
+})
+
+test.each(['dead', 'frozen'])(
+  'close does not wait out its timeout for a %s server',
+  async (how) => {
+    const { server, clock } = await setUp()
+    using relay = await TcpRelay.start(server.endpoints[0]!)
+    // The clock stands still, so only the server's silence can end the wait.
+    const db = await open({ endpoints: relay.address, timeoutMs: 8000 }, clock)
+    await db.lease({ ttl })
+    const held = await take(db, '/l')
+    if (how === 'dead') relay[Symbol.dispose]()
+    else relay.freeze()
+    const closing = db.close()
+    expect(await held.finish()).toBe('ERR_LOCK_LOST')
+    await closing
+  },
+)
 
 test('close leaves the lock of work that does not stop to expire', async () => {
   const { db, endpoints, clock } = await setUp()

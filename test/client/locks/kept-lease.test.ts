@@ -19,10 +19,11 @@ async function setUp(...grantDelaysMs: number[]) {
     return { id, ttl, header: undefined }
   }
   const parts = { clock, renewals: { request }, client: { serverCount: 1 }, timeoutMs: 1000 }
-  const { signal } = await KeptLease.grant(parts, async () => {
+  const lease = await KeptLease.grant(parts, async () => {
     clock.advance(grantDelaysMs.shift() ?? 0)
     return { id: 1n, ttl: 30 }
   })
+  const { signal } = lease
   const answer = (ttl: number | Error): Promise<void> => {
     pending.shift()!(ttl)
     return nextTurn()
@@ -34,7 +35,7 @@ async function setUp(...grantDelaysMs: number[]) {
     for (let i = 0; i < 100 && !hasAborted; i++) clock.advance(1000)
     return clock.nowMs() / 1000
   }
-  return { clock, signal, pending, answer, secondOfAbort }
+  return { clock, lease, signal, pending, answer, secondOfAbort }
 }
 
 test('aborts at nine tenths of the TTL, counted from when the grant was sent', async () => {
@@ -61,9 +62,25 @@ test('knows of its deadline before any timer has fired', async () => {
   expect(() => signal.throwIfAborted()).toThrow('not renewed in time')
 })
 
-test('sends no renewal after a pause beyond its deadline', async () => {
-  const { clock, pending } = await setUp()
+test('goes on renewing after its deadline, until it is abandoned', async () => {
+  const { clock, lease, signal, pending, answer } = await setUp()
   clock.advance(28_000)
+  await answer(30)
+  expect(signal.aborted).toBe(true)
+  clock.advance(10_000)
+  await answer(new CallError(STATUS.PERMISSION_DENIED, 'denied'))
+  clock.advance(1000)
+  await answer(30)
+  lease.abandon('released')
+  clock.advance(30_000)
+  expect(pending).toEqual([])
+})
+
+test('stops renewing a lease that the server no longer has', async () => {
+  const { clock, pending, answer } = await setUp()
+  clock.advance(10_000)
+  await answer(0)
+  clock.advance(30_000)
   expect(pending).toEqual([])
 })
 
