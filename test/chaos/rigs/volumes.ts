@@ -8,7 +8,7 @@
  */
 
 import { existsSync, mkdirSync, mkdtempSync, rmSync } from 'node:fs'
-import { open, readdir, readFile, rename, rm, stat, truncate, writeFile } from 'node:fs/promises'
+import { open, readdir, readFile, rename, rm, statfs, truncate, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { basename, join } from 'node:path'
 import type { SeededRandom } from '../../support/seeded-random.ts'
@@ -193,15 +193,8 @@ export class TmpfsVolume implements DataVolume {
   }
 
   async usedBytes(): Promise<number> {
-    const sizes = await Promise.all(
-      (await filesBelow(this.path)).map(async (file) =>
-        stat(file).then(
-          ({ blocks }) => blocks * 512,
-          () => 0,
-        ),
-      ),
-    )
-    return sizes.reduce((sum, size) => sum + size, 0)
+    const { blocks, bfree, bsize } = await statfs(this.path)
+    return (blocks - bfree) * bsize
   }
 
   /** Leaves about this many bytes free. */
