@@ -1,6 +1,9 @@
 /** All faults, and the matrix of runs that is built from them. */
 
 import type { Fault } from './ports.ts'
+import { ADDRESS_FAULTS } from './edge/address-faults.ts'
+import { CLIENT_FAULTS } from './edge/client-faults.ts'
+import { LAW_CONTROLS } from './laws/controls.ts'
 import { NETWORK_FAULTS } from './network-faults.ts'
 import { OPERATOR_FAULTS } from './operator-faults.ts'
 import { PROCESS_FAULTS } from './process-faults.ts'
@@ -8,11 +11,14 @@ import { DISK_FAULTS } from './rigs/disk-faults.ts'
 import { SECURITY_FAULTS } from './security-faults.ts'
 
 export const FAULTS: readonly Fault[] = [
+  ...ADDRESS_FAULTS,
+  ...CLIENT_FAULTS,
   ...PROCESS_FAULTS,
   ...NETWORK_FAULTS,
   ...OPERATOR_FAULTS,
   ...SECURITY_FAULTS,
   ...DISK_FAULTS,
+  ...LAW_CONTROLS,
 ]
 
 /** The settings that all runs in one row of the table share. */
@@ -52,7 +58,8 @@ export function matrix(
 }
 
 function canMeet(first: Fault, second: Fault): boolean {
-  if (first.mustBeCaught === true || second.mustBeCaught === true) return false
+  if (first.mustBeCaught !== undefined || second.mustBeCaught !== undefined) return false
+  if (first.notWith === second.name || second.notWith === first.name) return false
   if (first.alone !== undefined && first.alone === second.alone) return false
   return first.rig?.volume === undefined || second.rig?.volume === undefined
 }

@@ -18,7 +18,7 @@ describe.concurrent('real processes under faults', () => {
     expectCorrectRun(['end-secrets', 'kill-leader'], 2))
 
   it('the checkers catch a cluster that lost acknowledged writes', async () => {
-    const { judgement } = await shortRun(['forget-all'], 1, 1)
+    const { judgement } = await shortRun(['forget-all'], 1, { nodes: 1 })
     expect(judgement.lost).toBeGreaterThan(0)
     expect(judgement.isGood).toBe(true)
   })

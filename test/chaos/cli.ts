@@ -21,6 +21,8 @@ npm run chaos -- disks --help               run the disk rigs many times in a ro
   --seed 1        the seed that all other seeds derive from
   --min-load 500  responses per second that a valid run needs
   --retries 1     retries, with another seed, of a run that had less load
+  --bound 45      seconds that the laws allow for a service or an exit
+  --brief         undo each fault on time, without demanding service first
   --json FILE     write the table as JSON
   --keep DIR      save failed runs here
   --part 1/4      run every fourth scenario
@@ -34,6 +36,8 @@ const { values } = parseArgs({
     seed: { type: 'string', default: '1' },
     'min-load': { type: 'string', default: '500' },
     retries: { type: 'string', default: '1' },
+    bound: { type: 'string', default: '45' },
+    brief: { type: 'boolean', default: false },
     alone: { type: 'boolean', default: false },
     list: { type: 'boolean', default: false },
     help: { type: 'boolean', default: false },
@@ -45,6 +49,7 @@ const { values } = parseArgs({
 })
 
 const minLoad = Number(values['min-load'])
+const laws = { hasSubjects: true, boundMs: 1000 * Number(values.bound), isBrief: values.brief }
 const census = new Census()
 
 function print(line: string): void {
@@ -106,7 +111,7 @@ async function attemptOf(
   row: Row,
 ): Promise<RunResult | undefined> {
   try {
-    const result = await runOnce({ ...scenario, seed, minLoad })
+    const result = await runOnce({ ...scenario, ...laws, seed, minLoad })
     addTo(row, result)
     census.addHistory(result.history)
     for (const log of result.logs.values()) census.addLog(log)

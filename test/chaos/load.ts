@@ -15,6 +15,8 @@ const CONNECTIONS = 5
 const TIMEOUTS_MS = [300, 1000, 3000] as const
 const LOCK_TIMEOUT_MS = 4000
 const REFUSED_PAUSE_MS = 50
+/** The rate of calls per second after `calmDownIn`. */
+const CALM_PER_SECOND = 100
 const LOCK_NAMES = ['lock-a', 'lock-b'] as const
 
 type Asked = Exclude<SingleAction, 'odd-range' | 'odd-txn' | 'move-leases'> | 'grant'
@@ -77,6 +79,7 @@ export class Load {
   readonly #ends: Promise<void>[] = []
   #nextLease = 1000
   #nextTurnAt = 0
+  #calmAt = Infinity
   readonly #connections = new Map<string, ChaosClient>()
 
   constructor(options: LoadOptions) {
@@ -115,10 +118,16 @@ export class Load {
     return this.#options.recorder.highestRevision
   }
 
+  /** Runs at the full rate for this long, and then slowly, so that a long wait adds little history. */
+  calmDownIn(ms: number): void {
+    this.#calmAt = performance.now() + ms
+  }
+
   /** Resolves when the rate limit allows the next call. */
   async turn(): Promise<void> {
     const now = performance.now()
-    this.#nextTurnAt = Math.max(now, this.#nextTurnAt + 1000 / this.#options.perSecond)
+    const perSecond = now < this.#calmAt ? this.#options.perSecond : CALM_PER_SECOND
+    this.#nextTurnAt = Math.max(now, this.#nextTurnAt + 1000 / perSecond)
     if (this.#nextTurnAt > now) await elapse(this.#nextTurnAt - now)
   }
 

@@ -4,7 +4,7 @@ import type { SeededRandom } from '../support/seeded-random.ts'
 import type { ClusterMember } from '../support/processes/cluster-member.ts'
 import { untilUndone } from './background-work.ts'
 import type { LinkRule } from './network.ts'
-import type { Fault, Site, Undo } from './ports.ts'
+import type { Disturbance, Fault, Site } from './ports.ts'
 import { followerOf, leaderOf, othersThan } from './targets.ts'
 
 const CLUSTER = [3] as const
@@ -21,14 +21,14 @@ const MISSED = 1200
 const MISSED_TIMEOUT_MS = 15_000
 
 /** Applies a rule in both directions between a member and all others. */
-async function isolate(site: Site, victim: ClusterMember, rule: LinkRule): Promise<Undo> {
+export function isolate(site: Site, victim: ClusterMember, rule: LinkRule): Disturbance {
   site.note(`${victim.name} is isolated: ${rule.type}`)
   const others = othersThan(site, victim).map(({ name }) => name)
   const all = (one: LinkRule): void => {
     for (const other of others) site.network.setBetween(victim.name, other, one)
   }
   all(rule)
-  return () => Promise.resolve(all(PASS))
+  return { touches: { members: [victim] }, undo: () => Promise.resolve(all(PASS)) }
 }
 
 /** The seed chooses between two kinds of partition: dropped packets or refused connections. */
@@ -36,17 +36,20 @@ function silence(draws: SeededRandom): LinkRule {
   return draws.chance(0.7) ? HOLD : REFUSE
 }
 
-async function pair(site: Site, draws: SeededRandom): Promise<Undo> {
+async function pair(site: Site, draws: SeededRandom): Promise<Disturbance> {
   const leader = await leaderOf(site, draws)
   const other = draws.pick(othersThan(site, leader))
   const rule = silence(draws)
   site.note(`${leader.name} and ${other.name} cannot reach each other: ${rule.type}`)
   site.network.setBetween(leader.name, other.name, rule)
-  return () => Promise.resolve(site.network.setBetween(leader.name, other.name, PASS))
+  return {
+    touches: { links: [[leader, other]] },
+    undo: () => Promise.resolve(site.network.setBetween(leader.name, other.name, PASS)),
+  }
 }
 
 /** Blocks all traffic to the leader, or all traffic from it. */
-async function oneWay(site: Site, draws: SeededRandom): Promise<Undo> {
+async function oneWay(site: Site, draws: SeededRandom): Promise<Disturbance> {
   const leader = await leaderOf(site, draws)
   const others = othersThan(site, leader)
   const isDeaf = draws.chance(0.5)
@@ -58,11 +61,11 @@ async function oneWay(site: Site, draws: SeededRandom): Promise<Undo> {
     }
   }
   all(HOLD)
-  return () => Promise.resolve(all(PASS))
+  return { touches: { members: [leader] }, undo: () => Promise.resolve(all(PASS)) }
 }
 
 /** Each member reaches only its neighbour on one side. */
-function ring(site: Site): Promise<Undo> {
+function ring(site: Site): Promise<Disturbance> {
   const { cluster, network } = site
   const names = cluster.members.map(({ name }) => name)
   site.note(
@@ -72,7 +75,10 @@ function ring(site: Site): Promise<Undo> {
     for (const [n, name] of names.entries()) network.set(name, names[(n + 1) % names.length]!, rule)
   }
   all(HOLD)
-  return Promise.resolve(() => Promise.resolve(all(PASS)))
+  return Promise.resolve({
+    touches: { members: [...cluster.members] },
+    undo: () => Promise.resolve(all(PASS)),
+  })
 }
 
 function everywhere({ cluster, network }: Site, rule: LinkRule): void {
@@ -80,16 +86,16 @@ function everywhere({ cluster, network }: Site, rule: LinkRule): void {
   for (const from of names) for (const to of names) if (from !== to) network.set(from, to, rule)
 }
 
-function delay(site: Site, draws: SeededRandom): Promise<Undo> {
+function delay(site: Site, draws: SeededRandom): Promise<Disturbance> {
   const ms = (): number => DELAY_MS.mean + (2 * draws.fraction() - 1) * DELAY_MS.spread
   everywhere(site, { type: 'delay', ms })
-  return Promise.resolve(() => Promise.resolve(everywhere(site, PASS)))
+  return Promise.resolve({ touches: {}, undo: () => Promise.resolve(everywhere(site, PASS)) })
 }
 
 /** Repeatedly stalls half of the links in the middle of a frame, then closes their connections. */
-async function cutInFrames(site: Site, draws: SeededRandom): Promise<Undo> {
+async function cutInFrames(site: Site, draws: SeededRandom): Promise<Disturbance> {
   const { cluster, network } = site
-  return await untilUndone(site, async () => {
+  const undo = await untilUndone(site, async () => {
     const names = cluster.members.map(({ name }) => name)
     const pairs = names.flatMap((a, n) => names.slice(n + 1).map((b) => [a, b] as const))
     const chosen = pairs.filter(() => draws.chance(0.5))
@@ -101,23 +107,24 @@ async function cutInFrames(site: Site, draws: SeededRandom): Promise<Undo> {
     }
     await site.elapse(draws.between(CUT_EVERY_MS / 2, CUT_EVERY_MS * 2))
   })
+  return { touches: {}, undo }
 }
 
 /** The leader's connections stay open but stall in the middle of a frame. */
-async function stallInFrames(site: Site, draws: SeededRandom): Promise<Undo> {
-  return await isolate(site, await leaderOf(site, draws), STALL)
+async function stallInFrames(site: Site, draws: SeededRandom): Promise<Disturbance> {
+  return isolate(site, await leaderOf(site, draws), STALL)
 }
 
 /** Isolates a follower until the log entries that it needs are gone. */
-async function untilSnapshot(site: Site, draws: SeededRandom): Promise<Undo> {
+async function untilSnapshot(site: Site, draws: SeededRandom): Promise<Disturbance> {
   const victim = await followerOf(site, draws)
-  const undo = await isolate(site, victim, HOLD)
+  const isolation = isolate(site, victim, HOLD)
   const before = await appliedBy(site, victim)
   const endAt = performance.now() + MISSED_TIMEOUT_MS
   while ((await appliedBy(site, victim)) < before + MISSED && performance.now() < endAt) {
     await site.elapse(50)
   }
-  return undo
+  return isolation
 }
 
 /** Returns the highest applied index of any other member, or 0 if none responds. */
@@ -135,14 +142,13 @@ export const NETWORK_FAULTS: readonly Fault[] = [
     about: 'partition between the leader and the others',
     nodes: CLUSTER,
     lastsMs: [1500, 4000],
-    apply: async (site, draws) => await isolate(site, await leaderOf(site, draws), silence(draws)),
+    apply: async (site, draws) => isolate(site, await leaderOf(site, draws), silence(draws)),
   },
   {
     name: 'cut-off-follower',
     about: 'partition between one follower and the others',
     nodes: CLUSTER,
-    apply: async (site, draws) =>
-      await isolate(site, await followerOf(site, draws), silence(draws)),
+    apply: async (site, draws) => isolate(site, await followerOf(site, draws), silence(draws)),
   },
   {
     name: 'cut-off-all',
@@ -150,7 +156,10 @@ export const NETWORK_FAULTS: readonly Fault[] = [
     nodes: CLUSTER,
     apply: (site, draws) => {
       everywhere(site, silence(draws))
-      return Promise.resolve(() => Promise.resolve(everywhere(site, PASS)))
+      return Promise.resolve({
+        touches: { members: [...site.cluster.members] },
+        undo: () => Promise.resolve(everywhere(site, PASS)),
+      })
     },
   },
   {

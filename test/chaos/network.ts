@@ -10,32 +10,46 @@
  * or the connection closes.
  */
 
-import { connect, createServer, type Server, type Socket } from 'node:net'
+import { once } from 'node:events'
+import { connect, createServer, isIP, type Server, type Socket } from 'node:net'
 import { connect as connectSecurely, createServer as createSecureServer } from 'node:tls'
 import { memberIdOf } from '../../src/server/cluster/member-id.ts'
 import type { ClientCertificates } from '../support/certificates.ts'
 import { freePort } from '../support/processes/free-port.ts'
+import { PROXY_ADDRESS } from './edge/addresses.ts'
+import { swallowConnects, type ListenAddress } from './edge/black-hole.ts'
 import { PeerPipe, type LinkRule } from './peer-pipe.ts'
+import type { Undo } from './ports.ts'
 
 export type { LinkRule } from './peer-pipe.ts'
 
 const PASS: LinkRule = { type: 'pass' }
 
+interface MemberProxy {
+  readonly server: Server
+  readonly address: ListenAddress
+  readonly memberPort: number
+}
+
 export class PeerNetwork {
+  /** The host in the members' peer URLs. */
+  readonly host: string
   readonly #token: string
   readonly #certificates: ClientCertificates | undefined
   /** Names by member id. */
   readonly #names = new Map<string, string>()
   readonly #rules = new Map<string, LinkRule>()
-  readonly #proxies: Server[] = []
+  readonly #proxies = new Map<string, MemberProxy>()
   readonly #pipes = new Set<PeerPipe>()
   bytesForwarded = 0
 
   /**
    * The founders' IDs derive from the cluster token. With certificates, the members use TLS, and
-   * the proxies terminate it on both sides because they must read the hello.
+   * the proxies terminate it on both sides because they must read the hello. `name` must resolve
+   * to `PROXY_ADDRESS`.
    */
-  constructor(token: string, certificates?: ClientCertificates) {
+  constructor(token: string, certificates?: ClientCertificates, name?: string) {
+    this.host = name ?? '127.0.0.1'
     this.#token = token
     this.#certificates = certificates
   }
@@ -43,14 +57,22 @@ export class PeerNetwork {
   /** Starts a proxy for the member that will listen on `port`, and returns the proxy's port. */
   async before(name: string, port: number): Promise<number> {
     const proxyPort = await freePort()
-    const server = this.#listener((socket) => this.#accept(name, port, socket))
-    await new Promise<void>((resolve, reject) => {
-      server.once('error', reject)
-      server.listen(proxyPort, '127.0.0.1', resolve)
-    })
-    this.#proxies.push(server)
-    this.introduce(name, memberIdOf([`${this.#scheme}://127.0.0.1:${proxyPort}`], this.#token))
+    await this.#listen(name, proxyPort, port)
+    this.introduce(name, memberIdOf([`${this.#scheme}://${this.host}:${proxyPort}`], this.#token))
     return proxyPort
+  }
+
+  /** Gives a member a proxy at a new port. Returns a function that closes the old one. */
+  async move(name: string, proxyPort: number): Promise<() => void> {
+    const { server, memberPort } = this.#proxyOf(name)
+    await this.#listen(name, proxyPort, memberPort)
+    return () => void server.close()
+  }
+
+  /** Leaves new connections to the member pending. */
+  async swallowConnectsTo(name: string): Promise<Undo> {
+    const { server, address } = this.#proxyOf(name)
+    return await swallowConnects(server, address)
   }
 
   /** Registers a member that was added later, whose ID the cluster chose. */
@@ -75,6 +97,10 @@ export class PeerNetwork {
     for (const pipe of [...this.#pipes]) if (pipe.isBetween(a, b)) pipe.cut()
   }
 
+  cutAll(): void {
+    for (const pipe of [...this.#pipes]) pipe.cut()
+  }
+
   heal(): void {
     this.#rules.clear()
     for (const pipe of [...this.#pipes]) pipe.onRules()
@@ -85,15 +111,29 @@ export class PeerNetwork {
   }
 
   async close(): Promise<void> {
-    for (const pipe of [...this.#pipes]) pipe.cut()
-    const closed = this.#proxies.map(
-      (server) => new Promise<void>((resolve) => server.close(() => resolve())),
+    this.cutAll()
+    const closed = [...this.#proxies.values()].map(
+      ({ server }) => new Promise<void>((resolve) => server.close(() => resolve())),
     )
     await Promise.all(closed)
   }
 
   get #scheme(): string {
     return this.#certificates === undefined ? 'http' : 'https'
+  }
+
+  #proxyOf(name: string): MemberProxy {
+    const proxy = this.#proxies.get(name)
+    if (proxy === undefined) throw new Error(`${name} has no proxy`)
+    return proxy
+  }
+
+  async #listen(name: string, port: number, memberPort: number): Promise<void> {
+    const address = { host: isIP(this.host) === 0 ? PROXY_ADDRESS : this.host, port }
+    const server = this.#listener((socket) => this.#accept(name, memberPort, socket))
+    // A proxy that was replaced must not keep the process alive.
+    await once(server.listen(address).unref(), 'listening')
+    this.#proxies.set(name, { server, address, memberPort })
   }
 
   #listener(onSocket: (socket: Socket) => void): Server {

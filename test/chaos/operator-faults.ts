@@ -4,7 +4,7 @@ import type { SeededRandom } from '../support/seeded-random.ts'
 import { decimalId } from '../support/processes/cluster-member.ts'
 import { inBackground, untilUndone } from './background-work.ts'
 import { addMember, promoteMember, removeMember } from './members.ts'
-import type { Fault, Site, Undo } from './ports.ts'
+import type { Disturbance, Fault, Site } from './ports.ts'
 import { followerOf, leaderOf, othersThan } from './targets.ts'
 
 const EVERY_SIZE = [1, 3] as const
@@ -14,11 +14,12 @@ const CALL_TIMEOUT_MS = 1000
 
 /** Repeats an action until the fault is undone, and ignores its outcome. */
 function repeatedly(everyMs: number, act: (site: Site, draws: SeededRandom) => Promise<unknown>) {
-  return async (site: Site, draws: SeededRandom): Promise<Undo> => {
-    return await untilUndone(site, async () => {
+  return async (site: Site, draws: SeededRandom): Promise<Disturbance> => {
+    const undo = await untilUndone(site, async () => {
       await act(site, draws).catch(() => undefined)
       await site.elapse(everyMs)
     })
+    return { touches: {}, undo }
   }
 }
 
@@ -38,7 +39,7 @@ async function defragment(site: Site, draws: SeededRandom): Promise<void> {
 }
 
 /** Removes a member and adds one with an empty disk. */
-async function replace(site: Site, draws: SeededRandom): Promise<Undo> {
+async function replace(site: Site, draws: SeededRandom): Promise<Disturbance> {
   const old = draws.chance(0.5) ? await leaderOf(site, draws) : await followerOf(site, draws)
   const change = async (): Promise<void> => {
     await removeMember(site, old)
@@ -46,15 +47,15 @@ async function replace(site: Site, draws: SeededRandom): Promise<Undo> {
     await addMember(site, { isLearner: false })
     await old.kill9()
   }
-  return await inBackground(site, change())
+  return { touches: { members: [old] }, undo: await inBackground(site, change()) }
 }
 
-async function learner(site: Site): Promise<Undo> {
+async function learner(site: Site): Promise<Disturbance> {
   const change = async (): Promise<void> => {
     const { id } = await addMember(site, { isLearner: true })
     await promoteMember(site, id)
   }
-  return await inBackground(site, change())
+  return { touches: {}, undo: await inBackground(site, change()) }
 }
 
 export const OPERATOR_FAULTS: readonly Fault[] = [

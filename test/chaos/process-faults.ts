@@ -5,7 +5,7 @@ import type { SeededRandom } from '../support/seeded-random.ts'
 import type { ClusterMember } from '../support/processes/cluster-member.ts'
 import { until } from '../support/until.ts'
 import { inBackground, untilUndone } from './background-work.ts'
-import type { Fault, Site, Undo } from './ports.ts'
+import type { Disturbance, Fault, Site } from './ports.ts'
 import { followerOf, leaderOf, othersThan } from './targets.ts'
 
 const EVERY_SIZE = [1, 3] as const
@@ -23,32 +23,33 @@ const follower: Choice = async (site, draws) => [await followerOf(site, draws)]
 const everyone: Choice = ({ cluster }) => Promise.resolve(cluster.members)
 
 function kill(choose: Choice) {
-  return async (site: Site, draws: SeededRandom): Promise<Undo> => {
+  return async (site: Site, draws: SeededRandom): Promise<Disturbance> => {
     const victims = [...(await choose(site, draws))]
     site.note(`kill -9 ${victims.map(({ name }) => name).join(', ')}`)
     await Promise.all(victims.map((victim) => victim.kill9()))
-    return () => startAgain(site, victims)
+    return { touches: { members: victims }, undo: () => startAgain(site, victims) }
   }
 }
 
 function stop(choose: Choice) {
-  return async (site: Site, draws: SeededRandom): Promise<Undo> => {
+  return async (site: Site, draws: SeededRandom): Promise<Disturbance> => {
     const victims = [...(await choose(site, draws))]
     site.note(`SIGSTOP ${victims.map(({ name }) => name).join(', ')}`)
     for (const victim of victims) victim.pause()
-    return () => {
+    const undo = (): Promise<void> => {
       for (const victim of victims) victim.resume()
       return Promise.resolve()
     }
+    return { touches: { members: victims }, undo }
   }
 }
 
 function terminate(choose: Choice) {
-  return async (site: Site, draws: SeededRandom): Promise<Undo> => {
+  return async (site: Site, draws: SeededRandom): Promise<Disturbance> => {
     const victims = [...(await choose(site, draws))]
     site.note(`SIGTERM ${victims.map(({ name }) => name).join(', ')}`)
     await Promise.all(victims.filter(({ isRunning }) => isRunning).map((one) => one.terminate()))
-    return () => startAgain(site, victims)
+    return { touches: { members: victims }, undo: () => startAgain(site, victims) }
   }
 }
 
@@ -60,7 +61,7 @@ function startAgain(site: Site, victims: readonly ClusterMember[]): Promise<void
 }
 
 /** Restarts the members in turn, each once the previous one responds again. */
-async function rollingRestart(site: Site): Promise<Undo> {
+async function rollingRestart(site: Site): Promise<Disturbance> {
   const restart = async (): Promise<void> => {
     for (const member of [...site.cluster.members]) {
       if (!member.isRunning) continue
@@ -70,45 +71,47 @@ async function rollingRestart(site: Site): Promise<Undo> {
       await until(`${member.name} answers`, () => member.status(), ANSWER_MS).catch(() => undefined)
     }
   }
-  return await inBackground(site, restart())
+  return { touches: {}, undo: await inBackground(site, restart()) }
 }
 
 /** Kills and restarts one member many times, also while it is starting. */
-async function crashLoop(site: Site, draws: SeededRandom): Promise<Undo> {
+async function crashLoop(site: Site, draws: SeededRandom): Promise<Disturbance> {
   const victim = draws.pick(site.cluster.members)
-  return await untilUndone(site, async () => {
+  const undo = await untilUndone(site, async () => {
     await victim.kill9()
     await startAgain(site, [victim])
     await site.elapse(draws.between(50, 900))
   })
+  return { touches: { members: [victim] }, undo }
 }
 
 /** Stops the leader and then its successor, so that the first is needed while it is in an old term. */
-async function stopInTurn(site: Site, draws: SeededRandom): Promise<Undo> {
-  const resumeOld = await stop(leader)(site, draws)
+async function stopInTurn(site: Site, draws: SeededRandom): Promise<Disturbance> {
+  const first = await stop(leader)(site, draws)
   await site.elapse(draws.between(2500, 3500))
-  const resumeNext = await stop(leader)(site, draws)
-  await resumeOld()
-  return resumeNext
+  const second = await stop(leader)(site, draws)
+  await first.undo()
+  return second
 }
 
 /** Lets the leader write alone, and continues without it. It must not have acknowledged anything. */
-async function loseLoneLeader(site: Site, draws: SeededRandom): Promise<Undo> {
-  const followers = othersThan(site, await leaderOf(site, draws))
+async function loseLoneLeader(site: Site, draws: SeededRandom): Promise<Disturbance> {
+  const lone = await leaderOf(site, draws)
+  const followers = othersThan(site, lone)
   await stop(() => Promise.resolve(followers))(site, draws)
   await site.elapse(ALONE_MS)
   // Killing the followers too loses the entries that wait in their sockets.
-  const undo = await kill(everyone)(site, draws)
+  const { undo } = await kill(everyone)(site, draws)
   await startAgain(site, followers)
-  return undo
+  return { touches: { members: [lone] }, undo }
 }
 
 /** Kills all members and wipes their disks, which loses acknowledged writes. */
-async function forgetAll(site: Site): Promise<Undo> {
+async function forgetAll(site: Site): Promise<Disturbance> {
   const { members } = site.cluster
   await Promise.all(members.map((member) => member.kill9()))
   for (const { dataDirectory } of members) rmSync(dataDirectory, { recursive: true, force: true })
-  return () => startAgain(site, members)
+  return { touches: { members }, undo: () => startAgain(site, members) }
 }
 
 export const PROCESS_FAULTS: readonly Fault[] = [
@@ -194,7 +197,7 @@ export const PROCESS_FAULTS: readonly Fault[] = [
     about: 'negative control: all members are killed and their disks are wiped',
     nodes: EVERY_SIZE,
     lastsMs: [0, 500],
-    mustBeCaught: true,
+    mustBeCaught: 'lost-write',
     apply: forgetAll,
   },
 ]

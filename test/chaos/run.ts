@@ -2,19 +2,23 @@
  * One run: loads a cluster of real processes, injects and undoes faults, continues the load for a
  * while, and reads the members' final states.
  *
- *     start ─► load ─► fault (a second one soon after) ─► undo ─► recovery ─► load ─► stop ─► check
+ *     start ─► load ─► fault (a second one soon after) ─► service ─► undo ─► service ─► stop ─► check
  *              └ the run counts only with enough responses in the second before the fault
  */
 
 import { setTimeout as elapse } from 'node:timers/promises'
 import type { History } from '../sim/check/history.ts'
+import { PATIENCE_MS } from '../support/patience.ts'
 import { SeededRandom } from '../support/seeded-random.ts'
 import { TestBed } from '../support/processes/test-bed.ts'
+import { writeBallast } from './edge/ballast.ts'
 import { complaints, finalHistory, historySoFar } from './final-states.ts'
+import { Referee, type AppliedFault } from './laws/referee.ts'
 import { Load } from './load.ts'
-import type { Fault, Undo } from './ports.ts'
+import type { Fault } from './ports.ts'
 import { Recorder } from './recorder.ts'
 import { ChaosSite } from './site.ts'
+import { withSubjectWrites } from './subjects/subject-writes.ts'
 import { judgeRun, type RunJudgement } from './verdict.ts'
 import { WatchRecorder } from './watch-recorder.ts'
 
@@ -26,6 +30,12 @@ export interface RunPlan {
   readonly minLoad: number
   /** How long the load continues after the recovery. Defaults to 1000. */
   readonly afterMs?: number
+  /** The time that the laws allow for a service or an exit. Defaults to the tests' patience. */
+  readonly boundMs?: number
+  /** Runs a program, commands and a standby beside the load. */
+  readonly hasSubjects?: boolean
+  /** Undoes the faults on time, without demanding service first, so that they can be short. */
+  readonly isBrief?: boolean
 }
 
 export interface RunResult {
@@ -53,6 +63,8 @@ const CLIENTS = 60
 const PER_SECOND = 900
 const WARM_UP_MS = 1000
 const WARM_UP_MOST_MS = 4000
+/** The load keeps its full rate for this long after the faults begin, and after they end. */
+const BUSY_MS = 5000
 const FAULT_MS = [1000, 2500] as const
 
 /** The share of runs that use only single-key calls, so that the search can check them. */
@@ -64,7 +76,6 @@ const CHECKPOINTS = [
   ['10000', '5000'],
 ] as const
 
-/** For a negative control, which must lose something, the caller inverts `judgement`. */
 export async function runOnce(plan: RunPlan): Promise<RunResult> {
   const bed = new TestBed()
   try {
@@ -94,7 +105,9 @@ class Run {
   constructor(plan: RunPlan, bed: TestBed) {
     this.#plan = plan
     this.#bed = bed
-    this.#isPlain = new SeededRandom(plan.seed, 'profile').chance(PLAIN)
+    this.#isPlain =
+      plan.faults.some(({ rig }) => rig?.hasPlainLoad) ||
+      new SeededRandom(plan.seed, 'profile').chance(PLAIN)
     this.#watches = new WatchRecorder(this.#recorder)
     const draws = new SeededRandom(plan.seed, 'flags')
     const [count, kept] = draws.pick(CHECKPOINTS)
@@ -117,9 +130,13 @@ class Run {
     let history: History
     let loadBefore = 0
     const logs = new Map<string, string>()
+    const { mustBeCaught, boundMs = this.#plan.boundMs ?? PATIENCE_MS } = faults[0] ?? {}
+    const referee = new Referee(site, this.#watches, { seed, boundMs })
     try {
       const { cluster } = site
       this.#watches.follow(cluster.members)
+      // Subjects cannot follow a cluster that has lost writes.
+      if (this.#plan.hasSubjects && mustBeCaught !== 'lost-write') await site.subjects.start()
       const load = new Load({
         seed,
         clients: CLIENTS,
@@ -127,23 +144,28 @@ class Run {
         recorder: this.#recorder,
         members: () => cluster.members,
         identity: () => site.worker,
-        watchedRevision: () => this.#watches.watchedRevision,
+        watchedRevision: () => site.watchedRevision,
         isPlain: this.#isPlain,
       })
+      load.calmDownIn(0)
+      await referee.beforeFaults()
+      // The standby's first copy would move the ballast into a table.
+      if (faults.some(({ rig }) => rig?.hasBallast)) await writeBallast(site)
+      load.calmDownIn(Infinity)
       loadBefore = await this.#warmUp()
-      await this.#disturb(site).catch((error: unknown) => {
+      await this.#disturb(site, referee, load).catch((error: unknown) => {
         this.#problems.push(`the faults did not finish: ${String(error)}`)
       })
       await load.end()
-      history = await this.#finish(site)
+      history = withSubjectWrites(await this.#finish(site, referee))
     } finally {
       await this.#watches.end()
       for (const member of site.cluster.everyone) logs.set(member.name, member.log)
+      for (const { name, output } of site.subjects.all) logs.set(name.replaceAll(' ', '-'), output)
       await site.end()
     }
     const isInvalid = loadBefore < minLoad
-    const mustBeCaught = faults.some((fault) => fault.mustBeCaught === true)
-    const judgement = judgeRun(history, this.#problems, {
+    const judgement = judgeRun(history, [...referee.breaches, ...this.#problems], {
       wellAt: this.#wellAt,
       mustBeCaught,
     })
@@ -179,65 +201,69 @@ class Run {
     return this.#recorder.rate
   }
 
-  async #disturb(site: ChaosSite): Promise<void> {
-    const { faults, seed } = this.#plan
+  async #disturb(site: ChaosSite, referee: Referee, load: Load): Promise<void> {
+    const { faults, seed, isBrief = false } = this.#plan
     this.#faultedAt = this.#recorder.now
-    const applied: { readonly fault: Fault; readonly undo: Undo }[] = []
+    const applied = await this.#apply(site)
+    load.calmDownIn(BUSY_MS)
+    const draws = new SeededRandom(seed, 'duration')
+    const lasted = elapse(draws.between(...longest(faults)))
+    if (isBrief) await lasted
+    else await referee.duringFaults(applied, lasted)
+    referee.checkExits(applied)
+    load.calmDownIn(BUSY_MS)
+    const early = applied.filter(({ fault }) => !fault.finishesLast && !fault.outlastsRecovery)
+    this.#note(`undo ${nameOf(early.map(({ fault }) => fault))}`)
+    // Undoes these concurrently, because one may need what another holds back.
+    await Promise.all(early.map(async ({ undo }) => await undo()))
+    referee.checkExits(applied)
+    await site.repair()
+    // Newest first, because a membership change needs the members that later faults damaged.
+    await this.#finishEach(applied.filter(({ fault }) => fault.finishesLast).reverse())
+    await site.repair()
+    this.#watches.follow(site.cluster.members)
+    await referee.afterRepair()
+    await site.cluster.ready()
+    this.#wellAt = this.#recorder.now
+    this.#note('every member answers')
+    await this.#finishEach(applied.filter(({ fault }) => fault.outlastsRecovery))
+    load.calmDownIn(Infinity)
+    await elapse(this.#plan.afterMs ?? 1000)
+    this.#gapMs = this.#recorder.longestGapMs(this.#faultedAt, this.#recorder.now)
+    referee.checkExits(applied)
+  }
+
+  async #apply(site: ChaosSite): Promise<AppliedFault[]> {
+    const { faults, seed } = this.#plan
+    const applied: AppliedFault[] = []
     for (const [n, fault] of faults.entries()) {
       const draws = new SeededRandom(seed, `${fault.name} ${n}`)
       if (n > 0) await elapse(draws.between(0, 500))
       this.#note(`${fault.name} …`)
-      applied.push({ fault, undo: await fault.apply(site, draws) })
+      applied.push({ fault, ...(await fault.apply(site, draws)) })
       this.#note(`${fault.name} is in effect`)
       this.#watches.follow(site.cluster.members)
     }
-    const draws = new SeededRandom(seed, 'duration')
-    const [least, most] = longest(faults)
-    await elapse(draws.between(least, most))
-    this.#checkExits(site)
-    const isLate = (fault: Fault): boolean => fault.finishesLast === true
-    // Undoes these concurrently, because one may need what another holds back.
-    const early = applied.filter((one) => !isLate(one.fault))
-    this.#note(`undo ${nameOf(early.map(({ fault }) => fault))}`)
-    await Promise.all(early.map(async ({ undo }) => await undo()))
-    this.#checkExits(site)
-    await site.repair()
-    // Newest first, because a membership change needs the members that later faults damaged.
-    for (const { fault, undo } of applied.filter((one) => isLate(one.fault)).reverse()) {
+    return applied
+  }
+
+  async #finishEach(applied: readonly AppliedFault[]): Promise<void> {
+    for (const { fault, undo } of applied) {
       this.#note(`finish ${fault.name}`)
       await undo()
     }
-    await site.repair()
-    this.#watches.follow(site.cluster.members)
-    await site.cluster.ready()
-    this.#wellAt = this.#recorder.now
-    this.#note('every member answers')
-    await elapse(this.#plan.afterMs ?? 1000)
-    this.#gapMs = this.#recorder.longestGapMs(this.#faultedAt, this.#recorder.now)
-    this.#checkExits(site)
   }
 
-  /** With disk faults, processes may exit and members may report errors. */
-  get #mayDamage(): boolean {
-    return this.#plan.faults.some(({ endsProcesses }) => endsProcesses === true)
-  }
-
-  /** No process may exit except on a signal. */
-  #checkExits({ cluster }: ChaosSite): void {
-    if (this.#mayDamage) return
-    for (const member of cluster.members) {
-      if (!member.endedByItself) continue
-      const problem = `${member.name} exited by itself: ${member.output.trimEnd().split('\n').at(-1)}`
-      if (!this.#problems.includes(problem)) this.#problems.push(problem)
-    }
-  }
-
-  async #finish(site: ChaosSite): Promise<History> {
-    const { cluster } = site
+  async #finish({ cluster }: ChaosSite, referee: Referee): Promise<History> {
+    // After a disk fault, members may report errors.
+    const mayDamage = this.#plan.faults.some(({ endsProcesses }) => endsProcesses === true)
     try {
       this.#note('the load has ended')
+      await referee.endSubjects()
       const history = await finalHistory(cluster, this.#recorder, this.#watches)
-      if (!this.#mayDamage) this.#problems.push(...(await complaints(cluster)))
+      if (!mayDamage) this.#problems.push(...(await complaints(cluster)))
+      await this.#watches.end()
+      await referee.endMembers()
       return history
     } catch (error) {
       this.#problems.push(`the run did not finish: ${String(error)}`)

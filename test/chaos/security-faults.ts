@@ -4,14 +4,14 @@ import type { SeededRandom } from '../support/seeded-random.ts'
 import { until } from '../support/until.ts'
 import { untilUndone } from './background-work.ts'
 import { Guest } from './guest.ts'
-import type { Fault, Site, Undo } from './ports.ts'
+import type { Disturbance, Fault, Site } from './ports.ts'
 import { STEPS_TO_RENEW, WORKER } from './security.ts'
 
 const PAUSE_MS = 100
 const CALL_TIMEOUT_MS = 1000
 
 /** Ends certificates, CAs, tokens and permissions in turn. */
-async function rotateSecrets(site: Site, draws: SeededRandom): Promise<Undo> {
+async function rotateSecrets(site: Site, draws: SeededRandom): Promise<Disturbance> {
   const unauthorizedCalls: string[] = []
   let rounds = 0
   let guests = 0
@@ -25,13 +25,14 @@ async function rotateSecrets(site: Site, draws: SeededRandom): Promise<Undo> {
     unauthorizedCalls.push(...guest.unauthorizedCalls)
     await site.elapse(PAUSE_MS)
   }
-  return await untilUndone(site, round, async () => {
+  const undo = await untilUndone(site, round, async () => {
     await until('secrets of each kind have ended', async () => {
       if (guests > 0 && rounds >= STEPS_TO_RENEW) return true
       return await round()
     })
     if (unauthorizedCalls.length > 0) throw new Error(unauthorizedCalls.join('; '))
   })
+  return { touches: {}, undo }
 }
 
 export const SECURITY_FAULTS: readonly Fault[] = [

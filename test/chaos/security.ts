@@ -19,6 +19,7 @@ import {
 import type { ClusterMember } from '../support/processes/cluster-member.ts'
 import { until } from '../support/until.ts'
 import type { ClientIdentity, Login } from './client.ts'
+import { HOSTS } from './edge/addresses.ts'
 
 /** The user for the load. It may read and write every key, but is not an administrator. */
 export const WORKER: Login = { name: 'worker', password: 'of the load' }
@@ -36,7 +37,7 @@ interface Issue {
 export class Security implements ServerCertificates {
   readonly #folder = new CertificateFolder()
   readonly #issues: readonly Issue[] = [newIssue(), newIssue()]
-  readonly client = signedBy(this.#folder.authority, OPERATOR)
+  readonly client = signedBy(this.#folder.authority, OPERATOR, HOSTS)
   /** The CAs that clients trust. */
   readonly authority = {
     cert: [this.#folder, ...this.#issues].map(({ authority }) => authority.cert).join(''),
@@ -45,6 +46,12 @@ export class Security implements ServerCertificates {
   /** Certificate and key share one file, so that no process can start between two updates. */
   readonly certFile = this.#folder.certFile
   readonly keyFile = this.#folder.certFile
+  /** The administrator's files, for the subjects. */
+  readonly operatorFiles = {
+    ca: this.#folder.write('all-authorities.pem', this.authority.cert),
+    cert: this.#folder.write('operator.pem', this.client.cert),
+    key: this.#folder.write('operator-key.pem', this.client.key),
+  }
   #current = 0
   #step = 0
 
@@ -127,7 +134,7 @@ function newIssue(): Issue {
   const authority = newAuthority()
   return {
     authority,
-    server: signedBy(authority, 'server'),
+    server: signedBy(authority, 'server', HOSTS),
     client: signedBy(authority, 'client'),
   }
 }

@@ -3,15 +3,25 @@
 import { expect } from 'vitest'
 import { FAULTS } from './catalogue.ts'
 import { sentences } from './keep.ts'
-import { runOnce, type RunResult } from './run.ts'
+import { runOnce, type RunPlan, type RunResult } from './run.ts'
 
-export function shortRun(names: readonly string[], seed: number, nodes = 3): Promise<RunResult> {
+type Options = Partial<Pick<RunPlan, 'nodes' | 'hasSubjects'>>
+
+export function shortRun(
+  names: readonly string[],
+  seed: number,
+  options: Options = {},
+): Promise<RunResult> {
   const faults = names.map((name) => FAULTS.find((fault) => fault.name === name)!)
-  return runOnce({ faults, nodes, seed, minLoad: 0, afterMs: 300 })
+  return runOnce({ faults, nodes: 3, seed, minLoad: 0, afterMs: 300, ...options })
 }
 
-export async function expectCorrectRun(names: readonly string[], seed: number): Promise<void> {
-  const result = await shortRun(names, seed)
+export async function expectCorrectRun(
+  names: readonly string[],
+  seed: number,
+  options?: Options,
+): Promise<void> {
+  const result = await shortRun(names, seed, options)
   expect(result.judgement.isGood, sentences(result)).toBe(true)
   expect(result.acknowledged).toBeGreaterThan(20)
   expect(result.watchEvents).toBeGreaterThan(20)

@@ -1,4 +1,4 @@
-/** The cluster of one run: its members, their proxies and their disks. */
+/** The cluster of one run: its members and subjects, their proxies, names and disks. */
 
 import { rmSync } from 'node:fs'
 import { join } from 'node:path'
@@ -10,9 +10,13 @@ import type { Request } from '../sim/check/history.ts'
 import type { TestBed } from '../support/processes/test-bed.ts'
 import { PeerNetwork } from './network.ts'
 import { ChaosClient, type ClientIdentity } from './client.ts'
-import type { DataVolume, Rig, Site } from './ports.ts'
+import { CLIENT_NAME, PEER_NAME, PROXY_ADDRESS, RELAY_ADDRESSES } from './edge/addresses.ts'
+import { ClientRelay } from './edge/client-relay.ts'
+import { NameServer } from './edge/name-server.ts'
+import type { Command, DataVolume, Rig, Site } from './ports.ts'
 import type { Recorder } from './recorder.ts'
 import { Security } from './security.ts'
+import { Subjects } from './subjects/subjects.ts'
 
 const TOKEN = 'chaos'
 const CALL_TIMEOUT_MS = 1000
@@ -29,18 +33,21 @@ export interface SiteOptions {
 
 export class ChaosSite implements Site {
   readonly network: PeerNetwork
+  readonly relays = new Map<ClusterMember, ClientRelay>()
   readonly #security: Security | undefined
   readonly #volumes = new Map<string, DataVolume>()
   readonly #options: SiteOptions
   #cluster: ProcessCluster | undefined
+  #names: NameServer | undefined
+  #subjects: Subjects | undefined
   /** Aborts every wait. */
   readonly #over = new AbortController()
 
   private constructor(options: SiteOptions) {
     this.#options = options
-    const isSecured = options.rigs.some((rig) => rig.isSecured === true)
-    this.#security = isSecured ? new Security() : undefined
-    this.network = new PeerNetwork(TOKEN, this.#security)
+    this.#security = this.#wants('isSecured') ? new Security() : undefined
+    const peerName = this.#wants('hasNames') ? PEER_NAME : undefined
+    this.network = new PeerNetwork(TOKEN, this.#security, peerName)
   }
 
   /** Resolves when every member answers a linearizable read. */
@@ -71,6 +78,16 @@ export class ChaosSite implements Site {
     return this.#security
   }
 
+  get names(): NameServer {
+    if (this.#names === undefined) throw new Error('no rig has asked for names')
+    return this.#names
+  }
+
+  get subjects(): Subjects {
+    if (this.#subjects === undefined) throw new Error('the cluster has not been started')
+    return this.#subjects
+  }
+
   get recorder(): Recorder {
     return this.#options.recorder
   }
@@ -81,15 +98,16 @@ export class ChaosSite implements Site {
   }
 
   get watchedRevision(): number {
-    return this.#options.watchedRevision()
+    return Math.min(this.#options.watchedRevision(), this.subjects.compactable)
   }
 
-  async perform(request: Request): Promise<void> {
+  async perform(request: Request, timeoutMs = CALL_TIMEOUT_MS): Promise<boolean> {
     const member = this.cluster.awake[0]
-    if (member === undefined) return
+    if (member === undefined) return false
     const client = new ChaosClient(member.endpoint, member)
-    await this.recorder.perform('site', member.name, client, request, CALL_TIMEOUT_MS)
+    const outcome = await this.recorder.perform('site', member.name, client, request, timeoutMs)
     client.close()
+    return outcome.type === 'ok'
   }
 
   note(text: string): void {
@@ -119,12 +137,53 @@ export class ChaosSite implements Site {
   async end(): Promise<void> {
     this.#over.abort()
     await this.#cluster?.killAll()
+    this.#subjects?.close()
+    for (const relay of this.relays.values()) relay.close()
+    this.#names?.close()
     await this.network.close()
     for (const volume of this.#volumes.values()) await volume.dispose()
     this.#security?.remove()
   }
 
+  #wants(feature: 'isSecured' | 'hasNames'): boolean {
+    return this.#options.rigs.some((rig) => rig[feature] === true)
+  }
+
+  #withNames(command: Command): Command {
+    return this.#names?.wrap(command) ?? command
+  }
+
   async #start(): Promise<void> {
+    if (this.#wants('hasNames')) await this.#startNames()
+    await this.#startCluster()
+    await this.#startRelays()
+  }
+
+  async #startNames(): Promise<void> {
+    const { bed, nodes } = this.#options
+    this.#names = await NameServer.start(bed.temporaryDirectory())
+    this.#names.records.set(PEER_NAME, [PROXY_ADDRESS])
+    this.#names.records.set(CLIENT_NAME, RELAY_ADDRESSES.slice(0, nodes))
+  }
+
+  async #startRelays(): Promise<void> {
+    const port = await freePort()
+    const hosts = RELAY_ADDRESSES.slice(0, this.#options.nodes)
+    for (const [n, host] of hosts.entries()) {
+      const relay = await ClientRelay.start({ host, port }, this.cluster.ports[n]!.client)
+      this.relays.set(this.cluster.member(n), relay)
+    }
+    const scheme = this.#security === undefined ? 'http' : 'https'
+    const known = this.#names === undefined ? hosts : [CLIENT_NAME]
+    this.#subjects = new Subjects({
+      bed: this.#options.bed,
+      endpoints: known.map((host) => `${scheme}://${host}:${port}`).join(),
+      tlsFiles: this.#security?.operatorFiles,
+      wrap: (command) => this.#withNames(command),
+    })
+  }
+
+  async #startCluster(): Promise<void> {
     const { bed, nodes, rigs, flags } = this.#options
     const volume = rigs.find((rig) => rig.volume !== undefined)?.volume
     for (let n = 1; n <= nodes && volume !== undefined; n++) {
@@ -139,7 +198,12 @@ export class ChaosSite implements Site {
       portsOf: async (name) => {
         const peer = await freePort()
         const advertisedPeer = await this.network.before(name, peer)
-        return { client: await freePort(), peer, advertisedPeer }
+        return {
+          client: await freePort(),
+          peer,
+          advertisedPeer,
+          advertisedPeerHost: this.network.host,
+        }
       },
       dataDirectoryOf: (name) => {
         const directory = join(this.#volumes.get(name)?.path ?? folder, name)
@@ -147,7 +211,9 @@ export class ChaosSite implements Site {
         return directory
       },
       commandOf: (name, command) =>
-        rigs.reduce((wrapped, rig) => rig.wrap?.(name, wrapped) ?? wrapped, command),
+        this.#withNames(
+          rigs.reduce((wrapped, rig) => rig.wrap?.(name, wrapped) ?? wrapped, command),
+        ),
     })
     await this.#security?.enableAuth(this.#cluster.member(0))
   }

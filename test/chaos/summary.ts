@@ -46,7 +46,7 @@ export function emptyRow({ faults, nodes }: Scenario): Row {
     searched: 0,
     minLoad: Infinity,
     longestGapMs: 0,
-    ...(faults.some(({ mustBeCaught }) => mustBeCaught === true) && { caught: 0 }),
+    ...(faults.some(({ mustBeCaught }) => mustBeCaught !== undefined) && { caught: 0 }),
   }
 }
 

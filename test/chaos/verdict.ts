@@ -3,6 +3,7 @@
 import type { History } from '../sim/check/history.ts'
 import { judge, type Judgement } from '../sim/check/judge.ts'
 import { searchLinearization } from '../sim/check/search.ts'
+import type { Fault } from './ports.ts'
 
 export interface RunJudgement {
   readonly checked: Judgement
@@ -12,7 +13,7 @@ export interface RunJudgement {
   readonly lost: number
   readonly tookMs: number
   /**
-   * The run passed with a complete revision order. A negative control must lose a write instead.
+   * The run passed with a complete revision order. A negative control must be caught instead.
    */
   readonly isGood: boolean
 }
@@ -20,7 +21,7 @@ export interface RunJudgement {
 export interface RunJudgeOptions {
   /** The time at which the cluster had recovered, or 0 if it never did. */
   readonly wellAt: number
-  readonly mustBeCaught?: boolean
+  readonly mustBeCaught?: Fault['mustBeCaught']
 }
 
 /**
@@ -34,7 +35,7 @@ const SEARCH_MOST = 5000
 export function judgeRun(
   history: History,
   problems: readonly string[],
-  { wellAt, mustBeCaught = false }: RunJudgeOptions,
+  { wellAt, mustBeCaught }: RunJudgeOptions,
 ): RunJudgement {
   const startedAt = performance.now()
   const options = {
@@ -50,12 +51,16 @@ export function judgeRun(
   const checked = isWhole ? searched(history, ordered) : ordered
   const lost = checked.violations.filter(({ kind }) => kind === 'lost-write').length
   const isClean = ordered.type === 'correct' && checked.type !== 'violated' && problems.length === 0
+  const isCaught =
+    mustBeCaught === 'lost-write'
+      ? lost > 0
+      : mustBeCaught?.every((pattern) => problems.some((problem) => pattern.test(problem)))
   return {
     checked,
     problems,
     lost,
     tookMs: performance.now() - startedAt,
-    isGood: mustBeCaught ? lost > 0 : isClean,
+    isGood: isCaught ?? isClean,
   }
 }
 

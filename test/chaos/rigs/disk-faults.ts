@@ -2,8 +2,9 @@
 
 import type { ClusterMember } from '../../support/processes/cluster-member.ts'
 import type { SeededRandom } from '../../support/seeded-random.ts'
+import { BALLAST_BYTES } from '../edge/ballast.ts'
 import { addMember, removeMember } from '../members.ts'
-import type { Fault, Rig, Site, Undo } from '../ports.ts'
+import type { Disturbance, Fault, Rig, Site } from '../ports.ts'
 import { leaderOf } from '../targets.ts'
 import { damageOne, type DamagedFile } from './damaged-files.ts'
 import { serversIn, stopAll } from './server-processes.ts'
@@ -59,11 +60,12 @@ function restart(site: Site, member: ClusterMember): void {
   member.relaunch()
 }
 
-function startAgain(site: Site, victims: readonly ClusterMember[]): Undo {
-  return () => {
+function downUntilUndone(site: Site, victims: readonly ClusterMember[]): Disturbance {
+  const undo = (): Promise<void> => {
     for (const victim of victims) restart(site, victim)
     return Promise.resolve()
   }
+  return { touches: { members: victims }, undo }
 }
 
 const powerCut: Fault = {
@@ -77,7 +79,7 @@ const powerCut: Fault = {
     const { members } = site.cluster
     const victims = draws.chance(0.6) ? [...members] : [await victimOf(site, draws)]
     await cutPower(site, victims)
-    return startAgain(site, victims)
+    return downUntilUndone(site, victims)
   },
 }
 
@@ -91,7 +93,7 @@ const powerCutWithoutSync: Fault = {
     wrap: (_member, command) => withoutSync(command),
     flags: [...NO_CHECKPOINTS, '--unsafe-no-fsync'],
   },
-  mustBeCaught: true,
+  mustBeCaught: 'lost-write',
   apply: async (site) => {
     const victims = [...site.cluster.members]
     for (const member of victims) {
@@ -100,7 +102,7 @@ const powerCutWithoutSync: Fault = {
     }
     await site.elapse(CONTROL_LOAD_MS)
     await cutPower(site, victims)
-    return startAgain(site, victims)
+    return downUntilUndone(site, victims)
   },
 }
 
@@ -142,9 +144,10 @@ const diskFull: Fault = {
     for (const volume of volumes) await volume.shrinkTo(draws.below(60) * 1024)
     site.note(`disk full on ${victims.map(({ name }) => name).join(', ')}`)
     await Promise.all(victims.map(async (victim) => await expectCleanExit(site, victim)))
-    return async () => {
+    const undo = async (): Promise<void> => {
       for (const volume of volumes) await volume.resize('256m')
     }
+    return { touches: { members: victims }, undo }
   },
 }
 
@@ -163,7 +166,32 @@ const diskFullAtStart: Fault = {
     await volume?.shrinkTo(draws.below(4) * 4096)
     restart(site, victim)
     await expectCleanExit(site, victim)
-    return async () => await volume?.resize('256m')
+    return { touches: { members: [victim] }, undo: async () => await volume?.resize('256m') }
+  },
+}
+
+/** The load may use up the rest, so the member may exit. But a backup is a read, and needs no room. */
+const diskNearlyFull: Fault = {
+  name: 'disk-nearly-full',
+  about: 'a member has less room than its keys take, and a snapshot is saved to another disk',
+  nodes: EVERY_SIZE,
+  needs: NEEDS_TMPFS,
+  // A checkpoint, a compaction or a start would write the ballast to a table, which cannot fit.
+  rig: { ...SMALL_DISKS, hasBallast: true, hasPlainLoad: true, flags: NO_CHECKPOINTS },
+  alone: DISKS,
+  notWith: 'rolling-restart',
+  endsProcesses: true,
+  apply: async (site, draws) => {
+    const member = await victimOf(site, draws)
+    const volume = smallDiskOf(site, member)
+    await volume?.shrinkTo(BALLAST_BYTES / 2)
+    site.note(`the disk of ${member.name} is nearly full`)
+    const attempt = (): Promise<void> => site.subjects.saveSnapshot(member.clientUrl)
+    return {
+      touches: { members: [member] },
+      duty: { member, party: `a snapshot of ${member.name}`, attempt },
+      undo: async () => await volume?.resize('256m'),
+    }
   },
 }
 
@@ -188,7 +216,8 @@ function failing(
     apply: async (site, draws) => {
       const victim = await victimOf(site, draws)
       const [pid] = await serversIn(victim.dataDirectory)
-      if (pid === undefined) return () => Promise.resolve()
+      const touches = { members: [victim] }
+      if (pid === undefined) return { touches, undo: () => Promise.resolve() }
       const call = choose(draws, await filesBelow(victim.dataDirectory))
       site.note(`${call.calls} of ${victim.name} fail with ${call.error}`)
       const calls = await FailingCalls.of(pid, call)
@@ -197,7 +226,7 @@ function failing(
       if (took !== undefined) site.note(`it exited ${took.toFixed(0)} ms after the first failure`)
       if (took !== undefined && took > EXIT_DEADLINE_MS)
         throw new Error(`it kept running for ${took} ms`)
-      return async () => await calls.stop()
+      return { touches, undo: async () => await calls.stop() }
     },
   }
 }
@@ -243,7 +272,7 @@ const diskStall: Fault = {
     await volume?.freeze()
     // Thaws on a separate timer, because a process with blocked writes cannot be killed.
     const thawed = site.elapse(stallMs).then(async () => await volume?.thaw())
-    return async () => await thawed
+    return { touches: { members: [victim] }, undo: async () => await thawed }
   },
 }
 
@@ -265,9 +294,10 @@ const damage: Fault = {
     await expectCleanExit(site, victim)
     const isRefused = !victim.isRunning
     const isReplaced = draws.chance(0.5)
-    return async () => {
+    const undo = async (): Promise<void> => {
       if (isRefused) await repair(site, victim, damaged, isReplaced)
     }
+    return { touches: { members: [victim] }, undo }
   },
 }
 
@@ -293,6 +323,7 @@ export const DISK_FAULTS: readonly Fault[] = [
   powerCutWithoutSync,
   diskFull,
   diskFullAtStart,
+  diskNearlyFull,
   failingSync,
   failingLogWrite,
   diskStall,

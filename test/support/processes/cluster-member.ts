@@ -19,6 +19,8 @@ export interface MemberPlace {
   readonly peerPort: number
   /** The port that peers dial, if a relay is in between. */
   readonly advertisedPeerPort?: number | undefined
+  /** The host that peers dial at that port. Defaults to 127.0.0.1. */
+  readonly advertisedPeerHost?: string | undefined
   readonly dataDirectory: string
   /** If set, the URLs use https and the client presents these certificates. */
   readonly certificates?: ClientCertificates | undefined
@@ -67,7 +69,7 @@ export class ClusterMember {
     const { peerPort, advertisedPeerPort = peerPort, certificates } = place
     const scheme = certificates === undefined ? 'http' : 'https'
     this.clientUrl = `${scheme}://${this.endpoint}`
-    this.#peerUrl = `${scheme}://127.0.0.1:${advertisedPeerPort}`
+    this.#peerUrl = `${scheme}://${place.advertisedPeerHost ?? '127.0.0.1'}:${advertisedPeerPort}`
     if (advertisedPeerPort !== peerPort) this.#listenPeerUrl = `${scheme}://127.0.0.1:${peerPort}`
     this.certificates = certificates
     this.#client = new GrpcClient(this.endpoint, certificates)

@@ -53,6 +53,7 @@ export interface Ports {
   readonly peer: number
   /** The port that peers dial, if it is not `peer`. */
   readonly advertisedPeer?: number
+  readonly advertisedPeerHost?: string
 }
 
 /** The state of the key space on one member. */
@@ -339,6 +340,7 @@ export class ProcessCluster {
       clientPort: ports.client,
       peerPort: ports.peer,
       advertisedPeerPort: ports.advertisedPeer,
+      advertisedPeerHost: ports.advertisedPeerHost,
       dataDirectory: dataDirectoryOf?.(name) ?? join(this.#bed.temporaryDirectory(), name),
       certificates: this.#options.certificates,
     }
