@@ -1,7 +1,17 @@
 /**
- * Ends the server's process. `process.exit` waits for every thread, and so forever if one hangs in
- * a system call. Only a signal ends such a process.
+ * Makes sure that the process ends. `process.exit` waits for every thread, and so forever if one
+ * hangs in a system call, such as a read from a dead NFS server or the lookup of a name.
  */
+
+import { constants } from 'node:os'
+import { hasHungThread } from './hung-threads.ts'
+
+/** A call gets this long to return if the exit code is at stake, and a moment otherwise. */
+const GRACE_MS = { withSignal: 3000, withCode: 100 }
+const STOP_SIGNALS = ['SIGTERM', 'SIGINT'] as const
+
+/** Node has it from 22.15 on. */
+const { execve } = process as { execve?: (file: string, args: string[], env: object) => never }
 
 /** A thread that works on a file system which may hang. */
 export interface ExposedThread {
@@ -21,11 +31,41 @@ export async function exposedThreadsEnded(): Promise<void> {
   await Promise.all([...threads].map(({ ended }) => ended))
 }
 
-export function exitProcess(code: number): never {
-  if ([...threads].some((thread) => thread.isStuck())) {
-    // systemd counts SIGTERM as a clean exit, and SIGKILL as a failure.
-    process.removeAllListeners('SIGTERM')
-    process.kill(process.pid, code === 0 ? 'SIGTERM' : 'SIGKILL')
-  }
-  return process.exit(code)
+/** Covers every later exit. `hasResult` tells whether the exit code is that of a finished command. */
+export function guardExit(hasResult: () => boolean): void {
+  process.on('exit', (code) => {
+    // No listener can run any more, and without one a signal ends the process.
+    for (const signal of STOP_SIGNALS) process.removeAllListeners(signal)
+    if (execve !== undefined && process.platform === 'linux') {
+      if (isHeldUp(GRACE_MS.withCode)) replaceProcess(code)
+    } else if (!(hasResult() && isLookingUp()) && isHeldUp(GRACE_MS.withSignal)) killProcess(code)
+  })
+  if (process.pid === 1) for (const signal of STOP_SIGNALS) process.on(signal, exitByDefault)
+}
+
+/** The kernel gives the first process of a container no default action for a signal. */
+function exitByDefault(signal: NodeJS.Signals): void {
+  if (process.listenerCount(signal) === 1) process.exit(128 + constants.signals[signal])
+}
+
+function isHeldUp(graceMs: number): boolean {
+  return [...threads].some((thread) => thread.isStuck()) || hasHungThread(graceMs)
+}
+
+/** The resolver gives up by itself, so a command keeps its exit code by waiting for it. */
+function isLookingUp(): boolean {
+  return process.getActiveResourcesInfo().includes('GetAddrInfoReqWrap')
+}
+
+/** Starting another program in this process ends all other threads. */
+function replaceProcess(code: number): void {
+  const env = { ...process.env, NODE_OPTIONS: '' }
+  execve?.('/proc/self/exe', [process.execPath, '-e', `process.exit(${code})`], env)
+}
+
+function killProcess(code: number): void {
+  // systemd counts SIGTERM as a clean exit, and SIGKILL as a failure.
+  process.kill(process.pid, code === 0 ? 'SIGTERM' : 'SIGKILL')
+  // The kernel drops both if this is the first process of a container, but not a crash.
+  if (process.pid === 1) process.abort()
 }

@@ -17,7 +17,6 @@ import { notifySystemd } from '../server/monitoring/readiness.ts'
 import { firstSteps } from './first-steps.ts'
 import { tuneCompilerWhenBusy } from './compiler-settings.ts'
 import { keepHeapHeadroom } from './heap-headroom.ts'
-import { exitProcess } from './process-exit.ts'
 import { Shutdown } from './shutdown.ts'
 
 export async function runServerCommand(words: readonly string[]): Promise<void> {
@@ -89,7 +88,7 @@ async function runServer(config: Config, log: Log): Promise<void> {
     logger.error(message, error instanceof Error ? { error } : {})
     if (!logsErrorsToStderr(config)) process.stderr.write(`${message}\n`)
     log.close()
-    return exitProcess(1)
+    return process.exit(1)
   }
   // An unexpected error is a bug or a broken invariant. Carrying on could corrupt data.
   process.on('uncaughtException', (error) => exit('server stopped: unexpected error', error))

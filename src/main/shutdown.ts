@@ -3,7 +3,7 @@
 import { isatty } from 'node:tty'
 import type { Logger } from '../base/ports.ts'
 import type { Log } from '../server/monitoring/logger.ts'
-import { exitProcess, exposedThreadsEnded } from './process-exit.ts'
+import { exposedThreadsEnded } from './process-exit.ts'
 
 /**
  * A second signal exits at once, but only after this time. One Ctrl-C can arrive twice: from the
@@ -54,7 +54,7 @@ export class Shutdown {
 
   #stop(signal: NodeJS.Signals): void {
     if (this.#sinceMs !== undefined) {
-      if (performance.now() - this.#sinceMs > SECOND_SIGNAL_MS) exitProcess(1)
+      if (performance.now() - this.#sinceMs > SECOND_SIGNAL_MS) process.exit(1)
       return
     }
     this.#logger.info('received signal; shutting down', { signal })
@@ -64,7 +64,7 @@ export class Shutdown {
   #exit(): void {
     this.#logger.info('server stopped')
     this.#log.close()
-    exitProcess(0)
+    process.exit(0)
   }
 }
 

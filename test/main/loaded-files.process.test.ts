@@ -39,6 +39,7 @@ test('a get loads only its own files, and a server loads no commands', async () 
   expect(await get.waitForExit()).toMatchObject({ code: 0 })
   expect(filesOf(get).toSorted()).toEqual([
     ...['base', 'cli', 'client', 'codec', 'command', 'compiled-code', 'flags', 'index'],
+    'process-exit',
     'rolldown-runtime',
   ])
 

@@ -54,7 +54,9 @@ test('SIGTERM stops a member whose folder hangs, after its usual steps', async (
   const place = join(bed.temporaryDirectory(), 'backups')
   const member = (await bed.startCluster({ test, size: 1, args: ['--backup-to', place] })).member(0)
   const free = await hang(member, place)
-  expect(await member.terminate()).toMatchObject({ signal: 'SIGTERM' })
+  expect(await member.terminate()).toMatchObject(
+    'execve' in process ? { code: 0 } : { signal: 'SIGTERM' },
+  )
   free()
   expect(member.output).toMatch(/is incomplete: .* does not respond[^]*server stopped/)
 })
