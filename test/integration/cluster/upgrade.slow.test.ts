@@ -18,14 +18,16 @@ const SHORT_LOG = ['--snapshot-count', '10', '--snapshot-catchup-entries', '5']
 const INSTALLED = /applied snapshot/
 
 const release = findRelease()
+const beforeKeptRecords = findRelease('0.4.0')
 const beforeSchemas = findRelease('0.3.0')
 
-describe.skipIf(isMissing(release, beforeSchemas))(
-  suiteName('a rolling upgrade and back', release, beforeSchemas),
+describe.skipIf(isMissing(release, beforeKeptRecords, beforeSchemas))(
+  suiteName('a rolling upgrade and back', release, beforeKeptRecords, beforeSchemas),
   () => {
     const bed = new TestBed()
     beforeAll(() => {
       builtRelease()
+      builtRelease('0.4.0')
       builtRelease('0.3.0')
     })
     afterAll(() => bed.cleanUp())
@@ -65,8 +67,8 @@ describe.skipIf(isMissing(release, beforeSchemas))(
       }
     })
 
-    it('keeps a deleted key deleted after a step back with a saved index', async (test) => {
-      const { cluster, steps } = await startRelease(test, [])
+    it('keeps a deleted key deleted after a step back to 0.4.0 with a saved index', async (test) => {
+      const { cluster, steps } = await startRelease(test, [], beforeKeptRecords)
       const member = cluster.member(0)
       const put = (key: string) => member.ok('KV.Put', { key: Buffer.from(key) })
       const compact = async (physical: boolean): Promise<void> => {
