@@ -50,6 +50,8 @@ const FROM_LEADER: ReadonlySet<MessageType> = new Set([
 
 /** In election timeouts. It leaves the others time for a second round after a split vote. */
 const ABSTENTION = 5
+/** In election timeouts. A forwarded read takes two round trips, each of which may take about one. */
+const READ_LIFETIME = 5
 
 export class Raft extends RaftState {
   #heardFromPeer = false
@@ -71,7 +73,7 @@ export class Raft extends RaftState {
     // Early proposals get one full tick: a successful election takes less than that.
     if (this.#hadEarlyProposals) refuseEarlyProposals(this)
     this.#hadEarlyProposals = this.earlyProposals.length > 0
-    this.forwardedReads.expire(this.ticks - this.config.electionTicks)
+    this.forwardedReads.expire(this.ticks - READ_LIFETIME * this.config.electionTicks)
     this.unansweredPreVote = undefined
     this.ticksToCampaign--
     const isDue = this.electionElapsed >= this.electionTimeout || this.ticksToCampaign <= 0

@@ -231,7 +231,7 @@ describe('reads', () => {
     const { raw } = network.member('2')
     raw.readIndex('a')
     const [first] = raw.ready().messages
-    for (let tick = 0; tick < 12; tick++) {
+    for (let tick = 0; tick < 52; tick++) {
       raw.tick()
       raw.step({ type: 'MsgHeartbeat', from: '1', to: '2', term: 2, commit: 0, round: 0 })
     }

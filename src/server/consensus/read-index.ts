@@ -1,7 +1,8 @@
 /**
  * Linearizable reads (Raft thesis §6.4): ask Raft for the current commit index, confirmed by a
  * quorum, wait until it is applied, then read locally. All reads of one event-loop turn share a
- * round. Every attempt has its own ID, so late responses to earlier ones are ignored.
+ * round. Every attempt begins after the round's reads have arrived, so the first response counts,
+ * even if it takes longer than the time between attempts.
  */
 
 import type { Clock } from '../../base/ports.ts'
@@ -20,7 +21,7 @@ export interface ReadIndexSource {
   readonly isSelfConfirmed: boolean
 }
 
-/** An unanswered round is retried with a new ID after this long. */
+/** An unanswered round is retried after this long. */
 const RETRY_MS = 500
 
 export type ReadOutcome = 'ready' | 'timeout' | 'stopped'
@@ -31,6 +32,7 @@ export interface ReadWaiter {
 }
 
 interface Round {
+  readonly id: string
   readonly startMs: number
   readonly waiters: ReadWaiter[]
   retryAtMs: number
@@ -42,7 +44,7 @@ export class ReadIndex {
   readonly #source: ReadIndexSource
   readonly #clock: Clock
   readonly #timeoutMs: number
-  /** Rounds in flight, by the ID of their latest attempt, oldest first. */
+  /** Rounds in flight, by ID, oldest first. */
   readonly #rounds = new Map<string, Round>()
   #gathering: Round | undefined
   #nextId = 0
@@ -98,13 +100,14 @@ export class ReadIndex {
     const round = this.#gathering
     if (round === undefined) return
     this.#gathering = undefined
+    this.#rounds.set(round.id, round)
     this.#ask(round)
   }
 
   onReadStates(states: readonly ReadState[]): void {
     for (const { context, index } of states) {
       const round = this.#rounds.get(context)
-      if (round !== undefined) round.index = index
+      if (round !== undefined) round.index ??= index
     }
   }
 
@@ -124,11 +127,7 @@ export class ReadIndex {
 
   /** Retries unanswered rounds with the new leader, since the old one will not answer. */
   onLeader(): void {
-    for (const [id, round] of [...this.#rounds]) {
-      if (round.index !== undefined) continue
-      this.#rounds.delete(id)
-      this.#ask(round)
-    }
+    for (const round of this.#rounds.values()) if (round.index === undefined) this.#ask(round)
   }
 
   /** Runs at every heartbeat: retries unanswered rounds, and fails those that have timed out. */
@@ -141,7 +140,6 @@ export class ReadIndex {
         this.#failedCount++
         this.#end(round, 'timeout')
       } else if (round.index === undefined && round.retryAtMs <= nowMs) {
-        this.#rounds.delete(id)
         this.#slowCount++
         this.#ask(round)
       }
@@ -158,14 +156,13 @@ export class ReadIndex {
   }
 
   #newRound(): Round {
-    return { startMs: this.#clock.nowMs(), waiters: [], retryAtMs: 0, index: undefined }
+    const id = String(this.#nextId++)
+    return { id, startMs: this.#clock.nowMs(), waiters: [], retryAtMs: 0, index: undefined }
   }
 
   #ask(round: Round): void {
-    const id = String(this.#nextId++)
     round.retryAtMs = this.#clock.nowMs() + RETRY_MS
-    this.#rounds.set(id, round)
-    this.#source.readIndex(id)
+    this.#source.readIndex(round.id)
   }
 
   #end({ startMs, waiters }: Round, outcome: ReadOutcome): void {

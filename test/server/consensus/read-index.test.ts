@@ -107,7 +107,7 @@ describe('the answer', () => {
 })
 
 describe('a round without an answer', () => {
-  test('gets retried after 500 ms, with a new ID each time', async () => {
+  test('gets retried every 500 ms', async () => {
     const { source, clock, reads } = setUp()
     const waiting = reads.wait()
     reads.flush()
@@ -119,21 +119,20 @@ describe('a round without an answer', () => {
     expect(source.asked).toHaveLength(2)
     clock.advance(500)
     reads.expire()
-    expect(new Set(source.asked).size).toBe(3)
+    expect(source.asked).toHaveLength(3)
     expect(reads.slowCount).toBe(2)
     answer(reads, source.attempt(2), 10)
     expect(await waiting).toBe('ready')
   })
 
-  test('ignores a late answer to an earlier attempt', async () => {
+  test('accepts a late answer to an earlier attempt', async () => {
     const { source, clock, reads } = setUp()
     const waiting = reads.wait()
     reads.flush()
     clock.advance(500)
     reads.expire()
-    answer(reads, source.attempt(0), 1)
-    expect(await isSettled(waiting)).toBe(false)
-    answer(reads, source.attempt(1), 10)
+    answer(reads, source.attempt(0), 10)
+    expect(await isSettled(waiting)).toBe(true)
     expect(await waiting).toBe('ready')
   })
 
@@ -196,14 +195,12 @@ describe('a stall or a snapshot installation', () => {
 })
 
 describe('a new leader', () => {
-  test('gets the unanswered rounds again, under new IDs', async () => {
+  test('gets the unanswered rounds again', async () => {
     const { source, reads } = setUp()
     const waiting = reads.wait()
     reads.flush()
     reads.onLeader()
-    expect(new Set(source.asked).size).toBe(2)
-    answer(reads, source.asked[0] ?? '', 10)
-    expect(await isSettled(waiting)).toBe(false)
+    expect(source.asked).toHaveLength(2)
     answer(reads, source.asked[1] ?? '', 10)
     expect(await waiting).toBe('ready')
   })
