@@ -8,6 +8,7 @@
 import { createHash, type Hash } from 'node:crypto'
 import { AssertionError } from '../base/assert.ts'
 import type { BackendRecord, Clock, LogFields, Logger } from '../base/ports.ts'
+import { reasonOf } from '../base/reason.ts'
 import type { PeerConnection } from './connection.ts'
 import { dataFrame } from './frame.ts'
 import type { PeerLimits } from './limits.ts'
@@ -163,11 +164,11 @@ export class IncomingSnapshotStream {
   async #write(sink: SnapshotSink, records: readonly BackendRecord[]): Promise<void> {
     this.#connection.pause()
     this.#isBusy = true
-    const isWritten = await succeeds(sink.write(records))
+    const failure = await failureOf(sink.write(records))
     this.#isBusy = false
     if (this.#isOver) await this.#finishAbort(sink)
-    else if (isWritten) this.#connection.resume()
-    else await this.#fail(sink, 'it cannot be written')
+    else if (failure === undefined) this.#connection.resume()
+    else await this.#fail(sink, failure)
   }
 
   #onTail(tail: SnapshotTail): void {
@@ -187,8 +188,9 @@ export class IncomingSnapshotStream {
   async #finish(sink: SnapshotSink): Promise<void> {
     // From here on the snapshot is kept, even if the connection breaks.
     this.#isOver = true
-    if (!(await succeeds(sink.finish()))) {
-      await this.#fail(sink, 'it cannot be made durable')
+    const failure = await failureOf(sink.finish())
+    if (failure !== undefined) {
+      await this.#fail(sink, failure)
       return
     }
     this.#log('info', 'received a snapshot from a peer')
@@ -209,7 +211,7 @@ export class IncomingSnapshotStream {
   }
 
   async #finishAbort(sink: SnapshotSink): Promise<void> {
-    await succeeds(sink.abort())
+    await failureOf(sink.abort())
     this.#end(false)
   }
 
@@ -236,13 +238,13 @@ export class IncomingSnapshotStream {
   }
 }
 
-/** Returns false if the sink rejects. The sink is responsible for reporting why. */
-async function succeeds(step: Promise<void>): Promise<boolean> {
+/** Returns the reason if the sink rejects, such as a full disk. */
+async function failureOf(step: Promise<void>): Promise<string | undefined> {
   try {
     await step
-    return true
+    return undefined
   } catch (error) {
     if (error instanceof AssertionError) throw error
-    return false
+    return reasonOf(error)
   }
 }

@@ -694,6 +694,19 @@ describe('snapshots', () => {
     )
   })
 
+  test.each(['onWrite', 'onFinish'] as const)(
+    'the log has the cause of a failure in %s',
+    async (step) => {
+      const [a, b] = [await world.join(A), await world.join(B)]
+      world.setPeers(a, [B])
+      b.events[step] = () => Promise.reject(new Error('No space left on device'))
+      const records = [[{ key: Buffer.from('k'), value: Buffer.from('v') }]]
+      expect(await a.transport.sendSnapshot(B, outgoing(A, B, eachOf(records)))).toBe(false)
+      const [failure] = b.log.of('failed to receive a snapshot from a peer')
+      expect(failure?.['reason']).toBe('No space left on device')
+    },
+  )
+
   test('snapshots are aborted if the sender goes silent', async () => {
     world = new TcpWorld({ snapshotSilenceTicks: 5 })
     const [a, b] = await pair(world)
