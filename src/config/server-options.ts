@@ -38,6 +38,8 @@ export interface MemberOptions extends ServerSettings {
   readonly advertiseClientUrls: readonly Pick<ServerUrl, 'href'>[]
   /** If true, a learner asks for its own promotion. */
   readonly rejoinAfterLoss?: boolean
+  /** Only for a metric: the peer URLs according to the settings. */
+  readonly ownPeerUrls?: readonly string[]
   /** Only for the metric of feature gates. */
   readonly peerLocalAddress?: string | undefined
   /** Defaults to the limits in `mvcc/watch-limits`, within the memory budget. */

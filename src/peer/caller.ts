@@ -15,6 +15,8 @@ export const CALL_OVERHEAD_BYTES = 64
 const MAX_BUFFERED_BYTES = 64 * 1024 * 1024
 
 export interface CallerOptions extends PeerDialOptions {
+  /** Returns the URL that the next connection uses. */
+  readonly url: () => string | undefined
   readonly hello: MemberHello
   readonly limits: PeerLimits
   readonly connections: Set<PeerConnection>
@@ -32,22 +34,14 @@ interface PendingCall {
 
 export class PeerCaller {
   readonly #options: CallerOptions
-  #urls: readonly string[]
-  #nextUrl = 0
   #connection: PeerConnection | undefined
   #cancelDial: (() => void) | undefined
   readonly #pending = new Map<number, PendingCall>()
   #lastId = 0
   #isStopped = false
 
-  constructor(urls: readonly string[], options: CallerOptions) {
-    this.#urls = urls
+  constructor(options: CallerOptions) {
     this.#options = options
-  }
-
-  setUrls(urls: readonly string[]): void {
-    this.#urls = urls
-    this.#nextUrl = 0
   }
 
   call(request: Uint8Array, timeoutMs: number): Promise<CallResult> {
@@ -90,12 +84,11 @@ export class PeerCaller {
   }
 
   #dial(): void {
-    const url = this.#urls[this.#nextUrl % this.#urls.length]
+    const url = this.#options.url()
     if (url === undefined) {
       this.#settleAll()
       return
     }
-    this.#nextUrl++
     this.#cancelDial = dial(url, this.#options.hello, this.#options, (dialed) => {
       this.#cancelDial = undefined
       this.#onDialed(dialed)
@@ -107,8 +100,6 @@ export class PeerCaller {
       this.#settleAll()
       return
     }
-    // This URL works, so try it first next time.
-    this.#nextUrl--
     const { connection } = dialed
     const { limits, connections, onSent, onReceived } = this.#options
     this.#connection = connection

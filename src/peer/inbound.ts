@@ -20,8 +20,9 @@ export interface InboundOptions {
   readonly logger: Logger
   readonly observer: PeerObserver
   readonly connections: Set<PeerConnection>
-  /** Called when a member's control stream connects or disconnects. */
-  onActivity(from: MemberId, reason: string): void
+  /** Called when a member's control stream connects. */
+  onConnected(hello: MemberHello): void
+  onDisconnected(from: MemberId, reason: string): void
 }
 
 type Handler = Pick<ConnectionUser, 'onFrame' | 'onTick'> & {
@@ -57,7 +58,7 @@ export class Inbound {
     ofMember.set(kind, connection)
     this.#current.set(from, ofMember)
     this.#serve(connection, hello)
-    if (kind === 'messages') this.#options.onActivity(from, '')
+    if (kind === 'messages') this.#options.onConnected(hello)
   }
 
   /** Closes all connections from this member. */
@@ -97,7 +98,7 @@ export class Inbound {
     if (ofMember?.get(kind) !== connection) return
     ofMember.delete(kind)
     if (ofMember.size === 0) this.#current.delete(from)
-    if (kind === 'messages' && !this.#isStopped) this.#options.onActivity(from, reason)
+    if (kind === 'messages' && !this.#isStopped) this.#options.onDisconnected(from, reason)
   }
 
   #handlerOf(kind: StreamKind, connection: PeerConnection, route: PeerRoute): Handler {

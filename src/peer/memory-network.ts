@@ -10,6 +10,7 @@
 import { assert, AssertionError } from '../base/assert.ts'
 import type { BackendRecord } from '../base/ports.ts'
 import type { MemberId, Message } from '../raft/types.ts'
+import { AddressBook } from './address-book.ts'
 import { isBulk, type StreamMessage } from './message-codec.ts'
 import type { CallResult, OutgoingSnapshot, Peer, Transport, TransportEvents } from './ports.ts'
 
@@ -29,6 +30,13 @@ export interface MemoryScheduler {
   after(delayMs: number, step: () => void): () => void
 }
 
+export interface MemoryAddress {
+  /** The only URL that leads to the member. */
+  readonly url: string
+  /** Its URLs according to its settings. */
+  readonly advertised: readonly string[]
+}
+
 /** The messages in flight, in order, for one direction and one kind of traffic. */
 interface Lane {
   readonly inFlight: Message[]
@@ -43,10 +51,10 @@ export class MemoryNetwork {
     this.scheduler = scheduler
   }
 
-  /** The id must not be in use; it is free again after `stop`. */
-  join(memberId: MemberId, events: TransportEvents): Transport {
+  /** The id is free again after `stop`. Without `address`, any URL leads to the member. */
+  join(memberId: MemberId, events: TransportEvents, address?: MemoryAddress): Transport {
     assert(!this.#members.has(memberId), 'each member joins once', { memberId })
-    const transport = new MemoryTransport(this, memberId, events)
+    const transport = new MemoryTransport(this, memberId, events, address)
     this.#members.set(memberId, transport)
     this.update()
     return transport
@@ -65,32 +73,29 @@ export class MemoryNetwork {
 
   /** Returns the receiving end if the link is open. */
   open(from: MemberId, to: MemberId): MemoryTransport | undefined {
-    if (this.#cuts.has(linkOf(from, to))) return undefined
-    const receiver = this.#members.get(to)
-    const sender = this.#members.get(from)
-    if (receiver === undefined || sender === undefined || !sender.isPeer(to)) return undefined
-    return receiver.refuses(from) ? undefined : receiver
+    return this.#members.get(from)?.receiverOf(to)
   }
 
-  /** Whether `to` refuses `from` as a removed member. */
-  isRefused(from: MemberId, to: MemberId): boolean {
-    if (this.#cuts.has(linkOf(from, to)) || this.#cuts.has(linkOf(to, from))) return false
-    const isPeer = this.#members.get(from)?.isPeer(to) === true
-    return isPeer && this.#members.get(to)?.refuses(from) === true
+  /** Returns the member if it runs, and traffic from `from` can get there. */
+  reach(from: MemberId, to: MemberId): MemoryTransport | undefined {
+    return this.#cuts.has(linkOf(from, to)) ? undefined : this.#members.get(to)
   }
 
   leave(memberId: MemberId): void {
+    const watching = [...this.#members].filter(([id, member]) => {
+      const isCut = this.#cuts.has(linkOf(id, memberId)) || this.#cuts.has(linkOf(memberId, id))
+      return !isCut && member.isPeer(memberId)
+    })
     this.#members.delete(memberId)
     this.update()
-    for (const [id, member] of this.#members) {
-      const isCut = this.#cuts.has(linkOf(id, memberId)) || this.#cuts.has(linkOf(memberId, id))
-      if (!isCut && member.isPeer(memberId)) member.reportProcessExit(memberId)
-    }
+    for (const [, member] of watching) member.reportProcessExit(memberId)
   }
 
-  /** Updates every member after a change in connectivity. */
+  /** Updates every member after a change. A new link announces URLs, which may open another. */
   update(): void {
-    for (const member of this.#members.values()) member.update()
+    const members = [...this.#members.values()]
+    while (members.filter((member) => member.updateLinks()).length > 0) continue
+    for (const member of members) member.updateActivity()
   }
 }
 
@@ -105,23 +110,21 @@ interface MemoryLink {
   readonly lanes: Readonly<Record<LaneName, Lane>>
   /** Increases when the link closes. Anything sent in an earlier generation is lost. */
   generation: number
-  isOpen: boolean
+  urls: readonly string[]
+  /** Set while the link is open. */
+  receiver: MemoryTransport | undefined
   activeSinceMs: number | undefined
   isSendingSnapshot: boolean
   /** Fails the snapshot in progress. */
   onClosed: () => void
 }
 
-/** Notifies the sender, whatever the receiver does. */
-function close(link: MemoryLink): void {
-  link.generation++
-  link.onClosed()
-}
-
 class MemoryTransport implements Transport {
   readonly #network: MemoryNetwork
   readonly #memberId: MemberId
   readonly #events: TransportEvents
+  readonly #url: string | undefined
+  readonly #addresses: AddressBook
   readonly #links = new Map<MemberId, MemoryLink>()
   readonly #unreachable = new Set<MemberId>()
   /** Pending calls. */
@@ -129,11 +132,17 @@ class MemoryTransport implements Transport {
   /** Incoming snapshots whose sink is still in use. */
   readonly #incoming = new Set<Promise<unknown>>()
   #removed: ReadonlySet<MemberId> = new Set()
-  #strangers: ReadonlySet<MemberId> = new Set()
   #isRemovalReported = false
   #isStopped = false
 
-  constructor(network: MemoryNetwork, memberId: MemberId, events: TransportEvents) {
+  constructor(
+    network: MemoryNetwork,
+    memberId: MemberId,
+    events: TransportEvents,
+    address: MemoryAddress | undefined,
+  ) {
+    this.#url = address?.url
+    this.#addresses = new AddressBook(memberId, address?.advertised ?? [])
     this.#network = network
     this.#memberId = memberId
     this.#events = events
@@ -141,14 +150,7 @@ class MemoryTransport implements Transport {
 
   setPeers(peers: readonly Peer[]): void {
     if (this.#isStopped) return
-    const ids = new Set(peers.map(({ id }) => id).filter((id) => id !== this.#memberId))
-    for (const [id, link] of this.#links) {
-      if (ids.has(id)) continue
-      this.#links.delete(id)
-      close(link)
-    }
-    for (const id of ids) if (!this.#links.has(id)) this.#links.set(id, newLink())
-    this.#strangers = new Set(peers.flatMap(({ id, isStranger }) => (isStranger ? [id] : [])))
+    this.#addresses.record(peers)
     this.#network.update()
   }
 
@@ -167,7 +169,7 @@ class MemoryTransport implements Transport {
   async call(to: MemberId, request: Uint8Array, timeoutMs: number): Promise<CallResult> {
     if (this.#isStopped) return { ok: false, error: 'stopped' }
     const link = this.#links.get(to)
-    if (link?.isOpen !== true) return { ok: false, error: 'unreachable' }
+    if (link?.receiver === undefined) return { ok: false, error: 'unreachable' }
     return new Promise((resolve) => {
       const { scheduler } = this.#network
       const settle = (result: CallResult): void => {
@@ -180,12 +182,12 @@ class MemoryTransport implements Transport {
       const { generation } = link
       const way = { from: this.#memberId, to }
       scheduler.schedule(() => {
-        const receiver = this.#reached(to, link, generation)
+        const receiver = reached(link, generation)
         void receiver?.answer(this.#memberId, request).then((result) => {
           // The response uses the same connection as the request.
           scheduler.schedule(
             () => {
-              if (this.#reached(to, link, generation) !== undefined) settle(result)
+              if (reached(link, generation) !== undefined) settle(result)
             },
             { from: to, to: this.#memberId },
           )
@@ -197,16 +199,16 @@ class MemoryTransport implements Transport {
   async sendSnapshot(to: MemberId, snapshot: OutgoingSnapshot): Promise<boolean> {
     const link = this.#links.get(to)
     const records = snapshot.records[Symbol.asyncIterator]()
-    if (link?.isOpen !== true || link.isSendingSnapshot) {
+    if (link?.receiver === undefined || link.isSendingSnapshot) {
       await records.return?.()
       return false
     }
     link.isSendingSnapshot = true
     const { generation } = link
-    const isOpen = (): boolean => this.#reached(to, link, generation) !== undefined
+    const isOpen = (): boolean => reached(link, generation) !== undefined
     const closed = new Promise<boolean>((resolve) => (link.onClosed = () => resolve(false)))
     await this.#step(to)
-    const receiver = this.#reached(to, link, generation)
+    const receiver = reached(link, generation)
     const received = receiver?.receive(snapshot, records, isOpen, () => this.#step(to))
     const isSent = await Promise.race([received, closed])
     link.isSendingSnapshot = false
@@ -226,7 +228,7 @@ class MemoryTransport implements Transport {
   async stop(): Promise<void> {
     if (this.#isStopped) return
     this.#isStopped = true
-    for (const link of this.#links.values()) close(link)
+    for (const link of this.#links.values()) this.#close(link)
     this.#links.clear()
     this.#network.leave(this.#memberId)
     for (const settle of [...this.#calls]) settle({ ok: false, error: 'stopped' })
@@ -237,20 +239,52 @@ class MemoryTransport implements Transport {
     return this.#links.has(id)
   }
 
-  refuses(from: MemberId): boolean {
-    return this.#removed.has(from)
+  receiverOf(id: MemberId): MemoryTransport | undefined {
+    return this.#links.get(id)?.receiver
   }
 
-  update(): void {
+  /** Opens and closes links. Returns whether it did. */
+  updateLinks(): boolean {
+    const { peers } = this.#addresses
+    let hasChanged = false
     for (const [id, link] of this.#links) {
-      const isOpen = this.#network.open(this.#memberId, id) !== undefined
-      if (link.isOpen && !isOpen) this.#onBroken(id, link)
-      link.isOpen = isOpen
-      const isActive = isOpen && this.#network.open(id, this.#memberId) !== undefined
+      if (peers.some((peer) => peer.id === id)) continue
+      this.#links.delete(id)
+      this.#close(link)
+      hasChanged = true
+    }
+    for (const { id, urls } of peers) {
+      const link = this.#links.get(id) ?? newLink()
+      this.#links.set(id, link)
+      link.urls = urls
+      const receiver = this.#connect(id, link)
+      if (receiver === link.receiver) continue
+      hasChanged = true
+      if (receiver === undefined) this.#onBroken(id, link)
+      else receiver.#addresses.announce(this.#memberId, this.#addresses.ownUrls)
+      link.receiver = receiver
+    }
+    return hasChanged
+  }
+
+  /** Returns the member that accepts the link. An open one lasts even if the URLs change. */
+  #connect(id: MemberId, link: MemoryLink): MemoryTransport | undefined {
+    const receiver = this.#network.reach(this.#memberId, id)
+    if (receiver === undefined) return undefined
+    const url = receiver.#url ?? link.urls[0] ?? ''
+    const isKnown = receiver.#url === undefined || link.urls.includes(url)
+    if (link.receiver === undefined && !isKnown) return undefined
+    if (!receiver.#removed.has(this.#memberId)) return receiver
+    const getsRefusal = this.#network.reach(id, this.#memberId) !== undefined
+    if (getsRefusal && this.#addresses.isRecorded(id, url)) this.#reportRemoved()
+    return undefined
+  }
+
+  updateActivity(): void {
+    for (const link of this.#links.values()) {
+      const isActive = link.receiver?.receiverOf(this.#memberId) !== undefined
       if (!isActive) link.activeSinceMs = undefined
       else link.activeSinceMs ??= this.#network.scheduler.nowMs()
-      const isRefused = this.#network.isRefused(this.#memberId, id)
-      if (isRefused && !this.#strangers.has(id)) this.#reportRemoved()
     }
   }
 
@@ -283,9 +317,6 @@ class MemoryTransport implements Transport {
   }
 
   deliver(message: Message): void {
-    const { from } = message
-    const isKnown = this.#links.has(from) && !this.#strangers.has(from)
-    if (!isKnown) this.#events.onStranger({ id: from, urls: [] })
     this.#events.onMessage(message)
   }
 
@@ -318,7 +349,7 @@ class MemoryTransport implements Transport {
 
   #send(message: StreamMessage): void {
     const link = this.#links.get(message.to)
-    if (link?.isOpen !== true) {
+    if (link?.receiver === undefined) {
       this.#reportUnreachable(message.to)
       return
     }
@@ -327,19 +358,22 @@ class MemoryTransport implements Transport {
     const { generation } = link
     this.#network.scheduler.schedule(() => {
       // Deliver the lane's oldest message, whichever step the scheduler picked.
-      const receiver = this.#reached(message.to, link, generation)
+      const receiver = reached(link, generation)
       const next = receiver === undefined ? undefined : lane.inFlight.shift()
       if (next !== undefined) receiver?.deliver(next)
     }, message)
   }
 
-  /** Returns the receiving end if the link has stayed open since that generation. */
-  #reached(to: MemberId, link: MemoryLink, generation: number): MemoryTransport | undefined {
-    return link.generation === generation ? this.#network.open(this.#memberId, to) : undefined
+  /** Notifies the sender, whatever the receiver does. */
+  #close(link: MemoryLink): void {
+    if (link.receiver !== undefined) link.receiver.#addresses.withdraw(this.#memberId)
+    link.receiver = undefined
+    link.generation++
+    link.onClosed()
   }
 
   #onBroken(id: MemberId, link: MemoryLink): void {
-    close(link)
+    this.#close(link)
     link.lanes.messages.inFlight.length = 0
     link.lanes.append.inFlight.length = 0
     this.#reportUnreachable(id)
@@ -368,11 +402,17 @@ class MemoryTransport implements Transport {
   }
 }
 
+/** Returns the receiving end if the link has stayed open since that generation. */
+function reached(link: MemoryLink, generation: number): MemoryTransport | undefined {
+  return link.generation === generation ? link.receiver : undefined
+}
+
 function newLink(): MemoryLink {
   return {
     lanes: { messages: { inFlight: [] }, append: { inFlight: [] } },
     generation: 0,
-    isOpen: false,
+    urls: [],
+    receiver: undefined,
     activeSinceMs: undefined,
     isSendingSnapshot: false,
     onClosed: () => undefined,

@@ -58,10 +58,10 @@ export class OutgoingSnapshotStream {
   /**
    * Call once. Resolves with whether the receiver stored the whole snapshot durably. Never rejects.
    */
-  async send(urls: readonly string[]): Promise<boolean> {
+  async send(url: string | undefined): Promise<boolean> {
     const records = this.#snapshot.records[Symbol.asyncIterator]()
     try {
-      await this.#connect(urls)
+      await this.#connect(url)
       await this.#sendAll(records)
       this.#log('info', 'sent a snapshot to a peer')
       return true
@@ -84,14 +84,10 @@ export class OutgoingSnapshotStream {
     this.#wake()
   }
 
-  async #connect(urls: readonly string[]): Promise<void> {
-    let failure = 'it has no URL'
-    for (const url of urls) {
-      const dialed = await this.#dial(url)
-      if (dialed.ok) return
-      failure = `${url}: ${dialed.reason}`
-    }
-    throw new Interrupted(failure)
+  async #connect(url: string | undefined): Promise<void> {
+    if (url === undefined) throw new Interrupted('it has no URL')
+    const dialed = await this.#dial(url)
+    if (!dialed.ok) throw new Interrupted(`${url}: ${dialed.reason}`)
   }
 
   #dial(url: string): Promise<Dialed> {
@@ -219,7 +215,7 @@ export class OutgoingSnapshotStream {
 }
 
 function answered(verdict: SnapshotVerdict): string {
-  return `the receiver answered: ${verdict}`
+  return `the receiver answered: ${verdict}; its log has the reason`
 }
 
 /** Splits records into chunks of at most `bytesMax`, each with at least one record. */

@@ -5,8 +5,9 @@
  *     dialing ── ok ──> connected ── broken ──> waiting ── a while later ──> dialing
  *        └────── failed ──────────────────────────┘
  *
- * After a long-lived connection breaks, the first attempt is immediate: it shows whether the other
- * process has exited.
+ * It tries the peer's URLs in turn, and waits only after all of them have failed. After a
+ * long-lived connection breaks, the first attempt is immediate: it shows whether the other process
+ * has exited.
  *
  * Messages wait in a bounded queue while dialing and under backpressure. New messages are dropped
  * when the queue is full, and the whole queue when the connection breaks or cannot be made: written
@@ -54,9 +55,9 @@ export class OutgoingStream {
   readonly #options: OutgoingStreamOptions
   readonly #user: OutgoingStreamUser
   #urls: readonly string[]
-  #nextUrl = 0
-  /** The number of consecutive URLs at which nothing was listening. */
-  #refusedUrls = 0
+  #url: string | undefined
+  /** The URLs that have failed in this round, and whether nothing was listening there. */
+  readonly #failures = new Map<string, boolean>()
   readonly #backoff: Backoff
   #connection: PeerConnection | undefined
   #connectedAtMs = 0
@@ -83,14 +84,21 @@ export class OutgoingStream {
     return this.#connection !== undefined
   }
 
+  /** The URL of the connection, or else of the latest attempt. */
+  get url(): string | undefined {
+    return this.#url
+  }
+
   /** Keeps a working connection, because the member may not have moved to its new URL yet. */
   setUrls(urls: readonly string[]): void {
     this.#urls = urls
-    this.#nextUrl = 0
-    if (this.#connection !== undefined) return
+    const isDialingOne = this.#cancelDial !== undefined && urls.some((url) => url === this.#url)
+    if (this.#connection !== undefined || isDialingOne) return
     this.#cancelDial?.()
+    this.#cancelDial = undefined
     clearTimeout(this.#reconnectTimer)
     this.#backoff.reset()
+    this.#failures.clear()
     this.#dial()
   }
 
@@ -134,30 +142,35 @@ export class OutgoingStream {
 
   #dial(): void {
     this.#reconnectTimer = undefined
-    const url = this.#urls[this.#nextUrl % this.#urls.length]
+    const url = this.#nextUrl()
+    this.#url = url
     if (url === undefined) {
       this.#dialLater()
       return
     }
-    this.#nextUrl++
     this.#cancelDial = dial(url, this.#options.hello, this.#options, (dialed) => {
       this.#cancelDial = undefined
       this.#onDialed(url, dialed)
     })
   }
 
+  #nextUrl(): string | undefined {
+    return this.#urls.find((url) => !this.#failures.has(url))
+  }
+
   #onDialed(url: string, dialed: Dialed): void {
     if (!dialed.ok) {
-      const isNotListening = dialed.isNotListening === true
-      this.#refusedUrls = isNotListening ? this.#refusedUrls + 1 : 0
-      const mayBeElsewhere = isNotListening && this.#refusedUrls < this.#urls.length
-      this.#dialLater(mayBeElsewhere)
+      this.#failures.set(url, dialed.isNotListening === true)
+      const isRoundOver = this.#nextUrl() === undefined
+      const isNotListening = this.#urls.every((one) => this.#failures.get(one) === true)
+      if (isRoundOver) this.#failures.clear()
+      this.#dialLater(!isRoundOver)
       this.#dropQueue()
       this.#user.onDialFailed(url, dialed.refusal, dialed.reason)
-      if (this.#refusedUrls >= this.#urls.length) this.#user.onNotListening()
+      if (isNotListening) this.#user.onNotListening()
       return
     }
-    this.#refusedUrls = 0
+    this.#failures.clear()
     const { connection } = dialed
     const { connections, limits } = this.#options
     this.#connection = connection

@@ -22,8 +22,8 @@ const UNREACHED_REPEAT_TICKS = 30
 export interface PeerLinkOptions extends PeerDialOptions {
   readonly clusterId: string
   readonly memberId: MemberId
-  /** This member's own URLs. */
-  readonly urls: readonly string[]
+  /** Returns the URLs that this member announces. */
+  readonly ownUrls: () => readonly string[]
   readonly limits: PeerLimits
   readonly clock: Clock
   readonly random: Random
@@ -35,10 +35,8 @@ export interface PeerLinkOptions extends PeerDialOptions {
   readonly onUnreachable: (id: MemberId) => void
   /** Called when the peer's process is not running at its URLs. */
   readonly onAbsent: (id: MemberId) => void
-  /** Called when the peer responds that this member has been removed. */
-  readonly onRemoved: () => void
-  /** Called when the process at the peer's URL belongs to another cluster. */
-  readonly onForeign: (id: MemberId) => void
+  /** Called when the process at this URL refuses a connection. */
+  readonly onRefused: (url: string, refusal: HandshakeRefusal) => void
 }
 
 export class PeerLink {
@@ -71,8 +69,9 @@ export class PeerLink {
     const { controlQueue, bulkQueue } = options.limits
     this.#control = this.#stream('messages', controlQueue)
     this.#bulk = this.#stream('append', bulkQueue)
-    this.#caller = new PeerCaller(peer.urls, {
+    this.#caller = new PeerCaller({
       ...options,
+      url: () => this.#control.url,
       ...this.#traffic(),
       hello: this.#hello('call'),
     })
@@ -91,7 +90,6 @@ export class PeerLink {
     this.#urls = urls
     this.#control.setUrls(urls)
     this.#bulk.setUrls(urls)
-    this.#caller.setUrls(urls)
   }
 
   send(message: StreamMessage): void {
@@ -115,7 +113,7 @@ export class PeerLink {
     this.#snapshot = sender
     observer.onSnapshotSendStarted(this.#id)
     const startMs = clock.nowMs()
-    const ok = await sender.send(this.#urls)
+    const ok = await sender.send(this.#control.url)
     this.#snapshot = undefined
     observer.onSnapshotSendEnded(this.#id, ok, (clock.nowMs() - startMs) / 1000)
     return ok
@@ -126,6 +124,7 @@ export class PeerLink {
    * peer is down, and a leader could not reach it until that delay had passed.
    */
   onInbound(): void {
+    this.updateActivity('')
     this.#control.dialNow()
     this.#bulk.dialNow()
   }
@@ -253,8 +252,16 @@ export class PeerLink {
   }
 
   #hello<Kind extends StreamKind>(kind: Kind): MemberHello & { readonly kind: Kind } {
-    const { clusterId, memberId, urls } = this.#options
-    return { kind, clusterId, from: memberId, to: this.#id, urls }
+    const { clusterId, memberId, ownUrls } = this.#options
+    return {
+      kind,
+      clusterId,
+      from: memberId,
+      to: this.#id,
+      get urls() {
+        return ownUrls()
+      },
+    }
   }
 
   #onBroken(kind: StreamKind, reason: string): void {
@@ -268,7 +275,7 @@ export class PeerLink {
   }
 
   #onDialFailed(url: string, refusal: HandshakeRefusal | undefined, reason: string): void {
-    const { logger, memberId, onRemoved, onForeign } = this.#options
+    const { logger, memberId, onRefused } = this.#options
     const failure = refusal ?? 'unreachable'
     this.#lastFailure = reason
     if (!this.#loggedFailures.has(failure)) {
@@ -276,7 +283,6 @@ export class PeerLink {
       const fields = { 'local-member-id': memberId, 'remote-peer-id': this.#id }
       logger.warn('failed to connect to a peer', { ...fields, url, error: reason })
     }
-    if (refusal === 'removed') onRemoved()
-    if (refusal === 'wrong-cluster') onForeign(this.#id)
+    if (refusal !== undefined) onRefused(url, refusal)
   }
 }

@@ -11,11 +11,6 @@ export interface Peer {
   readonly id: MemberId
   /** Tried in order. */
   readonly urls: readonly string[]
-  /**
-   * Only the peer itself claims to be a member. It receives messages, but its claims about the
-   * cluster's membership are ignored.
-   */
-  readonly isStranger?: boolean
 }
 
 /** A snapshot for a member that can no longer catch up from the log. */
@@ -71,15 +66,9 @@ export interface TransportEvents {
    * Accepts an incoming snapshot. Returns undefined while another is being received or installed.
    */
   onSnapshot(message: MsgSnap, checkpoint: Uint8Array, bytes: number): SnapshotSink | undefined
-  /** A member of this cluster reports that this member has been removed. */
+  /** The peer at a recorded URL reports that this member has been removed. */
   onRemoved(): void
-  /**
-   * A member of this cluster that neither setPeers nor setRemoved has named has made contact. It
-   * may be a leader added by an entry that has not arrived yet. Called when it connects, possibly
-   * repeatedly, and also while setPeers lists it as a stranger, since its URLs may have changed.
-   */
-  onStranger(peer: Peer): void
-  /** The process that listens at the member's URL belongs to another cluster. */
+  /** The process that listens at the member's recorded URL belongs to another cluster. */
   onForeign(id: MemberId): void
 }
 
@@ -88,7 +77,8 @@ export interface Transport {
   /** Counts the connections closed for exceeding a limit; absent if there are no sockets. */
   readonly closed?: ClosedPeers
   /**
-   * Sets the other members. Streams to dropped peers close; new URLs apply to the next connection.
+   * Sets the recorded members, which may include this one. The transport also answers peers at the
+   * URLs that they announce (address-book.ts). New URLs apply to the next connection.
    */
   setPeers(peers: readonly Peer[]): void
   /** Sets the ids whose connections are refused as `removed`. */

@@ -14,10 +14,11 @@ import type { MemberId, Message } from '../raft/types.ts'
 import type { TlsDialer } from '../tls/tls-dialer.ts'
 import type { TlsSettings } from '../tls/tls-settings.ts'
 import { Acceptor, type ListenUrl } from './acceptor.ts'
+import { AddressBook } from './address-book.ts'
 import { newClosedPeers, type ClosedPeers } from './closed-peers.ts'
 import type { ClusterDescription } from './cluster-query.ts'
 import type { PeerConnection } from './connection.ts'
-import type { MemberHello } from './handshake.ts'
+import type { HandshakeRefusal, MemberHello } from './handshake.ts'
 import { Inbound } from './inbound.ts'
 import { PEER_DEFAULTS, type PeerLimits } from './limits.ts'
 import type { NewcomerAnswer, NewcomerQuestion } from './newcomer-codec.ts'
@@ -29,7 +30,7 @@ export interface TcpTransportOptions {
   readonly clusterId: string
   readonly memberId: MemberId
   readonly listenUrls: readonly ListenUrl[]
-  /** This member's URLs, which are sent to members that do not know it yet. */
+  /** This member's URLs according to its settings. */
   readonly advertiseUrls?: readonly string[]
   readonly events: TransportEvents
   /** Describes the cluster to a joining member; undefined while this member does not know it. */
@@ -63,14 +64,13 @@ export class TcpTransport implements Transport {
   readonly #options: TcpTransportOptions
   readonly #limits: PeerLimits
   readonly #connections = new Set<PeerConnection>()
+  readonly #addresses: AddressBook
   readonly #links = new Map<MemberId, PeerLink>()
   readonly #inbound: Inbound
   readonly #unreachable = new Set<MemberId>()
   /** Runs only while there are connections or peers, so that a lone member does not wake up. */
   #ticker: NodeJS.Timeout | undefined
   #removed: ReadonlySet<MemberId> = new Set()
-  /** Linked peers whose membership only they themselves claim. */
-  #strangers: ReadonlySet<MemberId> = new Set()
   #acceptor: Acceptor | undefined
   #isRemovalReported = false
   #isStopped = false
@@ -80,6 +80,7 @@ export class TcpTransport implements Transport {
     this.#limits = { ...PEER_DEFAULTS, ...options.limits }
     const { clock, events, logger, memberId, observer } = options
     this.closed = newClosedPeers(logger, clock)
+    this.#addresses = new AddressBook(memberId, options.advertiseUrls ?? [])
     this.#inbound = new Inbound({
       clock,
       events,
@@ -88,11 +89,12 @@ export class TcpTransport implements Transport {
       memberId,
       observer,
       connections: this.#connections,
-      onActivity: (from, reason) => this.#links.get(from)?.updateActivity(reason),
+      onConnected: (hello) => this.#onPeerConnected(hello),
+      onDisconnected: (from, reason) => this.#onPeerDisconnected(from, reason),
     })
   }
 
-  /** Starts listening. No peer is dialed before `setPeers`. */
+  /** Starts listening. */
   static async listen(options: TcpTransportOptions): Promise<TransportResult> {
     const transport = new TcpTransport(options)
     const listening = await Acceptor.listen(options.listenUrls, {
@@ -102,11 +104,7 @@ export class TcpTransport implements Transport {
       closed: transport.closed,
       connections: transport.#connections,
       isRemoved: (id) => transport.#removed.has(id),
-      onAccepted: (hello: MemberHello, connection) => {
-        transport.#inbound.accept(hello, connection)
-        transport.#noteStranger(hello)
-        if (hello.kind === 'messages') transport.#links.get(hello.from)?.onInbound()
-      },
+      onAccepted: (hello, connection) => transport.#inbound.accept(hello, connection),
       onSocket: () => transport.#startTicking(),
     })
     if (!listening.ok) return listening
@@ -120,16 +118,8 @@ export class TcpTransport implements Transport {
   }
 
   setPeers(peers: readonly Peer[]): void {
-    if (this.#isStopped) return
-    const others = peers.filter(({ id }) => id !== this.#options.memberId)
-    const ids = new Set(others.map(({ id }) => id))
-    for (const [id, link] of this.#links) {
-      if (ids.has(id)) continue
-      this.#links.delete(id)
-      link.stop('gone')
-    }
-    this.#strangers = new Set(others.flatMap(({ id, isStranger }) => (isStranger ? [id] : [])))
-    for (const peer of others) this.#setPeer(peer)
+    this.#addresses.record(peers)
+    this.#updateLinks()
   }
 
   setRemoved(ids: readonly MemberId[]): void {
@@ -200,20 +190,43 @@ export class TcpTransport implements Transport {
     this.#ticker = undefined
   }
 
+  #onPeerConnected({ from, urls = [] }: MemberHello): void {
+    this.#addresses.announce(from, urls)
+    this.#updateLinks()
+    this.#links.get(from)?.onInbound()
+  }
+
+  #onPeerDisconnected(from: MemberId, reason: string): void {
+    this.#links.get(from)?.updateActivity(reason)
+    this.#addresses.withdraw(from)
+    this.#updateLinks()
+  }
+
+  #updateLinks(): void {
+    if (this.#isStopped) return
+    const { peers } = this.#addresses
+    const ids = new Set(peers.map(({ id }) => id))
+    for (const [id, link] of this.#links) {
+      if (ids.has(id)) continue
+      this.#links.delete(id)
+      link.stop('gone')
+    }
+    for (const peer of peers) this.#setPeer(peer)
+  }
+
   #setPeer({ id, urls }: Peer): void {
     const existing = this.#links.get(id)
     if (existing !== undefined) {
       existing.setUrls(urls)
       return
     }
-    const { clusterId, memberId, clock, random, logger, observer, advertiseUrls, tls } =
-      this.#options
+    const { clusterId, memberId, clock, random, logger, observer, tls } = this.#options
     const link = new PeerLink(
       { id, urls },
       {
         clusterId,
         memberId,
-        urls: advertiseUrls ?? [],
+        ownUrls: () => this.#addresses.ownUrls,
         limits: this.#limits,
         clock,
         random,
@@ -229,26 +242,17 @@ export class TcpTransport implements Transport {
             if (!this.#isStopped) this.#options.events.onAbsent(absent)
           })
         },
-        onRemoved: () => {
-          if (!this.#strangers.has(id)) this.#reportRemoved()
-        },
-        onForeign: (foreign) => {
-          if (this.#isStopped || this.#strangers.has(id)) return
-          this.#options.events.onForeign(foreign)
-        },
+        onRefused: (url, refusal) => this.#onRefused(id, url, refusal),
       },
     )
     this.#links.set(id, link)
     this.#startTicking()
   }
 
-  #noteStranger({ kind, from, urls = [] }: MemberHello): void {
-    if (kind !== 'messages' || urls.length === 0) return
-    setImmediate(() => {
-      const isKnown = this.#links.has(from) && !this.#strangers.has(from)
-      if (this.#isStopped || isKnown || this.#removed.has(from)) return
-      this.#options.events.onStranger({ id: from, urls })
-    })
+  #onRefused(id: MemberId, url: string, refusal: HandshakeRefusal): void {
+    if (this.#isStopped || !this.#addresses.isRecorded(id, url)) return
+    if (refusal === 'removed') this.#reportRemoved()
+    if (refusal === 'wrong-cluster') this.#options.events.onForeign(id)
   }
 
   /** Reports in a later turn, once per member for all losses in this turn. */
@@ -266,7 +270,7 @@ export class TcpTransport implements Transport {
   }
 
   #reportRemoved(): void {
-    if (this.#isRemovalReported || this.#isStopped) return
+    if (this.#isRemovalReported) return
     this.#isRemovalReported = true
     this.#options.logger.warn('a peer reports that this member has been removed from the cluster', {
       'local-member-id': this.#options.memberId,

@@ -224,6 +224,11 @@ export class RaftLog {
     return this.#confIndexes.find((one) => one >= index) ?? Infinity
   }
 
+  get unappliedConfChanges(): Entry[] {
+    const indexes = this.#confIndexes.filter((index) => index > this.applied)
+    return indexes.flatMap((index) => this.entry(index) ?? [])
+  }
+
   commitTo(index: number): void {
     if (index <= this.#committed) return
     this.#committed = index

@@ -119,6 +119,11 @@ export class RawNode {
     return this.#raft.log.unappliedBytes
   }
 
+  /** The membership changes in the log that are not applied yet, whether committed or not. */
+  get unappliedConfChanges(): readonly Entry[] {
+    return this.#raft.log.unappliedConfChanges
+  }
+
   /** Whether the next Ready will have committed entries. */
   get hasEntriesToApply(): boolean {
     return this.#hasCommitted()
@@ -436,9 +441,8 @@ export class RawNode {
    * applying the entry, before applied(), and not at all if the state machine refuses the change.
    * The change must be valid according to nextConfState().
    *
-   * Removing one of two voters can stall the cluster forever: if the other crashes before it has
-   * written that the removal is committed, it needs the removed member's vote. With three or more
-   * voters, the remaining ones can always elect a leader.
+   * A voter that has not written the change's commit still needs a majority of the old voters. So
+   * the caller must keep a removed member running until a majority of the others has applied it.
    */
   applyConfChange(change: ConfChange): ConfState {
     return this.#raft.applyConfChange(change)

@@ -17,11 +17,13 @@ import { Applier } from './apply/applier.ts'
 import type { Bootstrapped, OpenedStorage } from './bootstrap/bootstrap.ts'
 import { Startup } from './bootstrap/startup.ts'
 import { SERVER } from './caller.ts'
+import { ChangeConfirmations } from './cluster/change-confirmations.ts'
 import { ClusterTime } from './cluster/cluster-time.ts'
 import { CommitWatch } from './cluster/commit-watch.ts'
 import { DiskHandover } from './cluster/disk-handover.ts'
 import { MemberReports } from './cluster/member-reports.ts'
 import { OwnPromotion } from './cluster/own-promotion.ts'
+import { PeerCalls } from './cluster/peer-calls.ts'
 import { Peers } from './cluster/peers.ts'
 import { Reconfiguration } from './cluster/reconfiguration.ts'
 import { Removal } from './cluster/removal.ts'
@@ -81,6 +83,7 @@ interface Core extends Pick<Consensus, 'raftNode' | 'proposer' | 'readIndex' | '
 /** The core, and the parts that work without a client asking. */
 interface Background extends Core {
   readonly upkeep: Upkeep
+  readonly confirmations: ChangeConfirmations
   readonly removal: Removal
   readonly peers: Peers
   readonly leaseLoop: LeaseLoop
@@ -221,7 +224,13 @@ function buildAutoCompactor(
 function buildBackground(core: Core, { member, options, jobs }: PartsInput): Background {
   const { applier, raftNode, metrics } = core
   const { clock, logger, transport } = options
-  const { checkpoint, initialPeers, founders, savedRecords } = member
+  const { checkpoint, founders, savedRecords } = member
+  const { memberId, clusterId, joinedPeers = [] } = checkpoint
+  const calls = new PeerCalls(transport, REQUEST_BASE_TIMEOUT_MS + options.electionTimeoutMs)
+  const appliedIndex = (): number => applier.appliedIndex
+  const confirmations = new ChangeConfirmations({ memberId, appliedIndex, calls, clock })
+  const { membership } = applier
+  const removal = new Removal({ ...options, memberId, membership, confirmations })
   const ports = { ...core, clock, logger }
   // A snapshot in flight holds back the log entries that its receiver needs next.
   const logHolders: Pick<Peers, 'heldIndex'>[] = []
@@ -232,26 +241,26 @@ function buildBackground(core: Core, { member, options, jobs }: PartsInput): Bac
       compactLog: (index) => raftNode.compactLog(index),
       heldIndex: () => Math.min(...logHolders.map(({ heldIndex }) => heldIndex)),
       savedRecords,
+      isLeaving: () => removal.isLeaving,
     },
     options,
   )
-  const removal = new Removal({ ...options, membership: applier.membership, raftNode })
   const peers = new Peers({
     ...ports,
-    memberId: checkpoint.memberId,
-    clusterId: checkpoint.clusterId,
+    memberId,
+    clusterId,
     transport,
-    initialPeers,
+    calls,
+    joinedPeers,
     founders,
     hub: core.watchHub,
     measureSnapshot: measureSeconds(clock, metrics.disk.snapshot),
     measureReceivedSync: measureSeconds(clock, metrics.disk.receivedSync),
-    callTimeoutMs: REQUEST_BASE_TIMEOUT_MS + options.electionTimeoutMs,
     appliedBytes: () => upkeep.snapshotter.appliedBytes,
     heldLogBytes: options.memory.heldLogBytes,
     pauseBackground: () => upkeep.pause(),
     sweepUntil: (isReached) => upkeep.sweeper.until(isReached),
-    onRemoved: () => removal.note(),
+    onRemoved: () => removal.release(),
   })
   logHolders.push(peers)
   const leaseLoop = buildLeaseLoop(core, peers, options)
@@ -265,14 +274,17 @@ function buildBackground(core: Core, { member, options, jobs }: PartsInput): Bac
   })
   const startup = new Startup({ ...ports, peers }, { ...options, replayTo: member.lastIndex })
   const autoCompactor = buildAutoCompactor(core, options)
-  const leading = { ...ports, calls: peers.calls, electionTimeoutMs: options.electionTimeoutMs }
+  const leading = { ...ports, calls, electionTimeoutMs: options.electionTimeoutMs }
   const commitWatch = new CommitWatch({
     ...leading,
     isConnected: (id) => peers.activeSinceMs(id) !== undefined,
   })
-  const diskHandover = new DiskHandover(leading)
+  const diskHandover = new DiskHandover({
+    ...leading,
+    snapshotDiskWaitMs: () => peers.snapshotDiskWaitMs,
+  })
   const cluster = { reports, removal, peers, stateGuard, commitWatch, diskHandover, startup }
-  return { ...core, ...cluster, upkeep, leaseLoop, committed, autoCompactor }
+  return { ...core, ...cluster, confirmations, upkeep, leaseLoop, committed, autoCompactor }
 }
 
 export function buildParts(input: PartsInput): ServerParts {
@@ -345,7 +357,8 @@ export function buildParts(input: PartsInput): ServerParts {
     () => Number(options.autoCompaction !== undefined),
   )
   const putBytes = (): number => operations.putBytes
-  const settings = { quotaBackendBytes, peerLocalAddress: options.peerLocalAddress }
+  const { peerLocalAddress, ownPeerUrls } = options
+  const settings = { quotaBackendBytes, peerLocalAddress, ownPeerUrls }
   metrics.observe({ ...parts, ...settings, identity: consensus.headers, putBytes, watch })
   return { ...parts, services, readmission, promotion, guard }
 }

@@ -168,6 +168,7 @@ export class MemberServer {
     services.stop()
     leaseLoop.stop()
     consensus.endRequests()
+    this.#parts.confirmations.stop()
     this.#pulse.stop()
     stateGuard.stop()
     startup.stop()
@@ -227,6 +228,7 @@ export class MemberServer {
     parts.peers.tick()
     parts.reports.tick()
     parts.startup.tick()
+    parts.confirmations.tick()
     parts.removal.tick()
     if (this.#isCaughtUp) parts.promotion?.tick()
   }

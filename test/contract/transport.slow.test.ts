@@ -2,7 +2,8 @@
 
 import { afterAll, afterEach, describe, expect, test } from 'vitest'
 import type { BackendRecord } from '../../src/base/ports.ts'
-import type { CallResult } from '../../src/peer/ports.ts'
+import { refusalText } from '../../src/peer/dial.ts'
+import type { CallResult, Peer } from '../../src/peer/ports.ts'
 import {
   append,
   eachOf,
@@ -15,14 +16,14 @@ import { memberTls } from '../peer/support/member-tls.ts'
 import { eventually, turns } from '../peer/support/recorder.ts'
 import {
   A,
-  advertised,
   B,
   C,
   connected,
-  connectPair,
   MemoryWorld,
   pair,
   TcpWorld,
+  type Member,
+  type TcpMember,
   type World,
 } from '../peer/support/worlds.ts'
 import { CertificateFolder } from '../support/certificates.ts'
@@ -38,6 +39,11 @@ const worlds: Readonly<Record<string, () => World>> = {
 }
 
 const BYTES = Buffer.from('request')
+
+function hasLoggedRemoval({ log }: TcpMember): boolean {
+  const failures = log.of('failed to connect to a peer')
+  return failures.some(({ error }) => error === refusalText('removed'))
+}
 
 describe.each(Object.keys(worlds))('a transport (%s)', (name) => {
   const opened: World[] = []
@@ -100,25 +106,40 @@ describe.each(Object.keys(worlds))('a transport (%s)', (name) => {
     expect(a.transport.activeSinceMs(B)).toBeUndefined()
   })
 
-  test('an unknown member introduces itself and can then be answered', async () => {
+  /** Connects A to B. It announces its own URL, and B has only these records. */
+  async function announced(records: (world: World) => Peer[]): Promise<[World, Member, Member]> {
     const world = open()
-    const a = await world.join(A)
-    const b = await world.join(B)
-    world.setPeers(a, [A, B])
-    await eventually(() => {
-      a.transport.send([heartbeat(A, B, 1)])
-      return b.events.strangers.length > 0 && b.events.messages.length > 0
-    })
-    const urls = name === 'memory' ? [] : [advertised(A)]
-    expect(b.events.strangers[0]).toEqual({ id: A, urls })
-    world.setPeers(b, [A, B])
+    const [a, b] = [await world.join(A), await world.join(B)]
+    b.transport.setPeers(records(world))
+    a.transport.setPeers([A, B].map((id) => ({ id, urls: [world.urlOf(id)] })))
     await connected(a, b)
-    const told = b.events.strangers.length
-    b.transport.send([heartbeat(B, A, 2)])
-    await eventually(() => a.events.messages.length === 1)
-    await turns(5)
-    expect(b.events.strangers).toHaveLength(told)
-    expect(a.events.strangers).toEqual([])
+    return [world, a, b]
+  }
+
+  describe.each<[string, (world: World) => Peer[]]>([
+    ['that it does not know', () => []],
+    ['whose recorded URL is outdated', (world) => [{ id: A, urls: [world.urlOf()] }]],
+  ])('with a peer %s', (_, records) => {
+    test('sends messages, calls and snapshots to the URL that the peer announces', async () => {
+      const [, a, b] = await announced(records)
+      await eventually(() => {
+        b.transport.send([heartbeat(B, A, 2), append(B, A, 3)])
+        return new Set(a.events.messages.map(({ type }) => type)).size === 2
+      })
+      expect(await b.transport.call(A, BYTES, PATIENCE_MS)).toMatchObject({ ok: true })
+      expect(await b.transport.sendSnapshot(A, outgoing(B, A, eachOf([])))).toBe(true)
+    })
+
+    test('believes a notice of its removal only from a recorded URL', async () => {
+      const [world, a, b] = await announced(records)
+      a.transport.setRemoved([B])
+      await eventually(() => b.transport.activeSinceMs(A) === undefined)
+      await eventually(() => !('log' in b) || hasLoggedRemoval(b as TcpMember))
+      await turns(20)
+      expect(b.events.removedCount).toBe(0)
+      b.transport.setPeers([{ id: A, urls: [world.urlOf(A)] }])
+      await eventually(() => b.events.removedCount > 0)
+    })
   })
 
   test('reports a peer that has exited, but not one whose link is cut', async () => {
@@ -202,17 +223,22 @@ describe.each(Object.keys(worlds))('a transport (%s)', (name) => {
     await eventually(() => again.events.messages.length === 1)
   })
 
-  test('sends nothing to a former peer', async () => {
+  test('sends nothing to a former peer that is not connected', async () => {
     const world = open()
     const [a, b] = await pair(world)
+    world.setPeers(b, [])
+    world.cut(B, A)
     world.setPeers(a, [])
+    await eventually(() => a.transport.activeSinceMs(B) === undefined)
     a.transport.send([heartbeat(A, B, 1)])
     await eventually(() => b.transport.activeSinceMs(A) === undefined)
     expect(await a.transport.call(B, BYTES, 1000)).toEqual({ ok: false, error: 'unreachable' })
     expect(await a.transport.sendSnapshot(B, outgoing(A, B, eachOf([])))).toBe(false)
     expect(b.events.messages).toEqual([])
     await eventually(() => a.events.unreachable.includes(B))
+    world.heal(B, A)
     world.setPeers(a, [B])
+    world.setPeers(b, [A])
     await connected(a, b)
   })
 
@@ -227,24 +253,6 @@ describe.each(Object.keys(worlds))('a transport (%s)', (name) => {
     expect(b.transport.activeSinceMs(A)).toBeUndefined()
     expect(a.events.removedCount).toBe(1)
     expect(b.events.removedCount).toBe(0)
-  })
-
-  test('ignores a removal notice from a non-member', async () => {
-    const world = open()
-    const a = await world.join(A)
-    const b = await world.join(B)
-    b.transport.setRemoved([A])
-    world.setPeers(a, [B], [B])
-    world.setPeers(b, [A])
-    await eventually(() => {
-      a.transport.send([heartbeat(A, B, 1)])
-      return a.events.unreachable.includes(B)
-    })
-    await turns(20)
-    expect(a.events.removedCount).toBe(0)
-    // The notice counts once the sender is a known member.
-    world.setPeers(a, [B])
-    await eventually(() => a.events.removedCount > 0)
   })
 
   describe('calls', () => {
@@ -542,12 +550,13 @@ describe.each(Object.keys(worlds))('a transport (%s)', (name) => {
     const world = open()
     const [a, b] = await pair(world)
     const c = await world.join(C)
-    await connectPair(world, b, c)
+    world.setPeers(b, [A, C])
+    world.setPeers(c, [B])
+    await connected(b, c)
+    const sinceMs = a.transport.activeSinceMs(B)
     world.cut(B, C)
     await eventually(() => b.transport.activeSinceMs(C) === undefined)
-    expect(a.transport.activeSinceMs(B)).toBeUndefined()
-    world.setPeers(b, [A, C])
-    await connected(a, b)
+    expect(a.transport.activeSinceMs(B)).toBe(sinceMs)
     a.transport.send([heartbeat(A, B, 3)])
     await eventually(() => b.events.messages.length === 1)
   })

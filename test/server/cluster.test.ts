@@ -442,21 +442,6 @@ describe('a membership change', () => {
     await cluster.stop()
   })
 
-  test('keeps a removed leader running until the others know', async () => {
-    const cluster = await start({ electionTimeoutMs: 3000 })
-    await cluster.advance(6000)
-    const { leader, near, far } = await roles(cluster)
-    leader.hearsOfRemoval = false
-    await cluster.run(removeMember(leader, leader.id))
-    for (const follower of [near, far]) cluster.network.cut(follower.id, leader.id)
-    await cluster.advance(1500)
-    expect(leader.removedCount).toBe(0)
-    cluster.heal()
-    await cluster.until(() => leader.removedCount > 0)
-    await cluster.run(put(near, 'a'))
-    await cluster.stop()
-  })
-
   test('leaves a working member when the leader of two is removed and dies immediately', async () => {
     const cluster = await TestCluster.start({ size: 2 })
     await cluster.advance(6000)

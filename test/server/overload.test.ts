@@ -165,6 +165,23 @@ describe('a slow state disk', () => {
     expect((await cluster.run(put(near, 'last'))).header?.revision).toBe(42)
   })
 
+  test('a leader with one hands over if a follower waits for its snapshot, but not otherwise', async () => {
+    const { cluster, leader, near, far } = await start({
+      snapshotCount: 5,
+      snapshotCatchUpEntries: 0,
+    })
+    far.crash()
+    for (let i = 0; i < 20; i++) await cluster.run(put(leader, 'key'))
+    await cluster.advance(200)
+    leader.recordDisk.hold()
+    leader.stateDisk.hold()
+    await cluster.run(put(leader, 'unwritten'))
+    await cluster.advance(16_000)
+    expect(cluster.currentLeader()).toBe(leader)
+    await cluster.restart(far)
+    expect(cluster.currentLeader()).toBe(near)
+  })
+
   test('a leader with one takes small writes while large ones wait, up to a reserve', async () => {
     const roles = await start(OPTIONS)
     const { cluster, leader, near } = roles

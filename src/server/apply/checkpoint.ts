@@ -47,6 +47,8 @@ export interface Checkpoint {
   readonly installed: boolean
   /** The peers that a joining member was given, used until its log contains the membership. */
   readonly joinedPeers?: readonly Peer[]
+  /** Lets a removed member start again, because the others may not know of its removal yet. */
+  readonly leaving?: boolean
   /** Absent in an ordinary cluster. */
   readonly standby?: StandbyState
   /** Set in a promoted standby, which may keep its --standby-of. */
@@ -160,7 +162,7 @@ function isCheckpoint(value: Fields<Checkpoint>): boolean {
     isListOf<Alarm>(value.alarms, isAlarm) &&
     isListOf<LeaseState>(value.leases, isLease) &&
     isAuthState(value.auth) &&
-    [value.installed, value.wasStandby ?? false].every(isFlag) &&
+    [value.installed, value.wasStandby ?? false, value.leaving ?? false].every(isFlag) &&
     (value.stamps === undefined || isListOf(value.stamps, isStampBlock)) &&
     (value.joinedPeers === undefined ||
       isListOf<Peer>(value.joinedPeers, ({ id, urls }) => isId(id) && isTexts(urls)))

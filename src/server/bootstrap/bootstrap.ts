@@ -29,7 +29,7 @@ import type { ClusterMember } from '../apply/membership.ts'
 import { removedMessage, standAlone, type Survivor } from './forced-cluster.ts'
 import { FOUNDING_TERM, foundingEntries, unsettledEnd } from './founding-entries.ts'
 import type { ClusterIdentity, Origin, QueryCluster } from './origin.ts'
-import { membershipAtEnd } from './log-membership.ts'
+import { membershipAtEnd } from '../apply/log-membership.ts'
 import { revisionAtEnd } from './log-revision.ts'
 import { RecountingBackend } from '../snapshot/recounting-backend.ts'
 import { findImage } from '../snapshot/index-image.ts'
@@ -83,8 +83,6 @@ export interface Bootstrapped {
   readonly raw: RawNode
   /** The last index of the log. Startup is complete when it is applied. */
   readonly lastIndex: number
-  /** The other members, as far as they are known before any contact. */
-  readonly initialPeers: readonly Peer[]
   /** The members from a founder's settings until a leader confirms them; otherwise empty. */
   readonly founders: readonly ClusterMember[]
 }
@@ -130,11 +128,10 @@ export async function bootstrap(
   })
   const raw = newRawNode(checkpoint, log, options)
   const lastIndex = log.entries.at(-1)?.index ?? checkpoint.appliedIndex
-  const initialPeers = peersOf(checkpoint, log)
   const founders = foundersIn(checkpoint, log)
   return {
     ok: true,
-    member: { checkpoint, store, leases, raw, lastIndex, initialPeers, founders, savedRecords },
+    member: { checkpoint, store, leases, raw, lastIndex, founders, savedRecords },
   }
 }
 
@@ -155,7 +152,7 @@ async function loadOrCreate(storage: OpenedStorage, options: BootstrapOptions): 
       'the checkpoint in the data directory has a format that this version cannot read'
     return { ok: false, message }
   }
-  if (checkpoint.membership.removed.includes(checkpoint.memberId)) {
+  if (checkpoint.membership.removed.includes(checkpoint.memberId) && !checkpoint.leaving) {
     return { ok: false, message: removedMessage(checkpoint) }
   }
   return restart(storage, checkpoint, options)
@@ -281,15 +278,6 @@ function logStart(
     'local-member-id': memberId,
     'commit-index': commit,
   })
-}
-
-function peersOf(checkpoint: Checkpoint, { entries }: RecoveredLog): Peer[] {
-  const { memberId, joinedPeers = [] } = checkpoint
-  const membership = membershipAtEnd(checkpoint, entries)
-  const untold = joinedPeers.filter(
-    ({ id }) => membership.get(id) === undefined && !membership.isRemoved(id),
-  )
-  return [...otherPeers(membership.members, memberId), ...untold]
 }
 
 function otherPeers(

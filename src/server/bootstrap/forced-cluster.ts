@@ -8,7 +8,7 @@ import { ConfChange_Type as ConfChangeType, encodeConfChange } from '../../codec
 import type { RaftLogStore, RecoveredLog } from '../../storage/ports.ts'
 import type { Checkpoint } from '../apply/checkpoint.ts'
 import { findRunning, type QueryCluster } from './origin.ts'
-import { membershipAtEnd } from './log-membership.ts'
+import { membershipAtEnd } from '../apply/log-membership.ts'
 import type { ClusterMember, Membership } from '../apply/membership.ts'
 
 export type StoodAlone =

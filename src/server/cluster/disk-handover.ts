@@ -1,7 +1,8 @@
 /**
- * Moves the leadership away from a member whose state disk is behind. Every member writes the same
- * records, so a follower that has all entries and little to write has a better disk. Without such a
- * follower the leader stays, and so the leadership does not circle among slow disks.
+ * Moves the leadership away from a member whose state disk holds up the cluster: it is behind with
+ * its writes, or does not deliver a follower's snapshot. Every member writes the same records, so a
+ * follower that has all entries and little to write has a better disk. Without such a follower the
+ * leader stays, and so the leadership does not circle among slow disks.
  */
 
 import type { Logger } from '../../base/ports.ts'
@@ -13,10 +14,13 @@ import type { PeerCalls } from './peer-calls.ts'
 
 /** In election timeouts. A transfer that fails holds up writes for one of them. */
 const TRANSFER_INTERVAL = 10
+/** In election timeouts. A snapshot first writes the whole backlog, which may take five. */
+const SNAPSHOT_PATIENCE = 15
 
 export interface DiskHandoverPorts {
   readonly raftNode: RaftNode
   readonly backlog: Pick<StateBacklog, 'isBehind'>
+  readonly snapshotDiskWaitMs: () => number
   readonly calls: Pick<PeerCalls, 'intake'>
   readonly logger: Logger
   readonly electionTimeoutMs: number
@@ -45,8 +49,9 @@ export class DiskHandover {
   }
 
   get #isDue(): boolean {
-    const { raftNode, backlog } = this.#ports
-    return backlog.isBehind && raftNode.isLeader && !raftNode.isHandingOver
+    const { raftNode, backlog, snapshotDiskWaitMs, electionTimeoutMs } = this.#ports
+    const holdsUpSnapshot = snapshotDiskWaitMs() >= SNAPSHOT_PATIENCE * electionTimeoutMs
+    return (backlog.isBehind || holdsUpSnapshot) && raftNode.isLeader && !raftNode.isHandingOver
   }
 
   async #offer(id: MemberId): Promise<void> {

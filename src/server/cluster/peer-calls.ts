@@ -126,6 +126,13 @@ export class PeerCalls {
       : undefined
   }
 
+  /** Returns undefined if the member does not respond. */
+  async appliedIndex(member: MemberId): Promise<number | undefined> {
+    const answer = await this.#ask(member, { case: 'report', value: {} })
+    if (answer?.ok !== true || answer.response?.case !== 'report') return undefined
+    return answer.response.value.appliedIndex
+  }
+
   /** Whether the member responds, but is version 0.2.0. Later versions also send their clock. */
   async isWithoutReports(member: MemberId): Promise<boolean> {
     const answer = await this.#ask(member, { case: 'capabilities', value: {} }, REPORT_TIMEOUT_MS)

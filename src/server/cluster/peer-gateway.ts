@@ -5,19 +5,15 @@
 
 import type { ClusterDescription } from '../../peer/cluster-query.ts'
 import type { NewcomerAnswer, ReadmissionQuestion } from '../../peer/newcomer-codec.ts'
-import type { Peer, SnapshotSink, TransportEvents } from '../../peer/ports.ts'
+import type { SnapshotSink, TransportEvents } from '../../peer/ports.ts'
 import type { MemberId, Message, MsgSnap } from '../../raft/types.ts'
-import { NOT_READY, STRANGERS_MAX, type Peers } from './peers.ts'
+import { NOT_READY, type Peers } from './peers.ts'
 
 export class PeerGateway implements TransportEvents {
   #peers: Peers | undefined
-  /** The transport reports each unknown peer only once, so early reports are kept. */
-  #strangers: Peer[] = []
 
   open(peers: Peers): void {
     this.#peers = peers
-    for (const stranger of this.#strangers) peers.onStranger(stranger)
-    this.#strangers = []
   }
 
   /** Describes the cluster to a joining member; undefined until the membership is known. */
@@ -55,12 +51,6 @@ export class PeerGateway implements TransportEvents {
 
   onRemoved(): void {
     this.#peers?.onRemoved()
-  }
-
-  onStranger(peer: Peer): void {
-    if (this.#peers === undefined) {
-      this.#strangers = [...this.#strangers, peer].slice(-STRANGERS_MAX)
-    } else this.#peers.onStranger(peer)
   }
 
   onForeign(id: MemberId): void {

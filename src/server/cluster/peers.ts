@@ -14,12 +14,13 @@ import type { ClusterDescription } from '../../peer/cluster-query.ts'
 import type { NewcomerAnswer, ReadmissionQuestion } from '../../peer/newcomer-codec.ts'
 import type { Peer, SnapshotSink, Transport, TransportEvents } from '../../peer/ports.ts'
 import { NO_MEMBER, type MemberId, type Message, type MsgSnap } from '../../raft/types.ts'
-import type { SnapshotMetadata } from '../../raft/types.ts'
+import type { Entry, SnapshotMetadata } from '../../raft/types.ts'
 import type { StateStore } from '../../storage/ports.ts'
 import type { Applier } from '../apply/applier.ts'
+import { membershipAtEnd } from '../apply/log-membership.ts'
 import type { ClusterMember } from '../apply/membership.ts'
 import type { ClusterTime } from './cluster-time.ts'
-import { handlePeerCall, PeerCalls, type PeerHandlers } from './peer-calls.ts'
+import { handlePeerCall, type PeerCalls, type PeerHandlers } from './peer-calls.ts'
 import type { RaftNode } from '../consensus/raft-node.ts'
 import type { Measure } from '../monitoring/measure.ts'
 import type { SlicedReads } from '../reads/sliced-reads.ts'
@@ -30,8 +31,9 @@ export interface PeersPorts {
   readonly memberId: MemberId
   readonly clusterId: string
   readonly transport: Transport
-  /** The peers to contact until the log provides the membership. */
-  readonly initialPeers: readonly Peer[]
+  readonly calls: PeerCalls
+  /** The members as a joining member has found them. Its log may begin long before that. */
+  readonly joinedPeers: readonly Peer[]
   /** On a founder, all members as known before the first election; otherwise empty. */
   readonly founders: readonly ClusterMember[]
   readonly raftNode: RaftNode
@@ -46,7 +48,6 @@ export interface PeersPorts {
   readonly measureSnapshot: Measure
   /** Measures the time to sync a snapshot once it is fully received. */
   readonly measureReceivedSync: Measure
-  readonly callTimeoutMs: number
   readonly appliedBytes: () => number
   readonly heldLogBytes: number
   readonly pauseBackground: () => Promise<void>
@@ -57,8 +58,6 @@ export interface PeersPorts {
 
 /** How long to stay connected to a removed member. */
 const FAREWELL_MS = 2000
-/** The limit on unknown peers to respond to. It exceeds the size of any real cluster. */
-export const STRANGERS_MAX = 16
 
 export const NOT_READY: NewcomerAnswer = { type: 'refused', reason: 'the member is starting' }
 
@@ -74,14 +73,14 @@ export class Peers implements TransportEvents {
   readonly #receiver: SnapshotReceiver
   #answers: PeerHandlers | undefined
   #onAllForeign: (() => void) | undefined
-  #knowsMembers = false
+  #joinedPeers: readonly Peer[]
+  /** Identifies the last unapplied membership change that the transport knows of. */
+  #lastChange = ''
   #hasConnected = false
   #peers: ReadonlyMap<MemberId, Peer> = new Map()
   /** Removed ids that have already been handled. */
   readonly #removed = new Set<MemberId>()
   #leaving: Farewell[] = []
-  /** Peers that contact this member but are not in its membership yet. */
-  readonly #strangers = new Map<MemberId, Peer>()
   /** Members whose URLs were answered by another cluster. */
   readonly #foreign = new Set<MemberId>()
 
@@ -89,7 +88,8 @@ export class Peers implements TransportEvents {
     const { memberId, clusterId, transport, raftNode, applier, state } = ports
     const { hub, reads, clock, logger, pauseBackground } = ports
     this.#ports = ports
-    this.calls = new PeerCalls(transport, ports.callTimeoutMs)
+    this.calls = ports.calls
+    this.#joinedPeers = ports.joinedPeers
     this.#sender = new SnapshotSender({
       memberId,
       applier,
@@ -137,6 +137,11 @@ export class Peers implements TransportEvents {
     return this.#sender.heldIndex
   }
 
+  /** The longest time for which a snapshot has been waiting for this member's state disk. */
+  get snapshotDiskWaitMs(): number {
+    return this.#sender.diskWaitMs
+  }
+
   activeSinceMs(id: MemberId): number | undefined {
     return this.#ports.transport.activeSinceMs(id)
   }
@@ -153,16 +158,15 @@ export class Peers implements TransportEvents {
   /** Returns true once: the first time that any other member is reachable. */
   takeFirstConnection(): boolean {
     if (this.#hasConnected) return false
-    const { membership } = this.#ports.applier
-    const ids = [...membership.members, ...this.#ports.initialPeers].map(({ id }) => id)
-    this.#hasConnected = ids.some((id) => this.activeSinceMs(id) !== undefined)
+    this.#hasConnected = this.#others().some((id) => this.activeSinceMs(id) !== undefined)
     return this.#hasConnected
   }
 
   tick(): void {
     this.#sender.tick()
     this.#endFarewells()
-    const { applier, memberId, time } = this.#ports
+    const { applier, memberId, raftNode, time } = this.#ports
+    if (nameOfLast(raftNode.unappliedConfChanges) !== this.#lastChange) this.updateMembers()
     time.tick({
       ids: applier.membership.members.flatMap(({ id }) => (id === memberId ? [] : [id])),
       isConnected: (id) => this.activeSinceMs(id) !== undefined,
@@ -172,35 +176,51 @@ export class Peers implements TransportEvents {
 
   /** Called after the log is replayed. From then on, the log alone defines the membership. */
   onCaughtUp(): void {
-    this.#knowsMembers = true
+    this.#joinedPeers = []
     this.updateMembers()
   }
 
   /** Called when the membership has changed. */
   updateMembers(): void {
-    const { memberId, transport, applier, initialPeers } = this.#ports
-    const { membership } = applier
-    const peers = new Map<MemberId, Peer>()
-    if (!this.#knowsMembers) for (const peer of initialPeers) peers.set(peer.id, peer)
-    for (const { id, peerUrls } of membership.members) peers.set(id, { id, urls: peerUrls })
-    for (const [id, stranger] of this.#strangers) {
-      if (peers.has(id)) this.#strangers.delete(id)
-      else peers.set(id, { ...stranger, isStranger: true })
-    }
-    for (const id of membership.removedIds) {
-      this.#strangers.delete(id)
-      peers.delete(id)
-    }
-    for (const { peer } of this.#farewells(membership.removedIds)) peers.set(peer.id, peer)
-    peers.delete(memberId)
+    const { memberId, transport, applier, raftNode } = this.#ports
+    const { removedIds } = applier.membership
+    const peers = this.#recordedPeers()
+    for (const id of removedIds) peers.delete(id)
+    for (const { peer } of this.#farewells(removedIds)) peers.set(peer.id, peer)
     this.#peers = peers
+    this.#lastChange = nameOfLast(raftNode.unappliedConfChanges)
     transport.setPeers([...peers.values()])
-    transport.setRemoved(membership.removedIds.filter((id) => !peers.has(id)))
+    transport.setRemoved(removedIds.filter((id) => id !== memberId && !peers.has(id)))
+  }
+
+  /**
+   * Returns each member with every URL at which it may be. An unapplied change
+   * may have been acknowledged, and the member that it has moved may be needed to commit it here.
+   */
+  #recordedPeers(): Map<MemberId, Peer> {
+    const { clusterId, applier, raftNode } = this.#ports
+    const { membership, appliedIndex } = applier
+    const applied = { clusterId, appliedIndex, membership: membership.state() }
+    const atEnd = membershipAtEnd(applied, raftNode.unappliedConfChanges)
+    const logged = [...atEnd.members, ...membership.members].map(({ id, peerUrls }) => ({
+      id,
+      urls: peerUrls,
+    }))
+    const peers = new Map<MemberId, Peer>()
+    for (const { id, urls } of [...this.#joinedPeers, ...logged]) {
+      const known = peers.get(id)?.urls ?? []
+      peers.set(id, { id, urls: [...new Set([...known, ...urls])] })
+    }
+    return peers
+  }
+
+  #others(): MemberId[] {
+    return [...this.#peers.keys()].filter((id) => id !== this.#ports.memberId)
   }
 
   /**
    * Returns the removed members that stay connected for now. Each learns of its removal from its
-   * own log, and a removed leader waits until the others know before it transfers leadership.
+   * own log, and then asks whether the others know of it.
    */
   #farewells(removed: readonly MemberId[]): Farewell[] {
     const untilMs = this.#ports.clock.nowMs() + FAREWELL_MS
@@ -282,27 +302,15 @@ export class Peers implements TransportEvents {
     this.#ports.onRemoved()
   }
 
-  /**
-   * Adds an unknown peer, like the remotes of etcd's rafthttp. Otherwise this member could not
-   * respond to a leader that was added by an entry it lacks, and would never catch up.
-   */
-  onStranger(peer: Peer): void {
-    const known = this.#strangers.get(peer.id)
-    if (known !== undefined && known.urls.join() === peer.urls.join()) return
-    if (this.#ports.applier.membership.isRemoved(peer.id)) return
-    // The map is ordered oldest first, and the oldest is evicted when it is full.
-    this.#strangers.delete(peer.id)
-    const [first] = this.#strangers.keys()
-    if (this.#strangers.size >= STRANGERS_MAX && first !== undefined) this.#strangers.delete(first)
-    this.#strangers.set(peer.id, peer)
-    this.updateMembers()
-  }
-
   onForeign(id: MemberId): void {
     this.#foreign.add(id)
     const isForeign = (peer: MemberId): boolean =>
       this.#foreign.has(peer) && this.activeSinceMs(peer) === undefined
-    const members = [...this.#peers.keys()].filter((peer) => !this.#strangers.has(peer))
-    if (members.every(isForeign)) this.#onAllForeign?.()
+    if (this.#others().every(isForeign)) this.#onAllForeign?.()
   }
+}
+
+function nameOfLast(entries: readonly Entry[]): string {
+  const last = entries.at(-1)
+  return last === undefined ? '' : `${last.index}/${last.term}`
 }

@@ -1,56 +1,76 @@
 /**
- * Stops a member that was removed from the cluster. It learns of that from its log or from a peer,
- * and keeps running briefly so that its client, and its successor if it leads, get the news.
+ * Stops a member that was removed from the cluster, once the others can do without it.
+ *
+ *     member ── applies its removal ──► leaving ── a majority has applied it too ──► released
+ *        └─────────────────────────────────┴────── a peer refuses it as removed ───────┘
+ *
+ * A leaving member still answers requests for votes, also after a restart. Its answer tells a voter
+ * that has crashed in the meantime that the removal is committed.
  */
 
 import type { Clock, Logger } from '../../base/ports.ts'
+import type { MemberId } from '../../raft/types.ts'
 import type { Membership } from '../apply/membership.ts'
-import type { RaftNode } from '../consensus/raft-node.ts'
+import { inBackground } from '../job.ts'
+import type { ChangeConfirmations } from './change-confirmations.ts'
 
 export interface RemovalPorts {
+  readonly memberId: MemberId
   readonly membership: Membership
-  readonly raftNode: RaftNode
+  readonly confirmations: Pick<ChangeConfirmations, 'wait'>
   readonly clock: Clock
   readonly logger: Logger
-  readonly electionTimeoutMs: number
   /** Called once, when the member should stop. */
   readonly onRemoved: () => void
 }
 
-/** As in etcd. */
+/** The time for its client and its successor to get their responses, as in etcd. */
 const DELAY_MS = 1000
-/** How many election timeouts a removed leader waits for the others to learn of its removal. */
-const LEADER_PATIENCE = 5
 
 export class Removal {
   readonly #ports: RemovalPorts
-  #notedMs: number | undefined
+  #hasAsked = false
+  #releasedMs: number | undefined
   #isOver = false
 
   constructor(ports: RemovalPorts) {
     this.#ports = ports
   }
 
-  /** Records that this member was removed. */
-  note(): void {
-    this.#notedMs ??= this.#ports.clock.nowMs()
+  get isLeaving(): boolean {
+    const { membership, memberId } = this.#ports
+    return this.#releasedMs === undefined && membership.isRemoved(memberId)
+  }
+
+  /** Records that the others know of the removal. */
+  release(): void {
+    this.#releasedMs ??= this.#ports.clock.nowMs()
   }
 
   /** Runs on every heartbeat. */
   tick(): void {
-    const { membership, raftNode, clock, logger, electionTimeoutMs, onRemoved } = this.#ports
-    const { memberId } = raftNode
-    if (this.#isOver) return
-    if (membership.isRemoved(memberId)) this.note()
-    if (this.#notedMs === undefined) return
-    const sinceMs = clock.nowMs() - this.#notedMs
-    const isNeeded = raftNode.isLeader && sinceMs < LEADER_PATIENCE * electionTimeoutMs
-    if (sinceMs < DELAY_MS || isNeeded) return
+    const { memberId, clock, logger, onRemoved } = this.#ports
+    if (this.isLeaving && !this.#hasAsked) this.#askOthers()
+    if (this.#isOver || this.#releasedMs === undefined) return
+    if (clock.nowMs() - this.#releasedMs < DELAY_MS) return
     this.#isOver = true
     logger.warn('the member has been permanently removed from the cluster', {
       'local-member-id': memberId,
     })
     logger.warn('delete the data directory of this member: it cannot be used again')
     onRemoved()
+  }
+
+  #askOthers(): void {
+    const { membership, confirmations, logger } = this.#ports
+    this.#hasAsked = true
+    const voters = membership.voters.map(({ id }) => id)
+    logger.info('this member was removed, and stops once a majority of the others knows it', {
+      'remaining-voters': voters,
+    })
+    const asked = confirmations.wait(voters, Infinity).then((confirmation) => {
+      if (confirmation === 'confirmed') this.release()
+    })
+    inBackground('the removal of this member', asked)
   }
 }

@@ -157,6 +157,10 @@ export class RaftNode {
     return this.#raw.lastIndex
   }
 
+  get unappliedConfChanges(): readonly Entry[] {
+    return this.#raw.unappliedConfChanges
+  }
+
   /** Whether this follower has missed several heartbeats in a row. */
   get isLeaderSilent(): boolean {
     return this.#raw.isLeaderSilent

@@ -43,4 +43,5 @@ export interface MetricSources {
   /** Infinity when there is no quota. */
   readonly quotaBackendBytes: number
   readonly peerLocalAddress?: string | undefined
+  readonly ownPeerUrls?: readonly string[] | undefined
 }

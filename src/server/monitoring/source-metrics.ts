@@ -247,7 +247,8 @@ function registerFacts(registry: Registry, { identity, peerLocalAddress }: Metri
   }
 }
 
-function registerMembers(registry: Registry, { applier, identity, peers }: MetricSources): void {
+function registerMembers(registry: Registry, sources: MetricSources): void {
+  const { applier, identity, peers, ownPeerUrls = [] } = sources
   const { membership } = applier
   const knownPeers: Gauge = new Gauge({
     name: 'etcd_network_known_peers',
@@ -275,6 +276,13 @@ function registerMembers(registry: Registry, { applier, identity, peers }: Metri
     },
   })
   void connected
+  const peerUrl = new Gauge({
+    name: 'quorate_peer_url_info',
+    help: "This member's peer URLs according to its settings.",
+    labelNames: ['url'],
+    registers: [registry],
+  })
+  for (const url of ownPeerUrls) peerUrl.set({ url }, 1)
   const clusterVersion: Gauge = new Gauge({
     name: 'etcd_cluster_version',
     help: "Which version is running. 1 for 'cluster_version' label with current cluster version",

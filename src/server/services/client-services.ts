@@ -21,6 +21,7 @@ import type { Proposer } from '../consensus/proposer.ts'
 import type { RaftNode } from '../consensus/raft-node.ts'
 import type { ReadIndex } from '../consensus/read-index.ts'
 import { Recipes } from './recipes/recipes.ts'
+import type { ChangeConfirmations } from '../cluster/change-confirmations.ts'
 import type { Reconfiguration } from '../cluster/reconfiguration.ts'
 import type { ResponseHeaders } from '../consensus/response-header.ts'
 import { GRPC_OVERHEAD_BYTES, type MemberOptions } from '../../config/server-options.ts'
@@ -64,6 +65,7 @@ export interface ServiceParts {
   readonly compactor: Compactor
   readonly spaceGuard: SpaceGuard
   readonly reconfiguration: Reconfiguration
+  readonly confirmations: ChangeConfirmations
   readonly state: StateStore
   /** Resolves once all sweeps have finished. */
   readonly sweepsFinished: () => Promise<void>

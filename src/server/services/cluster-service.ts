@@ -18,6 +18,7 @@ import {
 } from '../../codec/etcdserverpb.ts'
 import { ConfChange_Type as ConfChangeType, type ConfChangeInput } from '../../codec/quoratepb.ts'
 import { type ErrorName, errorText, etcdError, type Outcome } from '../errors.ts'
+import type { ChangeConfirmations } from '../cluster/change-confirmations.ts'
 import { memberIdOf } from '../cluster/member-id.ts'
 import type { ClusterMember, Membership } from '../apply/membership.ts'
 import type { ReadOutcome } from '../consensus/read-index.ts'
@@ -47,6 +48,7 @@ export interface ClusterParts {
   readonly membership: Membership
   readonly reconfiguration: Reconfiguration
   readonly proposer: ConfChangeProposer
+  readonly confirmations: Pick<ChangeConfirmations, 'wait'>
   readonly readIndex: { wait(): Promise<ReadOutcome> }
   readonly headers: ResponseHeaders
   readonly clock: Clock
@@ -65,7 +67,7 @@ export interface ClusterParts {
 
 interface ClusterOptions {
   readonly maxLearners: number
-  /** How long a promotion looks for the leader. */
+  /** How long a promotion looks for the leader, and a change waits for a majority to apply it. */
   readonly timeoutMs: number
 }
 
@@ -152,7 +154,7 @@ export class ClusterService {
   }
 
   async #promoteHere(id: MemberId, caller: Caller): Promise<Outcome<ChangedMembers>> {
-    const { readIndex, reconfiguration, proposer } = this.#parts
+    const { readIndex, reconfiguration } = this.#parts
     const read = await readIndex.wait()
     if (read === 'timeout') return { ok: false, error: 'timeout-wait-applied' }
     if (read !== 'ready') return { ok: false, error: read }
@@ -161,7 +163,7 @@ export class ClusterService {
       this.#logRefusal(error, 'promote', id)
       return { ok: false, error }
     }
-    return proposer.proposeConfChange({ type: ConfChangeType.PROMOTE, member: { id } }, caller)
+    return this.#propose({ type: ConfChangeType.PROMOTE, member: { id } }, caller)
   }
 
   /** Retries across leader changes, but only while it is certain that nothing was proposed. */
@@ -185,9 +187,19 @@ export class ClusterService {
   }
 
   async #change(change: ConfChangeProposal, caller: Caller): Promise<MemberRemoveResponseInput> {
-    const outcome = await this.#parts.proposer.proposeConfChange<ChangedMembers>(change, caller)
+    const outcome = await this.#propose(change, caller)
     if (!outcome.ok) throw etcdError(outcome.error)
     return this.#answer(outcome.response)
+  }
+
+  /** Succeeds only once the cluster no longer depends on the voters of the old membership. */
+  async #propose(change: ConfChangeProposal, caller: Caller): Promise<Outcome<ChangedMembers>> {
+    const { proposer, confirmations, clock } = this.#parts
+    const outcome = await proposer.proposeConfChange<ChangedMembers>(change, caller)
+    if (!outcome.ok) return outcome
+    const voters = remainingVoters(change, outcome.response)
+    const confirmation = await confirmations.wait(voters, clock.nowMs() + this.#options.timeoutMs)
+    return confirmation === 'confirmed' ? outcome : { ok: false, error: confirmation }
   }
 
   #refuse(error: ErrorName | undefined, what: 'add' | 'remove', id: MemberId): void {
@@ -207,6 +219,13 @@ export class ClusterService {
   #answer({ members }: ChangedMembers): MemberRemoveResponseInput {
     return { header: this.#parts.headers.withoutRevision(), members }
   }
+}
+
+/** Returns the voters of both memberships. A new voter cannot even start before the response. */
+function remainingVoters({ type, member }: ConfChangeProposal, after: ChangedMembers): MemberId[] {
+  const addsVoter = type === ConfChangeType.ADD_VOTER || type === ConfChangeType.PROMOTE
+  const newVoter = addsVoter ? member?.id : undefined
+  return after.members.flatMap(({ id, isLearner }) => (isLearner || id === newVoter ? [] : [id]))
 }
 
 /** The limit for one member's URLs. New members read a cluster description of at most 1 MiB. */

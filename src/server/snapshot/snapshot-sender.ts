@@ -69,6 +69,8 @@ export class SnapshotSender {
   readonly #holds = new Map<MemberId, Hold>()
   /** Transfers in progress, by receiver. */
   readonly #progress = new Map<MemberId, SnapshotProgress>()
+  /** When each transfer that is waiting for this member's state disk began to wait. */
+  readonly #diskWaits = new Map<MemberId, number>()
   #stopped = false
 
   constructor(ports: SnapshotSenderPorts) {
@@ -82,6 +84,12 @@ export class SnapshotSender {
       if (this.#isHeld(hold)) held = Math.min(held, hold.index)
     }
     return held
+  }
+
+  /** The longest time for which a transfer has been waiting for its next records. */
+  get diskWaitMs(): number {
+    const nowMs = this.#ports.clock.nowMs()
+    return nowMs - Math.min(nowMs, ...this.#diskWaits.values())
   }
 
   progressOf(id: MemberId): SnapshotProgress | undefined {
@@ -113,6 +121,7 @@ export class SnapshotSender {
     const hold = this.#hold(to)
     const ok = await this.#ports.measure(() => this.#stream(to, this.#ports.term()))
     this.#progress.delete(to)
+    this.#diskWaits.delete(to)
     hold.hasFailed = !ok
     hold.untilMs = clock.nowMs() + (ok ? HOLD_AFTER_MS : FAILURE_REPORT_DELAY_MS)
     if (ok && !this.#stopped) report(to, true)
@@ -123,14 +132,16 @@ export class SnapshotSender {
    * available: this member is then no longer the leader, and its state may be about to be replaced.
    */
   async #stream(to: MemberId, term: number): Promise<boolean> {
-    const { applier, state, transport, sweepUntil } = this.#ports
+    const { applier, state, transport, sweepUntil, clock } = this.#ports
     const pending = applier.beginCheckpoint()
     if (!pending.isReady()) await sweepUntil(pending.isReady)
     if (this.#stopped || this.#ports.term() !== term || !pending.isReady()) return false
     try {
+      this.#diskWaits.set(to, clock.nowMs())
       const { records, captured: checkpoint } = await state.exportRecords(() =>
         this.#newest(pending),
       )
+      this.#diskWaits.delete(to)
       const isCurrent = this.#ports.term() === term
       const ok =
         isCurrent &&
@@ -202,12 +213,16 @@ export class SnapshotSender {
   ): AsyncGenerator<readonly BackendRecord[], void> {
     let sentBytes = 0
     this.#progress.set(to, { sentBytes, totalBytes })
+    this.#diskWaits.set(to, this.#ports.clock.nowMs())
     for await (const batch of records) {
+      this.#diskWaits.delete(to)
       // The consumer asks for the next batch only after it has sent this one.
       yield batch
       for (const { key, value } of batch) sentBytes += key.length + value.length
       this.#progress.set(to, { sentBytes, totalBytes })
+      this.#diskWaits.set(to, this.#ports.clock.nowMs())
     }
+    this.#diskWaits.delete(to)
   }
 }
 

@@ -33,6 +33,8 @@ export interface SnapshotterOptions {
   readonly catchUpEntries: number
   /** A member that is receiving a snapshot needs the entries after this index. */
   readonly heldIndex: () => number
+  /** This member was removed, but the others may still need it. */
+  readonly isLeaving: () => boolean
 }
 
 export class Snapshotter {
@@ -134,7 +136,7 @@ export class Snapshotter {
     const mark = { index: this.#applier.appliedIndex, bytes: this.#appliedBytes }
     const pending = this.#applier.beginCheckpoint()
     if (!pending.isReady()) await this.#sweeper.until(pending.isReady)
-    const checkpoint = pending.finish()
+    const checkpoint = { ...pending.finish(), ...(this.#options.isLeaving() && { leaving: true }) }
     const { stamps } = this.#applier
     stamps.compact(checkpoint.compactedRevision)
     if (stamps.lastRevision > 0) await this.#stampSaver.save()

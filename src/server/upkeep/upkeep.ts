@@ -22,6 +22,8 @@ export interface UpkeepPorts {
   readonly compactLog: (index: number) => Promise<void>
   /** A member that is receiving a snapshot needs the entries after this index. */
   readonly heldIndex: () => number
+  /** This member was removed, but the others may still need it. */
+  readonly isLeaving: () => boolean
   /** The record count of the saved index found at startup, if any. */
   readonly savedRecords: number | undefined
 }
@@ -35,7 +37,8 @@ export class Upkeep {
   readonly #watchHub: WatchHub
 
   constructor(ports: UpkeepPorts, options: MemberOptions) {
-    const { applier, state, watchHub, metrics, compactLog, heldIndex, savedRecords } = ports
+    const { applier, state, watchHub, metrics, compactLog, heldIndex, isLeaving, savedRecords } =
+      ports
     const { store, leases } = applier
     const { clock, logger, snapshotCount, snapshotCatchUpEntries: catchUpEntries } = options
     this.#watchHub = watchHub
@@ -45,7 +48,13 @@ export class Upkeep {
       applier,
       state,
       compactLog,
-      { snapshotCount, checkpointBytes: options.memory.checkpointBytes, catchUpEntries, heldIndex },
+      {
+        snapshotCount,
+        checkpointBytes: options.memory.checkpointBytes,
+        catchUpEntries,
+        heldIndex,
+        isLeaving,
+      },
       logger,
       metrics.measureCheckpoint(clock),
       this.sweeper,

@@ -1,7 +1,7 @@
 /** Records a transport's events, and responds as the test directs. */
 
 import type { BackendRecord } from '../../../src/base/ports.ts'
-import type { Peer, SnapshotSink, TransportEvents } from '../../../src/peer/ports.ts'
+import type { SnapshotSink, TransportEvents } from '../../../src/peer/ports.ts'
 import type { MemberId, Message, MsgSnap } from '../../../src/raft/types.ts'
 
 export interface ReceivedSnapshot {
@@ -19,7 +19,6 @@ export class Recorder implements TransportEvents {
   readonly snapshots: ReceivedSnapshot[] = []
   removedCount = 0
   readonly foreign: MemberId[] = []
-  readonly strangers: Peer[] = []
   /** The number of handler calls of any kind. */
   callbacks = 0
   answer: (from: MemberId, request: Uint8Array) => Promise<Uint8Array> = async (_from, request) =>
@@ -69,10 +68,6 @@ export class Recorder implements TransportEvents {
         received.state = 'aborted'
       },
     }
-  }
-
-  onStranger(peer: Peer): void {
-    this.strangers.push(peer)
   }
 
   onForeign(id: MemberId): void {

@@ -24,7 +24,9 @@ export interface Member {
 export interface World {
   join(id: MemberId): Promise<Member>
   /** Sets a member's peers by id, whether or not they have joined. */
-  setPeers(member: Member, ids: readonly MemberId[], strangers?: readonly MemberId[]): void
+  setPeers(member: Member, ids: readonly MemberId[]): void
+  /** The URL of a member that has joined. Without an id, nothing listens there. */
+  urlOf(id?: MemberId): string
   /** Connects these two without a proxy, so the link cannot be cut. */
   joinDirectly(id: MemberId, other: MemberId): void
   cut(from: MemberId, to: MemberId): void
@@ -68,15 +70,18 @@ export class MemoryWorld implements World {
 
   async join(id: MemberId): Promise<Member> {
     const events = new Recorder()
-    const transport = this.#network.join(id, events)
+    const transport = this.#network.join(id, events, { url: this.urlOf(id), advertised: [] })
     this.#transports.push(transport)
     return { id, transport, events }
   }
 
-  setPeers(member: Member, ids: readonly MemberId[], strangers: readonly MemberId[] = []): void {
-    member.transport.setPeers(
-      ids.map((id) => ({ id, urls: [`memory:${id}`], isStranger: strangers.includes(id) })),
-    )
+  setPeers(member: Member, ids: readonly MemberId[]): void {
+    const others = ids.filter((id) => id !== member.id)
+    member.transport.setPeers(others.map((id) => ({ id, urls: [this.urlOf(id)] })))
+  }
+
+  urlOf(id = 'nobody'): string {
+    return `memory:${id}`
   }
 
   joinDirectly(): void {}
@@ -145,7 +150,6 @@ export class TcpWorld implements World {
         port: options.port ?? 0,
         href: `${scheme}://127.0.0.1`,
       })),
-      advertiseUrls: [advertised(id)],
       events,
       describeCluster: () => undefined,
       clock: options.clock ?? clock,
@@ -167,26 +171,24 @@ export class TcpWorld implements World {
     return { id, transport, events, log, port }
   }
 
-  setPeers(member: Member, ids: readonly MemberId[], strangers: readonly MemberId[] = []): void {
-    member.transport.setPeers(
-      ids
-        .filter((id) => id !== member.id)
-        .map((id) => ({
-          id,
-          urls: [this.#urlOf(member.id, id)],
-          isStranger: strangers.includes(id),
-        })),
-    )
+  setPeers(member: Member, ids: readonly MemberId[]): void {
+    const others = ids.filter((id) => id !== member.id)
+    member.transport.setPeers(others.map((id) => ({ id, urls: [this.#routeOf(member.id, id)] })))
+  }
+
+  urlOf(id = 'nobody'): string {
+    return `${this.#scheme}://127.0.0.1:${this.#ports.get(id) ?? 1}`
   }
 
   joinDirectly(id: MemberId, other: MemberId): void {
     this.#direct.add(`${id}>${other}`).add(`${other}>${id}`)
   }
 
-  #urlOf(from: MemberId, to: MemberId): string {
+  #routeOf(from: MemberId, to: MemberId): string {
     const isDirect = this.#direct.has(`${from}>${to}`)
-    const url = isDirect ? `http://127.0.0.1:${this.#ports.get(to)}` : this.proxy(from, to).url
-    return url.replace(/^http:/, `${this.#scheme}:`)
+    return isDirect
+      ? this.urlOf(to)
+      : this.proxy(from, to).url.replace(/^http:/, `${this.#scheme}:`)
   }
 
   get #scheme(): string {
@@ -216,11 +218,6 @@ export class TcpWorld implements World {
     // Port 1 refuses connections, for a member that has not joined.
     this.#proxies.set(name, await Proxy.listen(() => this.#ports.get(to) ?? 1))
   }
-}
-
-/** The URL that a member advertises. */
-export function advertised(id: MemberId): string {
-  return `http://${id}:2380`
 }
 
 /** Returns two members that are peers of each other, connected both ways. */

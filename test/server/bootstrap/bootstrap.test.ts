@@ -3,10 +3,7 @@ import { describe, expect, test, vi } from 'vitest'
 
 import { encodeRevisionParts } from '../../../src/mvcc/revision.ts'
 import type { Entry } from '../../../src/raft/types.ts'
-import {
-  ConfChange_Type as ConfChangeType,
-  decodeConfChange,
-} from '../../../src/codec/quoratepb.ts'
+import { decodeConfChange } from '../../../src/codec/quoratepb.ts'
 import {
   bootstrap,
   type Bootstrapped,
@@ -19,7 +16,7 @@ import {
   type Checkpoint,
 } from '../../../src/server/apply/checkpoint.ts'
 import type { FoundingMember, Origin } from '../../../src/server/bootstrap/origin.ts'
-import { changeEntry, requestEntry } from '../support/arbitrary-entries.ts'
+import { requestEntry } from '../support/arbitrary-entries.ts'
 import { isSettled, recordingLogger, turns } from '../support/doubles.ts'
 import { CLUSTER_ID, Member, MEMBER_ID } from '../support/member.ts'
 import { k, putRequest } from '../support/requests.ts'
@@ -127,9 +124,6 @@ describe('a new directory', () => {
       const member = await boot(disks, begin(...order))
       logs.push(await disks.readLog())
       expect(member.checkpoint.memberId).toBe(order[0]?.id)
-      const others = order.slice(1).map(({ id, peerUrls }) => ({ id, urls: peerUrls }))
-      expect(member.initialPeers).toHaveLength(2)
-      expect(member.initialPeers).toEqual(expect.arrayContaining(others))
     }
     expect(logs[1]).toEqual(logs[0])
     expect(logs[2]).toEqual(logs[0])
@@ -209,13 +203,12 @@ describe('a new directory that joins a cluster', () => {
     }),
   }
   const peers = [{ id: leader.id, urls: leader.peerUrls }]
-  const third = { ...leader, id: '00000000000000bb', peerUrls: ['http://p:3'], isLearner: false }
 
   test('waits with an empty log for what the leader sends', async () => {
     const disks = new Disks()
     const member = await boot(disks, joining)
     expect(await disks.readLog()).toMatchObject({ entries: [], hardState: { term: 0, commit: 0 } })
-    expect(member).toMatchObject({ lastIndex: 0, initialPeers: peers })
+    expect(member).toMatchObject({ lastIndex: 0 })
     const initial = initialCheckpoint(CLUSTER_ID, MEMBER_ID)
     expect(member.checkpoint).toEqual({ ...initial, joinedPeers: peers })
     for (let i = 0; i < 100; i++) member.raw.tick()
@@ -226,26 +219,7 @@ describe('a new directory that joins a cluster', () => {
     const disks = new Disks()
     await boot(disks, joining)
     const member = await boot(disks, { origin: neverAsked })
-    expect(member.initialPeers).toEqual(peers)
-  })
-
-  test('trusts its log over the members it was given when joining', async () => {
-    const disks = new Disks()
-    const joined = await joining.origin()
-    if (!joined.ok || joined.type !== 'joined') throw new Error('it joins')
-    const origin = async (): Promise<Origin> => ({ ...joined, members: [...members, third] })
-    expect((await boot(disks, { origin })).initialPeers).toHaveLength(2)
-    const peerUrls = ['http://moved:1']
-    const add = (id: string, index: number): Entry =>
-      changeEntry({ type: ConfChangeType.ADD_VOTER, member: { id, peerUrls } }, index)
-    const entries = [
-      add(leader.id, 1),
-      changeEntry({ type: ConfChangeType.ADD_VOTER, member: { id: third.id } }, 2),
-      changeEntry({ type: ConfChangeType.REMOVE, member: { id: third.id } }, 3),
-    ]
-    await (await disks.open()).log.append({ entries, hardState: { term: 1, vote: '', commit: 0 } })
-    const member = await boot(disks)
-    expect(member.initialPeers).toEqual([{ id: leader.id, urls: peerUrls }])
+    expect(member.checkpoint.joinedPeers).toEqual(peers)
   })
 })
 

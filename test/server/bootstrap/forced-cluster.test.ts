@@ -102,7 +102,7 @@ describe('the survivor of a cluster', () => {
         [9, 2],
       ])
       expect(hardState).toEqual({ term: 2, vote: idOf(2), commit: 9 })
-      expect(result.member).toMatchObject({ lastIndex: 9, initialPeers: [] })
+      expect(result.member).toMatchObject({ lastIndex: 9 })
       const applier = settle(result.member)
       expect(applier.confState).toEqual(alone)
       expect(applier.membership.removedIds).toEqual([idOf(2), idOf(3)])

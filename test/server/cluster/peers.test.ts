@@ -1,11 +1,15 @@
 import { describe, expect, test } from 'vitest'
 
 import type { Peer, Transport } from '../../../src/peer/ports.ts'
-import { encodePeerRequest } from '../../../src/codec/quoratepb.ts'
+import {
+  ConfChange_Type as ConfChangeType,
+  encodePeerRequest,
+} from '../../../src/codec/quoratepb.ts'
 import { PeerGateway } from '../../../src/server/cluster/peer-gateway.ts'
 import type { MemberServer } from '../../../src/server/server.ts'
 import { SOLO_TRANSPORT } from '../../support/members/solo-transport.ts'
 import { ManualClock, turns } from '../support/doubles.ts'
+import { changeEntry } from '../support/arbitrary-entries.ts'
 import { CLUSTER_ID, MEMBER_ID } from '../support/member.ts'
 import { foundedBy, bootServer } from '../support/test-server.ts'
 import { Disks } from '../../support/storage/disks.ts'
@@ -29,7 +33,7 @@ class Setting {
   async #boot(origin: ReturnType<typeof foundedBy>): Promise<MemberServer> {
     const transport: Transport = {
       ...SOLO_TRANSPORT,
-      setPeers: (peers) => (this.peers = peers),
+      setPeers: (peers) => (this.peers = peers.filter(({ id }) => id !== MEMBER_ID)),
       setRemoved: (ids) => (this.removed = ids),
       activeSinceMs: (id) => (this.active.has(id) ? 0 : undefined),
     }
@@ -42,7 +46,7 @@ class Setting {
 }
 
 describe("a member's peers", () => {
-  test('start as the configured members, without the member itself', async () => {
+  test('start as the members that it has joined', async () => {
     const setting = new Setting({
       ok: true,
       type: 'joined',
@@ -53,6 +57,40 @@ describe("a member's peers", () => {
     const server = await setting.server
     void server.start()
     expect(setting.peers).toEqual([{ id: TWO.id, urls: TWO.peerUrls }])
+    await server.stop()
+  })
+
+  test('have the URLs of the join and of unapplied changes, until the member has caught up', async () => {
+    const setting = new Setting({
+      ok: true,
+      type: 'joined',
+      clusterId: CLUSTER_ID,
+      memberId: MEMBER_ID,
+      members: JOINED,
+    })
+    const server = await setting.server
+    void server.start()
+    const added = { id: TWO.id, peerUrls: ['http://first:2'] }
+    const moved = { id: TWO.id, peerUrls: ['http://second:2'] }
+    const entries = [
+      changeEntry({ type: ConfChangeType.ADD_VOTER, member: added }, 1),
+      changeEntry({ type: ConfChangeType.UPDATE, member: moved }, 2),
+    ]
+    const { term } = entries[0]!
+    const envelope = { from: TWO.id, to: MEMBER_ID, term }
+    server.peers.onMessage({
+      type: 'MsgApp',
+      ...envelope,
+      index: 0,
+      logTerm: 0,
+      entries,
+      commit: 1,
+    })
+    while (server.view.applier.appliedIndex < 1) await turns()
+    server.peers.tick()
+    expect(setting.urls).toEqual([...TWO.peerUrls, ...moved.peerUrls, ...added.peerUrls])
+    server.peers.onCaughtUp()
+    expect(setting.urls).toEqual([...moved.peerUrls, ...added.peerUrls])
     await server.stop()
   })
 
@@ -81,27 +119,6 @@ describe("a member's peers", () => {
   })
 })
 
-describe('strangers', () => {
-  const idOf = (n: number): string => n.toString(16).padStart(16, '0')
-
-  test('the oldest stranger is forgotten when there are too many', async () => {
-    const setting = new Setting()
-    const server = await setting.server
-    await server.start()
-    for (let n = 10; n < 30; n++) server.peers.onStranger({ id: idOf(n), urls: [`http://s:${n}`] })
-    server.peers.onStranger({ id: idOf(20), urls: ['http://s:other'] })
-    expect(setting.peers).toHaveLength(16)
-    expect(setting.peers.every(({ isStranger }) => isStranger === true)).toBe(true)
-    expect(setting.peers.find(({ id }) => id === idOf(13))).toBeUndefined()
-    expect(setting.peers.at(-1)).toEqual({
-      id: idOf(20),
-      urls: ['http://s:other'],
-      isStranger: true,
-    })
-    await server.stop()
-  })
-})
-
 describe('the first connection', () => {
   test('reports the first connection once, even to a member that is not in the log yet', async () => {
     const setting = new Setting({
@@ -112,6 +129,7 @@ describe('the first connection', () => {
       members: JOINED,
     })
     const { peers } = await setting.server
+    peers.updateMembers()
     expect(peers.takeFirstConnection()).toBe(false)
     setting.active.add(TWO.id)
     expect(peers.takeFirstConnection()).toBe(true)

@@ -63,6 +63,7 @@ class Subject {
         membership,
         reconfiguration,
         proposer: { proposeConfChange: (change) => this.#propose(change) },
+        confirmations: { wait: async () => 'confirmed' },
         readIndex: { wait: () => this.#wait() },
         headers: new ResponseHeaders(CLUSTER_ID, MEMBER_ID, () => 5),
         clock,

@@ -8,6 +8,7 @@ export function snapshotterOptions(fields: Partial<SnapshotterOptions> = {}): Sn
     checkpointBytes: 64 * 2 ** 20,
     catchUpEntries: 5000,
     heldIndex: () => Infinity,
+    isLeaving: () => false,
     ...fields,
   }
 }

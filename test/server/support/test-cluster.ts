@@ -222,7 +222,6 @@ export class TestMember {
         return events.onCall(from, request)
       },
       onSnapshot: (message, checkpoint, bytes) => events.onSnapshot(message, checkpoint, bytes),
-      onStranger: (peer) => events.onStranger(peer),
       onForeign: (id) => events.onForeign(id),
       onRemoved: () => {
         if (this.hearsOfRemoval) events.onRemoved()

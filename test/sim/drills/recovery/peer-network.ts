@@ -112,7 +112,6 @@ export class PeerNetwork {
       onMessage: (message) => run(() => events.onMessage(message)),
       onUnreachable: (id) => run(() => events.onUnreachable(id)),
       onAbsent: (id) => run(() => events.onAbsent(id)),
-      onStranger: (peer) => run(() => events.onStranger(peer)),
       onForeign: (id) => run(() => events.onForeign(id)),
       onRemoved: () => run(() => events.onRemoved()),
       onCall: (from, request) => outside.visit(process, () => events.onCall(from, request)),

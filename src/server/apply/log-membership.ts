@@ -4,9 +4,9 @@
  */
 
 import type { Entry } from '../../raft/types.ts'
-import type { Checkpoint } from '../apply/checkpoint.ts'
-import { confChangeOf, membershipChange } from '../apply/log-entry.ts'
-import { Membership } from '../apply/membership.ts'
+import type { Checkpoint } from './checkpoint.ts'
+import { confChangeOf, membershipChange } from './log-entry.ts'
+import { Membership } from './membership.ts'
 
 /** Skips the entries that the checkpoint already includes. */
 export function membershipAtEnd(
