@@ -29,6 +29,7 @@ import { MemberServer } from '../server/server.ts'
 import { JOB_STOP_MS } from '../server/supervisor.ts'
 import { delay } from '../server/turn.ts'
 import { OriginSearch } from '../recovery/origin-search.ts'
+import { ownPeerUrls } from '../config/own-peer-urls.ts'
 import { Addresses } from './addresses.ts'
 import { clientApi } from './client-api.ts'
 import { ClientSockets } from './client-sockets.ts'
@@ -248,7 +249,7 @@ class StartAttempt {
     const server = new MemberServer(
       storage,
       booted.member,
-      this.#serverOptions(config, peers.transport, witness),
+      this.#serverOptions(addresses, peers.transport, witness),
     )
     // From here on the member closes its transport and its disk.
     const stop = (): Promise<void> =>
@@ -349,7 +350,11 @@ class StartAttempt {
     })
   }
 
-  #serverOptions(config: Config, transport: Transport, witness: FoundingWitness): MemberOptions {
+  #serverOptions(
+    { config, asked }: Addresses,
+    transport: Transport,
+    witness: FoundingWitness,
+  ): MemberOptions {
     const { clock, ageClock, wallMs, random, pause, ownsProcess } = this.#surroundings
     return {
       ...config,
@@ -357,6 +362,8 @@ class StartAttempt {
       clock,
       ageClock,
       mayRest: ownsProcess,
+      // An embedded member has no peer port.
+      ownPeerUrls: ownsProcess ? ownPeerUrls(asked) : [],
       random,
       logger: this.#log.logger('server'),
       ...(this.#log.audit && { auditLogger: this.#log.audit }),

@@ -23,6 +23,7 @@ import { activeAlarms, alarmName } from '../actions/maintenance.ts'
 import { textOfKey } from '../raw-text.ts'
 import { readCertificates, usesTls } from './certificates.ts'
 import { metricFacts } from './metric-facts.ts'
+import { withMove } from './peer-urls.ts'
 
 type Status = StatusFacts & { readonly memberId: string; readonly committedIndex: number }
 type Server = ServerFacts & { readonly status: Seen<Status> }
@@ -52,7 +53,9 @@ export async function gatherFacts(options: ClientOptions): Promise<ClusterFacts>
     ...listed.flatMap(({ peerUrls }) => peerUrls).filter((url) => url.startsWith('https:')),
   ])
   const [servers, alarms, invalidSchemas, requiresLogin, certificates] = await Promise.all([
-    Promise.all(first.map((server) => withNewStatus(server, options))),
+    Promise.all(
+      first.map(async (server) => withMove(await withNewStatus(server, options), listed)),
+    ),
     fromAny(first, options, (reachable) => readAlarms(first, reachable)),
     readInvalidSchemas(first, options),
     readRequiresLogin(first, options),

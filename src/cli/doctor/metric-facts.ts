@@ -4,6 +4,7 @@ import { SLOW_SYNC_MS, type MetricFacts } from '../../client/diagnosis/facts.ts'
 import { peerFacts } from '../../client/diagnosis/peer-metrics.ts'
 
 const SYNCS = 'etcd_disk_wal_fsync_duration_seconds'
+const PEER_URLS = /^quorate_peer_url_info\{url="([^"]+)"\}/gm
 const JOBS = /^quorate_job_failing_seconds\{name="([\w-]+)"\} (\S+)/gm
 
 export function metricFacts(page: string): MetricFacts & { readonly memberId: string | undefined } {
@@ -26,6 +27,7 @@ export function metricFacts(page: string): MetricFacts & { readonly memberId: st
     isQuorate: /^quorate_/m.test(page),
     release: /^quorate_build_info\{version="([^"]+)"/m.exec(page)?.[1],
     ...peers,
+    peerUrls: [...page.matchAll(PEER_URLS)].map(([, url = '']) => url),
     quotaBytes: valueOf('etcd_server_quota_backend_bytes'),
     compactedRevision: valueOf('etcd_debugging_mvcc_compact_revision'),
     hasAutoCompaction: autoCompaction === undefined ? undefined : autoCompaction === 1,

@@ -40,6 +40,8 @@ export interface ServerFacts {
   readonly metrics: Seen<MetricFacts>
   /** Whether a read succeeds without a login and without a client certificate. */
   readonly admitsAnyone: Seen<boolean>
+  /** Its own peer URLs, if the member list has none of them. */
+  readonly movedTo?: readonly string[]
 }
 
 export interface StatusFacts {
@@ -66,6 +68,8 @@ export interface MetricFacts {
   readonly hasLeader: boolean | undefined
   /** The members to which the server has no connection. */
   readonly missing?: readonly string[]
+  /** Its peer URLs according to its settings. Empty for etcd, and up to 0.5.0. */
+  readonly peerUrls?: readonly string[]
   readonly quotaBytes: number | undefined
   /** 0 or less before the first compaction. */
   readonly compactedRevision: number | undefined

@@ -1,7 +1,7 @@
 /** The rules about membership, leadership and replication. */
 
 import { grouped } from '../../base/amounts.ts'
-import { TIMED_OUT, type ClusterFacts, type ServerFacts } from './facts.ts'
+import { TIMED_OUT, type ClusterFacts, type MemberFacts, type ServerFacts } from './facts.ts'
 import {
   critical,
   eachServer,
@@ -15,16 +15,22 @@ import {
 /** etcd's members start to refuse writes when they are 5,000 entries behind their own log. */
 const MAX_LAG_ENTRIES = 1000
 
-export function voters({ members }: ClusterFacts): Verdict[] {
+export function voters(facts: ClusterFacts): Verdict[] {
+  const { members } = facts
   if (!members.ok) return [{ reason: members.reason }]
   const count = members.value.filter(({ isLearner }) => !isLearner).length
   if (count % 2 === 1) return []
   return [
     warning(
       `The cluster has ${count} voters, and survives no more failures than it would with ${count - 1}.`,
-      'Add a voter with "quorate member add", or remove one with "quorate member remove".',
+      `Add a voter with "quorate member add", or remove one with "quorate member remove".${leaderCaveat(facts)}`,
     ),
   ]
+}
+
+/** Ends the advice for a change of members, which would time out without a leader. */
+function leaderCaveat({ servers }: ClusterFacts): string {
+  return servers.some(hasLeader) ? '' : ' That works only once the cluster has a leader again.'
 }
 
 export function reachability(facts: ClusterFacts): Verdict[] {
@@ -55,10 +61,43 @@ export function reachability(facts: ClusterFacts): Verdict[] {
     .map(({ id }) =>
       warning(
         `Member ${id} was added, but has not joined yet.`,
-        `Start it, or run "quorate member remove ${id}".`,
+        unstartedAdvice(facts, members.value, id),
       ),
     )
-  return [...silent, ...unstarted]
+  return [
+    ...silent,
+    ...unstarted,
+    ...servers.flatMap((server) => moved(facts, members.value, server)),
+  ]
+}
+
+function unstartedAdvice(facts: ClusterFacts, members: readonly MemberFacts[], id: string): string {
+  const voters = members.filter(({ isLearner }) => !isLearner)
+  const [only, ...others] = voters.filter(({ clientUrls }) => clientUrls.length > 0)
+  if (only === undefined || others.length > 0 || voters.length === 1) {
+    return `Start it, or run "quorate member remove ${id}".${leaderCaveat(facts)}`
+  }
+  return (
+    'Start it: the cluster has no majority without it, and cannot even remove it. To go on ' +
+    `without it, restart ${only.name} once with --force-new-cluster.`
+  )
+}
+
+function moved(
+  facts: ClusterFacts,
+  members: readonly MemberFacts[],
+  server: ServerFacts,
+): Verdict[] {
+  const member = members.find(({ id }) => id === server.memberId)
+  if (member === undefined || server.movedTo === undefined) return []
+  const urls = server.movedTo.join()
+  return [
+    warning(
+      `${serverName(facts, server)} runs at ${urls}, but the member list has ${member.peerUrls.join()}, where new members will look for it.`,
+      `If it has moved, run "quorate member update ${member.id} --peer-urls ${urls}".${leaderCaveat(facts)} ` +
+        'If the list is right, correct its --initial-advertise-peer-urls.',
+    ),
+  ]
 }
 
 export function identity(facts: ClusterFacts): Verdict[] {

@@ -17,7 +17,7 @@ export interface Flag<T> {
 }
 
 const DEFAULT_CLIENT_URL = 'http://localhost:2379'
-const DEFAULT_PEER_URL = 'http://localhost:2380'
+export const DEFAULT_PEER_URL = 'http://localhost:2380'
 
 export const BOOLEAN = { placeholder: 'true|false', parse: boolean } as const
 export const DURATION = { placeholder: 'duration', parse: duration } as const

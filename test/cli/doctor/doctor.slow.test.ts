@@ -9,6 +9,8 @@ import { CertificateFolder } from '../../support/certificates.ts'
 import { gatherFacts } from '../../../src/cli/doctor/gather.ts'
 import { clientOptions } from '../../../src/cli/client-options.ts'
 import { PATIENCE_MS } from '../../support/patience.ts'
+import { readyToServe } from '../../support/processes/cluster.ts'
+import { TestBed } from '../../support/processes/test-bed.ts'
 import { runInProcess } from '../in-process.ts'
 
 const TIMES = { dialTimeout: PATIENCE_MS, commandTimeout: PATIENCE_MS }
@@ -92,4 +94,31 @@ test('doctor names the missing steps to production, and still exits with 0', asy
   ])
   const json = await runInProcess([...command, '-wjson'])
   expect(String(json.stdout)).toContain('{"step":"alerts","state":"unknown",')
+})
+
+test("doctor's advice mends a lone member that has added a voter that never starts, and has then moved", async (test) => {
+  const bed = new TestBed()
+  onTestFinished(() => bed.cleanUp())
+  const cluster = await bed.startCluster({ test, size: 1 })
+  const member = cluster.member(0)
+  const flags = ['--endpoints', member.endpoint, ...PATIENT]
+  const adviceFor = async (problem: string): Promise<string | undefined> => {
+    const { stdout } = await runInProcess(['doctor', '-wjson', ...flags])
+    const { findings } = JSON.parse(String(stdout)) as Diagnosis
+    return findings.find((one) => one.problem.includes(problem))?.advice
+  }
+  expect(await doctor(member.endpoint)).toEqual([0])
+  await member.ok('Cluster.MemberAdd', { peerURLs: ['http://127.0.0.1:1'] })
+  await member.waitForOutput(/lost leader/)
+  expect(await adviceFor('has not joined')).toContain('restart m1 once with --force-new-cluster')
+
+  await member.terminate()
+  await member.moveToAnotherPeerPort()
+  member.launch(['--force-new-cluster'])
+  await readyToServe(member)
+  const [, command = ''] = /"quorate (.+)"/.exec((await adviceFor('runs at')) ?? '') ?? []
+  expect(command).toMatch(/^member update /)
+  expect((await runInProcess([...command.split(' '), ...flags])).code).toBe(0)
+  expect(await doctor(member.endpoint)).toEqual([0])
+  await readyToServe(await cluster.add())
 })

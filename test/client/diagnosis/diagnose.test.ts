@@ -247,3 +247,17 @@ test.for<[string, string, string, facts.ClusterFacts]>([
 ])('the production step %s is %s with %s', ([step, state, , given]) => {
   expect(productionSteps(given).find((one) => one.step === step)).toMatchObject({ state })
 })
+
+test.for<[string, string, facts.ClusterFacts]>([
+  ['a learner', 'run "quorate member remove 02".', cluster({}, unstarted({ isLearner: true }))],
+  ['a third voter', 'run "quorate member remove 03".', cluster({}, {}, unstarted())],
+  ['a third voter, without a leader', 'has a leader again.', cluster(LOST, DOWN, unstarted())],
+  ['a second voter', 'restart n1 once with --force-new-cluster.', cluster(LOST, unstarted())],
+])('the advice for %s that has never started can be followed', ([, end, facts]) => {
+  const finding = diagnose(facts).findings.find(({ problem }) => problem.includes('was added'))
+  expect(finding?.advice.slice(-end.length)).toBe(end)
+})
+
+function unstarted(member: Partial<facts.MemberFacts> = {}): Change {
+  return { ...DOWN, member: { clientUrls: [], ...member } }
+}

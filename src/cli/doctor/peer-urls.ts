@@ -1,0 +1,21 @@
+/** Compares the peer URLs of a running member with those in the member list. */
+
+import type { MemberFacts, ServerFacts } from '../../client/diagnosis/facts.ts'
+import { lookUpHost, resolveToSameAddresses } from '../../server/bootstrap/peer-places.ts'
+
+/** Marks a server that is at none of its member's URLs. The scheme plays no part. */
+export async function withMove<Server extends ServerFacts>(
+  server: Server,
+  members: readonly MemberFacts[],
+): Promise<Server> {
+  const own = (server.metrics.ok ? server.metrics.value.peerUrls : undefined) ?? []
+  const listed = members.find(({ id }) => id === server.memberId)?.peerUrls ?? []
+  const pairs = own.flatMap((url) => listed.map((other) => isSamePlace(url, other)))
+  const hasMoved = pairs.length > 0 && !(await Promise.all(pairs)).includes(true)
+  return hasMoved ? { ...server, movedTo: own } : server
+}
+
+function isSamePlace(one: string, other: string): Promise<boolean> {
+  const plain = (url: string): string[] => [url.replace(/^https:/, 'http:')]
+  return resolveToSameAddresses(plain(one), plain(other), lookUpHost)
+}
