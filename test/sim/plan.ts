@@ -9,6 +9,7 @@ import { SeededRandom } from '../support/seeded-random.ts'
 import type { Fault, Lost } from './faults/fault.ts'
 import { faultsOf, lostOf } from './faults/fault-plan.ts'
 import { OVERLOAD_UNWRITTEN_BYTES } from './faults/overload.ts'
+import { VERDICT_MS } from './rules/service-law.ts'
 import { PROFILES, type Profile, type ProfileName } from './faults/fault-profiles.ts'
 
 /** The actions that a client chooses from, by weight. */
@@ -131,9 +132,10 @@ const DURATIONS_MS = [20_000, 60_000, 300_000, 300_000, 420_000, 600_000]
 const SEARCHED = 8
 /** The share of schedules that have users and permissions. */
 const AUTH_SHARE = 0.04
-/** Only later seeds choose a scenario, so that earlier ones keep their schedules. */
+/** Only later seeds choose a scenario or `lasting`, so that earlier ones keep their schedules. */
 const SCENARIOS_AFTER_SEED = 100_000
 const SCENARIO_SHARE = 0.1
+const LASTING_SHARE = 0.15
 /** The commands poll, so idle time is not free. */
 const SCENARIO_DURATIONS_MS = [20_000, 20_000, 60_000]
 const SCENARIOS: readonly ProfileName[] = ['standby', 'undo']
@@ -175,7 +177,8 @@ export function planOf(seed: number, options: PlanOptions = {}): Plan {
     seed,
     profile: profileName,
     members,
-    durationMs,
+    // Its last fault gets a verdict too.
+    durationMs: profileName === 'lasting' ? durationMs + VERDICT_MS : durationMs,
     busy,
     snapshotCount,
     catchUpEntries: draws.pick([0, 1, 5, 50]),
@@ -206,8 +209,9 @@ export function planOf(seed: number, options: PlanOptions = {}): Plan {
 
 function scenarioOf(seed: number): ProfileName | undefined {
   const draws = new SeededRandom(seed, 'scenario')
-  const isChosen = seed > SCENARIOS_AFTER_SEED && draws.chance(SCENARIO_SHARE)
-  return isChosen ? draws.pick(SCENARIOS) : undefined
+  if (seed <= SCENARIOS_AFTER_SEED) return undefined
+  if (draws.chance(SCENARIO_SHARE)) return draws.pick(SCENARIOS)
+  return draws.chance(LASTING_SHARE) ? 'lasting' : undefined
 }
 
 function limitsOf(seed: number): LimitsPlan {

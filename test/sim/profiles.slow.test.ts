@@ -50,6 +50,11 @@ const REACHED: Record<ProfileName, readonly Rare[]> = {
   ],
   elections: ['leader change'],
   'hostile-network': ['message delivered twice', 'message overtaken by later ones'],
+  lasting: [
+    'served while a fault lasted',
+    'member moved while another was away',
+    'fault at the response to a change of members',
+  ],
   'lost-disks': [
     'several disks lost at once',
     'member that rejoined without its disk',
@@ -112,7 +117,7 @@ describe.each(Object.keys(REACHED) as ProfileName[])(
   'under the faults of profile %s',
   (profile) => {
     const census = new Census()
-    const isShort = ['standby', 'undo', 'overload'].includes(profile)
+    const isShort = ['standby', 'undo', 'overload', 'lasting'].includes(profile)
     const durationMs = isShort ? SCENARIO_MS : DURATION_MS
     // A standby's schedule has one promotion, and only three in ten are forced.
     const seeds = profile === 'standby' && TEST_FACTOR >= FULL_RUN ? 2 * TEST_FACTOR : TEST_FACTOR

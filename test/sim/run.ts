@@ -2,7 +2,7 @@
  * Runs one schedule, from its plan to its verdict.
  *
  *     0            duration                settled              +5 s        +14 s
- *     ├─ safety: faults ─┤─ everything is healed ─┤─ calls must be answered ─┤─ leases end ─┤ checks
+ *     ├───── faults ─────┤─ everything is healed ─┤─ calls must be answered ─┤─ leases end ─┤ checks
  */
 
 import { Census } from './report/census.ts'
@@ -28,6 +28,9 @@ import {
 } from './world/origin.ts'
 import { Overload } from './faults/overload.ts'
 import type { Plan } from './plan.ts'
+import { ExitLaw } from './rules/exit-law.ts'
+import { Reach } from './rules/reach.ts'
+import { ServiceLaw } from './rules/service-law.ts'
 import { Recovery } from './rules/recovery.ts'
 import { Permissions } from './clients/permissions.ts'
 import { checkSpaceRecovery } from './rules/space-recovery.ts'
@@ -39,6 +42,7 @@ import { SimWatcher } from './clients/watcher.ts'
 import { SimClient, type ClientContext } from './clients/workload.ts'
 import { World, type Owner } from './world/world.ts'
 
+const LIVENESS_POLL_MS = 250
 const HEALTHY_MS = 5000
 const IN_FLIGHT_MS = 2500
 /** Longer than any lease plus an election. */
@@ -221,6 +225,7 @@ class Run {
     const busy = [...clients, ...this.#watchers].map((one) => one.run())
     if (this.#plan.hasUsers) void new Permissions(this.#context).run()
     const finishWorkload = this.#options.workload?.(this.#context)
+    void this.#watchLiveness()
     await world.sleep(this.#plan.durationMs)
     this.#timeline.add('world', 'everything is healed')
     this.#faults.heal()
@@ -249,6 +254,20 @@ class Run {
     this.#context.isOver = true
     this.#finals = await new FinalStates(this.#env).collect(recovery.activeMembers())
     this.#scenario?.check(this.#finals)
+  }
+
+  /** Runs until the run ends. A scenario or another checker's workload admits no further calls. */
+  async #watchLiveness(): Promise<void> {
+    const reach = new Reach(this.#context)
+    const exitLaw = new ExitLaw(this.#context, reach)
+    const serviceLaw = new ServiceLaw(this.#context, reach)
+    const mayCall = this.#scenario === undefined && this.#options.workload === undefined
+    for (;;) {
+      reach.update(this.#faults.events)
+      exitLaw.check()
+      if (mayCall && this.#world.nowMs < this.#plan.durationMs) serviceLaw.check()
+      await this.#world.sleep(LIVENESS_POLL_MS)
+    }
   }
 
   async #endLeases(): Promise<void> {

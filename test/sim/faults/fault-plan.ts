@@ -4,11 +4,12 @@ import { busyMs, timeOf, type Period } from '../busy-times.ts'
 import { SeededRandom } from '../../support/seeded-random.ts'
 import { STRIKES, type Fault, type FaultKind, type Lost, type Target } from './fault.ts'
 import type { Profile } from './fault-profiles.ts'
-import { DISK_POINTS, PHASES, type DiskPoint } from '../world/files.ts'
+import { DISK_POINTS, PHASES } from '../world/files.ts'
 import { MOMENTS } from './moments.ts'
 
 const MINUTE = 60_000
 const QUIET = 0.15
+const FAULTS_MS = [150, 800, 2500, 7000]
 
 export function faultsOf(
   seed: number,
@@ -29,7 +30,7 @@ export function faultsOf(
       const isQuiet = draws.chance(QUIET)
       const share = draws.fraction()
       const atMs = Math.round(isQuiet ? share * durationMs : timeOf(busy, share))
-      faults.push(faultOf(kind, atMs, draws, members, profile.cutPoints))
+      faults.push(faultOf(kind, atMs, draws, members, profile))
     }
   }
   return faults.sort((a, b) => a.atMs - b.atMs)
@@ -47,11 +48,10 @@ function faultOf(
   atMs: number,
   draws: SeededRandom,
   members: number,
-  cutPoints: readonly DiskPoint[] = DISK_POINTS,
+  { cutPoints = DISK_POINTS, faultsMs = FAULTS_MS }: Profile,
 ): Fault {
   const target = (): Target => (draws.chance(0.4) ? 'leader' : draws.below(members))
-  const forMs = (): number =>
-    Math.round(draws.pick([150, 800, 2500, 7000]) * (0.5 + draws.fraction()))
+  const forMs = (): number => Math.round(draws.pick(faultsMs) * (0.5 + draws.fraction()))
   switch (kind) {
     case 'crash':
       return {
@@ -240,6 +240,29 @@ function faultOf(
         target: draws.below(members),
         forMs: Math.round(draws.pick([800, 2500, 7000]) * (0.5 + draws.fraction())),
       }
+    case 'strike-at-response':
+      return {
+        kind,
+        atMs,
+        change: draws.pick(['add-voter', 'remove', 'remove']),
+        target: target(),
+        strike: draws.pick(['crash-all', 'cut-all']),
+        briefMs: draws.pick([5, 300, 8000]),
+        lost: draws.chance(0.5) ? target() : undefined,
+        forMs: forMs(),
+        keeps: draws.below(2 ** 16),
+      }
+    case 'move':
+      return {
+        kind,
+        atMs,
+        target: target(),
+        away: draws.chance(0.7) ? target() : undefined,
+        awayMoves: draws.chance(0.3),
+        updatesAfterMs: draws.chance(0.25) ? forMs() : undefined,
+        keepsSettings: draws.chance(0.3),
+        leads: draws.chance(0.7),
+      }
     case 'promote-race':
       return { kind, atMs, removes: draws.chance(0.5), afterMs: draws.pick([10, 500, 3000]) }
     case 'remove-dead':
@@ -264,6 +287,8 @@ const CHANGES: ReadonlySet<FaultKind> = new Set<FaultKind>([
   'wipe',
   'crash-in-change',
   'cut-in-change',
+  'strike-at-response',
+  'move',
   'promote-race',
   'remove-dead',
   'damage',

@@ -14,6 +14,8 @@ export interface Profile {
   readonly diskMs: readonly number[]
   /** The points at which power may be cut. Defaults to all. */
   readonly cutPoints?: readonly DiskPoint[]
+  /** The usual durations of faults. By default they last up to ten seconds. */
+  readonly faultsMs?: readonly number[]
   /** The probability that members use pre-vote. By default most do. */
   readonly preVote?: number
   /** Size limits for one message of entries. Omitted or undefined means the production limit. */
@@ -343,6 +345,36 @@ export const PROFILES = {
     latenciesMs: [0.5, 5],
     diskMs: [0.5, 5],
     messageBytes: [undefined],
+  },
+  /** A few faults at a time, which last until the laws of liveness have reached a verdict. */
+  lasting: {
+    share: 0,
+    members: [1, 2, 2, 3, 3, 3, 4, 5, 5],
+    perMinute: {
+      move: 4,
+      'strike-at-response': 4,
+      kill: 0.5,
+      stop: 0.6,
+      pause: 0.4,
+      isolate: 0.8,
+      partition: 0.4,
+      'cut-link': 0.6,
+      'drop-traffic': 0.5,
+      'delay-spike': 0.3,
+      'disk-stall': 0.5,
+      'slow-disk': 0.3,
+      'disk-error': 0.3,
+      transfer: 2,
+      'add-learner': 0.6,
+      'add-voter': 0.6,
+      remove: 1,
+      'crash-in-change': 1,
+    },
+    faultsMs: [80_000, 150_000],
+    snapshotCounts: [4, 50, 1000],
+    losses: [0, 0, 0.02],
+    latenciesMs: [0.5, 5, 30],
+    diskMs: [0.1, 5, 40],
   },
   standby: WITH_SCENARIO,
   undo: WITH_SCENARIO,

@@ -184,6 +184,33 @@ export type Fault = { readonly atMs: number } & (
       readonly target: number
       readonly forMs: number
     }
+  /**
+   * As soon as a change of members is acknowledged, the operator deletes a removed member, and all
+   * members lose power, or all links fail, for `briefMs`. One member then stays down for `forMs`.
+   */
+  | {
+      readonly kind: 'strike-at-response'
+      readonly change: 'add-voter' | 'remove'
+      readonly target: Target
+      readonly strike: 'crash-all' | 'cut-all'
+      readonly briefMs: number
+      readonly lost: Target | undefined
+      readonly forMs: number
+      readonly keeps: number
+    }
+  /** A member restarts at a new peer URL, possibly while another is down (moves.ts). */
+  | {
+      readonly kind: 'move'
+      readonly target: Target
+      readonly away: Target | undefined
+      /** The member that was away moves too, before it starts again. */
+      readonly awayMoves: boolean
+      /** The time from the move to the update of its URL. Undefined updates the URL first. */
+      readonly updatesAfterMs: number | undefined
+      /** Its settings still advertise the old URL. */
+      readonly keepsSettings: boolean
+      readonly leads: boolean
+    }
   /** A learner is promoted by several callers at once, or removed at the same time. */
   | { readonly kind: 'promote-race'; readonly removes: boolean; readonly afterMs: number }
   /** A member is removed while it is down, and restarts with its old disk. */

@@ -4,6 +4,7 @@ import { Changes } from './membership-changes.ts'
 import { SeededRandom } from '../../support/seeded-random.ts'
 import type { Fault, Target } from './fault.ts'
 import { LostDisks } from './lost-disks.ts'
+import { Moves } from './moves.ts'
 import { strikeOf } from './strikes.ts'
 import { ELECTION_MS, type PowerCut, type SimMember } from '../world/member.ts'
 import { transferWhileCutOff } from './cut-off-transfer.ts'
@@ -18,9 +19,12 @@ const READ_REPLAY_SHARE = 0.5
 type Link = readonly [SimMember, SimMember]
 
 export class Faults {
+  /** Counts the faults that have begun or ended. */
+  events = 0
   readonly #context: ClientContext
   readonly #changes: Changes
   readonly #lostDisks: LostDisks
+  readonly #moves: Moves
   #isOver = false
   #pendingCount = 0
 
@@ -28,6 +32,7 @@ export class Faults {
     this.#context = context
     this.#changes = new Changes(context, () => this.#isOver)
     this.#lostDisks = new LostDisks(context, this.#changes, () => this.#isOver)
+    this.#moves = new Moves(context, this.#changes, (ms) => this.#wait(ms))
   }
 
   /** The number of unfinished membership changes and similar operations. */
@@ -47,6 +52,7 @@ export class Faults {
   /** Ends all faults. The cluster may still need time to recover. */
   heal(): void {
     this.#isOver = true
+    this.events++
     const { network } = this.#context.env
     network.heal()
     this.#leaveBehind()
@@ -93,6 +99,12 @@ export class Faults {
   }
 
   async #carryOut(fault: Fault): Promise<void> {
+    this.events++
+    await this.#inject(fault)
+    this.events++
+  }
+
+  async #inject(fault: Fault): Promise<void> {
     const { census, network } = this.#context.env
     switch (fault.kind) {
       case 'crash': {
@@ -238,6 +250,12 @@ export class Faults {
         return this.#crashInChange(fault)
       case 'cut-in-change':
         return this.#cutInChange(fault)
+      case 'strike-at-response':
+        return this.#strikeAtResponse(fault)
+      case 'move': {
+        const away = fault.away === undefined ? undefined : this.#pick(fault.away)
+        return this.#moves.move(this.#pick(fault.target), away, fault)
+      }
       case 'promote-race':
         return this.#changes.promoteRace(fault.removes, fault.afterMs)
       case 'remove-dead':
@@ -383,6 +401,40 @@ export class Faults {
     await this.#context.env.world.sleep(afterMs)
     this.#context.env.census.count('all members crashed during a change of members')
     await Promise.all([begun, this.#crashAll(keeps, keeps >> 3, downMs)])
+  }
+
+  async #strikeAtResponse(fault: Extract<Fault, { kind: 'strike-at-response' }>): Promise<void> {
+    const { change, strike, briefMs, keeps } = fault
+    const target = this.#pick(fault.target)
+    const isAcknowledged = async (): Promise<boolean> =>
+      change === 'remove'
+        ? (await this.#changes.remove(target)) && target.acknowledged === 'removed'
+        : (await this.#changes.add(false)) !== undefined
+    // A cluster refuses changes until its members have been connected for five seconds.
+    for (let attempt = 0; !(await isAcknowledged()); attempt++) {
+      if (attempt === 2 || this.#isOver) return
+      await this.#wait(3000)
+    }
+    if (this.#isOver) return
+    this.#context.env.census.count('fault at the response to a change of members')
+    if (change === 'remove') target.dispose()
+    const lost = fault.lost === undefined ? undefined : this.#pick(fault.lost)
+    lost?.crash({ keeps, keepInFlight: false, loseUnsynced: false })
+    const others = this.#present().filter((one) => one !== lost && one.isRunning)
+    if (strike === 'cut-all') {
+      await this.#cut(
+        others.flatMap((one) => this.#linksOf(one, 'out')),
+        false,
+        briefMs,
+      )
+    } else {
+      this.#crash(others, { keeps, loseUnsynced: false }, 0)
+      await this.#wait(briefMs)
+      for (const member of others) member.start()
+    }
+    if (lost === undefined) return
+    await this.#wait(fault.forMs)
+    lost.start()
   }
 
   async #cutInChange(fault: Extract<Fault, { kind: 'cut-in-change' }>): Promise<void> {

@@ -22,6 +22,8 @@ const READY_SHARE = 0.9
 export class Changes {
   readonly #context: ClientContext
   readonly #draws: SeededRandom
+  /** Decides whether a member is asked for its own removal. */
+  readonly #asksSubject: SeededRandom
   readonly #isOver: () => boolean
   #numbers: number
   /** The number of changes that have no response yet. */
@@ -34,6 +36,7 @@ export class Changes {
   constructor(context: ClientContext, isOver: () => boolean) {
     this.#context = context
     this.#draws = new SeededRandom(context.env.plan.seed, 'admin')
+    this.#asksSubject = new SeededRandom(context.env.plan.seed, 'admin subject')
     this.#isOver = isOver
     this.#numbers = context.members.length
   }
@@ -88,8 +91,11 @@ export class Changes {
     const answer = await this.#change('Cluster.MemberAdd', request)
     if (answer?.type !== 'answered') return undefined
     const { member, members: all } = answer.response as AddedMember
-    if (!isLearner) env.census.count('voter added')
-    return this.join(number, member, all)
+    const added = this.join(number, member, all)
+    if (isLearner) return added
+    env.census.count('voter added')
+    if (added !== undefined) added.acknowledged ??= 'voter'
+    return added
   }
 
   async promote(learner: SimMember | undefined): Promise<void> {
@@ -103,8 +109,14 @@ export class Changes {
     }
   }
 
-  /** Addresses have no effect in the simulator, but they are part of the member records. */
+  /** Returns the answer to an update of the member's URLs. */
+  update({ id }: SimMember, peerUrls: readonly string[]): Promise<Answer> {
+    return this.#ask(this.#anyone(), 'Cluster.MemberUpdate', { id, peerUrls })
+  }
+
+  /** Adds a second URL, which leads nowhere. It would undo a concurrent move. */
   async #readdress({ id, number }: SimMember): Promise<void> {
+    if (this.#context.env.plan.faults.some(({ kind }) => kind === 'move')) return
     const at = this.#anyone()
     const request = { id, peerUrls: [peerUrlOf(number), `http://q:${number}`] }
     const answer = await this.#ask(at, 'Cluster.MemberUpdate', request)
@@ -113,8 +125,10 @@ export class Changes {
   }
 
   /** A promoted learner must have had 90% of the entries that were committed at the request. */
-  #onPromoted({ name, status }: SimMember, committed: number): void {
+  #onPromoted(learner: SimMember, committed: number): void {
     const { env } = this.#context
+    const { name, status } = learner
+    learner.acknowledged ??= 'voter'
     env.census.count('learner promoted')
     if (status === undefined || status.lastIndex >= committed * READY_SHARE) return
     const sentence = `${name} was promoted with a log up to ${status.lastIndex}, when ${committed} was committed`
@@ -130,6 +144,7 @@ export class Changes {
     // An earlier attempt whose response was lost may have removed it.
     if (answer?.type === 'refused' && answer.message.includes('member not found')) return true
     if (answer?.type !== 'answered') return false
+    member.acknowledged = 'removed'
     if (wasLeader) env.census.count('leader removed')
     return true
   }
@@ -221,7 +236,8 @@ export class Changes {
   async #change(method: string, request: object, of?: SimMember): Promise<Answer | undefined> {
     if (this.#broken !== undefined && this.#broken !== of) return undefined
     this.#pendingCount++
-    const answer = await this.#ask(this.#anyone(of), method, request)
+    const isToItself = of?.state === 'up' && this.#asksSubject.chance(0.3)
+    const answer = await this.#ask(isToItself ? of : this.#anyone(of), method, request)
     this.#pendingCount--
     if (answer.type === 'timeout' || answer.type === 'broken') {
       this.#hasUnknown = true

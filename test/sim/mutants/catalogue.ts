@@ -2,6 +2,7 @@
 
 import { KV_MUTANTS } from './kv-mutants.ts'
 import { LEASE_MUTANTS } from './lease-mutants.ts'
+import { LIVENESS_MUTANTS } from './liveness-mutants.ts'
 import { MEMBER_MUTANTS } from './member-mutants.ts'
 import { FAULT_MUTANTS } from './fault-mutants.ts'
 import type { Mutant } from './mutant.ts'
@@ -27,4 +28,5 @@ export const MUTANTS: readonly Mutant[] = [
   ...PERMISSION_MUTANTS,
   ...SCENARIO_MUTANTS,
   ...OVERLOAD_MUTANTS,
+  ...LIVENESS_MUTANTS,
 ]

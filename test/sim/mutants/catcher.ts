@@ -13,7 +13,7 @@ const GROUPS: readonly (readonly [RegExp, string])[] = [
   [/^(revert|feed)-/, 'undo'],
   [/^space-/, 'space'],
   [/^serializable-/, 'local reads'],
-  [/^not-live$/, 'liveness'],
+  [/^(not-live|not-served|does-not-end|ends-unasked)$/, 'liveness'],
   [/^(start-refused|unexpected-error|simulator|hangs|process-ended)$/, 'the run itself'],
   [
     /^(real-time-order|revision-claimed-twice|unexplained-write|applied-twice|lost-write|wrong-response|wrong-error|read-of-compacted)$/,

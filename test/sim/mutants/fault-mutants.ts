@@ -47,9 +47,9 @@ export const FAULT_MUTANTS: readonly Mutant[] = [
   {
     name: 'stranger-unanswered',
     bug: 'a follower cannot answer a leader that was added by an entry it has missed (etcd: rafthttp remotes)',
-    file: 'server/cluster/peers.ts',
-    was: '    this.#strangers.set(peer.id, peer)\n',
-    is: '',
+    file: 'peer/address-book.ts',
+    was: '[...members, ...strangers.slice(-STRANGERS_MAX)]',
+    is: 'members',
     profile: 'churn',
   },
   {

@@ -93,7 +93,7 @@ const RARE_WITH_LOST_DISKS = [
   'lost disk restored',
 ] as const
 
-/** Events of the profiles `standby` and `undo`, which low seeds never choose. */
+/** Events of the profiles `standby`, `undo` and `lasting`, which low seeds never choose. */
 const RARE_IN_SCENARIOS = [
   'standby with the hash of its source',
   'write refused by a standby',
@@ -103,6 +103,11 @@ const RARE_IN_SCENARIOS = [
   'key reverted',
   'key left by a revert',
   'feed with the hash of its cluster',
+  'served while a fault lasted',
+  'member moved',
+  'member moved while another was away',
+  'member moved before its URL was updated',
+  'fault at the response to a change of members',
 ] as const
 
 export type Rare = (typeof RARE | typeof RARE_WITH_LOST_DISKS | typeof RARE_IN_SCENARIOS)[number]

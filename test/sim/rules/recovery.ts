@@ -4,7 +4,6 @@ import type { Faults } from '../faults/faults.ts'
 import type { SimMember } from '../world/member.ts'
 import type { SimWatcher } from '../clients/watcher.ts'
 import type { ClientContext } from '../clients/workload.ts'
-import { isStalledByRemoval } from './removal-stall.ts'
 
 const SETTLE_MS = 60_000
 const POLL_MS = 100
@@ -36,23 +35,9 @@ export class Recovery {
       await this.#faults.reconcile()
       await world.sleep(POLL_MS)
     }
-    if (this.#isStalledByRemoval()) {
-      this.#context.env.census.tally('stall after the removal of one of two voters')
-      return false
-    }
     const sentence = `the cluster did not recover in ${SETTLE_MS / 1000} s: ${state}`
     this.#context.env.report('not-live', [sentence, ...this.#progressLines()].join('\n'))
     return false
-  }
-
-  #isStalledByRemoval(): boolean {
-    const departed = this.#context.members
-      .filter(({ hasSeenRemoval }) => hasSeenRemoval)
-      .map(({ id }) => id)
-    return this.activeMembers().some(({ state, status, files }) => {
-      if (state !== 'starting' || status === undefined) return false
-      return isStalledByRemoval(status, files.durableLog.state.entries, departed)
-    })
   }
 
   /** Describes each member's progress for a failure message. */

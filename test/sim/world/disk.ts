@@ -28,6 +28,11 @@ export class SimDisk {
     return this.#pending.length > 0
   }
 
+  /** Whether it is neither stalled nor slowed down. */
+  get isSound(): boolean {
+    return this.#meanMs === this.#usualMs && this.#world.nowMs >= this.#stalledUntilMs
+  }
+
   open(owner: Owner): DiskSchedule {
     return (finish) => {
       this.#pending.push({ finish, owner })

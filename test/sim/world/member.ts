@@ -69,7 +69,17 @@ export class SimMember {
   readonly id: MemberId
   readonly number: number
   readonly name: string
-  readonly peerUrl: string
+  /** The only URL that leads to it. */
+  peerUrl: string
+  /** The URL in its settings. An operator may forget it in a move. */
+  advertisedUrl: string
+  /** The number of its changes of address. */
+  moves = 0
+  /** False from the start of a move until the cluster has acknowledged its new URL. */
+  isRegistered = true
+  /** The last change of its vote for which the operator got a response. */
+  acknowledged: 'voter' | 'removed' | undefined
+  isStopping = false
   state: MemberState = 'down'
   /** Whether it has stopped because it learned that it was removed. */
   hasSeenRemoval = false
@@ -114,6 +124,7 @@ export class SimMember {
     this.id = id
     this.name = `m${number}`
     this.peerUrl = peerUrlOf(number)
+    this.advertisedUrl = this.peerUrl
     this.#origin = origin
     this.#restored = restored
     this.files = new SimFiles(plan.seed, this.name)
@@ -148,6 +159,17 @@ export class SimMember {
 
   get isPaused(): boolean {
     return this.#isPaused
+  }
+
+  /** Whether its process runs, and its disks work. */
+  get isSound(): boolean {
+    const hasSoundDisks = this.#logDisk.isSound && this.#stateDisk.isSound && !this.files.isFailing
+    return this.isRunning && !this.#isPaused && !this.#isDamaged && hasSoundDisks
+  }
+
+  /** Whether its membership has the other's present URL. */
+  knows({ id, peerUrl }: SimMember): boolean {
+    return this.applier?.membership.get(id)?.peerUrls.includes(peerUrl) === true
   }
 
   get rate(): number {
@@ -236,6 +258,7 @@ export class SimMember {
     if (this.state !== 'up' || owner === undefined || test === undefined) return Promise.resolve()
     this.#env.timeline.add(this.name, 'stops')
     this.state = 'starting'
+    this.isStopping = true
     return new Promise((resolve) => {
       this.#endListeners.add(resolve)
       world.soon(owner, 'stop', () => {
@@ -397,7 +420,8 @@ export class SimMember {
         invariants.rules.watch(raw, owner.name)
         this.#watchBacklog(raw, unwrittenBytes)
         this.#raw = raw
-        return (this.#transport = network.join(owner, this.id, gateway))
+        const address = { url: this.peerUrl, advertised: [this.advertisedUrl] }
+        return (this.#transport = network.join(owner, this.id, gateway, address))
       },
     }
     const options: Partial<MemberOptions> = {
@@ -478,9 +502,8 @@ export class SimMember {
 
   #notBooted(message: string): void {
     if (this.#isDamaged) return this.#refused(message)
-    if (!message.includes('removed')) {
-      this.#env.report('start-refused', `${this.name} does not start: ${message}`)
-    }
+    if (message.includes('removed')) this.hasSeenRemoval = true
+    else this.#env.report('start-refused', `${this.name} does not start: ${message}`)
     this.#end('gone')
   }
 
@@ -598,6 +621,7 @@ export class SimMember {
     this.compareStamps()
     this.state = this.#isAbandoned ? 'gone' : state
     this.#isPaused = false
+    this.isStopping = false
     this.#isReceiving = false
     this.#owner?.die()
     this.#owner = undefined

@@ -5,7 +5,12 @@
  */
 
 import type { BackendRecord } from '../../../src/base/ports.ts'
-import { MemoryNetwork, type MemoryScheduler, type Way } from '../../../src/peer/memory-network.ts'
+import {
+  MemoryNetwork,
+  type MemoryAddress,
+  type MemoryScheduler,
+  type Way,
+} from '../../../src/peer/memory-network.ts'
 import type {
   CallResult,
   OutgoingSnapshot,
@@ -45,6 +50,9 @@ const RETOLD_LATENCIES = 2
 /** The probabilities that a member learns of a process exit, and that it learns late. */
 const EVIDENCE = 0.7
 const LATE_EVIDENCE = 0.2
+
+/** A cluster must serve while it loses this share of its messages. */
+const USUAL_LOSS = 0.1
 
 /** The longest delay of a message, as a multiple of the mean and in milliseconds. */
 const LONGEST = 20
@@ -170,9 +178,24 @@ export class SimNetwork {
     else dropped.delete(traffic)
   }
 
+  isDropping(id: MemberId, traffic: Traffic): boolean {
+    return this.#dropped.get(id)?.has(traffic) === true
+  }
+
+  /** Whether neither direction between the two is cut or clogged. */
+  passes(one: MemberId, other: MemberId): boolean {
+    const isOpen = (link: string): boolean => !this.#cuts.get(link) && !this.#clogged.has(link)
+    return isOpen(`${one}>${other}`) && isOpen(`${other}>${one}`)
+  }
+
+  /** Whether the member's messages are neither delayed nor lost beyond the usual. */
+  isCalmFor(id: MemberId): boolean {
+    const isCalm = this.loss <= USUAL_LOSS && this.slowness === 1
+    return isCalm && !this.#spikes.has(id) && (this.#dropped.get(id)?.size ?? 0) === 0
+  }
+
   drops({ from, to }: Way, traffic: Traffic): boolean {
-    const isDropped =
-      this.#dropped.get(from)?.has(traffic) === true || this.#dropped.get(to)?.has(traffic) === true
+    const isDropped = this.isDropping(from, traffic) || this.isDropping(to, traffic)
     if (isDropped) this.#census.count('only some traffic dropped')
     return isDropped
   }
@@ -195,9 +218,9 @@ export class SimNetwork {
     this.#pendingCount.set(step, { run, way })
   }
 
-  join(owner: Owner, id: MemberId, events: TransportEvents): Transport {
+  join(owner: Owner, id: MemberId, events: TransportEvents, address: MemoryAddress): Transport {
     this.#receivers.set(id, { owner, events })
-    const inner = this.inner.join(id, this.#arriving(owner, id, events))
+    const inner = this.inner.join(id, this.#arriving(owner, id, events), address)
     return new OwnedTransport(this.#world, owner, id, inner, this)
   }
 
@@ -299,7 +322,6 @@ export class SimNetwork {
       onUnreachable: (id) => void world.soon(owner, 'unreachable', () => events.onUnreachable(id)),
       onAbsent: (ended) => this.#announceExit(id, ended),
       onRemoved: () => void world.soon(owner, 'removed', () => events.onRemoved()),
-      onStranger: (peer) => void world.soon(owner, 'stranger', () => events.onStranger(peer)),
       onForeign: (id) => void world.soon(owner, 'foreign', () => events.onForeign(id)),
       onCall: (from, request) => within(world, owner, 'call', () => events.onCall(from, request)),
       onSnapshot: (message, checkpoint, bytes) =>

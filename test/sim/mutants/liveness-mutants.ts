@@ -1,0 +1,72 @@
+/** Bugs that leave a member without service while a fault lasts, or end it at the wrong time. */
+
+import type { Mutant } from './mutant.ts'
+
+export const LIVENESS_MUTANTS: readonly Mutant[] = [
+  {
+    name: 'moved-peer-unanswered',
+    bug: 'a member dials a known peer only at the URL in its own log (Quorate 0.5.0)',
+    file: 'peer/address-book.ts',
+    was: 'const announced = this.#announced.get(id) ?? []',
+    is: 'const announced = recorded.length > 0 ? [] : (this.#announced.get(id) ?? [])',
+    uses: ['const recorded = this.#recorded.get(id) ?? []'],
+    profile: 'lasting',
+  },
+  {
+    name: 'only-settings-announced',
+    bug: 'a member that has moved announces only the old URL in its settings',
+    file: 'peer/address-book.ts',
+    was: 'distinct(this.#recorded.get(this.#memberId) ?? [], this.#advertised)',
+    is: 'distinct([], this.#advertised)',
+    profile: 'lasting',
+  },
+  {
+    name: 'change-answered-at-commit',
+    bug: 'a change of members is acknowledged before the others have recorded it (Quorate 0.5.0)',
+    file: 'server/services/cluster-service.ts',
+    was: 'if (!outcome.ok) return outcome\nconst voters =',
+    is: 'if (outcome.ok || !outcome.ok) return outcome\nconst voters =',
+    profile: 'lasting',
+  },
+  {
+    name: 'removed-leaves-at-once',
+    bug: 'a removed member stops before the others have recorded its removal (Quorate 0.5.0)',
+    file: 'server/cluster/removal.ts',
+    was: 'if (this.isLeaving && !this.#hasAsked) this.#askOthers()',
+    is: 'if (this.isLeaving) this.release()',
+    profile: 'lasting',
+  },
+  {
+    name: 'slow-reads-starve',
+    bug: 'a retry of a read discards the earlier attempt, so a slow one never succeeds (Quorate 0.5.0)',
+    file: 'server/consensus/read-index.ts',
+    was: 'if (round !== undefined) round.index ??= index',
+    uses: ['round.retryAtMs = this.#clock.nowMs()'],
+    is: 'if (round !== undefined && this.#clock.nowMs() < round.startMs + 500) round.index ??= index',
+    profile: 'lasting',
+  },
+  {
+    name: 'hung-disk-keeps-snapshot',
+    bug: 'a leader whose state disk hangs stays, and a new member waits for its snapshot (Quorate 0.5.0)',
+    file: 'server/cluster/disk-handover.ts',
+    was: '(backlog.isBehind || holdsUpSnapshot)',
+    is: 'backlog.isBehind',
+    profile: 'lasting',
+  },
+  {
+    name: 'newcomer-feels-removed',
+    bug: 'a new member takes its absence from a half-replayed log for a removal',
+    file: 'server/cluster/removal.ts',
+    was: 'undefined && membership.isRemoved(memberId)',
+    is: 'undefined && membership.members.length > 0 && membership.get(memberId) === undefined',
+    profile: 'lasting',
+  },
+  {
+    name: 'stop-awaits-successor',
+    bug: 'a leader that is told to stop waits for a successor without a limit',
+    file: 'server/server.ts',
+    was: 'const HAND_OVER_LIMIT_MS = 500',
+    is: 'const HAND_OVER_LIMIT_MS = Infinity',
+    profile: 'lasting',
+  },
+]
