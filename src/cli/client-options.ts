@@ -87,8 +87,8 @@ async function tlsOf(flags: ClientFlags): Promise<DialTls | undefined> {
     const isPlain = tls.rejectUnauthorized && !checksDomain && flags.insecureTransport !== false
     return isPlain ? undefined : tls
   }
-  const { clientContext } = await import('../client/client-tls.ts')
-  return { ...tls, context: clientContext(cacert, cert, key, RENEWALS) }
+  const { clientCredentials } = await import('../client/client-tls.ts')
+  return { ...tls, credentials: clientCredentials(cacert, cert, key, RENEWALS) }
 }
 
 async function loginOf(

@@ -1,22 +1,22 @@
 /** Reads a client's TLS files. Loaded only if a flag names one. */
 
-import type { SecureContext } from 'node:tls'
 import { RenewedFiles, type RenewalLogger } from '../tls/renewed-files.ts'
+import type { Credentials } from './dial-options.ts'
 
 /**
  * Returns a function that follows the files as they are renewed. Throws if they are unusable now.
  * An empty name means no file. Without `cacert`, the well-known CAs are trusted.
  */
-export function clientContext(
+export function clientCredentials(
   cacert: string,
   cert: string,
   key: string,
   logger: RenewalLogger,
-): () => SecureContext {
+): () => Credentials {
   const files = { trustedCaFile: cacert, certFile: cert, keyFile: key, crlFile: '' }
   const versions = { minVersion: 'TLSv1.2', maxVersion: 'TLSv1.3' } as const
   const settings = { ...files, ...versions, clientCertAuth: false, cipherSuites: [] }
   const opened = RenewedFiles.open(settings, logger)
   if (!opened.ok) throw new Error(opened.message)
-  return () => opened.files.current().context
+  return () => opened.files.current()
 }

@@ -34,12 +34,14 @@ export class SilenceError extends Error {
   readonly code = 'ETIMEDOUT'
 }
 
-export function hangUpReason(flagNames?: DialOptions['flagNames']): string {
-  const { ca } = settingNames(flagNames)
-  return `closed the connection; does it want https:// and ${ca}, or is it the port for members?`
+export function hangUpReason(url: URL, flagNames?: DialOptions['flagNames']): string {
+  const { ca, cert } = settingNames(flagNames)
+  const need = url.protocol === 'https:' ? `trust the issuer of ${cert}` : `want https:// and ${ca}`
+  return `closed the connection; does it ${need}, or is it the port for members?`
 }
 
 const UNKNOWN_AUTHORITY_CODES = [
+  'CERT_SIGNATURE_FAILURE',
   'DEPTH_ZERO_SELF_SIGNED_CERT',
   'SELF_SIGNED_CERT_IN_CHAIN',
   'UNABLE_TO_GET_ISSUER_CERT_LOCALLY',

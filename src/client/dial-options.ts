@@ -25,9 +25,15 @@ export interface FlagNames {
   readonly prefix: string
 }
 
+export interface Credentials {
+  /** Tried in turn if the trusted CAs share a name. */
+  readonly contexts: readonly SecureContext[]
+  readonly sharedNames: readonly string[]
+}
+
 export interface DialTls {
   /** Called for each handshake, because certificates are renewed while a command runs. */
-  readonly context?: () => SecureContext
+  readonly credentials?: () => Credentials
   readonly rejectUnauthorized: boolean
   /** The name that the certificate must have, if it is not the endpoint's host. */
   readonly servername?: string

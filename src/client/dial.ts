@@ -67,8 +67,8 @@ export class Dialler {
     const { connection, dialTimeoutMs, flagNames } = this.#options
     const { endpoint } = route
     const silence = `no answer from ${endpoint}`
-    const hangUp = `${endpoint} ${hangUpReason(flagNames)}`
-    const greet = (socket: Duplex, url: URL) => startSession(socket, url, hangUp)
+    const greet = (socket: Duplex, url: URL) =>
+      startSession(socket, url, `${endpoint} ${hangUpReason(url, flagNames)}`)
     if (connection === undefined) return route.reach({ greet, protocols: ['h2'], silence }, signal)
 
     const stream = connection()

@@ -2,7 +2,8 @@
 
 import { once } from 'node:events'
 import { connect, isIP, isIPv4, type Socket } from 'node:net'
-import { connect as connectTls } from 'node:tls'
+import { connect as connectTls, type ConnectionOptions } from 'node:tls'
+import { WRONG_NAMESAKE } from '../tls/trust-lists.ts'
 import { SilenceError } from './dial-errors.ts'
 import type { DialOptions } from './dial-options.ts'
 import { placeOf } from './endpoint-address.ts'
@@ -61,16 +62,11 @@ export class EndpointRoute {
     const isSecure = url.protocol === 'https:' && !skipsTls
     const late = (): Error => new SilenceError(`${silence} after ${dialTimeoutMs} ms`)
     const attempt = async (address: string, own: AbortSignal) => {
-      const socket = isSecure
-        ? secureSocket(target, address, tls, protocols)
-        : connect(at(target, address))
-      // The greeting and its result report later errors.
-      socket.on('error', () => undefined)
-      onAbort(own, () => socket.destroy())
-      const greeted = once(socket, isSecure ? 'secureConnect' : 'connect').then(() => {
-        own.throwIfAborted()
-        return greet(socket, url)
-      })
+      const place = at(target, address)
+      const opened = isSecure
+        ? secureSocket({ ...place, ...handshakeOptions(target, protocols) }, tls, own)
+        : connected(connect(place), 'connect', own)
+      const greeted = opened.then((socket) => greet(socket, url))
       const result = await withinLimit(unlessAborted(greeted, own), dialTimeoutMs, late)
       return { result, address }
     }
@@ -127,18 +123,38 @@ function at({ url, path }: Target, address: string) {
 }
 
 /** The certificate must be valid for the endpoint's host, whichever address that led to. */
-function secureSocket(
-  target: Target,
-  address: string,
-  tls: DialOptions['tls'],
-  protocols: string[],
-): Socket {
-  const { context, ...checks } = tls ?? {}
-  return connectTls({
-    ...at(target, address),
-    ...(isIP(target.host) === 0 && { servername: target.host }),
-    ...checks,
-    ...(context && { secureContext: context() }),
+function handshakeOptions({ host }: Target, protocols: string[]): ConnectionOptions {
+  return {
+    ...(isIP(host) === 0 && { servername: host }),
     ...(protocols.length > 0 && { ALPNProtocols: protocols }),
-  })
+  }
+}
+
+async function secureSocket(
+  options: ConnectionOptions,
+  tls: DialOptions['tls'],
+  signal: AbortSignal,
+): Promise<Socket> {
+  const { credentials, ...checks } = tls ?? {}
+  const contexts = credentials?.().contexts ?? []
+  for (let index = 0; ; index++) {
+    const secureContext = contexts[index]
+    const socket = connectTls({ ...options, ...checks, ...(secureContext && { secureContext }) })
+    try {
+      return await connected(socket, 'secureConnect', signal)
+    } catch (error) {
+      const { code } = error as NodeJS.ErrnoException
+      if (code !== WRONG_NAMESAKE || index + 1 >= contexts.length) throw error
+    }
+  }
+}
+
+/** Destroys the socket when `signal` aborts, now or later. */
+async function connected(socket: Socket, event: string, signal: AbortSignal): Promise<Socket> {
+  // The greeting and its result report later errors.
+  socket.on('error', () => undefined)
+  onAbort(signal, () => socket.destroy())
+  await once(socket, event)
+  signal.throwIfAborted()
+  return socket
 }

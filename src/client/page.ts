@@ -14,8 +14,8 @@ export interface Page {
 
 /** Sends no login. Rejects if the server does not respond. */
 export function readPage(endpoint: string, path: string, options: ClientOptions): Promise<Page> {
-  const greet = (socket: Socket, { host }: URL): Promise<Page> =>
-    get(socket, host, path).catch(explainHangUp)
+  const greet = (socket: Socket, url: URL): Promise<Page> =>
+    get(socket, url.host, path).catch((error: Error) => explainHangUp(error, url))
   return visit(endpoint, { ...options, dialTimeoutMs: options.callTimeoutMs }, { greet })
 }
 
@@ -31,7 +31,7 @@ function get(socket: Socket, host: string, path: string): Promise<Page> {
 }
 
 /** A TLS port and a peer port both close the connection on a plain HTTP request. */
-function explainHangUp(error: NodeJS.ErrnoException): never {
+function explainHangUp(error: NodeJS.ErrnoException, url: URL): never {
   if (error.code !== 'ECONNRESET' && error.code?.startsWith('HPE_') !== true) throw error
-  throw new Error(`it ${hangUpReason()}`)
+  throw new Error(`it ${hangUpReason(url)}`)
 }

@@ -69,6 +69,10 @@ export class ClientSockets {
     return undefined
   }
 
+  get sharedCaNameCount(): number {
+    return new Set(this.#listeners.flatMap(({ sharedCaNames }) => sharedCaNames)).size
+  }
+
   serve(): void {
     for (const listener of this.#listeners) listener.open()
     for (const one of this.#clientAddresses) {

@@ -25,6 +25,7 @@ import { PeerGateway } from '../server/cluster/peer-gateway.ts'
 import type { Log } from '../server/monitoring/logger.ts'
 import { PeerMetrics } from '../server/monitoring/peer-metrics.ts'
 import { ProcessMetrics } from '../server/monitoring/process-metrics.ts'
+import { registerSharedCaNames } from '../server/monitoring/tls-metrics.ts'
 import { MemberServer } from '../server/server.ts'
 import { JOB_STOP_MS } from '../server/supervisor.ts'
 import { delay } from '../server/turn.ts'
@@ -282,6 +283,7 @@ class StartAttempt {
     if (!listening.ok) return listening
     const { sockets } = listening
     this.#closers.push(() => sockets.close(0))
+    registerSharedCaNames(server.metrics.registry, () => sockets.sharedCaNameCount)
     let dns: DnsSockets | undefined
     if (config.listenDnsUrls.length > 0) {
       const { DnsSockets: Dns } = await import('./dns-sockets.ts')

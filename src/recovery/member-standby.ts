@@ -3,7 +3,7 @@
 import { randomUUID } from 'node:crypto'
 import type { Logger } from '../base/ports.ts'
 import { reasonOf } from '../base/reason.ts'
-import { clientContext } from '../client/client-tls.ts'
+import { clientCredentials } from '../client/client-tls.ts'
 import { withClient } from '../client/endpoints.ts'
 import { EtcdClient, type ClientOptions } from '../client/etcd-client.ts'
 import { localClientOptions } from '../client/local-client.ts'
@@ -39,13 +39,13 @@ export class MemberStandby {
   constructor(config: Config, { endpoints, tls, user }: StandbySettings, logger: Logger) {
     this.#config = config
     this.#logger = logger
-    const context = tls && clientContext(tls.caFile, tls.certFile, tls.keyFile, logger)
+    const credentials = tls && clientCredentials(tls.caFile, tls.certFile, tls.keyFile, logger)
     this.#from = {
       endpoints,
       user,
       dialTimeoutMs: 2000,
       callTimeoutMs: 5000,
-      tls: context && { context, rejectUnauthorized: true },
+      tls: credentials && { credentials, rejectUnauthorized: true },
       flagNames: { endpoints: '--standby-of', prefix: '--standby-' },
     }
   }

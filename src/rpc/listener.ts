@@ -230,6 +230,10 @@ export class Listener {
     })
   }
 
+  get sharedCaNames(): readonly string[] {
+    return this.#tls?.sharedCaNames ?? []
+  }
+
   /** Sets up TLS. Returns an error message if the settings are unusable. */
   #secure(settings: TlsSettings): string | undefined {
     const created = TlsAcceptor.create({

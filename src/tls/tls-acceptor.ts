@@ -22,6 +22,7 @@ import { failureText } from './handshake-failure.ts'
 import { nodeTls } from './node-tls.ts'
 import { RenewedFiles } from './renewed-files.ts'
 import { needsClientCertificate, type TlsSettings } from './tls-settings.ts'
+import { NAMESAKE_REMEDY, namesakeProblem, WRONG_NAMESAKE } from './trust-lists.ts'
 
 /** The limit on concurrent handshakes. Further connections wait, unread. */
 const HANDSHAKES_MAX = 1000
@@ -67,6 +68,10 @@ export class TlsAcceptor {
   /** In arrival order. */
   readonly #handshakes = new Map<Socket, Handshake>()
   #startedCount = 0
+  /** For the handshakes with members. */
+  readonly #tryAnother = new WeakMap<Socket, () => void>()
+  /** The last warning about the CA file. */
+  #namesakeProblem = ''
   /** Saved early, because a closed socket no longer has its address. */
   readonly #remotes = new WeakMap<Socket, RemoteAddress>()
 
@@ -81,12 +86,18 @@ export class TlsAcceptor {
     })
     this.#server.on('secureConnection', (secured) => this.#onHandshakeDone(secured))
     this.#server.on('tlsClientError', (error, secured) => this.#onHandshakeFailed(error, secured))
+    if (options.endpoint === 'client') this.#warnOfNamesakes(this.sharedCaNames)
   }
 
   static create(options: TlsAcceptorOptions): NewTlsAcceptor {
     const opened = RenewedFiles.open(options.settings, options.logger)
     if (!opened.ok) return opened
     return { ok: true, acceptor: new TlsAcceptor(options, opened.files) }
+  }
+
+  /** The names that several trusted CAs share. */
+  get sharedCaNames(): readonly string[] {
+    return this.#files.current().sharedNames
   }
 
   accept(socket: Socket): void {
@@ -107,8 +118,29 @@ export class TlsAcceptor {
     if (handshake === undefined) return
     handshake.isStarted = true
     this.#startedCount++
-    useContext(this.#server, this.#files.current().context)
+    useContext(this.#server, this.#contextFor(socket))
     this.#server.emit('connection', socket)
+  }
+
+  /** A client may not redial, so a failure of another one at its address must not change its CA. */
+  #contextFor(socket: Socket): SecureContext {
+    if (this.#options.endpoint === 'client') {
+      const { contexts, sharedNames } = this.#files.current()
+      this.#warnOfNamesakes(sharedNames)
+      return contexts[0]
+    }
+    const { context, tryAnother } = this.#files.choose(this.#remotes.get(socket)?.host ?? '')
+    this.#tryAnother.set(socket, tryAnother)
+    return context
+  }
+
+  #warnOfNamesakes(sharedNames: readonly string[]): void {
+    const problem = sharedNames.length === 0 ? '' : namesakeProblem(sharedNames)
+    if (problem !== '' && problem !== this.#namesakeProblem) {
+      const { logger, settings } = this.#options
+      logger.warn(problem, { file: settings.trustedCaFile, remedy: NAMESAKE_REMEDY })
+    }
+    this.#namesakeProblem = problem
   }
 
   #end(socket: Socket): void {
@@ -157,6 +189,7 @@ export class TlsAcceptor {
   #onHandshakeFailed(error: Error, secured: TLSSocket): void {
     // A rejected certificate has no error of its own, only OpenSSL's verification code.
     const code = secured.authorizationError as unknown as string | null
+    if (code === WRONG_NAMESAKE) this.#tryAnother.get(acceptedSocketOf(secured))?.()
     const isGone = (error as NodeJS.ErrnoException).code === 'ECONNRESET' && code === null
     this.#reject(secured, failureText(error, code ?? undefined), isGone)
   }

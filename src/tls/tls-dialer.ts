@@ -7,6 +7,7 @@ import { refusalOf } from './certificate-rules.ts'
 import { nodeTls } from './node-tls.ts'
 import { RenewedFiles } from './renewed-files.ts'
 import type { TlsSettings } from './tls-settings.ts'
+import { WRONG_NAMESAKE } from './trust-lists.ts'
 
 export interface DialingTls {
   /** The certificate, if there is one, is presented when the server asks for it. */
@@ -50,7 +51,9 @@ export class TlsDialer {
     source = this.source,
   ): TLSSocket {
     const { settings, isUnchecked } = this.#dialing
-    const { context, revoked } = this.#openFiles().current()
+    const files = this.#openFiles()
+    const { revoked } = files.current()
+    const { context, tryAnother } = files.choose(`${host}:${port}`)
     const { checkServerIdentity, connect } = nodeTls()
     const socket = connect({
       host,
@@ -65,6 +68,7 @@ export class TlsDialer {
         return refusal === undefined ? checkServerIdentity(name, certificate) : new Error(refusal)
       },
     })
+    socket.on('error', ({ code }: NodeJS.ErrnoException) => code === WRONG_NAMESAKE && tryAnother())
     return socket
   }
 

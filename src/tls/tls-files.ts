@@ -11,14 +11,16 @@ import { nodeTls } from './node-tls.ts'
 import { pemBlocks } from './pem.ts'
 import { revokedSerials } from './revocation-list.ts'
 import { opensslCipher, TLS13_CIPHERS, TLS_CIPHERS, type TlsSettings } from './tls-settings.ts'
+import { trustListsOf, type TrustLists } from './trust-lists.ts'
 
 export type ReadFile = (path: string) => string | Buffer
 
 /** The settings that name files. */
 export type FileSetting = 'certFile' | 'keyFile' | 'trustedCaFile' | 'crlFile'
 
-export interface TlsMaterial {
-  readonly context: SecureContext
+export interface TlsMaterial extends Omit<TrustLists, 'lists'> {
+  /** The usual one, and one more for each CA that a namesake hides in it. */
+  readonly contexts: readonly [SecureContext, ...SecureContext[]]
   /** Revoked serial numbers, normalized by `comparableSerial`. */
   readonly revoked: ReadonlySet<string>
 }
@@ -38,23 +40,31 @@ export function readTlsFiles(settings: TlsSettings, readFile: ReadFile): TlsFile
     const names = cipherSuites.length === 0 ? Object.keys(TLS_CIPHERS) : cipherSuites
     const known = names.map(opensslCipher).filter((name) => name)
     const ciphers = new Set([...TLS13_CIPHERS, ...known])
-    const context = nodeTls().createSecureContext({
-      ...(certFile === '' ? {} : readIdentity(settings, readFile)),
-      ...(trustedCaFile === '' ? {} : { ca: readAuthorities(trustedCaFile, readFile) }),
-      // As in Go, the file may hold an intermediate CA without its root.
-      allowPartialTrustChain: trustedCaFile !== '',
-      minVersion,
-      maxVersion,
-      ciphers: [...ciphers].join(':'),
-      honorCipherOrder: true,
-      sessionIdContext: SESSION_CONTEXT,
-      // HTTP/2 forbids renegotiation, and it costs us more than the client. A resumed session does
-      // not present the full chain, so resumption is off when certificates are inspected.
-      secureOptions:
-        constants.SSL_OP_NO_RENEGOTIATION |
-        (inspectsCertificates(settings) ? constants.SSL_OP_NO_TICKET : 0),
-    })
-    return { ok: true, context, revoked: readRevoked(crlFile, readFile) }
+    const identity = certFile === '' ? {} : readIdentity(settings, readFile)
+    const authorities = trustedCaFile === '' ? [] : readAuthorities(trustedCaFile, readFile)
+    const {
+      lists: [usual = [], ...others],
+      ...trust
+    } = trustListsOf(authorities)
+    const contextOf = (ca: readonly string[]): SecureContext =>
+      nodeTls().createSecureContext({
+        ...identity,
+        ...(trustedCaFile === '' ? {} : { ca: [...ca] }),
+        // As in Go, the file may hold an intermediate CA without its root.
+        allowPartialTrustChain: trustedCaFile !== '',
+        minVersion,
+        maxVersion,
+        ciphers: [...ciphers].join(':'),
+        honorCipherOrder: true,
+        sessionIdContext: SESSION_CONTEXT,
+        // HTTP/2 forbids renegotiation, and it costs us more than the client. A resumed session does
+        // not present the full chain, so resumption is off when certificates are inspected.
+        secureOptions:
+          constants.SSL_OP_NO_RENEGOTIATION |
+          (inspectsCertificates(settings) ? constants.SSL_OP_NO_TICKET : 0),
+      })
+    const contexts = [contextOf(usual), ...others.map(contextOf)] as const
+    return { ok: true, contexts, ...trust, revoked: readRevoked(crlFile, readFile) }
   } catch (error) {
     if (error instanceof Unusable) {
       return { ok: false, message: error.message, setting: error.setting }

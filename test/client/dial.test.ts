@@ -6,8 +6,8 @@ import { createSecureServer } from 'node:http2'
 import { createServer as createHttpServer } from 'node:http'
 import { createServer, isIP, Socket, type AddressInfo, type Server } from 'node:net'
 import { join } from 'node:path'
-import { createSecureContext } from 'node:tls'
 import { expect, onTestFinished, test, vi } from 'vitest'
+import { optionsOfAddress } from '../../src/client/address-options.ts'
 import { EtcdClient, type ClientOptions } from '../../src/client/etcd-client.ts'
 import { readPage } from '../../src/client/page.ts'
 import { etcdError } from '../../src/server/errors.ts'
@@ -191,7 +191,7 @@ test('the probe of a standby waits for a slow lookup too', async () => {
 })
 
 const authority = newAuthority()
-const tls = { context: () => createSecureContext({ ca: authority.cert }), rejectUnauthorized: true }
+const tls = optionsOfAddress({ tls: { ca: authority.cert } }).tls!
 
 function secureMember(hosts: string[]) {
   const server = createSecureServer(signedBy(authority, 'server', hosts))

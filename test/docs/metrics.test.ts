@@ -9,6 +9,7 @@ import { standbyMetrics } from '../../src/standby/standby-metrics.ts'
 import { Datacenters } from '../../src/discovery/datacenters.ts'
 import { DnsCounts } from '../../src/discovery/dns/dns-counts.ts'
 import { ProcessMetrics } from '../../src/server/monitoring/process-metrics.ts'
+import { registerSharedCaNames } from '../../src/server/monitoring/tls-metrics.ts'
 import { PeerMetrics } from '../../src/server/monitoring/peer-metrics.ts'
 import { memoryBudgetOf } from '../../src/config/memory-budget.ts'
 import { ResponsePool } from '../../src/rpc/response-pool.ts'
@@ -29,6 +30,7 @@ new PeerMetrics('8e9e05c52164694d').register(registry)
 new Datacenters(view.applier.store, view.wallMs).register(registry)
 view.metrics.process = new ProcessMetrics(registry)
 registerRestorable(registry, () => true)
+registerSharedCaNames(registry, () => 0)
 registerLoadGauges(
   registry,
   memoryBudgetOf(0),

@@ -14,6 +14,10 @@ export interface Certificate {
 }
 
 const DAY_MS = 24 * 60 * 60 * 1000
+const AUTHORITY_EXTENSIONS = [
+  { name: 'basicConstraints', cA: true },
+  { name: 'keyUsage', keyCertSign: true, cRLSign: true },
+]
 let serial = 0
 const keys = rsaKeys()
 
@@ -22,10 +26,21 @@ const keys = rsaKeys()
  * issuers are looked up by name.
  */
 export function newAuthority(above?: Certificate): Certificate {
-  return newCertificate(`authority ${serial}`, above, [
-    { name: 'basicConstraints', cA: true },
-    { name: 'keyUsage', keyCertSign: true, cRLSign: true },
-  ])
+  return newCertificate(`authority ${serial}`, above, AUTHORITY_EXTENSIONS)
+}
+
+export interface AuthorityOptions {
+  readonly name: string
+  readonly above?: Certificate
+  /** Renews this authority: the new certificate has the same key. */
+  readonly renewing?: Certificate
+  /** The start and the end of its validity, in days from now. */
+  readonly days?: readonly [from: number, to: number]
+}
+
+/** Like `newAuthority`, for the stages of a change of CA. */
+export function namedAuthority({ name, above, ...options }: AuthorityOptions): Certificate {
+  return newCertificate(name, above, AUTHORITY_EXTENSIONS, options)
 }
 
 /** Issues a server and client certificate for these hosts, by default for this machine. */
@@ -97,16 +112,17 @@ function newCertificate(
   name: string,
   authority: Certificate | undefined,
   extensions: unknown[],
+  { renewing, days: [from, to] = [-1, 1] }: Pick<AuthorityOptions, 'renewing' | 'days'> = {},
 ): Certificate {
-  const privateKey = keys.next().value
+  const privateKey = renewing ? forge.pki.privateKeyFromPem(renewing.key) : keys.next().value
   const key = forge.pki
     .privateKeyInfoToPem(forge.pki.wrapRsaPrivateKey(forge.pki.privateKeyToAsn1(privateKey)))
     .replaceAll('\r', '')
   const certificate = forge.pki.createCertificate()
   certificate.publicKey = forge.pki.setRsaPublicKey(privateKey.n, privateKey.e)
   certificate.serialNumber = (++serial).toString(16).padStart(4, '0')
-  certificate.validity.notBefore = new Date(Date.now() - DAY_MS)
-  certificate.validity.notAfter = new Date(Date.now() + DAY_MS)
+  certificate.validity.notBefore = new Date(Date.now() + from * DAY_MS)
+  certificate.validity.notAfter = new Date(Date.now() + to * DAY_MS)
   certificate.setSubject([{ name: 'commonName', value: name }])
   const issuer = authority && forge.pki.certificateFromPem(authority.cert)
   certificate.setIssuer((issuer ?? certificate).subject.attributes)

@@ -9,7 +9,12 @@ import { TlsAcceptor, type TlsAcceptorOptions } from '../../src/tls/tls-acceptor
 import type { TlsSettings } from '../../src/tls/tls-settings.ts'
 import { eventually, turns } from '../peer/support/recorder.ts'
 import { clock, LogRecorder } from '../peer/support/worlds.ts'
-import { CertificateFolder, newAuthority, signedBy } from '../support/certificates.ts'
+import {
+  CertificateFolder,
+  namedAuthority,
+  newAuthority,
+  signedBy,
+} from '../support/certificates.ts'
 
 const REJECTED = 'rejected connection on client endpoint'
 
@@ -83,6 +88,18 @@ test('an intermediate CA is trusted without its root', async () => {
   const { port } = await listen({ trustedCaFile })
   expect(await answerTo(dial(port, signedBy(intermediate, 'below')))).toBe('welcome')
   expect(await answerTo(dial(port))).toBe('')
+})
+
+test('the peer port tries the next CA of a name at a redial, but admits no stranger', async () => {
+  const namesake = () => namedAuthority({ name: 'our-ca' })
+  const [old, fresh, stranger] = [namesake(), namesake(), namesake()]
+  const trustedCaFile = files.write('namesakes.pem', old.cert + fresh.cert)
+  const { port } = await listen({ trustedCaFile }, { endpoint: 'peer' })
+  const answers: string[] = []
+  for (const issuer of [fresh, fresh, old, old, stranger, stranger, stranger]) {
+    answers.push(await answerTo(dial(port, signedBy(issuer, 'member'))))
+  }
+  expect(answers).toEqual(['', 'welcome', '', 'welcome', '', '', ''])
 })
 
 test('a certificate rule makes a client certificate mandatory', async () => {

@@ -109,7 +109,7 @@ async function nameSeen(
 ): Promise<string | string[] | undefined> {
   if (!files.ok) throw new Error(files.message)
   const server = createServer((socket) => {
-    const secured = new TLSSocket(socket, { isServer: true, secureContext: files.context })
+    const secured = new TLSSocket(socket, { isServer: true, secureContext: files.contexts[0] })
     secured.on('error', () => undefined)
   })
   server.listen(0, '127.0.0.1')

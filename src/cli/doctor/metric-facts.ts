@@ -31,6 +31,7 @@ export function metricFacts(page: string): MetricFacts & { readonly memberId: st
     quotaBytes: valueOf('etcd_server_quota_backend_bytes'),
     compactedRevision: valueOf('etcd_debugging_mvcc_compact_revision'),
     hasAutoCompaction: autoCompaction === undefined ? undefined : autoCompaction === 1,
+    sharedCaNameCount: valueOf('quorate_tls_shared_ca_names'),
     standbyLagSeconds: valueOf('quorate_standby_lag_seconds'),
     syncs: count === undefined || fast === undefined ? undefined : { count, slow: count - fast },
     backup: lagSeconds === undefined ? undefined : { lagSeconds, isRestorable },

@@ -16,6 +16,8 @@ export interface ClusterFacts {
   /** The highest commit index, read before any `appliedIndex`, so that new writes are not lag. */
   readonly committedIndex: number
   readonly certificates: readonly PortCertificates[]
+  /** The names that several CAs share in the file that was given for checking the servers. */
+  readonly sharedCaNames?: readonly string[] | undefined
   /** The keys of schemas whose values are no schemas. Undefined where that is not checked. */
   readonly invalidSchemas?: Seen<readonly string[]> | undefined
   /** Whether authentication is on. Undefined where that is not checked. */
@@ -75,6 +77,8 @@ export interface MetricFacts {
   readonly compactedRevision: number | undefined
   /** Undefined for etcd, and up to 0.4.0. */
   readonly hasAutoCompaction?: boolean | undefined
+  /** Undefined for etcd, and up to 0.5.0. */
+  readonly sharedCaNameCount?: number | undefined
   /** Undefined unless it is a standby whose follower reports. */
   readonly standbyLagSeconds?: number | undefined
   /** The log's syncs since the server started, and how many took longer than SLOW_SYNC_MS. */

@@ -1,5 +1,6 @@
 /** The rules about certificates and access. */
 
+import { NAMESAKE_EFFECT, NAMESAKE_REMEDY, namesakeProblem } from '../../tls/trust-lists.ts'
 import { placeOf } from '../endpoint-address.ts'
 import type { CertificateFacts, ClusterFacts } from './facts.ts'
 import { critical, eachServer, listed, warning, type Verdict } from './verdict.ts'
@@ -9,7 +10,8 @@ const NOTICE_MS = 30 * DAY_MS
 /** Tools renew short-lived certificates with a third of their life left, so warn only after that. */
 const NOTICE_SHARE = 0.2
 
-export function certificates({ certificates: ports, nowMs }: ClusterFacts): Verdict[] {
+export function certificates(facts: ClusterFacts): Verdict[] {
+  const { certificates: ports, nowMs } = facts
   const gaps: Verdict[] = []
   const found = new Map<string, { certificate: CertificateFacts; urls: string[] }>()
   for (const { url, certificates: seen } of ports) {
@@ -33,7 +35,20 @@ export function certificates({ certificates: ports, nowMs }: ClusterFacts): Verd
     if (validToMs - nowMs > noticeMs) return []
     return warning(`${subject} expires on ${timeText(validToMs)}.`, advice)
   })
-  return [...problems, ...gaps]
+  return [...problems, ...namesakes(facts), ...gaps]
+}
+
+/** A server that refuses us shows no metrics, and then our own file is the best guess at its file. */
+function namesakes({ servers, sharedCaNames = [] }: ClusterFacts): Verdict[] {
+  const affected = servers.filter(({ metrics }) => metrics.ok && metrics.value.sharedCaNameCount)
+  if (affected.length > 0) {
+    const place = `In --trusted-ca-file of ${listed(affected.map(({ endpoint }) => endpoint))}`
+    const problem = `${place}, several CAs have one name, so ${NAMESAKE_EFFECT}.`
+    return [warning(problem, `To admit all clients, ${NAMESAKE_REMEDY}.`)]
+  }
+  if (sharedCaNames.length === 0 || servers.every(({ responds }) => responds)) return []
+  const problem = `In --cacert, ${namesakeProblem(sharedCaNames)}.`
+  return [warning(problem, `If the servers trust the same file, ${NAMESAKE_REMEDY}.`)]
 }
 
 function timeText(timeMs: number): string {

@@ -91,10 +91,10 @@ async function tlsOf(
   if (!isOn) return { ok: true, tls: undefined }
   const rejectUnauthorized = !isUnchecked
   if (caFile === '' && certFile === '') return { ok: true, tls: { rejectUnauthorized } }
-  const { clientContext } = await import('../../client/client-tls.ts')
+  const { clientCredentials } = await import('../../client/client-tls.ts')
   try {
-    const context = clientContext(caFile, certFile, keyFile, logger)
-    return { ok: true, tls: { context, rejectUnauthorized } }
+    const credentials = clientCredentials(caFile, certFile, keyFile, logger)
+    return { ok: true, tls: { credentials, rejectUnauthorized } }
   } catch (error) {
     return { ok: false, message: `cannot connect to --discovery-endpoints: ${reasonOf(error)}` }
   }
