@@ -29,7 +29,8 @@ type ProfileReader = (
   sections?: Readonly<Record<string, Section>>,
 ) => string | undefined
 
-const CONNECT_TIMEOUT_MS = 5000
+/** It includes the lookup of the name, in which each silent name server costs 5 seconds. */
+const CONNECT_TIMEOUT_MS = 12_000
 const SILENCE_MS = 20_000
 /** Amazon redirects from here to the bucket's region, and most other servers accept any region. */
 const DEFAULT_REGION = 'us-east-1'
