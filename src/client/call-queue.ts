@@ -6,8 +6,12 @@
 import { onAbort } from './signals.ts'
 
 const MAX_CALLS = 128
-/** A larger request is sent when no other is in flight. */
-const MAX_REQUEST_BYTES = 4 * 1024 * 1024
+/** For requests and their expected responses. A larger call is sent when no other is in flight. */
+const MAX_BYTES = 4 * 1024 * 1024
+/** The size that is expected of a response until a burst has had some. */
+const FIRST_GUESS_BYTES = 256 * 1024
+/** The expectation follows a larger response at once, and smaller ones by this factor. */
+const DECAY = 7 / 8
 
 export interface QueuedCall {
   readonly bytes: number
@@ -33,6 +37,7 @@ export class CallQueue {
   readonly #serverLimit: () => number
   #calls = 0
   #bytes = 0
+  #responseBytes = FIRST_GUESS_BYTES
   #isClosed = false
 
   /** `serverLimit` returns the number of calls that the server allows at once. */
@@ -60,10 +65,12 @@ export class CallQueue {
     })
   }
 
-  leave({ bytes }: QueuedCall): void {
+  leave({ bytes }: QueuedCall, responseBytes: number): void {
     this.#calls--
     this.#bytes -= bytes
+    this.#responseBytes = Math.max(responseBytes, this.#responseBytes * DECAY)
     this.#advance()
+    if (this.#calls === 0) this.#responseBytes = FIRST_GUESS_BYTES
   }
 
   /** Turns away the calls that wait, and all later ones. */
@@ -91,6 +98,7 @@ export class CallQueue {
   #hasRoom(bytes: number): boolean {
     if (this.#calls === 0) return true
     const maxCalls = Math.min(MAX_CALLS, this.#serverLimit())
-    return this.#calls < maxCalls && this.#bytes + bytes <= MAX_REQUEST_BYTES
+    const expectedBytes = this.#bytes + bytes + (this.#calls + 1) * this.#responseBytes
+    return this.#calls < maxCalls && expectedBytes <= MAX_BYTES
   }
 }

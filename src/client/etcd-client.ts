@@ -154,6 +154,7 @@ export class EtcdClient implements Channel {
       const connection = await unlessAborted(this.#connect(), signal)
       const isAdmitted = await connection.queue.enter(turn)
       let unsubscribe: (() => void) | undefined
+      let response: Uint8Array | undefined
       try {
         signal?.throwIfAborted()
         if (!isUsable(connection)) continue
@@ -161,12 +162,12 @@ export class EtcdClient implements Channel {
         onSend?.()
         const call = connection.start(path, { timeoutMs, needsLeader, limits })
         unsubscribe = onAbort(signal, () => call.cancel())
-        const response = await call.exchange(request)
+        response = await call.exchange(request)
         this.#answeredMs = performance.now()
         return response
       } finally {
         unsubscribe?.()
-        if (isAdmitted) connection.queue.leave(turn)
+        if (isAdmitted) connection.queue.leave(turn, response?.length ?? 0)
       }
     }
   }
