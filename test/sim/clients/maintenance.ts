@@ -6,6 +6,7 @@
 
 import type { HashKVResponseInput } from '../../../src/codec/etcdserverpb.ts'
 import type { Outcome } from '../check/history.ts'
+import { hasMoves } from '../faults/fault.ts'
 import { ask } from './client.ts'
 import type { SeededRandom } from '../../support/seeded-random.ts'
 import type { SimMember } from '../world/member.ts'
@@ -59,8 +60,9 @@ export class Upkeep {
     }
   }
 
-  /** Addresses have no effect in the simulator, but they are part of the member records. */
+  /** Adds or removes a second URL, which leads nowhere. */
   async #update(member: SimMember): Promise<void> {
+    if (hasMoves(this.#context.env.plan)) return
     const running = this.#context.members.filter(({ state }) => state !== 'gone')
     const learners = running.filter((one) => one.status?.learners.includes(one.id) === true)
     const { id, number } = this.#draws.pick(learners.length > 0 ? learners : running)

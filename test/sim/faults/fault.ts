@@ -223,6 +223,11 @@ export type Fault = { readonly atMs: number } & (
 
 export type FaultKind = Fault['kind']
 
+/** Any other update of a peer URL could undo a move. */
+export function hasMoves({ faults }: { readonly faults: readonly Fault[] }): boolean {
+  return faults.some(({ kind }) => kind === 'move')
+}
+
 /** Members that never come back, so a majority must form without them. */
 export interface Lost {
   readonly members: readonly number[]

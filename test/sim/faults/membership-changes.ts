@@ -7,6 +7,7 @@ import { ask } from '../clients/client.ts'
 import { SeededRandom } from '../../support/seeded-random.ts'
 import { voteProblem } from '../rules/member-lists.ts'
 import { SimMember, type PowerCut } from '../world/member.ts'
+import { hasMoves } from './fault.ts'
 import { joinedOrigin, peerUrlOf } from '../world/origin.ts'
 import type { Answer } from '../clients/outcome.ts'
 import type { ClientContext } from '../clients/workload.ts'
@@ -114,9 +115,9 @@ export class Changes {
     return this.#ask(this.#anyone(), 'Cluster.MemberUpdate', { id, peerUrls })
   }
 
-  /** Adds a second URL, which leads nowhere. It would undo a concurrent move. */
+  /** Adds a second URL, which leads nowhere. */
   async #readdress({ id, number }: SimMember): Promise<void> {
-    if (this.#context.env.plan.faults.some(({ kind }) => kind === 'move')) return
+    if (hasMoves(this.#context.env.plan)) return
     const at = this.#anyone()
     const request = { id, peerUrls: [peerUrlOf(number), `http://q:${number}`] }
     const answer = await this.#ask(at, 'Cluster.MemberUpdate', request)

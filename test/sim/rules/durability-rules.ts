@@ -148,7 +148,7 @@ function notOnDisk(raw: RawNode, message: Message, { state }: DurableLog): strin
 export class ReadBounds {
   readonly #report: Report
   readonly #committed: () => number
-  /** The commit index at the time that each read was requested. */
+  /** The commit index at the time that each read was first requested. Any attempt may answer it. */
   readonly #asked = new Map<string, number>()
 
   constructor(report: Report, committed: () => number) {
@@ -159,7 +159,7 @@ export class ReadBounds {
   watch(raw: RawNode): void {
     const readIndex = raw.readIndex.bind(raw)
     raw.readIndex = (context) => {
-      this.#asked.set(context, this.#committed())
+      if (!this.#asked.has(context)) this.#asked.set(context, this.#committed())
       return readIndex(context)
     }
   }
@@ -167,7 +167,6 @@ export class ReadBounds {
   onReady(name: string, { readStates }: Ready): void {
     for (const { context, index } of readStates) {
       const least = this.#asked.get(context)
-      this.#asked.delete(context)
       if (least === undefined)
         this.#report('read-unasked', `${name} answers unknown read ${context}`)
       if (least === undefined || index >= least) continue

@@ -201,7 +201,7 @@ test.each(CASES)('the simulator reports %s when %s', (kind, _claim, run) => {
   expect(run(true).reported).toEqual([kind])
 })
 
-test('the simulator reports a read that is answered twice', () => {
+test('the simulator reports the answer to a read that nobody has asked for', () => {
   const reported: string[] = []
   const reads = new ReadBounds(
     (kind) => void reported.push(kind),
@@ -213,6 +213,6 @@ test('the simulator reports a read that is answered twice', () => {
   const answer = { ...NOTHING, readStates: [{ index: 0, context: 'r' }] }
   reads.onReady('a', answer)
   expect(reported).toEqual([])
-  reads.onReady('a', answer)
+  reads.onReady('b', { ...NOTHING, readStates: [{ index: 0, context: 'other' }] })
   expect(reported).toEqual(['read-unasked'])
 })

@@ -44,10 +44,11 @@ export class Recovery {
   #progressLines(): string[] {
     const members = this.activeMembers()
     const leader = members.find(({ isLeader }) => isLeader)
-    return members.map(({ id, name, state, status }) => {
+    return members.map(({ id, name, state, status, peerUrl }) => {
       const { term, role, commit, applied, lastIndex, durable } = status ?? {}
       const seen = leader?.status?.progress.get(id)
-      return `${name} ${state}: ${JSON.stringify({ term, role, commit, applied, lastIndex, durable })}, as its leader sees it: ${JSON.stringify(seen)}`
+      const recorded = leader?.applier?.membership.get(id)?.peerUrls
+      return `${name} ${state} at ${peerUrl}: ${JSON.stringify({ term, role, commit, applied, lastIndex, durable })}, as its leader sees it: ${JSON.stringify({ recorded, ...seen })}`
     })
   }
 
