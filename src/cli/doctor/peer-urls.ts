@@ -1,7 +1,11 @@
 /** Compares the peer URLs of a running member with those in the member list. */
 
 import type { MemberFacts, ServerFacts } from '../../client/diagnosis/facts.ts'
-import { lookUpHost, resolveToSameAddresses } from '../../server/bootstrap/peer-places.ts'
+import { addressesOf } from '../../client/name-lookup.ts'
+import { resolveToSameAddresses } from '../../server/bootstrap/peer-places.ts'
+
+/** It allows for one silent name server. */
+const LOOKUP_TIMEOUT_MS = 8000
 
 /** Marks a server that is at none of its member's URLs. The scheme plays no part. */
 export async function withMove<Server extends ServerFacts>(
@@ -17,5 +21,9 @@ export async function withMove<Server extends ServerFacts>(
 
 function isSamePlace(one: string, other: string): Promise<boolean> {
   const plain = (url: string): string[] => [url.replace(/^https:/, 'http:')]
-  return resolveToSameAddresses(plain(one), plain(other), lookUpHost)
+  return resolveToSameAddresses(plain(one), plain(other), lookUp)
+}
+
+function lookUp(host: string): Promise<readonly string[]> {
+  return addressesOf(host, new AbortController().signal, LOOKUP_TIMEOUT_MS).catch(() => [])
 }

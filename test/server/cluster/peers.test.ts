@@ -60,7 +60,7 @@ describe("a member's peers", () => {
     await server.stop()
   })
 
-  test('have the URLs of the join and of unapplied changes, until the member has caught up', async () => {
+  test('include the URLs of unapplied changes, and those of the join until it has caught up', async () => {
     const setting = new Setting({
       ok: true,
       type: 'joined',

@@ -39,7 +39,7 @@ describe.each(['leader', 'follower'])('the removal of the %s of two voters', (ro
     return { cluster, removed, other, call }
   }
 
-  test('is acknowledged only once the other has recorded it', async () => {
+  test('gets its response only once the other has recorded it', async () => {
     const { cluster, removed, other, call } = await halfRemoved()
     await cluster.advance(500)
     expect(call.isAnswered).toBe(false)
