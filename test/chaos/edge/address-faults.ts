@@ -15,7 +15,8 @@ const CLUSTER = [3] as const
 /** A client's pings find a silent connection within 16 s. It then dials into the hole. */
 const BLACK_HOLE = { lastsMs: [22_000, 26_000], alone: 'black-holes' } as const
 const NAMES = { needs: [needsMountNamespace], rig: { hasNames: true } } as const
-const LOOKUP_MS = 3000
+/** A resolver waits 5 s for a silent name server before it asks the next one. */
+const LOOKUP_MS = 5100
 const CALL_TIMEOUT_MS = 3000
 
 function undoAll(undos: readonly Undo[]): Undo {
@@ -72,6 +73,11 @@ function freezeFirstAddress({ cluster }: Site): Promise<Disturbance> {
   victim.pause()
   const undo = (): Promise<void> => Promise.resolve(victim.resume())
   return Promise.resolve({ touches: { members: [victim] }, undo })
+}
+
+/** The subjects still reach this member, and have to notice that it cannot serve them. */
+function cutOffFirst(site: Site): Promise<Disturbance> {
+  return Promise.resolve(isolate(site, site.cluster.member(0), { type: 'hold' }))
 }
 
 /** Gives the member a new peer URL and restarts it there. Its old URL then refuses connections. */
@@ -131,7 +137,7 @@ export const ADDRESS_FAULTS: readonly Fault[] = [
   {
     ...NAMES,
     name: 'slow-names',
-    about: 'every lookup takes 3 s, and all connections are closed',
+    about: 'every lookup takes 5 s, and all connections are closed',
     nodes: EVERY_SIZE,
     apply: slowNames,
   },
@@ -148,5 +154,11 @@ export const ADDRESS_FAULTS: readonly Fault[] = [
     about: 'one name stands for all members; SIGSTOP of the one at its first address',
     nodes: CLUSTER,
     apply: freezeFirstAddress,
+  },
+  {
+    name: 'cut-off-first',
+    about: "partition between the subjects' first endpoint and the other members",
+    nodes: CLUSTER,
+    apply: cutOffFirst,
   },
 ]

@@ -39,7 +39,7 @@ export class NameServer {
     // The port is fixed, so parallel runs differ in the address.
     const address = `127.${randomInt(1, 255)}.${randomInt(256)}.${randomInt(1, 255)}`
     await once(server.#socket.bind(DNS_PORT, address), 'listening')
-    writeFileSync(join(folder, 'resolv.conf'), `nameserver ${address}\n`)
+    writeFileSync(join(folder, 'resolv.conf'), `nameserver ${address}\noptions timeout:30\n`)
     writeFileSync(join(folder, 'nsswitch.conf'), 'hosts: files dns\n')
     return server
   }

@@ -72,9 +72,8 @@ async function round(db: Library.Client): Promise<void> {
   await atOnce(burst, () => db.txn(large))
   burst = 0
   if (lease?.signal.aborted !== false) lease = await db.lease({ ttl: TTL_SECONDS })
-  await db.withLock(`${prefix}lock`, (lock) => db.put(newKey(), 'locked', { lock }), {
-    ttl: TTL_SECONDS,
-  })
+  // A new name, because a lock that could not be released stays until it expires.
+  await db.withLock(`${prefix}locks/${keys}`, (lock) => db.put(newKey(), 'locked', { lock }))
   for (let seen = 0; seen < revision;) {
     const { done, value } = await changes.next()
     if (done && signal.aborted) return
