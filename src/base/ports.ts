@@ -30,12 +30,23 @@ export interface BackendRecord {
   readonly value: Uint8Array
 }
 
+/** Lets a reader wait for the disk on another thread, before it calls `get`. */
+export interface Prefetcher {
+  /** Whether `get` has recently had to wait for the disk. */
+  readonly isDiskSlow: boolean
+  /**
+   * Brings the values into the operating system's cache, and resolves with their total size. It
+   * never rejects: the `get` that follows reports any failure.
+   */
+  prefetch(keys: readonly Uint8Array[]): Promise<number>
+}
+
 /**
  * An ordered byte map on disk, as the MVCC store sees it. Writes are buffered and immediately
  * visible to reads. They become durable only at a checkpoint; the Raft log covers the time in
  * between. Keys are ordered bytewise. A failed write stops the process, so no method reports one.
  */
-export interface Backend {
+export interface Backend extends Partial<Prefetcher> {
   /** The value, or undefined. Synchronous: from the write buffer or the disk cache. */
   get(key: Uint8Array): Uint8Array | undefined
   /** Takes ownership of both arrays; the caller never changes them afterwards. */

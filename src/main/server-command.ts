@@ -12,6 +12,7 @@ import { handleOutputErrors } from '../cli/output-errors.ts'
 import { parseCommandLine, type Config } from '../config/config.ts'
 import { EXPOSED, exposedUrls } from '../config/exposure.ts'
 import { BUDGET_BYTES_MIN, type MemoryBudget } from '../config/memory-budget.ts'
+import { enlargeThreadPool } from '../config/thread-pool.ts'
 import type { Log } from '../server/monitoring/logger.ts'
 import { notifySystemd } from '../server/monitoring/readiness.ts'
 import { firstSteps } from './first-steps.ts'
@@ -30,6 +31,7 @@ export async function runServerCommand(words: readonly string[]): Promise<void> 
       fail(parsed.message, parsed.exitCode)
       return
     case 'run': {
+      enlargeThreadPool(process.env)
       const log = await openServerLog(parsed.config)
       if (log === undefined) return
       for (const warning of parsed.warnings) log.logger('server').warn(warning)

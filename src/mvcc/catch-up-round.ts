@@ -11,6 +11,8 @@
  *     while (round.step()) await …
  *     hub.endRound(round)
  *
+ * Between two steps, the caller awaits `prefetch` if the round `isCold`.
+ *
  * A commit between the last step and the end is harmless: the next round delivers it.
  *
  * Invariant: a watcher that is still in the round has been offered everything up to `#position`.
@@ -19,6 +21,8 @@
 import { assert } from '../base/assert.ts'
 import type { HistoricChange } from './history.ts'
 import type { RecentRevisions, RevisionEvents } from './recent-revisions.ts'
+import { FIRST_ROUND_RECORDS, prefetchRound } from './record-reader.ts'
+import type { Revision } from './revision.ts'
 import type { Pin, Store } from './store.ts'
 import { deliverRevision } from './watch-delivery.ts'
 import { WatchEvent } from './watch-event.ts'
@@ -45,6 +49,10 @@ export class CatchUpRound {
   #historyIsRead: boolean
   #pin: Pin | undefined
   #isEnded: boolean
+  /** Later revisions are not prefetched, or constant writes would keep the round from ending. */
+  readonly #prefetchEnd: number
+  /** The previous values of the events up to this revision have been prefetched. */
+  #prefetchedRevision: number
 
   /** Each watcher's next revision must be in [first, last]. */
   constructor(
@@ -67,6 +75,9 @@ export class CatchUpRound {
     this.#historyIsRead = this.#first > this.#historyEnd
     this.#pin = undefined
     this.#isEnded = false
+    const needsPrevious = watchers.some(({ options }) => options.withPrevious)
+    this.#prefetchEnd = needsPrevious ? store.currentRevision : 0
+    this.#prefetchedRevision = first - 1
   }
 
   get needsHistory(): boolean {
@@ -105,10 +116,35 @@ export class CatchUpRound {
     this.#historyIsRead = true
   }
 
+  /** Whether the next revision's previous values may have to be read from a slow disk. */
+  get isCold(): boolean {
+    if (this.#prefetchedRevision >= this.#prefetchEnd || !this.#store.isDiskSlow) return false
+    return (this.#peek(0)?.revision ?? 0) > this.#prefetchedRevision
+  }
+
+  /** Prefetches the previous values that the next few revisions need. */
+  async prefetch(): Promise<void> {
+    const cold: Revision[] = []
+    for (let ahead = 0; cold.length < FIRST_ROUND_RECORDS && ahead < STEP_WORK_MAX; ahead++) {
+      const next = this.#peek(ahead)
+      if (next === undefined) break
+      for (const event of next.events) {
+        const isWanted = this.#group.matching(event.key).some(({ options }) => options.withPrevious)
+        const previous = isWanted ? event.unreadPrevious(this.#store) : undefined
+        if (previous !== undefined) cold.push(previous)
+      }
+      this.#prefetchedRevision = next.revision
+    }
+    for (let at = 0; at < cold.length; at += FIRST_ROUND_RECORDS) {
+      await prefetchRound(this.#store, cold.slice(at, at + FIRST_ROUND_RECORDS))
+    }
+  }
+
   /** Delivers some revisions. Returns true if there may be more. */
   step(): boolean {
     for (let work = 0; work < STEP_WORK_MAX; work++) {
       if (this.isEmpty) return false
+      if (this.isCold) return true
       const next = this.#next()
       if (next === undefined) return false
       work += deliverRevision(this.#group, next, this.#store, (watcher) =>
@@ -130,6 +166,11 @@ export class CatchUpRound {
     this.#pin?.release()
     for (const watcher of this.#members) watcher.next = Math.max(watcher.next, this.#position + 1)
     return [...this.#members]
+  }
+
+  #peek(ahead: number): RevisionEvents | undefined {
+    if (this.#read.length > 0 || !this.#historyIsRead) return this.#read[this.#readAt + ahead]
+    return this.#recent.get(Math.max(this.#position, this.#historyEnd) + 1 + ahead)
   }
 
   #next(): RevisionEvents | undefined {

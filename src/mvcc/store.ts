@@ -237,6 +237,20 @@ export class Store {
     return record
   }
 
+  /** While this is true, readers that can wait prefetch their records: see record-reader.ts. */
+  get isDiskSlow(): boolean {
+    return this.#backend.isDiskSlow === true
+  }
+
+  cachedRecord({ main, sub }: Revision): EncodedKeyValue | undefined {
+    return this.#records.get(main, sub)
+  }
+
+  /** Resolves with the size of the records, once `record` can read them without the disk. */
+  async prefetch(revisions: readonly Revision[]): Promise<number> {
+    return (await this.#backend.prefetch?.(revisions.map((one) => encodeRevision(one)))) ?? 0
+  }
+
   /** Replaces the cache of records with an empty one of this size. */
   resizeCache(maxBytes: number): void {
     this.#records = new RecordCache(maxBytes)

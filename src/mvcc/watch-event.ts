@@ -56,7 +56,8 @@ export class WatchEvent {
     // Check this first: another watcher may have filled the cache before the compaction.
     if (this.#revision - 1 < store.compactedRevision) return this.plain()
     if (this.#withPrevious !== undefined) return this.#withPrevious
-    const previous = this.#previous(store)
+    const revision = this.#previous(store)
+    const previous = revision && store.recordOnce(revision)
     this.#withPrevious =
       previous === undefined
         ? this.plain()
@@ -64,17 +65,22 @@ export class WatchEvent {
     return this.#withPrevious
   }
 
-  #previous(store: PreviousVersions): EncodedKeyValue | undefined {
+  /** Returns the record that `withPrevious` would read now, if any. */
+  unreadPrevious(store: PreviousVersions): Revision | undefined {
+    const isGone = this.#revision - 1 < store.compactedRevision
+    return isGone || this.#withPrevious !== undefined ? undefined : this.#previous(store)
+  }
+
+  #previous(store: PreviousVersions): Revision | undefined {
     const { previous } = this.#change
     const before = this.#revision - 1
     if (!this.#isFromHistory) {
       if (previous === undefined) return undefined
       // A put earlier in the same transaction does not count as the previous version.
-      if (previous.main <= before) return store.recordOnce(previous)
+      if (previous.main <= before) return previous
     }
     if (this.type === 'put' && isCreation(this.#change.record)) return undefined
-    const version = store.versionAt(this.key, before)
-    return version === undefined ? undefined : store.recordOnce(version.modRevision)
+    return store.versionAt(this.key, before)?.modRevision
   }
 }
 

@@ -3,6 +3,7 @@
  * error by its text and others by its code, so both match etcd exactly.
  */
 
+import type { RecordReader } from '../mvcc/record-reader.ts'
 import { STATUS, StatusError, type StatusCode } from '../rpc/status.ts'
 
 const TABLE = {
@@ -174,6 +175,8 @@ export interface DeferredValues {
   readonly field: 'kvs' | 'prevKvs'
   /** The part of the response that has this field. It is complete otherwise. */
   readonly response: object
+  /** Prefetch these before each call of `next`, if they are cold. */
+  readonly records?: RecordReader
   /**
    * Returns up to `max` more values, stopping early when `isOver` returns true, and undefined at
    * the end. The result may be empty, because sorting or filtering has to scan many keys first.

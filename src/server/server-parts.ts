@@ -29,6 +29,7 @@ import { Reconfiguration } from './cluster/reconfiguration.ts'
 import { Removal } from './cluster/removal.ts'
 import { StateGuard } from './cluster/state-guard.ts'
 import { CommittedEntries } from './committed-entries.ts'
+import { readThreadsOf } from '../config/thread-pool.ts'
 import { SlicedReads } from './reads/sliced-reads.ts'
 import { Consensus } from './consensus/consensus.ts'
 import { ElectionLog } from './monitoring/election-log.ts'
@@ -132,7 +133,7 @@ function buildCore({ storage, member, options, onCommit }: PartsInput): Core {
   }
   const applier = new Applier(store, leases, checkpoint, publish, options.manyKeys)
   const time = new ClusterTime({ clock, wallMs, logger })
-  const reads = new SlicedReads(clock, memory.waitingReads)
+  const reads = new SlicedReads(clock, memory.waitingReads, readThreadsOf(process.env))
   const consensus = new Consensus(
     {
       raw: member.raw,

@@ -8,6 +8,7 @@ import { readdir, readFile, rename, rm } from 'node:fs/promises'
 import { dirname } from 'node:path'
 import { promisify } from 'node:util'
 
+import { ProcessDiskWatch, type DiskWatch } from './disk-watch.ts'
 import { diskSpace, type DiskSpace } from './free-space.ts'
 import { syncPath, syncTree } from './fsync.ts'
 import { openAppender, SYNC, type LevelAppender } from './leveldb/level-appender.ts'
@@ -46,6 +47,8 @@ export interface Files {
   readonly stretchBytes: number
   /** See free-space.ts. Absent if there is no disk. */
   readonly diskSpace?: (directory: string) => Promise<DiskSpace>
+  /** See disk-watch.ts. Absent if there is no disk. */
+  readonly watchDisk?: () => DiskWatch
   /** See level.ts. Returns 0 if the directory does not exist. */
   directoryBytes(directory: string, known?: Map<string, number>): Promise<number>
   /** See level.ts. Absent if the databases write no info log. */
@@ -85,6 +88,7 @@ export const REAL_FILES: Files = {
   logSegmentBytes: LOG_SEGMENT_BYTES,
   stretchBytes: STRETCH_BYTES,
   diskSpace,
+  watchDisk: () => new ProcessDiskWatch(),
   trimInfoLog,
   directoryBytes,
   syncTree,

@@ -3,7 +3,7 @@
  * store whose writes become durable with the next checkpoint.
  */
 
-import type { Backend, BackendRecord, Logger } from '../base/ports.ts'
+import type { Backend, BackendRecord, Logger, Prefetcher } from '../base/ports.ts'
 import type { Entry, HardState } from '../raft/types.ts'
 import type { Files } from './files.ts'
 import type { SavedStretch } from './state/stretches.ts'
@@ -118,7 +118,7 @@ export interface StampFiles {
 /** 'due' leaves discarded records alone where a rewrite would not pay. */
 export type ReclaimScope = 'due' | 'all'
 
-export interface StateStore extends Backend {
+export interface StateStore extends Omit<Backend, keyof Prefetcher>, Prefetcher {
   readonly stamps: StampFiles
   /**
    * Returns a view of all records at the moment `capture` is called, so a checkpoint taken in

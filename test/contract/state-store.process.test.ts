@@ -288,6 +288,15 @@ describe.each(Object.entries(places))('the state store on %s', (_name, newPlace)
     await store.close()
   })
 
+  test('a prefetch resolves with the size of the stored values, and skips absent keys', async () => {
+    const { store } = await (await newPlace())()
+    store.put(bytes('a'), Buffer.alloc(1000))
+    await store.flush()
+    const size = await store.prefetch([bytes('a'), bytes('absent')])
+    expect(Math.round(size / 100)).toBe(10)
+    await store.close()
+  })
+
   test('an export returns all records in order, including buffered writes', async () => {
     const open = await newPlace()
     const { store } = await open()

@@ -12,6 +12,8 @@ import { keyRange } from '../../base/key-range.ts'
 import type { Key } from '../../base/key.ts'
 import type { KeyVersion } from '../../mvcc/key-index.ts'
 import { type EncodedKeyValue, leaseOf, valueOf } from '../../mvcc/kv.ts'
+import { RecordReader } from '../../mvcc/record-reader.ts'
+
 const COMPARE_BATCH = 128
 
 /** Evaluates a compare at the current revision, without yielding. */
@@ -25,15 +27,19 @@ export function holds(store: Store, compare: Compare, known?: KnownCompare): boo
 
 /** Evaluates a compare in slices. It holds if every key in its range satisfies it. */
 export class CompareExecution {
-  readonly #store: Store
+  readonly records: RecordReader
   readonly #compare: Compare
   readonly #cursor: RangeCursor
+  #versions: readonly KeyVersion[] = []
+  /** How many of `#versions` satisfy the compare. */
+  #passed = 0
   #hasSeenKeys = false
   #holds = true
   #exception: KeyVersion | undefined
 
-  constructor(store: Store, compare: Compare, revision: number) {
-    this.#store = store
+  /** For `mayBlock`, see RangeExecution. */
+  constructor(store: Store, compare: Compare, revision: number, mayBlock = true) {
+    this.records = new RecordReader(store, mayBlock)
     this.#compare = compare
     this.#cursor = store.cursor(keyRange(compare.key, compare.rangeEnd), revision)
   }
@@ -50,15 +56,31 @@ export class CompareExecution {
 
   /** Checks up to `maxKeys` keys. Returns true once the result is known. */
   step(maxKeys: number): boolean {
-    const versions = this.#cursor.next(maxKeys)
-    if (versions.length === 0) {
-      if (!this.#hasSeenKeys) this.#holds = holdsForAbsent(this.#compare)
+    const compare = this.#compare
+    if (this.#passed === this.#versions.length) {
+      this.#versions = this.#cursor.next(maxKeys)
+      this.#passed = 0
+    }
+    if (this.#versions.length === 0) {
+      if (!this.#hasSeenKeys) this.#holds = holdsForAbsent(compare)
       return true
     }
     this.#hasSeenKeys = true
-    this.#exception = versions.find((version) => !holdsFor(this.#store, this.#compare, version))
-    this.#holds = this.#exception === undefined
-    return !this.#holds
+    for (const version of this.#passed === 0
+      ? this.#versions
+      : this.#versions.slice(this.#passed)) {
+      const record = needsRecord(compare)
+        ? this.records.read(this.#versions, this.#passed, compare.rangeEnd.length === 0)
+        : NO_VALUE
+      if (record === undefined) return false
+      this.#holds = holdsWith(compare, version, record)
+      if (!this.#holds) {
+        this.#exception = version
+        return true
+      }
+      this.#passed++
+    }
+    return false
   }
 }
 
@@ -111,7 +133,17 @@ function holdsForAbsent(compare: Compare): boolean {
   return satisfies(compare, compareNumbers(BigInt(0), integerOperand(compare)))
 }
 
+function needsRecord({ target }: Compare): boolean {
+  return target === CompareTarget.VALUE || target === CompareTarget.LEASE
+}
+
+/** Reads in place, because it is used for keys that have just changed. */
 function holdsFor(store: Store, compare: Compare, version: KeyVersion): boolean {
+  const record = needsRecord(compare) ? store.recordOnce(version.modRevision) : NO_VALUE
+  return holdsWith(compare, version, record)
+}
+
+function holdsWith(compare: Compare, version: KeyVersion, record: EncodedKeyValue): boolean {
   switch (compare.target) {
     case CompareTarget.VERSION:
       return satisfies(compare, compareNumbers(version.version, integerOperand(compare)))
@@ -120,22 +152,12 @@ function holdsFor(store: Store, compare: Compare, version: KeyVersion): boolean 
     case CompareTarget.MOD:
       return satisfies(compare, compareNumbers(version.modRevision.main, integerOperand(compare)))
     case CompareTarget.VALUE:
-      return satisfies(
-        compare,
-        Buffer.compare(valueOf(stored(store, compare, version)), valueOperand(compare)),
-      )
+      return satisfies(compare, Buffer.compare(valueOf(record), valueOperand(compare)))
     case CompareTarget.LEASE:
-      return satisfies(
-        compare,
-        compareNumbers(leaseOf(stored(store, compare, version)), integerOperand(compare)),
-      )
+      return satisfies(compare, compareNumbers(leaseOf(record), integerOperand(compare)))
     default:
       return satisfies(compare, 0)
   }
-}
-
-function stored(store: Store, compare: Compare, { modRevision }: KeyVersion): EncodedKeyValue {
-  return compare.rangeEnd.length === 0 ? store.record(modRevision) : store.recordOnce(modRevision)
 }
 
 const NO_VALUE = new Uint8Array(0)

@@ -5,6 +5,7 @@
 
 import type { RangeRequest, RangeResponseInput } from '../../codec/etcdserverpb.ts'
 import type { EncodedKeyValue } from '../../mvcc/kv.ts'
+import type { RecordReader } from '../../mvcc/record-reader.ts'
 import type { Store } from '../../mvcc/store.ts'
 import type { DeferredValues } from '../errors.ts'
 import { RangeExecution, type IsOver } from './range.ts'
@@ -12,12 +13,14 @@ import { RangeExecution, type IsOver } from './range.ts'
 export class DeferredRange implements DeferredValues {
   readonly field = 'kvs'
   readonly response: RangeResponseInput
+  readonly records: RecordReader
   readonly #execution: RangeExecution
   #isDone: boolean
 
   constructor(response: RangeResponseInput, store: Store, request: RangeRequest, revision: number) {
     this.response = response
-    this.#execution = new RangeExecution(store, request, revision)
+    this.#execution = new RangeExecution(store, request, revision, false)
+    this.records = this.#execution.records
     this.#isDone = false
   }
 

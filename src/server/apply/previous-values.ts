@@ -6,6 +6,7 @@
 
 import type { DeleteRangeResponseInput } from '../../codec/etcdserverpb.ts'
 import type { EncodedKeyValue } from '../../mvcc/kv.ts'
+import { RecordReader } from '../../mvcc/record-reader.ts'
 import type { KeyVersion, Store } from '../../mvcc/store.ts'
 import type { Sweep } from '../../mvcc/sweep.ts'
 import type { VersionWalk } from '../../mvcc/swept-keys.ts'
@@ -18,20 +19,20 @@ const BYTES_AT_ONCE = 1024 * 1024
 export class PreviousValues implements DeferredValues {
   readonly field = 'prevKvs'
   readonly response: DeleteRangeResponseInput
-  readonly #store: Store
+  readonly records: RecordReader
   readonly #walk: VersionWalk
   #versions: readonly KeyVersion[]
   #read: number
 
   constructor(response: DeleteRangeResponseInput, store: Store, sweep: Sweep) {
     this.response = response
-    this.#store = store
+    this.records = new RecordReader(store, false)
     this.#walk = sweep.previousVersions()
     this.#versions = []
     this.#read = 0
   }
 
-  /** Returns records in key order; fewer than `max` if they are long or `isOver` returns true. */
+  /** Returns records in key order; fewer than `max` if they are long or cold, or `isOver` returns true. */
   next(max: number, isOver?: IsOver): EncodedKeyValue[] | undefined {
     if (this.#read === this.#versions.length) {
       this.#versions = this.#walk.next(max)
@@ -40,13 +41,14 @@ export class PreviousValues implements DeferredValues {
     }
     const values: EncodedKeyValue[] = []
     let bytes = 0
-    for (const { modRevision } of this.#versions.slice(this.#read, this.#read + max)) {
-      const value = this.#store.recordOnce(modRevision)
+    while (this.#read < this.#versions.length && values.length < max) {
+      const value = this.records.read(this.#versions, this.#read, false)
+      if (value === undefined) break
+      this.#read++
       values.push(value)
       bytes += value.length
       if (bytes >= BYTES_AT_ONCE || isOver?.() === true) break
     }
-    this.#read += values.length
     return values
   }
 }

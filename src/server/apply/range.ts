@@ -7,10 +7,10 @@
  * A caller that yields must pin the revision.
  */
 
-import { assert } from '../../base/assert.ts'
 import { keyRange, type KeyRange } from '../../base/key-range.ts'
 import { valueOf, withoutValue, type EncodedKeyValue } from '../../mvcc/kv.ts'
 import type { RangeCursor } from '../../mvcc/range-cursor.ts'
+import { RecordReader } from '../../mvcc/record-reader.ts'
 import type { KeyVersion, Store } from '../../mvcc/store.ts'
 import {
   RangeRequest_SortOrder as SortOrder,
@@ -45,6 +45,7 @@ export class RangeExecution {
   readonly #request: RangeRequest
   readonly #range: KeyRange
   readonly revision: number
+  readonly records: RecordReader
   readonly #cursor: RangeCursor | undefined
   readonly #collectMax: number
   /** True if keys are returned in walk order, so they need not be collected first. */
@@ -63,8 +64,12 @@ export class RangeExecution {
   #fetchedBytes = 0
   #total: number | undefined
 
-  /** `revision` must be resolved (> 0) and readable. */
-  constructor(store: Store, request: RangeRequest, revision: number) {
+  /**
+   * `revision` must be resolved (> 0) and readable. Unless it `mayBlock`, a step also ends at a cold
+   * record, and the caller must prefetch `records` before the next one.
+   */
+  constructor(store: Store, request: RangeRequest, revision: number, mayBlock = true) {
+    this.records = new RecordReader(store, mayBlock)
     this.#store = store
     this.#request = request
     this.#range = keyRange(request.key, request.rangeEnd)
@@ -151,8 +156,10 @@ export class RangeExecution {
   #readSortValues(maxKeys: number): boolean {
     if (this.#request.sortTarget !== SortTarget.VALUE) return true
     const end = Math.min(this.#chosen.length, this.#sortValues.length + maxKeys)
-    for (const version of this.#chosen.slice(this.#sortValues.length, end)) {
-      this.#sortValues.push(valueOf(this.#store.record(version.modRevision)))
+    while (this.#sortValues.length < end) {
+      const record = this.records.read(this.#chosen, this.#sortValues.length)
+      if (record === undefined) return false
+      this.#sortValues.push(valueOf(record))
     }
     return end === this.#chosen.length
   }
@@ -177,9 +184,9 @@ export class RangeExecution {
         if (isOver()) break
         nextCheck = bytes + CLOCK_CHECK_BYTES
       }
-      const version = this.#chosen[this.#fetched++]
-      assert(version !== undefined, 'a chosen version is missing')
-      const record = this.#store.record(version.modRevision)
+      const record = this.records.read(this.#chosen, this.#fetched)
+      if (record === undefined) break
+      this.#fetched++
       bytes += record.length
       const kv = this.#request.keysOnly ? withoutValue(record) : record
       this.#fetchedBytes += kv.length

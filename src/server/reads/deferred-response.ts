@@ -72,7 +72,7 @@ async function readParts(
 ): Promise<Parts> {
   const parts = new RecordParts(values.field, bytesMax)
   for (;;) {
-    await yieldTurn()
+    await yieldTurn(values.records)
     const read = values.next(READ_KEYS, newSlice())
     if (read === undefined) return parts.finish()
     parts.add(read)

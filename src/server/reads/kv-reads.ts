@@ -2,7 +2,7 @@
  * The reads of etcdserverpb.KV: ranges, streamed ranges and read-only transactions. A range takes
  * these steps in order, and skips each wait that it does not need:
  *
- *     read index ─► turn ─► first slice ─► (reserve, yield, slice)* ─► response
+ *     read index ─► turn ─► first slice ─► (reserve, disk, turn, slice)* ─► response
  *
  * Nothing here waits for memory. Without room, `reserve` throws, and the engine runs the call again.
  */
@@ -12,6 +12,7 @@ import type { Clock } from '../../base/ports.ts'
 import { isFence } from '../../client/fence.ts'
 import type { Store } from '../../mvcc/store.ts'
 import type { ResponseStream } from '../../rpc/engine.ts'
+import { COUNTED_RESPONSE_BYTES } from '../../rpc/response-pool.ts'
 import { StatusError } from '../../rpc/status.ts'
 import {
   AlarmType,
@@ -128,7 +129,7 @@ export class KvReads {
     caller: Caller,
     waitedMs: number,
   ): EncodableRange | Promise<EncodableRange> {
-    const { access, clock, store, headers, operations, onRange } = this.#parts
+    const { access, clock, store, headers, operations, reads, onRange } = this.#parts
     checkNotCancelled(caller)
     this.#checkNotCorrupt()
     access.check({ case: 'range', value: request }, caller)
@@ -136,7 +137,7 @@ export class KvReads {
     const checked = store.checkRevision(request.revision)
     if (!checked.ok) throw etcdError(checked.error)
     const header = headers.at(store.currentRevision)
-    const execution = new RangeExecution(store, request, checked.revision)
+    const execution = new RangeExecution(store, request, checked.revision, false)
     // Most ranges finish within one slice, and need neither a pin nor another turn.
     const result = execution.step(SLICE_KEYS) ? execution.result() : undefined
     const workMs = clock.nowMs() - startMs
@@ -146,15 +147,15 @@ export class KvReads {
       onRange(request, result, waitedMs, workMs)
       return { header, ...result }
     }
-    const reserve = (): void => caller.reserve?.(execution.fetchedBytes, execution.expectedBytes)
-    reserve()
+    if (execution.records.isCold) reads.checkDiskQueue(caller)
+    reserveFor(execution, caller)
     return this.readPinned(execution.revision, caller, async (yieldTurn) => {
       const encoder = new RangeEncoder(header)
       for (;;) {
         encoder.add(execution.takeRecords())
-        await yieldTurn()
+        await yieldTurn(execution.records)
         if (execution.step(SLICE_KEYS, this.newSlice())) break
-        reserve()
+        reserveFor(execution, caller)
       }
       const rest = execution.result()
       operations.range++
@@ -209,7 +210,7 @@ export class KvReads {
         while (!isDone) {
           if (needsRoom)
             caller.reserve?.(bytes + execution.fetchedBytes, bytes + execution.expectedBytes)
-          await yieldTurn()
+          await yieldTurn(execution.records)
           isOver = this.newSlice()
           isDone = execution.step(SLICE_KEYS)
         }
@@ -266,7 +267,13 @@ export class KvReads {
   }
 }
 
+/** A short read that only waits for the disk takes no place in the pool. */
+function reserveFor(execution: RangeExecution, caller: Caller): void {
+  if (execution.records.isCold && execution.fetchedBytes < COUNTED_RESPONSE_BYTES) return
+  caller.reserve?.(execution.fetchedBytes, execution.expectedBytes)
+}
+
 /** Steps to the end, yielding after each slice. The caller pins the history that it needs. */
 export async function runToEnd(execution: Steppable, yieldTurn: Yield): Promise<void> {
-  while (!execution.step(SLICE_KEYS)) await yieldTurn()
+  while (!execution.step(SLICE_KEYS)) await yieldTurn(execution.records)
 }

@@ -19,6 +19,7 @@ import { type ErrorName, etcdError } from '../errors.ts'
 import type { Yield, WaitOutside } from './sliced-reads.ts'
 import { nextTurn } from '../turn.ts'
 import { RangeExecution } from '../apply/range.ts'
+import { RecordReader } from '../../mvcc/record-reader.ts'
 import type { RangeCursor } from '../../mvcc/range-cursor.ts'
 
 const FIRST_CHUNK_KEYS = 10
@@ -62,13 +63,12 @@ export async function streamRange(
   const history = new PinnedHistory(store, revision, waitOutside)
   try {
     const source = sourceOf(store, request, revision)
-    while (source.prepare?.() === false) await yieldTurn()
     const drained = drainWaiter(stream, context)
     let chunkKeys = FIRST_CHUNK_KEYS
-    let kvs = source.next(chunkKeys)
+    let kvs = await nextChunk(source, chunkKeys, yieldTurn)
     while (!context.cancelled) {
       chunkKeys = nextChunkKeys(chunkKeys, kvs, maxBytes)
-      const following = source.next(chunkKeys)
+      const following = await nextChunk(source, chunkKeys, yieldTurn)
       if (following.length === 0) {
         const count = store.count(keyRange(request.key, request.rangeEnd), revision)
         const last = { header, more: source.more, count }
@@ -87,23 +87,34 @@ export async function streamRange(
 
 /** Produces the records of a range in order, in batches. */
 interface RecordSource {
-  /** If present, call this first, repeatedly, until it returns true. */
-  prepare?(): boolean
-  /** Empty when there are no more. */
-  next(maxKeys: number): readonly EncodedKeyValue[]
+  readonly records?: RecordReader
+  /** Returns undefined if the batch needs another slice, and an empty one at the end. */
+  next(maxKeys: number): readonly EncodedKeyValue[] | undefined
   /** Whether the limit left records out; valid at the end. */
   readonly more: boolean
+}
+
+async function nextChunk(
+  source: RecordSource,
+  maxKeys: number,
+  yieldTurn: Yield,
+): Promise<readonly EncodedKeyValue[]> {
+  for (;;) {
+    const kvs = source.next(maxKeys)
+    if (kvs !== undefined) return kvs
+    await yieldTurn(source.records)
+  }
 }
 
 function sourceOf(store: Store, request: RangeRequest, revision: number): RecordSource {
   if (request.countOnly) return { next: () => [], more: false }
   return request.sortTarget === SortTarget.KEY
     ? new KeyOrder(store, request, revision)
-    : new SortedOrder(new RangeExecution(store, request, revision))
+    : new SortedOrder(new RangeExecution(store, request, revision, false))
 }
 
 class KeyOrder implements RecordSource {
-  readonly #store: Store
+  readonly records: RecordReader
   readonly #cursor: RangeCursor
   readonly #keysOnly: boolean
   #left: number
@@ -112,13 +123,13 @@ class KeyOrder implements RecordSource {
   more = false
 
   constructor(store: Store, request: RangeRequest, revision: number) {
-    this.#store = store
+    this.records = new RecordReader(store, false)
     this.#cursor = store.cursor(keyRange(request.key, request.rangeEnd), revision)
     this.#keysOnly = request.keysOnly
     this.#left = request.limit > 0 ? request.limit : Number.MAX_SAFE_INTEGER
   }
 
-  next(maxKeys: number): readonly EncodedKeyValue[] {
+  next(maxKeys: number): readonly EncodedKeyValue[] | undefined {
     if (this.#left === 0) {
       this.more ||= this.#cursor.next(1).length > 0
       return []
@@ -127,22 +138,22 @@ class KeyOrder implements RecordSource {
       this.#deferred.length > 0 ? this.#deferred : this.#cursor.next(Math.min(maxKeys, this.#left))
     const records: EncodedKeyValue[] = []
     let bytes = 0
-    for (const { modRevision } of versions) {
-      if (bytes >= CHUNK_BYTES_MAX) break
-      const record = this.#store.record(modRevision)
+    while (records.length < versions.length && bytes < CHUNK_BYTES_MAX) {
+      const record = this.records.read(versions, records.length)
+      if (record === undefined) break
       bytes += record.length
       records.push(this.#keysOnly ? withoutValue(record) : record)
     }
     this.#deferred = versions.slice(records.length)
     this.#left -= records.length
-    return records
+    return records.length === 0 && versions.length > 0 ? undefined : records
   }
 }
 
 /** Sorting by anything but the key has to read all keys first. */
 class SortedOrder implements RecordSource {
   readonly #execution: RangeExecution
-  #records: readonly EncodedKeyValue[] = []
+  #read: readonly EncodedKeyValue[] = []
   #isDone = false
 
   constructor(execution: RangeExecution) {
@@ -153,21 +164,19 @@ class SortedOrder implements RecordSource {
     return this.#execution.result().more
   }
 
-  prepare(): boolean {
-    this.#step(CHUNK_KEYS_MAX)
-    return this.#isDone || this.#records.length > 0
+  get records(): RecordReader {
+    return this.#execution.records
   }
 
-  next(maxKeys: number): readonly EncodedKeyValue[] {
-    if (this.#records.length === 0 && !this.#isDone) this.#step(maxKeys)
-    const records = this.#records.slice(0, maxKeys)
-    this.#records = this.#records.slice(maxKeys)
+  next(maxKeys: number): readonly EncodedKeyValue[] | undefined {
+    if (this.#read.length === 0 && !this.#isDone) {
+      this.#isDone = this.#execution.step(CHUNK_KEYS_MAX)
+      this.#read = this.#execution.takeRecords()
+      if (this.#read.length === 0 && !this.#isDone) return undefined
+    }
+    const records = this.#read.slice(0, maxKeys)
+    this.#read = this.#read.slice(maxKeys)
     return records
-  }
-
-  #step(maxKeys: number): void {
-    this.#isDone = this.#execution.step(maxKeys)
-    this.#records = this.#execution.takeRecords()
   }
 }
 

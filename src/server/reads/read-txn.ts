@@ -44,7 +44,7 @@ export type PreparedReadTxn =
   { readonly ok: true; readonly txn: ReadTxn } | { readonly ok: false; readonly error: ErrorName }
 
 /** Work that runs in slices: call `step` until it returns true. */
-export type Steppable = Pick<RangeExecution, 'step'>
+export type Steppable = Pick<RangeExecution, 'step'> & Partial<Pick<RangeExecution, 'records'>>
 
 /**
  * Chooses the branch of a read-only transaction at the current revision, and prepares its ranges at
@@ -59,7 +59,7 @@ export async function prepareReadTxn(
   const revision = store.currentRevision
   let succeeded = true
   for (const compare of request.compare) {
-    const execution = new CompareExecution(store, compare, revision)
+    const execution = new CompareExecution(store, compare, revision, false)
     await run(execution)
     succeeded = execution.holds
     if (!succeeded) break
@@ -69,7 +69,7 @@ export async function prepareReadTxn(
     assert(op?.case === 'requestRange', 'a read-only transaction contains only ranges')
     const error = unreadableRevision(store, op.value.revision, revision)
     if (error !== undefined) return { ok: false, error }
-    executions.push(new RangeExecution(store, op.value, readRevision(op.value, revision)))
+    executions.push(new RangeExecution(store, op.value, readRevision(op.value, revision), false))
   }
   return { ok: true, txn: { revision, succeeded, executions } }
 }

@@ -9,13 +9,19 @@
 
 import { assert } from '../../base/assert.ts'
 import type { Clock } from '../../base/ports.ts'
+import type { RecordReader } from '../../mvcc/record-reader.ts'
+import { tooManyReads } from '../../rpc/response-pool.ts'
 import { etcdError } from '../errors.ts'
 import { nextTurn } from '../turn.ts'
 import { checkNotCancelled, type Caller } from '../caller.ts'
 import { ReadQueue } from './read-queue.ts'
+import { Slots } from './slots.ts'
 
-/** Yields to the event loop. Throws if the caller has canceled or the server is stopping. */
-export type Yield = () => Promise<void>
+/**
+ * Yields to the event loop, and first waits for the disk if `records` are cold. Throws if the caller
+ * has canceled or the server is stopping.
+ */
+export type Yield = (records?: RecordReader) => Promise<void>
 
 /**
  * Waits for something external, such as a slow client, without blocking a snapshot installation.
@@ -30,6 +36,9 @@ export class SlicedReads {
   readonly lists: ReadQueue
   /** Long reads, before each later slice. */
   readonly slices: ReadQueue
+  /** The threads that prefetch cold records. */
+  readonly #disk: Slots
+  readonly #waitingMax: number
   #insideCount = 0
   #isStopped = false
   #onIdle: (() => void)[] = []
@@ -38,7 +47,9 @@ export class SlicedReads {
   #paused: Promise<void> | undefined
   #endPause: () => void = () => undefined
 
-  constructor(clock: Clock, waitingMax?: number) {
+  constructor(clock: Clock, waitingMax = Infinity, diskThreads = 1) {
+    this.#disk = new Slots(diskThreads)
+    this.#waitingMax = waitingMax
     this.gets = new ReadQueue(clock, waitingMax)
     this.lists = new ReadQueue(clock, waitingMax)
     this.slices = new ReadQueue(clock)
@@ -49,9 +60,15 @@ export class SlicedReads {
     return this.#insideCount
   }
 
-  /** The number of reads that have not started. */
+  /** The number of reads that wait for their first turn, and of jobs that wait for the disk. */
   get waitingCount(): number {
-    return this.gets.size + this.lists.size
+    return this.gets.size + this.lists.size + this.#disk.waitingCount
+  }
+
+  /** Refuses a new cold read if too many wait for the disk, unless it is its connection's first. */
+  checkDiskQueue(caller: Caller): void {
+    const disk = this.#disk
+    if (disk.waitingCount >= this.#waitingMax && disk.isAwaitedBy(caller)) throw tooManyReads()
   }
 
   /** Whether a synchronous read may start now. */
@@ -72,10 +89,10 @@ export class SlicedReads {
     if (this.#isStopped) throw etcdError('stopped')
     let inside = true
     this.#insideCount++
-    const yieldTurn = async (): Promise<void> => {
+    const yieldTurn: Yield = async (records) => {
+      if (records?.isCold === true) await this.#prefetch(records, caller)
       await this.slices.wait(caller)
-      if (this.#isStopped) throw etcdError('stopped')
-      checkNotCancelled(caller)
+      this.#checkWanted(caller)
     }
     const waitOutside = async (wait: Promise<void>): Promise<void> => {
       const generation = this.#generation
@@ -115,6 +132,22 @@ export class SlicedReads {
   async stop(): Promise<void> {
     this.#isStopped = true
     await this.#idle()
+  }
+
+  #checkWanted(caller: Caller): void {
+    if (this.#isStopped) throw etcdError('stopped')
+    checkNotCancelled(caller)
+  }
+
+  #prefetch(records: RecordReader, caller: Caller): Promise<void> {
+    // A call keeps its listeners for cancellation until it ends, so a job registers none.
+    const user = { peerAddress: caller.peerAddress ?? '' }
+    return records.prefetch((job) =>
+      this.#disk.run(user, () => {
+        this.#checkWanted(caller)
+        return job()
+      }),
+    )
   }
 
   async #idle(): Promise<void> {

@@ -39,10 +39,13 @@ import type { TransferOutcome } from '../consensus/leadership.ts'
 import { EtcdSnapshot } from '../etcd-files/etcd-snapshot.ts'
 import type { Compactor } from '../upkeep/compactor.ts'
 import { checkDowngrade } from './downgrade.ts'
-import { CallSlots } from './call-slots.ts'
+import { Slots } from '../reads/slots.ts'
 import { streamSnapshot } from './snapshot-stream.ts'
 import { serverStream, type ServiceMethod, unary } from './rpc.ts'
 import { type Caller, type ClientCall, SERVER } from '../caller.ts'
+
+/** Calls of one kind that read the whole store at once. Each holds buffers and files. */
+const WHOLE_READS_MAX = 4
 
 export interface MaintenanceParts {
   readonly applier: Applier
@@ -73,10 +76,10 @@ export class MaintenanceService {
   readonly #parts: MaintenanceParts
   /** A run holds one thread of libuv's pool until it ends, even if its client has given up. */
   readonly #defragmentation = new SharedRun(() => this.#defragment())
-  readonly #snapshots = new CallSlots()
+  readonly #snapshots = new Slots(WHOLE_READS_MAX)
   /** The member's own backup must not wait for slow clients. */
-  readonly #ownSnapshots = new CallSlots()
-  readonly #hashes = new CallSlots()
+  readonly #ownSnapshots = new Slots(WHOLE_READS_MAX)
+  readonly #hashes = new Slots(WHOLE_READS_MAX)
 
   constructor(parts: MaintenanceParts) {
     this.#parts = parts
@@ -183,7 +186,7 @@ export class MaintenanceService {
   async #sendSnapshot(
     stream: ResponseStream<SnapshotResponseInput>,
     context: ClientCall,
-    slots: CallSlots,
+    slots: Slots,
   ): Promise<void> {
     const { applier, state, sweepsFinished, logger, reads } = this.#parts
     // Run as a read until the view is open. The view ends by itself if the state is replaced.

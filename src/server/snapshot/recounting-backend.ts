@@ -24,6 +24,14 @@ export class RecountingBackend implements Backend {
     return this.#state.get(key)
   }
 
+  get isDiskSlow(): boolean {
+    return this.#state.isDiskSlow
+  }
+
+  prefetch(keys: readonly Uint8Array[]): Promise<number> {
+    return this.#state.prefetch(keys)
+  }
+
   put(key: Uint8Array, value: Uint8Array): void {
     this.#state.put(key, value)
   }

@@ -62,6 +62,9 @@ export class WatchFeeder {
   }
 
   async #step(round: CatchUpRound): Promise<void> {
-    while (round.step() && !this.#job.isHalted) await nextTurn()
+    while (round.step() && !this.#job.isHalted) {
+      if (round.isCold) await round.prefetch()
+      await nextTurn()
+    }
   }
 }

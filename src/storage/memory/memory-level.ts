@@ -53,6 +53,8 @@ export function openMemoryLevel(database: MemoryDatabase, writer: LevelWriter): 
   const level = {
     getSync: (key: Uint8Array) => live().get(keyFromBytes(key)),
     get: async (key: Uint8Array) => live().get(keyFromBytes(key)),
+    getMany: async (keys: readonly Uint8Array[]) =>
+      keys.map((key) => live().get(keyFromBytes(key))),
     put: (key: Uint8Array, value: Uint8Array, { sync = false } = {}) =>
       write([writeOf(key, value)], sync),
     del: (key: Uint8Array) => write([writeOf(key)]),

@@ -164,6 +164,7 @@ export class StateDatabase {
   readonly #files: Files
   readonly #directory: string
   readonly #tableSizes = new Map<string, number>()
+  readonly #prefetches = new Set<Promise<unknown>>()
   #measured: { readonly bytes: number; readonly untilMs: number } | undefined
 
   constructor(
@@ -180,6 +181,15 @@ export class StateDatabase {
     this.#copies = copies
     this.#files = files
     this.#directory = directory
+  }
+
+  /** Reads the stored keys on the thread pool, and resolves with the size of their values. */
+  async prefetch(keys: Buffer[]): Promise<number> {
+    const reading = this.records.getMany(keys).catch(() => [])
+    this.#prefetches.add(reading)
+    const values: readonly (Uint8Array | undefined)[] = await reading
+    this.#prefetches.delete(reading)
+    return values.reduce((sum, value) => sum + (value?.length ?? 0), 0)
   }
 
   /** Starts a batch of record writes. The previous one must have been written. */
@@ -242,6 +252,8 @@ export class StateDatabase {
   ): Promise<void> {
     await flushMemtable(this.records)
     await batch.write()
+    // Each holds a snapshot, and none from before a deletion may see it merged (open-reads.ts).
+    await Promise.all(this.#prefetches)
     await this.barrier(newestKey ?? lastKey)
     // The barrier's own write is then an old key, which must stay apart from new records too.
     if (newestKey === undefined) await flushMemtable(this.records)

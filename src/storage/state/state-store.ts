@@ -21,6 +21,7 @@ import { keyOf } from '../../mvcc/kv.ts'
 import { fromPieces, toPieces } from './checked-blocks.ts'
 import { encodeCheckpointCopy } from './checkpoint-record.ts'
 import { hashOfKey } from './dead-records.ts'
+import type { DiskWatch } from '../disk-watch.ts'
 import { FailStop } from '../fail-stop.ts'
 import { REAL_FILES } from '../files.ts'
 import { type DiskSpace, UNLIMITED_SPACE } from '../free-space.ts'
@@ -100,6 +101,7 @@ export class LevelStateStore implements StateStore {
   readonly #options: StorageOptions
   readonly #failStop: FailStop
   readonly #codec: RecordCodec
+  readonly #disk: DiskWatch | undefined
   readonly #measuring = new SharedRun(() => this.#database.diskBytes())
   #database: StateDatabase
   #flusher: RecordFlusher
@@ -126,6 +128,7 @@ export class LevelStateStore implements StateStore {
     this.#options = options
     this.#failStop = new FailStop(options.onFatal)
     this.#codec = new RecordCodec()
+    this.#disk = directory.files.watchDisk?.()
     this.#database = database
     this.#flusher = this.#newFlusher()
     this.#reads = this.#newReads()
@@ -186,6 +189,17 @@ export class LevelStateStore implements StateStore {
     const storedKey = this.#codec.key(name)
     const stored = this.#read(storedKey)
     return stored === undefined ? undefined : this.#decode(storedKey, stored)
+  }
+
+  get isDiskSlow(): boolean {
+    return this.#disk?.isSlow === true
+  }
+
+  async prefetch(keys: readonly Uint8Array[]): Promise<number> {
+    this.#checkLive()
+    const bytes = await this.#database.prefetch(keys.map(storedBound))
+    this.#disk?.onPrefetched()
+    return bytes
   }
 
   put(key: Uint8Array, value: Uint8Array): void {
@@ -439,7 +453,10 @@ export class LevelStateStore implements StateStore {
 
   #read(storedKey: Buffer): Uint8Array | undefined {
     try {
-      return this.#database.records.getSync(storedKey)
+      const startMs = performance.now()
+      const stored = this.#database.records.getSync(storedKey)
+      this.#disk?.onRead(performance.now() - startMs)
+      return stored
     } catch (error) {
       throw this.#fail('reading', error)
     }

@@ -41,7 +41,8 @@ test('a range encoded in parts has the same bytes as one encoded at once', () =>
         const response = { header, kvs, more, count }
         const result = encoded(kvs, step, { more, count })
         const isLong = kvs.some(({ length }) => length >= LONG_BYTES)
-        expect(result.parts !== undefined).toBe(kvs.length > 1000 || isLong)
+        const isPlain = Math.floor((kvs.length - 1) / step) * step < 200
+        expect(result.parts !== undefined).toBe(!isPlain && (kvs.length > 1000 || isLong))
         const bytes = result.parts?.whole() ?? encodeRangeResponse(result)
         expect(Buffer.compare(bytes, encodeRangeResponse(response))).toBe(0)
       },
@@ -60,7 +61,7 @@ test('a response that is too large for any client fails while it is read', () =>
 
 test('long records are sent without a copy, and short ones are copied', () => {
   const kvs = [Buffer.alloc(LONG_BYTES, 1), Buffer.alloc(LONG_BYTES - 1, 2)]
-  const { parts } = encoded(kvs, 1)
+  const { parts } = encoded([...kvs, ...Array.from({ length: 200 }, () => Buffer.of(3))], 1)
   const pieces: Uint8Array[] = []
   parts?.read(0, parts.length, (piece) => pieces.push(piece))
   expect(pieces).toContain(kvs[0])

@@ -215,8 +215,7 @@ describe('a stream', () => {
   test('yields between two messages', async () => {
     const client = new Client()
     const streaming = start(filled(50), client)
-    expect(client.messages).toHaveLength(1)
-    await Promise.resolve()
+    for (let i = 0; i < 100; i++) await Promise.resolve()
     expect(client.messages).toHaveLength(1)
     await streaming
   })

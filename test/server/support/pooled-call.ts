@@ -21,7 +21,16 @@ export async function callInPool<Response>(
   const reserve = (bytes: number, expected: number): void => pool.reserve(claim, bytes, expected)
   for (let hasReserved = false; ; hasReserved = true) {
     try {
-      const response = await call({ ...base, reserve, hasReserved })
+      const response = await call({
+        metadata: (name) => base.metadata(name),
+        peerAddress: base.peerAddress,
+        get cancelled() {
+          return base.cancelled
+        },
+        onCancel: (listener) => base.onCancel(listener),
+        reserve,
+        hasReserved,
+      })
       if (pool.hold(claim, claim.bytes)) return { response, claim }
     } catch (error) {
       if (!pool.postpone(claim)) {

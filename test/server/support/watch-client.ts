@@ -25,6 +25,8 @@ export class WatchClient
   implements RequestStream<Uint8Array>, ResponseStream<Uint8Array>
 {
   readonly events: SeenEvent[] = []
+  /** The previous values of the events that have one. */
+  readonly previousValues: string[] = []
   /** Called for each event as it arrives. */
   onEvent: (event: SeenEvent) => void = () => undefined
   reads = true
@@ -76,7 +78,8 @@ export class WatchClient
       this.cancelReason = cancelReason
       if (compactRevision > 0) this.compactRevision = compactRevision
     }
-    for (const { type, kv } of events) {
+    for (const { type, kv, prevKv } of events) {
+      if (prevKv !== undefined) this.previousValues.push(text(decodeKeyValue(prevKv).value))
       const { key, value, modRevision } = decodeKeyValue(kv ?? new Uint8Array(0))
       const seen = { revision: modRevision, key, value: type === 0 ? text(value) : undefined }
       this.events.push(seen)

@@ -5,7 +5,9 @@ import { expect, test } from 'vitest'
 
 import { MemoryFiles } from '../../../src/storage/memory/memory-files.ts'
 import { ViewEndedError } from '../../../src/storage/transfer-errors.ts'
-import { isSettled } from '../../server/support/doubles.ts'
+import { isSettled, turns } from '../../server/support/doubles.ts'
+import { deferred } from '../../support/deferred.ts'
+import { ColdDisk } from '../../support/storage/cold-disk.ts'
 import { CompactedStore, keysOf } from './compacted-store.ts'
 
 function inMemory(stretchBytes = 4096): Promise<CompactedStore> {
@@ -112,6 +114,22 @@ test('an export shows the records of its moment, whatever is reclaimed later', a
   await subject.compact()
   await subject.reclaim('all')
   expect(await keysOf(records)).toEqual(expected)
+})
+
+test('deletions reach no table while an earlier prefetch holds its snapshot', async () => {
+  const disk = new ColdDisk()
+  const reading = deferred()
+  disk.schedule = (finish) => void reading.promise.then(finish)
+  const files = disk.wrap({ ...new MemoryFiles().open(), stretchBytes: 4096 })
+  const subject = await CompactedStore.open('/member/state', files)
+  for (let i = 0; i < 100; i++) subject.put('hot')
+  await subject.compact()
+  const prefetched = subject.state.prefetch([Buffer.of(0)])
+  const reclaimed = subject.state.reclaim('all', () => false)
+  await turns(20)
+  expect(await isSettled(reclaimed)).toBe(false)
+  reading.resolve()
+  expect([await prefetched, await reclaimed]).toEqual([0, true])
 })
 
 test('no record is deleted during a scan, and the wait can be cancelled', async () => {

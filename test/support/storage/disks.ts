@@ -40,6 +40,12 @@ export class Disks {
   #appending: WriteChange | undefined
   #state: StateStore | undefined
 
+  readonly #wrap: (files: Files) => Files
+
+  constructor(wrap = (files: Files): Files => files) {
+    this.#wrap = wrap
+  }
+
   /** The last saved checkpoint. */
   get checkpoint(): Uint8Array | undefined {
     const copy = this.#records(CHECKPOINT).get(FIRST_COPY)
@@ -72,7 +78,7 @@ export class Disks {
       const schedule = isAppend ? log : isStateStep(change) ? state : other
       schedule(() => finish(tree === this.#files.tree ? this.#beforeChange(change) : undefined))
     })
-    const stores = await mustOpen(files)
+    const stores = await mustOpen(this.#wrap(files))
     this.#state = stores.state
     return stores
   }

@@ -36,7 +36,7 @@ export async function precomputeCompares(
   const large = [...comparesOf(request).entries()].filter(([, one]) => isLarge(store, one, keysMin))
   const known: KnownCompare[] = []
   for (const [position, compare] of large) {
-    const execution = new CompareExecution(store, compare, revision)
+    const execution = new CompareExecution(store, compare, revision, false)
     await run(execution)
     known.push({ position, revision, key: execution.exception ?? EMPTY_KEY })
   }
