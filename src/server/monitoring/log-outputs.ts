@@ -1,18 +1,19 @@
 /**
  * Log destinations: standard streams and files. Names that refer to the same file share one writer,
- * so that nothing is written to a file that has been rotated. Writes are synchronous, and their
- * failures never reach the caller.
+ * so that nothing is written to a file that has been rotated. Failures of writes never reach
+ * the caller.
  */
 
-import { closeSync, fstatSync, mkdirSync, openSync, realpathSync } from 'node:fs'
+import { closeSync, constants, fstatSync, mkdirSync, openSync, realpathSync } from 'node:fs'
 import { dirname } from 'node:path'
-import { pino } from 'pino'
 import type { LogRotation } from '../../config/log-rotation.ts'
 import { FullLogs } from './full-logs.ts'
-
-const MAX_UNWRITTEN_BYTES = 1024 * 1024
+import { LineWriter } from './line-writer.ts'
 
 export type StandardStream = 'stdout' | 'stderr'
+
+/** Called when an output takes lines again, after it has had to drop some. */
+type OnDropped = (output: string, lines: number) => void
 
 export interface LogOutput {
   /** Undefined for a file. */
@@ -23,9 +24,11 @@ export interface LogOutput {
 export class LogOutputs {
   readonly #rotation: LogRotation | undefined
   readonly #files = new Map<string, LogFile>()
-  #isClosed = false
+  readonly #streams = new Map<StandardStream, LineWriter>()
+  readonly #onDropped: OnDropped
 
-  constructor(rotation: LogRotation | undefined) {
+  constructor(rotation: LogRotation | undefined, onDropped: OnDropped) {
+    this.#onDropped = onDropped
     this.#rotation = rotation
   }
 
@@ -51,18 +54,18 @@ export class LogOutputs {
 
   /** Later lines are discarded. */
   close(): void {
-    this.#isClosed = true
+    for (const writer of this.#streams.values()) writer.close()
     for (const file of this.#files.values()) file.close()
   }
 
   #standard(stream: StandardStream): LogOutput {
-    const write = writerTo(stream === 'stdout' ? 1 : 2)
-    return {
-      stream,
-      write: (line) => {
-        if (!this.#isClosed) write(line)
-      },
-    }
+    // Node makes a pipe non-blocking when its stream is first used.
+    void process[stream].isTTY
+    const writer =
+      this.#streams.get(stream) ??
+      new LineWriter(stream === 'stdout' ? 1 : 2, (lines) => this.#onDropped(stream, lines))
+    this.#streams.set(stream, writer)
+    return { stream, write: (line) => writer.write(line) }
   }
 
   #file(name: string): LogFile {
@@ -75,7 +78,7 @@ export class LogOutputs {
         closeSync(fd)
         return known
       }
-      const file = new LogFile(name, fd, this.#rotation)
+      const file = new LogFile(name, fd, this.#rotation, (lines) => this.#onDropped(name, lines))
       this.#files.set(identity, file)
       return file
     } catch (error) {
@@ -88,12 +91,19 @@ class LogFile implements LogOutput {
   readonly #name: string
   readonly #fullLogs: FullLogs | undefined
   #fd: number | undefined
-  #write: (line: string) => void
+  readonly #onDropped: (lines: number) => void
+  #writer: LineWriter
 
-  constructor(name: string, fd: number, rotation: LogRotation | undefined) {
+  constructor(
+    name: string,
+    fd: number,
+    rotation: LogRotation | undefined,
+    onDropped: (lines: number) => void,
+  ) {
+    this.#onDropped = onDropped
     this.#name = name
     this.#fd = fd
-    this.#write = writerTo(fd)
+    this.#writer = new LineWriter(fd, this.#onDropped)
     // Pipes and devices are not rotated.
     if (rotation !== undefined && fstatSync(fd).isFile())
       this.#fullLogs = new FullLogs(realpathSync(name), rotation)
@@ -106,7 +116,7 @@ class LogFile implements LogOutput {
     } catch {
       // The line goes to the rotated file instead.
     }
-    this.#write(line)
+    this.#writer.write(line)
   }
 
   reopen(): void {
@@ -115,6 +125,7 @@ class LogFile implements LogOutput {
   }
 
   close(): void {
+    this.#writer.close()
     if (this.#fd !== undefined) closeSync(this.#fd)
     this.#fd = undefined
   }
@@ -123,21 +134,18 @@ class LogFile implements LogOutput {
     const fd = openFile(this.#name)
     this.close()
     this.#fd = fd
-    this.#write = writerTo(fd)
+    this.#writer = new LineWriter(fd, this.#onDropped)
   }
-}
-
-/**
- * Writes block while a pipe is full. On a full disk, lines are buffered up to a limit and retried
- * with the next line. A closed pipe is abandoned.
- */
-function writerTo(fd: number): (line: string) => void {
-  const destination = pino.destination({ fd, sync: true, maxLength: MAX_UNWRITTEN_BYTES })
-  destination.on('error', () => {})
-  return (line) => void destination.write(line)
 }
 
 function openFile(path: string): number {
   mkdirSync(dirname(path), { recursive: true })
-  return openSync(path, 'a', 0o600)
+  const fd = openSync(path, 'a', 0o600)
+  if (!fstatSync(fd).isFIFO()) return fd
+  // Only now has the pipe a reader, without which it cannot be opened in non-blocking mode.
+  try {
+    return openSync(path, constants.O_WRONLY | constants.O_NONBLOCK)
+  } finally {
+    closeSync(fd)
+  }
 }

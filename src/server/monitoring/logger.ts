@@ -1,6 +1,6 @@
 /**
- * The log: one line per event, written before the call returns, so that nothing is lost when the
- * process exits. On a terminal, lines are formatted for people:
+ * The log: one line per event, written before the call returns unless the output is full, so that
+ * nothing is lost when the process exits. On a terminal, lines are formatted for people:
  *
  *     12:30:01.123 INFO  ready to serve client requests  address=127.0.0.1:2379  (server)
  *
@@ -52,9 +52,13 @@ export interface Log {
 
 export function openLog(options: LogOptions): OpenedLog {
   const { level, outputs, auditOutputs = [], rotation } = options
-  const opened = new LogOutputs(rotation)
+  let own: Logger | undefined
+  const opened = new LogOutputs(rotation, (output, lines) =>
+    own?.warn('dropped lines that a log output did not take', { output, lines }),
+  )
   try {
     const log = newLog(level, writersOf(opened.open(outputs), options))
+    own = log.logger('log')
     const audit =
       auditOutputs.length === 0
         ? undefined
@@ -62,7 +66,7 @@ export function openLog(options: LogOptions): OpenedLog {
     const reopen = (): void => {
       opened.reopen((error) => {
         const message = 'cannot reopen a log file; still writing to the old one'
-        log.logger('log').error(message, { error })
+        own?.error(message, { error })
       })
     }
     return { ok: true, log: { ...log, audit, reopen, close: () => opened.close() } }
