@@ -376,6 +376,16 @@ export const PROFILES = {
     latenciesMs: [0.5, 5, 30],
     diskMs: [0.1, 5, 40],
   },
+  /** Reads wait for the disk and for their clients; see world/slow-reads.ts. By name only. */
+  'slow-reads': {
+    share: 0,
+    members: [1, 3, 3, 3, 5],
+    perMinute: { isolate: 12, pause: 3, stop: 2, crash: 1, transfer: 2, 'drop-traffic': 3 },
+    snapshotCounts: [2, 4, 20],
+    losses: [0],
+    latenciesMs: [0.5, 5],
+    diskMs: [0.1, 2],
+  },
   standby: WITH_SCENARIO,
   undo: WITH_SCENARIO,
 } as const satisfies Readonly<Record<string, Profile>>

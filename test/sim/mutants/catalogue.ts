@@ -12,12 +12,14 @@ import { READ_MUTANTS } from './read-mutants.ts'
 import { OVERLOAD_MUTANTS } from './overload-mutants.ts'
 import { PERMISSION_MUTANTS } from './permission-mutants.ts'
 import { SCENARIO_MUTANTS } from './scenario-mutants.ts'
+import { SLOW_READ_MUTANTS } from './slow-read-mutants.ts'
 import { STORAGE_MUTANTS } from './storage-mutants.ts'
 import { WATCH_MUTANTS } from './watch-mutants.ts'
 
 export const MUTANTS: readonly Mutant[] = [
   ...RAFT_MUTANTS,
   ...READ_MUTANTS,
+  ...SLOW_READ_MUTANTS,
   ...STORAGE_MUTANTS,
   ...FAULT_MUTANTS,
   ...KV_MUTANTS,

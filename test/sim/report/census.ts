@@ -110,7 +110,17 @@ const RARE_IN_SCENARIOS = [
   'fault at the response to a change of members',
 ] as const
 
-export type Rare = (typeof RARE | typeof RARE_WITH_LOST_DISKS | typeof RARE_IN_SCENARIOS)[number]
+/** Only the profile `slow-reads` reaches these. */
+export const RARE_WITH_SLOW_READS = [
+  'read that waited for the disk',
+  'read run again for lack of room',
+  'stream that waited for its client',
+  'stream frozen for good',
+] as const
+
+export type Rare = (
+  typeof RARE_WITH_SLOW_READS | typeof RARE | typeof RARE_WITH_LOST_DISKS | typeof RARE_IN_SCENARIOS
+)[number]
 
 export class Census {
   readonly counts = new Map<string, number>()

@@ -27,6 +27,7 @@ import { LOG, SimFiles, STATE, type DiskPoint, type Phase } from './files.ts'
 import type { Invariants } from '../rules/invariants.ts'
 import type { SimNetwork } from './network.ts'
 import { peerUrlOf } from './origin.ts'
+import { SlowReads } from './slow-reads.ts'
 import type { Plan } from '../plan.ts'
 import type { Timeline } from '../report/timeline.ts'
 import { Owner, type World } from './world.ts'
@@ -404,7 +405,8 @@ export class SimMember {
     const bornMs = world.nowMs
     const wallMs = (): number =>
       Math.floor(START_WALL_MS + world.nowMs + (this.#wallOffMs ?? -bornMs))
-    const storage = await this.#openStorage(owner, logger)
+    const slow = plan.profile === 'slow-reads' ? new SlowReads(this.#env, owner.name) : undefined
+    const storage = await this.#openStorage(owner, logger, slow)
     if (storage === undefined) return
     invariants.promises.onStart(this.id, owner.name, storage.log, storage.recoveredLog)
     this.#stateStore = storage.state
@@ -438,7 +440,7 @@ export class SimMember {
       watchFragmentBytes: plan.limits.fragmentBytes,
       indexSavedFrom: plan.seed % 3 === 0 ? Infinity : 10,
       leaseCheckpointIntervalMs: plan.limits.leaseCheckpointMs,
-      memory: { ...MEMORY, unwrittenBytes },
+      memory: { ...MEMORY, unwrittenBytes, ...(slow && { recordCacheBytes: 0 }) },
       mayRest: plan.seed % 4 > 0,
       auth: {
         ...DEFAULT_AUTH_SETTINGS,
@@ -458,7 +460,7 @@ export class SimMember {
     })
     if (server === undefined) return
     // Callers without a certificate name act as root.
-    this.#test = new TestServer(server, 'root')
+    this.#test = slow?.serve(server, 'root') ?? new TestServer(server, 'root')
     await server.start()
     if (this.#owner !== owner) return
     this.state = this.#isAbandoned ? 'gone' : 'up'
@@ -480,12 +482,17 @@ export class SimMember {
     }
   }
 
-  async #openStorage(owner: Owner, logger: Logger): Promise<OpenedStorage | undefined> {
-    const files = this.files.open(
+  async #openStorage(
+    owner: Owner,
+    logger: Logger,
+    slow: SlowReads | undefined,
+  ): Promise<OpenedStorage | undefined> {
+    const own = this.files.open(
       { onPoint: (point, phase) => this.#onPoint(owner, point, phase) },
       this.#logDisk.open(owner),
       this.#stateDisk.open(owner),
     )
+    const files = slow?.wrap(own) ?? own
     const onFatal = (error: Error): void => this.#onFatal(owner, error)
     const opened = await openStores({ log: LOG, state: STATE }, { onFatal, logger, files })
     if (opened.ok) return this.#withRestored(opened.storage)
