@@ -56,7 +56,7 @@ const SIZE_VALID_MS_PER_TABLE = 1
 const FEW_TABLES = 100
 
 /**
- * A read from a closed table first opens it, on the main thread. LevelDB maps up to 1,000 open tables
+ * A read from a closed table first opens it. LevelDB maps up to 1,000 open tables
  * into memory, which costs no heap and no descriptors.
  */
 const OPEN_TABLES_MIN = 800
