@@ -14,7 +14,8 @@ import type { Call, Summary, Work } from './figures.ts'
 
 const SOURCES = join(process.cwd(), 'bench/storm/go')
 const CACHE = join(process.cwd(), 'node_modules/.cache/storm-clients')
-const GO_MOD = `module quorate.test/clients\n\ngo 1.22\n\nrequire ${NEWEST_CLIENT}\n`
+const FUSE = 'github.com/hanwen/go-fuse/v2 v2.12.1'
+const GO_MOD = `module quorate.test/clients\n\ngo 1.22\n\nrequire ${NEWEST_CLIENT}\nrequire ${FUSE}\n`
 const GO = { GO111MODULE: 'on', GOFLAGS: '-mod=mod -buildvcs=false' }
 const BUILD_LIMIT_MS = 15 * 60_000
 const KEPT_ERROR_CHARS = 2000

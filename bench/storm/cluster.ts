@@ -1,6 +1,6 @@
 /** Three members with a memory budget each, and the faults that a storm inflicts on them. */
 
-import { mkdtempSync, rmSync } from 'node:fs'
+import { accessSync, constants, mkdtempSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { ServerCluster } from '../servers/server-cluster.ts'
 import { newPlace, ServerProcess } from '../servers/server-process.ts'
@@ -17,7 +17,7 @@ const SLOW_BYTES_PER_SECOND = 1_000_000
 export interface Member {
   readonly process: ServerProcess
   readonly cgroups: Cgroups
-  /** Holds the state but not the log. Only a storm with a slow disk has it. */
+  /** Holds the state but not the log. Only a storm that slows a disk down has it. */
   readonly disk: LoopDisk | undefined
 }
 
@@ -26,6 +26,8 @@ export interface Setup {
   readonly faults: readonly Fault[]
   readonly parentDir: string
   readonly hasCgroups: boolean
+  /** The storm's Go program. */
+  readonly program: string
 }
 
 export class StormCluster {
@@ -45,10 +47,14 @@ export class StormCluster {
     const folder = newFolder(setup.parentDir, cleanup)
     const diskFor = (fault: Fault, name: string): LoopDisk | undefined =>
       faults.includes(fault) ? new LoopDisk(join(folder, name), cleanup) : undefined
+    const hasLatency = faults.includes('read-latency')
     const backup = diskFor('hung-backup', 'backup')
     const parts: (Omit<Member, 'process'> & { readonly place: Place })[] = []
     for (let n = 1; n <= MEMBERS; n++) {
-      const disk = diskFor('slow-disk', `state${n}`)
+      const disk =
+        hasLatency && n === 1
+          ? await LoopDisk.withLatency(join(folder, 'state1'), setup.program, cleanup)
+          : diskFor('slow-disk', `state${n}`)
       const cgroups = new Cgroups(cleanup)
       if (hasCgroups) cgroups.limitMemory(BUDGET_MIB * 2 ** 20)
       if (disk !== undefined) cgroups.limitWrites(disk.device, Infinity)
@@ -71,7 +77,9 @@ export class StormCluster {
       return { process, cgroups, disk }
     })
     const leader = await (await ServerCluster.of(members.map(({ process }) => process))).leader()
-    members.sort((a, b) => Number(b.process === leader) - Number(a.process === leader))
+    // The clients make the member with the latency the leader, once they have filled the store.
+    const first = hasLatency ? members[0]?.process : leader
+    members.sort((a, b) => Number(b.process === first) - Number(a.process === first))
     const cluster = new StormCluster(members, faults, backup)
     cleanup.add(() => cluster.heal())
     return cluster
@@ -80,14 +88,18 @@ export class StormCluster {
   /** The members' addresses. Clients use the first: the leader's, unless a fault disables it. */
   get addresses(): string[] {
     const all = this.members.map(({ process }) => `${process.host}:${process.port}`)
-    const isLeaderHit = this.#faults.some((fault) => fault !== 'hung-backup')
+    const isLeaderHit = this.#faults.some(
+      (fault) => fault === 'slow-disk' || fault === 'frozen-leader',
+    )
     return isLeaderHit ? [...all.slice(1), all[0]!] : all
   }
 
   /** The leader's disk is the slow one, unless the leader is going to be frozen. */
   harmDisks(): void {
     const { cgroups, disk } = this.members[this.#faults.includes('frozen-leader') ? 2 : 0]!
-    if (disk !== undefined) cgroups.limitWrites(disk.device, SLOW_BYTES_PER_SECOND)
+    if (disk !== undefined && this.#faults.includes('slow-disk')) {
+      cgroups.limitWrites(disk.device, SLOW_BYTES_PER_SECOND)
+    }
     this.#backup?.freeze()
   }
 
@@ -115,6 +127,11 @@ export function findObstacles(parentDir: string): Partial<Record<Fault | 'memory
     ...attempt('slow-disk', 'slow down a loop device', (cleanup) => {
       const { device } = newDisk(cleanup)
       new Cgroups(cleanup).limitWrites(device, SLOW_BYTES_PER_SECOND)
+    }),
+    ...attempt('read-latency', 'outgrow the memory on a FUSE disk', (cleanup) => {
+      accessSync('/dev/fuse', constants.W_OK)
+      newDisk(cleanup)
+      new Cgroups(cleanup).limitMemory(BUDGET_MIB * 2 ** 20)
     }),
     ...attempt('hung-backup', 'freeze a loop device', (cleanup) => {
       const disk = newDisk(cleanup)

@@ -15,7 +15,7 @@ import type { Figures, StormSample } from './figures.ts'
 import { planOf, STORMS } from './storms.ts'
 import type { Storm } from './storms.ts'
 
-const SETUP_LIMIT_MS = 300_000
+const SETUP_LIMIT_MS = 600_000
 const REPORT_LIMIT_MS = 30_000
 const SETTLE_MS = 1000
 const MEMORY_EVERY_MS = 20
@@ -76,8 +76,8 @@ async function attempt(run: Run, notes: string[]): Promise<Figures | 'failed'> {
 }
 
 async function measure(run: Run, cleanup: Cleanup, notes: string[]): Promise<Figures> {
-  const { storm, target, options, hasCgroups } = run
-  const setup = { target, faults: storm.faults, parentDir: options.dataDir, hasCgroups }
+  const { storm, target, options, hasCgroups, program } = run
+  const setup = { target, faults: storm.faults, parentDir: options.dataDir, hasCgroups, program }
   const cluster = await StormCluster.start(setup, cleanup)
   const { members } = cluster
   const loads = await startClients(run, cluster, storm.loads, cleanup)

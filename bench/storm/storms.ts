@@ -9,10 +9,13 @@ export const UNITS = {
   'large-puts': 'large puts',
   'small-puts': 'small puts',
   leases: 'leases expired',
+  'cold-gets': 'gets',
+  'cold-pages': 'pages',
+  'cold-snapshots': 'MB of snapshots',
 } as const
 
 export type Load = keyof typeof UNITS
-export type Fault = 'slow-disk' | 'hung-backup' | 'frozen-leader'
+export type Fault = 'slow-disk' | 'hung-backup' | 'frozen-leader' | 'read-latency'
 
 export interface Storm {
   readonly name: string
@@ -30,10 +33,11 @@ export const STORMS: readonly Storm[] = [
   { name: 'slow-disk', loads: ['large-puts'], faults: ['slow-disk'] },
   { name: 'hung-backup', loads: ['small-puts'], faults: ['hung-backup'] },
   { name: 'frozen-leader', loads: ['small-puts'], faults: ['frozen-leader'] },
+  { name: 'cold', loads: ['cold-gets', 'cold-pages', 'cold-snapshots'], faults: ['read-latency'] },
   {
     name: 'together',
     // The leases come last: their clock starts when they are prepared.
-    loads: Object.keys(UNITS) as Load[],
+    loads: (Object.keys(UNITS) as Load[]).filter((load) => !load.startsWith('cold-')),
     faults: ['slow-disk', 'hung-backup', 'frozen-leader'],
   },
 ]

@@ -32,6 +32,9 @@ var loads = map[string]load{
 	"stuck-watchers": stuckWatchers,
 	"large-puts":     puts("large-puts/", 1_000_000, 20),
 	"small-puts":     puts("small-puts/", 1000, 1000),
+	"cold-gets":      withColdStore(coldGets),
+	"cold-pages":     withColdStore(coldPages),
+	"cold-snapshots": withColdStore(coldSnapshots),
 }
 
 // A tally counts the calls that end during the storm.

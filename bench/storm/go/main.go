@@ -2,6 +2,7 @@
 //
 //	clients [flags] bystander
 //	clients [flags] LOAD...
+//	clients latency IMAGE FOLDER
 //
 // The program prepares itself and prints a line of JSON. It goes on when it reads a line, prints its
 // results as more lines of JSON, and exits when its input is closed.
@@ -41,10 +42,13 @@ func main() {
 	certificate := flag.String("certificate", "", "the file with the certificate to trust")
 	duration := flag.Duration("duration", 10*time.Second, "how long the loads run")
 	flag.Parse()
+	go readSignals()
+	if flag.Arg(0) == "latency" {
+		serveSlowly(flag.Arg(1), flag.Arg(2))
+	}
 	members = strings.Split(*addresses, ",")
 	tlsConfig = &tls.Config{RootCAs: x509.NewCertPool()}
 	tlsConfig.RootCAs.AppendCertsFromPEM(must(os.ReadFile(*certificate)))
-	go readSignals()
 	if flag.Arg(0) == "bystander" {
 		runBystander()
 	} else {
@@ -67,8 +71,12 @@ func emit(event fields) {
 
 // connect returns a client with a connection of its own.
 func connect(options ...grpc.DialOption) *clientv3.Client {
+	return connectTo(members[0], options...)
+}
+
+func connectTo(member string, options ...grpc.DialOption) *clientv3.Client {
 	return must(clientv3.New(clientv3.Config{
-		Endpoints:   members[:1],
+		Endpoints:   []string{member},
 		TLS:         tlsConfig.Clone(),
 		Logger:      zap.NewNop(),
 		DialOptions: options,
