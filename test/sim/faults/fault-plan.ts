@@ -252,6 +252,15 @@ function faultOf(
         forMs: forMs(),
         keeps: draws.below(2 ** 16),
       }
+    case 'crash-in-removal':
+      return {
+        kind,
+        atMs,
+        target: target(),
+        restarts: draws.chance(0.5),
+        downMs: draws.pick([300, 3000, 8000]),
+        keeps: draws.below(2 ** 16),
+      }
     case 'move':
       return {
         kind,
@@ -288,6 +297,7 @@ const CHANGES: ReadonlySet<FaultKind> = new Set<FaultKind>([
   'crash-in-change',
   'cut-in-change',
   'strike-at-response',
+  'crash-in-removal',
   'move',
   'promote-race',
   'remove-dead',

@@ -353,6 +353,7 @@ export const PROFILES = {
     perMinute: {
       move: 4,
       'strike-at-response': 4,
+      'crash-in-removal': 2,
       kill: 0.5,
       stop: 0.6,
       pause: 0.4,

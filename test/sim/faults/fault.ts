@@ -198,6 +198,14 @@ export type Fault = { readonly atMs: number } & (
       readonly forMs: number
       readonly keeps: number
     }
+  /** All others lose power as soon as a member has applied its own removal. It may restart too. */
+  | {
+      readonly kind: 'crash-in-removal'
+      readonly target: Target
+      readonly restarts: boolean
+      readonly downMs: number
+      readonly keeps: number
+    }
   /** A member restarts at a new peer URL, possibly while another is down (moves.ts). */
   | {
       readonly kind: 'move'

@@ -252,6 +252,8 @@ export class Faults {
         return this.#cutInChange(fault)
       case 'strike-at-response':
         return this.#strikeAtResponse(fault)
+      case 'crash-in-removal':
+        return this.#crashInRemoval(fault)
       case 'move': {
         const away = fault.away === undefined ? undefined : this.#pick(fault.away)
         return this.#moves.move(this.#pick(fault.target), away, fault)
@@ -435,6 +437,20 @@ export class Faults {
     if (lost === undefined) return
     await this.#wait(fault.forMs)
     lost.start()
+  }
+
+  async #crashInRemoval(fault: Extract<Fault, { kind: 'crash-in-removal' }>): Promise<void> {
+    const member = this.#pick(fault.target)
+    const hasApplied = (): boolean => member.applier?.membership.isRemoved(member.id) === true
+    const removal = { isOver: false }
+    void this.#changes.remove(member).then(() => (removal.isOver = true))
+    while (!removal.isOver && !hasApplied()) await this.#context.env.world.sleep(1)
+    if (!hasApplied() || this.#isOver) return
+    const others = this.#present().filter((one) => one !== member && one.isRunning)
+    this.#crash(others, { keeps: fault.keeps, loseUnsynced: false }, 0)
+    if (fault.restarts) void member.stop().then(() => member.start())
+    await this.#wait(fault.downMs)
+    for (const other of others) other.start()
   }
 
   async #cutInChange(fault: Extract<Fault, { kind: 'cut-in-change' }>): Promise<void> {

@@ -37,6 +37,14 @@ export const LIVENESS_MUTANTS: readonly Mutant[] = [
     profile: 'lasting',
   },
   {
+    name: 'leaver-cannot-restart',
+    bug: 'a removed member refuses to start while the others still need it (Quorate 0.5.0)',
+    file: 'server/bootstrap/bootstrap.ts',
+    was: ' && !checkpoint.leaving',
+    is: '',
+    profile: 'lasting',
+  },
+  {
     name: 'slow-reads-starve',
     bug: 'a retry of a read discards the earlier attempt, so a slow one never succeeds (Quorate 0.5.0)',
     file: 'server/consensus/read-index.ts',
