@@ -1,5 +1,6 @@
 /** Injects the faults of a plan into the cluster, and heals them at the end. */
 
+import { ChangeFaults } from './change-faults.ts'
 import { Changes } from './membership-changes.ts'
 import { SeededRandom } from '../../support/seeded-random.ts'
 import type { Fault, Target } from './fault.ts'
@@ -11,8 +12,6 @@ import { transferWhileCutOff } from './cut-off-transfer.ts'
 import { ShortTerms } from './short-terms.ts'
 import type { ClientContext } from '../clients/workload.ts'
 
-/** The time that a joining member gets to catch up. */
-const NEWCOMER_MS = 1500
 /** The share of read requests that trigger a replay of old responses. */
 const READ_REPLAY_SHARE = 0.5
 
@@ -25,6 +24,7 @@ export class Faults {
   readonly #changes: Changes
   readonly #lostDisks: LostDisks
   readonly #moves: Moves
+  readonly #changeFaults: ChangeFaults
   #isOver = false
   #pendingCount = 0
 
@@ -32,6 +32,20 @@ export class Faults {
     this.#context = context
     this.#changes = new Changes(context, () => this.#isOver)
     this.#lostDisks = new LostDisks(context, this.#changes, () => this.#isOver)
+    this.#changeFaults = new ChangeFaults(context, this.#changes, {
+      isOver: () => this.#isOver,
+      present: () => this.#present(),
+      pick: (target) => this.#pick(target),
+      wait: (ms) => this.#wait(ms),
+      crash: (members, keeps) => this.#crash(members, { keeps, loseUnsynced: false }, 0),
+      crashAll: (keeps, downMs) => this.#crashAll(keeps, keeps >> 3, downMs),
+      isolate: (members, way, forMs) =>
+        this.#cut(
+          members.flatMap((one) => this.#linksOf(one, way)),
+          false,
+          forMs,
+        ),
+    })
     this.#moves = new Moves(context, this.#changes, (ms) => this.#wait(ms))
   }
 
@@ -247,13 +261,13 @@ export class Faults {
         return
       }
       case 'crash-in-change':
-        return this.#crashInChange(fault)
+        return this.#changeFaults.crashInChange(fault)
       case 'cut-in-change':
-        return this.#cutInChange(fault)
+        return this.#changeFaults.cutInChange(fault)
       case 'strike-at-response':
-        return this.#strikeAtResponse(fault)
+        return this.#changeFaults.strikeAtResponse(fault)
       case 'crash-in-removal':
-        return this.#crashInRemoval(fault)
+        return this.#changeFaults.crashInRemoval(fault)
       case 'move': {
         const away = fault.away === undefined ? undefined : this.#pick(fault.away)
         return this.#moves.move(this.#pick(fault.target), away, fault)
@@ -389,107 +403,6 @@ export class Faults {
       if (what === 'log') return files.corruptLog(draws)
       return what === 'record' ? files.corruptRecord(draws) : files.corruptCheckpoint([1, 2], draws)
     })
-  }
-
-  async #crashInChange(fault: Extract<Fault, { kind: 'crash-in-change' }>): Promise<void> {
-    const { change, target, afterMs, downMs, keeps } = fault
-    const member = this.#pick(target)
-    const begun =
-      change === 'remove'
-        ? this.#changes.remove(member)
-        : change === 'promote'
-          ? this.#changes.promote(this.#learner())
-          : this.#changes.add(change === 'add-learner')
-    await this.#context.env.world.sleep(afterMs)
-    this.#context.env.census.count('all members crashed during a change of members')
-    await Promise.all([begun, this.#crashAll(keeps, keeps >> 3, downMs)])
-  }
-
-  async #strikeAtResponse(fault: Extract<Fault, { kind: 'strike-at-response' }>): Promise<void> {
-    const { change, strike, briefMs, keeps } = fault
-    const target = this.#pick(fault.target)
-    const isAcknowledged = async (): Promise<boolean> =>
-      change === 'remove'
-        ? (await this.#changes.remove(target)) && target.acknowledged === 'removed'
-        : (await this.#changes.add(false)) !== undefined
-    // A cluster refuses changes until its members have been connected for five seconds.
-    for (let attempt = 0; !(await isAcknowledged()); attempt++) {
-      if (attempt === 2 || this.#isOver) return
-      await this.#wait(3000)
-    }
-    if (this.#isOver) return
-    this.#context.env.census.count('fault at the response to a change of members')
-    if (change === 'remove') target.dispose()
-    const lost = fault.lost === undefined ? undefined : this.#pick(fault.lost)
-    lost?.crash({ keeps, keepInFlight: false, loseUnsynced: false })
-    const others = this.#present().filter((one) => one !== lost && one.isRunning)
-    if (strike === 'cut-all') {
-      await this.#cut(
-        others.flatMap((one) => this.#linksOf(one, 'out')),
-        false,
-        briefMs,
-      )
-    } else {
-      this.#crash(others, { keeps, loseUnsynced: false }, 0)
-      await this.#wait(briefMs)
-      for (const member of others) member.start()
-    }
-    if (lost === undefined) return
-    await this.#wait(fault.forMs)
-    lost.start()
-  }
-
-  async #crashInRemoval(fault: Extract<Fault, { kind: 'crash-in-removal' }>): Promise<void> {
-    const member = this.#pick(fault.target)
-    const hasApplied = (): boolean => member.applier?.membership.isRemoved(member.id) === true
-    const removal = { isOver: false }
-    void this.#changes.remove(member).then(() => (removal.isOver = true))
-    while (!removal.isOver && !hasApplied()) await this.#context.env.world.sleep(1)
-    if (!hasApplied() || this.#isOver) return
-    const others = this.#present().filter((one) => one !== member && one.isRunning)
-    this.#crash(others, { keeps: fault.keeps, loseUnsynced: false }, 0)
-    if (fault.restarts) void member.stop().then(() => member.start())
-    await this.#wait(fault.downMs)
-    for (const other of others) other.start()
-  }
-
-  async #cutInChange(fault: Extract<Fault, { kind: 'cut-in-change' }>): Promise<void> {
-    const { invariants, census } = this.#context.env
-    const isPromotion = fault.change === 'promote'
-    const deaf = isPromotion ? await this.#readyLearner() : this.#pick(fault.target)
-    if (deaf === undefined || deaf.isLeader) return
-    let cut = Promise.resolve()
-    const stop = invariants.moments.listen((moment) => {
-      if (moment !== 'changes members' || this.#isOver) return
-      stop()
-      census.count('cut off when a change of members began')
-      cut = this.#cut(this.#linksOf(deaf), false, fault.forMs)
-    })
-    if (isPromotion) await this.#changes.promote(deaf)
-    else await this.#transferTo(await this.#changes.add(false))
-    stop()
-    await cut
-  }
-
-  async #readyLearner(): Promise<SimMember | undefined> {
-    const known = this.#learner()
-    if (known !== undefined) return known
-    const added = await this.#changes.add(true)
-    await this.#wait(NEWCOMER_MS)
-    return added
-  }
-
-  async #transferTo(newcomer: SimMember | undefined): Promise<void> {
-    for (let attempt = 0; attempt < 4 && !this.#isOver; attempt++) {
-      if (newcomer === undefined || newcomer.isLeader) return
-      await this.#wait(NEWCOMER_MS / 4)
-      await this.#changes.transfer(newcomer)
-    }
-  }
-
-  #learner(): SimMember | undefined {
-    const learners = this.#changes.leader()?.status?.learners ?? []
-    return this.#context.members.find(({ id }) => learners.includes(id))
   }
 
   #linksOf(member: SimMember, way: 'both' | 'in' | 'out' = 'both'): Link[] {
