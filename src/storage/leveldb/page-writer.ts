@@ -1,5 +1,5 @@
 /**
- * Runs the writes of one Raft log on a thread of their own. libuv's pool has four threads for the
+ * Runs the writes of one Raft log on a thread of their own. libuv's pool has a few threads for the
  * whole process, and LevelDB, a hung file system or a program that embeds the server can hold them
  * all.
  *

@@ -14,7 +14,7 @@ import {
 } from '../../../src/codec/etcdserverpb.ts'
 import type { CallContext } from '../../../src/rpc/engine.ts'
 import { Account, ResponsePool } from '../../../src/rpc/response-pool.ts'
-import type { StatusError } from '../../../src/rpc/status.ts'
+import { StatusError } from '../../../src/rpc/status.ts'
 import { etcdError } from '../../../src/server/errors.ts'
 import { checkStreamable } from '../../../src/server/reads/range-stream.ts'
 import { isReadOnly } from '../../../src/server/reads/read-txn.ts'
@@ -110,7 +110,12 @@ class SlowServer extends TestServer {
     const send = (): boolean => false
     const onDrain = (): void => this.#reads.env.census.count('stream frozen for good')
     const end = (): void => undefined
-    this.serverStream('KV.RangeStream', ALL_KEYS, { send, onDrain, end, fail: end })
+    try {
+      this.serverStream('KV.RangeStream', ALL_KEYS, { send, onDrain, end, fail: end })
+    } catch (error) {
+      // A learner refuses streams.
+      if (!(error instanceof StatusError)) throw error
+    }
   }
 
   /** Each call is a connection of its own, whose response stays unread for a while. */
