@@ -46,7 +46,7 @@ export interface HttpResponse {
   /** Whether the client left before the response ended. Later writes are discarded. */
   readonly isGone: boolean
   /**
-   * Whether enough responses are pending that even small ones count against the response budget.
+   * Whether enough responses are pending that even small ones count in the response pool.
    * Undefined if the transport cannot tell.
    */
   readonly isCrowded?: boolean | undefined

@@ -13,7 +13,7 @@
  * - A write cannot run twice. One that returns records waits before it runs, and only for its own
  *   connection. Its response is assumed to be as large as the recent ones.
  * - A connection that takes no bytes for a while loses its responses, if the pool is full and
- *   another connection uses it.
+ *   another connection uses it. One that is merely slow loses nothing.
  */
 
 import { sizeText } from '../base/amounts.ts'
@@ -293,9 +293,13 @@ export class ResponsePool {
     while (lane.queue.size > 0 && lane.building.size < PLACES) {
       const claim = lane.queue.take((account) => this.#mayBuild(lane, account))
       if (claim === undefined) return
-      this.#build(claim, lane)
-      setImmediate(() => claim.call.onAdmitted())
+      this.#rerun(claim, lane)
     }
+  }
+
+  #rerun(claim: Claim, lane: Lane): void {
+    this.#build(claim, lane)
+    setImmediate(() => claim.call.onAdmitted())
   }
 
   #enqueue(claim: Claim, lane: Lane): void {
@@ -350,10 +354,26 @@ export class ResponsePool {
     if (!this.#isFull || this.#stallCheck !== undefined) return
     this.#stallCheck = setInterval(() => {
       this.#dropStalled()
+      this.#admitBeyondLimit()
       if (this.#isFull) return
       clearInterval(this.#stallCheck)
       this.#stallCheck = undefined
     }, STALL_CHECK_MS).unref()
+  }
+
+  /**
+   * A slow client may keep the pool full for any time, so each check lets one more large read in. The
+   * total stays within the size that a single response may have.
+   */
+  #admitBeyondLimit(): void {
+    const lane = this.#large
+    const claim = lane.queue.take(
+      (account) => account.held.bytes < SMALL_BYTES && lane.hasPlaceFor(account),
+    )
+    if (claim === undefined) return
+    if (this.#usedBytes + claim.bytes > this.#limits.longestResponseBytes)
+      this.#enqueue(claim, lane)
+    else this.#rerun(claim, lane)
   }
 
   #dropStalled(): void {

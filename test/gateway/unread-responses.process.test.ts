@@ -183,7 +183,7 @@ test('small responses are deferred when an HTTP/2 client leaves very many unread
 test('a client is cut off once it has stalled, if another one needs the memory', async () => {
   vi.useFakeTimers({ toFake: ['setInterval', 'clearInterval'] })
   onTestFinished(() => void vi.useRealTimers())
-  const limits = { responseBytes: 2 ** 20, longestResponseBytes: Infinity, waitingReads: 9 }
+  const limits = { responseBytes: 2 ** 20, longestResponseBytes: 2 ** 22, waitingReads: 9 }
   const logger = recordingLogger()
   const responsePool = new ResponsePool(limits, logger)
   const { path, codec } = KVService.range

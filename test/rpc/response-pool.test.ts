@@ -146,6 +146,20 @@ describe('a connection that fills the pool', () => {
     expect([stalled.isDropped, building(other)]).toEqual([true, 1])
   })
 
+  test("lets others' large reads through one by one, up to the longest size in all", () => {
+    const account = connect()
+    const slow = new Call(account).respond(60 * MB)
+    const own = reads(1, 3 * MB, account)
+    const others = Array.from({ length: 3 }, () => new Call().reserve(50 * MB))
+    const seen = [building(others)]
+    for (let i = 0; i < 3; i++) {
+      slow.progress++
+      vi.advanceTimersByTime(500)
+      seen.push(building(others))
+    }
+    expect([seen, building(own)]).toEqual([[0, 1, 2, 2], 0])
+  })
+
   test('keeps all its responses while it takes bytes of one', () => {
     const account = connect()
     const [read, unread] = [new Call(account).respond(30 * MB), new Call(account).respond(30 * MB)]

@@ -41,7 +41,7 @@ export interface CallHost extends Uploader {
   readonly uploads: UploadPool
   readonly responses: ResponsePool
   readonly account: Account
-  /** Whether enough responses are pending that small ones also count against the budget. */
+  /** Whether enough responses are pending that small ones also count in the response pool. */
   readonly hasManySmallResponses: boolean
   readonly peerAddress: string
   readonly certificateName: string | undefined

@@ -17,7 +17,7 @@ export interface HttpCallHost {
   readonly peerAddress: string
   readonly isSecure: boolean
   readonly certificateName: string | undefined
-  /** Whether enough responses are pending that small ones also count against the budget. */
+  /** Whether enough responses are pending that small ones also count in the response pool. */
   readonly hasManySmallResponses: boolean
   /** Accounts for unread body bytes. Returns false if the connection is over its limit. */
   hold(bytes: number): boolean
