@@ -10,28 +10,46 @@
  * membership. A refusal counts only if it comes from a recorded URL.
  */
 
+import { isIPv6 } from 'node:net'
 import type { MemberId } from '../raft/types.ts'
+import { peerAddressOf } from './peer-address.ts'
 import type { Peer } from './ports.ts'
 
 /** The limit on peers that are known only by their hello. It exceeds the size of any real cluster. */
 const STRANGERS_MAX = 16
 
+const WILDCARD = /(?<=:\/\/)(?:0\.0\.0\.0|\[::\]|)(?=:\d+$)/
+
+/** This member's URLs according to its settings. */
+export interface PeerUrlSettings {
+  readonly advertised: readonly string[]
+  readonly listening: readonly string[]
+}
+
 export class AddressBook {
   readonly #memberId: MemberId
-  readonly #advertised: readonly string[]
+  readonly #settings: PeerUrlSettings
   #recorded: ReadonlyMap<MemberId, readonly string[]> = new Map()
   /** Oldest first. The limit on connections bounds it. */
   readonly #announced = new Map<MemberId, readonly string[]>()
 
-  /** `advertised` are this member's URLs according to its settings. */
-  constructor(memberId: MemberId, advertised: readonly string[]) {
+  constructor(memberId: MemberId, settings: PeerUrlSettings) {
     this.#memberId = memberId
-    this.#advertised = advertised
+    this.#settings = settings
   }
 
-  /** The URLs to announce. After a move, either the record or the settings may be outdated. */
-  get ownUrls(): string[] {
-    return distinct(this.#recorded.get(this.#memberId) ?? [], this.#advertised)
+  /**
+   * Returns the URLs to announce. After a move, the record and the advertised URLs may both be
+   * outdated, so a listen URL on another host counts too. On the same host, a proxy is in between,
+   * which must not be bypassed. `localAddress` stands in for a wildcard.
+   */
+  ownUrls(localAddress = ''): string[] {
+    const known = distinct(this.#recorded.get(this.#memberId) ?? [], this.#settings.advertised)
+    const host = isIPv6(localAddress) ? `[${localAddress}]` : localAddress
+    const elsewhere = this.#settings.listening
+      .map((url) => url.replace(WILDCARD, host))
+      .filter((url) => hostOf(url) !== '' && !known.some((one) => hostOf(one) === hostOf(url)))
+    return distinct(known, elsewhere)
   }
 
   /** The members to dial, without this one. */
@@ -69,6 +87,12 @@ export class AddressBook {
     const requiresTls = recorded.length > 0 && recorded.every(isTls)
     return distinct(recorded, requiresTls ? announced.filter(isTls) : announced)
   }
+}
+
+/** Empty for a Unix socket, and for a URL that cannot be dialed. */
+function hostOf(url: string): string {
+  const host = peerAddressOf(url)?.host ?? ''
+  return host === 'localhost' ? '127.0.0.1' : host
 }
 
 function isTls(url: string): boolean {

@@ -1,6 +1,6 @@
 /** Connects to another member and performs the handshake. */
 
-import { connect, isIP, type Socket } from 'node:net'
+import { connect, isIP, type LookupFunction, type Socket } from 'node:net'
 import type { Clock } from '../base/ports.ts'
 import { reasonOf } from '../base/reason.ts'
 import type { SourceAddress, TlsDialer } from '../tls/tls-dialer.ts'
@@ -9,6 +9,7 @@ import { PeerConnection } from './connection.ts'
 import { decodeAnswer, type Hello, helloFrame, type HandshakeRefusal } from './handshake.ts'
 import { MAX_HELLO_BYTES, type PeerLimits } from './limits.ts'
 import { peerAddressOf, type PeerAddress } from './peer-address.ts'
+import { UntriedAddresses } from './untried-addresses.ts'
 
 export type Dialed =
   | { readonly ok: true; readonly connection: PeerConnection }
@@ -31,16 +32,42 @@ export interface PeerDialOptions {
   readonly clock: Clock
   /** For https URLs. It also has the source address for all connections. */
   readonly tls?: TlsDialer | undefined
+  /** Returns the URLs for the hello of a member that connects from this address. */
+  readonly ownUrls?: (localAddress: string | undefined) => readonly string[]
+}
+
+interface DialAttemptOptions extends PeerDialOptions {
+  readonly addresses?: UntriedAddresses
 }
 
 /**
  * Calls `onDialed` once, asynchronously; it must call `serve` on the connection immediately. The
- * returned function cancels the attempt, and `onDialed` is then not called.
+ * returned function cancels the attempt, and `onDialed` is then not called. If no address of the
+ * URL's name leads to the member, the first failure is reported.
  */
 export function dial(
   url: string,
   hello: Hello,
   options: PeerDialOptions,
+  onDialed: (dialed: Dialed) => void,
+): () => void {
+  const addresses = new UntriedAddresses()
+  let cancel: () => void
+  const attempt = (firstFailure?: Dialed): void => {
+    cancel = dialOnce(url, hello, { ...options, addresses }, (dialed) => {
+      if (dialed.ok || dialed.refusal === 'removed') onDialed(dialed)
+      else if (addresses.advance()) attempt(firstFailure ?? dialed)
+      else onDialed(firstFailure ?? dialed)
+    })
+  }
+  attempt()
+  return () => cancel()
+}
+
+function dialOnce(
+  url: string,
+  hello: Hello,
+  options: DialAttemptOptions,
   onDialed: (dialed: Dialed) => void,
 ): () => void {
   return exchange(url, hello, options, (exchanged) => {
@@ -73,7 +100,7 @@ export type Exchanged =
 export function exchange(
   url: string,
   hello: Hello,
-  options: PeerDialOptions,
+  options: DialAttemptOptions,
   onExchanged: (exchanged: Exchanged) => void,
   maxBodyBytes = MAX_HELLO_BYTES,
 ): () => void {
@@ -91,7 +118,7 @@ export function exchange(
   return () => cancel()
 }
 
-interface AttemptOptions extends PeerDialOptions {
+interface AttemptOptions extends DialAttemptOptions {
   readonly maxBodyBytes: number
   readonly source?: SourceAddress
 }
@@ -99,11 +126,14 @@ interface AttemptOptions extends PeerDialOptions {
 function exchangeOnce(
   url: string,
   hello: Hello,
-  { limits, clock, tls, closed, maxBodyBytes, source }: AttemptOptions,
+  { limits, clock, tls, closed, maxBodyBytes, source, addresses, ownUrls }: AttemptOptions,
   onExchanged: (exchanged: Exchanged) => void,
 ): () => void {
   const address = peerAddressOf(url)
-  const socket = address === undefined ? `not a peer URL: ${url}` : open(address, tls, source)
+  const socket =
+    address === undefined
+      ? `not a peer URL: ${url}`
+      : open({ ...address, ...(addresses && { lookup: addresses.lookup }) }, tls, source)
   if (typeof socket === 'string') {
     const failing = setTimeout(() => onExchanged({ ok: false, reason: socket }), 0)
     return () => clearTimeout(failing)
@@ -141,6 +171,7 @@ function exchangeOnce(
       onClosed: (reason) => finish({ ok: false, reason, isNotListening, rejectedSource }),
     },
   )
+  socket.once('connect', () => addresses?.onConnected(socket.remoteAddress))
   socket.once(address?.isSecure === true ? 'secureConnect' : 'connect', () => {
     if (isDone) return
     clearTimeout(timer)
@@ -149,7 +180,9 @@ function exchangeOnce(
       rejectedSource = undefined
       connection.closeOverLimit('peer-handshake', 'the handshake timed out')
     }, limits.handshakeTimeoutMs)
-    connection.send(helloFrame(hello))
+    connection.send(
+      helloFrame({ ...hello, ...(ownUrls && { urls: ownUrls(socket.localAddress) }) }),
+    )
   })
   return () => {
     isDone = true
@@ -160,7 +193,7 @@ function exchangeOnce(
 
 /** Returns a connecting socket, or an error message. */
 function open(
-  address: PeerAddress,
+  address: PeerAddress & { readonly lookup?: LookupFunction },
   tls: TlsDialer | undefined,
   source?: SourceAddress,
 ): Socket | string {

@@ -142,7 +142,10 @@ class MemoryTransport implements Transport {
     address: MemoryAddress | undefined,
   ) {
     this.#url = address?.url
-    this.#addresses = new AddressBook(memberId, address?.advertised ?? [])
+    this.#addresses = new AddressBook(memberId, {
+      advertised: address?.advertised ?? [],
+      listening: address === undefined ? [] : [address.url],
+    })
     this.#network = network
     this.#memberId = memberId
     this.#events = events
@@ -261,7 +264,7 @@ class MemoryTransport implements Transport {
       if (receiver === link.receiver) continue
       hasChanged = true
       if (receiver === undefined) this.#onBroken(id, link)
-      else receiver.#addresses.announce(this.#memberId, this.#addresses.ownUrls)
+      else receiver.#addresses.announce(this.#memberId, this.#addresses.ownUrls())
       link.receiver = receiver
     }
     return hasChanged

@@ -22,8 +22,6 @@ const UNREACHED_REPEAT_TICKS = 30
 export interface PeerLinkOptions extends PeerDialOptions {
   readonly clusterId: string
   readonly memberId: MemberId
-  /** Returns the URLs that this member announces. */
-  readonly ownUrls: () => readonly string[]
   readonly limits: PeerLimits
   readonly clock: Clock
   readonly random: Random
@@ -252,16 +250,8 @@ export class PeerLink {
   }
 
   #hello<Kind extends StreamKind>(kind: Kind): MemberHello & { readonly kind: Kind } {
-    const { clusterId, memberId, ownUrls } = this.#options
-    return {
-      kind,
-      clusterId,
-      from: memberId,
-      to: this.#id,
-      get urls() {
-        return ownUrls()
-      },
-    }
+    const { clusterId, memberId } = this.#options
+    return { kind, clusterId, from: memberId, to: this.#id }
   }
 
   #onBroken(kind: StreamKind, reason: string): void {

@@ -80,7 +80,10 @@ export class TcpTransport implements Transport {
     this.#limits = { ...PEER_DEFAULTS, ...options.limits }
     const { clock, events, logger, memberId, observer } = options
     this.closed = newClosedPeers(logger, clock)
-    this.#addresses = new AddressBook(memberId, options.advertiseUrls ?? [])
+    this.#addresses = new AddressBook(memberId, {
+      advertised: options.advertiseUrls ?? [],
+      listening: options.listenUrls.map(({ href }) => href),
+    })
     this.#inbound = new Inbound({
       clock,
       events,
@@ -226,7 +229,7 @@ export class TcpTransport implements Transport {
       {
         clusterId,
         memberId,
-        ownUrls: () => this.#addresses.ownUrls,
+        ownUrls: (localAddress) => this.#addresses.ownUrls(localAddress),
         limits: this.#limits,
         clock,
         random,

@@ -1,6 +1,6 @@
 /** Opens TLS connections to other members, with the same certificate rules as the acceptor. */
 
-import { isIP } from 'node:net'
+import { isIP, type LookupFunction } from 'node:net'
 import type { TLSSocket } from 'node:tls'
 import type { Logger } from '../base/ports.ts'
 import { refusalOf } from './certificate-rules.ts'
@@ -47,7 +47,11 @@ export class TlsDialer {
 
   /** The socket emits secureConnect once the peer is verified. Throws if the files are unusable. */
   connect(
-    { host, port }: { readonly host: string; readonly port: number },
+    {
+      host,
+      port,
+      lookup,
+    }: { readonly host: string; readonly port: number; readonly lookup?: LookupFunction },
     source = this.source,
   ): TLSSocket {
     const { settings, isUnchecked } = this.#dialing
@@ -58,6 +62,7 @@ export class TlsDialer {
     const socket = connect({
       host,
       port,
+      ...(lookup && { lookup }),
       ...source,
       secureContext: context,
       ...(isIP(host) === 0 ? { servername: host } : {}),

@@ -5,7 +5,7 @@ const SELF = '0000000000000001'
 const PEER = '0000000000000002'
 
 function bookWith(...urls: string[]): AddressBook {
-  const book = new AddressBook(SELF, ['http://settings:1'])
+  const book = new AddressBook(SELF, { advertised: ['http://settings:1'], listening: [] })
   book.record([
     { id: SELF, urls: ['http://record:1'] },
     { id: PEER, urls },
@@ -14,7 +14,19 @@ function bookWith(...urls: string[]): AddressBook {
 }
 
 test('announces both the recorded URLs and those of the settings', () => {
-  expect(bookWith().ownUrls).toEqual(['http://record:1', 'http://settings:1'])
+  expect(bookWith().ownUrls()).toEqual(['http://record:1', 'http://settings:1'])
+})
+
+test.for([
+  ['another host', 'http://10.0.0.7:2380', '10.0.0.9', ['http://10.0.0.7:2380']],
+  ['a wildcard, on another host', 'http://0.0.0.0:2380', '10.0.0.7', ['http://10.0.0.7:2380']],
+  ['an IPv6 wildcard', 'https://[::]:2380', 'fd00::7', ['https://[fd00::7]:2380']],
+  ['a wildcard, on the advertised host', 'http://0.0.0.0:12380', '10.0.0.3', []],
+  ['another port behind a proxy', 'http://10.0.0.3:12380', '10.0.0.3', []],
+  ['a wildcard, over a Unix socket', 'http://0.0.0.0:2380', undefined, []],
+] as const)('announces the right URLs if it listens on %s', ([, listen, localAddress, more]) => {
+  const book = new AddressBook(SELF, { advertised: ['http://10.0.0.3:2380'], listening: [listen] })
+  expect(book.ownUrls(localAddress)).toEqual(['http://10.0.0.3:2380', ...more])
 })
 
 test('tries an announced URL last, and only while its connection lasts', () => {

@@ -1,6 +1,9 @@
 import dns from 'node:dns'
+import { once } from 'node:events'
+import { createServer } from 'node:net'
 import { expect, onTestFinished, test, vi } from 'vitest'
 import { dial, type Dialed } from '../../src/peer/dial.ts'
+import { answerFrame } from '../../src/peer/handshake.ts'
 import { PEER_DEFAULTS } from '../../src/peer/limits.ts'
 import { A, B, clock, CLUSTER, TcpWorld } from './support/worlds.ts'
 
@@ -37,3 +40,35 @@ test('gives up a lookup that takes too long', async () => {
   const reason = 'looking up its name timed out'
   expect(await dialAfterLookup(PEER_DEFAULTS.lookupTimeoutMs)).toMatchObject({ ok: false, reason })
 })
+
+test.for([
+  ['its second address', ['127.0.0.2', '127.0.0.1'], { ok: true }],
+  ['no address', ['127.0.0.2', '127.0.0.3'], { ok: false, refusal: 'wrong-member' }],
+] as const)(
+  'tries on after another member answers, if the peer is at %s',
+  async ([, found, result]) => {
+    const world = new TcpWorld()
+    const { port } = await world.join(B)
+    const other = createServer((socket) => socket.resume().end(answerFrame('wrong-member')))
+    await once(other.listen(port, '127.0.0.2'), 'listening')
+    const lookup = (_name: string, _options: unknown, done: (...result: unknown[]) => void): void =>
+      process.nextTick(
+        done,
+        null,
+        found.map((address) => ({ address, family: 4 })),
+      )
+    const spy = vi.spyOn(dns, 'lookup').mockImplementation(lookup as typeof dns.lookup)
+    onTestFinished(async () => {
+      spy.mockRestore()
+      other.close()
+      await world.close()
+    })
+    const hello = { kind: 'call', clusterId: CLUSTER, from: A, to: B } as const
+    const dialed = await new Promise((resolve) => {
+      onTestFinished(
+        dial(`http://member.test:${port}`, hello, { limits: PEER_DEFAULTS, clock }, resolve),
+      )
+    })
+    expect(dialed).toMatchObject(result)
+  },
+)

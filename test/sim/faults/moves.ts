@@ -52,8 +52,7 @@ export class Moves {
     if (updatesAfterMs === undefined) await this.#register(member, url)
     member.kill()
     member.peerUrl = url
-    // Without an update, only its settings can tell the others where it is.
-    if (!keepsSettings || updatesAfterMs !== undefined) member.advertisedUrl = url
+    if (!keepsSettings) member.advertisedUrl = url
     member.isRegistered = updatesAfterMs === undefined
     member.start()
     census.count('member moved')

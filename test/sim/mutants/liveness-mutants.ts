@@ -13,11 +13,11 @@ export const LIVENESS_MUTANTS: readonly Mutant[] = [
     profile: 'lasting',
   },
   {
-    name: 'only-settings-announced',
-    bug: 'a member that has moved announces only the old URL in its settings',
+    name: 'listen-url-unannounced',
+    bug: 'a member that has moved announces only its recorded and advertised URLs, which are outdated',
     file: 'peer/address-book.ts',
-    was: 'distinct(this.#recorded.get(this.#memberId) ?? [], this.#advertised)',
-    is: 'distinct([], this.#advertised)',
+    was: 'return distinct(known, elsewhere)',
+    is: 'return known',
     profile: 'lasting',
   },
   {
