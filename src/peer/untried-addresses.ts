@@ -3,25 +3,26 @@
  * cannot connect, but not if the process at an address is frozen, or is another member.
  */
 
-import dns, { type LookupAddress } from 'node:dns'
+import type { LookupAddress } from 'node:dns'
 import type { LookupFunction } from 'node:net'
+import { sharedLookup } from './shared-lookup.ts'
 
 export class UntriedAddresses {
   #untried: readonly LookupAddress[] | undefined
   #reached: string | undefined
 
   /** Replaces `dns.lookup` in `connect`. Only the first call asks the resolver. */
-  readonly lookup: LookupFunction = (host, options, onFound) => {
+  readonly lookup: LookupFunction = (host, { all, family }, onFound) => {
     const answer = (found: readonly LookupAddress[]): void => {
-      const [{ address, family } = { address: '', family: 0 }] = found
-      if (options.all === true) onFound(null, [...found])
-      else onFound(null, address, family)
+      // A source address allows only its own family.
+      this.#untried = found.filter((one) => !family || one.family === family)
+      const [first] = this.#untried
+      if (first === undefined) onFound(new Error(`${host} has no IPv${family} address`), [])
+      else if (all === true) onFound(null, [...this.#untried])
+      else onFound(null, first.address, first.family)
     }
-    if (this.#untried !== undefined) return process.nextTick(answer, this.#untried)
-    dns.lookup(host, { ...options, all: true }, (error, found) => {
-      if (error === null) answer((this.#untried = found))
-      else onFound(error, [])
-    })
+    const found = this.#untried ? Promise.resolve(this.#untried) : sharedLookup(host)
+    found.then(answer, (error: Error) => onFound(error, []))
   }
 
   onConnected(address: string | undefined): void {

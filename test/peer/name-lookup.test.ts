@@ -72,3 +72,20 @@ test.for([
     expect(dialed).toMatchObject(result)
   },
 )
+
+test('asks the resolver once for all dials of a name that is still being looked up', async () => {
+  const pending: ((error: Error) => void)[] = []
+  const lookup = (_name: string, _options: unknown, done: (error: Error) => void): void =>
+    void pending.push(done)
+  const spy = vi.spyOn(dns, 'lookup').mockImplementation(lookup as typeof dns.lookup)
+  onTestFinished(() => spy.mockRestore())
+  const dials = (['messages', 'append', 'call'] as const).map((kind) => {
+    const hello = { kind, clusterId: CLUSTER, from: A, to: B }
+    return new Promise((resolve) =>
+      dial('http://silent.test:1', hello, { limits: PEER_DEFAULTS, clock }, resolve),
+    )
+  })
+  expect(pending).toHaveLength(1)
+  pending[0]?.(new Error('no response'))
+  for (const dialed of await Promise.all(dials)) expect(dialed).toMatchObject({ ok: false })
+})

@@ -93,8 +93,8 @@ function moved(
   const urls = server.movedTo.join()
   return [
     warning(
-      `${serverName(facts, server)} runs at ${urls}, but the member list has ${member.peerUrls.join()}, where new members will look for it.`,
-      `If it has moved, run "quorate member update ${member.id} --peer-urls ${urls}".${leaderCaveat(facts)} ` +
+      `${serverName(facts, server)} has the peer URL ${urls} in its settings, but ${member.peerUrls.join()} in the member list, where new members will look for it.`,
+      `If its settings are right, run "quorate member update ${member.id} --peer-urls ${urls}".${leaderCaveat(facts)} ` +
         'If the list is right, correct its --initial-advertise-peer-urls.',
     ),
   ]

@@ -116,7 +116,7 @@ test("doctor's advice mends a lone member that has added a voter that never star
   await member.moveToAnotherPeerPort()
   member.launch(['--force-new-cluster'])
   await readyToServe(member)
-  const [, command = ''] = /"quorate (.+)"/.exec((await adviceFor('runs at')) ?? '') ?? []
+  const [, command = ''] = /"quorate (.+)"/.exec((await adviceFor('in its settings')) ?? '') ?? []
   expect(command).toMatch(/^member update /)
   expect((await runInProcess([...command.split(' '), ...flags])).code).toBe(0)
   expect(await doctor(member.endpoint)).toEqual([0])
