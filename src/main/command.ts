@@ -6,9 +6,8 @@ import { guardExit } from './process-exit.ts'
 /** Resolves with the exit code of a client command, or with undefined if there was none. */
 export async function main(): Promise<number | undefined> {
   const words = inFlags(process.argv.slice(2))
-  let exitCode: number | undefined = undefined
-  guardExit(() => exitCode !== undefined)
-  exitCode = await runCommand(words)
+  guardExit()
+  const exitCode = await runCommand(words)
   if (exitCode !== undefined) return exitCode
   const { runServerCommand } = await import('./server-command.ts')
   await runServerCommand(words)

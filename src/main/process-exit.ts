@@ -31,14 +31,15 @@ export async function exposedThreadsEnded(): Promise<void> {
   await Promise.all([...threads].map(({ ended }) => ended))
 }
 
-/** Covers every later exit. `hasResult` tells whether the exit code is that of a finished command. */
-export function guardExit(hasResult: () => boolean): void {
+/** Covers every later exit. */
+export function guardExit(): void {
   process.on('exit', (code) => {
     // No listener can run any more, and without one a signal ends the process.
     for (const signal of STOP_SIGNALS) process.removeAllListeners(signal)
     if (execve !== undefined && process.platform === 'linux') {
-      if (isHeldUp(GRACE_MS.withCode)) replaceProcess(code)
-    } else if (!(hasResult() && isLookingUp()) && isHeldUp(GRACE_MS.withSignal)) killProcess(code)
+      if (isStuck() || hasHungThread(GRACE_MS.withCode)) replaceProcess(code)
+    } else if (isStuck() || (!isLookingUp() && hasHungThread(GRACE_MS.withSignal)))
+      killProcess(code)
   })
   if (process.pid === 1) for (const signal of STOP_SIGNALS) process.on(signal, exitByDefault)
 }
@@ -48,11 +49,11 @@ function exitByDefault(signal: NodeJS.Signals): void {
   if (process.listenerCount(signal) === 1) process.exit(128 + constants.signals[signal])
 }
 
-function isHeldUp(graceMs: number): boolean {
-  return [...threads].some((thread) => thread.isStuck()) || hasHungThread(graceMs)
+function isStuck(): boolean {
+  return [...threads].some((thread) => thread.isStuck())
 }
 
-/** The resolver gives up by itself, so a command keeps its exit code by waiting for it. */
+/** The resolver gives up by itself, so the process keeps its exit code by waiting for it. */
 function isLookingUp(): boolean {
   return process.getActiveResourcesInfo().includes('GetAddrInfoReqWrap')
 }

@@ -3,9 +3,8 @@ import { failedEnds, type ObservedProcess } from './lifetime.ts'
 
 const CRASH = 'working\nError: broken\n    at main (program.js:1:1)\n\nNode.js v20\n'
 
-function ending(exit: number | 'SIGTERM', rest: Partial<ObservedProcess> = {}): ObservedProcess {
-  const result = exit === 'SIGTERM' ? { code: null, signal: exit } : { code: exit, signal: null }
-  const terminate = () => Promise.resolve({ ...result, tookMs: 0 })
+function ending(code: number, rest: Partial<ObservedProcess> = {}): ObservedProcess {
+  const terminate = () => Promise.resolve({ code, signal: null, tookMs: 0 })
   return { name: 'it', output: 'working\n', endedByItself: false, terminate, ...rest }
 }
 
@@ -14,13 +13,7 @@ describe('the law of lifetime', () => {
     expect(await failedEnds([ending(0), ending(1, { exits: [0, 1] })], 20)).toEqual([])
   })
 
-  it('accepts an end by the signal from a server that has stopped', async () => {
-    const server = ending('SIGTERM', { output: '{"msg":"server stopped"}\n' })
-    expect(await failedEnds([server], 20)).toEqual([])
-  })
-
   it.each([
-    ['it ended with SIGTERM after SIGTERM: working', ending('SIGTERM')],
     ['it ended unasked: working', ending(0, { endedByItself: true })],
     ['it ended with 1 after SIGTERM: working', ending(1)],
     ['it ended with 1 after SIGTERM: Error: broken', ending(1, { exits: [1], output: CRASH })],

@@ -42,9 +42,7 @@ async function breachOf(process: ObservedProcess, boundMs: number): Promise<stri
   const exit = await withTimeout(process.terminate(), boundMs).catch(() => 'timeout' as const)
   if (exit === 'timeout') return `${name} did not end within ${boundMs} ms of SIGTERM`
   const { code, signal } = exit
-  // Before Node 22.15, a stopped server ends by this signal while a lookup hangs, as documented.
-  const hasStopped = signal === 'SIGTERM' && process.output.includes('"server stopped"')
-  if ((hasStopped || exits.includes(code ?? signal)) && !STACK_FRAME.test(process.output)) return
+  if (exits.includes(code ?? signal) && !STACK_FRAME.test(process.output)) return
   return `${name} ended with ${code ?? signal} after SIGTERM: ${lastWords(process)}`
 }
 
