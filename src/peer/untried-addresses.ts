@@ -5,7 +5,7 @@
 
 import type { LookupAddress } from 'node:dns'
 import type { LookupFunction } from 'node:net'
-import { sharedLookup } from './shared-lookup.ts'
+import { recentAddresses } from './recent-addresses.ts'
 
 export class UntriedAddresses {
   #untried: readonly LookupAddress[] | undefined
@@ -21,7 +21,7 @@ export class UntriedAddresses {
       else if (all === true) onFound(null, [...this.#untried])
       else onFound(null, first.address, first.family)
     }
-    const found = this.#untried ? Promise.resolve(this.#untried) : sharedLookup(host)
+    const found = this.#untried ? Promise.resolve(this.#untried) : recentAddresses(host)
     found.then(answer, (error: Error) => onFound(error, []))
   }
 

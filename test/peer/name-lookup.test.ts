@@ -5,10 +5,11 @@ import { expect, onTestFinished, test, vi } from 'vitest'
 import { dial, type Dialed } from '../../src/peer/dial.ts'
 import { answerFrame } from '../../src/peer/handshake.ts'
 import { PEER_DEFAULTS } from '../../src/peer/limits.ts'
+import { recentAddresses } from '../../src/peer/recent-addresses.ts'
 import { A, B, clock, CLUSTER, TcpWorld } from './support/worlds.ts'
 
 /** Dials a member by a name whose lookup takes `lookupMs`. */
-async function dialAfterLookup(lookupMs: number): Promise<Dialed> {
+async function dialAfterLookup(name: string, lookupMs: number): Promise<Dialed> {
   const world = new TcpWorld()
   const { port } = await world.join(B)
   let answer = (): void => undefined
@@ -24,21 +25,22 @@ async function dialAfterLookup(lookupMs: number): Promise<Dialed> {
   })
   const hello = { kind: 'call', clusterId: CLUSTER, from: A, to: B, urls: [] } as const
   return new Promise((resolve) => {
-    onTestFinished(
-      dial(`http://member.test:${port}`, hello, { limits: PEER_DEFAULTS, clock }, resolve),
-    )
+    onTestFinished(dial(`http://${name}:${port}`, hello, { limits: PEER_DEFAULTS, clock }, resolve))
     vi.advanceTimersByTime(lookupMs)
     answer()
   })
 }
 
 test('reaches a peer although the first two name servers do not answer', async () => {
-  expect(await dialAfterLookup(10_100)).toMatchObject({ ok: true })
+  expect(await dialAfterLookup('slow.test', 10_100)).toMatchObject({ ok: true })
 })
 
 test('gives up a lookup that takes too long', async () => {
   const reason = 'looking up its name timed out'
-  expect(await dialAfterLookup(PEER_DEFAULTS.lookupTimeoutMs)).toMatchObject({ ok: false, reason })
+  expect(await dialAfterLookup('slower.test', PEER_DEFAULTS.lookupTimeoutMs)).toMatchObject({
+    ok: false,
+    reason,
+  })
 })
 
 test.for([
@@ -88,4 +90,23 @@ test('asks the resolver once for all dials of a name that is still being looked 
   expect(pending).toHaveLength(1)
   pending[0]?.(new Error('no response'))
   for (const dialed of await Promise.all(dials)) expect(dialed).toMatchObject({ ok: false })
+})
+
+test.for(['fails', 'hangs'])('uses the last addresses of a name whose lookup %s', async (fault) => {
+  const found = [{ address: '127.0.0.1', family: 4 }]
+  const pending: ((...result: unknown[]) => void)[] = []
+  const lookup = (_name: string, _options: unknown, done: () => void): void =>
+    void pending.push(done)
+  const spy = vi.spyOn(dns, 'lookup').mockImplementation(lookup as typeof dns.lookup)
+  onTestFinished(() => spy.mockRestore())
+  const first = recentAddresses(`${fault}.test`)
+  pending[0]?.(null, found)
+  await first
+  const second = recentAddresses(`${fault}.test`)
+  if (fault === 'fails') pending[1]?.(new Error('no response'))
+  expect(await second).toEqual(found)
+  const moved = [{ address: '127.0.0.2', family: 4 }]
+  const third = recentAddresses(`${fault}.test`)
+  pending.at(-1)?.(null, moved)
+  expect(await third).toEqual(moved)
 })

@@ -139,8 +139,6 @@ export const ADDRESS_FAULTS: readonly Fault[] = [
     name: 'slow-names',
     about: 'every lookup takes 5 s, and all connections are closed',
     nodes: EVERY_SIZE,
-    // Links that break after 0.3 s and take 5 s to return leave no majority.
-    notWith: 'cut-in-frames',
     apply: slowNames,
   },
   {
