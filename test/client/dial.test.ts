@@ -29,7 +29,10 @@ function newClient(endpoints: string[], options: Partial<ClientOptions> = {}): E
   return client
 }
 
-/** Makes every name lead to these addresses, once `ready` has resolved. */
+/**
+ * Makes every name lead to these addresses, once `ready` has resolved. A test of a slow lookup needs
+ * a name of its own, because the process remembers the last addresses of a name.
+ */
 function resolveTo(addresses: string[], ready: Promise<unknown> = Promise.resolve()) {
   const found = addresses.map((address) => ({ address, family: isIP(address) }))
   const { lookup } = dns
@@ -134,14 +137,14 @@ test('waits for a lookup that takes longer than the limit for connecting', async
   // A dial to a silent server measures out the limit.
   const silent = newClient([`${FIRST}:${(await silentServer()).port}`], { dialTimeoutMs: 500 })
   resolveTo([SECOND], codeOf(silent.kv.put({})))
-  await newClient([`db.test:${port}`], { dialTimeoutMs }).kv.put({})
+  await newClient([`slow.test:${port}`], { dialTimeoutMs }).kv.put({})
 })
 
 test('uses the next endpoint while the lookup of the first hangs', async () => {
   const answered = deferred()
   onTestFinished(() => answered.resolve())
   resolveTo([FIRST], answered.promise)
-  await newClient(['hung.test:2379', await healthyMember()], { dialTimeoutMs }).kv.put({})
+  await newClient(['hung-first.test:2379', await healthyMember()], { dialTimeoutMs }).kv.put({})
 })
 
 test('gives up on a lookup at its limit, and starts no second one beside it', async () => {
@@ -158,7 +161,7 @@ test('an abort ends `connect` during a lookup, whose late result opens nothing',
   const answered = deferred()
   resolveTo([FIRST], answered.promise)
   const stop = new AbortController()
-  const connecting = codeOf(open({ endpoints: 'hung.test:2379', signal: stop.signal }))
+  const connecting = codeOf(open({ endpoints: 'aborted.test:2379', signal: stop.signal }))
   stop.abort()
   expect(await connecting).toBe('ERR_ABORTED')
   const connect = vi.spyOn(Socket.prototype, 'connect')
@@ -186,7 +189,10 @@ test('the probe of a standby waits for a slow lookup too', async () => {
   const port = portOf(await healthyMember())
   const silent = newClient([`${FIRST}:${(await silentServer()).port}`], { dialTimeoutMs: 500 })
   resolveTo([SECOND], codeOf(silent.kv.put({})))
-  const found = await probe({ ...clientOptions([]), dialTimeoutMs }, `http://db.test:${port}`)
+  const found = await probe(
+    { ...clientOptions([]), dialTimeoutMs },
+    `http://slow-standby.test:${port}`,
+  )
   expect(found.port).not.toBe('unreachable')
 })
 

@@ -5,7 +5,7 @@ import { expect, onTestFinished, test, vi } from 'vitest'
 import { dial, type Dialed } from '../../src/peer/dial.ts'
 import { answerFrame } from '../../src/peer/handshake.ts'
 import { PEER_DEFAULTS } from '../../src/peer/limits.ts'
-import { recentAddresses } from '../../src/peer/recent-addresses.ts'
+import { recentAddresses } from '../../src/dns/recent-addresses.ts'
 import { A, B, clock, CLUSTER, TcpWorld } from './support/worlds.ts'
 
 /** Dials a member by a name whose lookup takes `lookupMs`. */
@@ -105,6 +105,9 @@ test.for(['fails', 'hangs'])('uses the last addresses of a name whose lookup %s'
   const second = recentAddresses(`${fault}.test`)
   if (fault === 'fails') pending[1]?.(new Error('no response'))
   expect(await second).toEqual(found)
+  const tooOld = recentAddresses(`${fault}.test`, -1)
+  pending.at(-1)?.(new Error('no response'))
+  await expect(tooOld).rejects.toThrow('no response')
   const moved = [{ address: '127.0.0.2', family: 4 }]
   const third = recentAddresses(`${fault}.test`)
   pending.at(-1)?.(null, moved)
