@@ -6,7 +6,7 @@ import { ENGINE_DEFAULTS, isLargeWrite, isRead, type Method } from '../rpc/engin
 import { sendReply, type HttpRequest, type HttpResponse } from '../rpc/http-exchange.ts'
 import {
   COUNTED_RESPONSE_BYTES,
-  type Claim,
+  type PoolClaim,
   type PooledCall,
   type ResponsePool,
 } from '../rpc/response-pool.ts'
@@ -26,7 +26,7 @@ export class UnaryCall implements PendingListener<unknown>, PooledCall {
   readonly #options: GatewayOptions
   readonly #context: GatewayContext
   readonly #pool: ResponsePool
-  #claim: Claim | undefined
+  #claim: PoolClaim | undefined
   /** The pieces sent so far. */
   progress = 0
   /** Runs the handler; set for calls that may have to wait for room in the pool. */
@@ -127,7 +127,7 @@ export class UnaryCall implements PendingListener<unknown>, PooledCall {
     if (!this.#context.state.isFinished) this.#pool.reserve(this.#claimed(), bytes, expectedBytes)
   }
 
-  #claimed(): Claim {
+  #claimed(): PoolClaim {
     if (this.#claim !== undefined) return this.#claim
     const { maxUnreadBytes = ENGINE_DEFAULTS.maxUnreadBytes } = this.#options
     const account = this.#pool.accountOf(this.#context.peerAddress, maxUnreadBytes)

@@ -7,7 +7,7 @@ import { ENGINE_DEFAULTS, isLargeWrite, isRead, type EngineOptions, type Method 
 import { GrpcJsContext, type GrpcJsUnaryCall } from './grpc-js-call.ts'
 import {
   COUNTED_RESPONSE_BYTES,
-  type Claim,
+  type PoolClaim,
   type PooledCall,
   type ResponsePool,
 } from './response-pool.ts'
@@ -29,7 +29,7 @@ export class GrpcJsUnary extends GrpcJsContext implements PendingListener<unknow
   readonly #method: UnaryMethod
   readonly #pool: ResponsePool
   readonly #maxUnreadBytes: number
-  #claim: Claim | undefined
+  #claim: PoolClaim | undefined
   #isRead = false
 
   constructor(
@@ -118,7 +118,7 @@ export class GrpcJsUnary extends GrpcJsContext implements PendingListener<unknow
     }
   }
 
-  #claimed(): Claim {
+  #claimed(): PoolClaim {
     if (this.#claim !== undefined) return this.#claim
     const pool = this.#pool
     const claim = pool.open(this, pool.accountOf(this.peerAddress, this.#maxUnreadBytes))

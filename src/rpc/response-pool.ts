@@ -97,7 +97,7 @@ export class Account {
 type ClaimState = 'new' | 'refused' | 'queued' | 'building' | 'writing' | 'unread' | 'ended'
 
 /** One call's part of the pool. Only the pool changes it. */
-export interface Claim {
+export interface PoolClaim {
   readonly call: PooledCall
   readonly account: Account
   state: ClaimState
@@ -110,8 +110,8 @@ export interface Claim {
 }
 
 class Lane {
-  readonly queue = new FairQueue<Account, Claim>()
-  readonly building = new Set<Claim>()
+  readonly queue = new FairQueue<Account, PoolClaim>()
+  readonly building = new Set<PoolClaim>()
 
   hasPlaceFor(account: Account): boolean {
     if (this.building.size >= PLACES) return false
@@ -129,7 +129,7 @@ export class ResponsePool {
   /** Only its queue is used, because writes need no place. */
   readonly #writes = new Lane()
   /** Oldest first. */
-  readonly #unread = new Set<Claim>()
+  readonly #unread = new Set<PoolClaim>()
   readonly #accounts = new Map<string, Account>()
   #usedBytes = 0
   #stallCheck: NodeJS.Timeout | undefined
@@ -170,7 +170,7 @@ export class ResponsePool {
   }
 
   /** The caller must `end` the claim. */
-  open(call: PooledCall, account: Account): Claim {
+  open(call: PooledCall, account: Account): PoolClaim {
     account.claimCount++
     return { call, account, state: 'new', bytes: 0, lane: undefined, progress: undefined }
   }
@@ -179,7 +179,7 @@ export class ResponsePool {
    * Makes room for a read that has `bytes` so far, and expects `expectedBytes` in the end. Throws a
    * StatusError if there is none. Pass the call's failure to `postpone` in any case.
    */
-  reserve(claim: Claim, bytes: number, expectedBytes: number): void {
+  reserve(claim: PoolClaim, bytes: number, expectedBytes: number): void {
     const { state, account } = claim
     const { longestResponseBytes, waitingReads } = this.#limits
     if (state === 'ended') return
@@ -200,7 +200,7 @@ export class ResponsePool {
   }
 
   /** Returns true if the call failed only for lack of room. `onAdmitted` is then called later. */
-  postpone(claim: Claim): boolean {
+  postpone(claim: PoolClaim): boolean {
     if (claim.state !== 'refused') return false
     this.#enqueue(claim, this.#laneOf(claim))
     this.#admit()
@@ -208,7 +208,7 @@ export class ResponsePool {
   }
 
   /** Returns whether a write that returns records may run. If not, `onAdmitted` is called later. */
-  beginWrite(claim: Claim): boolean {
+  beginWrite(claim: PoolClaim): boolean {
     assert(claim.state === 'new', 'a write begins once', { state: claim.state })
     const fits = this.#mayWrite(claim.account)
     if (fits) this.#write(claim)
@@ -220,7 +220,7 @@ export class ResponsePool {
    * Counts a finished response until `end`. Returns false if it has neither a reservation nor room:
    * it must then be discarded, and `onAdmitted` is called later.
    */
-  hold(claim: Claim, bytes: number): boolean {
+  hold(claim: PoolClaim, bytes: number): boolean {
     const { state, account } = claim
     if (state === 'ended') return true
     const isReserved = state === 'building' || state === 'writing'
@@ -243,7 +243,7 @@ export class ResponsePool {
   }
 
   /** Call this when the client has read the response or has gone. It may be called again. */
-  end(claim: Claim): void {
+  end(claim: PoolClaim): void {
     const { state, account, bytes } = claim
     if (state === 'ended') return
     if (state === 'unread' && bytes >= COUNTED_RESPONSE_BYTES) account.stalledChecks = 0
@@ -259,7 +259,7 @@ export class ResponsePool {
     return this.#usedBytes >= this.#limits.responseBytes
   }
 
-  #laneOf({ bytes }: Claim): Lane {
+  #laneOf({ bytes }: PoolClaim): Lane {
     return bytes <= SMALL_BYTES ? this.#small : this.#large
   }
 
@@ -297,24 +297,24 @@ export class ResponsePool {
     }
   }
 
-  #rerun(claim: Claim, lane: Lane): void {
+  #rerun(claim: PoolClaim, lane: Lane): void {
     this.#build(claim, lane)
     setImmediate(() => claim.call.onAdmitted())
   }
 
-  #enqueue(claim: Claim, lane: Lane): void {
+  #enqueue(claim: PoolClaim, lane: Lane): void {
     claim.state = 'queued'
     claim.lane = lane
     lane.queue.add(claim.account, claim)
   }
 
-  #build(claim: Claim, lane: Lane): void {
+  #build(claim: PoolClaim, lane: Lane): void {
     claim.lane = lane
     lane.building.add(claim)
     this.#take(claim, 'building')
   }
 
-  #write(claim: Claim): void {
+  #write(claim: PoolClaim): void {
     const { writing, estimateBytes } = claim.account
     claim.state = 'writing'
     claim.lane = undefined
@@ -323,7 +323,7 @@ export class ResponsePool {
     writing.bytes += estimateBytes
   }
 
-  #take(claim: Claim, state: 'building' | 'unread'): void {
+  #take(claim: PoolClaim, state: 'building' | 'unread'): void {
     claim.state = state
     claim.account.held.count++
     claim.account.held.bytes += claim.bytes
@@ -332,7 +332,7 @@ export class ResponsePool {
   }
 
   /** Gives up whatever the claim holds or waits for. */
-  #release(claim: Claim): void {
+  #release(claim: PoolClaim): void {
     const { state, account, bytes, lane } = claim
     if (state === 'queued') lane?.queue.delete(account, claim)
     else if (state === 'writing') {
@@ -394,8 +394,8 @@ export class ResponsePool {
   }
 
   /** Returns the unread responses of each connection. A client may read them one after another. */
-  #checkProgress(): Map<Account, Claim[]> {
-    const holders = new Map<Account, Claim[]>()
+  #checkProgress(): Map<Account, PoolClaim[]> {
+    const holders = new Map<Account, PoolClaim[]>()
     for (const claim of this.#unread) {
       const { account, call } = claim
       if (holders.get(account)?.push(claim) === undefined) {

@@ -1,5 +1,5 @@
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest'
-import { Account, ResponsePool, STALL_MS, type Claim } from '../../src/rpc/response-pool.ts'
+import { Account, ResponsePool, STALL_MS, type PoolClaim } from '../../src/rpc/response-pool.ts'
 import { STATUS } from '../../src/rpc/status.ts'
 import { recordingLogger, turns } from '../server/support/doubles.ts'
 
@@ -9,7 +9,7 @@ const LIMITS = { responseBytes: 50 * MB, longestResponseBytes: 200 * MB, waiting
 let pool: ResponsePool
 
 class Call {
-  readonly claim: Claim
+  readonly claim: PoolClaim
   progress = 0
   admittedCount = 0
   isDropped = false

@@ -17,7 +17,7 @@ import type { EncodedMessage } from '../message-parts.ts'
 import {
   COUNTED_RESPONSE_BYTES,
   type Account,
-  type Claim,
+  type PoolClaim,
   type PooledCall,
   type ResponsePool,
 } from '../response-pool.ts'
@@ -348,7 +348,7 @@ export class Call
   }
 
   /** The session ends it when the stream closes. */
-  get #claim(): Claim {
+  get #claim(): PoolClaim {
     return (this.#stream.claim ??= this.#host.responses.open(this, this.#host.account))
   }
 

@@ -9,7 +9,7 @@
  */
 
 import type { EncodedMessage } from '../message-parts.ts'
-import type { Claim } from '../response-pool.ts'
+import type { PoolClaim } from '../response-pool.ts'
 import type { StatusError } from '../status.ts'
 import { ERROR, MAX_WINDOW_BYTES, MESSAGE_PREFIX_BYTES, type ErrorCode } from './protocol.ts'
 import { ReceiveWindow } from './receive-window.ts'
@@ -50,7 +50,7 @@ export class Stream implements QueueOwner, UploadStream {
   readonly id: number
   readonly openedMs: number
   /** The response's memory, which counts until the stream closes. */
-  claim: Claim | undefined
+  claim: PoolClaim | undefined
   readonly #host: Http2StreamHost
   #listener: StreamListener | undefined
   sendWindow: number

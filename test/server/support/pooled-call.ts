@@ -1,7 +1,7 @@
 /** Calls a server without a network, and uses a response pool as an engine does. */
 
 import type { CallContext } from '../../../src/rpc/engine.ts'
-import type { Account, Claim, ResponsePool } from '../../../src/rpc/response-pool.ts'
+import type { Account, PoolClaim, ResponsePool } from '../../../src/rpc/response-pool.ts'
 import { CONTEXT } from '../../support/members/call-context.ts'
 
 export interface PooledConnection {
@@ -14,7 +14,7 @@ export async function callInPool<Response>(
   { pool, account }: PooledConnection,
   call: (context: CallContext) => Promise<Response>,
   base = CONTEXT,
-): Promise<{ readonly response: Response; readonly claim: Claim }> {
+): Promise<{ readonly response: Response; readonly claim: PoolClaim }> {
   let goOn = (): void => undefined
   const pooled = { progress: 0, onAdmitted: () => goOn(), dropResponse: () => undefined }
   const claim = pool.open(pooled, account)
