@@ -38,7 +38,8 @@ export class LoopDisk {
     const server = new Clients(program, ['latency', newImage(folder), served], 2)
     cleanup.add(() => server.kill())
     await server.first('ready', MOUNT_LIMIT_MS)
-    cleanup.add(() => whenFree(() => run('umount', served)))
+    // The kernel may release the loop device much later.
+    cleanup.add(() => run('umount', '--lazy', served))
     const disk = new LoopDisk(folder, cleanup, join(served, 'image'), true)
     // The default varies, and decides how much is read around a record.
     writeFileSync(`/sys/class/bdi/${disk.device}/read_ahead_kb`, '128')
