@@ -137,7 +137,7 @@ test('waits for a lookup that takes longer than the limit for connecting', async
   // A dial to a silent server measures out the limit.
   const silent = newClient([`${FIRST}:${(await silentServer()).port}`], { dialTimeoutMs: 500 })
   resolveTo([SECOND], codeOf(silent.kv.put({})))
-  await newClient([`slow.test:${port}`], { dialTimeoutMs }).kv.put({})
+  await newClient([`slow-client.test:${port}`], { dialTimeoutMs }).kv.put({})
 })
 
 test('uses the next endpoint while the lookup of the first hangs', async () => {
