@@ -34,12 +34,11 @@ export async function exposedThreadsEnded(): Promise<void> {
 /** Covers every later exit. */
 export function guardExit(): void {
   process.on('exit', (code) => {
-    // No listener can run any more, and without one a signal ends the process.
-    for (const signal of STOP_SIGNALS) process.removeAllListeners(signal)
     if (execve !== undefined && process.platform === 'linux') {
       if (isStuck() || hasHungThread(GRACE_MS.withCode)) replaceProcess(code)
-    } else if (isStuck() || (!isLookingUp() && hasHungThread(GRACE_MS.withSignal)))
-      killProcess(code)
+    } else if (isStuck()) killProcess(code)
+    else if (isLookingUp()) restoreSignals()
+    else if (hasHungThread(GRACE_MS.withSignal)) killProcess(code)
   })
   if (process.pid === 1) for (const signal of STOP_SIGNALS) process.on(signal, exitByDefault)
 }
@@ -64,7 +63,13 @@ function replaceProcess(code: number): void {
   execve?.('/proc/self/exe', [process.execPath, '-e', `process.exit(${code})`], env)
 }
 
+/** No listener can run during an exit. So a signal is ignored if it has one, and fatal if not. */
+function restoreSignals(): void {
+  for (const signal of STOP_SIGNALS) process.removeAllListeners(signal)
+}
+
 function killProcess(code: number): void {
+  restoreSignals()
   // systemd counts SIGTERM as a clean exit, and SIGKILL as a failure.
   process.kill(process.pid, code === 0 ? 'SIGTERM' : 'SIGKILL')
   // The kernel drops both if this is the first process of a container, but not a crash.

@@ -25,10 +25,13 @@ function newFifo(): string {
   return fifo
 }
 
-/** These variables make a thread of the pool hang as soon as the process starts. */
-function hungPool(): Record<string, string> {
-  const code = `import { open } from 'node:fs'; open('${newFifo()}', () => {})`
+/** These variables make a process run `code` as soon as it starts. */
+function preloading(code: string): Record<string, string> {
   return { NODE_OPTIONS: `--import=data:text/javascript,${encodeURIComponent(code)}` }
+}
+
+function hungPool(): Record<string, string> {
+  return preloading(`import { open } from 'node:fs'; open('${newFifo()}', () => {})`)
 }
 
 /** Runs `start` with the address of a server that never answers, and waits for its connection. */
@@ -52,6 +55,13 @@ function terminateFirst(unshare: Child) {
   process.kill(Number(readFileSync(`/proc/${pid}/task/${pid}/children`, 'utf8')), 'SIGTERM')
   return unshare.waitForExit()
 }
+
+test('a signal during an ordinary exit does not change the exit code', async () => {
+  const signalAgain = `process.on('exit', () => process.kill(process.pid))`
+  const env = preloading(`process.once('SIGTERM', () => ${signalAgain})`)
+  const server = await bed.startQuorate({ env })
+  expect(await server.stop()).toMatchObject({ code: 0 })
+})
 
 describe.runIf(process.platform === 'linux').concurrent('while a thread of the pool hangs', () => {
   test('SIGTERM ends a server', async () => {
