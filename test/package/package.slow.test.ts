@@ -87,7 +87,7 @@ describe('the package', () => {
     typeCheck('--module', 'esnext', '--moduleResolution', 'bundler', 'a.mts')
   })
 
-  test.each(['0.3.0', '0.4.0'])('compiles a program for the types of %s', (version) => {
+  test.each(['0.3.0', '0.4.0', '0.5.0'])('compiles a program for the types of %s', (version) => {
     const program = join(FIXTURES, `release-${version}`, 'program.mts.txt')
     copyFileSync(program, join(installed.project, 'program.mts'))
     for (const flags of [[], ['--exactOptionalPropertyTypes']]) {
