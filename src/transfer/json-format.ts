@@ -29,7 +29,7 @@ export function readJson(text: string, options: FileReadOptions): FileKeys {
     { allowTrailingComma: true, allowEmptyContent: true },
   )
   const [root] = builder.roots
-  if (options.listValues !== undefined && root?.type !== 'list') {
+  if (options.needsList === true && root?.type !== 'list') {
     throw new FileError('this format needs a JSON list of keys', root?.line)
   }
   const listValues = options.listValues ?? (isConsoleExport(text) ? 'text' : undefined)

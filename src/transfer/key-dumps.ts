@@ -32,8 +32,8 @@ export function keysOfDump(root: Tree, options: FileReadOptions): FileKeys | und
   const keys = new FileKeys()
   keys.isAbsolute = true
   if (root.type === 'list') {
-    const listValues = options.listValues ?? encodingOf(root.items)
-    for (const item of root.items) addListed(keys, item, { ...options, listValues })
+    if (options.listValues === undefined) checkNotEncoded(root.items)
+    for (const item of root.items) addListed(keys, item, options)
     return keys
   }
   const response = fieldsOf(root)
@@ -53,17 +53,15 @@ export function keysOfDump(root: Tree, options: FileReadOptions): FileKeys | und
   return keys
 }
 
-/** Throws if the list may be Consul's without its `flags`. */
-function encodingOf(items: readonly Tree[]): 'base64' | 'text' {
-  const hasField = (name: string): boolean => items.some((item) => fieldsOf(item)(name))
-  if (hasField('base64')) return 'text'
+/** Throws if the items without `flags` may be Consul's all the same. */
+function checkNotEncoded(items: readonly Tree[]): void {
+  if (items.some((item) => fieldsOf(item)('base64'))) return
   const unmarked = items.filter((item) => fieldsOf(item)('flags') === undefined)
   const values = unmarked.map((item) => stringOf(fieldsOf(item), 'value', item.line))
-  if (!values.every((value) => value.length % 4 === 0 && BASE64.test(value))) return 'text'
-  if (hasField('flags')) return 'base64'
-  if (!values.some(looksEncoded)) return 'text'
+  const areValid = values.every((value) => value.length % 4 === 0 && BASE64.test(value))
+  if (!areValid || !values.some(looksEncoded)) return
   throw new FileError(
-    'the values may be base64; add --format consul to decode them, or --format key-list to keep them',
+    'the values without "flags" may be base64; add --format consul to decode them, or --format json to keep them',
   )
 }
 

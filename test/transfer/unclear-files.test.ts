@@ -18,11 +18,26 @@ test.each(['hi', 'yes'])('asks for the format of a list that holds %j in base64'
   expect(valuesOf(json(file, { listValues: 'text' }))).toEqual([btoa(text)])
 })
 
-test('reads a list without asking if its values, its flags or its layout decide', () => {
+test('reads a list without asking if its values or its layout decide', () => {
   expect(valuesOf(json(listOf('true', '8080', '')))).toEqual(['true', '8080', ''])
   expect(valuesOf(json(listOf('aGk=', 'a b')))).toEqual(['aGk=', 'a b'])
   expect(valuesOf(json('[\n  {"key":"/a","value":"aGk="}\n]\n'))).toEqual(['aGk='])
-  expect(valuesOf(json(listOf('aGk=', 'aGk=').replace('{', '{"flags":0,')))).toEqual(['hi', 'hi'])
+})
+
+/** An export of Consul with one key, and more items that lack its flags. */
+const editedExport = (...values: string[]): string =>
+  listOf('aGk=', ...values).replace('{', '{"flags":0,')
+
+test.each(['true', '8080', 'prod', '/var/log', 'a b', ''])(
+  'keeps the text %j of an item that was added to an export of Consul',
+  (text) => expect(valuesOf(json(editedExport(text)))).toEqual(['hi', text]),
+)
+
+test('asks about an added item that may be base64, and obeys the answer', () => {
+  const file = editedExport('eWVz')
+  expect(() => json(file)).toThrow('--format consul')
+  expect(valuesOf(json(file, { listValues: 'base64' }))).toEqual(['hi', 'yes'])
+  expect(valuesOf(json(file, { listValues: 'text' }))).toEqual(['hi', 'eWVz'])
 })
 
 test('doubts that a timestamp is a lock, but not an empty key with a hexadecimal id', () => {

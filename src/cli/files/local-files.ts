@@ -58,8 +58,10 @@ export async function readLocal(
     chunks.push(chunk)
   }
   const file = Buffer.concat(chunks)
-  if (chosen !== 'consul' && chosen !== 'key-list') return readKeys(file, chosen, options)
-  return readKeys(file, 'json', { ...options, listValues: chosen === 'consul' ? 'base64' : 'text' })
+  const needsList = chosen === 'consul' || chosen === 'key-list'
+  // A format that the user names is never questioned.
+  const listValues = format && (format === 'consul' ? 'base64' : 'text')
+  return readKeys(file, needsList ? 'json' : chosen, { ...options, listValues, needsList })
 }
 
 /** Without a path, it writes to standard output. */
