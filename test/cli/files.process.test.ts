@@ -181,6 +181,34 @@ describe('with Quorate', () => {
     expect(await contents('/l/')).toEqual({ held: 'theirs', raced: 'theirs' })
   })
 
+  test('apply names the keys that get a lease after the preview, but not a new lock', async () => {
+    for (const name of ['changed', 'pruned', 'written']) await put(`/g/${name}`, 'old')
+    const range = vi.spyOn(RemoteKeys.prototype, 'range')
+    onTestFinished(() => range.mockRestore())
+    // The first read fixes the revision of the preview.
+    range.mockImplementationOnce(async function (this: RemoteKeys, request) {
+      const response = await this.range(request)
+      for (const name of ['added', 'changed', 'lock', 'pruned']) await putLeased(`/g/${name}`, '')
+      return response
+    })
+    const path = file('g.env', 'added=1\nchanged=1\nwritten=1')
+    const { code, out } = await quorate('apply', '/g/', path, '--prune', '--yes')
+    expect(out).toContain(
+      'Wrote 1 key.\nLeft 3 keys that somebody changed in the meantime:\n  /g/added\n  /g/changed\n  /g/pruned\n',
+    )
+    expect(code).toBe(3)
+  })
+
+  test('--format json keeps values that look like base64, and only a list is a key list', async () => {
+    const list = file('list.json', '[{"key": "/j/a", "value": "aGk="}]')
+    expect((await quorate('apply', '/j/', list, '--yes')).err).toContain('--format json')
+    expect((await quorate('apply', '/j/', list, '--format', 'json', '--yes')).code).toBe(0)
+    const map = file('map.json', '{"b": "aGk="}')
+    expect((await quorate('diff', '/j/', map, '--format', 'key-list')).err).toContain('JSON list')
+    await quorate('apply', '/j/', map, '--format', 'json', '--yes')
+    expect(await contents('/j/')).toEqual({ a: 'aGk=', b: 'aGk=' })
+  })
+
   test("--prune leaves a key that the console's old export has, but that looks like a lock", async () => {
     for (const key of ['1767225600000', 'a', 'b', 'gone']) await put(`/old/${key}`, '1')
     const items = ['1767225600000', 'a', 'b'].map((key) => ({ key: `/old/${key}`, value: '1' }))

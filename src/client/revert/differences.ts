@@ -23,7 +23,7 @@ export interface States {
  * The first three kinds are written, and the others are left:
  *
  * - leased: the key had a lease or has one. Its owner decides whether it exists.
- * - conflict: somebody has changed the key since `base`.
+ * - conflict: somebody has changed the key since `base`, if only by giving it a lease.
  */
 export type DifferenceKind = 'restore' | 'change' | 'delete' | 'leased' | 'conflict'
 
@@ -56,7 +56,8 @@ export async function* differencesOf(states: States): AsyncGenerator<readonly Di
         const then = past.take(key)
         const reviewed = base.take(key)
         const now = later === undefined ? reviewed : later.take(key)
-        const difference = differenceOf(key, then, now, reviewed?.modRevision !== now?.modRevision)
+        const hasChanged = reviewed?.modRevision !== now?.modRevision
+        const difference = differenceOf(key, then, now, hasChanged ? { reviewed } : undefined)
         if (difference !== undefined) differences.push(difference)
       }
       yield differences
@@ -66,19 +67,26 @@ export async function* differencesOf(states: States): AsyncGenerator<readonly Di
   }
 }
 
-/** Compares one key. `hasChanged` means that somebody has written it since the base. */
+/** Somebody has written a key since the base, at which it had the record `reviewed`. */
+export interface LaterChange {
+  readonly reviewed: KeyValue | undefined
+}
+
+/** Compares one key. */
 export function differenceOf(
   key: Key,
   past: KeyValue | undefined,
   now: KeyValue | undefined,
-  hasChanged: boolean,
+  change: LaterChange | undefined,
 ): Difference | undefined {
-  return isSame(past, now) ? undefined : { kind: kindOf(hasChanged, past, now), key, past, now }
+  return isSame(past, now) ? undefined : { kind: kindOf(past, now, change), key, past, now }
 }
 
-function kindOf(hasChanged: boolean, past?: KeyValue, now?: KeyValue): DifferenceKind {
-  if (past?.lease || now?.lease) return 'leased'
-  if (hasChanged) return 'conflict'
+function kindOf(past?: KeyValue, now?: KeyValue, change?: LaterChange): DifferenceKind {
+  // A lease excuses a key only if the review showed it, or if the review had no such key at all.
+  const known = change === undefined ? now : (change.reviewed ?? past ?? now)
+  if (past?.lease || (now?.lease && known?.lease)) return 'leased'
+  if (change !== undefined) return 'conflict'
   if (past === undefined) return 'delete'
   return now === undefined ? 'restore' : 'change'
 }

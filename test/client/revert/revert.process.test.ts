@@ -137,9 +137,12 @@ test('a revert reaches the past, except for leased keys and keys that changed la
       const [then, reviewed, started, raced, final] = [past, base, now, last, port.revision].map(
         (revision) => port.state(revision).get(key) ?? [undefined, 0],
       ) as [Stored, Stored, Stored, Stored, Stored]
+      const isLeased = ([value]: Stored): boolean => value?.startsWith('leased') === true
+      const isNew = then[0] === undefined && reviewed[0] === undefined
       let expected: RevertOutcome | undefined = 'reverted'
       if (then[0] === started[0]) expected = undefined
-      else if ([then, started].some(([value]) => value?.startsWith('leased'))) expected = 'leased'
+      else if (isLeased(then)) expected = 'leased'
+      else if (isLeased(started) && (isLeased(reviewed) || isNew)) expected = 'leased'
       else if (reviewed[1] !== started[1]) expected = 'conflict'
       else if ((then[0]?.length ?? 0) > maxBytes) expected = 'too-large'
       else if (started[1] !== raced[1]) expected = 'conflict'

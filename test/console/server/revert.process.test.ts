@@ -147,6 +147,17 @@ test('going back leaves the keys that changed after the preview', async () => {
   expect(await contents()).toEqual({ a: '1', b: 'late', c: '1' })
 })
 
+test('going back and an import both report a key that got a lease after the preview', async () => {
+  const to = await write({ a: '1' })
+  const base = await write({ a: '2' })
+  await client.call('v3/lease/grant', { ID: 8, TTL: 100 })
+  await write({ a: 'held', lock: '' }, 8)
+  const left = { reverted: 0, conflict: { keys: [base64('/f/a')] } }
+  expect(await revert({ to, base })).toMatchObject([left])
+  const entries = [[base64('/f/a'), base64('3')]]
+  expect(await client.call('ui/api/revert', { ...FOLDER, base, entries })).toMatchObject(left)
+})
+
 test('a step that fails reports its writes, and can be repeated', async () => {
   await fill(200)
   const request = { ...FOLDER, revisions: [await deleteFolder()] }

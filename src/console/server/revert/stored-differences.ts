@@ -97,7 +97,9 @@ export async function readStep(
     if (revisions === undefined) return
     const past = read(key, index, revisions[0])
     const now = read(key, index, Infinity)
-    const difference = differenceOf(key, past, now, newestMain(index) > revisions[1])
+    const base = revisions[1]
+    const change = newestMain(index) > base ? { reviewed: read(key, index, base) } : undefined
+    const difference = differenceOf(key, past, now, change)
     if (difference !== undefined) differences.push(difference)
   }
   for (const { start, end } of intervals) {
@@ -128,14 +130,19 @@ export async function readEntries(
 ): Promise<Step> {
   const differences: Difference[] = []
   let bytes = 0
+  const read = (key: Key, revision: number): KeyValue | undefined => {
+    const version = revision < store.compactedRevision ? undefined : store.versionAt(key, revision)
+    const record = version && decodeKeyValue(store.recordOnce(version.modRevision))
+    bytes += record?.value.length ?? 0
+    return record
+  }
   for (const [at, [key, value]] of entries.entries()) {
-    const version = store.versionAt(key, store.currentRevision)
-    const now = version && decodeKeyValue(store.recordOnce(version.modRevision))
+    const now = read(key, store.currentRevision)
     const wanted = value && { key, value, createRevision: 0, modRevision: 0, version: 0, lease: 0n }
     const [latest] = store.newestChanges({ type: 'point', key }, 1)
-    const difference = differenceOf(key, wanted, now, (latest?.main ?? 0) > base)
+    const change = (latest?.main ?? 0) > base ? { reviewed: read(key, base) } : undefined
+    const difference = differenceOf(key, wanted, now, change)
     if (difference !== undefined) differences.push(difference)
-    bytes += now?.value.length ?? 0
     if (bytes >= STEP_BYTES) return { differences, next: entries[at + 1]?.[0] }
     if (at % SLICE_KEYS === SLICE_KEYS - 1) await yieldTurn()
   }
