@@ -5,8 +5,8 @@ import type { BackupStore } from '../backup/backup-store.ts'
 import { SYSTEM_CLOCK } from '../backup/system-clock.ts'
 import { assert } from '../base/assert.ts'
 import type { Config } from '../config/config.ts'
-import type { BackupPorts } from '../recovery/origin-search.ts'
-import { signatureOf } from '../recovery/signature.ts'
+import type { BackupPorts } from '../recovery/start/origin-search.ts'
+import { signatureOf } from '../recovery/place/signature.ts'
 
 /** Takes the settings as given. */
 export function backupPorts(asked: Config): BackupPorts {

@@ -29,7 +29,7 @@ import { registerSharedCaNames } from '../server/monitoring/tls-metrics.ts'
 import { MemberServer } from '../server/server.ts'
 import { JOB_STOP_MS } from '../server/supervisor.ts'
 import { delay } from '../server/turn.ts'
-import { OriginSearch } from '../recovery/origin-search.ts'
+import { OriginSearch } from '../recovery/start/origin-search.ts'
 import { ownPeerUrls } from '../config/own-peer-urls.ts'
 import { Addresses } from './addresses.ts'
 import { clientApi } from './client-api.ts'
@@ -117,7 +117,7 @@ export class RunningServer {
     const checkpoint = attempt.recoveredCheckpoint
     if (started.ok || started.code !== 'ERR_CLUSTER' || checkpoint === undefined) return started
     if (!config.rejoinAfterLoss || surroundings.newcomers === undefined) return started
-    const { setAsideIfReplaced } = await import('../recovery/replaced-member.ts')
+    const { setAsideIfReplaced } = await import('../recovery/start/replaced-member.ts')
     const isEmpty = await setAsideIfReplaced(config, checkpoint, surroundings, log.logger('server'))
     return isEmpty ? new StartAttempt(log, events, surroundings).run(config) : started
   }
@@ -394,7 +394,7 @@ function survivorCheckOf(
   const { backup } = config
   if (backup === undefined) return undefined
   return async (survivor) => {
-    const { refusalToForce, survivorPorts } = await import('../recovery/survivor-check.ts')
+    const { refusalToForce, survivorPorts } = await import('../recovery/start/survivor-check.ts')
     return refusalToForce(survivor, config, backup, survivorPorts(backup, await memberFolder?.()))
   }
 }

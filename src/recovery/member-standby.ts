@@ -23,7 +23,7 @@ import { BrokenStandby } from '../standby/comparison.ts'
 import { Follower } from '../standby/follower.ts'
 import type { StandbyPorts } from '../standby/ports.ts'
 import { runPromotionStep } from '../standby/promotion-steps.ts'
-import type { StartParts } from './backup-seed.ts'
+import type { StartParts } from './restore/backup-seed.ts'
 import { localPort } from './local-port.ts'
 
 const OFFER = 'standby'
@@ -55,7 +55,7 @@ export class MemberStandby {
     const fill: Seed['fill'] = async (identityOf) => {
       const identity = identityOf(randomUUID())
       if (backup !== undefined) {
-        const { refusalToFollow } = await import('./founding-check.ts')
+        const { refusalToFollow } = await import('./start/founding-check.ts')
         const refusal = await refusalToFollow(backup)
         if (refusal !== undefined) return refusal
       }

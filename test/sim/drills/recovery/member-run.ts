@@ -7,10 +7,13 @@ import type { BackupSettings } from '../../../../src/config/backup-settings.ts'
 import type { Config } from '../../../../src/config/config.ts'
 import type { ClientSockets } from '../../../../src/main/client-sockets.ts'
 import { RunningServer } from '../../../../src/main/running-server.ts'
-import { backupJobs, type RunningBackup } from '../../../../src/recovery/backup-jobs.ts'
-import { restartSettingsOf } from '../../../../src/recovery/member-calls.ts'
-import { OriginSearch, type OriginSearchPorts } from '../../../../src/recovery/origin-search.ts'
-import { signatureOf } from '../../../../src/recovery/signature.ts'
+import { backupJobs, type RunningBackup } from '../../../../src/recovery/jobs/backup-jobs.ts'
+import { restartSettingsOf } from '../../../../src/recovery/jobs/member-calls.ts'
+import {
+  OriginSearch,
+  type OriginSearchPorts,
+} from '../../../../src/recovery/start/origin-search.ts'
+import { signatureOf } from '../../../../src/recovery/place/signature.ts'
 import { bootstrap, type Bootstrapped } from '../../../../src/server/bootstrap/bootstrap.ts'
 import { isStillNew, restoredHashOf } from '../../../../src/server/bootstrap/founding-witness.ts'
 import { identityBySettings } from '../../../../src/server/bootstrap/origin.ts'

@@ -3,7 +3,7 @@
 import { MemoryNetwork } from '../../../../src/peer/memory-network.ts'
 import type { NewcomerAnswer, NewcomerQuestion } from '../../../../src/peer/newcomer-codec.ts'
 import type { SnapshotSink, Transport, TransportEvents } from '../../../../src/peer/ports.ts'
-import type { OriginSearchPorts } from '../../../../src/recovery/origin-search.ts'
+import type { OriginSearchPorts } from '../../../../src/recovery/start/origin-search.ts'
 import type { ClusterIdentity, RemoteCluster } from '../../../../src/server/bootstrap/origin.ts'
 import type { DrillProcess } from './process.ts'
 import type { Stage } from './stage.ts'

@@ -51,8 +51,8 @@ const OPERATOR_STEPS = 8
 
 export async function runRecoveryDrill(seed: number): Promise<RecoveryResult> {
   // A start loads these on demand, and virtual time would pass while it waits for the files.
-  await import('../../../../src/recovery/backup-seed.ts')
-  await import('../../../../src/recovery/founding-check.ts')
+  await import('../../../../src/recovery/restore/backup-seed.ts')
+  await import('../../../../src/recovery/start/founding-check.ts')
   const stage = new Stage(seed)
   const { world, lines, counts } = stage
   const restoreGlobals = installGlobals(world)

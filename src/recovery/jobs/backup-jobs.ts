@@ -1,0 +1,266 @@
+/**
+ * The two supervised jobs of --backup-to: every member's check of its place, and the leader's backup.
+ * They run on the main thread, and only start, watch and stop a `MemberBackup`.
+ */
+
+import { registerBackupMetrics, registerRestorable } from '../../backup/backup-metrics.ts'
+import type { Remote } from '../../backup/port-calls.ts'
+import type { BackupStatus } from '../../backup/ports.ts'
+import { RevisionTails } from '../../backup/revision-tail.ts'
+import type { Logger } from '../../base/ports.ts'
+import {
+  BackupReport_Restorability as Restorability,
+  type BackupReport,
+} from '../../codec/quoratepb.ts'
+import type { BackupSettings } from '../../config/backup-settings.ts'
+import type { MemberServer } from '../../server/server.ts'
+import { JOB_STOP_MS, type SetProblem, type SupervisedJob } from '../../server/supervisor.ts'
+import { delay } from '../../server/turn.ts'
+import type { LeaderStatus } from './leader-backup.ts'
+import type { MemberBackup } from './member-backup.ts'
+import { memberCalls, type IdentitySettings } from './member-calls.ts'
+import type { PlaceCheck } from '../place/place-keeper.ts'
+import { locationKeyOf } from '../place/place-memory.ts'
+import { versionOf, type MemberCalls } from '../ports.ts'
+
+/** Starts a `MemberBackup` that asks these calls about its member. */
+export type StartBackup = (member: MemberCalls) => RunningBackup
+
+export interface RunningBackup {
+  /** The calls reject once it has crashed or has been killed. */
+  readonly calls: Remote<MemberBackup>
+  /** Resolves when its thread is gone. After a kill, a hung file system may delay that indefinitely. */
+  readonly ended: Promise<void>
+  kill(): void
+}
+
+export interface MemberJobParts extends IdentitySettings {
+  readonly server: MemberServer
+  readonly settings: BackupSettings
+  readonly start: StartBackup
+  readonly logger: Logger
+}
+
+/** A backup or a check that takes this long is failing, even without an error: a call may hang. */
+const LONGEST_LAG_MS = 60_000
+const STATUS_MS = 500
+/** A thread that reports no status for this long hangs in its folder. */
+const SILENT_MS = 15_000
+/** Leaves the supervisor time to end the job. */
+const KILL_AFTER_MS = JOB_STOP_MS - 200
+const CHECKING = { kind: 'checking' } as const
+
+export function backupJobs(parts: MemberJobParts): SupervisedJob[] {
+  const jobs = new BackupJobs(parts)
+  return [jobs.backup, jobs.check]
+}
+
+class BackupJobs {
+  readonly backup: SupervisedJob = {
+    name: 'backup',
+    isDue: () => this.#isWriter(),
+    run: (signal, setProblem) => this.#lead(signal, setProblem),
+    onStopping: () => {
+      this.#phase = 'stopping'
+      this.#isWriter()
+    },
+    onStopped: () => this.#close(),
+  }
+
+  readonly check: SupervisedJob = {
+    name: 'backup-check',
+    isDue: () => this.#isCheckDue(),
+    run: (signal, setProblem) => this.#checkPlace(signal, setProblem),
+  }
+
+  readonly #parts: MemberJobParts
+  readonly #tails: RevisionTails
+  readonly #member: MemberCalls
+  #running: RunningBackup | undefined
+  /** A member that leads while it stops becomes `finishing`, and saves what it has acknowledged. */
+  #phase: 'serving' | 'stopping' | 'finishing' | 'stopped' = 'serving'
+  #checked: PlaceCheck | undefined
+  /** The facts at the last good check, and the time of the next. */
+  #nextCheck = { version: '', atMs: 0 }
+  #leader: LeaderStatus | undefined
+  /** The Unix time at which this member's turn as the writer began. */
+  #leadingSinceMs = 0
+  /** False between turns and after a crash, when `#leader` describes a backup that has ended. */
+  #isBackingUp = false
+  #hasCrashed = false
+
+  constructor(parts: MemberJobParts) {
+    const { server } = parts
+    this.#parts = parts
+    this.#tails = new RevisionTails(server.view.applier)
+    this.#member = memberCalls({ ...parts, tails: this.#tails, isWriter: () => this.#isWriter() })
+    server.view.onCommit((commit) => this.#tails.onCommit(commit))
+    server.reportBackupWith(() => this.#report())
+    this.#registerMetrics()
+  }
+
+  #isWriter(): boolean {
+    const { isLeading } = this.#parts.server
+    if (isLeading && this.#phase === 'stopping') this.#phase = 'finishing'
+    return isLeading || this.#phase === 'finishing'
+  }
+
+  #isCheckDue(): boolean {
+    const { version, atMs } = this.#nextCheck
+    return this.#nowMs() >= atMs || version !== versionOf(this.#member.facts())
+  }
+
+  async #checkPlace(signal: AbortSignal, setProblem: SetProblem): Promise<void> {
+    const { location } = this.#parts.settings
+    const aborted = new Promise<undefined>((resolve) => {
+      signal.addEventListener('abort', () => resolve(undefined))
+    })
+    // It stays due until it succeeds.
+    this.#nextCheck = { version: '', atMs: 0 }
+    while (!signal.aborted) {
+      const version = versionOf(this.#member.facts())
+      const hung = setTimeout(() => setProblem(`${location} does not respond`), LONGEST_LAG_MS)
+      const checking = Promise.race([this.#backup().calls.check(), aborted])
+      const result = await checking.finally(() => clearTimeout(hung))
+      if (result === undefined) return
+      this.#checked = result
+      if (result.state.kind === 'failing') throw new Error(result.state.reason)
+      if (result.state.kind !== 'pending') {
+        this.#nextCheck = { version, atMs: this.#nowMs() + result.pauseMs }
+        return
+      }
+      await delay(result.pauseMs)
+    }
+  }
+
+  async #lead(signal: AbortSignal, setProblem: SetProblem): Promise<void> {
+    const { server, settings, logger } = this.#parts
+    const running = this.#backup()
+    this.#leader = undefined
+    this.#isBackingUp = true
+    this.#leadingSinceMs = server.view.wallMs()
+    // A thread that crashes again and again must not look healthy in between.
+    const healthyFromMs = this.#nowMs() + (this.#hasCrashed ? LONGEST_LAG_MS : 0)
+    let isAsking = false
+    let answeredMs = this.#nowMs()
+    const silence = (limitMs: number): string | undefined =>
+      this.#nowMs() - answeredMs > limitMs ? `${settings.location} does not respond` : undefined
+    const refresh = (): void => {
+      if (this.#nowMs() >= healthyFromMs) setProblem(silence(SILENT_MS) ?? this.#problem())
+      if (isAsking) return
+      isAsking = true
+      void running.calls
+        .leaderStatus()
+        .then((status) => {
+          answeredMs = this.#nowMs()
+          this.#leader = status ?? this.#leader
+        })
+        // `lead` reports a crash.
+        .catch(() => undefined)
+        .finally(() => (isAsking = false))
+    }
+    const timers = [setInterval(refresh, STATUS_MS)]
+    const leading = running.calls.lead()
+    signal.addEventListener('abort', () => {
+      this.#isBackingUp = false
+      running.calls.stopLeading().catch(() => undefined)
+      timers.push(setTimeout(() => running.kill(), KILL_AFTER_MS))
+    })
+    try {
+      const unsaved = await leading.catch((error: unknown) => {
+        if (!signal.aborted) throw error
+        // A snapshot in progress may outlast the limit, although the log is complete.
+        const log = this.#leader?.backup?.log
+        return (
+          silence(KILL_AFTER_MS / 2) ??
+          (log === undefined ? 'it did not finish in time' : log.unsaved)
+        )
+      })
+      if (unsaved !== undefined)
+        logger.warn(`the backup has stopped, and is incomplete: ${unsaved}`)
+    } finally {
+      for (const timer of timers) clearTimeout(timer)
+      this.#isBackingUp = false
+      this.#hasCrashed = !signal.aborted
+    }
+  }
+
+  /** Starts another if the last one has ended. */
+  #backup(): RunningBackup {
+    if (this.#running !== undefined) return this.#running
+    if (this.#phase === 'stopped') throw new Error('the member has stopped')
+    const running = this.#parts.start(this.#member)
+    this.#running = running
+    void running.ended.then(() => {
+      this.#running = undefined
+      this.#tails.clear()
+      // The next one knows nothing about the place.
+      this.#nextCheck = { version: '', atMs: 0 }
+    })
+    return running
+  }
+
+  async #close(): Promise<void> {
+    this.#phase = 'stopped'
+    this.#running?.kill()
+    await this.#running?.ended
+  }
+
+  #status(): BackupStatus {
+    const { everyMs } = this.#parts.settings
+    const safeUntilMs = this.#leadingSinceMs || this.#parts.server.view.wallMs()
+    const log = { safeUntilMs, revision: 0, holes: 0, problems: [], unsaved: undefined }
+    return this.#leader?.backup ?? { everyMs, snapshot: undefined, failures: 0, log }
+  }
+
+  #lagMs(): number {
+    return Math.max(0, this.#parts.server.view.wallMs() - (this.#status().log?.safeUntilMs ?? 0))
+  }
+
+  #problem(): string | undefined {
+    const isLate = this.#lagMs() > LONGEST_LAG_MS
+    return this.#leader?.problem ?? (isLate ? 'it is more than a minute behind' : undefined)
+  }
+
+  /** A place that the leader cannot use counts against a restore, whatever the last answer was. */
+  #restorability(): Restorability {
+    if (!this.#isWriter()) return Restorability.UNKNOWN
+    const { kind } = this.#leader?.verdict ?? CHECKING
+    if (kind === 'refused' || this.#checked?.state.kind === 'failing') return Restorability.REFUSED
+    const isRestorable = kind === 'restorable' && this.#isBackingUp
+    return isRestorable ? Restorability.RESTORABLE : Restorability.UNKNOWN
+  }
+
+  #report(): BackupReport {
+    const { settings, restart } = this.#parts
+    const { state, isSoleWriter = false, contestedId = '' } = this.#checked ?? {}
+    const { placeId = '', sharers = [], offer = '' } = state?.kind === 'ready' ? state : {}
+    return {
+      location: locationKeyOf(settings),
+      placeId,
+      isSoleWriter,
+      contestedId,
+      sharers: [...sharers],
+      offer,
+      listed: [...(restart?.listed ?? [])],
+      foundingId: restart?.foundingId ?? '',
+      lagMs: this.#isWriter() ? Math.round(this.#lagMs()) : 0,
+      restorability: this.#restorability(),
+    }
+  }
+
+  #registerMetrics(): void {
+    const { view, metrics } = this.#parts.server
+    const status = (): BackupStatus | undefined => (this.#isWriter() ? this.#status() : undefined)
+    registerBackupMetrics(metrics.registry, status, view, true)
+    registerRestorable(metrics.registry, () => {
+      const restorability = this.#restorability()
+      const isKnown = restorability !== Restorability.UNKNOWN
+      return isKnown ? restorability === Restorability.RESTORABLE : undefined
+    })
+  }
+
+  #nowMs(): number {
+    return this.#parts.server.view.clock.nowMs()
+  }
+}

@@ -1,0 +1,151 @@
+/** The backup that a member keeps for one turn as the leader. */
+
+import { randomId } from '../../backup/chain/chain-names.ts'
+import { ContinuousBackup } from '../../backup/continuous/continuous-backup.ts'
+import { guardedStore } from '../../backup/guarded-store.ts'
+import { ownFeed } from '../../backup/own-feed.ts'
+import type { BackupSource, BackupStatus } from '../../backup/ports.ts'
+import type { BackupSettings } from '../../config/backup-settings.ts'
+import type { KeeperParts, PlaceKeeper } from '../place/place-keeper.ts'
+import { RestoreCheck, type RestoreVerdict } from './restore-check.ts'
+
+export interface BackupParts extends KeeperParts {
+  readonly settings: Pick<BackupSettings, 'everyMs' | 'retention'>
+  /** The member's own API. */
+  readonly source: BackupSource
+  /** Returns 8 random hex digits. */
+  readonly newId?: () => string
+}
+
+export interface LeaderStatus {
+  /** Undefined until the place has been checked. */
+  readonly backup: BackupStatus | undefined
+  readonly verdict: RestoreVerdict
+  /** The first reason why the backup is failing. */
+  readonly problem: string | undefined
+}
+
+interface Recording {
+  readonly backup: ContinuousBackup
+  readonly check: RestoreCheck
+}
+
+/** A stop waits this long for the member's last changes, which leaves time to write the log. */
+const FINISH_MS = 4000
+const POLL_MS = 100
+/** A writer that is older than this many has long stopped adding files. */
+const OWN_IDS_MAX = 1000
+const CHECKING = { kind: 'checking' } as const
+
+export class LeaderBackup {
+  readonly #parts: BackupParts
+  readonly #keeper: PlaceKeeper
+  readonly #ownIds: string[] = []
+  readonly #stopping = new AbortController()
+  #recording: Recording | undefined
+  /** The time at which a stop gives up. */
+  #deadlineMs = Infinity
+
+  constructor(parts: BackupParts, keeper: PlaceKeeper) {
+    this.#parts = parts
+    this.#keeper = keeper
+  }
+
+  get status(): LeaderStatus {
+    const backup = this.#recording?.backup.status
+    const checked = this.#recording?.check.verdict ?? CHECKING
+    // The lag counts only revisions, and users and leases change without one.
+    const recorder = backup?.log?.recorder
+    const isWhole = recorder !== undefined && recorder.areUsersSaved && recorder.areLeasesSaved
+    const failure = this.#keeper.problem ?? backup?.log?.problems[0]
+    // The last check may be a minute old, and a place that fails now may be gone.
+    const isDoubtful = checked.kind === 'restorable' && (!isWhole || failure !== undefined)
+    const verdict = isDoubtful ? CHECKING : checked
+    const refusal = verdict.kind === 'refused' ? verdict.reason : undefined
+    return { backup, verdict, problem: failure ?? refusal }
+  }
+
+  /** Lets `run` end once it has saved all that the member has, or has tried for a few seconds. */
+  stop(): void {
+    this.#deadlineMs = Math.min(this.#deadlineMs, this.#parts.clock.nowMs() + FINISH_MS)
+    this.#stopping.abort()
+  }
+
+  /** Resolves after `stop`, with a phrase if the backup lacks something. */
+  async run(): Promise<string | undefined> {
+    const { clock } = this.#parts
+    for (;;) {
+      const placeId = this.#keeper.writableId
+      if (placeId === undefined) {
+        const { problem } = this.#keeper
+        if (this.#stopping.signal.aborted && problem !== undefined) return problem
+        if (clock.nowMs() >= this.#deadlineMs) return 'it had not begun'
+        await clock.sleep(POLL_MS)
+      } else if ((await this.#record(placeId)) === 'stopped') {
+        return this.#recording?.backup.status.log?.unsaved
+      }
+    }
+  }
+
+  /** Ends at a stop, or when the place has been replaced on purpose. */
+  async #record(placeId: string): Promise<'stopped' | 'moved'> {
+    const { clock } = this.#parts
+    const stopping = this.#stopping.signal
+    this.#recording = this.#newRecording(placeId)
+    const { backup, check } = this.#recording
+    const end = new AbortController()
+    const hasMoved = (): boolean => (this.#keeper.writableId ?? placeId) !== placeId
+    const awaitEnd = async (): Promise<'stopped' | 'moved'> => {
+      while (!stopping.aborted && !hasMoved()) await clock.sleep(POLL_MS, stopping)
+      if (hasMoved()) return 'moved'
+      const timeUp = clock.sleep(this.#deadlineMs - clock.nowMs(), end.signal)
+      await Promise.race([backup.finish(), timeUp])
+      return 'stopped'
+    }
+    // A look at the place may take long, and a stop does not need its result.
+    void check.run(end.signal)
+    const [, outcome] = await Promise.all([
+      backup.run(end.signal),
+      awaitEnd().finally(() => end.abort()),
+    ])
+    const writer = backup.status.log?.recorder?.writerId
+    // Without this note, the next start only takes longer.
+    if (writer !== undefined && outcome === 'stopped')
+      await this.#keeper.onWriterStopped(placeId, writer).catch(() => undefined)
+    return outcome
+  }
+
+  #newRecording(placeId: string): Recording {
+    const { settings, clock, member, source, newId = randomId } = this.#parts
+    const backup = new ContinuousBackup({
+      ...settings,
+      clock,
+      store: guardedStore(this.#parts.store, clock, () => this.#keeper.admit(placeId)),
+      source: {
+        ...source,
+        follow: ownFeed(source.follow.bind(source), member, clock),
+        leaseIds: () => member.leaseIds(),
+        grantedTtls: (ids) => member.grantedTtls([...ids]),
+        usersVersion: () => member.usersVersion(),
+        usersUnless: (version) => member.usersUnless(version),
+      },
+      report: (text, level) => void member.log(level === 'warning' ? 'warn' : 'info', text),
+      newId: () => this.#ownId(newId()),
+    })
+    const check = new RestoreCheck({
+      ...this.#parts,
+      backup: {
+        chainId: () => backup.status.log?.recorder?.chainId,
+        isOwnWriter: (writer) => this.#ownIds.includes(writer),
+        requestSnapshot: () => backup.requestSnapshot(),
+        snapshotMs: () => backup.status.snapshot?.timeMs,
+      },
+    })
+    return { backup, check }
+  }
+
+  #ownId(id: string): string {
+    if (this.#ownIds.push(id) > OWN_IDS_MAX) this.#ownIds.shift()
+    return id
+  }
+}

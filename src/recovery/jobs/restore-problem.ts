@@ -1,0 +1,112 @@
+/**
+ * Answers "would a restore work now?" for a running cluster. It is pure, and makes the choice that the
+ * members would make after the loss of all their data.
+ */
+
+import { headOf } from '../../backup/chain/catalog.ts'
+import type { BackupReport } from '../../codec/quoratepb.ts'
+import { decodeOffer, offerOf, type Offer } from '../restore/offer.ts'
+import type { Survey } from '../place/place-survey.ts'
+import { commandText, type PlaceName } from '../place/place-texts.ts'
+import type { OwnFacts } from '../ports.ts'
+import { chooseMember, doubtAbout } from '../restore/restore-choice.ts'
+import { doubtText, runningRemedies, unusableText } from '../restore/restore-texts.ts'
+
+export interface RestoreProblem {
+  readonly reason: string
+  /** It is usual for a while after a member has started, or has become the leader. */
+  readonly isUncertain?: boolean
+}
+
+export interface Outlook {
+  readonly place: PlaceName
+  /** Read after the survey, so that the place cannot have a later revision of this cluster. */
+  readonly facts: OwnFacts
+  readonly survey: Survey
+  /** The last report of each other member that has checked its place. */
+  readonly reports: ReadonlyMap<string, BackupReport>
+}
+
+export function restoreProblem(outlook: Outlook): RestoreProblem | undefined {
+  const { place, facts, survey } = outlook
+  const { newest } = survey
+  const remedies = runningRemedies(place, headOf(survey.catalog, facts.clusterId)?.last.number)
+  if (newest.kind !== 'saved') return { reason: unusableText(place, survey, newest, remedies) }
+  if (newest.damage !== undefined) return { reason: newest.damage }
+  const { clusterId, revision, history } = newest.plan
+  if (clusterId !== facts.clusterId || revision > facts.revision) {
+    const state = `revision ${revision} of history ${history}, which this cluster did not write`
+    return { reason: `it would get ${state}` }
+  }
+
+  const offers = new Map<string, Offer>()
+  for (const name of facts.members) {
+    const offer = offerOfMember(name, outlook)
+    if (offer === undefined)
+      return { reason: `${name} has not reported a place that it can use`, isUncertain: true }
+    offers.set(name, offer)
+  }
+  const chosen = chooseMember(offers) ?? facts.name
+  if (!isSamePlace(offers.get(chosen), offers.get(facts.name))) {
+    const list = commandText('backup', place, '--list')
+    const reason =
+      `it would use the place of ${chosen}, which lacks the newest state; run ${list} there, ` +
+      `and move the leadership to ${chosen} to bring it up to date`
+    return { reason, isUncertain: true }
+  }
+  const doubt = doubtAbout(facts.name, survey, newest, offers)
+  if (doubt !== undefined) return { reason: doubtText(place, doubt, history, remedies) }
+  return settingsProblem(outlook)
+}
+
+/** The leader's own survey is more recent than the report of a member that shares its place. */
+function offerOfMember(name: string, { facts, survey, reports }: Outlook): Offer | undefined {
+  const report = reports.get(name)
+  const hasNote = survey.notes.some(
+    (note) => note.clusterId === facts.clusterId && note.name === name,
+  )
+  const sharesPlace = report === undefined ? hasNote : report.placeId === survey.record?.id
+  if (name === facts.name || sharesPlace) return offerOf(survey, name)
+  return report && decodeOffer(report.offer)
+}
+
+/** Two places with one state are as good as one. */
+function isSamePlace(chosen: Offer | undefined, own: Offer | undefined): boolean {
+  if (chosen?.kind !== 'backup' || own?.kind !== 'backup') return false
+  const isSameUsers = chosen.usersOrder === own.usersOrder
+  return chosen.clusterId === own.clusterId && chosen.revision === own.revision && isSameUsers
+}
+
+/** Empty members find each other by their settings, which a change of members does not update. */
+function settingsProblem({ facts, reports }: Outlook): RestoreProblem | undefined {
+  const { listed = [], foundingId = '' } = facts.restart ?? {}
+  const others = facts.members.flatMap((name) => {
+    const report = reports.get(name)
+    return report === undefined ? [] : [{ name, ...report }]
+  })
+  const all = [{ name: facts.name, listed, foundingId }, ...others]
+  const restoring = all.find((member) => member.listed.length > 0)
+  if (restoring === undefined) return undefined
+  for (const member of all) {
+    const { name } = member
+    if (member.listed.length === 0) {
+      return {
+        reason: `${restoring.name} has --restore-if-empty, and would wait for ${name}, which lacks it`,
+      }
+    }
+    if (member.listed.join() !== facts.members.join()) {
+      const members = facts.members.join(', ')
+      return {
+        reason: `--initial-cluster of ${name} lists ${member.listed.join(', ')}: restart it with all of ${members}`,
+        // After a restore, the others rejoin one at a time.
+        isUncertain: facts.members.every((one) => member.listed.includes(one)),
+      }
+    }
+    if (member.foundingId !== restoring.foundingId) {
+      return {
+        reason: `${restoring.name} and ${name} would not find each other: give them the same --initial-cluster and --initial-cluster-token`,
+      }
+    }
+  }
+  return undefined
+}

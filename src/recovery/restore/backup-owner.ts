@@ -1,0 +1,37 @@
+/** Decides whether a backup is that of the cluster which an empty member's settings describe. */
+
+import type { BackupStore } from '../../backup/backup-store.ts'
+import type { RestorePlan } from '../../backup/chain/restore-plan.ts'
+import type { Signature } from '../../backup/member-notes.ts'
+import { peerUrlsIn } from '../../backup/snapshot-members.ts'
+import type { Config } from '../../config/config.ts'
+import { founding } from '../../server/bootstrap/origin.ts'
+import type { Survey } from '../place/place-survey.ts'
+import { hasSigned } from '../place/signature.ts'
+
+export interface Claimant {
+  readonly config: Pick<Config, 'name' | 'initialCluster' | 'initialClusterToken'>
+  readonly signature: Signature
+}
+
+export async function isOwnBackup(
+  store: BackupStore,
+  { record, notes }: Survey,
+  plan: RestorePlan,
+  { config, signature }: Claimant,
+): Promise<boolean> {
+  // A command has written it, and the operator has named it for this restore.
+  if (record === undefined && notes.length === 0) return true
+  const signed = notes.filter((note) => note.clusterId === plan.clusterId && note.signature)
+  if (signed.length > 0) return hasSigned(signed, signature)
+
+  // Release 0.4.0 signs no notes. The ids show a founder, and a snapshot has the addresses of others.
+  const { name, initialCluster, initialClusterToken } = config
+  const members = initialCluster.ok ? initialCluster.members : []
+  const founded = founding(name, members, initialClusterToken)
+  if (founded.clusterId === plan.clusterId) return true
+  const [snapshot] = plan.snapshots
+  if (snapshot === undefined) return false
+  const urls = await store.withFile(snapshot.name, async (path) => peerUrlsIn(path))
+  return signature.peerUrls.some((url) => urls.includes(url))
+}

@@ -1,0 +1,93 @@
+/** The summary of its place that a member gives to the others, so that one of them can restore. */
+
+import { orderOfUsers } from '../../auth/auth-state.ts'
+import { highestRevision } from '../../backup/restore-bump.ts'
+import type { Survey } from '../place/place-survey.ts'
+
+export type Offer =
+  /** Nothing was ever written there, or it is not mounted. */
+  | { readonly kind: 'empty' }
+  /** It cannot be read, or only the operator can choose a state in it. */
+  | { readonly kind: 'unusable' }
+  /** A cluster has used it, and saved nothing. */
+  | (UsedPlace & { readonly kind: 'used' })
+  | BackupOffer
+
+export interface UsedPlace {
+  /** The place's record has these three, unless release 0.4.0 or a command wrote it. */
+  readonly placeId?: string | undefined
+  readonly owner?: string | undefined
+  readonly formerOwners?: readonly string[] | undefined
+  /** A member of this name has written there before. */
+  readonly hasOwnNote: boolean
+  /** The highest revision that the place knows of, in any history or restore. */
+  readonly highestRevision: number
+}
+
+export interface BackupOffer extends UsedPlace {
+  readonly kind: 'backup'
+  readonly clusterId: string
+  readonly revision: number
+  readonly timeMs: number
+  /** Users change without a revision. This number rises with each change; undefined if unknown. */
+  readonly usersOrder?: number | undefined
+}
+
+export function offerOf({ record, notes, catalog, newest }: Survey, name: string): Offer {
+  if (newest.kind === 'refused' || newest.kind === 'overtaken') return { kind: 'unusable' }
+  const place: UsedPlace = {
+    placeId: record?.id,
+    owner: record?.owner,
+    formerOwners: record?.formerOwners,
+    hasOwnNote: notes.some((note) => note.name === name),
+    highestRevision: highestRevision(catalog),
+  }
+  if (newest.kind === 'none') {
+    return record === undefined && notes.length === 0
+      ? { kind: 'empty' }
+      : { ...place, kind: 'used' }
+  }
+  const { clusterId, revision, timeMs = 0 } = newest.plan
+  const usersOrder = usersOrderOf(newest.usersVersion)
+  return { ...place, kind: 'backup', clusterId, revision, timeMs, usersOrder }
+}
+
+function usersOrderOf(version: string | undefined): number | undefined {
+  const [, revision, state] = /^(\d+) (on|off)$/.exec(version ?? '') ?? []
+  if (revision === undefined) return undefined
+  return orderOfUsers({ revision: Number(revision), enabled: state === 'on' })
+}
+
+/** Release 0.4.0 reads the first four words: a rank, a time, a cluster and whether it has a note. */
+export function encodeOffer(offer: Offer): string {
+  const hasOwnNote = 'hasOwnNote' in offer && offer.hasOwnNote
+  const words =
+    offer.kind === 'backup'
+      ? [offer.revision, offer.timeMs, offer.clusterId]
+      : [OLD_RANKS[offer.kind], 0, '']
+  return [...words, hasOwnNote, JSON.stringify(offer)].join(' ')
+}
+
+const OLD_RANKS = { empty: '-1', used: '0', unusable: 'Infinity' } as const
+
+/** Returns undefined for any other text, such as the offer of a standby. */
+export function decodeOffer(text: string): Offer | undefined {
+  const [, rank, timeMs, clusterId = '', hasNote, json] =
+    /^(\S+) (\d+) (\w*) (true|false)(?: (\{.*\}))?$/.exec(text) ?? []
+  if (rank === undefined) return undefined
+  if (json !== undefined) return parseOffer(json)
+  if (rank === OLD_RANKS.empty) return { kind: 'empty' }
+  if (rank === OLD_RANKS.unusable) return { kind: 'unusable' }
+  const revision = Number(rank)
+  const place = { hasOwnNote: hasNote === 'true', highestRevision: revision }
+  if (rank === OLD_RANKS.used) return { ...place, kind: 'used' }
+  return { ...place, kind: 'backup', clusterId, revision, timeMs: Number(timeMs) }
+}
+
+function parseOffer(json: string): Offer | undefined {
+  try {
+    return JSON.parse(json) as Offer
+  } catch {
+    return undefined
+  }
+}

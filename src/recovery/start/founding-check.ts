@@ -1,0 +1,105 @@
+/** Keeps a member without data from burying a backup under an empty cluster, or under a new standby. */
+
+import { latestNote, type MemberNote } from '../../backup/member-notes.ts'
+import { reasonOf } from '../../base/reason.ts'
+import type { Origin, QueryCluster } from '../../server/bootstrap/origin.ts'
+import { isOwnBackup } from '../restore/backup-owner.ts'
+import { restoreFlagsOf, type StartParts } from '../restore/backup-seed.ts'
+import { offerOf } from '../restore/offer.ts'
+import { surveyPlace, type Survey } from '../place/place-survey.ts'
+import { commandText } from '../place/place-texts.ts'
+import { unlistedText } from '../restore/restore-texts.ts'
+
+type Founded = Extract<Origin, { type: 'founded' }>
+
+const QUERY_TIMEOUT_MS = 1000
+
+/** Returns a sentence unless the place is empty, or its cluster is the one that this member founds. */
+export async function refusalToFound(
+  parts: StartParts,
+  { clusterId, memberId, members }: Founded,
+  query: QueryCluster,
+): Promise<string | undefined> {
+  const place = await inspect(parts)
+  if (place.kind === 'empty') {
+    warnOfFounding(parts)
+    return undefined
+  }
+  if (place.kind === 'unreadable') return place.message
+  // A founder may start for the first time after the others have begun the backup.
+  if (!place.survey.notes.some((note) => note.memberId === memberId)) {
+    const urls = members.flatMap(({ id, peerUrls }) => (id === memberId ? [] : peerUrls))
+    const answers = await Promise.all(urls.map((url) => query(url, QUERY_TIMEOUT_MS)))
+    if (answers.some((one) => one.ok && one.cluster.clusterId === clusterId)) return undefined
+  }
+  if (place.kind === 'foreign') return foreignText(parts)
+  const { initialCluster } = parts.config
+  const listed = new Set(initialCluster.ok ? initialCluster.members.map(({ name }) => name) : [])
+  const unlisted = place.note?.members.filter((name) => !listed.has(name)) ?? []
+  if (unlisted.length > 0 && parts.config.discovery === undefined)
+    return `this member has no data, and ${unlistedText(parts.place, unlisted)}, and add --restore-if-empty`
+  const used = `this member has no data, but a cluster has used ${parts.place.location} for its backup`
+  if (place.note?.role === 'standby')
+    return `${used}, and was a standby: check --data-dir, or add --standby-of`
+  return (
+    `${used}: check --data-dir, add --restore-if-empty to rejoin that cluster or restore it, ` +
+    `restore it by hand with ${restoreCommand(parts)}, or name an empty place to start afresh`
+  )
+}
+
+/** Returns a sentence if the place may hold writes that the source lacks. */
+export async function refusalToFollow(parts: StartParts): Promise<string | undefined> {
+  const place = await inspect(parts)
+  if (place.kind === 'empty') return undefined
+  if (place.kind === 'unreadable') return place.message
+  if (place.kind === 'foreign') return foreignText(parts)
+  // A fenced source that follows its promoted standby has no write that the other lacks.
+  const role = place.note?.role
+  if (role === 'standby' || role === 'fenced') return undefined
+  return (
+    `this member has no data, but a cluster has used ${parts.place.location} for its backup, and ` +
+    'may have accepted writes: to become a standby, give it an empty --backup-to; only if this ' +
+    'cluster was promoted and no other has taken over since, replace --standby-of with --restore-if-empty'
+  )
+}
+
+export function warnOfFounding({ place, logger }: StartParts): void {
+  const text =
+    'founding an empty cluster, because the backup place is empty; if it had a backup, stop now, mount it, and remove the new data'
+  logger.warn(text, { place: place.location })
+}
+
+type Inspected =
+  | { readonly kind: 'empty' }
+  | { readonly kind: 'unreadable'; readonly message: string }
+  | { readonly kind: 'foreign'; readonly survey: Survey }
+  | { readonly kind: 'used'; readonly survey: Survey; readonly note: MemberNote | undefined }
+
+async function inspect(parts: StartParts): Promise<Inspected> {
+  try {
+    const store = await parts.openStore()
+    const survey = await surveyPlace(store)
+    const { record, notes, newest } = survey
+    if (offerOf(survey, parts.config.name).kind === 'empty') return { kind: 'empty' }
+    const plan = newest.kind === 'saved' ? newest.plan : undefined
+    if (plan !== undefined && !(await isOwnBackup(store, survey, plan, parts)))
+      return { kind: 'foreign', survey }
+    const note = latestNote(notes, record?.owner ?? '') ?? latestNote(notes, plan?.clusterId ?? '')
+    return { kind: 'used', survey, note }
+  } catch (error) {
+    const message = `this member has no data, and cannot tell whether --backup-to holds a backup: ${reasonOf(error)}`
+    return { kind: 'unreadable', message }
+  }
+}
+
+function foreignText(parts: StartParts): string {
+  return (
+    `this member has no data, but a cluster has used ${parts.place.location} for its backup, with ` +
+    'another --initial-cluster-token or other addresses: give this cluster its own --backup-to; if ' +
+    `it is to replace that one, run ${restoreCommand(parts)}`
+  )
+}
+
+function restoreCommand({ place, config }: StartParts): string {
+  return commandText('restore', place, ...restoreFlagsOf(config))
+}

@@ -1,0 +1,169 @@
+/** Finds out which cluster a member with an empty data directory founds or joins. */
+
+import { randomUUID } from 'node:crypto'
+import type { Logger } from '../../base/ports.ts'
+import type { Config } from '../../config/config.ts'
+import type { NewcomerAnswer, NewcomerQuestion } from '../../peer/newcomer-codec.ts'
+import type { NewcomerListener, NewcomerListenResult } from '../../peer/newcomer-listener.ts'
+import type { Checkpoint } from '../../server/apply/checkpoint.ts'
+import { FoundingWitness, restoredHashOf } from '../../server/bootstrap/founding-witness.ts'
+import type { SearchResult } from '../../server/bootstrap/member-search.ts'
+import { resolveOrigin, type Origin, type QueryCluster } from '../../server/bootstrap/origin.ts'
+import type { ResolveHost } from '../../server/bootstrap/peer-places.ts'
+import { Rejoin, type AskAsNewcomer } from '../../server/bootstrap/rejoin.ts'
+import type { Seed } from '../../server/bootstrap/seed.ts'
+import { NOT_READY } from '../../server/cluster/peers.ts'
+import { delay } from '../../server/turn.ts'
+import type { StartParts } from '../restore/backup-seed.ts'
+
+/** The pause between two rounds of polling the other members. */
+const REJOIN_PAUSE_MS = 250
+const COMPARE_TIMEOUT_MS = 1000
+
+export interface OriginSearchPorts {
+  readonly query: QueryCluster
+  readonly resolve: ResolveHost
+  /** Undefined if data cannot be lost. */
+  readonly newcomers:
+    | {
+        readonly ask: AskAsNewcomer
+        /** Listens for other members' requests until this one has become a member. */
+        readonly listen: (
+          answer: (question: NewcomerQuestion) => Promise<NewcomerAnswer>,
+        ) => Promise<NewcomerListenResult>
+      }
+    | undefined
+  /** Called only with --backup-to. */
+  readonly backup: () => Promise<BackupPorts>
+  readonly logger: Logger
+}
+
+export type BackupPorts = Omit<StartParts, 'config' | 'logger' | 'signal'>
+
+export class OriginSearch {
+  /** Answers other members that ask whether this one has data. */
+  readonly witness = new FoundingWitness(randomUUID())
+  readonly #config: Config
+  readonly #ports: OriginSearchPorts
+  readonly #abort = new AbortController()
+  #listener: NewcomerListener | undefined
+  #origin: Promise<Origin> | undefined
+
+  constructor(config: Config, ports: OriginSearchPorts) {
+    this.#config = config
+    this.#ports = ports
+  }
+
+  /** Searches only once. With a seed, it may also create the data directory. */
+  find(): Promise<Origin> {
+    return (this.#origin ??= this.#find())
+  }
+
+  async #find(): Promise<Origin> {
+    const found = await this.#discoverMembers(this.#config)
+    if (!found.ok) return found
+    const { config } = found
+    const backup = await this.#startParts(config)
+    const seed = await this.#seedOf(config, backup)
+    const origin = await this.#resolve(config, seed)
+    const isFounding = origin.ok && origin.type === 'founded'
+    // A seed that has filled the directory founds a cluster too, but not an empty one.
+    if (backup === undefined || !isFounding || seed?.mayFoundEmpty === false) return origin
+    const { refusalToFound, warnOfFounding } = await import('./founding-check.ts')
+    if (seed !== undefined) {
+      warnOfFounding(backup)
+      return origin
+    }
+    const message = await refusalToFound(backup, origin, this.#ports.query)
+    return message === undefined ? origin : { ok: false, message }
+  }
+
+  async #resolve(config: Config, seed: Seed | undefined): Promise<Origin> {
+    const { query, resolve, newcomers, logger } = this.#ports
+    const pause = async (): Promise<boolean> => {
+      await delay(REJOIN_PAUSE_MS)
+      return !this.#abort.signal.aborted
+    }
+    const ports = { query, resolve, pause, logger }
+    const mayRejoin = config.rejoinAfterLoss && newcomers !== undefined
+    if (seed === undefined && !mayRejoin) return resolveOrigin(config, ports)
+    const { witness } = this
+    const opened = await newcomers?.listen(async (question) =>
+      question.type === 'founding' ? witness.answer(question) : NOT_READY,
+    )
+    if (opened?.ok === false) return opened
+    this.#listener = opened?.listener
+    const ask = newcomers?.ask ?? (async () => undefined)
+    return new Rejoin(config, { ...ports, ask, witness, seed }).resolve()
+  }
+
+  async #startParts(config: Config): Promise<StartParts | undefined> {
+    if (config.backup === undefined) return undefined
+    const { logger } = this.#ports
+    return { ...(await this.#ports.backup()), config, logger, signal: this.#abort.signal }
+  }
+
+  /** Returns the data that a new cluster starts with, if the settings name any. */
+  async #seedOf(config: Config, backup: StartParts | undefined): Promise<Seed | undefined> {
+    if (config.standbyOf !== undefined) {
+      const { MemberStandby } = await import('../member-standby.ts')
+      const standby = new MemberStandby(config, config.standbyOf, this.#ports.logger)
+      return standby.seed(this.#abort.signal, backup)
+    }
+    if (backup === undefined || config.backup?.restoresIfEmpty !== true) return undefined
+    const { BackupSeed } = await import('../restore/backup-seed.ts')
+    return new BackupSeed(backup)
+  }
+
+  /**
+   * Returns a sentence if another founder was restored from other data. Call it while the witness
+   * is reachable, so that one of two members that start at once sees the other.
+   */
+  async compareRestores(checkpoint: Checkpoint): Promise<string | undefined> {
+    const { clusterId, memberId, membership } = checkpoint
+    const restoredHash = restoredHashOf(checkpoint)
+    if (restoredHash === undefined) return undefined
+    const compare = async (url: string, hash: number): Promise<'equal' | 'differs' | undefined> => {
+      const question = { type: 'restored', clusterId, restoredHash: hash } as const
+      const answer = await this.#ports.newcomers?.ask(url, question, COMPARE_TIMEOUT_MS)
+      if (answer?.type !== 'restored') return undefined
+      return answer.differs ? 'differs' : 'equal'
+    }
+    const others = membership.members.filter(({ id }) => id !== memberId)
+    const asked = others.flatMap(({ name, peerUrls }) =>
+      peerUrls.map(async (url) => {
+        if ((await compare(url, restoredHash)) !== 'differs') return undefined
+        // Releases up to 0.3.0 start the state hash at 0, and later ones at a checksum of the keys.
+        if (checkpoint.stateHash === 0) return otherRestore('this member', name)
+        const oldHash = restoredHashOf({ ...checkpoint, stateHash: 0 }) ?? restoredHash
+        if ((await compare(url, oldHash)) === 'equal') return otherRestore(name, 'this member')
+        return `this member and ${name} were restored from different data: restore all from one file, with one --bump-revision`
+      }),
+    )
+    return (await Promise.all(asked)).find((sentence) => sentence !== undefined)
+  }
+
+  /** Stops searching, and frees the peer ports for the transport. */
+  async close(): Promise<void> {
+    const listener = this.#listener
+    this.#listener = undefined
+    this.#abort.abort()
+    await listener?.close()
+  }
+
+  /** Returns the settings with the initial members filled in by discovery, if that is configured. */
+  async #discoverMembers(config: Config): Promise<SearchResult> {
+    if (config.discovery === undefined) return { ok: true, config }
+    const { findMembers } = await import('../../server/bootstrap/member-search.ts')
+    const { resolve, logger } = this.#ports
+    return findMembers(config, { resolve, signal: this.#abort.signal, logger })
+  }
+}
+
+/** A member of 0.3.0 has no checksum of its keys, so the data may differ too. */
+function otherRestore(older: string, newer: string): string {
+  return (
+    `${older} was restored by release 0.3.0 or earlier, and ${newer} by a later one, or they were ` +
+    'restored from different data: restore all with one release, from one file, with one --bump-revision'
+  )
+}

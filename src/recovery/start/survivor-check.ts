@@ -1,0 +1,98 @@
+/**
+ * --force-new-cluster continues with one member's data. If that member was down during the last
+ * writes, its backup has a newer state, and the start would silently lose those writes.
+ */
+
+import { join } from 'node:path'
+import type { BackupStore } from '../../backup/backup-store.ts'
+import { headOf, readCatalog, type History } from '../../backup/chain/catalog.ts'
+import { readPlaceRecord } from '../../backup/place-record.ts'
+import { openBackupStore } from '../../backup/store-opening.ts'
+import { reasonOf } from '../../base/reason.ts'
+import type { BackupSettings } from '../../config/backup-settings.ts'
+import type { Config } from '../../config/config.ts'
+import type { Survivor } from '../../server/bootstrap/forced-cluster.ts'
+import { textOf } from '../../storage/paths.ts'
+import { locationKeyOf, MEMORY_FILE, recallPlace } from '../place/place-memory.ts'
+import { commandText } from '../place/place-texts.ts'
+
+export type SurvivorSettings = Pick<
+  Config,
+  'name' | 'dataDirectory' | 'walDirectory' | 'initialClusterToken'
+> & { readonly initialAdvertisePeerUrls: readonly { readonly href: string }[] }
+
+export interface SurvivorPorts {
+  readonly openStore: () => Promise<BackupStore>
+  /** Returns the text of the member's memory of its place, if it has one. */
+  readonly readMemory: () => Promise<string | undefined>
+}
+
+type PlaceSettings = Pick<BackupSettings, 'location' | 's3Endpoint' | 'restoresIfEmpty'>
+
+/** `memberFolder` is undefined for a member in memory. */
+export function survivorPorts(
+  place: PlaceSettings,
+  memberFolder: string | undefined,
+): SurvivorPorts {
+  return {
+    openStore: () => openBackupStore(place.location, place),
+    readMemory: async () => memberFolder && textOf(join(memberFolder, MEMORY_FILE)),
+  }
+}
+
+/** Returns a sentence if the survivor must not continue alone. It writes nothing. */
+export async function refusalToForce(
+  { clusterId, revision }: Survivor,
+  member: SurvivorSettings,
+  place: PlaceSettings,
+  ports: SurvivorPorts,
+): Promise<string | undefined> {
+  const insist = `start once without --backup-to${place.restoresIfEmpty ? ' and --restore-if-empty' : ''}`
+  const newest = await newestHistory(clusterId, place, ports).catch(reasonOf)
+  if (typeof newest === 'string') {
+    return (
+      `--force-new-cluster cannot tell whether the backup in ${place.location} is newer than this ` +
+      `member: ${newest}; to go on without the comparison, ${insist}`
+    )
+  }
+  if (newest === undefined || newest.end.revision <= revision) return undefined
+  const folders = [member.dataDirectory, member.walDirectory].filter(Boolean).join(' and ')
+  return (
+    `--force-new-cluster would lose writes: this member ends at revision ${revision}, but its backup ` +
+    `in ${place.location} has revision ${newest.end.revision}. To keep them, use a more current ` +
+    `survivor, or move ${folders} aside and run ${restoreCommand(newest, member, place)}. To give ` +
+    `them up, ${insist}; the backup then has two histories, which ` +
+    `${commandText('backup', place, '--drop-history', 'N')} settles`
+  )
+}
+
+/** Returns undefined if the cluster has saved nothing in the place. Rejects if that is not certain. */
+async function newestHistory(
+  clusterId: string,
+  place: PlaceSettings,
+  { openStore, readMemory }: SurvivorPorts,
+): Promise<History | undefined> {
+  const store = await openStore()
+  const head = headOf(await readCatalog(store), clusterId)
+  if (head !== undefined) return head.last
+  // The folder of a member that has never led may have only the record.
+  if ((await readPlaceRecord(store))?.owner === clusterId) return undefined
+  const file = { read: readMemory, write: () => Promise.resolve() }
+  if ((await recallPlace(file, locationKeyOf(place))).placeId === undefined) return undefined
+  throw new Error('it is not the place that this member has used, so check its mount')
+}
+
+/** Like the forced start, the restore gives a cluster of this member alone. */
+function restoreCommand(history: History, member: SurvivorSettings, place: PlaceSettings): string {
+  const { name, dataDirectory, walDirectory, initialClusterToken } = member
+  const urls = member.initialAdvertisePeerUrls.map(({ href }) => href)
+  const flags = [
+    ...['--cluster-id', history.clusterId, '--history', String(history.number)],
+    ...['--name', name, '--data-dir', dataDirectory],
+    ...(walDirectory === undefined ? [] : ['--wal-dir', walDirectory]),
+    ...['--initial-advertise-peer-urls', urls.join()],
+    ...['--initial-cluster', urls.map((url) => `${name}=${url}`).join()],
+    ...['--initial-cluster-token', initialClusterToken],
+  ]
+  return commandText('restore', place, ...flags)
+}

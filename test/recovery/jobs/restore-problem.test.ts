@@ -1,0 +1,40 @@
+/** The leader's check of the members' places and --initial-cluster. */
+
+import { expect, test } from 'vitest'
+import { readCatalog } from '../../../src/backup/chain/catalog.ts'
+import { encodeOffer } from '../../../src/recovery/restore/offer.ts'
+import { restoreProblem, type Outlook } from '../../../src/recovery/jobs/restore-problem.ts'
+import { MemoryStore } from '../../backup/memory-store.ts'
+
+const clusterId = '00000000000000c1'
+
+/** Member `a` leads, and all `members` without a report share a place that has its newest state. */
+async function problemOf(members: string[], listed: string[], reports = new Map()) {
+  const notes = members.map((name) => ({ clusterId, name, members, appliedIndex: 1 }))
+  const newest = { kind: 'saved', plan: { clusterId, revision: 5, history: 1 } }
+  return restoreProblem({
+    place: { location: 'place', s3Endpoint: '' },
+    facts: { clusterId, name: 'a', members, revision: 5, restart: { listed, foundingId: '' } },
+    survey: { notes, newest, catalog: await readCatalog(new MemoryStore()) },
+    reports,
+  } as unknown as Outlook)
+}
+
+test('finds no problem if --initial-cluster lists exactly the members', async () => {
+  expect(await problemOf(['a', 'b'], ['a', 'b'])).toBeUndefined()
+})
+
+test('reports a member that --initial-cluster lacks without delay', async () => {
+  const reason = '--initial-cluster of a lists a: restart it with all of a, b'
+  expect(await problemOf(['a', 'b'], ['a'])).toEqual({ reason, isUncertain: false })
+})
+
+test('gives a listed member time to rejoin after a restore', async () => {
+  expect(await problemOf(['a', 'b'], ['a', 'b', 'c'])).toMatchObject({ isUncertain: true })
+})
+
+test('advises moving the leadership to a member whose own place would stop a restore', async () => {
+  const reports = new Map([['b', { placeId: 'b', offer: encodeOffer({ kind: 'unusable' }) }]])
+  const problem = await problemOf(['a', 'b'], ['a', 'b'], reports)
+  expect(problem?.reason).toContain('move the leadership to b')
+})

@@ -1,0 +1,230 @@
+/** A place's id and owner, with real processes. The tests mostly wait, so they run side by side. */
+
+import { cpSync, mkdirSync, readdirSync, rmSync, symlinkSync } from 'node:fs'
+import { join } from 'node:path'
+import { afterAll, expect, test, type TestContext } from 'vitest'
+import type { ClusterMember } from '../../support/processes/cluster-member.ts'
+import { readyToServe } from '../../support/processes/cluster.ts'
+import { TestBed } from '../../support/processes/test-bed.ts'
+import {
+  advisedCommand,
+  failing,
+  keysOf,
+  loseVolumes,
+  metricOf,
+  noted,
+  put,
+  restorable,
+  saved,
+} from '../own-backup.ts'
+
+const bed = new TestBed()
+afterAll(() => bed.cleanUp())
+
+async function run(...args: string[]): Promise<[code: number | null, output: string]> {
+  const { result, child } = await bed.runQuorate(args)
+  return [result.code, child.output]
+}
+
+async function startProduction(test: TestContext): Promise<[ClusterMember, place: string]> {
+  const place = bed.temporaryDirectory()
+  const args = ['--backup-to', place, '--restore-if-empty']
+  const member = (await bed.startCluster({ test, size: 1, token: 'production', args })).member(0)
+  await saved(member, await put(member, 'production'))
+  return [member, place]
+}
+
+/** Returns a stopped member without data, with production's name and other addresses. */
+async function emptyMember(test: TestContext): Promise<ClusterMember> {
+  const member = (await bed.startCluster({ test, size: 1 })).member(0)
+  await loseVolumes([member])
+  return member
+}
+
+function flagsOf(member: ClusterMember, token: string, place: string): string[] {
+  const cluster = ['--initial-cluster', `m1=${member.peerUrl}`, '--initial-cluster-token', token]
+  return [...cluster, '--backup-to', place, '--restore-if-empty']
+}
+
+async function restoreInto(member: ClusterMember, place: string, ...more: string[]): Promise<void> {
+  const own = ['--name', 'm1', '--data-dir', member.dataDirectory]
+  const urls = ['--initial-advertise-peer-urls', member.peerUrl]
+  const cluster = ['--initial-cluster', `m1=${member.peerUrl}`]
+  const [code, output] = await run('restore', place, ...own, ...urls, ...cluster, ...more)
+  expect(code, output).toBe(0)
+}
+
+/** Returns the ids of the clusters that have written to the place. */
+function clustersIn(place: string): Set<string | undefined> {
+  const names = readdirSync(place).filter((name) => /\.(db|revisions|member)$/.test(name))
+  return new Set(names.map((name) => name.split('-')[1]))
+}
+
+async function comesBackWith(member: ClusterMember, keys: readonly string[]): Promise<void> {
+  await loseVolumes([member])
+  member.relaunch()
+  await readyToServe(member)
+  expect(await keysOf(member)).toEqual(keys)
+}
+
+test.concurrent('a member without its mount writes nothing, also on a new volume', async (test) => {
+  const [shared, machines] = [bed.temporaryDirectory(), bed.temporaryDirectory()]
+  const mountOf = (name: string): string => join(machines, name, 'backups')
+  const cluster = await bed.startCluster({
+    test,
+    args: ['--backup-to', 'backups', '--restore-if-empty'],
+    commandOf: (name, command) => {
+      mkdirSync(join(machines, name), { recursive: true })
+      rmSync(mountOf(name), { force: true })
+      symlinkSync(shared, mountOf(name))
+      return ['env', '-C', join(machines, name), ...command]
+    },
+  })
+  const leader = await cluster.leader()
+  await restorable(leader)
+  const member = cluster.other(leader)
+  await member.terminate()
+  rmSync(mountOf(member.name))
+  mkdirSync(mountOf(member.name))
+  member.relaunch()
+  await readyToServe(member)
+  await cluster.moveLeaderTo(member)
+  await put(member, 'unsaved')
+  await failing(member, 'backup')
+  await restorable(member, false)
+  expect(member.output).toContain("backups no longer holds this cluster's backup")
+  const [code, output] = await run('doctor', '--endpoints', member.endpoint)
+  expect([code, output]).toEqual([
+    expect.toBeOneOf([3, 4]),
+    expect.stringContaining('NOT restorable'),
+  ])
+
+  await cluster.moveLeaderTo(leader)
+  await loseVolumes([member])
+  member.relaunch()
+  await member.waitForOutput(/is not the place that this member shares with/)
+  expect(readdirSync(mountOf(member.name))).toEqual([])
+
+  rmSync(mountOf(member.name), { recursive: true })
+  symlinkSync(shared, mountOf(member.name))
+  await failing(member, 'backup-check', false)
+  await restorable(await cluster.leader())
+  expect(await run('doctor', '--endpoints', leader.endpoint)).toEqual([
+    expect.any(Number),
+    expect.stringMatching(/Backup: \d+ s ago, restorable\./),
+  ])
+})
+
+test.concurrent('the backup moves to a new place when the operator claims it', async (test) => {
+  const [member, place] = await startProduction(test)
+  for (const name of readdirSync(place)) rmSync(join(place, name))
+  const revision = await put(member, 'later')
+  await member.waitForOutput(/--claim/)
+  expect(readdirSync(place)).toEqual([])
+  expect(await run(...advisedCommand(member, /--claim/))).toEqual([0, expect.any(String)])
+  await saved(member, revision)
+  await restorable(member)
+  await comesBackWith(member, ['later', 'production'])
+})
+
+test.concurrent(
+  'staging neither restores from, nor writes to, the place of production',
+  async (test) => {
+    const [production, place] = await startProduction(test)
+    await production.kill9()
+    const before = readdirSync(place)
+    const staging = await emptyMember(test)
+    staging.launch(flagsOf(staging, 'staging', place))
+    expect(await staging.exited()).toMatchObject({ code: 1 })
+    expect(staging.output).toMatch(
+      /belongs to cluster \w+, which had another --initial-cluster-token/,
+    )
+
+    await restoreInto(staging, place, '--copy')
+    staging.relaunch()
+    await readyToServe(staging)
+    expect(await keysOf(staging)).toEqual(['production'])
+    await put(staging, 'staging')
+    await staging.waitForOutput(/belongs to cluster \w+: give this cluster its own --backup-to/)
+    expect(await run('backup', place, '--endpoints', staging.endpoint)).toEqual([
+      1,
+      expect.stringContaining('belongs to cluster'),
+    ])
+    expect(readdirSync(place)).toEqual(before)
+    await comesBackWith(production, ['production'])
+  },
+)
+
+test.concurrent(
+  'a cluster with the same token restores at new addresses, unless the owner runs',
+  async (test) => {
+    const [production, place] = await startProduction(test)
+    const twin = await emptyMember(test)
+    twin.launch(flagsOf(twin, 'production', place))
+    expect(await twin.exited()).toMatchObject({ code: 1 })
+    expect(twin.output).toContain('a running cluster writes to')
+    await production.kill9()
+    twin.relaunch()
+    await readyToServe(twin)
+    expect(await keysOf(twin)).toEqual(['production'])
+  },
+)
+
+test.concurrent(
+  'a cluster from a copy of the volume fails its job, and writes nothing',
+  async (test) => {
+    const [production, place] = await startProduction(test)
+    const copy = await emptyMember(test)
+    await production.terminate()
+    cpSync(production.dataDirectory, copy.dataDirectory, { recursive: true })
+    production.relaunch()
+    await readyToServe(production)
+    await saved(production, await put(production, 'after the copy'))
+    copy.launch(flagsOf(copy, 'production', place))
+    await readyToServe(copy)
+    for (const key of ['copy 1', 'copy 2']) await put(copy, key)
+    await copy.waitForOutput(/another cluster or process was writing to/)
+    await failing(copy, 'backup')
+    await restorable(production)
+    // The copy does not take over while production is away either.
+    await comesBackWith(production, ['after the copy', 'production'])
+    expect(await metricOf(copy, 'quorate_backup_continuous_revision')).toBe(0)
+  },
+)
+
+test.concurrent("a rehearsal with production's flags does not take its place", async (test) => {
+  const [production, place] = await startProduction(test)
+  const rehearsal = await emptyMember(test)
+  await restoreInto(rehearsal, place)
+  rehearsal.launch(flagsOf(rehearsal, 'production', place))
+  await rehearsal.waitForOutput(/another cluster or process was writing to/)
+  expect(clustersIn(place)).toEqual(new Set([(await production.status()).clusterId]))
+  await restorable(production)
+})
+
+test.concurrent(
+  'production gets its place back from a rehearsal that ran while it was down',
+  async (test) => {
+    const [production, place] = await startProduction(test)
+    await production.terminate()
+    const rehearsal = await emptyMember(test)
+    await restoreInto(rehearsal, place)
+    rehearsal.launch(flagsOf(rehearsal, 'production', place))
+    await readyToServe(rehearsal)
+    await saved(rehearsal, await put(rehearsal, 'rehearsal'))
+    await rehearsal.kill9()
+
+    production.relaunch()
+    await production.waitForOutput(/has taken .* over from this one/)
+    const revision = await put(production, 'later')
+    expect(await run(...advisedCommand(production, /--claim/))).toEqual([0, expect.any(String)])
+    await saved(production, revision)
+    await production.waitForOutput(/a restore would not work: the histories in .* disagree/)
+    await restorable(production, false)
+    const drop = advisedCommand(production, /--drop-history/)
+    expect(await run(...drop, '--yes')).toEqual([0, expect.any(String)])
+    await restorable(production)
+    await noted([production])
+    await comesBackWith(production, ['later', 'production'])
+  },
+)

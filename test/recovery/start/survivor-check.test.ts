@@ -1,0 +1,72 @@
+import { expect, test } from 'vitest'
+import type { BackupStore } from '../../../src/backup/backup-store.ts'
+import { writePlaceRecord } from '../../../src/backup/place-record.ts'
+import { refusalToForce } from '../../../src/recovery/start/survivor-check.ts'
+import { CHAIN, ChainFiles } from '../../backup/chain-files.ts'
+import { MemoryStore } from '../../backup/memory-store.ts'
+
+const MEMBER = {
+  ...{ name: 'n1', dataDirectory: 'n1.etcd', walDirectory: 'n1.wal', initialClusterToken: 'shop' },
+  initialAdvertisePeerUrls: [{ href: 'http://a:2380' }, { href: 'http://b:2380' }],
+}
+const PLACE = { location: 's3://bucket/shop', s3Endpoint: 'http://s3:9000', restoresIfEmpty: true }
+
+const PLACE_ID = '00000000000000aa'
+
+/** The snapshot has revision 1, and the log after it goes on to 3. */
+async function backup(): Promise<BackupStore> {
+  const store = new MemoryStore()
+  const files = new ChainFiles(store)
+  await files.snapshot()
+  for (const key of ['a', 'b']) await files.put(1000, key)
+  return store
+}
+
+function refusalAt(
+  revision: number,
+  openStore = backup,
+  { clusterId = CHAIN.clusterId, remembered = '' } = {},
+) {
+  const memory = { location: remembered, placeId: PLACE_ID, formerIds: [] }
+  const ports = { openStore, readMemory: async () => JSON.stringify(memory) }
+  return refusalToForce({ clusterId, revision }, MEMBER, PLACE, ports)
+}
+
+test('refuses a survivor one revision behind, with both ways to go on', async () => {
+  const refusal = await refusalAt(2)
+  expect(refusal).toContain('ends at revision 2, but its backup in s3://bucket/shop has revision 3')
+  expect(refusal).toContain('start once without --backup-to and --restore-if-empty')
+  expect(refusal).toContain(
+    'n1.etcd and n1.wal aside and run "quorate restore s3://bucket/shop --s3-endpoint http://s3:9000 ' +
+      `--cluster-id ${CHAIN.clusterId} --history 1 --name n1 --data-dir n1.etcd --wal-dir n1.wal ` +
+      '--initial-advertise-peer-urls http://a:2380,http://b:2380 ' +
+      '--initial-cluster n1=http://a:2380,n1=http://b:2380 --initial-cluster-token shop"',
+  )
+})
+
+test.each([3, 4])('admits a survivor at revision %i, which is not behind', async (revision) => {
+  expect(await refusalAt(revision)).toBeUndefined()
+})
+
+test('admits a survivor that has not used the place, which has no backup of its cluster', async () => {
+  expect(await refusalAt(2, async () => new MemoryStore())).toBeUndefined()
+  expect(await refusalAt(2, backup, { clusterId: '00000000000000c2' })).toBeUndefined()
+})
+
+test('refuses a survivor whose place has turned empty, unless its cluster still owns it', async () => {
+  const store = new MemoryStore()
+  const refusal = () => refusalAt(99, async () => store, { remembered: PLACE.location })
+  expect(await refusal()).toMatch(/cannot tell .* check its mount/)
+  const record = { id: PLACE_ID, owner: CHAIN.clusterId, formerOwners: [], isClaimed: false }
+  await writePlaceRecord(store, record)
+  expect(await refusal()).toBeUndefined()
+})
+
+test('refuses any survivor if the place cannot be opened or listed', async () => {
+  const denied = () => Promise.reject(new Error('access denied'))
+  for (const open of [denied, async () => Object.assign(new MemoryStore(), { list: denied })]) {
+    expect(await refusalAt(99, open)).toMatch(
+      /cannot tell .*: access denied; to go on without the comparison, start once without --backup-to/,
+    )
+  }
+})
