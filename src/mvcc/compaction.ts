@@ -4,6 +4,7 @@
  * may be abandoned at any point, even by a crash; the next start resumes it.
  */
 
+import { assert } from '../base/assert.ts'
 import { EMPTY_KEY, type Key } from '../base/key.ts'
 import type { Backend } from '../base/ports.ts'
 import { Leftovers } from './leftovers.ts'
@@ -66,12 +67,17 @@ export class Compaction {
     return !this.#isDone && this.#host.isPinnedBelow(this.revision)
   }
 
+  /** Whether nothing is left to visit or discard. */
+  get isComplete(): boolean {
+    return this.#next === undefined && this.#leftovers.isEmpty
+  }
+
   /**
-   * Visits or discards about `maxWork` keys and records. Returns 'done' when it has finished or the
+   * Visits or discards about `maxWork` keys and records. Returns 'done' when it is complete or the
    * state was replaced; further calls do nothing. Discarding a record may read it from disk, so
    * `isLate` can end the step early.
    */
-  step(maxWork: number, isLate = (): boolean => false): CompactionStep {
+  advance(maxWork: number, isLate = (): boolean => false): CompactionStep {
     if (this.#isDone) return 'done'
     if (this.blocked) return 'blocked'
     this.#host.onCutBegun(this.revision)
@@ -79,10 +85,22 @@ export class Compaction {
     if (!leftovers.isEmpty)
       this.#deletedCount += leftovers.discardFrom(this.#backend, maxWork, isLate)
     else if (this.#next !== undefined) this.#cutIndex(this.#next, maxWork)
-    if (this.#next !== undefined || !leftovers.isEmpty) return 'progress'
+    return this.isComplete ? 'done' : 'progress'
+  }
+
+  /** Marks a complete cut as finished, which later checkpoints record. */
+  finish(): void {
+    if (this.#isDone) return
+    assert(this.isComplete, 'only a complete cut is finished')
     this.#isDone = true
     this.#host.onCutFinished(this.revision)
-    return 'done'
+  }
+
+  /** Like `advance`, but finishes the cut as soon as it is complete. */
+  step(maxWork: number, isLate?: () => boolean): CompactionStep {
+    const step = this.advance(maxWork, isLate)
+    if (step === 'done') this.finish()
+    return step
   }
 
   /** Moves the compaction to the store that adopted its state. */

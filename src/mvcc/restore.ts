@@ -43,7 +43,7 @@ export interface RestoredIndex {
 
 /**
  * An index that was saved while the store kept changing. It has all entries up to `revision`, and
- * some up to `lastRevision`. No cut has begun since.
+ * some up to `lastRevision`. The backend still has every record in it, and every later one.
  */
 export interface SavedIndex {
   readonly index: TreeIndex
@@ -51,7 +51,7 @@ export interface SavedIndex {
   readonly lastRevision: number
 }
 
-/** With a `saved` index, reads only the records after it. */
+/** With a `saved` index, reads only the records after it, and leaves any cut to the caller. */
 export async function restoreIndex(
   backend: Backend,
   marks: StoreMarks,
@@ -82,6 +82,8 @@ export class IndexRestore {
   readonly #kv: StoredFields
   /** The saved index may already contain records up to this revision; -1 without one. */
   readonly #savedUntil: number
+  /** Later records are all added to the index. */
+  readonly #cutRevision: number
   #cutFinished: boolean
 
   constructor(
@@ -92,6 +94,7 @@ export class IndexRestore {
   ) {
     this.index = saved?.index ?? new TreeIndex()
     this.#savedUntil = saved?.lastRevision ?? -1
+    this.#cutRevision = saved?.revision ?? marks.compactedRevision
     this.leftovers = new Leftovers()
     this.#backend = backend
     this.#marks = marks
@@ -111,7 +114,7 @@ export class IndexRestore {
     const kv = this.#kv
     kv.read(record.value)
     this.#onLease?.(kv.key, kv.lease)
-    const isAfterCut = revision.main > this.#marks.compactedRevision
+    const isAfterCut = revision.main > this.#cutRevision
     if (isAfterCut) this.#finishCut()
     const known = this.index.locate(kv.key)
     if (revision.main <= this.#savedUntil && known !== undefined && hasEntry(known, revision))

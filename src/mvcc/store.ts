@@ -106,6 +106,7 @@ export class Store {
     assert(finishedCompactRevision <= compactedRevision, 'only a marked compaction is finished')
     assert(compactedRevision <= revision, 'the compacted revision is not in the future')
     const { index, leftovers } = await restoreIndex(backend, marks, onSlice, onLease, saved)
+    if (saved !== undefined) return new Store(backend, index, marks)
     const store = new Store(backend, index, {
       ...marks,
       finishedCompactRevision: compactedRevision,
@@ -167,6 +168,13 @@ export class Store {
   /** The newest compaction whose records are all discarded from the backend; -1 for none. */
   get finishedCompactRevision(): number {
     return this.#finishedCompactRevision
+  }
+
+  /** The target of the last complete cut, or undefined in the middle of one. */
+  get completeCutRevision(): number | undefined {
+    const cut = this.#compaction
+    if (cut === undefined) return this.#finishedCompactRevision
+    return cut.isComplete ? cut.revision : undefined
   }
 
   /** The newest compaction since the start that was asked to be physical; -1 for none. */

@@ -73,7 +73,7 @@ const FATAL: Readonly<Record<string, Fault>> = {
     trigger: (leader) => compact(leader, 3),
   },
   'the compaction': {
-    inject: () => vi.spyOn(Compaction.prototype, 'step').mockImplementation(fail),
+    inject: () => vi.spyOn(Compaction.prototype, 'advance').mockImplementation(fail),
     trigger: (leader) => compact(leader, 3),
   },
   'the cleanup after a large deletion': {

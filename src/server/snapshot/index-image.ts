@@ -7,9 +7,9 @@
  * The store keeps changing while the image is written. A key that changes may appear in its old or
  * new state; the records after the heading's revision bring it up to date.
  *
- * An image starts only when no sweep or compaction is pending, so that its record count is exact.
- * It is valid only with a checkpoint that has the same compacted revision: a later cut removes
- * tombstones, so keys deleted since would live on in the image.
+ * An image starts only when no sweep or cut is under way, so that its record count is exact.
+ * It is valid until a checkpoint records a later cut as finished. That cut's tombstones may then be
+ * deleted from disk, so keys deleted since the image would live on in it.
  */
 
 import { pack, unpack } from 'msgpackr'
@@ -41,6 +41,8 @@ interface Heading {
   readonly revision: number
   readonly compactedRevision: number
   readonly keys: number
+  /** Missing up to 0.5.0. Such an image may have been left to 0.4.0, which deletes during a cut. */
+  readonly outlastsCompactions?: true
 }
 
 interface Ending {
@@ -65,7 +67,7 @@ export interface IndexImage extends SavedIndex {
   readonly stretches: readonly SavedStretch[]
 }
 
-/** No image was made, because the store had pending work, was compacted or was replaced. */
+/** No image was made, because the store had pending work, was cut or was replaced. */
 export class OutdatedImageError extends Error {}
 
 export async function* imageOf(
@@ -73,16 +75,19 @@ export async function* imageOf(
   leases: LeaseTable,
   state: Pick<StateStore, 'saveStretches'>,
 ): AsyncGenerator<Uint8Array> {
-  const { generation, compactedRevision, currentRevision: revision } = store
+  const { generation, completeCutRevision: compactedRevision, currentRevision: revision } = store
   const check = (): void => {
-    if (store.generation === generation && store.compactedRevision === compactedRevision) return
+    if (store.generation === generation && store.completeCutRevision === compactedRevision) return
     throw new OutdatedImageError('the history was compacted while its index was saved')
   }
-  if (store.hasPendingSweeps || store.finishedCompactRevision !== compactedRevision) {
+  if (store.hasPendingSweeps || compactedRevision === undefined) {
     throw new OutdatedImageError('a sweep or compaction is still pending')
   }
   const stretches = state.saveStretches()
-  yield block({ heading: { format: FORMAT, revision, compactedRevision, keys: store.index.size } })
+  const keys = store.index.size
+  yield block({
+    heading: { format: FORMAT, revision, compactedRevision, keys, outlastsCompactions: true },
+  })
   for (let at = 0; at < stretches.length; at += SLICE_STRETCHES) {
     yield block({ stretches: stretches.slice(at, at + SLICE_STRETCHES) })
     await nextTurn()
@@ -136,7 +141,6 @@ export async function readImage(
   blocks: AsyncIterable<Uint8Array>,
   { revision, compactedRevision, finishedCompactRevision }: Checkpoint,
 ): Promise<IndexImage | undefined> {
-  if (finishedCompactRevision !== compactedRevision) return undefined
   const index = new TreeIndex()
   const leaseOfKey = new Map<Key, bigint>()
   const stretches: SavedStretch[] = []
@@ -145,8 +149,10 @@ export async function readImage(
     const content = unpack(bytes) as Block
     if ('heading' in content) {
       heading = content.heading
-      const isOfThisCut = heading.compactedRevision === compactedRevision
-      if (heading.format !== FORMAT || !isOfThisCut) return undefined
+      const oldestCut = heading.outlastsCompactions ? finishedCompactRevision : compactedRevision
+      const isOutdated = heading.compactedRevision < oldestCut
+      const isAhead = heading.compactedRevision > compactedRevision
+      if (heading.format !== FORMAT || isOutdated || isAhead) return undefined
     } else if (heading === undefined) {
       return undefined
     } else if ('stretches' in content) {

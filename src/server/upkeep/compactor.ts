@@ -47,6 +47,8 @@ export interface CompactorPorts {
   readonly clock: Clock
   readonly random: Random
   readonly logger: Logger
+  /** Runs before a cut is finished, so that no checkpoint outdates the saved index. */
+  readonly saveIndex: (isCancelled: () => boolean) => Promise<void>
   readonly onCut: (tookMs: number, records: number) => void
 }
 
@@ -150,11 +152,14 @@ export class Compactor {
       if (this.#job.isHalted) return
       const work = sliceWork(state.recordsInUse - knownRecords)
       const endMs = clock.nowMs() + work * MS_PER_WORK_MAX
-      const step = compaction.step(work, () => clock.nowMs() >= endMs)
+      const step = compaction.advance(work, () => clock.nowMs() >= endMs)
       knownRecords = state.recordsInUse
       if (step === 'done') break
       await (step === 'blocked' ? delay(RETRY_MS) : nextTurn())
     }
+    await this.#ports.saveIndex(() => this.#job.isHalted)
+    if (this.#job.isHalted) return
+    compaction.finish()
     const tookMs = clock.nowMs() - startMs
     this.#ports.onCut(tookMs, compaction.deletedCount)
     logger.info('finished scheduled compaction', {

@@ -39,7 +39,7 @@ export class IndexSaver {
   readonly #recordsMin: number
   /** The record count and compacted revision of the last image. */
   #savedRecords: number
-  #compactedRevision: number
+  #compactedRevision: number | undefined
   #restUntilMs: number
   #failedUntilMs: number
   /** The store's revision at the last tick. */
@@ -49,11 +49,11 @@ export class IndexSaver {
 
   /** `savedRecords` is the record count of the image found at startup, if any. */
   constructor(ports: IndexSaverPorts, savedRecords: number | undefined, recordsMin = RECORDS_MIN) {
-    const { currentRevision, compactedRevision } = ports.store
+    const { currentRevision, finishedCompactRevision } = ports.store
     this.#ports = ports
     this.#recordsMin = recordsMin
     this.#savedRecords = savedRecords ?? -Infinity
-    this.#compactedRevision = compactedRevision
+    this.#compactedRevision = finishedCompactRevision
     this.#restUntilMs = 0
     this.#failedUntilMs = 0
     this.#revision = currentRevision
@@ -69,7 +69,19 @@ export class IndexSaver {
     if (this.#running !== undefined || this.#isPaused) return
     if (clock.nowMs() < (isIdle ? this.#failedUntilMs : this.#restUntilMs)) return
     const isDue = isIdle ? this.#lacksSome() : this.#lacks(this.#recordsMin, CHANGED_PART)
-    if (isDue) this.#running = this.#save().finally(() => (this.#running = undefined))
+    if (isDue) this.#begin()
+  }
+
+  /**
+   * Saves the index after a complete cut, whose finish outdates the last image. It needs no rest,
+   * because the cut has just taken longer for the same keys.
+   */
+  async saveAfterCut(isCancelled: () => boolean): Promise<void> {
+    const { state, clock } = this.#ports
+    await this.idle()
+    if (this.#isPaused || clock.nowMs() < this.#failedUntilMs) return
+    if (state.recordsInUse >= this.#recordsMin) this.#begin(isCancelled)
+    await this.idle()
   }
 
   /** Resolves once no save is running. */
@@ -113,13 +125,17 @@ export class IndexSaver {
     )
   }
 
-  async #save(): Promise<void> {
+  #begin(isCancelled?: () => boolean): void {
+    this.#running = this.#save(isCancelled).finally(() => (this.#running = undefined))
+  }
+
+  async #save(isCancelled = (): boolean => false): Promise<void> {
     const { store, state, clock, logger } = this.#ports
     const startMs = clock.nowMs()
-    const { currentRevision: revision, compactedRevision } = store
+    const { currentRevision: revision, completeCutRevision: compactedRevision } = store
     const { recordsInUse } = state
     try {
-      await state.saveIndex(this.#settled())
+      await state.saveIndex(this.#settled(isCancelled))
       this.#savedRecords = recordsInUse
       this.#compactedRevision = compactedRevision
       logger.info('saved the key index', {
@@ -138,10 +154,10 @@ export class IndexSaver {
   }
 
   /** Yields the image, then takes a checkpoint that covers it, before the image is committed. */
-  async *#settled(): AsyncGenerator<Uint8Array> {
+  async *#settled(isCancelled: () => boolean): AsyncGenerator<Uint8Array> {
     const { store, leases, state, snapshotter } = this.#ports
     for await (const block of imageOf(store, leases, state)) {
-      if (this.#isPaused) throw new OutdatedImageError('the state is being replaced')
+      if (this.#isPaused || isCancelled()) throw new OutdatedImageError('the save was cancelled')
       yield block
     }
     await snapshotter.take()

@@ -67,6 +67,7 @@ export class Upkeep {
       clock,
       random: options.random,
       logger,
+      saveIndex: (isCancelled) => this.#indexSaver.saveAfterCut(isCancelled),
       onCut: (tookMs, records) => metrics.onCompacted(tookMs, records, options.wallMs()),
     })
     this.#indexSaver = new IndexSaver(

@@ -1,6 +1,7 @@
 /** A start from a saved index must reach the same state as a start that reads every record. */
 
 import fc from 'fast-check'
+import { pack, unpack } from 'msgpackr'
 import { describe, expect, test } from 'vitest'
 
 import { decodeCheckpoint } from '../../../src/server/apply/checkpoint.ts'
@@ -41,26 +42,21 @@ async function cut(member: Member): Promise<void> {
   while (compaction?.step(1000) === 'progress');
 }
 
-/**
- * Takes an image while entries are applied between its blocks. Returns undefined if they compact
- * the history.
- */
-async function imageMeanwhile(
-  member: Member,
-  entries: EntryDraft[],
-): Promise<Uint8Array[] | undefined> {
+function compact(member: Member): void {
+  const { store, appliedIndex } = member.applier
+  const value = { revision: store.currentRevision, physical: false }
+  member.apply(requestEntry({ case: 'compaction', value }, appliedIndex + 1))
+}
+
+/** Takes an image while entries are applied between its blocks. */
+async function imageMeanwhile(member: Member, entries: EntryDraft[]): Promise<Uint8Array[]> {
   const { store, leases } = member.applier
   const blocks: Uint8Array[] = []
-  try {
-    for await (const block of imageOf(store, leases, member.state)) {
-      blocks.push(block)
-      for (const entry of entries.splice(0, 5)) applyDraft(member, entry)
-    }
-    return blocks
-  } catch (error) {
-    expect(error).toBeInstanceOf(OutdatedImageError)
-    return undefined
+  for await (const block of imageOf(store, leases, member.state)) {
+    blocks.push(block)
+    for (const entry of entries.splice(0, 5)) applyDraft(member, entry)
   }
+  return blocks
 }
 
 async function* each(blocks: readonly Uint8Array[]): AsyncGenerator<Uint8Array> {
@@ -69,45 +65,67 @@ async function* each(blocks: readonly Uint8Array[]): AsyncGenerator<Uint8Array> 
 
 describe('a saved index', () => {
   test('restores the same state with the newer records as reading all records does', async () => {
-    let imagesUsed = 0
     const entries = fc.array(entryDraft, { maxLength: 30, size: 'max' })
     await fc.assert(
-      fc.asyncProperty(entries, entries, entries, async (before, meanwhile, after) => {
-        const member = await Member.start(undefined, 1)
-        applyPuts(member)
-        for (const entry of before) applyDraft(member, entry)
-        await cut(member)
-        const blocks = await imageMeanwhile(member, meanwhile)
-        for (const entry of [...meanwhile, ...after]) applyDraft(member, entry)
-        await member.save()
-        if (blocks === undefined) return
-        const checkpoint = decodeCheckpoint(member.disk.checkpoint!)!
-        const image = await readImage(each(blocks), checkpoint)
-        const isCut = checkpoint.compactedRevision !== checkpoint.finishedCompactRevision
-        expect(image === undefined).toBe(isCut)
-        if (image === undefined) return
-        imagesUsed++
-        const { state } = await member.disk.open()
-        const plain = new RecountingBackend(state)
-        const expected = await restoreState(plain, checkpoint)
-        const { bytesInUse, recordsInUse, deadBytes } = state
-        state.loadStretches(image.stretches)
-        const found = await restoreState(new RecountingBackend(state), checkpoint, image)
-        found.store.index.verify()
-        expect(found.store.index.dump()).toEqual(expected.store.index.dump())
-        expect(new Map(found.leaseOfKey)).toEqual(new Map(expected.leaseOfKey))
-        expect(state).toMatchObject({ bytesInUse, recordsInUse, deadBytes })
-      }),
+      fc.asyncProperty(
+        entries,
+        entries,
+        entries,
+        fc.boolean(),
+        async (before, meanwhile, after, isCompacted) => {
+          const member = await Member.start(undefined, 1)
+          applyPuts(member)
+          for (const entry of before) applyDraft(member, entry)
+          await cut(member)
+          const blocks = await imageMeanwhile(member, meanwhile)
+          for (const entry of [...meanwhile, ...after]) applyDraft(member, entry)
+          if (isCompacted) compact(member)
+          await member.save()
+          const checkpoint = decodeCheckpoint(member.disk.checkpoint!)!
+          const image = (await readImage(each(blocks), checkpoint))!
+          const { state } = await member.disk.open()
+          const plain = new RecountingBackend(state)
+          const expected = await restoreState(plain, checkpoint)
+          expected.store.compaction()?.step(Infinity)
+          const { bytesInUse, recordsInUse, deadBytes } = state
+          state.loadStretches(image.stretches)
+          const found = await restoreState(new RecountingBackend(state), checkpoint, image)
+          while (found.store.compaction()?.step(1000) === 'progress');
+          found.store.index.verify()
+          expect(found.store.index.dump()).toEqual(expected.store.index.dump())
+          expect(new Map(found.leaseOfKey)).toEqual(new Map(expected.leaseOfKey))
+          expect(state).toMatchObject({ bytesInUse, recordsInUse, deadBytes })
+        },
+      ),
       { numRuns: 12 * TEST_FACTOR },
     )
-    expect(imagesUsed).toBeGreaterThan(0)
+  })
+
+  test('outlasts a compaction until its cut has finished, unless 0.5.0 wrote it', async () => {
+    const member = await Member.start()
+    applyPuts(member)
+    const blocks = await imageMeanwhile(member, [])
+    const { outlastsCompactions: _, ...heading } = (
+      unpack(blocks[0]!) as { heading: Record<string, unknown> }
+    ).heading
+    const older = blocks.with(0, pack({ heading }))
+    const areUsable = async (): Promise<boolean[]> => {
+      const checkpoint = member.applier.checkpoint()
+      const images = [blocks, older].map((one) => readImage(each(one), checkpoint))
+      return (await Promise.all(images)).map((image) => image !== undefined)
+    }
+    expect(await areUsable()).toEqual([true, true])
+    compact(member)
+    expect(await areUsable()).toEqual([true, false])
+    await cut(member)
+    expect(await areUsable()).toEqual([false, false])
   })
 
   test('falls back to the records if the index is inconsistent', async () => {
     const member = await Member.start()
     applyPuts(member)
     await member.save()
-    const [heading, ...rest] = (await imageMeanwhile(member, []))!
+    const [heading, ...rest] = await imageMeanwhile(member, [])
     const logger = recordingLogger()
     const checkpoint = decodeCheckpoint(member.disk.checkpoint!)!
     for (const blocks of [
@@ -146,6 +164,7 @@ describe('a saved index', () => {
     for (const [i, request] of requests.entries()) {
       await expect(begin()).resolves.toMatchObject({ done: false })
       member.apply(requestEntry(request, i + 1))
+      applier.store.compaction()
       // A put leaves no background work.
       if (i > 0) await expect(begin()).rejects.toThrow(OutdatedImageError)
       await cut(member)

@@ -32,6 +32,7 @@ class Harness {
       clock: this.clock,
       random: { below: () => this.staggerMs },
       logger,
+      saveIndex: async () => undefined,
       onCut: () => undefined,
     })
   }

@@ -3,6 +3,7 @@ import { describe, expect, test } from 'vitest'
 
 import { decodeCheckpoint } from '../../../src/server/apply/checkpoint.ts'
 import { readImage } from '../../../src/server/snapshot/index-image.ts'
+import { Compactor } from '../../../src/server/upkeep/compactor.ts'
 import { IndexSaver } from '../../../src/server/upkeep/index-saver.ts'
 import { Snapshotter } from '../../../src/server/upkeep/snapshotter.ts'
 import { requestEntry } from '../support/arbitrary-entries.ts'
@@ -14,6 +15,7 @@ import { snapshotterOptions } from '../support/snapshotter.ts'
 class Harness {
   readonly member: Member
   readonly saver: IndexSaver
+  readonly compactor: Compactor
   readonly logger = recordingLogger()
   nowMs = 0
 
@@ -28,6 +30,39 @@ class Harness {
     const ports = { store, leases, state, snapshotter, clock, logger }
     this.member = member
     this.saver = new IndexSaver(ports, savedRecords, 1000)
+    this.compactor = new Compactor({
+      ...ports,
+      random: { below: () => 0 },
+      saveIndex: (isCancelled) => this.saver.saveAfterCut(isCancelled),
+      onCut: () => undefined,
+    })
+  }
+
+  /** Returns a harness with a saved index of 1,500 keys in two versions each. */
+  static async saved(): Promise<Harness> {
+    const harness = new Harness(await Member.start())
+    harness.put(1500)
+    harness.put(1500)
+    harness.saver.tick()
+    await harness.saver.idle()
+    return harness
+  }
+
+  compact(): void {
+    const { applier } = this.member
+    const value = { revision: applier.store.currentRevision, physical: false }
+    this.member.apply(requestEntry({ case: 'compaction', value }, applier.appliedIndex + 1))
+  }
+
+  /** Runs `action` before the index is next saved. */
+  beforeSave(action: () => void): void {
+    const { state } = this.member
+    const saveIndex = state.saveIndex.bind(state)
+    state.saveIndex = (blocks) => {
+      state.saveIndex = saveIndex
+      action()
+      return saveIndex(blocks)
+    }
   }
 
   put(count: number): void {
@@ -119,6 +154,46 @@ describe('the index saver', () => {
     expect(await saveIdly()).toBeUndefined()
     saver.resume()
     expect(await saveIdly()).toBe(2000)
+  })
+
+  test('leaves a usable index with every checkpoint of a compaction', async () => {
+    const harness = await Harness.saved()
+    const { member, compactor } = harness
+    const { state } = member
+    const found: (number | undefined)[] = []
+    const saveCheckpoint = state.saveCheckpoint.bind(state)
+    state.saveCheckpoint = async (checkpoint) => {
+      await saveCheckpoint(checkpoint)
+      found.push(await harness.savedRecords())
+    }
+    harness.compact()
+    await member.save()
+    await compactor.purge()
+    expect(found).toEqual([3000, 3000, 1500])
+  })
+
+  test('completes the save after a cut although the next compaction has arrived', async () => {
+    const harness = await Harness.saved()
+    harness.compact()
+    harness.beforeSave(() => {
+      harness.put(1)
+      harness.compact()
+    })
+    await harness.compactor.purge()
+    await harness.compactor.stop()
+    expect(await harness.savedRecords()).toBe(1501)
+  })
+
+  test('keeps the last index usable if the member stops during the save after a cut', async () => {
+    const harness = await Harness.saved()
+    const { member, compactor } = harness
+    harness.compact()
+    await new Promise((resolve) => {
+      harness.beforeSave(() => resolve(compactor.stop()))
+      compactor.schedule()
+    })
+    await member.save()
+    expect(await harness.savedRecords()).toBe(3000)
   })
 
   test('saves the current index at a stop, even in the middle of a save', async () => {

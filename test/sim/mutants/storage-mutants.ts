@@ -149,10 +149,10 @@ export const STORAGE_MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'saved-index-outlives-cut',
-    bug: 'a restart uses a saved index though its history was compacted since',
+    bug: 'a restart uses a saved index though a later cut has finished',
     file: 'server/snapshot/index-image.ts',
-    was: 'const isOfThisCut = heading.compactedRevision === compactedRevision',
-    is: 'const isOfThisCut = heading.compactedRevision <= compactedRevision',
+    was: 'const isOutdated = heading.compactedRevision < oldestCut',
+    is: 'const isOutdated = heading.compactedRevision < -Infinity',
     profile: 'crash-storm',
   },
 ]
