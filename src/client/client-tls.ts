@@ -12,11 +12,14 @@ export function clientCredentials(
   cert: string,
   key: string,
   logger: RenewalLogger,
-): () => Credentials {
+): () => Promise<Credentials> {
   const files = { trustedCaFile: cacert, certFile: cert, keyFile: key, crlFile: '' }
   const versions = { minVersion: 'TLSv1.2', maxVersion: 'TLSv1.3' } as const
   const settings = { ...files, ...versions, clientCertAuth: false, cipherSuites: [] }
   const opened = RenewedFiles.open(settings, logger)
   if (!opened.ok) throw new Error(opened.message)
-  return () => opened.files.current()
+  return async () => {
+    await opened.files.refresh()
+    return opened.files.current()
+  }
 }

@@ -33,7 +33,7 @@ export interface Credentials {
 
 export interface DialTls {
   /** Called for each handshake, because certificates are renewed while a command runs. */
-  readonly credentials?: () => Credentials
+  readonly credentials?: () => Credentials | Promise<Credentials>
   readonly rejectUnauthorized: boolean
   /** The name that the certificate must have, if it is not the endpoint's host. */
   readonly servername?: string

@@ -136,7 +136,7 @@ async function secureSocket(
   signal: AbortSignal,
 ): Promise<Socket> {
   const { credentials, ...checks } = tls ?? {}
-  const contexts = credentials?.().contexts ?? []
+  const contexts = (await credentials?.())?.contexts ?? []
   for (let index = 0; ; index++) {
     const secureContext = contexts[index]
     const socket = connectTls({ ...options, ...checks, ...(secureContext && { secureContext }) })

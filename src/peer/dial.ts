@@ -104,7 +104,8 @@ export function exchange(
   onExchanged: (exchanged: Exchanged) => void,
   maxBodyBytes = MAX_HELLO_BYTES,
 ): () => void {
-  let cancel = exchangeOnce(url, hello, { ...options, maxBodyBytes }, (first) => {
+  let cancel: () => void
+  const onFirst = (first: Exchanged): void => {
     const used = first.ok ? undefined : first.rejectedSource
     const source = used === undefined ? undefined : options.tls?.otherSource(used)
     if (source === undefined) {
@@ -114,7 +115,15 @@ export function exchange(
     cancel = exchangeOnce(url, hello, { ...options, maxBodyBytes, source }, (second) =>
       onExchanged(second.ok ? second : first),
     )
-  })
+  }
+  const begin = (): void => {
+    cancel = exchangeOnce(url, hello, { ...options, maxBodyBytes }, onFirst)
+  }
+  if (options.tls !== undefined && peerAddressOf(url)?.isSecure === true) {
+    let isCancelled = false
+    cancel = () => (isCancelled = true)
+    void options.tls.refresh().then(() => isCancelled || begin())
+  } else begin()
   return () => cancel()
 }
 

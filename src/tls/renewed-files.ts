@@ -1,12 +1,15 @@
 /**
- * Keeps TLS files up to date. As in etcd, they are checked on every connection, but they are read
+ * Keeps TLS files up to date. As in etcd, they are checked before every handshake, but they are read
  * only when they have changed. A renewed certificate needs no restart, and a broken one leaves the
- * previous one in use.
+ * previous one in use. So does a file system that hangs: checks run on libuv's pool.
  */
 
-import { readFileSync, statSync } from 'node:fs'
+import { readFileSync, statSync, type Stats } from 'node:fs'
+import { readFile, stat } from 'node:fs/promises'
 import type { SecureContext } from 'node:tls'
 import type { Logger } from '../base/ports.ts'
+import { SerialQueue } from '../base/serial-queue.ts'
+import { SharedRun } from '../base/shared-run.ts'
 import { readTlsFiles, type FileSetting, type TlsFiles, type TlsMaterial } from './tls-files.ts'
 import type { TlsSettings } from './tls-settings.ts'
 
@@ -19,51 +22,89 @@ export type RenewalLogger = Pick<Logger, 'info' | 'warn'>
 
 const SETTINGS: readonly FileSetting[] = ['certFile', 'keyFile', 'trustedCaFile', 'crlFile']
 const PIPE = 'pipe'
+/** Reading the file reports the error. */
+const UNKNOWN = 'unknown'
 /** A cluster has far fewer members, so only strangers can fill the list of choices. */
 const MAX_CHOICES = 1024
+/** Half of the time in which clients expect a connection. */
+const CHECK_TIMEOUT_MS = 1000
+const SLOW = 'checking the TLS files takes more than a second'
+
+/** The process makes one file call at a time, so a hung mount takes only one thread of the pool. */
+const checks = new SerialQueue()
 
 interface Loaded {
+  readonly ok: true
   readonly material: TlsMaterial
   /** Builds the material again from the same bytes, since a pipe cannot be read twice. */
   readonly rebuild: () => TlsFiles
 }
 
+interface Failed {
+  readonly ok: false
+  readonly message: string
+}
+
 export class RenewedFiles {
   readonly #settings: TlsSettings
+  readonly #paths: readonly string[]
   readonly #logger: RenewalLogger
   /** The position of the context to use with a member, if it is not the first. */
   readonly #choices = new Map<string, number>()
-  #loaded: Loaded
+  readonly #check = new SharedRun(() => checks.run(() => this.#followFiles()))
+  #loaded: Loaded | Failed = { ok: false, message: SLOW }
   /** The version of the files that were read last. */
-  #version: string
+  #version: string | undefined
+  /** A check has timed out, and is still running. */
+  #isOverdue = false
 
-  private constructor(
-    settings: TlsSettings,
-    logger: RenewalLogger,
-    loaded: Loaded,
-    version: string,
-  ) {
+  /** Reads nothing until the first `refresh`. */
+  constructor(settings: TlsSettings, logger: RenewalLogger) {
     this.#settings = settings
+    this.#paths = [...new Set(SETTINGS.map((name) => settings[name]))].filter((path) => path !== '')
     this.#logger = logger
-    this.#loaded = loaded
-    this.#version = version
   }
 
+  /** Blocks while it reads the files, so it is only for the start of a program. */
   static open(settings: TlsSettings, logger: RenewalLogger): OpenedFiles {
-    const version = versionOf(settings)
-    const read = load(settings)
-    if (!read.ok) return read
-    return { ok: true, files: new RenewedFiles(settings, logger, read, version) }
+    const files = new RenewedFiles(settings, logger)
+    files.#version = versionOf(files.#paths.map(fileVersionSync))
+    const contents = new Map<string, Buffer>()
+    files.#loaded = load(settings, (path) => {
+      const bytes = contents.get(path) ?? readFileSync(path)
+      contents.set(path, bytes)
+      return bytes
+    })
+    return files.#loaded.ok ? { ok: true, files } : files.#loaded
   }
 
+  /** Resolves once every earlier change of the files is in use, or the check is overdue. */
+  refresh(): Promise<void> {
+    if (this.#isOverdue) return Promise.resolve()
+    return new Promise((resolve) => {
+      const timer = setTimeout(() => {
+        if (!this.#isOverdue && this.#loaded.ok) this.#keepPrevious(SLOW)
+        this.#isOverdue = true
+        resolve()
+      }, CHECK_TIMEOUT_MS)
+      void this.#check.run().finally(() => {
+        clearTimeout(timer)
+        this.#isOverdue = false
+        resolve()
+      })
+    })
+  }
+
+  /** Returns the files as of the last `refresh`. Throws if they have never been usable. */
   current(): TlsMaterial {
-    this.#followFiles()
+    if (!this.#loaded.ok) throw new Error(this.#loaded.message)
     const { material, rebuild } = this.#loaded
     const nowMs = Date.now()
     if (material.period.fromMs <= nowMs && nowMs < material.period.toMs) return material
     const rebuilt = rebuild()
-    if (rebuilt.ok) this.#loaded = { material: rebuilt, rebuild }
-    return this.#loaded.material
+    if (!rebuilt.ok) return material
+    this.#loaded = { ok: true, material: rebuilt, rebuild }
+    return rebuilt
   }
 
   /**
@@ -80,54 +121,63 @@ export class RenewedFiles {
     return { context: contexts[choice] ?? contexts[0], tryAnother }
   }
 
-  #followFiles(): void {
-    const version = versionOf(this.#settings)
-    if (version === this.#version) return
+  async #followFiles(): Promise<void> {
+    const versions: string[] = []
+    for (const path of this.#paths) versions.push(await stat(path).then(fileVersion, () => UNKNOWN))
+    const version = versionOf(versions)
+    if (version === this.#version && this.#loaded.ok) return
     this.#version = version
-    const read = load(this.#settings)
-    if (read.ok) {
+    const read = load(this.#settings, await readAll(this.#paths))
+    if (!this.#loaded.ok) {
       this.#loaded = read
-      this.#logger.info('the TLS certificate was renewed', {
-        files: SETTINGS.map((name) => this.#settings[name]).filter((path) => path !== ''),
-      })
+    } else if (read.ok) {
+      this.#loaded = read
+      this.#logger.info('the TLS certificate was renewed', { files: this.#paths })
     } else {
-      this.#logger.warn('keeping the previous TLS certificate', {
-        reason: read.message,
-      })
+      this.#keepPrevious(read.message)
     }
+  }
+
+  #keepPrevious(reason: string): void {
+    this.#logger.warn('keeping the previous TLS certificate', { reason })
   }
 }
 
-function load(
-  settings: TlsSettings,
-): ({ readonly ok: true } & Loaded) | (TlsFiles & { ok: false }) {
-  const files = new Map<string, Buffer>()
-  const readOnce = (path: string): Buffer => {
-    const bytes = files.get(path) ?? readFileSync(path)
-    files.set(path, bytes)
-    return bytes
-  }
-  const rebuild = (): TlsFiles => readTlsFiles(settings, readOnce)
+function load(settings: TlsSettings, contentOf: (path: string) => Buffer): Loaded | Failed {
+  const rebuild = (): TlsFiles => readTlsFiles(settings, contentOf)
   const material = rebuild()
   return material.ok ? { ok: true, material, rebuild } : material
 }
 
-/** Returns a string that changes whenever one of the files does. */
-function versionOf(settings: TlsSettings): string {
-  const versions = SETTINGS.map((name) => fileVersion(settings[name]))
-  // A pipe, as in --key <(vault read …), can be read only once, and a second read may block.
-  return versions.includes(PIPE) ? PIPE : versions.join()
+/** Returns a function that returns a file's content, or throws the error of its read. */
+async function readAll(paths: readonly string[]): Promise<(path: string) => Buffer> {
+  const contents = new Map<string, unknown>()
+  for (const path of paths)
+    contents.set(path, await readFile(path).catch((error: unknown) => error))
+  return (path) => {
+    const content = contents.get(path)
+    if (Buffer.isBuffer(content)) return content
+    throw content
+  }
 }
 
-function fileVersion(path: string): string {
-  if (path === '') return ''
+/** Returns a string that changes whenever one of the files does. */
+function versionOf(fileVersions: readonly string[]): string {
+  // A pipe, as in --key <(vault read …), can be read only once, and a second read may block.
+  return fileVersions.includes(PIPE) ? PIPE : fileVersions.join()
+}
+
+function fileVersion(stats: Stats): string {
+  // Use ctime, not mtime: a copy may preserve mtime, and a chmod may make a file readable.
+  return stats.isFile() || stats.isDirectory()
+    ? `${stats.ino}:${stats.size}:${stats.ctimeMs}`
+    : PIPE
+}
+
+function fileVersionSync(path: string): string {
   try {
-    // Use ctime, not mtime: a copy may preserve mtime, and a chmod may make a file readable.
-    const stats = statSync(path)
-    return stats.isFile() || stats.isDirectory()
-      ? `${stats.ino}:${stats.size}:${stats.ctimeMs}`
-      : PIPE
+    return fileVersion(statSync(path))
   } catch {
-    return 'unknown' // reading the file reports the error
+    return UNKNOWN
   }
 }

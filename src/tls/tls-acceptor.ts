@@ -2,7 +2,7 @@
  * Terminates TLS on sockets accepted from clients and members. It passes on decrypted sockets whose
  * peer has presented a valid certificate, if one is required, and closes all others.
  *
- *     accept ── waiting ── handshake ── certificate rules ── address ── onSecured
+ *     accept ── waiting ── check of the files ── handshake ── certificate rules ── address ── onSecured
  *                  (one deadline covers all steps)
  */
 
@@ -86,7 +86,7 @@ export class TlsAcceptor {
     })
     this.#server.on('secureConnection', (secured) => this.#onHandshakeDone(secured))
     this.#server.on('tlsClientError', (error, secured) => this.#onHandshakeFailed(error, secured))
-    if (options.endpoint === 'client') this.#warnOfNamesakes(this.sharedCaNames)
+    if (options.endpoint === 'client') this.#warnOfNamesakes(files.current().sharedNames)
   }
 
   static create(options: TlsAcceptorOptions): NewTlsAcceptor {
@@ -95,8 +95,9 @@ export class TlsAcceptor {
     return { ok: true, acceptor: new TlsAcceptor(options, opened.files) }
   }
 
-  /** The names that several trusted CAs share. */
+  /** The names that several trusted CAs share. A call also checks the files, for the next one. */
   get sharedCaNames(): readonly string[] {
+    void this.#files.refresh()
     return this.#files.current().sharedNames
   }
 
@@ -118,8 +119,12 @@ export class TlsAcceptor {
     if (handshake === undefined) return
     handshake.isStarted = true
     this.#startedCount++
-    useContext(this.#server, this.#contextFor(socket))
-    this.#server.emit('connection', socket)
+    stopReading(socket)
+    void this.#files.refresh().then(() => {
+      if (socket.destroyed) return
+      useContext(this.#server, this.#contextFor(socket))
+      this.#server.emit('connection', socket)
+    })
   }
 
   /** A client may not redial, so a failure of another one at its address must not change its CA. */
@@ -222,6 +227,22 @@ function shownHosts(secured: TLSSocket): Record<string, readonly string[]> {
   if (certificate === undefined) return {}
   const { addresses, names } = hostsIn(certificate.subjectAltName)
   return { 'ip-addresses': addresses, 'dns-names': names }
+}
+
+interface SocketHandle {
+  reading: boolean
+  readStop(): void
+}
+
+/**
+ * Leaves new bytes, and the end of the connection, for the TLS layer to read and report. `pause`
+ * would keep reading into the socket's buffer, and Node has no other public API.
+ */
+function stopReading(socket: Socket): void {
+  const { _handle: handle } = socket as unknown as { readonly _handle?: SocketHandle | null }
+  if (handle?.reading !== true) return
+  handle.reading = false
+  handle.readStop()
 }
 
 /** Node 20 has no public API for giving a server an existing context. */

@@ -27,13 +27,13 @@ export interface SourceAddress {
 export class TlsDialer {
   readonly source: SourceAddress
   readonly #dialing: DialingTls
-  readonly #logger: Logger
-  #files: RenewedFiles | undefined
+  /** Read at the first dial: most clusters have no https URL, and CA certificates are slow to load. */
+  readonly #files: RenewedFiles
 
   constructor(dialing: DialingTls, logger: Logger, localAddress?: string) {
     this.source = localAddress === undefined ? {} : { localAddress, family: isIP(localAddress) }
     this.#dialing = dialing
-    this.#logger = logger
+    this.#files = new RenewedFiles(dialing.settings, logger)
   }
 
   /** Returns an advertised address to try after a peer has rejected a connection from `used`. */
@@ -43,6 +43,11 @@ export class TlsDialer {
     const family = isIP(used)
     const localAddress = advertisedHosts.find((host) => isIP(host) === family)
     return localAddress === undefined ? undefined : { localAddress, family }
+  }
+
+  /** Reads the files if they have changed. Await this before `connect`. */
+  refresh(): Promise<void> {
+    return this.#files.refresh()
   }
 
   /** The socket emits secureConnect once the peer is verified. Throws if the files are unusable. */
@@ -55,9 +60,8 @@ export class TlsDialer {
     source = this.source,
   ): TLSSocket {
     const { settings, isUnchecked } = this.#dialing
-    const files = this.#openFiles()
-    const { revoked } = files.current()
-    const { context, tryAnother } = files.choose(`${host}:${port}`)
+    const { revoked } = this.#files.current()
+    const { context, tryAnother } = this.#files.choose(`${host}:${port}`)
     const { checkServerIdentity, connect } = nodeTls()
     const socket = connect({
       host,
@@ -75,14 +79,5 @@ export class TlsDialer {
     })
     socket.on('error', ({ code }: NodeJS.ErrnoException) => code === WRONG_NAMESAKE && tryAnother())
     return socket
-  }
-
-  /** Opens lazily: most clusters have no https URL, and CA certificates are slow to load. */
-  #openFiles(): RenewedFiles {
-    if (this.#files !== undefined) return this.#files
-    const opened = RenewedFiles.open(this.#dialing.settings, this.#logger)
-    if (!opened.ok) throw new Error(opened.message)
-    this.#files = opened.files
-    return opened.files
   }
 }

@@ -77,7 +77,7 @@ export async function gatherFacts(options: ClientOptions): Promise<ClusterFacts>
     servers,
     committedIndex,
     certificates,
-    sharedCaNames: options.tls?.credentials?.().sharedNames,
+    sharedCaNames: (await options.tls?.credentials?.())?.sharedNames,
     invalidSchemas,
     requiresLogin,
   }
