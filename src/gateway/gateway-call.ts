@@ -37,6 +37,7 @@ export class GatewayContext implements CallContext {
   readonly state: CallState
   readonly #request: HttpRequest
   #deadline: NodeJS.Timeout | undefined
+  #deadlineMs: number | undefined
   /** Set for a unary read. */
   reserve?: (bytes: number, expectedBytes: number) => void
   hasReserved = false
@@ -61,6 +62,7 @@ export class GatewayContext implements CallContext {
       const text = `malformed grpc-timeout: ${JSON.stringify(timeout)}`
       throw new StatusError(STATUS.INVALID_ARGUMENT, text)
     }
+    this.#deadlineMs = performance.now() + timeoutMs
     this.#deadline = setTimeout(
       () => {
         if (this.state.isFinished) return
@@ -91,6 +93,10 @@ export class GatewayContext implements CallContext {
 
   get cancelled(): boolean {
     return this.state.isCancelled
+  }
+
+  get remainingMs(): number | undefined {
+    return this.#deadlineMs === undefined ? undefined : this.#deadlineMs - performance.now()
   }
 
   onCancel(listener: () => void): void {

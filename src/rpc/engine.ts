@@ -25,6 +25,8 @@ export interface CallContext {
    */
   readonly certificateName?: string | undefined
   readonly cancelled: boolean
+  /** The time until the call's deadline. Undefined if the client has sent none. */
+  readonly remainingMs?: number | undefined
   /** Runs once when the client leaves or its deadline passes; immediately if that has happened. */
   onCancel(listener: () => void): void
   /**

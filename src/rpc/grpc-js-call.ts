@@ -61,6 +61,11 @@ export class GrpcJsContext implements CallContext {
     return this.state.isCancelled
   }
 
+  get remainingMs(): number | undefined {
+    const deadline = Number(this.#call.getDeadline())
+    return deadline === Infinity ? undefined : deadline - Date.now()
+  }
+
   onCancel(listener: () => void): void {
     this.state.onCancel(listener)
   }

@@ -9,7 +9,7 @@ import type { CallContext } from '../rpc/engine.ts'
 import { STATUS, StatusError } from '../rpc/status.ts'
 
 export interface Caller extends Partial<
-  Pick<CallContext, 'peerAddress' | 'reserve' | 'hasReserved'>
+  Pick<CallContext, 'peerAddress' | 'remainingMs' | 'reserve' | 'hasReserved'>
 > {
   readonly identity: Identity
   /** Whether the caller has stopped waiting for the response. */
@@ -19,6 +19,18 @@ export interface Caller extends Partial<
 /** Ends work that nobody waits for. */
 export function checkNotCancelled({ cancelled }: Caller): void {
   if (cancelled) throw new StatusError(STATUS.CANCELLED, 'context canceled')
+}
+
+/** The time that a response gets to reach its client. */
+const RESPONSE_MS = 1000
+
+/**
+ * For a call that can succeed without the work that it waits for. The returned function reports
+ * whether it must respond now: a second before its deadline, or halfway to a closer one.
+ */
+export function mustRespond(caller: Caller): () => boolean {
+  const marginMs = Math.min(RESPONSE_MS, (caller.remainingMs ?? Infinity) / 2)
+  return () => caller.cancelled || (caller.remainingMs ?? Infinity) <= marginMs
 }
 
 /** The server itself, which never cancels. */
@@ -39,6 +51,10 @@ export class IdentifiedCall implements ClientCall {
 
   get cancelled(): boolean {
     return this.#context.cancelled
+  }
+
+  get remainingMs(): number | undefined {
+    return this.#context.remainingMs
   }
 
   get peerAddress(): string {

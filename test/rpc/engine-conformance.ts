@@ -331,6 +331,13 @@ export function engineConformance(
         expect([STATUS.CANCELLED, STATUS.DEADLINE_EXCEEDED]).toContain(finished[0]!.code)
       })
 
+      test("a handler sees the time until its call's deadline, if there is one", async () => {
+        const hoursLeft = unary((_text, { remainingMs = NaN }) => (remainingMs / 3.6e6).toFixed())
+        const connection = bind(await serve([hoursLeft])).client()
+        expect(await connection.call('/test.Text/Unary', 'x', { deadlineMs: 7.2e6 })).toBe('2')
+        expect(await connection.call('/test.Text/Unary', 'x', { deadlineMs: Infinity })).toBe('NaN')
+      })
+
       test('a call that has ended is not cancelled afterwards', async () => {
         let isCancelled = false
         const { client } = bind(

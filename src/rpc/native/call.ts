@@ -124,6 +124,10 @@ export class Call
     return this.#state.isCancelled
   }
 
+  get remainingMs(): number | undefined {
+    return this.#host.deadlines.remainingMs(this)
+  }
+
   onCancel(listener: () => void): void {
     this.#state.onCancel(listener)
   }

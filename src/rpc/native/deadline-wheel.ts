@@ -57,6 +57,11 @@ export class DeadlineWheel {
     if (tick < this.#timerTick) this.#setTimer(tick, nowMs)
   }
 
+  /** Returns undefined while no deadline is set. */
+  remainingMs({ deadlineSlot, deadlineMs }: Timed): number | undefined {
+    return deadlineSlot === NO_SLOT ? undefined : deadlineMs - this.#timer.nowMs()
+  }
+
   clear(timed: Timed): void {
     if (timed.deadlineSlot === NO_SLOT) return
     const { nextTimed: next, previousTimed: previous } = timed
