@@ -44,6 +44,10 @@ export class OpenReads<R> {
   readonly #open: Map<R, ReadKind>
   /** Reads that are waiting for earlier writes to reach the database. */
   #startingCount: number
+  /** The open reads that may keep a replaced table on disk. */
+  readonly #outdated = new Set<R>()
+  /** The starting reads may do so too. */
+  #areStartsOutdated = false
   readonly #deleters: Waiters
   readonly #readers: Waiters
   /** Runs during the gap in which deletions have priority. */
@@ -83,13 +87,24 @@ export class OpenReads<R> {
       await ready()
       return open()
     } finally {
-      this.#startingCount--
+      if (--this.#startingCount === 0) this.#areStartsOutdated = false
       this.#wakeWaiters()
     }
   }
 
   add(read: R, kind: ReadKind): void {
     this.#open.set(read, kind)
+    if (this.#areStartsOutdated) this.#outdated.add(read)
+  }
+
+  /** Call this after a rewrite that dropped records. */
+  markOutdated(): void {
+    for (const read of this.#open.keys()) this.#outdated.add(read)
+    this.#areStartsOutdated = this.#startingCount > 0
+  }
+
+  get hasOutdated(): boolean {
+    return this.#outdated.size > 0 || this.#areStartsOutdated
   }
 
   detach(read: R): void {
@@ -99,6 +114,7 @@ export class OpenReads<R> {
 
   delete(read: R): void {
     this.#open.delete(read)
+    this.#outdated.delete(read)
     this.#wakeWaiters()
   }
 

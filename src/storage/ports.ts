@@ -115,8 +115,11 @@ export interface StampFiles {
   remove(number: number): Promise<void>
 }
 
-/** 'due' leaves discarded records alone where a rewrite would not pay. */
-export type ReclaimScope = 'due' | 'all'
+/**
+ * 'due' leaves discarded records alone where a rewrite would not pay. The others take any: 'best'
+ * frees the most soonest, and 'all' rewrites the least until none is left.
+ */
+export type ReclaimScope = 'due' | 'best' | 'all'
 
 export interface StateStore extends Omit<Backend, keyof Prefetcher>, Prefetcher {
   readonly stamps: StampFiles
@@ -131,6 +134,8 @@ export interface StateStore extends Omit<Backend, keyof Prefetcher>, Prefetcher 
    * records while it is true: see open-reads.ts.
    */
   readonly hasOpenReads: boolean
+  /** Whether a read, such as a slow export, may keep reclaimed records on disk until it ends. */
+  readonly hasOutdatedReads: boolean
   /**
    * Starts staging a state, and removes the remains of earlier ones. The previous one must be
    * aborted, installed or finished. Rejects like write().
@@ -203,6 +208,11 @@ export interface StateStore extends Omit<Backend, keyof Prefetcher>, Prefetcher 
    * are physically gone, unless an open read still needs them.
    */
   defragment(start?: Uint8Array): Promise<void>
+  /**
+   * Removes the files that only mirror an earlier state: the links to replaced tables, which it
+   * verifies first, a saved index with discarded keys, and the state before an installation.
+   */
+  removeOutdatedFiles(): Promise<void>
   /** Flushes buffered writes (without sync) and closes. No read or write may come after the call. */
   close(): Promise<void>
 }

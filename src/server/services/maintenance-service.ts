@@ -43,9 +43,11 @@ import { Slots } from '../reads/slots.ts'
 import { streamSnapshot } from './snapshot-stream.ts'
 import { serverStream, type ServiceMethod, unary } from './rpc.ts'
 import { type Caller, type ClientCall, SERVER } from '../caller.ts'
+import { delay } from '../turn.ts'
 
 /** Calls of one kind that read the whole store at once. Each holds buffers and files. */
 const WHOLE_READS_MAX = 4
+const OUTDATED_READS_CHECK_MS = 20
 
 export interface MaintenanceParts {
   readonly applier: Applier
@@ -166,8 +168,15 @@ export class MaintenanceService {
     logger.info('starting defragment')
     // Compacted records free no space until they have been deleted.
     await compactor.purge()
+    // A snapshot that is still being read keeps them in its links to the old tables.
+    while (state.hasOutdatedReads) await delay(OUTDATED_READS_CHECK_MS)
     // Run as a read, so that no snapshot replaces the state in the meantime.
-    await measureDefragment(() => reads.run(SERVER, () => state.defragment()))
+    await measureDefragment(() =>
+      reads.run(SERVER, async () => {
+        await state.defragment()
+        await state.removeOutdatedFiles()
+      }),
+    )
     logger.info('finished defragment')
     return {}
   }

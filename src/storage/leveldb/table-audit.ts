@@ -5,7 +5,12 @@
 
 import { Worker } from 'node:worker_threads'
 
-import { auditTables, findReplacedDamage, keepUnchecked } from './unchecked-tables.ts'
+import {
+  auditTables,
+  checkReplaced,
+  findReplacedDamage,
+  keepUnchecked,
+} from './unchecked-tables.ts'
 
 /** The part of `Files` that verifies tables after a start. */
 export interface TableAudit {
@@ -13,10 +18,17 @@ export interface TableAudit {
   findReplacedDamage(directory: string): Promise<string | undefined>
   /** See unchecked-tables.ts. */
   keepUnchecked(directory: string): Promise<void>
+  /** See unchecked-tables.ts. */
+  checkReplaced(directory: string): Promise<string | undefined>
   start(directory: string, onDamage: (damage: string) => void): () => void
 }
 
-export const TABLE_AUDIT: TableAudit = { findReplacedDamage, keepUnchecked, start: startAudit }
+export const TABLE_AUDIT: TableAudit = {
+  findReplacedDamage,
+  keepUnchecked,
+  checkReplaced,
+  start: startAudit,
+}
 
 /** Reports the first damage to `onDamage`. Returns a function that stops the audit. */
 function startAudit(directory: string, onDamage: (damage: string) => void): () => void {

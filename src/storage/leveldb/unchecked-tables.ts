@@ -9,11 +9,12 @@
  * A damaged table keeps its link. The next start finds it and refuses to run.
  */
 
-import { link, mkdir, readdir, rm, unlink } from 'node:fs/promises'
+import { access, link, mkdir, readdir, rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import { setTimeout } from 'node:timers/promises'
 import { isMainThread } from 'node:worker_threads'
 
+import { isNotFound } from '../failure.ts'
 import { damageOf } from './level-files.ts'
 import { fileName, readVersion } from './level-manifest.ts'
 import { uncheckedFolder } from './table-links.ts'
@@ -74,11 +75,41 @@ export async function auditTables(
     const name = replaced ?? names[0]
     if (name === undefined || isOver()) return undefined
     const startMs = performance.now()
-    const read = await damageOf(folder, name, memory)
-    if (read.damage !== undefined) return `table ${name} ${read.damage}`
+    const read = await checkLink(folder, name, memory)
+    if (read.damage !== undefined) return read.damage
     memory = read.memory
-    await unlink(join(folder, name))
     const tookMs = performance.now() - startMs
     if (replaced === undefined) await setTimeout(SLEEP_FACTOR * tookMs, undefined, KEEPS_ALIVE)
+  }
+}
+
+/** Verifies and frees the replaced tables now, beside a running audit. Describes the first damage. */
+export async function checkReplaced(directory: string): Promise<string | undefined> {
+  const folder = uncheckedFolder(directory)
+  const live = new Set(await readdir(directory))
+  let memory: Buffer = Buffer.alloc(0)
+  for (const name of await readdir(folder).catch(() => [])) {
+    if (live.has(name)) continue
+    const read = await checkLink(folder, name, memory)
+    if (read.damage !== undefined) return read.damage
+    memory = read.memory
+  }
+  return undefined
+}
+
+/** Removes the link of a sound table. One that has vanished was verified by the other checker. */
+async function checkLink(
+  folder: string,
+  name: string,
+  memory: Buffer,
+): ReturnType<typeof damageOf> {
+  const path = join(folder, name)
+  try {
+    const read = await damageOf(folder, name, memory)
+    await (read.damage === undefined ? rm(path) : access(path))
+    return { ...read, damage: read.damage && `table ${name} ${read.damage}` }
+  } catch (error) {
+    if (!isNotFound(error)) throw error
+    return { damage: undefined, memory }
   }
 }

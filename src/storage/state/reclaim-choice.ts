@@ -23,9 +23,9 @@ const DEAD_STRETCHES_MAX = 128
 export type StretchRun = readonly Stretch[]
 
 /** Returns a run that frees as much as it rewrites, or the best one if too much is dead. */
-export function dueRun(stretches: Stretches): StretchRun | undefined {
+export function dueRun(stretches: Stretches, needsSpace = false): StretchRun | undefined {
   const best = bestRun(stretches, ({ deadBytes, heldBytes }) => deadBytes - heldBytes)
-  if (best.gainPerByte >= 1) return best.run
+  if (best.gainPerByte >= 1 || needsSpace) return best.run
   if (stretches.deadBytes > byteLimit(stretches, DEAD_SHARE_MAX)) return best.run
   if (sum(stretches, ({ dead }) => dead.count) <= recordLimit(stretches)) return undefined
   return bestRun(stretches, ({ dead, heldRecords }) => dead.count - heldRecords).run

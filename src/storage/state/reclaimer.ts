@@ -61,7 +61,9 @@ export class Reclaimer {
     if (stretches.deadBytes === 0) this.#isReclaimingAll = false
     else this.#isReclaimingAll ||= holdsTooMuch(stretches)
     if (this.#isReclaimingAll) return oldestRun(stretches)
-    return dueRun(stretches) ?? (scope === 'all' ? oldestRun(stretches) : undefined)
+    return (
+      dueRun(stretches, scope === 'best') ?? (scope === 'due' ? undefined : oldestRun(stretches))
+    )
   }
 
   /** Changes nothing if it is cancelled while it waits for reads. */
@@ -81,7 +83,9 @@ export class Reclaimer {
       stretches.onReclaimed(stretch, held, heldBytes)
     }
     stretches.joinSmall()
-    if (range !== undefined) await database.rewriteRecords(range.first, range.last)
+    if (range === undefined) return
+    await database.rewriteRecords(range.first, range.last)
+    reads.markOutdated()
   }
 
   async #fill(

@@ -62,6 +62,15 @@ export class StateReads {
     return this.#open.isEmpty
   }
 
+  get hasOutdated(): boolean {
+    return this.#open.hasOutdated
+  }
+
+  /** See OpenReads. */
+  markOutdated(): void {
+    this.#open.markOutdated()
+  }
+
   has(kind: ReadKind): boolean {
     return this.#open.has(kind)
   }

@@ -110,6 +110,10 @@ export class LevelStateStore implements StateStore {
   #checkpointBytes: number
   #stretches: Stretches
   #reclaimer: Reclaimer
+  #discardCount = 0
+  /** That count when the saved index was begun. Undefined if the file is absent or was not loaded. */
+  #indexDiscardCount: number | undefined
+  #savingIndex: Promise<unknown> | undefined
   #isSaving: boolean
   #defragmenting: Promise<void>
   #staged: LevelStagedState | undefined
@@ -165,6 +169,10 @@ export class LevelStateStore implements StateStore {
     return !this.#reads.isEmpty
   }
 
+  get hasOutdatedReads(): boolean {
+    return this.#reads.hasOutdated
+  }
+
   get deadBytes(): number {
     return this.#stretches.deadBytes
   }
@@ -179,6 +187,7 @@ export class LevelStateStore implements StateStore {
 
   loadStretches(saved: readonly SavedStretch[]): void {
     this.#stretches = new Stretches(this.#directory.files.stretchBytes, saved)
+    this.#indexDiscardCount = saved.length > 0 ? this.#discardCount : undefined
   }
 
   get(key: Uint8Array): Uint8Array | undefined {
@@ -223,6 +232,7 @@ export class LevelStateStore implements StateStore {
     const value = this.get(key)
     if (value === undefined) return
     this.#stretches.discard(keyFromBytes(key), key.length + value.length, hashOfKey(keyOf(value)))
+    this.#discardCount++
   }
 
   canReclaim(scope: ReclaimScope): boolean {
@@ -324,7 +334,12 @@ export class LevelStateStore implements StateStore {
 
   saveIndex(blocks: AsyncIterable<Uint8Array>): Promise<void> {
     this.#checkLive()
-    return this.#directory.files.writeAtomically(this.#indexPath, toPieces(blocks))
+    const discardCount = this.#discardCount
+    const saving = this.#directory.files
+      .writeAtomically(this.#indexPath, toPieces(blocks))
+      .then(() => void (this.#indexDiscardCount = discardCount))
+    this.#savingIndex = saving.catch(() => undefined)
+    return saving
   }
 
   readIndex(): AsyncIterable<Uint8Array> {
@@ -348,6 +363,16 @@ export class LevelStateStore implements StateStore {
     )
     this.#defragmenting = defragmenting.catch(() => undefined)
     await defragmenting
+  }
+
+  async removeOutdatedFiles(): Promise<void> {
+    const { files, live } = this.#directory
+    const damage = await files.audit?.checkReplaced(live)
+    if (damage !== undefined) throw await this.#onDamage(damage)
+    const isIndexOutdated = (): boolean => this.#indexDiscardCount !== this.#discardCount
+    if (isIndexOutdated()) await this.#savingIndex
+    if (isIndexOutdated()) await files.remove(this.#indexPath)
+    await this.#removing
   }
 
   async close(): Promise<void> {

@@ -36,6 +36,17 @@ test('scattered dead records are kept, but are neither read nor counted as in us
   expect(subject.state).toMatchObject({ recordsInUse: 400, bytesInUse, deadBytes: 0 })
 })
 
+test('a store that needs space reclaims the densest dead records first, and all in the end', async () => {
+  const subject = await withDead((i) => i === 5 || (i > 300 && i < 340 && i % 3 === 0))
+  for (const key of ['k6', 'k399']) subject.delete(key)
+  await subject.compact()
+  expect([subject.deadRecords, subject.state.canReclaim('due')]).toEqual([17, false])
+  await subject.state.reclaim('best', () => false)
+  expect(subject.deadRecords).toBeLessThan(10)
+  await subject.reclaim('best')
+  expect(subject.state.deadBytes).toBe(0)
+})
+
 test('as many dead records side by side are reclaimed', async () => {
   const subject = await withDead((i) => i < 40)
   await subject.reclaim('due')

@@ -162,6 +162,27 @@ describe('a store with a saved index', () => {
     expect(again).toHaveProperty('message', expect.stringMatching(/: table \d+\.ldb is damaged: /))
   })
 
+  test('frees a replaced table at once if it is sound, and stops if it is damaged', async () => {
+    for (const isDamaged of [false, true]) {
+      const directory = await tables()
+      if (isDamaged) await damageOldest(directory)
+      const errors: Error[] = []
+      const options = quietOptions((error) => errors.push(error))
+      const opened = await openStateStore(directory, options)
+      if (!opened.ok) throw new Error(opened.message)
+      opened.store.delete(keyOf(99))
+      await opened.store.defragment()
+      await opened.store.removeOutdatedFiles().catch(() => undefined)
+      const links = await readdir(uncheckedFolder(directory))
+      const live = await readdir(directory)
+      expect([errors.length, links.some((name) => !live.includes(name))]).toEqual([
+        Number(isDamaged),
+        isDamaged,
+      ])
+      await opened.store.close()
+    }
+  })
+
   test('audits all unread tables in a thread', async () => {
     const directory = await tables()
     const names = (await readdir(directory)).filter((name) => name.endsWith('.ldb'))
