@@ -172,7 +172,12 @@ A request is a put, get or del, with the flags of that command.`,
   compaction: {
     summary: 'Discard the history before a revision',
     args: [{ syntax: '<revision>', help: 'the oldest revision to keep', parse: parseDecimal }],
-    flags: [{ syntax: '--physical', help: 'wait until the history is removed from disk' }],
+    flags: [
+      {
+        syntax: '--physical',
+        help: 'also free the disk space; waits as long as the timeout allows',
+      },
+    ],
     load: async () => (await keys()).compaction,
   },
 } satisfies Record<string, CommandSpec>

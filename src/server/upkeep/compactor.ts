@@ -33,6 +33,11 @@ const STAGGER_MS = 2000
 const REST = 3
 /** How often the free space is checked while dead records are kept. */
 const SPACE_CHECK_MS = 1000
+/**
+ * Dead records may take this share of the free quota. They are a part of `dbSize`, on which operators
+ * alert, and release 0.4.0 counts them as in use.
+ */
+const FREE_QUOTA_SHARE = 0.2
 
 const NO_ROOM =
   'the disk is too full to rewrite the files with compacted history; free 128 MiB on it'
@@ -41,8 +46,10 @@ export interface CompactorPorts {
   readonly store: Store
   readonly state: Pick<
     StateStore,
-    'recordsInUse' | 'deadBytes' | 'canReclaim' | 'reclaim' | 'isDiskNearlyFull'
+    'recordsInUse' | 'bytesInUse' | 'deadBytes' | 'canReclaim' | 'reclaim' | 'isDiskNearlyFull'
   >
+  /** May be Infinity. */
+  readonly quotaBytes: number
   readonly snapshotter: Snapshotter
   readonly clock: Clock
   readonly random: Random
@@ -95,6 +102,21 @@ export class Compactor {
     }
   }
 
+  /**
+   * Call this after a physical compaction was applied. Resolves once it has freed the quota, and its
+   * rewrite has finished, lacks room, or would take longer than `isOutOfTime` allows.
+   */
+  async awaitPhysical(isOutOfTime: () => boolean): Promise<void> {
+    const { store } = this.#ports
+    const revision = store.physicalRevision
+    const isRewriting = (): boolean =>
+      this.#purgedRevision < revision && this.#isPurgeDue() && !this.#lacksRoom
+    while (store.finishedCompactRevision < revision || (isRewriting() && !isOutOfTime())) {
+      if (this.#job.isStopped || this.#job.hasFailed) throw etcdError('stopped')
+      await delay(RETRY_MS)
+    }
+  }
+
   /** Resolves once nothing is running. Nothing starts until `resume`. */
   pause(): Promise<void> {
     return this.#job.pause()
@@ -117,7 +139,29 @@ export class Compactor {
   }
 
   #isReclaimDue(): boolean {
-    return !this.#lacksRoom && (!this.#isReclaimed || this.#isPurgeDue())
+    return !this.#lacksRoom && (!this.#isReclaimed || this.#scope() !== 'due')
+  }
+
+  #scope(): ReclaimScope {
+    if (this.#isPurgeDue()) return 'all'
+    return this.#isNearQuota() ? 'best' : 'due'
+  }
+
+  #isNearQuota(): boolean {
+    const { state, quotaBytes } = this.#ports
+    return state.deadBytes > FREE_QUOTA_SHARE * Math.max(0, quotaBytes - state.bytesInUse)
+  }
+
+  /**
+   * A cut usually waits for the reclaiming before it, which then keeps up with any rate of writes.
+   * But a long rewrite must not hold up a physical compaction's caller, or the freeing of a tight quota.
+   * Only `purge` is never interrupted, because it would start over after each cut.
+   */
+  #yieldsToCut(): boolean {
+    const { store, state } = this.#ports
+    if (!this.#isCutDue() || this.#purgedRevision < this.#purgeRevision) return false
+    if (store.finishedCompactRevision < store.physicalRevision) return true
+    return this.#isNearQuota() && !state.canReclaim('due')
   }
 
   #isPurgeDue(): boolean {
@@ -172,16 +216,16 @@ export class Compactor {
 
   async #reclaim(): Promise<void> {
     const { store, state, clock } = this.#ports
-    const scope = (): ReclaimScope => (this.#isPurgeDue() ? 'all' : 'due')
     this.#isReclaimed = false
     this.#lacksRoom = false
     let restMs = 0
-    while (state.canReclaim(scope())) {
+    while (state.canReclaim(this.#scope())) {
       await this.#rest(restMs)
       if (this.#job.isHalted) return
       const startMs = clock.nowMs()
-      const hadRoom = await state.reclaim(scope(), () => this.#job.isHalted)
+      const hadRoom = await state.reclaim(this.#scope(), () => this.#job.isHalted)
       if (!hadRoom) return this.#onNoRoom()
+      if (this.#yieldsToCut()) return
       restMs = REST * (clock.nowMs() - startMs)
     }
     this.#isReclaimed = true
@@ -199,7 +243,7 @@ export class Compactor {
   /** Ends early if the next cut is waiting, so that reclaiming keeps up with any rate of writes. */
   async #rest(ms: number): Promise<void> {
     for (let restedMs = 0; restedMs < ms; restedMs += RETRY_MS) {
-      if (this.#job.isHalted || this.#isCutDue() || this.#isPurgeDue()) return
+      if (this.#job.isHalted || this.#isCutDue() || this.#scope() !== 'due') return
       await delay(RETRY_MS)
     }
   }

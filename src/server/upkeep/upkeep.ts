@@ -63,6 +63,7 @@ export class Upkeep {
     this.compactor = new Compactor({
       store,
       state,
+      quotaBytes: options.quotaBackendBytes,
       snapshotter,
       clock,
       random: options.random,

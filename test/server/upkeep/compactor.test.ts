@@ -1,9 +1,9 @@
-import { describe, expect, test, vi } from 'vitest'
+import { describe, expect, test, vi, type MockInstance } from 'vitest'
 
 import { decodeCheckpoint } from '../../../src/server/apply/checkpoint.ts'
 import { Compactor } from '../../../src/server/upkeep/compactor.ts'
 import { Snapshotter } from '../../../src/server/upkeep/snapshotter.ts'
-import type { RecordView } from '../../../src/storage/ports.ts'
+import type { RecordView, StateStore } from '../../../src/storage/ports.ts'
 import { requestEntry } from '../support/arbitrary-entries.ts'
 import { isSettled, ManualClock, recordingLogger, turns, turnsUntil } from '../support/doubles.ts'
 import { Member } from '../support/member.ts'
@@ -15,6 +15,7 @@ class Harness {
   readonly compactor: Compactor
   readonly clock = new ManualClock()
   staggerMs = 0
+  quotaBytes = Infinity
   readonly #steps: (() => void)[]
 
   constructor(member: Member) {
@@ -25,9 +26,13 @@ class Harness {
     const forget = async (): Promise<void> => undefined
     const snapshotter = new Snapshotter(member.applier, state, forget, snapshotterOptions(), logger)
     const { store } = member.applier
+    const quotaBytes = (): number => this.quotaBytes
     this.compactor = new Compactor({
       store,
       state,
+      get quotaBytes() {
+        return quotaBytes()
+      },
       snapshotter,
       clock: this.clock,
       random: { below: () => this.staggerMs },
@@ -206,6 +211,11 @@ describe('removing compacted history', () => {
   })
 })
 
+/** Each run takes a turn and frees nothing, until the spy is restored. */
+function withEndlessRewrite({ member }: Harness): MockInstance<StateStore['reclaim']> {
+  return vi.spyOn(member.state, 'reclaim').mockImplementation(() => turns().then(() => true))
+}
+
 describe('reclaiming space', () => {
   /** Leaves six dead records, which are too few to reclaim. */
   async function withDeadRecords(): Promise<Harness> {
@@ -253,6 +263,73 @@ describe('reclaiming space', () => {
     await turnsUntil(() => harness.deadBytes === 0)
   })
 
+  test('dead records are kept up to a fifth of the free quota, also as the store grows', async () => {
+    const harness = await withDeadRecords()
+    const { deadBytes } = harness
+    harness.quotaBytes = harness.member.state.bytesInUse + 5 * deadBytes
+    harness.compactor.schedule()
+    await turns(20)
+    expect(harness.deadBytes).toBe(deadBytes)
+    harness.put('new')
+    harness.compactor.schedule()
+    await turnsUntil(() => harness.deadBytes === 0)
+  })
+
+  test('a member near its quota does not wait before it reclaims', async () => {
+    const harness = await Harness.filled(3, 3)
+    harness.staggerMs = Infinity
+    harness.quotaBytes = harness.member.state.bytesInUse
+    harness.compact(10)
+    await harness.runUntil(() => harness.durablyCut === 10 && harness.deadBytes === 0)
+  })
+
+  test.for([
+    ['a physical compaction', true, Infinity],
+    ['a compaction near the quota', false, 0],
+  ] as const)('%s interrupts a long rewrite, but not a purge', async ([, physical, quotaBytes]) => {
+    const harness = await Harness.filled(3, 3)
+    const reclaim = withEndlessRewrite(harness)
+    harness.quotaBytes = quotaBytes
+    for (const revision of [7, 8]) {
+      harness.compact(revision, physical)
+      await harness.runUntil(() => harness.durablyCut === revision)
+    }
+    const purged = harness.compactor.purge()
+    harness.compact(9, physical)
+    const calls = reclaim.mock.calls.length
+    await harness.runUntil(() => reclaim.mock.calls.length > calls + 50)
+    expect(harness.store.finishedCompactRevision).toBe(8)
+    reclaim.mockRestore()
+    await purged
+    await harness.runUntil(() => harness.durablyCut === 9)
+  })
+
+  test('a physical compaction waits for its cut, and for its rewrite while there is time', async () => {
+    const harness = await Harness.filled(3, 3)
+    const reclaim = withEndlessRewrite(harness)
+    const pin = harness.store.pin(5)
+    harness.compact(10, true)
+    const hurried = harness.compactor.awaitPhysical(() => true)
+    const patient = harness.compactor.awaitPhysical(() => false)
+    expect(await isSettled(hurried)).toBe(false)
+    pin.release()
+    await hurried
+    await harness.runUntil(() => reclaim.mock.calls.length > 0)
+    expect([harness.records, await isSettled(patient)]).toEqual([3, false])
+    reclaim.mockRestore()
+    await patient
+    expect(harness.deadBytes).toBe(0)
+  })
+
+  test('a physical compaction succeeds on a disk that is too full for its rewrite', async () => {
+    const harness = await Harness.filled(3, 3)
+    vi.spyOn(harness.member.state, 'reclaim').mockResolvedValue(false)
+    harness.compact(10, true)
+    const done = harness.compactor.awaitPhysical(() => false)
+    await harness.runUntil(() => harness.durablyCut === 10)
+    await expect(done).resolves.toBeUndefined()
+  })
+
   test('kept records do not count as in use after a crash', async () => {
     const { member } = await withDeadRecords()
     await member.crash()
@@ -283,14 +360,15 @@ describe('reclaiming space', () => {
 })
 
 describe('stopping', () => {
-  test('ends a compaction that waits for a reader, and fails the purge', async () => {
+  test('ends a compaction that waits for a reader, and fails its callers', async () => {
     const harness = await Harness.filled(3, 3)
     harness.store.pin(5)
-    harness.compact(10)
-    const failure = harness.compactor.purge().catch((error: unknown) => error)
+    harness.compact(10, true)
+    const waits = [harness.compactor.purge(), harness.compactor.awaitPhysical(() => true)]
+    const failures = Promise.all(waits.map((wait) => wait.catch((error: Error) => error.message)))
     await turns(5)
     await harness.compactor.stop()
-    expect(await failure).toMatchObject({ message: 'etcdserver: server stopped' })
+    expect(await failures).toEqual(Array(2).fill('etcdserver: server stopped'))
     expect(harness.records).toBe(9)
   })
 

@@ -38,7 +38,7 @@ import type { CheckedWrite, SchemaGuard } from '../settings/schema-guard.ts'
 import type { KeyAccess } from '../auth/key-access.ts'
 import type { SpaceGuard } from '../space-guard.ts'
 import { isReadOnly } from '../../reads/read-txn.ts'
-import type { Caller } from '../../caller.ts'
+import { type Caller, mustRespond } from '../../caller.ts'
 import { copyingRequest, returningRecords } from '../../../rpc/engine.ts'
 import { txnReturnsRecords, wantsPrevKv } from './record-writes.ts'
 import { read, type Rpc as RpcMethod, serverStream, type ServiceMethod, unary } from '../rpc.ts'
@@ -133,7 +133,7 @@ export class KvService {
   async compact(request: CompactionRequest, caller: Caller): Promise<CompactionResponseInput> {
     const proposed = { case: 'compaction', value: request } as const
     const response = await this.#propose<CompactionResponseInput>(proposed, caller).promise()
-    if (request.physical) await this.#parts.compactor.purge()
+    if (request.physical) await this.#parts.compactor.awaitPhysical(mustRespond(caller))
     return response
   }
 

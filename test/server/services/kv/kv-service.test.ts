@@ -1,4 +1,4 @@
-import { afterEach, beforeEach, describe, expect, test } from 'vitest'
+import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest'
 import { decodeInternalRequest } from '../../../../src/codec/quoratepb.ts'
 
 import type {
@@ -33,7 +33,9 @@ import {
   rangeRequest,
   txnRequest,
 } from '../../support/requests.ts'
-import { TestServer } from '../../support/test-server.ts'
+import { turns } from '../../support/doubles.ts'
+import { bootServer, TestServer } from '../../support/test-server.ts'
+import { CONTEXT } from '../../../support/members/call-context.ts'
 import { Disks } from '../../../support/storage/disks.ts'
 
 const EVERYTHING = { key: k('\0'), rangeEnd: k('\0') }
@@ -243,9 +245,35 @@ describe('KV', () => {
     expect((await disks.records()).size).toBe(1)
     await other.server.stop()
   })
+
+  test('a physical compaction responds before its deadline, although the rewrite goes on', async () => {
+    const storage = await new Disks().open()
+    const other = new TestServer(await bootServer(storage))
+    await other.server.start()
+    const context = { ...CONTEXT, remainingMs: 5000 }
+    vi.spyOn(storage.state, 'reclaim').mockImplementation(async () => {
+      await turns()
+      context.remainingMs = Math.max(context.remainingMs - 1000, 1000)
+      return true
+    })
+    for (let i = 0; i < 5; i++) await other.call('KV.Put', putRequest({ key: k('a') }))
+    await other.call('KV.Compact', { revision: 6, physical: true }, context)
+    expect([context.remainingMs, storage.state.recordsInUse]).toEqual([1000, 1])
+    await other.server.stop()
+  })
 })
 
 describe('the quota', () => {
+  test('a compaction near the quota leaves no compacted record on disk', async () => {
+    const disks = new Disks()
+    const other = await TestServer.start({ disks, quotaBackendBytes: 100_000 })
+    const value = Buffer.alloc(10_000)
+    for (const key of 'aabcdefgh') await other.call('KV.Put', putRequest({ key: k(key), value }))
+    await other.call('KV.Compact', { revision: 10, physical: false })
+    await expect.poll(async () => (await disks.records()).size).toBe(8)
+    await other.server.stop()
+  })
+
   const full = { code: STATUS.RESOURCE_EXHAUSTED }
 
   test('exceeding the quota raises the alarm, which blocks writes until it is disarmed', async () => {
