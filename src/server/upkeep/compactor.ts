@@ -111,7 +111,10 @@ export class Compactor {
     const revision = store.physicalRevision
     const isRewriting = (): boolean =>
       this.#purgedRevision < revision && this.#isPurgeDue() && !this.#lacksRoom
-    while (store.finishedCompactRevision < revision || (isRewriting() && !isOutOfTime())) {
+    // The cut frees the quota before it saves the index and is finished.
+    const isCutting = (): boolean =>
+      (store.completeCutRevision ?? store.finishedCompactRevision) < revision
+    while (isCutting() || (isRewriting() && !isOutOfTime())) {
       if (this.#job.isStopped || this.#job.hasFailed) throw etcdError('stopped')
       await delay(RETRY_MS)
     }

@@ -34,6 +34,7 @@ class Harness {
       ...ports,
       random: { below: () => 0 },
       saveIndex: (isCancelled) => this.saver.saveAfterCut(isCancelled),
+      quotaBytes: Infinity,
       onCut: () => undefined,
     })
   }
