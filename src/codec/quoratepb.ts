@@ -1271,18 +1271,21 @@ export interface MemberAttributes {
   readonly memberId: string
   readonly name: string
   readonly clientUrls: readonly string[]
+  readonly place: PlaceUse | undefined
 }
 
 export interface MemberAttributesInput {
   memberId?: string | undefined
   name?: string | undefined
   clientUrls?: readonly string[] | undefined
+  place?: PlaceUseInput | undefined
 }
 
 export function readMemberAttributes(reader: Reader): MemberAttributes {
   let memberId = ''
   let name = ''
   const clientUrls: string[] = []
+  let place: PlaceUse | undefined
   while (reader.pos < reader.end) {
     const tag = reader.tag()
     switch (tag) {
@@ -1295,15 +1298,21 @@ export function readMemberAttributes(reader: Reader): MemberAttributes {
       case 0x1a:
         clientUrls.push(reader.string())
         break
+      case 0x22: {
+        const outer = reader.enter()
+        place = readPlaceUse(reader)
+        reader.leave(outer)
+        break
+      }
       default:
         reader.skip(tag)
     }
   }
-  return { memberId, name, clientUrls }
+  return { memberId, name, clientUrls, place }
 }
 
 export function sizeOfMemberAttributes(message: MemberAttributesInput): number {
-  const { memberId, name, clientUrls } = message
+  const { memberId, name, clientUrls, place } = message
   let size = 0
   if (memberId !== undefined && !isNoId(memberId)) {
     size += 1 + sizeOfHexId(memberId)
@@ -1314,6 +1323,9 @@ export function sizeOfMemberAttributes(message: MemberAttributesInput): number {
   if (clientUrls !== undefined) {
     for (const value of clientUrls) size += 1 + sizeOfString(value)
   }
+  if (place !== undefined) {
+    size += 1 + sizeOfDelimited(sizeOfPlaceUse(place))
+  }
   return size
 }
 
@@ -1322,8 +1334,15 @@ export function writeMemberAttributes(
   end: number,
   message: MemberAttributesInput,
 ): number {
-  const { memberId, name, clientUrls } = message
+  const { memberId, name, clientUrls, place } = message
   let pos = end
+  if (place !== undefined) {
+    {
+      const start = writePlaceUse(buffer, pos, place)
+      pos = writeLength(buffer, start, pos - start)
+      buffer[--pos] = 0x22
+    }
+  }
   if (clientUrls !== undefined) {
     for (let i = clientUrls.length - 1; i >= 0; i--) {
       const value = clientUrls[i]!
@@ -1350,6 +1369,210 @@ export function encodeMemberAttributes(message: MemberAttributesInput): Uint8Arr
   const size = sizeOfMemberAttributes(message)
   const buffer = Buffer.allocUnsafe(size)
   return finish(buffer, writeMemberAttributes(buffer, size, message))
+}
+
+export interface PlaceUse {
+  readonly placeId: string
+  readonly location: string
+  readonly number: number
+  readonly tags: readonly PlaceTag[]
+  readonly savedRevision: number
+  readonly savedTimeMs: number
+  readonly isContested: boolean
+}
+
+export interface PlaceUseInput {
+  placeId?: string | undefined
+  location?: string | undefined
+  number?: number | undefined
+  tags?: readonly PlaceTagInput[] | undefined
+  savedRevision?: number | undefined
+  savedTimeMs?: number | undefined
+  isContested?: boolean | undefined
+}
+
+export function readPlaceUse(reader: Reader): PlaceUse {
+  let placeId = ''
+  let location = ''
+  let number = 0
+  const tags: PlaceTag[] = []
+  let savedRevision = 0
+  let savedTimeMs = 0
+  let isContested = false
+  while (reader.pos < reader.end) {
+    const tag = reader.tag()
+    switch (tag) {
+      case 0x0a:
+        placeId = reader.string()
+        break
+      case 0x12:
+        location = reader.string()
+        break
+      case 0x18:
+        number = reader.uint64()
+        break
+      case 0x22: {
+        const outer = reader.enter()
+        tags.push(readPlaceTag(reader))
+        reader.leave(outer)
+        break
+      }
+      case 0x28:
+        savedRevision = reader.int64()
+        break
+      case 0x30:
+        savedTimeMs = reader.uint64()
+        break
+      case 0x38:
+        isContested = reader.bool()
+        break
+      default:
+        reader.skip(tag)
+    }
+  }
+  return { placeId, location, number, tags, savedRevision, savedTimeMs, isContested }
+}
+
+export function sizeOfPlaceUse(message: PlaceUseInput): number {
+  const { placeId, location, number, tags, savedRevision, savedTimeMs, isContested } = message
+  let size = 0
+  if (placeId !== undefined && placeId.length !== 0) {
+    size += 1 + sizeOfString(placeId)
+  }
+  if (location !== undefined && location.length !== 0) {
+    size += 1 + sizeOfString(location)
+  }
+  if (number !== undefined && number !== 0) {
+    size += 1 + sizeOfInt(number)
+  }
+  if (tags !== undefined) {
+    for (const value of tags) size += 1 + sizeOfDelimited(sizeOfPlaceTag(value))
+  }
+  if (savedRevision !== undefined && savedRevision !== 0) {
+    size += 1 + sizeOfInt(savedRevision)
+  }
+  if (savedTimeMs !== undefined && savedTimeMs !== 0) {
+    size += 1 + sizeOfInt(savedTimeMs)
+  }
+  if (isContested === true) {
+    size += 1 + 1
+  }
+  return size
+}
+
+export function writePlaceUse(buffer: Buffer, end: number, message: PlaceUseInput): number {
+  const { placeId, location, number, tags, savedRevision, savedTimeMs, isContested } = message
+  let pos = end
+  if (isContested === true) {
+    buffer[--pos] = 1
+    buffer[--pos] = 0x38
+  }
+  if (savedTimeMs !== undefined && savedTimeMs !== 0) {
+    pos = writeInt(buffer, pos, savedTimeMs)
+    buffer[--pos] = 0x30
+  }
+  if (savedRevision !== undefined && savedRevision !== 0) {
+    pos = writeInt(buffer, pos, savedRevision)
+    buffer[--pos] = 0x28
+  }
+  if (tags !== undefined) {
+    for (let i = tags.length - 1; i >= 0; i--) {
+      const value = tags[i]!
+      {
+        const start = writePlaceTag(buffer, pos, value)
+        pos = writeLength(buffer, start, pos - start)
+        buffer[--pos] = 0x22
+      }
+    }
+  }
+  if (number !== undefined && number !== 0) {
+    pos = writeInt(buffer, pos, number)
+    buffer[--pos] = 0x18
+  }
+  if (location !== undefined && location.length !== 0) {
+    pos = writeString(buffer, pos, location)
+    buffer[--pos] = 0x12
+  }
+  if (placeId !== undefined && placeId.length !== 0) {
+    pos = writeString(buffer, pos, placeId)
+    buffer[--pos] = 0x0a
+  }
+  return pos
+}
+
+export function decodePlaceUse(bytes: Uint8Array): PlaceUse {
+  return readPlaceUse(new Reader(bytes, LOG_NESTING_MAX))
+}
+
+export function encodePlaceUse(message: PlaceUseInput): Uint8Array {
+  const size = sizeOfPlaceUse(message)
+  const buffer = Buffer.allocUnsafe(size)
+  return finish(buffer, writePlaceUse(buffer, size, message))
+}
+
+export interface PlaceTag {
+  readonly number: number
+  readonly text: string
+}
+
+export interface PlaceTagInput {
+  number?: number | undefined
+  text?: string | undefined
+}
+
+export function readPlaceTag(reader: Reader): PlaceTag {
+  let number = 0
+  let text = ''
+  while (reader.pos < reader.end) {
+    const tag = reader.tag()
+    switch (tag) {
+      case 0x08:
+        number = reader.uint64()
+        break
+      case 0x12:
+        text = reader.string()
+        break
+      default:
+        reader.skip(tag)
+    }
+  }
+  return { number, text }
+}
+
+export function sizeOfPlaceTag(message: PlaceTagInput): number {
+  const { number, text } = message
+  let size = 0
+  if (number !== undefined && number !== 0) {
+    size += 1 + sizeOfInt(number)
+  }
+  if (text !== undefined && text.length !== 0) {
+    size += 1 + sizeOfString(text)
+  }
+  return size
+}
+
+export function writePlaceTag(buffer: Buffer, end: number, message: PlaceTagInput): number {
+  const { number, text } = message
+  let pos = end
+  if (text !== undefined && text.length !== 0) {
+    pos = writeString(buffer, pos, text)
+    buffer[--pos] = 0x12
+  }
+  if (number !== undefined && number !== 0) {
+    pos = writeInt(buffer, pos, number)
+    buffer[--pos] = 0x08
+  }
+  return pos
+}
+
+export function decodePlaceTag(bytes: Uint8Array): PlaceTag {
+  return readPlaceTag(new Reader(bytes, LOG_NESTING_MAX))
+}
+
+export function encodePlaceTag(message: PlaceTagInput): Uint8Array {
+  const size = sizeOfPlaceTag(message)
+  const buffer = Buffer.allocUnsafe(size)
+  return finish(buffer, writePlaceTag(buffer, size, message))
 }
 
 export interface ClusterVersionSet {
@@ -1414,6 +1637,7 @@ export interface ConfChange {
   readonly requestId: number
   readonly proposer: string
   readonly maxLearners: number
+  readonly isForced: boolean
 }
 
 export interface ConfChangeInput {
@@ -1422,6 +1646,7 @@ export interface ConfChangeInput {
   requestId?: number | undefined
   proposer?: string | undefined
   maxLearners?: number | undefined
+  isForced?: boolean | undefined
 }
 
 export function readConfChange(reader: Reader): ConfChange {
@@ -1430,6 +1655,7 @@ export function readConfChange(reader: Reader): ConfChange {
   let requestId = 0
   let proposer = ''
   let maxLearners = 0
+  let isForced = false
   while (reader.pos < reader.end) {
     const tag = reader.tag()
     switch (tag) {
@@ -1451,15 +1677,18 @@ export function readConfChange(reader: Reader): ConfChange {
       case 0x28:
         maxLearners = reader.uint32()
         break
+      case 0x30:
+        isForced = reader.bool()
+        break
       default:
         reader.skip(tag)
     }
   }
-  return { type, member, requestId, proposer, maxLearners }
+  return { type, member, requestId, proposer, maxLearners, isForced }
 }
 
 export function sizeOfConfChange(message: ConfChangeInput): number {
-  const { type, member, requestId, proposer, maxLearners } = message
+  const { type, member, requestId, proposer, maxLearners, isForced } = message
   let size = 0
   if (type !== undefined && type !== 0) {
     size += 1 + sizeOfInt(type)
@@ -1476,12 +1705,19 @@ export function sizeOfConfChange(message: ConfChangeInput): number {
   if (maxLearners !== undefined && maxLearners !== 0) {
     size += 1 + sizeOfInt(maxLearners)
   }
+  if (isForced === true) {
+    size += 1 + 1
+  }
   return size
 }
 
 export function writeConfChange(buffer: Buffer, end: number, message: ConfChangeInput): number {
-  const { type, member, requestId, proposer, maxLearners } = message
+  const { type, member, requestId, proposer, maxLearners, isForced } = message
   let pos = end
+  if (isForced === true) {
+    buffer[--pos] = 1
+    buffer[--pos] = 0x30
+  }
   if (maxLearners !== undefined && maxLearners !== 0) {
     pos = writeInt(buffer, pos, maxLearners)
     buffer[--pos] = 0x28
@@ -2902,39 +3138,42 @@ export interface BackupReport {
   readonly location: string
   readonly placeId: string
   readonly isSoleWriter: boolean
-  readonly contestedId: string
   readonly sharers: readonly string[]
   readonly offer: string
   readonly listed: readonly string[]
   readonly foundingId: string
   readonly lagMs: number
   readonly restorability: BackupReport_Restorability
+  readonly hasOwnPlace: boolean
+  readonly needsSameUrls: boolean
 }
 
 export interface BackupReportInput {
   location?: string | undefined
   placeId?: string | undefined
   isSoleWriter?: boolean | undefined
-  contestedId?: string | undefined
   sharers?: readonly string[] | undefined
   offer?: string | undefined
   listed?: readonly string[] | undefined
   foundingId?: string | undefined
   lagMs?: number | undefined
   restorability?: BackupReport_Restorability | undefined
+  hasOwnPlace?: boolean | undefined
+  needsSameUrls?: boolean | undefined
 }
 
 export function readBackupReport(reader: Reader): BackupReport {
   let location = ''
   let placeId = ''
   let isSoleWriter = false
-  let contestedId = ''
   const sharers: string[] = []
   let offer = ''
   const listed: string[] = []
   let foundingId = ''
   let lagMs = 0
   let restorability: BackupReport_Restorability = 0
+  let hasOwnPlace = false
+  let needsSameUrls = false
   while (reader.pos < reader.end) {
     const tag = reader.tag()
     switch (tag) {
@@ -2946,9 +3185,6 @@ export function readBackupReport(reader: Reader): BackupReport {
         break
       case 0x18:
         isSoleWriter = reader.bool()
-        break
-      case 0x22:
-        contestedId = reader.string()
         break
       case 0x2a:
         sharers.push(reader.string())
@@ -2968,6 +3204,12 @@ export function readBackupReport(reader: Reader): BackupReport {
       case 0x50:
         restorability = reader.int32()
         break
+      case 0x58:
+        hasOwnPlace = reader.bool()
+        break
+      case 0x60:
+        needsSameUrls = reader.bool()
+        break
       default:
         reader.skip(tag)
     }
@@ -2976,13 +3218,14 @@ export function readBackupReport(reader: Reader): BackupReport {
     location,
     placeId,
     isSoleWriter,
-    contestedId,
     sharers,
     offer,
     listed,
     foundingId,
     lagMs,
     restorability,
+    hasOwnPlace,
+    needsSameUrls,
   }
 }
 
@@ -2991,13 +3234,14 @@ export function sizeOfBackupReport(message: BackupReportInput): number {
     location,
     placeId,
     isSoleWriter,
-    contestedId,
     sharers,
     offer,
     listed,
     foundingId,
     lagMs,
     restorability,
+    hasOwnPlace,
+    needsSameUrls,
   } = message
   let size = 0
   if (location !== undefined && location.length !== 0) {
@@ -3008,9 +3252,6 @@ export function sizeOfBackupReport(message: BackupReportInput): number {
   }
   if (isSoleWriter === true) {
     size += 1 + 1
-  }
-  if (contestedId !== undefined && contestedId.length !== 0) {
-    size += 1 + sizeOfString(contestedId)
   }
   if (sharers !== undefined) {
     for (const value of sharers) size += 1 + sizeOfString(value)
@@ -3030,6 +3271,12 @@ export function sizeOfBackupReport(message: BackupReportInput): number {
   if (restorability !== undefined && restorability !== 0) {
     size += 1 + sizeOfInt(restorability)
   }
+  if (hasOwnPlace === true) {
+    size += 1 + 1
+  }
+  if (needsSameUrls === true) {
+    size += 1 + 1
+  }
   return size
 }
 
@@ -3038,15 +3285,24 @@ export function writeBackupReport(buffer: Buffer, end: number, message: BackupRe
     location,
     placeId,
     isSoleWriter,
-    contestedId,
     sharers,
     offer,
     listed,
     foundingId,
     lagMs,
     restorability,
+    hasOwnPlace,
+    needsSameUrls,
   } = message
   let pos = end
+  if (needsSameUrls === true) {
+    buffer[--pos] = 1
+    buffer[--pos] = 0x60
+  }
+  if (hasOwnPlace === true) {
+    buffer[--pos] = 1
+    buffer[--pos] = 0x58
+  }
   if (restorability !== undefined && restorability !== 0) {
     pos = writeInt(buffer, pos, restorability)
     buffer[--pos] = 0x50
@@ -3076,10 +3332,6 @@ export function writeBackupReport(buffer: Buffer, end: number, message: BackupRe
       pos = writeString(buffer, pos, value)
       buffer[--pos] = 0x2a
     }
-  }
-  if (contestedId !== undefined && contestedId.length !== 0) {
-    pos = writeString(buffer, pos, contestedId)
-    buffer[--pos] = 0x22
   }
   if (isSoleWriter === true) {
     buffer[--pos] = 1

@@ -30,6 +30,7 @@ export type AppliedState = Pick<
   | 'membership'
   | 'auth'
   | 'standby'
+  | 'places'
   | 'stamps'
   | 'appliedIndex'
   | 'isLearner'

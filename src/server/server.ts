@@ -9,6 +9,7 @@ import type { Bootstrapped, OpenedStorage } from './bootstrap/bootstrap.ts'
 import type { ClusterIdentity } from './bootstrap/origin.ts'
 import { SERVER } from './caller.ts'
 import type { Peers } from './cluster/peers.ts'
+import type { ProposedRequest } from './consensus/proposer.ts'
 import type { MemberView } from './member-view.ts'
 import { HandlingTimes } from './monitoring/handling-times.ts'
 import type { Metrics } from './monitoring/metrics.ts'
@@ -134,6 +135,11 @@ export class MemberServer {
   /** This member leads, and has applied everything that earlier leaders committed. */
   get isLeading(): boolean {
     return this.#parts.consensus.leadingTerm !== undefined
+  }
+
+  /** Proposes a request for one of the member's own jobs. Resolves with whether it was applied. */
+  async propose(request: ProposedRequest): Promise<boolean> {
+    return (await this.#parts.consensus.proposer.propose(request, SERVER, 'upkeep')).ok
   }
 
   /** Lets `quorate promote` run inside this member. */

@@ -16,6 +16,7 @@ import { Alarms } from './alarms.ts'
 import { applyRequest, standbyStatusOf, type ReplicatedState } from './apply-request.ts'
 import { AUTH_FORMAT, CHECKPOINT_FORMAT, withStandby, type Checkpoint } from './checkpoint.ts'
 import { HashQueue } from './hash-queue.ts'
+import { KnownPlaces } from './known-places.ts'
 import { MANY_KEYS } from './many-keys.ts'
 import { confChangeOf, membershipChange, requestOf } from './log-entry.ts'
 import { Membership, type ClusterMember, type MembershipChange } from './membership.ts'
@@ -47,6 +48,7 @@ export class Applier {
   readonly alarms: Alarms
   readonly auth: AuthStore
   readonly standby: Standby
+  readonly places: KnownPlaces
   readonly stamps = new RevisionStamps()
   /**
    * The rolling hash of everything applied, with recent values kept for comparison. It lags while a
@@ -74,6 +76,7 @@ export class Applier {
     this.alarms = new Alarms(checkpoint.alarms)
     this.auth = new AuthStore(checkpoint.auth)
     this.standby = new Standby(checkpoint.standby, checkpoint.wasStandby)
+    this.places = new KnownPlaces(checkpoint.places)
     this.stamps.adopt(checkpoint.stamps ?? [], checkpoint.revision)
     this.#memberId = checkpoint.memberId
     this.#appliedIndex = checkpoint.appliedIndex
@@ -92,6 +95,7 @@ export class Applier {
       alarms: this.alarms,
       auth: this.auth,
       standby: this.standby,
+      places: this.places,
       sweptKeysMin,
       onCommit: (commit) => {
         this.#hashes.change(commit)
@@ -152,6 +156,7 @@ export class Applier {
     this.#advance(entry)
     const encoded = confChangeOf(entry)
     const outcome = this.#applyMembershipChange(membershipChange(encoded, entry), applyToRaft)
+    if (encoded.isForced) this.places.release()
     const operation = 'confChange'
     this.#end(entry, operation, outcome)
     const { proposer, requestId } = encoded
@@ -183,6 +188,7 @@ export class Applier {
     this.auth.adopt(checkpoint.auth)
     this.standby.state = checkpoint.standby
     this.standby.hasEnded = checkpoint.wasStandby === true
+    this.places.list = checkpoint.places ?? []
     this.stamps.adopt(checkpoint.stamps ?? [], checkpoint.revision)
   }
 
@@ -236,6 +242,7 @@ export class Applier {
       auth: this.auth.state(),
       installed: false,
       ...(this.standby.hasEnded && { wasStandby: true }),
+      ...(this.places.list.length > 0 && { places: this.places.list }),
     } as const
     const { state: standby } = this.standby
     let stateHash: number | undefined

@@ -18,13 +18,19 @@ import {
   type LeaseGrantResponseInput,
   type LeaseRevokeResponseInput,
 } from '../../codec/etcdserverpb.ts'
-import type { InternalRequest, LeaseCheckpoints, LeaseRevocation } from '../../codec/quoratepb.ts'
+import type {
+  InternalRequest,
+  LeaseCheckpoints,
+  LeaseRevocation,
+  MemberAttributes,
+} from '../../codec/quoratepb.ts'
 import type { StandbyChange, StandbyStatusInput } from '../../codec/standbypb.ts'
 import type { Outcome } from '../errors.ts'
 import { MEMBER_ZERO, type Alarm, type Alarms } from './alarms.ts'
 import { applyAuthRequest, type AuthRequest } from './apply-auth.ts'
 import { applyStandbyChange, type StandbyParts } from './apply-standby.ts'
 import { applyDeleteRange, applyPut, applyRevoke, applyTxn } from './apply-txn.ts'
+import type { KnownPlaces } from './known-places.ts'
 import { identityOf } from './log-entry.ts'
 import type { Membership } from './membership.ts'
 import { problemWithRequest } from './permission-check.ts'
@@ -34,6 +40,7 @@ import { appendCost, requestCost, type GrowingRequest } from './quota.ts'
 export interface ReplicatedState extends StandbyParts {
   readonly membership: Membership
   readonly alarms: Alarms
+  readonly places: KnownPlaces
 }
 
 /** Checks permissions as of this entry, not as of the time when it was proposed. */
@@ -72,11 +79,8 @@ function execute(
       return refuse(state) ?? compact(state, request.value)
     case 'alarm':
       return changeAlarms(state, request.value)
-    case 'memberAttributes': {
-      const { memberId, name, clientUrls } = request.value
-      state.membership.publish(memberId, name, clientUrls)
-      return done(state, {})
-    }
+    case 'memberAttributes':
+      return publish(state, request.value)
     case 'clusterVersion':
       state.membership.setClusterVersion(request.value.version)
       return done(state, {})
@@ -93,6 +97,16 @@ function refuse(state: ReplicatedState, growing?: GrowingRequest): Outcome<never
   if (state.alarms.isActive(AlarmType.CORRUPT)) return { ok: false, error: 'corrupt' }
   if (growing === undefined || !state.alarms.isActive(AlarmType.NOSPACE)) return undefined
   return requestCost(growing) > 0 ? { ok: false, error: 'no-space' } : undefined
+}
+
+function publish(
+  state: ReplicatedState,
+  { memberId, name, clientUrls, place }: MemberAttributes,
+): Outcome<object> {
+  const { membership, places } = state
+  if (place === undefined) membership.publish(memberId, name, clientUrls)
+  else places.use(memberId, place, (id) => membership.get(id) !== undefined)
+  return done(state, {})
 }
 
 function grantLease(

@@ -30,7 +30,7 @@ import { removedMessage, standAlone, type Survivor } from './forced-cluster.ts'
 import { FOUNDING_TERM, foundingEntries, unsettledEnd } from './founding-entries.ts'
 import type { ClusterIdentity, Origin, QueryCluster } from './origin.ts'
 import { membershipAtEnd } from '../apply/log-membership.ts'
-import { revisionAtEnd } from './log-revision.ts'
+import { survivorAtEnd } from './log-revision.ts'
 import { RecountingBackend } from '../snapshot/recounting-backend.ts'
 import { findImage } from '../snapshot/index-image.ts'
 import { restoreState } from '../snapshot/restore-state.ts'
@@ -210,8 +210,7 @@ async function restart(
   }
   const refusal = async (): Promise<string | undefined> => {
     if (checkSurvivor === undefined) return undefined
-    const revision = await revisionAtEnd(state, checkpoint, found.entries, logger)
-    return checkSurvivor({ clusterId: checkpoint.clusterId, revision })
+    return checkSurvivor(await survivorAtEnd(state, checkpoint, found.entries, logger))
   }
   const alone = await standAlone(log, found, checkpoint, { query, refusal })
   if (!alone.ok) return alone

@@ -8,6 +8,7 @@ import { ConfChange_Type as ConfChangeType, encodeConfChange } from '../../codec
 import type { RaftLogStore, RecoveredLog } from '../../storage/ports.ts'
 import type { Checkpoint } from '../apply/checkpoint.ts'
 import { findRunning, type QueryCluster } from './origin.ts'
+import type { KnownPlace } from '../apply/known-places.ts'
 import { membershipAtEnd } from '../apply/log-membership.ts'
 import type { ClusterMember, Membership } from '../apply/membership.ts'
 
@@ -21,6 +22,8 @@ export interface Survivor {
   readonly clusterId: string
   /** The revision after its whole log. */
   readonly revision: number
+  /** The backup places after its whole log. */
+  readonly places: readonly KnownPlace[]
 }
 
 /** The checks before other members are removed. */
@@ -118,5 +121,5 @@ function entriesToStandAlone(
 }
 
 function changeOf(type: ConfChangeType, id: MemberId): Uint8Array {
-  return encodeConfChange({ type, member: { id } })
+  return encodeConfChange({ type, member: { id }, isForced: true })
 }

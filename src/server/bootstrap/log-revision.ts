@@ -12,14 +12,15 @@ import { Applier } from '../apply/applier.ts'
 import type { Checkpoint } from '../apply/checkpoint.ts'
 import { findImage } from '../snapshot/index-image.ts'
 import { restoreState } from '../snapshot/restore-state.ts'
+import type { Survivor } from './forced-cluster.ts'
 
 /** Skips the entries that the checkpoint already includes. It loads an index of its own. */
-export async function revisionAtEnd(
+export async function survivorAtEnd(
   state: StateStore,
   checkpoint: Checkpoint,
   entries: readonly Entry[],
   logger: Logger,
-): Promise<number> {
+): Promise<Survivor> {
   const image = await findImage(state, checkpoint, logger)
   const { store, leaseOfKey } = await restoreState(new DryBackend(state), checkpoint, image)
   const leases = new LeaseTable(checkpoint.leases, leaseOfKey)
@@ -30,7 +31,8 @@ export async function revisionAtEnd(
     if (entry.type === 'EntryNormal') applier.applyNormal(entry)
     else applier.applyConfChange(entry, () => checkpoint.confState)
   }
-  return store.currentRevision
+  const { clusterId } = checkpoint
+  return { clusterId, revision: store.currentRevision, places: applier.places.list }
 }
 
 /** Keeps its changes in memory. Scans skip them: only the restore scans, before any put. */

@@ -130,7 +130,7 @@ export class Startup {
     const { memberId } = raftNode
     await this.#proposeUntilApplied({
       case: 'memberAttributes',
-      value: { memberId, name, clientUrls },
+      value: { memberId, name, clientUrls, place: undefined },
     })
     if (minorOf(membership.clusterVersion) < minorOf(CLUSTER_VERSION)) {
       const value = { version: CLUSTER_VERSION }

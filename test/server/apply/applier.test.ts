@@ -382,7 +382,7 @@ describe('membership', () => {
     const publish = (memberId: string): unknown =>
       log.apply({
         case: 'memberAttributes',
-        value: { memberId, name: 'one', clientUrls: ['http://c:1'] },
+        value: { memberId, name: 'one', clientUrls: ['http://c:1'], place: undefined },
       })
     publish(MEMBER_ID)
     publish(OTHER_MEMBER)
@@ -509,7 +509,7 @@ describe('the checkpoint', () => {
     log.alarm(ACTIVATE, AlarmType.NOSPACE)
     log.apply({
       case: 'memberAttributes',
-      value: { memberId: MEMBER_ID, name: 'one', clientUrls: ['http://c:1'] },
+      value: { memberId: MEMBER_ID, name: 'one', clientUrls: ['http://c:1'], place: undefined },
     })
     log.member.apply(confChangeEntry(ConfChange_Type.REMOVE, MEMBER_ID, ++log.index))
     expect(encodeCheckpoint(checkpoint)).toEqual(encoded)

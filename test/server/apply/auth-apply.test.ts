@@ -89,7 +89,10 @@ test('an administrative request is denied to other users', async () => {
     compaction,
     { case: 'roleAdd', value: { name: 'mine' } },
     { case: 'authDisable', value: {} },
-    { case: 'memberAttributes', value: { memberId: MEMBER_ID, name: 'x', clientUrls: [] } },
+    {
+      case: 'memberAttributes',
+      value: { memberId: MEMBER_ID, name: 'x', clientUrls: [], place: undefined },
+    },
   ] as const) {
     expect(log.apply(request, log.as('ann'))).toBe('permission-denied')
     expect(log.apply(request, NOBODY)).toBe('user-empty')

@@ -211,7 +211,7 @@ describe('admission', () => {
   test('does not apply the size limit to upkeep requests', () => {
     const { sink, proposer } = setUp()
     const clientUrls = ['u'.repeat(MAX_BYTES)]
-    const value = { memberId: '0000000000000001', name: 'n', clientUrls }
+    const value = { memberId: '0000000000000001', name: 'n', clientUrls, place: undefined }
     void proposer.propose({ case: 'memberAttributes', value }, SERVER, 'upkeep')
     expect(sink.proposed).toHaveLength(1)
   })
@@ -238,7 +238,8 @@ describe('admission', () => {
   test('rejects requests while 64 MiB and the reserve for small ones wait for a leader', async () => {
     const { sink, clock, proposer } = setUp()
     sink.error = 'no-leader'
-    const value = { memberId: MEMBER, name: 'n', clientUrls: ['u'.repeat(72 * 1024 * 1024)] }
+    const clientUrls = ['u'.repeat(72 * 1024 * 1024)]
+    const value = { memberId: MEMBER, name: 'n', clientUrls, place: undefined }
     const large = proposer.propose({ case: 'memberAttributes', value }, SERVER, 'upkeep')
     expect(await put(proposer)).toEqual(failed('too-many-requests'))
     clock.advance(TIMEOUT_MS)
