@@ -86,6 +86,10 @@ export interface MetricFacts {
   readonly jobs?: readonly JobFacts[]
   /** Only the leader has it, with --backup-to. */
   readonly backup?: BackupFacts | undefined
+  /** The member backs up to a place that the others do not use. */
+  readonly hasOwnPlace?: boolean
+  /** It has --restore-if-empty and the default token. */
+  readonly needsSameUrls?: boolean
 }
 
 export interface BackupFacts {
