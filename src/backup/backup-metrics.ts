@@ -93,3 +93,24 @@ export function registerRestorable(
     },
   })
 }
+
+/** Shows the settings of a member that put a restore at risk. */
+export function registerBackupRisks(
+  registry: Registry,
+  risks: () => { readonly hasOwnPlace: boolean; readonly needsSameUrls: boolean },
+): void {
+  const gauge = (name: string, help: string, isSet: () => boolean): void => {
+    const collect = (): void => metric.set(Number(isSet()))
+    const metric: Gauge = new Gauge({ name, help, registers: [registry], collect })
+  }
+  gauge(
+    'quorate_backup_own_place',
+    'Whether this member backs up to a place that the other members do not use.',
+    () => risks().hasOwnPlace,
+  )
+  gauge(
+    'quorate_backup_needs_same_urls',
+    'Whether --restore-if-empty works only at the same peer URLs, because the token is the default.',
+    () => risks().needsSameUrls,
+  )
+}

@@ -20,6 +20,7 @@ export interface BackupStore {
   locationOf(name: string): string
   /** Lists the complete files whose names start with `prefix`, by name. A missing folder has none. */
   list(prefix?: string): Promise<readonly StoredFile[]>
+  has(name: string): Promise<boolean>
   /** Reads a small file. A missing file rejects with the code ENOENT. */
   read(name: string): Promise<Buffer>
   /** Writes or replaces a small file. Resolves once it is durable, and `bytes` may be reused. */
@@ -44,6 +45,12 @@ export interface StoreOptions {
   readonly s3Endpoint?: string | undefined
   /** An S3 store passes snapshots through this folder. The default is the system's temporary one. */
   readonly scratchFolder?: string | undefined
+}
+
+/** Whether a write has failed because the place is read-only or full, as opposed to out of reach. */
+export function isUnwritable(error: unknown): boolean {
+  const { code = '' } = error as NodeJS.ErrnoException
+  return ['EROFS', 'EACCES', 'EPERM', 'ENOSPC', 'EDQUOT'].includes(code)
 }
 
 /** Returns the scheme of a URL in lower case, or undefined for a path. */

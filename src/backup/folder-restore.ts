@@ -14,15 +14,18 @@ import {
 } from '../server/etcd-files/etcd-restore.ts'
 import type { AddHistory } from '../server/etcd-files/etcd-state.ts'
 import type { BackupStore } from './backup-store.ts'
-import { headOf, type Catalog } from './chain/catalog.ts'
-import { noteName, type RestoreNote } from './chain/history-names.ts'
+import { headOf, readCatalog } from './chain/catalog.ts'
+import type { RestoreNote } from './chain/history-names.ts'
 import { usersEntry } from './chain/ledger.ts'
+import { DamagedPlan } from './chain/plan-reader.ts'
 import { choosePoint, type ChosenPoint } from './chain/point-choice.ts'
 import type { PointState } from './chain/point-reader.ts'
 import type { BackupTarget } from './chain/restore-plan.ts'
 import { latestNote, membersSince, readNotes, type MemberNote } from './member-notes.ts'
-import { ownersOf, PLACE_RECORD, readIntactRecord, readPlaceRecord } from './place-record.ts'
+import { followedCluster, ownershipOf, placeBid } from './ownership.ts'
+import { ownersOf, PLACE_RECORD, readIntactRecord } from './place-record.ts'
 import { chooseBump, type BumpEvidence } from './restore-bump.ts'
+import { leaveRestoreNote } from './restore-note.ts'
 
 export interface FolderRestoreOptions
   extends BackupTarget, Omit<HistoryOptions, 'file' | 'bumpRevision' | 'identityOf'> {
@@ -32,7 +35,11 @@ export interface FolderRestoreOptions
   readonly unattended?: {
     /** The highest that any of those places knows of. */
     readonly highestRevision: number
+    /** Runs before the new cluster exists, with the state that was read. A rejection stops the restore. */
+    readonly onRestored: (note: RestoreNote | undefined, clusterId: string) => Promise<void>
   }
+  /** No other member is restored, so the revision can be raised beyond every earlier restore. */
+  readonly isFirstMember?: boolean | undefined
   /** The new cluster will run beside the original, so the place is only read. */
   readonly isCopy?: boolean | undefined
   /** Derives the new cluster's ids from its token with this suffix. */
@@ -50,7 +57,8 @@ export interface RestoredState {
 }
 
 export type RestoredPoint =
-  Extract<Restored, { ok: false }> | (Extract<Restored, { ok: true }> & RestoredState)
+  | (Extract<Restored, { ok: false }> & { readonly damage?: DamagedPlan | undefined })
+  | (Extract<Restored, { ok: true }> & RestoredState)
 
 /** `build` turns the records into a data directory. */
 export async function restoreFolder(
@@ -60,47 +68,38 @@ export async function restoreFolder(
   build = restoreHistory,
 ): Promise<RestoredPoint> {
   const file = store.location
-  const point = await chooseRestorePoint(store, options).catch(reasonOf)
-  if (typeof point === 'string') return { ok: false, message: `cannot restore ${file}: ${point}` }
+  const chosen = await chooseRestorePoint(store, options).catch(reasonOf)
+  if (typeof chosen === 'string') return { ok: false, message: `cannot restore ${file}: ${chosen}` }
+  const { point, evidence } = chosen
   const warn = (text: string): void => logger.warn(`warning: ${text}`)
-  const evidence = await evidenceIn(store, point.catalog, options)
+  let damage: DamagedPlan | undefined
   let plan: ReturnType<typeof planOf> | undefined
   const read: ReadHistory = async (pass, history) => {
     // After a bump, everything is compacted.
     const add: AddHistory = options.bumpRevision === 0 ? pass : (records) => pass(records, Infinity)
     const leasesInUse = () => history.leasesInUse
-    const found = await point.read({ add, warn, onRead: options.onRead, leasesInUse })
+    const sink = { add, warn, onRead: options.onRead, leasesInUse }
+    const found = await point.read(sink).catch((error: unknown) => {
+      if (error instanceof DamagedPlan) damage = error
+      throw error
+    })
     plan = planOf(point, evidence, found, history.checksum, options)
     const { revisionMs: _revisionMs, readUntilMs: _readUntilMs, ...state } = found
     const by = plan.exact.bumpRevision
-    // The note comes first: no cluster may start whose revisions a later restore could use again.
-    if (options.unattended !== undefined) await leaveNote(store, point, plan)
+    await options.unattended?.onRestored(noteOf(point, plan), plan.clusterId)
     return by === 0 ? state : bump(state, by, (records) => add(records, Infinity))
   }
   const identityOf = (): RestoredIdentity => plan?.identity ?? options.identityOf('')
   const restored = await build(read, { ...options, file, bumpRevision: 0, identityOf }, logger)
-  if (!restored.ok) return restored
+  if (!restored.ok) return { ...restored, damage }
   assert(plan !== undefined, 'a restore reads its point')
   for (const text of warningsAbout(point, plan, evidence.memberNotes)) warn(text)
   if (options.isDryRun !== true && options.isCopy !== true && options.unattended === undefined) {
-    await leaveNote(store, point, plan).catch((error: unknown) => {
+    await recordRestore(store, point, plan, options).catch((error: unknown) => {
       warn(`the new cluster's backups will not be linked to their origin: ${reasonOf(error)}`)
     })
   }
   return { ...restored, ...plan }
-}
-
-/** A damaged note or record must not stop a restore by hand. Members have read theirs before. */
-async function evidenceIn(
-  store: BackupStore,
-  catalog: Catalog,
-  { unattended }: FolderRestoreOptions,
-): Promise<BumpEvidence> {
-  const memberNotes = await readNotes(store, catalog.names).catch(() => [])
-  const hasRecord = catalog.names.has(PLACE_RECORD)
-  const record = hasRecord ? await readPlaceRecord(store).catch(() => undefined) : undefined
-  const owners = record === undefined ? [] : ownersOf(record)
-  return { catalog, memberNotes, owners, highestElsewhere: unattended?.highestRevision }
 }
 
 function warningsAbout(
@@ -133,23 +132,41 @@ function warningsAbout(
   return warnings
 }
 
+/** Without a target, it follows the place's owner. A damaged note or record does not stop it. */
 async function chooseRestorePoint(
   store: BackupStore,
   options: FolderRestoreOptions,
-): Promise<ChosenPoint> {
-  const point = await choosePoint(store, options)
-  const isChosen = (options.history ?? options.revision ?? options.timeMs) !== undefined
-  if (isChosen || options.unattended !== undefined) return point
-  // A damaged record must not prevent a restore by hand.
-  const record = await readIntactRecord(store)
-  const successor = record?.formerOwners.includes(point.clusterId) ? record.owner : undefined
-  const { elsewhere } = membersSince(await readNotes(store), point.clusterId, successor)
-  if (elsewhere.length === 0) return point
+): Promise<{ readonly point: ChosenPoint; readonly evidence: BumpEvidence }> {
+  const { unattended, isFirstMember } = options
+  const isChosen = hasTarget(options) || unattended !== undefined
+  // With a target, these files only refine the bump.
+  const unlessChosen = (error: unknown): undefined => {
+    if (!isChosen) throw error
+    return undefined
+  }
+  const catalog = await readCatalog(store)
+  const hasRecord = catalog.names.has(PLACE_RECORD)
+  const record = hasRecord ? await readIntactRecord(store).catch(unlessChosen) : undefined
+  const ownership = ownershipOf(record, catalog.names)
+  const { owner } = ownership
+  const { notes = [] } = (await readNotes(store, catalog.names).catch(unlessChosen)) ?? {}
+  const clusterId =
+    options.clusterId ?? (isChosen ? undefined : followedCluster(ownership, catalog))
+  const point = await choosePoint(store, { ...options, clusterId }, catalog)
+  const highestElsewhere = unattended?.highestRevision ?? (isFirstMember === true ? 0 : undefined)
+  const evidence = { catalog, memberNotes: notes, owners: ownersOf(owner), highestElsewhere }
+  const successor = owner?.formerOwners.includes(point.clusterId) ? owner.owner : undefined
+  const { elsewhere } = membersSince(notes, point.clusterId, successor)
+  if (isChosen || elsewhere.length === 0) return { point, evidence }
   throw new Error(
     `it may be stale, because only the leader writes the backup, and ${elsewhere.join(', ')} did not ` +
       'write here; compare "quorate backup FOLDER --list" on all members, and if this copy is the ' +
       `newest, add --history ${point.history.number}`,
   )
+}
+
+function hasTarget({ history, revision, timeMs }: BackupTarget): boolean {
+  return (history ?? revision ?? timeMs) !== undefined
 }
 
 function planOf(
@@ -196,20 +213,27 @@ function fingerprintOf(sourceId: string, state: PointState, digest: number, by: 
   return hash.digest('hex')
 }
 
-/** Tells the new cluster's first backup where it comes from. Every member leaves the same note. */
-async function leaveNote(
-  store: BackupStore,
-  { history }: ChosenPoint,
-  { clusterId, timeMs, sourceRevision, exact }: RestoredState,
-): Promise<void> {
-  // The snapshots of release 0.1.0 name no cluster.
-  if (history.clusterId === '') return
+/** Tells the new cluster's first backup where it comes from. */
+function noteOf({ history }: ChosenPoint, restored: RestoredState): RestoreNote | undefined {
+  const { clusterId, timeMs, sourceRevision, exact } = restored
   const parent = { ...history, revision: sourceRevision, bump: exact.bumpRevision }
-  const note: RestoreNote = { clusterId, timeMs, parent }
-  const isThere = async (): Promise<boolean> => (await store.list(noteName(note))).length > 0
-  try {
-    if (!(await isThere())) await store.write(noteName(note), Buffer.alloc(0))
-  } catch (error) {
-    if (!(await isThere())) throw error
-  }
+  // The snapshots of release 0.1.0 name no cluster.
+  return history.clusterId === '' ? undefined : { clusterId, timeMs, parent }
+}
+
+/** Records the operator's choice, so that no restore by itself undoes it. */
+async function recordRestore(
+  store: BackupStore,
+  point: ChosenPoint,
+  restored: RestoredState,
+  options: FolderRestoreOptions,
+): Promise<void> {
+  const note = noteOf(point, restored)
+  if (note === undefined) return
+  const { history, revision, timeMs } = restored.exact
+  const isEnd = (options.revision ?? options.timeMs) === undefined
+  const chosen = isEnd ? { history } : { history, revision, timeMs }
+  const isChosen = hasTarget(options) || options.clusterId !== undefined
+  await leaveRestoreNote(store, note, isChosen ? chosen : undefined)
+  await placeBid(store, point.catalog, { clusterId: note.clusterId, kind: 'restored' })
 }

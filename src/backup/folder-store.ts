@@ -48,6 +48,10 @@ export class FolderStore implements BackupStore {
     return files
   }
 
+  async has(name: string): Promise<boolean> {
+    return (await this.#calls.stat(this.locationOf(name)).catch(ignoreMissing)) !== undefined
+  }
+
   read(name: string): Promise<Buffer> {
     this.#sizes.delete(name)
     return this.#calls.readFile(this.locationOf(name))

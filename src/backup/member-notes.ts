@@ -30,8 +30,12 @@ export interface MemberNote {
   readonly signature?: Signature
   readonly role?: ClusterRole
   readonly placeId?: string
-  /** The id in the log files of a cluster's only member, after a clean stop. No successor follows it. */
-  readonly stoppedWriter?: string
+}
+
+export interface MemberNotes {
+  readonly notes: readonly MemberNote[]
+  /** The path of a note that cannot be parsed. It may have named another member, or a fence. */
+  readonly damagedNote: string | undefined
 }
 
 const NAME = /^quorate-[0-9a-f]{16}-[0-9a-f]{16}\.member$/
@@ -44,13 +48,14 @@ export function writeNote(store: SmallFiles, note: MemberNote): Promise<void> {
   return store.write(memberNoteName(note), Buffer.from(`${JSON.stringify(note)}\n`))
 }
 
-/** `names` saves a listing, if the caller has one. */
+/** Takes the names of a listing. */
 export async function readNotes(
   store: SmallFiles,
-  names?: Iterable<StoredFile['name']>,
-): Promise<MemberNote[]> {
+  names: Iterable<StoredFile['name']>,
+): Promise<MemberNotes> {
   const notes: MemberNote[] = []
-  for (const name of names ?? (await store.list('quorate-')).map((file) => file.name)) {
+  let damagedNote: string | undefined
+  for (const name of names) {
     if (!NAME.test(name)) continue
     const bytes = await store.read(name).catch((error: unknown) => {
       // The leader may have pruned it since the listing.
@@ -58,10 +63,10 @@ export async function readNotes(
     })
     if (bytes === undefined) continue
     const note = parseNote(String(bytes))
-    if (note === undefined) throw new Error(`${store.locationOf(name)} is damaged; remove it`)
-    notes.push(note)
+    if (note === undefined) damagedNote = store.locationOf(name)
+    else notes.push(note)
   }
-  return notes
+  return { notes, damagedNote }
 }
 
 /** Returns the note that has the latest view of a cluster. */

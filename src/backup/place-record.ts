@@ -1,15 +1,15 @@
 /**
- * The record that gives a server's backup place its id and its owner. A place that only the `backup`
- * command writes has none.
+ * The record that gives a server's backup place its id, and names its owner. It repeats the highest
+ * owner file, so that a writer can check it with one read. Release 0.5.0 knows only the record. A
+ * place that only the `backup` command writes has none.
  */
 
-import { randomBytes } from 'node:crypto'
-import { isFlag, isId, isTexts, type Fields } from '../base/field.ts'
+import { isCount, isFlag, isId, isTexts, type Fields } from '../base/field.ts'
 import { isNotFound } from '../storage/failure.ts'
 import type { SmallFiles } from './backup-store.ts'
 
 export interface PlaceRecord {
-  /** Each member remembers it, and so notices a missing mount or an emptied bucket. */
+  /** Each claim gives the place a new one. */
   readonly id: string
   /** The only cluster that may write and prune here. */
   readonly owner: string
@@ -17,17 +17,16 @@ export interface PlaceRecord {
   readonly formerOwners: readonly string[]
   /** The operator has named this place, so the owner's members accept it instead of the one they know. */
   readonly isClaimed: boolean
+  /** These two name the owner file. Release 0.5.0 writes neither. */
+  readonly number?: number
+  readonly tag?: string
 }
 
 export const PLACE_RECORD = 'quorate-place.json'
 const FORMER_OWNERS_MAX = 16
 
-export class DamagedRecord extends Error {
+class DamagedRecord extends Error {
   override readonly name = 'DamagedRecord'
-}
-
-export function newPlaceId(): string {
-  return randomBytes(8).toString('hex')
 }
 
 export async function readPlaceRecord(store: SmallFiles): Promise<PlaceRecord | undefined> {
@@ -36,7 +35,7 @@ export async function readPlaceRecord(store: SmallFiles): Promise<PlaceRecord | 
   const record = parseRecord(text)
   if (record !== undefined) return record
   throw new DamagedRecord(
-    `${store.locationOf(PLACE_RECORD)} is damaged; "quorate backup PLACE --claim" writes it again`,
+    `${store.locationOf(PLACE_RECORD)} is damaged; run this command once with --claim to write it again`,
   )
 }
 
@@ -53,25 +52,13 @@ export function writePlaceRecord(store: SmallFiles, record: PlaceRecord): Promis
 }
 
 /** Returns the owner and its predecessors, newest first. */
-export function ownersOf({ owner, formerOwners }: PlaceRecord): string[] {
-  return [owner, ...formerOwners]
+export function ownersOf(record: PlaceRecord | undefined): string[] {
+  return record === undefined ? [] : [record.owner, ...record.formerOwners]
 }
 
 /** Returns the `formerOwners` of a record in which `owner` follows these clusters. */
 export function predecessorsOf(owner: string, clusters: readonly string[]): string[] {
   return [...new Set(clusters)].filter((id) => id !== owner).slice(0, FORMER_OWNERS_MAX)
-}
-
-/** Gives the place to a running cluster, whatever it holds and whatever the members remember. */
-export async function claimPlace(
-  store: SmallFiles,
-  owner: string,
-  id = newPlaceId(),
-): Promise<PlaceRecord | undefined> {
-  const earlier = await readIntactRecord(store)
-  const formerOwners = predecessorsOf(owner, earlier === undefined ? [] : ownersOf(earlier))
-  await writePlaceRecord(store, { id, owner, formerOwners, isClaimed: true })
-  return earlier
 }
 
 /** Amazon denies the read of a missing file if the policy limits listings to a prefix. */
@@ -87,9 +74,9 @@ async function readIfPresent(store: SmallFiles, name: string): Promise<string | 
 function parseRecord(text: string): PlaceRecord | undefined {
   try {
     const fields = JSON.parse(text) as Fields<PlaceRecord>
-    const { id, owner, formerOwners, isClaimed } = fields
+    const { id, owner, formerOwners, isClaimed, number = 0, tag = '' } = fields
     const isRecord = isId(id) && isId(owner) && isTexts(formerOwners) && isFlag(isClaimed)
-    return isRecord ? (fields as PlaceRecord) : undefined
+    return isRecord && isCount(number) && isTexts([tag]) ? (fields as PlaceRecord) : undefined
   } catch {
     return undefined
   }

@@ -2,6 +2,7 @@
 
 import type { AuthState } from '../auth/auth-state.ts'
 import type { FeedBatch, FeedOptions, FeedPosition } from '../client/revision-feed.ts'
+import type { Position } from './chain/position.ts'
 
 export interface BackupSource {
   /** Asks one member, which may lag or have no leader. */
@@ -111,9 +112,9 @@ export interface LogStatus {
 }
 
 export interface RecorderStatus {
-  /** The names of its log files have both ids. */
   readonly chainId: string
-  readonly writerId: string
+  /** The end of its last durable file. */
+  readonly stored: Position
   /** The place has the users that the source had at the last poll. */
   readonly areUsersSaved: boolean
   /** False until the first poll of the leases is durable. */

@@ -13,7 +13,7 @@ export interface BumpEvidence {
   readonly memberNotes: readonly MemberNote[]
   /** The clusters that own the place, or have owned it. */
   readonly owners: readonly string[]
-  /** Set if no operator could be warned: the highest revision that any member's place knows of. */
+  /** Set if only one member is restored: the highest revision that the others' places know of. */
   readonly highestElsewhere: number | undefined
 }
 
@@ -45,16 +45,19 @@ export function chooseBump(
   if (shared.length > 0)
     return { by: Math.max(...shared.map(({ parent }) => parent.bump)), safer: undefined }
 
-  const beyond = (highest: number): number =>
-    BUMP * (1 + Math.round((Math.max(highest, revision) - revision) / BUMP))
-  const safest = beyond(Math.max(highestRevision(catalog), highestElsewhere ?? 0))
+  const safest = bumpBeyond(Math.max(highestRevision(catalog), highestElsewhere ?? 0), revision)
   if (highestElsewhere !== undefined) return { by: safest, safer: undefined }
   // Scripts restore a backup again and again without starting it, and expect the same revision.
   const notes = catalog.notes.filter(
     (note) => startedOf(note) > 0 || owners.includes(note.clusterId),
   )
-  const by = beyond(highestRevision({ ...catalog, notes }))
+  const by = bumpBeyond(highestRevision({ ...catalog, notes }), revision)
   return { by, safer: safest > by ? safest : undefined }
+}
+
+/** Returns the bump that takes `revision` far beyond `highest`. */
+export function bumpBeyond(highest: number, revision: number): number {
+  return BUMP * (1 + Math.round((Math.max(highest, revision) - revision) / BUMP))
 }
 
 /** Returns the highest revision that a place shows to have been used. A note outlasts a lost cluster. */

@@ -26,10 +26,11 @@ const REFUSALS: Readonly<Record<string, string>> = {
 /** Thrown for a successful response that lacks what every S3 server sends. */
 export class NotS3Error extends Error {}
 
-/** `action` is a phrase such as `read s3://bucket/file`. A missing file gets the code ENOENT. */
+/** `action` is a phrase such as `read s3://bucket/file`. A missing file gets the code ENOENT, and a denial EACCES. */
 export function s3Failure(action: string, server: string, cause: unknown): Error {
   const reason = cause instanceof Error ? explain(cause, server) : reasonOf(cause)
   const error = new Error(`cannot ${action}: ${reason}`, { cause })
+  if (isDenied(cause)) return Object.assign(error, { code: 'EACCES' })
   return isMissingFile(cause) ? Object.assign(error, { code: 'ENOENT' }) : error
 }
 

@@ -8,6 +8,7 @@ import {
   AbortMultipartUploadCommand,
   DeleteObjectCommand,
   GetObjectCommand,
+  HeadObjectCommand,
   ListMultipartUploadsCommand,
   paginateListObjectsV2,
   type S3Client,
@@ -86,6 +87,16 @@ export class S3Store implements BackupStore {
       throw this.#failure('list', '', error)
     }
     return files.sort((a, b) => (a.name < b.name ? -1 : 1))
+  }
+
+  async has(name: string): Promise<boolean> {
+    try {
+      await this.#client.send(new HeadObjectCommand(this.#object(name)))
+      return true
+    } catch {
+      // The response to HEAD has no error code, and a policy may deny it for a missing file.
+      return (await this.list(name)).some((file) => file.name === name)
+    }
   }
 
   async read(name: string): Promise<Buffer> {

@@ -12,10 +12,9 @@ import type { Config } from '../config/config.ts'
 import { backupJobs, type RunningBackup } from '../recovery/jobs/backup-jobs.ts'
 import { localPort } from '../recovery/local-port.ts'
 import type { MemberBackup } from '../recovery/jobs/member-backup.ts'
-import { restartSettingsOf } from '../recovery/jobs/member-calls.ts'
-import { MEMORY_FILE } from '../recovery/place/place-memory.ts'
+import { identitySettingsOf } from '../recovery/jobs/member-calls.ts'
+import { MEMORY_FILE } from '../recovery/place/old-memory.ts'
 import type { MemberCalls } from '../recovery/ports.ts'
-import { signatureOf } from '../recovery/place/signature.ts'
 import type { MemberServer } from '../server/server.ts'
 import type { SupervisedJob } from '../server/supervisor.ts'
 import type { ThreadData } from './backup-worker.ts'
@@ -50,8 +49,7 @@ export function threadedBackupJobs(
     server,
     settings,
     logger,
-    signature: signatureOf(asked),
-    restart: restartSettingsOf(config),
+    ...identitySettingsOf(config, asked),
     start: (calls) => startThread({ settings, ...files }, calls, accept),
   })
 }

@@ -18,9 +18,8 @@ import { EtcdClient } from '../client/etcd-client.ts'
 import { localClientOptions } from '../client/local-client.ts'
 import type { BackupSettings } from '../config/backup-settings.ts'
 import { MemberBackup } from '../recovery/jobs/member-backup.ts'
-import type { MemberCalls, MemoryFile } from '../recovery/ports.ts'
+import type { MemberCalls } from '../recovery/ports.ts'
 import { textOf } from '../storage/paths.ts'
-import { writeSmallFile } from '../storage/whole-file.ts'
 
 /** The thread's only messages to its parent are the ports of new client connections. */
 export interface ThreadData {
@@ -58,15 +57,9 @@ async function serve(data: ThreadData): Promise<void> {
     clock: SYSTEM_CLOCK,
     source: remoteSource(client, NO_PROGRESS, BLOCKING_CALLS),
     member: callsOver<MemberCalls>(data.memberPort),
-    memory: memoryFileAt(data.memoryPath),
+    readMemory: async () => data.memoryPath && textOf(data.memoryPath),
   })
   answerCalls(data.backupPort, backup)
-}
-
-/** Without a path, the memory lasts as long as the thread. */
-function memoryFileAt(path: string | undefined): MemoryFile {
-  if (path === undefined) return { read: async () => undefined, write: async () => undefined }
-  return { read: () => textOf(path), write: (text) => writeSmallFile(path, text) }
 }
 
 /** The check and the backup share the folder, and two writes of one name would share a partial file. */

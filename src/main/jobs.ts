@@ -4,7 +4,7 @@ import { Gauge } from 'prom-client'
 import type { JobReport } from '../codec/quoratepb.ts'
 import type { Log } from '../server/monitoring/logger.ts'
 import type { MemberServer } from '../server/server.ts'
-import { Supervisor, type SupervisedJob } from '../server/supervisor.ts'
+import { awaitJobs, Supervisor, type SupervisedJob } from '../server/supervisor.ts'
 import type { Addresses } from './addresses.ts'
 import type { Surroundings } from './surroundings.ts'
 
@@ -31,6 +31,7 @@ export async function startJobs(
   const logger = log.logger('server')
   server.jobs.push(...jobs.map((job) => new Supervisor(job, server.view.clock, logger)))
   registerJobMetrics(server)
+  await awaitJobs(jobs, server.view.clock)
 }
 
 export function registerJobMetrics(server: MemberServer): void {

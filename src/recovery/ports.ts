@@ -4,10 +4,17 @@ import type { ClusterRole, Signature } from '../backup/member-notes.ts'
 import type { MemberPolls } from '../backup/member-polls.ts'
 import type { Remote } from '../backup/port-calls.ts'
 import type { TailCalls } from '../backup/revision-tail.ts'
-import type { BackupReport } from '../codec/quoratepb.ts'
+import type { BackupReport, PlaceUse } from '../codec/quoratepb.ts'
+import type { KnownPlace } from '../server/apply/known-places.ts'
 
 export interface MemberCalls extends MemberPolls, TailCalls {
   facts(): OwnFacts
+  /** Like `facts`, after a linearizable read. Undefined without a quorum. */
+  confirmedFacts(): Promise<OwnFacts | undefined>
+  /** Records the member's place in the cluster. This and the next resolve with whether they could. */
+  usePlace(use: Partial<PlaceUse>): Promise<boolean>
+  /** Raises or lifts the fence of a superseded cluster. */
+  setSuperseded(isSuperseded: boolean): Promise<boolean>
   /** Asks the other members that have started. */
   peers(): Promise<OtherMember[]>
   log(level: 'info' | 'warn', text: string): void
@@ -21,6 +28,12 @@ export interface OwnFacts {
   readonly name: string
   /** For the commands that messages advise. */
   readonly clientUrl: string
+  readonly restoreFlags: readonly string[]
+  /** See `locationKeyOf`. */
+  readonly location: string
+  readonly places: readonly KnownPlace[]
+  /** The cluster has fenced itself. */
+  readonly isSuperseded: boolean
   readonly signature: Signature
   /** The sorted names of the members that have started. */
   readonly members: readonly string[]
@@ -52,11 +65,4 @@ export interface OtherMember {
   readonly responds: boolean
   /** Undefined if it lacks --backup-to, or runs release 0.4.0 or older. */
   readonly backup: BackupReport | undefined
-}
-
-/** A small file among the member's own data. */
-export interface MemoryFile {
-  read(): Promise<string | undefined>
-  /** Resolves when the text is durable. */
-  write(text: string): Promise<void>
 }

@@ -8,6 +8,7 @@
 import type { Clock, Logger } from '../base/ports.ts'
 import { reasonOf } from '../base/reason.ts'
 import type { JobReport } from '../codec/quoratepb.ts'
+import { delay } from './turn.ts'
 
 /** Reports a failure that a run outlasts by itself, or its end with undefined. */
 export type SetProblem = (problem: string | undefined) => void
@@ -24,6 +25,8 @@ export interface SupervisedJob {
    * however short its turn was.
    */
   readonly onStopping?: () => void
+  /** While this is true, a member that starts serves no clients. See `awaitJobs`. */
+  readonly holdsStart?: () => boolean
   /** Frees the job's resources after its last run. */
   readonly onStopped?: () => Promise<void>
 }
@@ -34,6 +37,14 @@ const CHECK_MS = 100
 /** The pause after a failed run starts here, and doubles up to the limit. */
 const FIRST_PAUSE_MS = 500
 const LONGEST_PAUSE_MS = 30_000
+const LONGEST_HOLD_MS = 5000
+const HOLD_CHECK_MS = 10
+
+/** Resolves when no job holds the start. The outside world may hang, so the wait has a limit. */
+export async function awaitJobs(jobs: readonly SupervisedJob[], clock: Clock): Promise<void> {
+  const endMs = clock.nowMs() + LONGEST_HOLD_MS
+  while (jobs.some((job) => job.holdsStart?.()) && clock.nowMs() < endMs) await delay(HOLD_CHECK_MS)
+}
 
 export class Supervisor {
   readonly #job: SupervisedJob

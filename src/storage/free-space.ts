@@ -44,9 +44,8 @@ export async function checkFreeSpace(
   const { freeBytes, keptBytes } = await diskSpace(folder, calls)
   if (freeBytes - neededBytes >= keptBytes) return
   const [needed, free, kept] = [neededBytes, freeBytes, keptBytes].map(megabytes)
-  throw new Error(
-    `the disk is too full: ${needed} to write, ${free} free, of which ${kept} stay free`,
-  )
+  const text = `the disk is too full: ${needed} to write, ${free} free, of which ${kept} stay free`
+  throw Object.assign(new Error(text), { code: 'ENOSPC' })
 }
 
 /** Rechecks the free space periodically during a long write. */

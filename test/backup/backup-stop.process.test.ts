@@ -84,7 +84,7 @@ describe('a running backup', () => {
   test('names its chain and its writer', async () => {
     const { store, backup } = await newBackup()
     const { chainId, log } = (await readCatalog(store)).timelines[0]!.last
-    expect(backup.status.log?.recorder).toMatchObject({ chainId, writerId: log[0]!.writer })
+    expect(backup.status.log?.recorder).toMatchObject({ chainId, stored: log.at(-1)!.to })
   })
 
   test('takes a checked snapshot on request', async () => {

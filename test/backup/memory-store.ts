@@ -27,6 +27,10 @@ export class MemoryStore implements BackupStore {
     return names.map((name) => ({ name, bytes: this.files.get(name)?.length ?? 0 }))
   }
 
+  async has(name: string): Promise<boolean> {
+    return this.files.has(name)
+  }
+
   async read(name: string): Promise<Buffer> {
     const bytes = this.files.get(name)
     if (bytes === undefined) throw Object.assign(new Error(name), { code: 'ENOENT' })

@@ -6,7 +6,22 @@ import { historyIn, type Catalog } from './catalog.ts'
 import { ChainDamage } from './log-reader.ts'
 import { adviceText, warningText } from './plan-texts.ts'
 import { readPoint, type PointSink, type PointState } from './point-reader.ts'
-import type { Refusal, RestorePlan, SnapshotSearch } from './restore-plan.ts'
+import type { Refusal, RestorePlan, SavedRevision, SnapshotSearch } from './restore-plan.ts'
+
+/** A file of the plan is damaged or missing. */
+export class DamagedPlan extends Error {
+  override readonly name = 'DamagedPlan'
+  /** Names the file, without advice. */
+  readonly problem: string
+  /** The last state that can be restored instead. */
+  readonly before: SavedRevision | undefined
+
+  constructor(cause: ChainDamage, before: SavedRevision | undefined, catalog: Catalog) {
+    super(`${cause.message}; ${adviceText(catalog, before)}`, { cause })
+    this.problem = cause.message
+    this.before = before
+  }
+}
 
 /** Opens the candidates' snapshots in turn, until one has the revision. */
 export async function searchSnapshots(
@@ -29,7 +44,7 @@ export async function searchSnapshots(
 
 /**
  * Starts from the plan's best snapshot, or with `isFromStart` from the first that the log connects.
- * Rejects with one sentence, which names a damaged or missing file.
+ * Rejects with a DamagedPlan if a file is damaged or missing.
  */
 export async function readPlan(
   store: BackupStore,
@@ -51,6 +66,6 @@ export async function readPlan(
     if (!(error instanceof ChainDamage)) throw error
     const { reached } = error
     const before = reached ? { history: plan.history, revision: reached.revision } : plan.fallback
-    throw new Error(`${error.message}; ${adviceText(catalog, before)}`, { cause: error })
+    throw new DamagedPlan(error, before, catalog)
   }
 }

@@ -23,8 +23,12 @@ export interface ChosenPoint extends Pick<RestorePlan, 'clusterId' | 'revision' 
 }
 
 /** Rejects if the backup does not have the target, and with the choices if it has several. */
-export async function choosePoint(store: BackupStore, target: BackupTarget): Promise<ChosenPoint> {
-  const catalog = await readCatalog(store)
+export async function choosePoint(
+  store: BackupStore,
+  target: BackupTarget,
+  listed?: Catalog,
+): Promise<ChosenPoint> {
+  const catalog = listed ?? (await readCatalog(store))
   const planned = planRestore(catalog, target)
   const outcome = planned.kind === 'search' ? await searchSnapshots(store, planned) : planned
   const plan = outcome.kind === 'broken' ? outcome.attempt : outcome

@@ -107,7 +107,7 @@ export class ContinuousBackup {
       unsaved: this.#unsaved(),
       recorder: running && {
         chainId: running.chain.chainId,
-        writerId: running.writer,
+        stored: running.log.stored,
         areUsersSaved: !this.#differsFromUsers(running.log.storedUsersVersion),
         areLeasesSaved: running.areLeasesSaved,
       },

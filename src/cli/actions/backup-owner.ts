@@ -2,9 +2,9 @@
 
 import type { BackupStore } from '../../backup/backup-store.ts'
 import { guardedStore } from '../../backup/guarded-store.ts'
-import { claimPlace, readPlaceRecord } from '../../backup/place-record.ts'
+import { claimPlace } from '../../backup/ownership.ts'
+import { readPlaceRecord } from '../../backup/place-record.ts'
 import type { BackupSource } from '../../backup/ports.ts'
-import { SYSTEM_CLOCK } from '../../backup/system-clock.ts'
 import type { EtcdClient } from '../../client/etcd-client.ts'
 import { visible } from '../../config/texts.ts'
 import { print } from '../output.ts'
@@ -40,5 +40,5 @@ export function ownedBy(
         'place; if the owner is gone for good, run this command once with --claim',
     )
   }
-  return { source: { ...source, position }, store: guardedStore(store, SYSTEM_CLOCK, admit) }
+  return { source: { ...source, position }, store: guardedStore(store, admit) }
 }

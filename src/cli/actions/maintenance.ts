@@ -1,7 +1,7 @@
 /** The `alarm` and `downgrade` commands. */
 
 import type { EtcdClient } from '../../client/etcd-client.ts'
-import { isFence } from '../../client/fence.ts'
+import { isFence, SUPERSEDED_FENCE } from '../../client/fence.ts'
 import * as pb from '../../codec/etcdserverpb.ts'
 import type { Action, Invocation } from '../command-spec.ts'
 import { printResponse } from '../formats/report.ts'
@@ -12,6 +12,9 @@ const { alarm } = pb.MaintenanceService
 const FENCE_WARNING =
   'Warning: this lifted the fence of "quorate promote". If the standby was promoted, both clusters ' +
   'accept writes now: stop this one, or run "quorate promote" again'
+const SUPERSEDED_WARNING =
+  'Warning: the alarm returns while another cluster owns the place of --backup-to; the log of the ' +
+  'leader says how to choose one of the two'
 
 export function listAlarms(invocation: Invocation): Promise<void> {
   return callAndPrint(invocation, alarm, {}, ({ alarms }) => alarms.map(alarmText))
@@ -22,7 +25,8 @@ export async function disarmAlarms({ client, flags }: Invocation): Promise<void>
   const alarms: pb.AlarmMember[] = []
   for (const active of await activeAlarms(client)) {
     alarms.push(...(await client.maintenance.alarm({ ...active, action })).alarms)
-    if (isFence(active.memberId, active.alarm)) warn(FENCE_WARNING)
+    if (!isFence(active.memberId, active.alarm)) continue
+    warn(active.memberId === SUPERSEDED_FENCE ? SUPERSEDED_WARNING : FENCE_WARNING)
   }
   printResponse(flags, alarm, pb.encodeAlarmResponse({ alarms }), {
     simple: () => alarms.map(alarmText),

@@ -1,5 +1,6 @@
 /** `restore` and `snapshot restore`: create a data directory from a snapshot or a backup folder. */
 
+import { randomUUID } from 'node:crypto'
 import { stat } from 'node:fs/promises'
 import { basename } from 'node:path'
 import { openBackupStore } from '../../backup/store-opening.ts'
@@ -11,6 +12,7 @@ import { parseChainName } from '../../backup/chain/chain-names.ts'
 import { parsePlainName } from '../../backup/chain/history-names.ts'
 import { founding } from '../../server/bootstrap/origin.ts'
 import { resolveToSameAddresses, lookUpHost } from '../../server/bootstrap/peer-places.ts'
+import { firstMember } from '../../server/bootstrap/seed.ts'
 import { readInitialCluster, type InitialMember } from '../../config/initial-cluster.ts'
 import { parseUrls, PEER_SCHEMES } from '../../config/server-url.ts'
 import {
@@ -43,6 +45,8 @@ interface Flags extends StoreOptions {
   readonly history?: number
   readonly dryRun?: boolean
   readonly copy?: boolean
+  readonly firstMember?: boolean
+  readonly empty?: boolean
 }
 
 type Restore = Invocation<[location: string], Flags>
@@ -51,7 +55,11 @@ interface Destination {
   readonly dataDirectory: string
   readonly walDirectory: string | undefined
   readonly isDryRun: boolean
+  /** The members that need a restore of their own. */
   readonly others: readonly InitialMember[]
+  /** The members that join this one instead. */
+  readonly joining: readonly InitialMember[]
+  readonly isFirstMember: boolean
   readonly identityOf: (tokenSuffix: string) => RestoredIdentity
 }
 
@@ -64,7 +72,8 @@ export const snapshotRestore: Action = ({ args: [file], flags }: Restore) =>
 export const restore: Action = async ({ args: [location], flags }: Restore) => {
   const kind = await kindOfBackup(location)
   if (kind === 'missing') return fail(`cannot restore ${location}: ${MISSING}`, 1)
-  if (kind === 'folder') return restorePoint(location, flags)
+  if (kind === 'folder') return (flags.empty ? restoreNothing : restorePoint)(location, flags)
+  if (flags.empty === true) return fail(`--empty needs a folder, and ${location} is not one`, 2)
   if ((flags.rev ?? flags.at ?? flags.clusterId) !== undefined) {
     return fail(`--rev, --at and --cluster-id need a folder, and ${location} is not one`, 2)
   }
@@ -85,7 +94,8 @@ async function restoreFile(
   if (bumpRevision > 0 !== markCompacted) return fail(MARK_MISMATCH, 2)
   const destination = await destinationOf(flags)
   if (typeof destination === 'string') return fail(destination, 2)
-  const identity = destination.identityOf('')
+  // A first member must not get the ids that it had as the founder of the former cluster.
+  const identity = destination.identityOf(destination.isFirstMember ? randomUUID() : '')
   const options = { ...destination, file, identity, skipHashCheck, bumpRevision }
   const restored = await new Progress().during((progress) =>
     restoreSnapshot({ ...options, onRead: readingProgress(progress, 'restoring') }, LOGGER),
@@ -160,20 +170,34 @@ async function restorePoint(location: string, flags: Flags): Promise<number> {
   return 0
 }
 
+async function restoreNothing(location: string, flags: Flags): Promise<number> {
+  const destination = await destinationOf(flags)
+  if (typeof destination === 'string') return fail(destination, 2)
+  const { restoreEmpty } = await import('../../backup/empty-restore.ts')
+  const restored = await restoreEmpty(await openBackupStore(location, flags), destination, LOGGER)
+  if (!restored.ok) return fail(restored.message, 1)
+  print([summaryOf(restored, destination)])
+  showOthers([location, '--empty'], destination, flags)
+  return 0
+}
+
 /** Returns the time in the name that `quorate backup` has given a snapshot. */
 function savedMsOf(name: string): number | undefined {
   const file = parseChainName(name)
   return file !== undefined && 'at' in file ? file.at.timeMs : parsePlainName(name)?.timeMs
 }
 
-/** Prints the command that gives each other member the same state. */
-function showOthers(state: readonly string[], { others }: Destination, flags: Flags): void {
+/** Prints what gives each other member the same state. */
+function showOthers(state: readonly string[], destination: Destination, flags: Flags): void {
+  const { others, joining } = destination
+  if (joining.length > 0) {
+    const names = visible(joining.map(({ name }) => name).join(', '))
+    warn(
+      `start this member; ${names} join it if they start without data, with --restore-if-empty or --rejoin-after-loss`,
+    )
+  }
   for (const { name, peerUrls } of others) {
-    // A folder that is named after this member, such as n1.etcd, gets the other's name.
-    const renamed = (path?: string): string | undefined =>
-      path?.replace(/[^/]+/g, (part) =>
-        part.split('.etcd')[0] === flags.name ? name + part.slice(flags.name.length) : part,
-      )
+    const renamed = (path?: string): string | undefined => path && withName(path, flags.name, name)
     const own = Object.entries({
       '--s3-endpoint': flags.s3Endpoint,
       '--name': name,
@@ -186,6 +210,16 @@ function showOthers(state: readonly string[], { others }: Destination, flags: Fl
     const words = ['quorate', 'restore', ...state, ...wordsOf(own)]
     warn(`for ${visible(name)}, run:\n  ${words.map(shellWord).join(' ')}`)
   }
+  const { dataDir } = flags
+  if (others.length > 0 && dataDir !== undefined && withName(dataDir, flags.name, '') === dataDir)
+    warn("run each on that member's machine, and change --data-dir if it has another one there")
+}
+
+/** A folder that is named after one member, such as n1.etcd or data-n1, gets the other's name. */
+function withName(path: string, own: string, other: string): string {
+  const literal = own.replaceAll(/\W/g, String.raw`\$&`)
+  const word = new RegExp(String.raw`(?<=^|[/_-])${literal}(?=$|/|\.etcd|[_-]\D)`, 'g')
+  return path.replaceAll(word, () => other)
 }
 
 function wordsOf(flags: readonly (readonly [string, string | number | undefined])[]): string[] {
@@ -215,12 +249,19 @@ async function destinationOf(flags: Flags): Promise<Destination | string> {
   ) {
     return doubt.message
   }
+  const others = cluster.members.filter((member) => member.name !== name)
+  const isFirstMember = flags.firstMember === true
   return {
     dataDirectory: flags.dataDir ?? `${name}.etcd`,
     walDirectory: flags.walDir,
     isDryRun: flags.dryRun === true,
-    others: cluster.members.filter((member) => member.name !== name),
-    identityOf: (suffix) => founding(name, cluster.members, initialClusterToken + suffix),
+    others: isFirstMember ? [] : others,
+    joining: isFirstMember ? others : [],
+    isFirstMember,
+    identityOf: (suffix) =>
+      isFirstMember
+        ? firstMember(name, cluster.members, initialClusterToken, suffix)
+        : founding(name, cluster.members, initialClusterToken + suffix),
   }
 }
 

@@ -94,7 +94,7 @@ export const RESTORE: CommandSpec = {
   details:
     'The backup may come from Quorate or from etcd. A folder is restored to its newest revision, ' +
     'unless you choose an earlier point. For a cluster, restore one member; the command then ' +
-    'prints the command for each of the others.',
+    'prints the command for each of the others. With --first-member, they join it instead.',
   args: [
     { syntax: '<backup>', help: 'a snapshot file, a folder, or s3://bucket/prefix', kind: 'file' },
   ],
@@ -110,6 +110,15 @@ export const RESTORE: CommandSpec = {
     {
       syntax: '--copy',
       help: 'make a second cluster, for a rehearsal or for staging; the backup is only read',
+    },
+    {
+      syntax: '--first-member',
+      help: 'create a cluster of this member alone; the others join it if they have --restore-if-empty or --rejoin-after-loss',
+    },
+    {
+      syntax: '--empty',
+      help: 'create a cluster without data that takes the place over, if nothing there can be restored',
+      conflicts: ['rev', 'at', 'history', 'clusterId', 'copy', 'bumpRevision'],
     },
     ...MEMBER_FLAGS,
     { ...BUMP, help: `${BUMP.help} (default: 1000000000 for a folder, 0 for a file)` },

@@ -2,7 +2,7 @@
 
 import { grouped, keysText } from '../../base/amounts.ts'
 import { AlarmType } from '../../codec/etcdserverpb.ts'
-import { isFence } from '../fence.ts'
+import { isFence, SUPERSEDED_FENCE } from '../fence.ts'
 import { SLOW_SYNC_MS, type ClusterFacts } from './facts.ts'
 import { critical, eachServer, listed, memberName, warning, type Verdict } from './verdict.ts'
 
@@ -98,12 +98,20 @@ const FENCED = critical(
   'If its standby was promoted, stop this cluster, and do not disarm the alarm. Otherwise run "quorate promote" again.',
 )
 
+const SUPERSEDED = critical(
+  'The cluster serves no requests, because another version of its data owns its backup.',
+  'Decide which of the two goes on. The log of the leader and the console give the command for each choice.',
+)
+
 export function alarms(facts: ClusterFacts): Verdict[] {
   if (!facts.alarms.ok) return [{ reason: facts.alarms.reason }]
-  const active = facts.alarms.value.filter(
-    ({ name, memberId }) => !(name === 'CORRUPT' && isFence(memberId, AlarmType.CORRUPT)),
+  const fences = facts.alarms.value.filter(
+    ({ name, memberId }) => name === 'CORRUPT' && isFence(memberId, AlarmType.CORRUPT),
   )
-  const fenced = active.length < facts.alarms.value.length ? [FENCED] : []
+  const active = facts.alarms.value.filter((alarm) => !fences.includes(alarm))
+  const fenced = new Set(
+    fences.map(({ memberId }) => (memberId === SUPERSEDED_FENCE ? SUPERSEDED : FENCED)),
+  )
   const others = [...new Set(active.map(({ name }) => name))].map((alarm) => {
     const names = active
       .filter(({ name }) => name === alarm)

@@ -3,7 +3,11 @@
  * They run on the main thread, and only start, watch and stop a `MemberBackup`.
  */
 
-import { registerBackupMetrics, registerRestorable } from '../../backup/backup-metrics.ts'
+import {
+  registerBackupMetrics,
+  registerBackupRisks,
+  registerRestorable,
+} from '../../backup/backup-metrics.ts'
 import type { Remote } from '../../backup/port-calls.ts'
 import type { BackupStatus } from '../../backup/ports.ts'
 import { RevisionTails } from '../../backup/revision-tail.ts'
@@ -20,7 +24,8 @@ import type { LeaderStatus } from './leader-backup.ts'
 import type { MemberBackup } from './member-backup.ts'
 import { memberCalls, type IdentitySettings } from './member-calls.ts'
 import type { PlaceCheck } from '../place/place-keeper.ts'
-import { locationKeyOf } from '../place/place-memory.ts'
+import { locationKeyOf } from '../place/place-texts.ts'
+import { DEFAULT_TOKEN } from '../place/signature.ts'
 import { versionOf, type MemberCalls } from '../ports.ts'
 
 /** Starts a `MemberBackup` that asks these calls about its member. */
@@ -71,6 +76,7 @@ class BackupJobs {
     name: 'backup-check',
     isDue: () => this.#isCheckDue(),
     run: (signal, setProblem) => this.#checkPlace(signal, setProblem),
+    holdsStart: () => this.#holdsStart(),
   }
 
   readonly #parts: MemberJobParts
@@ -80,6 +86,8 @@ class BackupJobs {
   /** A member that leads while it stops becomes `finishing`, and saves what it has acknowledged. */
   #phase: 'serving' | 'stopping' | 'finishing' | 'stopped' = 'serving'
   #checked: PlaceCheck | undefined
+  /** The first check has ended, even if with a crash. */
+  #hasChecked = false
   /** The facts at the last good check, and the time of the next. */
   #nextCheck = { version: '', atMs: 0 }
   #leader: LeaderStatus | undefined
@@ -93,7 +101,9 @@ class BackupJobs {
     const { server } = parts
     this.#parts = parts
     this.#tails = new RevisionTails(server.view.applier)
-    this.#member = memberCalls({ ...parts, tails: this.#tails, isWriter: () => this.#isWriter() })
+    const location = locationKeyOf(parts.settings)
+    const isWriter = (): boolean => this.#isWriter()
+    this.#member = memberCalls({ ...parts, location, tails: this.#tails, isWriter })
     server.view.onCommit((commit) => this.#tails.onCommit(commit))
     server.reportBackupWith(() => this.#report())
     this.#registerMetrics()
@@ -103,6 +113,13 @@ class BackupJobs {
     const { isLeading } = this.#parts.server
     if (isLeading && this.#phase === 'stopping') this.#phase = 'finishing'
     return isLeading || this.#phase === 'finishing'
+  }
+
+  /** Superseded data is not served, so the start waits for the first check, and then for the fence. */
+  #holdsStart(): boolean {
+    const state = this.#checked?.state
+    const isSuperseded = state?.kind === 'failing' && state.isSuperseded
+    return !this.#hasChecked || (isSuperseded && !this.#member.facts().isSuperseded)
   }
 
   #isCheckDue(): boolean {
@@ -121,7 +138,10 @@ class BackupJobs {
       const version = versionOf(this.#member.facts())
       const hung = setTimeout(() => setProblem(`${location} does not respond`), LONGEST_LAG_MS)
       const checking = Promise.race([this.#backup().calls.check(), aborted])
-      const result = await checking.finally(() => clearTimeout(hung))
+      const result = await checking.finally(() => {
+        clearTimeout(hung)
+        this.#hasChecked = true
+      })
       if (result === undefined) return
       this.#checked = result
       if (result.state.kind === 'failing') throw new Error(result.state.reason)
@@ -232,21 +252,30 @@ class BackupJobs {
   }
 
   #report(): BackupReport {
-    const { settings, restart } = this.#parts
-    const { state, isSoleWriter = false, contestedId = '' } = this.#checked ?? {}
+    const { settings, restart, signature } = this.#parts
+    const state = this.#checked?.state
     const { placeId = '', sharers = [], offer = '' } = state?.kind === 'ready' ? state : {}
     return {
       location: locationKeyOf(settings),
       placeId,
-      isSoleWriter,
-      contestedId,
+      isSoleWriter: placeId !== '',
       sharers: [...sharers],
       offer,
       listed: [...(restart?.listed ?? [])],
       foundingId: restart?.foundingId ?? '',
       lagMs: this.#isWriter() ? Math.round(this.#lagMs()) : 0,
       restorability: this.#restorability(),
+      hasOwnPlace: this.#hasOwnPlace(),
+      needsSameUrls: restart !== undefined && signature.token === DEFAULT_TOKEN,
     }
+  }
+
+  #hasOwnPlace(): boolean {
+    const { view, identity } = this.#parts.server
+    const { places, membership } = view.applier
+    const users = places.list.map(({ members }) => members.filter((id) => membership.get(id)))
+    const isAlone = users.some((ids) => ids.length === 1 && ids[0] === identity.memberId)
+    return isAlone && users.flat().length > 1
   }
 
   #registerMetrics(): void {
@@ -258,6 +287,7 @@ class BackupJobs {
       const isKnown = restorability !== Restorability.UNKNOWN
       return isKnown ? restorability === Restorability.RESTORABLE : undefined
     })
+    registerBackupRisks(metrics.registry, () => this.#report())
   }
 
   #nowMs(): number {

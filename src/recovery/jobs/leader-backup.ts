@@ -1,6 +1,7 @@
 /** The backup that a member keeps for one turn as the leader. */
 
 import { randomId } from '../../backup/chain/chain-names.ts'
+import type { Position } from '../../backup/chain/position.ts'
 import { ContinuousBackup } from '../../backup/continuous/continuous-backup.ts'
 import { guardedStore } from '../../backup/guarded-store.ts'
 import { ownFeed } from '../../backup/own-feed.ts'
@@ -33,14 +34,12 @@ interface Recording {
 /** A stop waits this long for the member's last changes, which leaves time to write the log. */
 const FINISH_MS = 4000
 const POLL_MS = 100
-/** A writer that is older than this many has long stopped adding files. */
-const OWN_IDS_MAX = 1000
+const POSITION_MS = 500
 const CHECKING = { kind: 'checking' } as const
 
 export class LeaderBackup {
   readonly #parts: BackupParts
   readonly #keeper: PlaceKeeper
-  readonly #ownIds: string[] = []
   readonly #stopping = new AbortController()
   #recording: Recording | undefined
   /** The time at which a stop gives up. */
@@ -75,7 +74,7 @@ export class LeaderBackup {
   async run(): Promise<string | undefined> {
     const { clock } = this.#parts
     for (;;) {
-      const placeId = this.#keeper.writableId
+      const placeId = this.#keeper.writableId(this.#stopping.signal.aborted)
       if (placeId === undefined) {
         const { problem } = this.#keeper
         if (this.#stopping.signal.aborted && problem !== undefined) return problem
@@ -94,7 +93,7 @@ export class LeaderBackup {
     this.#recording = this.#newRecording(placeId)
     const { backup, check } = this.#recording
     const end = new AbortController()
-    const hasMoved = (): boolean => (this.#keeper.writableId ?? placeId) !== placeId
+    const hasMoved = (): boolean => (this.#keeper.writableId(false) ?? placeId) !== placeId
     const awaitEnd = async (): Promise<'stopped' | 'moved'> => {
       while (!stopping.aborted && !hasMoved()) await clock.sleep(POLL_MS, stopping)
       if (hasMoved()) return 'moved'
@@ -104,15 +103,26 @@ export class LeaderBackup {
     }
     // A look at the place may take long, and a stop does not need its result.
     void check.run(end.signal)
+    void this.#keepPosition(placeId, backup, end.signal)
     const [, outcome] = await Promise.all([
       backup.run(end.signal),
       awaitEnd().finally(() => end.abort()),
     ])
-    const writer = backup.status.log?.recorder?.writerId
-    // Without this note, the next start only takes longer.
-    if (writer !== undefined && outcome === 'stopped')
-      await this.#keeper.onWriterStopped(placeId, writer).catch(() => undefined)
+    const stored = backup.status.log?.recorder?.stored
+    // The last member of a cluster that stops has no quorum, and must not wait for one.
+    if (stored !== undefined && outcome === 'stopped')
+      await Promise.race([this.#keeper.recordSaved(placeId, stored), clock.sleep(POLL_MS)])
     return outcome
+  }
+
+  /** Records in the cluster how far the backup has got. */
+  async #keepPosition(placeId: string, backup: ContinuousBackup, end: AbortSignal): Promise<void> {
+    const { clock } = this.#parts
+    for (let recorded: Position | undefined; !end.aborted; await clock.sleep(POSITION_MS, end)) {
+      const stored = backup.status.log?.recorder?.stored
+      if (stored === undefined || stored === recorded) continue
+      if (await this.#keeper.recordSaved(placeId, stored)) recorded = stored
+    }
   }
 
   #newRecording(placeId: string): Recording {
@@ -120,7 +130,7 @@ export class LeaderBackup {
     const backup = new ContinuousBackup({
       ...settings,
       clock,
-      store: guardedStore(this.#parts.store, clock, () => this.#keeper.admit(placeId)),
+      store: guardedStore(this.#parts.store, (last) => this.#keeper.admit(placeId, last)),
       source: {
         ...source,
         follow: ownFeed(source.follow.bind(source), member, clock),
@@ -130,22 +140,11 @@ export class LeaderBackup {
         usersUnless: (version) => member.usersUnless(version),
       },
       report: (text, level) => void member.log(level === 'warning' ? 'warn' : 'info', text),
-      newId: () => this.#ownId(newId()),
+      newId,
     })
-    const check = new RestoreCheck({
-      ...this.#parts,
-      backup: {
-        chainId: () => backup.status.log?.recorder?.chainId,
-        isOwnWriter: (writer) => this.#ownIds.includes(writer),
-        requestSnapshot: () => backup.requestSnapshot(),
-        snapshotMs: () => backup.status.snapshot?.timeMs,
-      },
-    })
-    return { backup, check }
-  }
-
-  #ownId(id: string): string {
-    if (this.#ownIds.push(id) > OWN_IDS_MAX) this.#ownIds.shift()
-    return id
+    // A snapshot checks the log before it.
+    if (this.#keeper.hasTakenClaim(placeId)) backup.requestSnapshot()
+    const chainId = (): string | undefined => backup.status.log?.recorder?.chainId
+    return { backup, check: new RestoreCheck({ ...this.#parts, chainId }) }
   }
 }

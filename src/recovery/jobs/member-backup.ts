@@ -7,7 +7,6 @@ import { PlaceKeeper, type PlaceCheck } from '../place/place-keeper.ts'
 export class MemberBackup {
   readonly #parts: BackupParts
   readonly #keeper: PlaceKeeper
-  #checking: Promise<PlaceCheck> | undefined
   #leader: LeaderBackup | undefined
 
   constructor(parts: BackupParts) {
@@ -15,9 +14,8 @@ export class MemberBackup {
     this.#keeper = new PlaceKeeper(parts)
   }
 
-  /** Joins a check that is still running. */
   check(): Promise<PlaceCheck> {
-    return (this.#checking ??= this.#keeper.check().finally(() => (this.#checking = undefined)))
+    return this.#keeper.check()
   }
 
   /** Keeps the backup until `stopLeading`. Resolves with a phrase if it lacks something then. */

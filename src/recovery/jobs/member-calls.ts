@@ -4,25 +4,40 @@ import type { ClusterRole, Signature } from '../../backup/member-notes.ts'
 import { memberPolls } from '../../backup/member-polls.ts'
 import type { RevisionTails } from '../../backup/revision-tail.ts'
 import type { Logger } from '../../base/ports.ts'
-import { isFence } from '../../client/fence.ts'
-import { AlarmType } from '../../codec/etcdserverpb.ts'
+import { isFence, SUPERSEDED_FENCE } from '../../client/fence.ts'
+import { AlarmRequest_AlarmAction as AlarmAction, AlarmType } from '../../codec/etcdserverpb.ts'
+import type { PlaceUse } from '../../codec/quoratepb.ts'
 import type { Config } from '../../config/config.ts'
 import type { ClusterMember } from '../../server/apply/membership.ts'
 import { founding } from '../../server/bootstrap/origin.ts'
 import type { AppliedState } from '../../server/member-view.ts'
 import type { MemberServer } from '../../server/server.ts'
+import { signatureOf } from '../place/signature.ts'
 import type { MemberCalls, OwnFacts, OtherMember, RestartSettings } from '../ports.ts'
+import { restoreFlagsOf } from '../restore/restore-flags.ts'
 
 export interface IdentitySettings {
   readonly signature: Signature
   readonly restart: RestartSettings | undefined
+  /** The flags with which `quorate restore` creates this member. */
+  readonly restoreFlags: readonly string[]
 }
 
 export interface MemberCallParts extends IdentitySettings {
   readonly server: MemberServer
+  readonly location: string
   readonly tails: RevisionTails
   readonly isWriter: () => boolean
   readonly logger: Logger
+}
+
+const NO_USE = {
+  placeId: '',
+  number: 0,
+  tags: [],
+  savedRevision: 0,
+  savedTimeMs: 0,
+  isContested: false,
 }
 
 export function memberCalls(parts: MemberCallParts): MemberCalls {
@@ -34,12 +49,22 @@ export function memberCalls(parts: MemberCallParts): MemberCalls {
     stamps: (id, first, last) => tails.stamps(id, first, last),
     closeTail: (id) => tails.closeTail(id),
     facts: () => factsOf(parts),
+    confirmedFacts: async () =>
+      (await server.view.readIndex.wait()) === 'ready' ? factsOf(parts) : undefined,
+    usePlace: (use) => usePlace(parts, use),
+    setSuperseded: (isSuperseded) => setSuperseded(parts, isSuperseded),
     peers: () => peersOf(server),
     log: (level, text) => logger[level](text),
   }
 }
 
-export function restartSettingsOf(config: Config): RestartSettings | undefined {
+/** `asked` has the settings before their ports were bound. */
+export function identitySettingsOf(config: Config, asked: Config): IdentitySettings {
+  const restoreFlags = restoreFlagsOf(config)
+  return { signature: signatureOf(asked), restart: restartSettingsOf(config), restoreFlags }
+}
+
+function restartSettingsOf(config: Config): RestartSettings | undefined {
   const { name, backup, discovery, initialCluster, initialClusterToken } = config
   if (backup?.restoresIfEmpty !== true || discovery !== undefined) return undefined
   // A list that lacks this member is of no use to it.
@@ -48,7 +73,8 @@ export function restartSettingsOf(config: Config): RestartSettings | undefined {
   return { listed, foundingId: founding(name, members, initialClusterToken).clusterId }
 }
 
-function factsOf({ server, signature, restart, isWriter }: MemberCallParts): OwnFacts {
+function factsOf(parts: MemberCallParts): OwnFacts {
+  const { server, signature, restart, restoreFlags, location, isWriter } = parts
   const { applier } = server.view
   const { clusterId, memberId } = server.identity
   const { name = '', clientUrls = [] } = applier.membership.get(memberId) ?? {}
@@ -57,6 +83,10 @@ function factsOf({ server, signature, restart, isWriter }: MemberCallParts): Own
     memberId,
     name,
     clientUrl: clientUrls[0] ?? '',
+    restoreFlags,
+    location,
+    places: applier.places.list,
+    isSuperseded: fencesOf(applier).includes(SUPERSEDED_FENCE),
     signature,
     members: startedMembers(applier)
       .map((member) => member.name)
@@ -67,6 +97,25 @@ function factsOf({ server, signature, restart, isWriter }: MemberCallParts): Own
     revision: applier.store.currentRevision,
     restart,
   }
+}
+
+function usePlace({ server, location }: MemberCallParts, use: Partial<PlaceUse>): Promise<boolean> {
+  const { memberId } = server.identity
+  const { name = '', clientUrls = [] } = server.view.applier.membership.get(memberId) ?? {}
+  const place = { ...NO_USE, ...use, location }
+  return server.propose({ case: 'memberAttributes', value: { memberId, name, clientUrls, place } })
+}
+
+async function setSuperseded(
+  { server, logger }: MemberCallParts,
+  isSuperseded: boolean,
+): Promise<boolean> {
+  const action = isSuperseded ? AlarmAction.ACTIVATE : AlarmAction.DEACTIVATE
+  const value = { action, memberId: SUPERSEDED_FENCE, alarm: AlarmType.CORRUPT }
+  const isDone = await server.propose({ case: 'alarm', value })
+  if (isDone && isSuperseded) logger.error('stopped serving: another cluster owns the backup')
+  else if (isDone) logger.warn('serving again: this cluster owns its backup')
+  return isDone
 }
 
 function peersOf({ view, identity }: MemberServer): Promise<OtherMember[]> {
@@ -84,8 +133,11 @@ function startedMembers({ membership }: AppliedState): ClusterMember[] {
   return membership.members.filter(({ clientUrls }) => clientUrls.length > 0)
 }
 
-function roleOf({ standby, alarms }: AppliedState): ClusterRole {
-  if (standby.isFollowing) return 'standby'
-  const corrupt = alarms.list(AlarmType.CORRUPT)
-  return corrupt.some(({ memberId, type }) => isFence(memberId, type)) ? 'fenced' : 'primary'
+function roleOf(state: AppliedState): ClusterRole {
+  if (state.standby.isFollowing) return 'standby'
+  return fencesOf(state).some((id) => id !== SUPERSEDED_FENCE) ? 'fenced' : 'primary'
+}
+
+function fencesOf({ alarms }: AppliedState): string[] {
+  return alarms.list().flatMap(({ memberId, type }) => (isFence(memberId, type) ? [memberId] : []))
 }

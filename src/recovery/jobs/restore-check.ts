@@ -1,14 +1,12 @@
 /** The leader's regular question whether a restore would work. It reads names, and one log file. */
 
 import type { BackupStore } from '../../backup/backup-store.ts'
-import type { Catalog } from '../../backup/chain/catalog.ts'
 import type { BackupClock } from '../../backup/ports.ts'
 import { reasonOf } from '../../base/reason.ts'
 import type { BackupReport } from '../../codec/quoratepb.ts'
-import { quietMsOf } from '../place/live-writer.ts'
 import { surveyPlace } from '../place/place-survey.ts'
 import type { PlaceName } from '../place/place-texts.ts'
-import type { OwnFacts, MemberPort } from '../ports.ts'
+import type { MemberPort } from '../ports.ts'
 import { restoreProblem, type RestoreProblem } from './restore-problem.ts'
 
 export type RestoreVerdict =
@@ -17,29 +15,14 @@ export type RestoreVerdict =
   | { readonly kind: 'restorable' }
   | { readonly kind: 'refused'; readonly reason: string }
 
-/** The running backup. */
-export interface CheckedBackup {
-  /** Undefined while nothing is being recorded. */
-  chainId(): string | undefined
-  isOwnWriter(writer: string): boolean
-  /** Asks for a snapshot, which checks the log. */
-  requestSnapshot(): void
-  /** Changes when a snapshot has been saved. */
-  snapshotMs(): number | undefined
-}
-
 export interface RestoreCheckParts {
   readonly place: PlaceName
   readonly store: BackupStore
   readonly clock: BackupClock
   readonly member: MemberPort
-  readonly backup: CheckedBackup
+  /** The chain of the running backup. Undefined while nothing is being recorded. */
+  readonly chainId: () => string | undefined
 }
-
-/** Another writer's files may contradict the log, until a later snapshot has been checked against it. */
-type Rival =
-  | { readonly kind: 'writing' }
-  | { readonly kind: 'stopped'; readonly snapshotMs: number | undefined }
 
 const CHECK_MS = 60_000
 const POLL_MS = 500
@@ -50,30 +33,25 @@ const CHECKING = { kind: 'checking' } as const
 
 export class RestoreCheck {
   readonly #parts: RestoreCheckParts
-  readonly #startMs: number
   readonly #reports = new Map<string, BackupReport>()
   #verdict: RestoreVerdict = CHECKING
   /** The verdict is about this chain and these members. */
   #subject = { chainId: '', members: '' }
   #problemSinceMs: number | undefined
-  /** The end of each other writer's log. Undefined while the former leader may still add files. */
-  #otherEnds: ReadonlyMap<string, number> | undefined
-  #rival: Rival | undefined
 
   constructor(parts: RestoreCheckParts) {
     this.#parts = parts
-    this.#startMs = parts.clock.nowMs()
   }
 
   get verdict(): RestoreVerdict {
-    const isOutdated = this.#parts.backup.chainId() !== this.#subject.chainId
+    const isOutdated = this.#parts.chainId() !== this.#subject.chainId
     return isOutdated && this.#verdict.kind === 'restorable' ? CHECKING : this.#verdict
   }
 
   async run(signal: AbortSignal): Promise<void> {
-    const { clock, member, backup } = this.#parts
+    const { clock, member } = this.#parts
     for (let dueMs = 0; !signal.aborted; await clock.sleep(POLL_MS, signal)) {
-      const chainId = backup.chainId()
+      const chainId = this.#parts.chainId()
       if (chainId === undefined) continue
       const members = (await member.facts()).members.join()
       if (chainId !== this.#subject.chainId || members !== this.#subject.members) {
@@ -87,8 +65,7 @@ export class RestoreCheck {
   }
 
   async #look(): Promise<RestoreProblem | undefined> {
-    const { place, store, clock, member } = this.#parts
-    const isSettled = clock.nowMs() - this.#startMs >= quietMsOf(store)
+    const { place, store, member } = this.#parts
     const peers = await member.peers()
     const survey = await surveyPlace(store)
     const facts = await member.facts()
@@ -96,36 +73,7 @@ export class RestoreCheck {
       if (!facts.members.includes(name)) this.#reports.delete(name)
     }
     for (const { name, backup } of peers) if (backup?.placeId) this.#reports.set(name, backup)
-    if (isSettled) this.#watchForRival(survey.catalog, facts)
-    if (this.#rival === undefined)
-      return restoreProblem({ place, facts, survey, reports: this.#reports })
-    const advice = 'stop it, or give it a place of its own'
-    return {
-      reason: `another process has written this cluster's backup to ${place.location}: ${advice}`,
-    }
-  }
-
-  #watchForRival(catalog: Catalog, { clusterId, revision }: OwnFacts): void {
-    const { backup } = this.#parts
-    const ends = new Map<string, number>()
-    let isAhead = false
-    for (const history of catalog.timelines.flatMap(({ histories }) => histories)) {
-      for (const { writer, to } of history.clusterId === clusterId ? history.log : []) {
-        if (backup.isOwnWriter(writer)) continue
-        ends.set(writer, Math.max(to.timeMs, ends.get(writer) ?? 0))
-        isAhead ||= history.chainId === backup.chainId() && to.revision > revision
-      }
-    }
-    const before = this.#otherEnds ?? ends
-    this.#otherEnds = ends
-    if ([...ends].some(([writer, endMs]) => endMs > (before.get(writer) ?? 0))) {
-      this.#rival = { kind: 'writing' }
-    } else if (this.#rival?.kind === 'writing') {
-      // A snapshot checks the log only up to its own revision.
-      if (isAhead) return
-      this.#rival = { kind: 'stopped', snapshotMs: backup.snapshotMs() }
-      backup.requestSnapshot()
-    } else if (this.#rival?.snapshotMs !== backup.snapshotMs()) this.#rival = undefined
+    return restoreProblem({ place, facts, survey, reports: this.#reports })
   }
 
   #conclude(problem: RestoreProblem | undefined): void {
@@ -152,12 +100,7 @@ export class RestoreCheck {
   /** A problem is looked at again soon, and then less and less often. */
   #pauseMs(): number {
     const { store, clock } = this.#parts
-    const quietMs = quietMsOf(store)
-    // Only a pause this long shows that a writer has stopped.
-    if (this.#rival?.kind === 'writing') return quietMs
-    const untilSettledMs = Math.max(0, this.#startMs + quietMs - clock.nowMs())
-    const usualMs = this.#otherEnds === undefined ? untilSettledMs : CHECK_MS
-    if (this.#problemSinceMs === undefined) return usualMs
+    if (this.#problemSinceMs === undefined) return CHECK_MS
     const problemMs = clock.nowMs() - this.#problemSinceMs
     return Math.min(Math.max(store.writeIntervalMs, problemMs / 4), CHECK_MS)
   }

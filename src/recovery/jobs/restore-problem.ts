@@ -31,6 +31,8 @@ export function restoreProblem(outlook: Outlook): RestoreProblem | undefined {
   const { place, facts, survey } = outlook
   const { newest } = survey
   const remedies = runningRemedies(place, headOf(survey.catalog, facts.clusterId)?.last.number)
+  if (survey.damagedNote !== undefined)
+    return { reason: `${survey.damagedNote} is damaged; remove it` }
   if (newest.kind !== 'saved') return { reason: unusableText(place, survey, newest, remedies) }
   if (newest.damage !== undefined) return { reason: newest.damage }
   const { clusterId, revision, history } = newest.plan
@@ -55,7 +57,7 @@ export function restoreProblem(outlook: Outlook): RestoreProblem | undefined {
     return { reason, isUncertain: true }
   }
   const doubt = doubtAbout(facts.name, survey, newest, offers)
-  if (doubt !== undefined) return { reason: doubtText(place, doubt, history, remedies) }
+  if (doubt !== undefined) return { reason: doubtText(place, doubt, { history }, remedies) }
   return settingsProblem(outlook)
 }
 
@@ -65,7 +67,7 @@ function offerOfMember(name: string, { facts, survey, reports }: Outlook): Offer
   const hasNote = survey.notes.some(
     (note) => note.clusterId === facts.clusterId && note.name === name,
   )
-  const sharesPlace = report === undefined ? hasNote : report.placeId === survey.record?.id
+  const sharesPlace = report === undefined ? hasNote : report.placeId === survey.owner?.id
   if (name === facts.name || sharesPlace) return offerOf(survey, name)
   return report && decodeOffer(report.offer)
 }

@@ -1,68 +1,64 @@
 /**
  * Every member's regular check of its place. The leader goes first:
  *
- *     leader     standing ─► no other writer? ─► record ─► note ─► memory ─► its backup starts
- *     follower                       the leader has reported its place ─► standing ─► note ─► memory
+ *     leader     standing ─► watch, if it holds no number ─► next number ─► note ─► its backup starts
+ *     follower   standing ─► the leader has reported its place ─► note
  *
- * Invariant: nothing is written before the member knows that the place is its cluster's, and that no
- * copy of that cluster is writing there. Under a leader of release 0.4.0, a follower writes its note.
+ * The leader takes another number every minute, so that an older copy of its data is seen to be one.
+ *
+ * Invariant: the cluster records the tag of an owner file before it creates the file. An owner file
+ * with an unknown tag is therefore somebody else's.
  */
 
 import type { BackupStore } from '../../backup/backup-store.ts'
-import { headOf } from '../../backup/chain/catalog.ts'
-import { noteName } from '../../backup/chain/history-names.ts'
-import { memberNoteName, writeNote, type MemberNote } from '../../backup/member-notes.ts'
+import type { Position } from '../../backup/chain/position.ts'
 import {
-  newPlaceId,
-  readPlaceRecord,
-  writePlaceRecord,
-  type PlaceRecord,
-} from '../../backup/place-record.ts'
+  CLAIM_TAG,
+  nextOwner,
+  ownershipOf,
+  placeBid,
+  randomToken,
+  takePlace,
+  type Owner,
+  type Ownership,
+} from '../../backup/ownership.ts'
+import { predecessorsOf, readIntactRecord } from '../../backup/place-record.ts'
 import type { BackupClock } from '../../backup/ports.ts'
+import { assert } from '../../base/assert.ts'
 import { reasonOf } from '../../base/reason.ts'
-import { findLiveWriter } from './live-writer.ts'
+import type { PlaceUse } from '../../codec/quoratepb.ts'
+import type { KnownPlace } from '../../server/apply/known-places.ts'
+import { versionOf, type MemberPort, type OtherMember, type OwnFacts } from '../ports.ts'
 import { encodeOffer, offerOf } from '../restore/offer.ts'
+import { leaveNote, linkToPredecessor, pruneNotes } from './note-keeping.ts'
+import { rememberedPlaceId } from './old-memory.ts'
 import {
-  locationKeyOf,
-  recallPlace,
-  rememberPlace,
-  withPlaceId,
-  type PlaceMemory,
-} from './place-memory.ts'
-import {
-  NO_RECORD,
-  peerRefusal,
+  isOwnNumber,
+  NO_PLACE_ID,
+  relativesOf,
+  sharingRefusal,
   standingIn,
-  type Evidence,
   type PlaceRefusal,
-  type Standing,
 } from './place-standing.ts'
 import { surveyPlace, type Survey } from './place-survey.ts'
 import { placeRefusalText, type PlaceName } from './place-texts.ts'
-import {
-  versionOf,
-  type OwnFacts,
-  type MemberPort,
-  type MemoryFile,
-  type OtherMember,
-} from '../ports.ts'
+import { LOOK_MS, WriterWatch } from './writer-watch.ts'
 
 export interface KeeperParts {
   readonly place: PlaceName
   readonly store: BackupStore
   readonly clock: BackupClock
   readonly member: MemberPort
-  readonly memory: MemoryFile
+  /** Returns the text of the member's MEMORY_FILE, if it has one. */
+  readonly readMemory: () => Promise<string | undefined>
   /** Returns 16 random hex digits. */
-  readonly newPlaceId?: () => string
+  readonly newToken?: () => string
 }
 
 export type PlaceState =
-  /** The member waits for the leader. */
+  /** The member waits for the leader, or for the end of a watch. */
   | { readonly kind: 'pending' }
-  /** The place has no record yet, because the leader's release writes none. */
-  | { readonly kind: 'unrecorded' }
-  | { readonly kind: 'failing'; readonly reason: string }
+  | { readonly kind: 'failing'; readonly reason: string; readonly isSuperseded: boolean }
   | ReadyPlace
 
 export interface ReadyPlace {
@@ -74,270 +70,274 @@ export interface ReadyPlace {
 
 export interface PlaceCheck {
   readonly state: PlaceState
-  readonly isSoleWriter: boolean
-  readonly contestedId: string | undefined
   /** The time until the next check, unless the facts change. */
   readonly pauseMs: number
 }
 
-type Admitted = Exclude<Standing, PlaceRefusal>
+/** The cluster has no quorum, or another member has just taken a number. The last state stands. */
+class Unsettled extends Error {
+  override readonly name = 'Unsettled'
+}
 
 const PENDING = { kind: 'pending' } as const
 /** A check that finds the record unchanged costs one small read. */
 const CHECK_MS = 10_000
-const CHECK_WRITE_INTERVALS = 6
-/** Writing the files again shows expired credentials, and keeps a bucket from expiring them. */
-const SURVEY_MS = 3_600_000
-/** The leader's check of a restore needs a recent offer from a member with a place of its own. */
-const OFFER_MS = 60_000
-const PEER_POLL_MS = 250
-/** A member may win an election this long before it has started its jobs, and reports no backup until then. */
-const JOBS_START_MS = 3000
+const FOLLOWER_WRITE_INTERVALS = 6
+const RETRY_MS = 250
+/** The leader takes a number this often, and a member with its own folder renews its offer. */
+const SURVEY_MS = 60_000
+/** Writing its note again shows a follower's expired credentials, and keeps a bucket from expiring it. */
+const SHARED_SURVEY_MS = 3_600_000
 
 export class PlaceKeeper {
-  #state: PlaceState = PENDING
   readonly #parts: KeeperParts
-  #memory: PlaceMemory | undefined
-  /** This process, or another member, has seen that no copy of the cluster writes the backup. */
-  #isSoleWriter = false
-  #surveyed = { version: '', atMs: 0 }
-  /** The time at which this process last wrote the record. */
-  #recordMs = -Infinity
-  /** The time since which the leader has responded without a report of its backup. */
-  #unreportedSinceMs: number | undefined
+  #state: PlaceState = PENDING
+  #checking: Promise<PlaceCheck> | undefined
+  /** The owner when the place was last found to be this cluster's. */
+  #owner: Owner | undefined
+  #watch: WriterWatch | undefined
+  /** The last survey that led to a ready place. An empty version asks for another. */
+  #surveyed = { version: '', atMs: 0, isWriter: false }
+  /** The place is free, and the leader takes it first. */
+  #awaitsLeader = false
+  #claimedId: string | undefined
 
   constructor(parts: KeeperParts) {
     this.#parts = parts
-  }
-
-  /** The id of the place, while a backup may start there. */
-  get writableId(): string | undefined {
-    return this.#state.kind === 'ready' && this.#isSoleWriter ? this.#state.placeId : undefined
   }
 
   get problem(): string | undefined {
     return this.#state.kind === 'failing' ? this.#state.reason : undefined
   }
 
-  /** Calls must not overlap. */
-  async check(): Promise<PlaceCheck> {
-    const { member, store, clock } = this.#parts
+  /**
+   * Returns the id of the place, if a backup may start there. A member that becomes the leader while
+   * it stops may find no quorum for a new number, and writes under that of its cluster.
+   */
+  writableId(isStopping: boolean): string | undefined {
+    if (this.#state.kind !== 'ready') return undefined
+    return this.#surveyed.isWriter || isStopping ? this.#state.placeId : undefined
+  }
+
+  /** Whether this member has followed a claim there. Another writer may have left files in its log. */
+  hasTakenClaim(placeId: string): boolean {
+    return this.#claimedId === placeId
+  }
+
+  /** Joins a check that is still running. */
+  check(): Promise<PlaceCheck> {
+    return (this.#checking ??= this.#check().finally(() => (this.#checking = undefined)))
+  }
+
+  /** Rejects unless the place is still this cluster's, and has that file. It runs before each change. */
+  async admit(placeId: string, lastSaved: string | undefined): Promise<void> {
+    const { store, member, place } = this.#parts
+    const held = this.#owner
+    const { owner } = ownershipOf(await readIntactRecord(store), [])
+    const facts = await member.facts()
+    if (held?.id === placeId && isStillOwn(owner, held, facts)) {
+      if (lastSaved === undefined || (await store.has(lastSaved))) return
+      this.#surveyed.version = ''
+      throw new Error(placeRefusalText({ kind: 'behind', sign: 'older' }, place, facts))
+    }
+    // A superseded cluster stops serving now, and not at its next check.
+    if (this.#state.kind === 'ready') await this.check()
+    throw new Error(this.problem ?? `the owner of ${place.location} has changed`)
+  }
+
+  /** Records in the cluster how far its backup has got. Resolves with false if it could not. */
+  async recordSaved(placeId: string, { revision, timeMs }: Position): Promise<boolean> {
+    const owner = this.#owner
+    if (owner?.id !== placeId) return false
+    const saved = { savedRevision: revision, savedTimeMs: timeMs }
+    return this.#parts.member.usePlace({ ...holding(owner), ...saved })
+  }
+
+  async #check(): Promise<PlaceCheck> {
+    const { member } = this.#parts
     const facts = await member.facts()
     const peers = await member.peers()
-    this.#isSoleWriter ||= peers.some(({ backup }) => backup?.isSoleWriter === true)
-    if (isLeaderUnreported(peers)) this.#unreportedSinceMs ??= clock.nowMs()
-    else this.#unreportedSinceMs = undefined
-    let pauseMs = PEER_POLL_MS
-    if (facts.isWriter || this.#isSoleWriter || this.#hasOlderLeader) {
-      this.#state = await this.#examine(facts, peers).catch((error: unknown): PlaceState => ({
-        kind: 'failing',
-        reason: reasonOf(error),
-      }))
-      const usualMs = Math.max(CHECK_MS, CHECK_WRITE_INTERVALS * store.writeIntervalMs)
-      pauseMs = this.#state.kind === 'pending' ? store.writeIntervalMs : usualMs
+    if (this.#awaitsLeader && !facts.isWriter && !isLeaderDone(peers))
+      return { state: this.#state, pauseMs: RETRY_MS }
+    try {
+      if (!(await this.#isUnchanged(facts, peers))) {
+        this.#surveyed.version = ''
+        this.#awaitsLeader = false
+        this.#state = await this.#examine(facts, peers)
+      }
+    } catch (error) {
+      this.#surveyed.version = ''
+      if (error instanceof Unsettled) return { state: this.#state, pauseMs: RETRY_MS }
+      this.#state = { kind: 'failing', reason: reasonOf(error), isSuperseded: false }
     }
-    const contestedId = this.#memory?.contestedId
-    return { state: this.#state, isSoleWriter: this.#isSoleWriter, contestedId, pauseMs }
+    if (this.#state.kind !== 'pending' || this.#awaitsLeader) this.#watch = undefined
+    return { state: this.#state, pauseMs: this.#pauseMs(facts) }
   }
 
-  /** Rejects unless the place still has this id and this owner. It runs before each change there. */
-  async admit(placeId: string): Promise<void> {
-    const { store, member } = this.#parts
-    const record = await readPlaceRecord(store)
-    const facts = await member.facts()
-    if (record === undefined) throw this.#refusal({ kind: 'emptied' }, facts)
-    if (record.owner !== facts.clusterId)
-      throw this.#refusal({ kind: 'replaced', owner: record.owner }, facts)
-    if (record.id !== placeId) throw this.#refusal({ kind: 'different' }, facts)
+  #pauseMs({ isWriter }: OwnFacts): number {
+    if (this.#state.kind === 'pending') return this.#awaitsLeader ? RETRY_MS : LOOK_MS
+    const followerMs = FOLLOWER_WRITE_INTERVALS * this.#parts.store.writeIntervalMs
+    return isWriter ? CHECK_MS : Math.max(CHECK_MS, followerMs)
   }
 
-  /** Saves the next start of a lone member, or its restore, from watching the place. */
-  async onWriterStopped(placeId: string, stoppedWriter: string): Promise<void> {
-    const facts = await this.#parts.member.facts()
-    if (facts.members.length > 1) return
-    await this.admit(placeId)
-    await this.#writeNote(facts, { placeId, stoppedWriter })
+  async #isUnchanged(facts: OwnFacts, peers: readonly OtherMember[]): Promise<boolean> {
+    const { store, clock, member } = this.#parts
+    const held = this.#owner
+    const known = knownPlace(facts, held?.id)
+    if (held === undefined || known?.members.includes(facts.memberId) !== true) return false
+    // Until the first snapshot is saved, only new numbers show a watcher that this cluster runs.
+    if (facts.isWriter && known.savedRevision === 0) return false
+    const leaderId = peers.find(({ isLeader }) => isLeader)?.backup?.placeId
+    const isOwnFolder = Boolean(leaderId) && leaderId !== held.id
+    const lastsMs = facts.isWriter || isOwnFolder ? SURVEY_MS : SHARED_SURVEY_MS
+    const { version, atMs } = this.#surveyed
+    if (version !== versionOf(facts) || clock.nowMs() - atMs >= lastsMs) return false
+    const { owner } = ownershipOf(await readIntactRecord(store), [])
+    const floor = { ...held, number: Math.max(held.number, known.number) }
+    if (!isStillOwn(owner, floor, await member.facts())) return false
+    return sharingRefusal({ facts, peers, owner }) === undefined
   }
 
-  /** A leader that keeps responding without a report of its backup will never check the place. */
-  get #hasOlderLeader(): boolean {
-    const sinceMs = this.#unreportedSinceMs
-    return sinceMs !== undefined && this.#parts.clock.nowMs() - sinceMs >= JOBS_START_MS
-  }
-
-  async #examine(facts: OwnFacts, peers: readonly OtherMember[]): Promise<PlaceState> {
-    const { store, clock } = this.#parts
-    const memory = await this.#recall()
-    if (await this.#isUnchanged({ facts, peers, memory })) return this.#state
+  async #examine(before: OwnFacts, peers: readonly OtherMember[]): Promise<PlaceState> {
+    const { store, clock, member } = this.#parts
+    const beganMs = clock.nowMs()
     const survey = await surveyPlace(store)
-    const evidence = { ...survey, facts, peers, memory }
-    const standing = standingIn(evidence)
-    if (standing.kind !== 'own' && standing.kind !== 'vacant' && standing.kind !== 'inherited')
-      throw this.#refusal(standing, facts)
+    const facts = await member.confirmedFacts()
+    if (facts === undefined) throw new Unsettled()
+    const expectedId = await this.#expectedId(facts)
+    const standing = standingIn({ ...survey, reached: before.places, facts, expectedId, peers })
+    if (standing.kind !== 'own' && standing.kind !== 'free') return this.#refuse(standing, facts)
 
     // Members that share a place must not each give it an id or an owner.
-    const isLeaderDone = peers.some(({ isLeader, backup }) => isLeader && Boolean(backup?.placeId))
-    if (standing.kind !== 'own' && !facts.isWriter && !isLeaderDone) {
-      if (standing.kind === 'inherited' || !this.#hasOlderLeader) return PENDING
-      await this.#writeNote(facts, {})
-      return { kind: 'unrecorded' }
+    this.#awaitsLeader = standing.kind === 'free' && !facts.isWriter && !isLeaderDone(peers)
+    if (this.#awaitsLeader) return PENDING
+    let { owner } = survey
+    if (owner?.owner === facts.clusterId && !facts.isWriter) await this.#join(owner, facts)
+    else {
+      const rivals = standing.kind === 'free' ? standing.rivals : []
+      if (!(await this.#outlast(rivals, survey, facts, beganMs))) return PENDING
+      const relatives = owner === undefined ? relativesOf(survey.catalog, facts.clusterId) : []
+      const formerOwners = predecessorsOf(facts.clusterId, [...rivals, ...relatives])
+      await linkToPredecessor(store, survey.catalog, facts, formerOwners)
+      owner = await this.#take(survey, facts, formerOwners)
     }
-    if (!(await this.#outlastWriters(standing, evidence))) return PENDING
-
-    const record = await this.#writeRecord(standing, evidence)
-    await this.#writeNote(facts, { placeId: record.id })
-    if (memory.placeId !== record.id) await this.#remember(withPlaceId(memory, record.id))
-    if (facts.isWriter) await this.#pruneNotes(facts, survey, record)
-    this.#surveyed = { version: versionOf(facts), atMs: clock.nowMs() }
-    return readyPlace(facts, { ...survey, record })
+    await leaveNote(store, facts, owner.id)
+    if (facts.isWriter) await this.#resume(facts, survey, owner)
+    this.#surveyed = { version: versionOf(facts), atMs: clock.nowMs(), isWriter: facts.isWriter }
+    return readyPlace(facts, { ...survey, owner })
   }
 
-  async #isUnchanged(known: Pick<Evidence, 'facts' | 'peers' | 'memory'>): Promise<boolean> {
-    const { store, clock } = this.#parts
-    const { facts, peers } = known
-    const state = this.#state
-    if (state.kind !== 'ready' || this.#surveyed.version !== versionOf(facts)) return false
-    const leaderId = peers.find(({ isLeader }) => isLeader)?.backup?.placeId
-    const isApart = Boolean(leaderId) && leaderId !== state.placeId
-    if (clock.nowMs() - this.#surveyed.atMs >= (isApart ? OFFER_MS : SURVEY_MS)) return false
-    const record = await readPlaceRecord(store)
-    if (record?.id !== state.placeId || record.owner !== facts.clusterId) return false
-    return peerRefusal({ ...known, record }) === undefined
+  async #expectedId({ places, memberId, location }: OwnFacts): Promise<string | undefined> {
+    const used = places.find(({ members }) => members.includes(memberId))
+    if (used === undefined) return rememberedPlaceId(await this.#parts.readMemory(), location)
+    return used.location === location ? used.id : undefined
   }
 
-  /**
-   * Waits until a copy of this cluster, or the owner that it replaces, is seen to have stopped. Returns
-   * false if the check must start over.
-   */
-  async #outlastWriters(standing: Admitted, { facts, record, notes }: Evidence): Promise<boolean> {
+  async #refuse(refusal: PlaceRefusal, facts: OwnFacts): Promise<PlaceState> {
+    const { place, member } = this.#parts
+    const isSuperseded = refusal.kind === 'superseded'
+    if (isSuperseded && facts.isWriter && !facts.isSuperseded) await member.setSuperseded(true)
+    return { kind: 'failing', reason: placeRefusalText(refusal, place, facts), isSuperseded }
+  }
+
+  /** Resolves with true once none of the rivals has written for long enough. */
+  async #outlast(
+    rivals: readonly string[],
+    { catalog, owner }: Survey,
+    { clusterId }: OwnFacts,
+    beganMs: number,
+  ): Promise<boolean> {
     const { store, clock, member } = this.#parts
-    const watched = standing.kind === 'inherited' ? [...standing.formerOwners] : []
-    const looksForCopy = facts.isWriter && !this.#isSoleWriter
-    if (looksForCopy) watched.push(facts.clusterId)
-    if (watched.length === 0) return true
-    const found = await findLiveWriter({
-      store,
-      clock,
-      isWatched: (clusterId) => watched.includes(clusterId),
-      notes,
-      onWait: (seconds) => {
-        const text = `watching ${store.location} for ${seconds} s, to see that no other cluster writes there`
-        void member.log('info', text)
-      },
-      // The next leader's files would look like those of a copy.
-      isCancelled: async () => looksForCopy && !(await member.facts()).isWriter,
-    })
-    if (found === 'live') {
-      await this.#remember({ ...(await this.#recall()), contestedId: record?.id ?? NO_RECORD })
-      throw this.#refusal({ kind: 'contested' }, facts)
+    if (rivals.length === 0) return true
+    if (this.#watch?.clusterIds.join() !== rivals.join()) this.#watch = undefined
+    const isFirst = this.#watch === undefined
+    const watch = (this.#watch ??= new WriterWatch(store, rivals, beganMs))
+    const result = watch.onListing(catalog.names, beganMs, clock.nowMs())
+    if (result === 'live') {
+      await this.#record({ placeId: owner?.id ?? NO_PLACE_ID, isContested: true })
+      // The next check finds the standing that follows from this.
+      throw new Unsettled()
     }
-    if (found === 'cancelled' || !isSameRecord(await readPlaceRecord(store), record)) return false
-    this.#isSoleWriter ||= looksForCopy
-    return true
-  }
-
-  async #writeRecord(standing: Admitted, evidence: Evidence): Promise<PlaceRecord> {
-    const { store, clock, member, newPlaceId: newId = newPlaceId } = this.#parts
-    const { facts, memory } = evidence
-    if (standing.kind === 'own') {
-      await this.#refreshRecord(standing.record, evidence)
-      return standing.record
+    if (result === 'watching' && isFirst) {
+      if (!rivals.includes(clusterId))
+        await placeBid(store, catalog, { clusterId, kind: 'waiting' })
+      const text = `watching ${store.location} for ${watch.seconds} s, to see that no other cluster writes there`
+      await member.log('info', text)
     }
-    const { formerOwners } = standing
-    const id = evidence.record?.id ?? memory.placeId ?? newId()
-    const record = { id, owner: facts.clusterId, formerOwners, isClaimed: false }
-    await this.#linkToPredecessor(formerOwners, evidence)
-    await writePlaceRecord(store, record)
-    this.#recordMs = clock.nowMs()
-    const former = standing.kind === 'inherited' ? `, in place of cluster ${formerOwners[0]}` : ''
-    await member.log('info', `${store.location} now belongs to this cluster${former}`)
-    return record
+    return result === 'quiet'
   }
 
-  /** A bucket may expire its oldest objects. One member rewrites the record, unless it has just changed. */
-  async #refreshRecord(record: PlaceRecord, { facts, peers }: Evidence): Promise<void> {
-    const { store, clock } = this.#parts
-    if (clock.nowMs() - this.#recordMs < SURVEY_MS) return
-    const isLeaders = peers.some(
-      ({ isLeader, backup }) => isLeader && backup?.placeId === record.id,
-    )
-    if (isLeaders || (!facts.isWriter && !this.#isSoleWriter)) return
-    if (isSameRecord(await readPlaceRecord(store), record)) await writePlaceRecord(store, record)
-    this.#recordMs = clock.nowMs()
-  }
-
-  /**
-   * Leaves the note of a restore where the restore itself did not, such as on another member's disk.
-   * This cluster's first history there then closes those of its predecessor.
-   */
-  async #linkToPredecessor(formerOwners: readonly string[], evidence: Evidence): Promise<void> {
-    const { facts, catalog } = evidence
+  /** `formerOwners` applies to a place that has had no owner. */
+  async #take(seen: Ownership, facts: OwnFacts, formerOwners: readonly string[]): Promise<Owner> {
+    const { store, member, newToken = randomToken } = this.#parts
     const { clusterId } = facts
-    const last = formerOwners.map((id) => headOf(catalog, id)).find(Boolean)?.last
-    const isLinked = catalog.notes.some((note) => note.clusterId === clusterId)
-    if (last === undefined || isLinked || headOf(catalog, clusterId) !== undefined) return
-    const { revision, timeMs } = last.end
-    const bump = Math.max(0, facts.revision - revision)
-    const parent = { clusterId: last.clusterId, chainId: last.chainId, revision, bump }
-    await this.#parts.store.write(noteName({ clusterId, timeMs, parent }), Buffer.alloc(0))
-  }
-
-  #writeNote(facts: OwnFacts, more: Pick<MemberNote, 'placeId' | 'stoppedWriter'>): Promise<void> {
-    const { clusterId, memberId, name, members, appliedIndex, signature, role } = facts
-    const note = { clusterId, memberId, name, members, appliedIndex, signature, role }
-    return writeNote(this.#parts.store, { ...note, ...more })
-  }
-
-  /** Removes the notes of replaced members, and of former owners whose backups have expired. */
-  async #pruneNotes(
-    facts: OwnFacts,
-    { notes, catalog }: Survey,
-    { formerOwners }: PlaceRecord,
-  ): Promise<void> {
-    const isOutdated = ({ clusterId, name, appliedIndex }: MemberNote): boolean => {
-      if (clusterId !== facts.clusterId)
-        return formerOwners.includes(clusterId) && headOf(catalog, clusterId) === undefined
-      if (!facts.members.includes(name)) return appliedIndex < facts.appliedIndex
-      return notes.some(
-        (other) =>
-          other.clusterId === clusterId && other.name === name && other.appliedIndex > appliedIndex,
-      )
+    const known = knownPlace(facts, seen.owner?.id)
+    const planned = known?.tags.find(({ number }) => number === seen.nextNumber)?.text
+    const next = {
+      ...nextOwner(seen, clusterId, planned ?? newToken(), newToken()),
+      ...(seen.owner === undefined && { formerOwners }),
     }
-    // Until the cluster has a backup, older notes show which members share the place.
-    if (headOf(catalog, facts.clusterId) === undefined) return
-    for (const note of notes) {
-      if (note.memberId !== facts.memberId && isOutdated(note))
-        await this.#parts.store.remove(memberNoteName(note))
+    // A cluster recognizes its first file in a place by its id alone.
+    if (seen.owner?.owner === clusterId) {
+      const { placeId, tags } = holding(next)
+      const held = (known?.number ?? 0) > 0 ? holding(seen.owner) : { placeId, tags: [] }
+      await this.#record({ ...held, tags: [...held.tags, ...tags] })
     }
+    if (!(await takePlace(store, seen, next))) throw new Unsettled()
+    this.#owner = next
+    if (seen.owner?.tag === CLAIM_TAG) this.#claimedId = next.id
+    await this.#record(holding(next))
+    if (seen.owner?.owner !== clusterId) {
+      const former = seen.owner === undefined ? '' : `, in place of cluster ${seen.owner.owner}`
+      await member.log('info', `${store.location} now belongs to this cluster${former}`)
+    }
+    return next
   }
 
-  async #recall(): Promise<PlaceMemory> {
-    const location = locationKeyOf(this.#parts.place)
-    return (this.#memory ??= await recallPlace(this.#parts.memory, location))
+  async #join(owner: Owner, facts: OwnFacts): Promise<void> {
+    const known = knownPlace(facts, owner.id)
+    const isRecorded = known?.members.includes(facts.memberId) && known.location === facts.location
+    if (isRecorded !== true) await this.#record({ placeId: owner.id })
+    this.#owner = owner
   }
 
-  async #remember(memory: PlaceMemory): Promise<void> {
-    await rememberPlace(this.#parts.memory, memory)
-    this.#memory = memory
+  /** The leader owns its place, so the cluster may serve. */
+  async #resume(facts: OwnFacts, survey: Survey, owner: Owner): Promise<void> {
+    const { store, member } = this.#parts
+    assert(owner.owner === facts.clusterId, 'only the owner of a place prunes there')
+    if (facts.isSuperseded && !(await member.setSuperseded(false))) throw new Unsettled()
+    await pruneNotes(store, survey, facts, owner)
   }
 
-  #refusal(refusal: PlaceRefusal, { clientUrl }: OwnFacts): Error {
-    return new Error(placeRefusalText(refusal, this.#parts.place, clientUrl))
+  async #record(use: Partial<PlaceUse>): Promise<void> {
+    if (!(await this.#parts.member.usePlace(use))) throw new Unsettled()
   }
 }
 
-function isSameRecord(a: PlaceRecord | undefined, b: PlaceRecord | undefined): boolean {
-  return a?.id === b?.id && a?.owner === b?.owner
+function isLeaderDone(peers: readonly OtherMember[]): boolean {
+  return peers.some(({ isLeader, backup }) => isLeader && Boolean(backup?.placeId))
 }
 
-function isLeaderUnreported(peers: readonly OtherMember[]): boolean {
-  return peers.some(({ isLeader, responds, backup }) => isLeader && responds && !backup)
+function knownPlace({ places }: OwnFacts, id: string | undefined): KnownPlace | undefined {
+  return places.find((place) => place.id === id)
+}
+
+function holding({ id, number, tag }: Owner) {
+  return { placeId: id, number, tags: [{ number, text: tag }] }
+}
+
+/** `held` is older than `owner`, and `facts` are newer. */
+function isStillOwn(owner: Owner | undefined, held: Owner, facts: OwnFacts): boolean {
+  if (owner?.id !== held.id || owner.owner !== held.owner || owner.number < held.number)
+    return false
+  const known = knownPlace(facts, held.id)
+  return owner.tag === held.tag || (known !== undefined && isOwnNumber(owner, known))
 }
 
 /** `survey` was made before the member wrote its note. */
-function readyPlace(facts: OwnFacts, survey: Survey & { record: PlaceRecord }): ReadyPlace {
+function readyPlace(facts: OwnFacts, survey: Survey & { readonly owner: Owner }): ReadyPlace {
   const notes = [...survey.notes, facts]
   const sharers = [...new Set(notes.map(({ name }) => name))].toSorted()
   const offer = encodeOffer(offerOf({ ...survey, notes }, facts.name))
-  return { kind: 'ready', placeId: survey.record.id, sharers, offer }
+  return { kind: 'ready', placeId: survey.owner.id, sharers, offer }
 }

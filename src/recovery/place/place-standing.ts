@@ -1,122 +1,159 @@
 /**
- * Decides whether a running member may write to its place. It is a pure function, and asks in order:
- *
- *     Is it the place that I remember? ─► Is it the one that the others share? ─► Whose is it?
+ * Decides whether a running member may write to its place. It compares two recorded facts: the
+ * position that the cluster has reached there, and the number of the place's owner.
  */
 
 import { familyOf, headOf, type Catalog } from '../../backup/chain/catalog.ts'
+import { isBeyond } from '../../backup/chain/position.ts'
 import type { MemberNote } from '../../backup/member-notes.ts'
-import { ownersOf, predecessorsOf, type PlaceRecord } from '../../backup/place-record.ts'
-import type { PlaceMemory } from './place-memory.ts'
-import type { OwnFacts, OtherMember } from '../ports.ts'
+import { CLAIM_TAG, NO_TAG, type Owner } from '../../backup/ownership.ts'
+import { hasTag, type KnownPlace } from '../../server/apply/known-places.ts'
+import type { OtherMember, OwnFacts } from '../ports.ts'
 import { hasSigned } from './signature.ts'
 
 export interface Evidence {
+  /** Read before the place, so the place must have all that these record. */
+  readonly reached: readonly KnownPlace[]
+  /** Read after the place and confirmed by a quorum, so they cover all that the cluster has done there. */
   readonly facts: OwnFacts
-  readonly memory: PlaceMemory
+  /** The id of the place that this member has used at its location, if any. */
+  readonly expectedId: string | undefined
   readonly peers: readonly OtherMember[]
-  readonly record: PlaceRecord | undefined
+  readonly owner: Owner | undefined
   readonly notes: readonly MemberNote[]
   readonly catalog: Catalog
 }
 
 export type Standing =
-  | { readonly kind: 'own'; readonly record: PlaceRecord }
-  /** The place has no record, and no other cluster has a right to it. */
-  | { readonly kind: 'vacant'; readonly formerOwners: readonly string[] }
-  /** This cluster has replaced the owner, and may take the place once that one has stopped. */
-  | { readonly kind: 'inherited'; readonly formerOwners: readonly string[] }
+  /** The cluster holds the highest number, and the place has all that it has saved there. */
+  | { readonly kind: 'own' }
+  /** The cluster may take the next number, once none of the `rivals` writes there. */
+  | { readonly kind: 'free'; readonly rivals: readonly string[] }
   | PlaceRefusal
 
 export type PlaceRefusal =
-  | { readonly kind: 'emptied' }
-  | { readonly kind: 'different' }
-  /** `sharers` use one place at the same location, and this member sees another. */
-  | { readonly kind: 'apart'; readonly sharers: readonly string[] }
-  | { readonly kind: 'foreign'; readonly owner: string }
-  /** The owner has taken the place from this cluster. */
-  | { readonly kind: 'replaced'; readonly owner: string }
-  | { readonly kind: 'contested' }
-  /** This member has the ids of one that wrote here with another token and other addresses. */
-  | { readonly kind: 'copied' }
+  /** It is not the place that the cluster has left. A mount may be missing. */
+  | { readonly kind: 'behind'; readonly sign: 'empty' | 'other' | 'older' | 'unshared' }
+  /** It belongs to an unrelated cluster, to a writer without a number, or to the original of this copy. */
+  | { readonly kind: 'foreign'; readonly sign: 'owner'; readonly owner: string }
+  | { readonly kind: 'foreign'; readonly sign: 'writer' | 'copy' }
+  /** Another version of this cluster's data owns it, so this one must not serve. */
+  | { readonly kind: 'superseded'; readonly owner: string }
 
-/** Stands for the id of a place without a record in `contestedId`. */
-export const NO_RECORD = 'none'
+/** Stands for the id of a place without an owner. */
+export const NO_PLACE_ID = 'none'
 
 export function standingIn(evidence: Evidence): Standing {
-  const refusal = identityRefusal(evidence) ?? peerRefusal(evidence)
-  return refusal ?? copyRefusal(evidence) ?? ownership(evidence)
+  const { owner, facts, reached, expectedId } = evidence
+  const known = placeAmong(facts.places, evidence)
+  if (isFreshClaim(evidence)) return { kind: 'free', rivals: [] }
+  if (owner === undefined) {
+    if (known?.isContested === true) return { kind: 'foreign', sign: 'writer' }
+    if (expectedId !== undefined) return { kind: 'behind', sign: 'empty' }
+    return sharingRefusal(evidence) ?? standingByNotes(evidence)
+  }
+  const position = placeAmong(reached, evidence)
+  if (owner.number < (position?.number ?? 0))
+    return { kind: 'behind', sign: owner.id === position?.id ? 'older' : 'other' }
+  if (isSuperseded(evidence, owner, known)) return { kind: 'superseded', owner: owner.owner }
+  if (!isExpected(evidence, owner)) return { kind: 'behind', sign: 'other' }
+  return sharingRefusal(evidence) ?? standingByOwner(evidence, owner, known, position)
+}
+
+/** Whether the cluster itself has created the owner's file. */
+export function isOwnNumber({ number, tag }: Owner, known: KnownPlace): boolean {
+  // A lower number has been overtaken by the cluster's own since it was read.
+  return tag === NO_TAG || number < known.number || hasTag(known, { number, text: tag })
+}
+
+/** A claim gives a place a new id, so the place that this member has used stands in for it. */
+function placeAmong(
+  places: readonly KnownPlace[],
+  { owner, expectedId }: Evidence,
+): KnownPlace | undefined {
+  const withId = (id: string | undefined) => places.find((place) => place.id === id)
+  return withId(owner?.id ?? NO_PLACE_ID) ?? withId(expectedId)
+}
+
+/**
+ * A claim counts only for the cluster that it names. Otherwise a cluster that was founded empty, while
+ * the mount was missing, would take over the real backup when the mount returns.
+ */
+function isFreshClaim({ owner, facts }: Evidence): boolean {
+  if (owner?.tag !== CLAIM_TAG || owner.owner !== facts.clusterId) return false
+  return !facts.places.some(({ id, number }) => id === owner.id && number > 0)
+}
+
+function isSuperseded(evidence: Evidence, owner: Owner, known: KnownPlace | undefined): boolean {
+  const { facts, catalog } = evidence
+  if (owner.owner !== facts.clusterId) {
+    const isRelative = familyOf(catalog, owner.owner) === familyOf(catalog, facts.clusterId)
+    return isRelative && !mayInherit(evidence, owner, known)
+  }
+  // A copy of a volume has the id of the original.
+  if (known === undefined || known.number === 0) return false
+  const savedRevision = headOf(catalog, facts.clusterId)?.last.end.revision ?? 0
+  return !isOwnNumber(owner, known) || (known.savedRevision > 0 && savedRevision > facts.revision)
+}
+
+/** After a claim, the members follow the one that has taken the next number. */
+function isExpected({ expectedId, facts }: Evidence, owner: Owner): boolean {
+  if (expectedId === undefined || expectedId === owner.id) return true
+  const isInUse = facts.places.some(({ id, members }) => id === owner.id && members.length > 0)
+  return isInUse && owner.isClaimed
+}
+
+function standingByOwner(
+  evidence: Evidence,
+  owner: Owner,
+  known: KnownPlace | undefined,
+  position: KnownPlace | undefined,
+): Standing {
+  const { clusterId } = evidence.facts
+  if (owner.owner !== clusterId) {
+    if (!mayInherit(evidence, owner, known))
+      return { kind: 'foreign', sign: 'owner', owner: owner.owner }
+    return { kind: 'free', rivals: [owner.owner, ...owner.formerOwners] }
+  }
+  if (isCopy(evidence, owner)) return { kind: 'foreign', sign: 'copy' }
+  if (known !== undefined && known.number > 0) {
+    const isWhole = position?.id !== owner.id || reaches(evidence, position)
+    return isWhole ? { kind: 'own' } : { kind: 'behind', sign: 'older' }
+  }
+  // An earlier release has used the place, or the cluster has just been restored or forced.
+  if (known?.isContested === true) return { kind: 'foreign', sign: 'writer' }
+  return { kind: 'free', rivals: [clusterId] }
 }
 
 /** A member that moves keeps its token or its address, or else has peers that vouch for the cluster. */
-function copyRefusal({ facts, peers, record, notes }: Evidence): PlaceRefusal | undefined {
-  const { signature, placeId } = ownNote(facts, notes) ?? {}
-  if (signature === undefined || signature.token === facts.signature.token) return undefined
-  if (signature.peerUrls.some((url) => facts.signature.peerUrls.includes(url))) return undefined
-  if (peers.some(({ backup }) => backup?.isSoleWriter === true)) return undefined
-  const isClaimedSince = isClaimedFor(facts, record) && record?.id !== placeId
-  return isClaimedSince ? undefined : { kind: 'copied' }
+function isCopy({ facts, peers, notes }: Evidence, { id }: Owner): boolean {
+  const { signature } =
+    notes.find((note) => note.memberId === facts.memberId && note.placeId === id) ?? {}
+  if (signature === undefined || signature.token === facts.signature.token) return false
+  if (signature.peerUrls.some((url) => facts.signature.peerUrls.includes(url))) return false
+  return !peers.some(({ backup }) => backup?.placeId === id)
 }
 
-function identityRefusal({ facts, memory, record, notes }: Evidence): PlaceRefusal | undefined {
-  if (memory.placeId === undefined || record?.id === memory.placeId) return undefined
-  // The member's own note outlasts a record that has expired, or that a claim has replaced.
-  if (ownNote(facts, notes)?.placeId === memory.placeId) return undefined
-  if (record === undefined) return { kind: 'emptied' }
-  const isMove = isClaimedFor(facts, record) && !memory.formerIds.includes(record.id)
-  return isMove ? undefined : { kind: 'different' }
+/** Whether the place has a file that ends at the position or later. */
+function reaches({ catalog, facts }: Evidence, known: KnownPlace): boolean {
+  if (known.savedRevision === 0) return true
+  const saved = { revision: known.savedRevision, timeMs: known.savedTimeMs }
+  return catalog.timelines
+    .flatMap(({ histories }) => histories)
+    .filter(({ clusterId }) => clusterId === facts.clusterId)
+    .some(
+      ({ log, snapshots }) =>
+        log.some(({ to }) => !isBeyond(saved, to)) ||
+        snapshots.some(({ at }) => !isBeyond(saved, at)),
+    )
 }
 
-/** A member without a memory, such as one on a new volume, learns these from the others. */
-export function peerRefusal({
-  facts,
-  memory,
-  peers,
-  record,
-}: Pick<Evidence, 'facts' | 'memory' | 'peers' | 'record'>): PlaceRefusal | undefined {
-  const id = record?.id ?? NO_RECORD
-  const alike = peers.filter(({ backup }) => backup?.location === memory.location)
-  const contestedIds = [memory.contestedId, ...alike.map(({ backup }) => backup?.contestedId)]
-  if (contestedIds.includes(id)) return { kind: 'contested' }
-  if (isClaimedFor(facts, record)) return undefined
-  for (const { name, backup } of alike) {
-    if (backup === undefined || backup.placeId === '') continue
-    if (backup.placeId === (record?.id ?? memory.placeId)) continue
-    // A folder on a member's own disk has only that member's notes.
-    const { sharers } = backup
-    if (sharers.some((sharer) => sharer !== name)) {
-      return { kind: 'apart', sharers: sharers.filter((sharer) => sharer !== facts.name) }
-    }
-  }
-  return undefined
-}
-
-function ownership(evidence: Evidence): Standing {
-  const { facts, record } = evidence
-  if (record === undefined) return ownershipByNotes(evidence)
-  if (record.owner === facts.clusterId) return { kind: 'own', record }
-  if (record.formerOwners.includes(facts.clusterId))
-    return { kind: 'replaced', owner: record.owner }
-  if (!isSuccessor(evidence, record.owner)) return { kind: 'foreign', owner: record.owner }
-  return { kind: 'inherited', formerOwners: predecessorsOf(facts.clusterId, ownersOf(record)) }
-}
-
-/** The place is new, release 0.4.0 or a command has written it, or its record has expired. */
-function ownershipByNotes(evidence: Evidence): Standing {
-  const { facts, notes, catalog } = evidence
-  const { clusterId } = facts
-  const other = notes.find((note) => note.clusterId !== clusterId)?.clusterId
-  const hasWritten =
-    notes.some((note) => note.clusterId === clusterId) || headOf(catalog, clusterId) !== undefined
-  const parent = catalog.notes.find((note) => note.clusterId === clusterId)?.parent.clusterId
-  const family = familyOf(catalog, parent ?? clusterId)
-  const relatives = catalog.timelines.filter((timeline) => timeline.family === family)
-  const earlier = relatives.map(({ root }) => root.clusterId).toReversed()
-  if (other === undefined || hasWritten) {
-    return { kind: 'vacant', formerOwners: predecessorsOf(clusterId, earlier) }
-  }
-  if (!isSuccessor(evidence, other)) return { kind: 'foreign', owner: other }
-  return { kind: 'inherited', formerOwners: predecessorsOf(clusterId, [...earlier, other]) }
+/** A cluster takes the place of another at most once, and only if it has replaced that one. */
+function mayInherit(evidence: Evidence, owner: Owner, known: KnownPlace | undefined): boolean {
+  const hasHadItsTurn =
+    owner.formerOwners.includes(evidence.facts.clusterId) ||
+    (known !== undefined && (known.number > 0 || known.isContested))
+  return !hasHadItsTurn && isSuccessor(evidence, owner.owner)
 }
 
 /** A successor was restored from this place, or has the settings of the owner. */
@@ -127,16 +164,37 @@ function isSuccessor({ facts, notes, catalog }: Evidence, owner: string): boolea
   return hasSigned(owners.length > 0 ? owners : notes, facts.signature)
 }
 
-/**
- * A claim counts only for the cluster that it names. Otherwise a cluster that was founded empty, while
- * the mount was missing, would take over the real backup when the mount returns.
- */
-function isClaimedFor({ clusterId }: OwnFacts, record: PlaceRecord | undefined): boolean {
-  return record?.isClaimed === true && record.owner === clusterId
+/** The place is new, or release 0.4.0 or a command has written it. */
+function standingByNotes(evidence: Evidence): Standing {
+  const { facts, notes, catalog } = evidence
+  const { clusterId } = facts
+  const other = notes.find((note) => note.clusterId !== clusterId)?.clusterId
+  const hasWritten =
+    notes.some((note) => note.clusterId === clusterId) || headOf(catalog, clusterId) !== undefined
+  if (other === undefined || hasWritten) return { kind: 'free', rivals: [clusterId] }
+  if (!isSuccessor(evidence, other)) return { kind: 'foreign', sign: 'owner', owner: other }
+  return { kind: 'free', rivals: [other, ...relativesOf(catalog, clusterId)] }
 }
 
-function ownNote(facts: OwnFacts, notes: readonly MemberNote[]): MemberNote | undefined {
-  return notes.find(
-    ({ clusterId, memberId }) => clusterId === facts.clusterId && memberId === facts.memberId,
-  )
+/** Returns the clusters of one family that have a backup in the place, the latest first. */
+export function relativesOf(catalog: Catalog, clusterId: string): string[] {
+  const family = familyOf(catalog, clusterId)
+  const relatives = catalog.timelines.filter((timeline) => timeline.family === family)
+  return relatives.map(({ root }) => root.clusterId).toReversed()
+}
+
+/** A member on a new volume has no place on record, and learns from the others whether they share one. */
+export function sharingRefusal({
+  facts,
+  peers,
+  owner,
+}: Pick<Evidence, 'facts' | 'peers' | 'owner'>): PlaceRefusal | undefined {
+  if (owner?.isClaimed === true && owner.owner === facts.clusterId) return undefined
+  const isApart = peers.some(({ name, backup }) => {
+    if (backup?.location !== facts.location || ['', owner?.id].includes(backup.placeId))
+      return false
+    // A folder on a member's own disk has only that member's notes.
+    return backup.sharers.some((sharer) => sharer !== name)
+  })
+  return isApart ? { kind: 'behind', sign: 'unshared' } : undefined
 }

@@ -5,13 +5,18 @@ import { headOf, historyIn, readCatalog, type Catalog } from '../../backup/chain
 import { decodeLog, LogFormatError } from '../../backup/chain/log-format.ts'
 import type { BrokenPlan, Refusal, RestorePlan } from '../../backup/chain/restore-plan.ts'
 import { planRestore } from '../../backup/chain/restore-planner.ts'
-import { readNotes, type MemberNote } from '../../backup/member-notes.ts'
-import { ownersOf, readPlaceRecord, type PlaceRecord } from '../../backup/place-record.ts'
+import { readNotes, type MemberNotes } from '../../backup/member-notes.ts'
+import {
+  followedCluster,
+  ownershipOf,
+  standingBid,
+  type Ownership,
+} from '../../backup/ownership.ts'
+import { ownersOf, readIntactRecord } from '../../backup/place-record.ts'
+import { chosenStateOf, type ChosenState } from '../../backup/restore-note.ts'
 import { isNotFound } from '../../storage/failure.ts'
 
-export interface Survey {
-  readonly record: PlaceRecord | undefined
-  readonly notes: readonly MemberNote[]
+export interface Survey extends Ownership, MemberNotes {
   readonly catalog: Catalog
   readonly newest: NewestState
 }
@@ -26,7 +31,10 @@ export type NewestState =
 
 export interface SavedState {
   readonly kind: 'saved'
+  /** Leads to the end of the history. */
   readonly plan: RestorePlan
+  /** The operator has restored this state of it, and that cluster has saved nothing since. */
+  readonly chosen: ChosenState | undefined
   /** Names a file that the plan needs, and that is missing or damaged. */
   readonly damage: string | undefined
   /** See `usersVersionOf`. Undefined if no log file states it. */
@@ -34,38 +42,49 @@ export interface SavedState {
 }
 
 export async function surveyPlace(store: BackupStore): Promise<Survey> {
-  const record = await readPlaceRecord(store)
+  const record = await readIntactRecord(store)
   const catalog = await readCatalog(store)
+  const ownership = ownershipOf(record, catalog.names)
   const notes = await readNotes(store, catalog.names)
-  return { record, notes, catalog, newest: await newestState(store, record, catalog) }
+  return { ...ownership, ...notes, catalog, newest: await newestState(store, ownership, catalog) }
 }
 
+/** Follows the owners back, from the latest to the first that has saved or chosen a state. */
 async function newestState(
   store: BackupStore,
-  record: PlaceRecord | undefined,
+  ownership: Ownership,
   catalog: Catalog,
 ): Promise<NewestState> {
-  // An owner that has saved nothing yet was restored from the state of its predecessor.
-  const saver = record && ownersOf(record).find((id) => headOf(catalog, id) !== undefined)
-  const outcome = planRestore(catalog, { family: saver ?? record?.owner })
+  const bid = standingBid(ownership, catalog)
+  const owners = ownersOf(ownership.owner)
+  const saver = owners.find((id) => headOf(catalog, id) !== undefined)
+  const unsaved = saver === undefined ? owners : owners.slice(0, owners.indexOf(saver))
+  let chosen: ChosenState | undefined
+  for (const clusterId of bid?.kind === 'waiting' ? [bid.clusterId, ...unsaved] : unsaved) {
+    chosen ??= await chosenStateOf(store, catalog, clusterId)
+  }
+  const latest = { family: saver ?? owners[0], clusterId: followedCluster(ownership, catalog) }
+  const outcome = planRestore(catalog, chosen ? { history: chosen.history } : latest)
   if (outcome.kind === 'no-backups' || outcome.kind === 'unknown-cluster') return { kind: 'none' }
   if (outcome.kind !== 'plan' && outcome.kind !== 'broken')
     return { kind: 'refused', refusal: outcome }
   const plan = outcome.kind === 'broken' ? outcome.attempt : outcome
-  if (saver !== undefined && plan.clusterId !== saver) return { kind: 'overtaken', plan }
-  if (outcome.kind === 'plan') return withUsers(store, catalog, plan)
+  if (chosen === undefined && saver !== undefined && plan.clusterId !== saver)
+    return { kind: 'overtaken', plan }
+  const state = { kind: 'saved', plan, chosen, damage: undefined, usersVersion: undefined } as const
+  if (outcome.kind === 'plan') return withUsers(store, catalog, state)
   const { kind, name } = outcome.obstacle
-  const damage = `${store.locationOf(name)} ${kind === 'missing' ? 'is missing' : 'rejects the log'}`
-  return { kind: 'saved', plan, damage, usersVersion: undefined }
+  const problem = kind === 'missing' ? 'is missing' : 'rejects the log'
+  return { ...state, damage: `${store.locationOf(name)} ${problem}` }
 }
 
 /** Reading the last file also shows that this member may read what another one wrote. */
 async function withUsers(
   store: BackupStore,
   catalog: Catalog,
-  plan: RestorePlan,
+  state: SavedState,
 ): Promise<SavedState> {
-  const state = { kind: 'saved', plan, damage: undefined, usersVersion: undefined } as const
+  const { plan } = state
   const name = plan.log?.at(-1) ?? historyIn(catalog, plan).log.at(-1)?.name
   if (name === undefined) return state
   try {

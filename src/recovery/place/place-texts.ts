@@ -2,6 +2,7 @@
 
 import { unreachable } from '../../base/assert.ts'
 import { shellWord } from '../../base/shell-word.ts'
+import type { OwnFacts } from '../ports.ts'
 import type { PlaceRefusal } from './place-standing.ts'
 
 /** The place, as the server's flags name it. */
@@ -10,47 +11,48 @@ export interface PlaceName {
   readonly s3Endpoint: string
 }
 
+const SIGNS = {
+  empty: "no longer holds this cluster's backup",
+  other: 'is not the place that this member has used',
+  older: 'has gone back, and lacks files that this cluster has saved there',
+  unshared: 'is not the place that this member shares with the others',
+} as const
+
 export function placeRefusalText(
   refusal: PlaceRefusal,
   place: PlaceName,
-  clientUrl: string,
+  { clusterId, clientUrl, restoreFlags }: OwnFacts,
 ): string {
   const { location } = place
   const claim = `run ${commandText('backup', place, '--claim', '--endpoints', clientUrl)}`
-  const orMove = `if you have replaced it on purpose, ${claim}`
+  const ownPlace = 'give this cluster its own --backup-to'
   switch (refusal.kind) {
-    case 'emptied':
-      return `${location} no longer holds this cluster's backup: check that it is mounted; ${orMove}`
-    case 'different':
-      return `${location} is not the place that this member has used: check its mount; ${orMove}`
-    case 'apart':
-      return (
-        `${location} is not the place that this member shares with ${refusal.sharers.join(', ')}: ` +
-        `check that it is mounted; if this member is to have a place of its own, ${claim}`
-      )
+    case 'behind':
+      return `${location} ${SIGNS[refusal.sign]}: check that it is mounted; if you have replaced it on purpose, ${claim}`
     case 'foreign':
+      if (refusal.sign === 'owner')
+        return `${location} belongs to cluster ${refusal.owner}: ${ownPlace}; if the other cluster is gone for good, ${claim}`
+      return refusal.sign === 'writer'
+        ? `another cluster or process was writing to ${location}: ${ownPlace}; or stop the other writer, and ${claim}`
+        : `this member wrote to ${location} with another token and other addresses, so it may be a copy: ${ownPlace}; if it is the original, ${claim}`
+    case 'superseded': {
+      const other =
+        refusal.owner === clusterId ? 'another copy of this cluster' : `cluster ${refusal.owner}`
       return (
-        `${location} belongs to cluster ${refusal.owner}: give this cluster its own --backup-to; ` +
-        `if the other cluster is gone for good, ${claim}`
+        `${other} has taken ${location} over from this one, so this data is not served. To go on ` +
+        `with the other's data, stop this cluster; if the other is gone, move the members' data ` +
+        `aside, and run ${commandText('restore', place, ...restoreFlags)}. To go on with this data ` +
+        `instead, stop the other, and ${claim}. To run both, ${ownPlace}`
       )
-    case 'replaced':
-      return (
-        `cluster ${refusal.owner} has taken ${location} over from this one: stop one of the two; ` +
-        `to go on with this one, ${claim}`
-      )
-    case 'contested':
-      return (
-        `another cluster or process was writing to ${location}: give this cluster its own ` +
-        `--backup-to; or stop the other writer, and ${claim}`
-      )
-    case 'copied':
-      return (
-        `this member wrote to ${location} with another token and other addresses, so it may be a ` +
-        `copy: give this cluster its own --backup-to; if it is the original, ${claim}`
-      )
+    }
     default:
       return unreachable(refusal)
   }
+}
+
+/** Returns the location in the form in which members record and compare it. */
+export function locationKeyOf({ location }: Pick<PlaceName, 'location'>): string {
+  return location.replace(/(?<=.)\/+$/, '')
 }
 
 /** Returns a command on the place, in quotes. */

@@ -4,6 +4,8 @@ import type { MemberNote, Signature } from '../../backup/member-notes.ts'
 import type { Config } from '../../config/config.ts'
 import { FLAGS } from '../../config/flags.ts'
 
+export const DEFAULT_TOKEN = FLAGS['initial-cluster-token'].default
+
 /** Takes the settings as given, because a port 0 is bound to another port at each start. */
 export function signatureOf(
   asked: Pick<Config, 'initialClusterToken' | 'initialAdvertisePeerUrls'>,
@@ -17,7 +19,7 @@ export function signatureOf(
  * runs. Many clusters keep the default one, and then only the addresses tell them apart.
  */
 export function hasSigned(notes: readonly MemberNote[], own: Signature): boolean {
-  const isNamed = own.token !== FLAGS['initial-cluster-token'].default
+  const isNamed = own.token !== DEFAULT_TOKEN
   return notes.some(({ signature }) => {
     if (signature?.token !== own.token) return false
     return isNamed || signature.peerUrls.some((url) => own.peerUrls.includes(url))

@@ -16,12 +16,12 @@ export interface Claimant {
 
 export async function isOwnBackup(
   store: BackupStore,
-  { record, notes }: Survey,
+  { owner, notes }: Survey,
   plan: RestorePlan,
   { config, signature }: Claimant,
 ): Promise<boolean> {
   // A command has written it, and the operator has named it for this restore.
-  if (record === undefined && notes.length === 0) return true
+  if (owner === undefined && notes.length === 0) return true
   const signed = notes.filter((note) => note.clusterId === plan.clusterId && note.signature)
   if (signed.length > 0) return hasSigned(signed, signature)
 

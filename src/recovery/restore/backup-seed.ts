@@ -1,30 +1,32 @@
 /** --restore-if-empty: the start of a member that has no data, if no other member has any either. */
 
 import { randomUUID } from 'node:crypto'
-import type { BackupStore } from '../../backup/backup-store.ts'
+import { isUnwritable, type BackupStore } from '../../backup/backup-store.ts'
+import { listWithRecords, readCatalog } from '../../backup/chain/catalog.ts'
+import type { RestoreNote } from '../../backup/chain/history-names.ts'
 import { restoreFolder } from '../../backup/folder-restore.ts'
-import { latestNote, type Signature } from '../../backup/member-notes.ts'
-import { ownersOf, predecessorsOf, writePlaceRecord } from '../../backup/place-record.ts'
+import type { Signature } from '../../backup/member-notes.ts'
+import { endMsOf, nextOwner, randomToken, takePlace } from '../../backup/ownership.ts'
+import { ownersOf, predecessorsOf } from '../../backup/place-record.ts'
 import type { BackupClock } from '../../backup/ports.ts'
+import { leaveRestoreNote } from '../../backup/restore-note.ts'
 import type { Logger } from '../../base/ports.ts'
 import { reasonOf } from '../../base/reason.ts'
-import type { Config } from '../../config/config.ts'
-import { FLAGS } from '../../config/flags.ts'
 import type { OfferTexts, Seed } from '../../server/bootstrap/seed.ts'
 import type { restoreHistory } from '../../server/etcd-files/etcd-restore.ts'
-import { isOwnBackup } from './backup-owner.ts'
-import { findLiveWriter } from '../place/live-writer.ts'
-import { decodeOffer, encodeOffer, offerOf, type Offer } from './offer.ts'
 import { surveyPlace, type SavedState, type Survey } from '../place/place-survey.ts'
 import type { PlaceName } from '../place/place-texts.ts'
-import { chooseMember, doubtAbout, type Offers } from './restore-choice.ts'
-import { doubtText, restoreRemedies, unusableText, type RestoreRemedies } from './restore-texts.ts'
-
-/** The settings of a member without data. */
-export type StartSettings = Pick<
-  Config,
-  'name' | 'dataDirectory' | 'walDirectory' | 'initialCluster' | 'initialClusterToken' | 'discovery'
->
+import { LOOK_MS, WriterWatch } from '../place/writer-watch.ts'
+import { decodeOffer, encodeOffer, offerOf, type Offer } from './offer.ts'
+import { chooseMember, type Offers } from './restore-choice.ts'
+import { restoreFlagsOf, type StartSettings } from './restore-flags.ts'
+import {
+  damageText,
+  liveWriterText,
+  restoreRemedies,
+  type RestoreRemedies,
+} from './restore-texts.ts'
+import { stateToRestore } from './state-check.ts'
 
 export interface StartParts {
   readonly config: StartSettings
@@ -39,6 +41,8 @@ export interface StartParts {
   readonly build?: typeof restoreHistory
   /** Returns a text that no earlier restore has used. */
   readonly newNonce?: () => string
+  /** Returns 16 random hex digits. */
+  readonly newToken?: () => string
 }
 
 /** A mount may come late, so a member that waits looks at its place again and again. */
@@ -74,9 +78,11 @@ export class BackupSeed implements Seed {
     const { config, clock } = this.#parts
     if (this.#isLooking || clock.nowMs() < this.#nextLookMs) return
     this.#isLooking = true
-    void this.#survey()
+    void this.#parts
+      .openStore()
+      .then(surveyPlace)
       .then(
-        ({ survey }) => offerOf(survey, config.name),
+        (survey) => offerOf(survey, config.name),
         (): Offer => ({ kind: 'unusable' }),
       )
       .then((offer) => {
@@ -104,9 +110,10 @@ export class BackupSeed implements Seed {
     offers: Offers,
   ): Promise<string | undefined> {
     const { config, place, logger, build, newNonce = randomUUID } = this.#parts
-    const { store, survey } = await this.#survey()
-    const state = await this.#chooseState(store, survey, offers)
-    await this.#outlastOwner(store, survey, state)
+    const store = await this.#parts.openStore()
+    await this.#outlastOwner(store, ...(await this.#choose(store, offers)))
+    // The owner may have added its last files during the watch.
+    const [survey, state] = await this.#choose(store, offers)
 
     logger.warn('no member has data; restoring the backup', { place: place.location })
     // A second restore of the same state must not be taken for the first one's cluster.
@@ -120,117 +127,94 @@ export class BackupSeed implements Seed {
         dataDirectory: config.dataDirectory,
         walDirectory: config.walDirectory,
         allowsOtherFiles: true,
-        family: state.plan.clusterId,
+        ...(state.chosen ?? {
+          clusterId: state.plan.clusterId || undefined,
+          history: state.plan.history,
+        }),
         bumpRevision: undefined,
-        unattended: { highestRevision: Math.max(...highest) },
+        unattended: {
+          highestRevision: Math.max(...highest),
+          onRestored: (note, clusterId) => this.#takeOver(store, survey, state, note, clusterId),
+        },
         identityOf: (suffix) => identityOf(suffix + nonce),
       },
       logger,
       build,
     )
-    if (!restored.ok) return restored.message
+    if (!restored.ok) {
+      if (restored.damage === undefined) return restored.message
+      throw new Error(damageText(place, restored.damage, this.#remedies()))
+    }
     logger.warn('restored the backup; later writes are lost', {
       'backup-revision': restored.sourceRevision,
       'backup-time': new Date(restored.timeMs).toISOString(),
       keys: restored.keys,
       revision: restored.revision,
     })
-    if (survey.record !== undefined) {
-      const owner = restored.clusterId
-      const formerOwners = predecessorsOf(owner, ownersOf(survey.record))
-      const record = { id: survey.record.id, owner, formerOwners, isClaimed: false }
-      // If this fails, the new cluster watches the place once more, and then takes it over.
-      await writePlaceRecord(store, record).catch(() => undefined)
-    }
     return undefined
   }
 
-  /** Throws unless the place has the newest state of this cluster, which may accept writes. */
-  async #chooseState(store: BackupStore, survey: Survey, offers: Offers): Promise<SavedState> {
-    const { config, place } = this.#parts
-    const { location } = place
-    const remedies = this.#remedies()
-    const state = survey.newest
-    if (state.kind !== 'saved') throw new Error(unusableText(place, survey, state, remedies))
-    const { clusterId, history } = state.plan
-    if (!(await isOwnBackup(store, survey, state.plan, this.#parts))) {
-      throw new Error(
-        `${location} belongs to cluster ${clusterId}, which had another --initial-cluster-token or ` +
-          `other addresses: give this cluster its own --backup-to; ${remedies.toCopy(history)}`,
-      )
-    }
-    const role = latestNote(survey.notes, clusterId)?.role
-    if (role === 'fenced') {
-      throw new Error(
-        `the cluster in ${location} was fenced for the promotion of its standby, which may accept ` +
-          `writes now: set this one up with --standby-of; if the standby was not promoted, ${remedies.toRestore(history)}`,
-      )
-    }
-    if (role === 'standby') {
-      throw new Error(
-        `${location} is the backup of a standby, whose source may accept writes: start with ` +
-          `--standby-of instead; if the source is gone for good, ${remedies.toRestore(history)}`,
-      )
-    }
-    const own = new Map(offers).set(config.name, offerOf(survey, config.name))
-    const doubt = doubtAbout(config.name, survey, state, own)
-    if (doubt !== undefined) throw new Error(doubtText(place, doubt, history, remedies))
-    return state
+  async #choose(store: BackupStore, offers: Offers): Promise<[Survey, SavedState]> {
+    const survey = await surveyPlace(store)
+    const state = await stateToRestore(store, survey, offers, this.#parts, this.#remedies())
+    if (typeof state === 'string') throw new Error(state)
+    return [survey, state]
   }
 
   /** A cluster with copied flags must not restore, and then replace, one that is running. */
-  async #outlastOwner(
-    store: BackupStore,
-    { record, notes }: Survey,
-    { plan }: SavedState,
-  ): Promise<void> {
+  async #outlastOwner(store: BackupStore, survey: Survey, state: SavedState): Promise<void> {
     const { place, clock, logger, signal } = this.#parts
-    const found = await findLiveWriter({
-      store,
-      clock,
-      notes,
-      isWatched: (clusterId) => clusterId === plan.clusterId || clusterId === record?.owner,
-      onWait: (seconds) => {
-        const fields = { place: place.location, seconds }
-        logger.warn('no member has data; waiting to see that no cluster writes the backup', fields)
-      },
-      isCancelled: async () => signal.aborted,
-    })
-    if (found === 'cancelled') throw new Error('startup was aborted')
-    if (found === 'live') {
-      throw new Error(
-        `a running cluster writes to ${place.location}: if this member belongs to it, add the ` +
-          'others to --initial-cluster; otherwise give this cluster its own --backup-to',
-      )
+    const clusterIds = [state.plan.clusterId, ...ownersOf(survey.owner)]
+    const watch = new WriterWatch(store, clusterIds, clock.nowMs())
+    for (let looks = 0; ; looks++, await clock.sleep(LOOK_MS)) {
+      if (signal.aborted) throw new Error('startup was aborted')
+      const beganMs = clock.nowMs()
+      const names = (await listWithRecords(store, 'quorate-')).map(({ name }) => name)
+      const result = watch.onListing(names, beganMs, clock.nowMs())
+      if (result === 'quiet') return
+      if (result === 'live') throw new Error(liveWriterText(place, state, this.#remedies()))
+      if (looks > 0) continue
+      const fields = { place: place.location, seconds: watch.seconds }
+      logger.warn('no member has data; waiting to see that no cluster writes the backup', fields)
     }
   }
 
-  async #survey(): Promise<{ readonly store: BackupStore; readonly survey: Survey }> {
-    const store = await this.#parts.openStore()
-    return { store, survey: await surveyPlace(store) }
+  /**
+   * Makes the new cluster the owner before it exists. Its note keeps a later restore from using the
+   * same revisions, and its number keeps the former owner's data from being served.
+   */
+  async #takeOver(
+    store: BackupStore,
+    survey: Survey,
+    state: SavedState,
+    note: RestoreNote | undefined,
+    clusterId: string,
+  ): Promise<void> {
+    const { place, logger, newToken = randomToken } = this.#parts
+    const live = new Error(liveWriterText(place, state, this.#remedies()))
+    // The owner may have come back while a large backup was read.
+    if (endMsOf(await readCatalog(store)) !== endMsOf(survey.catalog)) throw live
+    const next = nextOwner(survey, clusterId, newToken(), newToken())
+    const formerOwners = predecessorsOf(
+      clusterId,
+      [...next.formerOwners, state.plan.clusterId].filter(Boolean),
+    )
+    try {
+      if (note !== undefined) await leaveRestoreNote(store, note, state.chosen)
+      if (!(await takePlace(store, survey, { ...next, formerOwners }))) throw live
+    } catch (error) {
+      if (!isUnwritable(error)) throw error
+      const fields = { place: place.location, reason: reasonOf(error) }
+      logger.warn(
+        'cannot record the restore; the new cluster has no backup until the place is writable',
+        fields,
+      )
+    }
   }
 
   #remedies(): RestoreRemedies {
     return restoreRemedies(this.#parts.place, restoreFlagsOf(this.#parts.config))
   }
-}
-
-/** Returns the flags with which `quorate restore` creates this member. */
-export function restoreFlagsOf(config: StartSettings): string[] {
-  const { name, dataDirectory, walDirectory, initialCluster, initialClusterToken: token } = config
-  const members = initialCluster.ok ? initialCluster.members : []
-  const listed = members.flatMap((member) => member.peerUrls.map((url) => `${member.name}=${url}`))
-  const flags = {
-    '--name': name,
-    '--data-dir': dataDirectory,
-    '--wal-dir': walDirectory,
-    '--initial-advertise-peer-urls': members.find((one) => one.name === name)?.peerUrls.join(),
-    '--initial-cluster': listed.join() || undefined,
-    '--initial-cluster-token': token === FLAGS['initial-cluster-token'].default ? undefined : token,
-  }
-  return Object.entries(flags).flatMap(([flag, value]) =>
-    value === undefined ? [] : [flag, value],
-  )
 }
 
 /** Leaves out the members whose seed is no backup. */

@@ -14,7 +14,7 @@ export type Offer =
   | BackupOffer
 
 export interface UsedPlace {
-  /** The place's record has these three, unless release 0.4.0 or a command wrote it. */
+  /** The place has these three, unless release 0.4.0 or a command wrote it. */
   readonly placeId?: string | undefined
   readonly owner?: string | undefined
   readonly formerOwners?: readonly string[] | undefined
@@ -33,17 +33,19 @@ export interface BackupOffer extends UsedPlace {
   readonly usersOrder?: number | undefined
 }
 
-export function offerOf({ record, notes, catalog, newest }: Survey, name: string): Offer {
-  if (newest.kind === 'refused' || newest.kind === 'overtaken') return { kind: 'unusable' }
+export function offerOf(survey: Survey, name: string): Offer {
+  const { owner, notes, damagedNote, catalog, newest } = survey
+  const needsOperator = newest.kind === 'refused' || newest.kind === 'overtaken'
+  if (needsOperator || damagedNote !== undefined) return { kind: 'unusable' }
   const place: UsedPlace = {
-    placeId: record?.id,
-    owner: record?.owner,
-    formerOwners: record?.formerOwners,
+    placeId: owner?.id,
+    owner: owner?.owner,
+    formerOwners: owner?.formerOwners,
     hasOwnNote: notes.some((note) => note.name === name),
     highestRevision: highestRevision(catalog),
   }
   if (newest.kind === 'none') {
-    return record === undefined && notes.length === 0
+    return owner === undefined && notes.length === 0
       ? { kind: 'empty' }
       : { ...place, kind: 'used' }
   }

@@ -1,10 +1,13 @@
 /** Words the reasons for which a place does not restore by itself, each with the command that helps. */
 
 import { unreachable } from '../../base/assert.ts'
+import { shellWord } from '../../base/shell-word.ts'
 import { REASONS } from '../../backup/chain/history-names.ts'
-import { refusalText } from '../../backup/chain/plan-texts.ts'
+import type { DamagedPlan } from '../../backup/chain/plan-reader.ts'
 import { timeText } from '../../backup/chain/position.ts'
 import type { Disagreement } from '../../backup/chain/restore-plan.ts'
+import { latestNote } from '../../backup/member-notes.ts'
+import type { ChosenState } from '../../backup/restore-note.ts'
 import type { NewestState, SavedState, Survey } from '../place/place-survey.ts'
 import { commandText, type PlaceName } from '../place/place-texts.ts'
 import type { Doubt } from './restore-choice.ts'
@@ -14,24 +17,33 @@ export interface Remedies {
   /** Advises how to get this history, or how to be rid of it. */
   readonly forHistory: (history: number) => string
   /** Advises how to get the chosen place's newest state, whatever the doubt. */
-  readonly forDoubt: (history: number) => string
+  readonly forDoubt: (state: ChosenState) => string
+  /** The same, if the members that the backup names no longer exist. */
+  readonly forGoneMembers: (state: ChosenState) => string
+  /** Advises what to do if the place has nothing that can be restored. */
+  readonly forNothing: string
 }
 
 export interface RestoreRemedies extends Remedies {
-  readonly toRestore: (history: number) => string
-  readonly toCopy: (history: number) => string
+  readonly toRestore: (state: ChosenState) => string
 }
 
 /** `flags` are those that `quorate restore` needs for this member. */
 export function restoreRemedies(place: PlaceName, flags: readonly string[]): RestoreRemedies {
-  const restore = (history: number): string =>
-    commandText('restore', place, '--history', `${history}`, ...flags)
+  const run = (...words: string[]): string =>
+    `run ${commandText('restore', place, ...words, ...flags)}`
+  const toRestore = ({ history, revision, timeMs }: ChosenState): string =>
+    run(
+      ...['--history', `${history}`],
+      ...(revision === undefined ? [] : ['--rev', `${revision}`]),
+      ...(timeMs === undefined ? [] : ['--at', new Date(timeMs).toISOString()]),
+    )
   return {
-    toRestore: (history) => `run ${restore(history)}`,
-    toCopy: (history) =>
-      `to replace that cluster, run ${restore(history)}, and add --copy to run beside it instead`,
-    forHistory: (history) => `to restore it, run ${restore(history)}`,
-    forDoubt: (history) => `if you want this state, run ${restore(history)}`,
+    toRestore,
+    forHistory: (history) => `to restore it, ${toRestore({ history })}`,
+    forDoubt: (state) => `if you want this state, ${toRestore(state)}`,
+    forGoneMembers: (state) => `only if they are gone for good, ${toRestore(state)}`,
+    forNothing: `to start again without data, ${run('--empty')}`,
   }
 }
 
@@ -43,7 +55,52 @@ export function runningRemedies(place: PlaceName, own: number | undefined): Reme
         ? 'this cluster continues it'
         : `if you do not need it, run ${commandText('backup', place, '--drop-history', `${history}`)}`,
     forDoubt: () => 'give all members one shared place, or move the leadership to each in turn',
+    forGoneMembers: () => 'the notes of removed members go within a minute',
+    forNothing: 'the leader saves a new one',
   }
+}
+
+export function targetOf({ chosen, plan }: SavedState): ChosenState {
+  return chosen ?? { history: plan.history }
+}
+
+/** Names the owner's token, because the same cluster may come back under another release name. */
+export function foreignText(
+  { location }: PlaceName,
+  { notes }: Survey,
+  state: SavedState,
+  remedies: RestoreRemedies,
+): string {
+  const { clusterId } = state.plan
+  const token = latestNote(notes, clusterId)?.signature?.token
+  const former = token === undefined ? '' : ` (its token was ${shellWord(token)})`
+  return (
+    `${location} belongs to cluster ${clusterId}, which had another --initial-cluster-token or other ` +
+    `addresses${former}: give this cluster its own --backup-to; to replace that cluster, ` +
+    `${remedies.toRestore(targetOf(state))}, and add --copy to run beside it instead`
+  )
+}
+
+export function liveWriterText(
+  { location }: PlaceName,
+  state: SavedState,
+  remedies: RestoreRemedies,
+): string {
+  return (
+    `a running cluster writes to ${location}: if this member belongs to it, add the others to ` +
+    '--initial-cluster; otherwise give this cluster its own --backup-to; to replace that cluster, ' +
+    `stop it, and ${remedies.toRestore(targetOf(state))}`
+  )
+}
+
+export function damageText(
+  place: PlaceName,
+  { problem, before }: DamagedPlan,
+  remedies: RestoreRemedies,
+): string {
+  if (before !== undefined)
+    return `${problem}; to restore revision ${before.revision}, the last before that, ${remedies.toRestore(before)}`
+  return `${problem}; ${commandText('backup', place, '--list')} shows what is left; ${remedies.forNothing}`
 }
 
 export function unusableText(
@@ -55,7 +112,7 @@ export function unusableText(
   const { location } = place
   const list = commandText('backup', place, '--list')
   if (state.kind === 'none')
-    return `${location} was used by a cluster, but no member has its backup`
+    return `${location} was used by a cluster, but no member has its backup: check the mounts; ${remedies.forNothing}`
   if (state.kind === 'overtaken') {
     const { history, clusterId } = state.plan
     return (
@@ -65,24 +122,27 @@ export function unusableText(
   }
   const { refusal } = state
   if (refusal.kind === 'disagreement') return disagreementText(location, refusal, remedies)
-  if (refusal.kind !== 'several-clusters') return `${location}: ${refusalText(catalog, refusal)}`
   const choices = catalog.timelines
     .filter(({ closedBy }) => closedBy === undefined)
     .map(({ last }) => `Cluster ${last.clusterId}: ${remedies.forHistory(last.number)}`)
-  return `${location} has the backups of several clusters. ${choices.join('. ')}`
+  const problem =
+    refusal.kind === 'several-clusters'
+      ? 'has the backups of several clusters'
+      : 'no longer has the state that was last restored'
+  return `${location} ${problem}. ${choices.join('. ')}`
 }
 
 export function doubtText(
   place: PlaceName,
   doubt: Doubt,
-  history: number,
+  state: ChosenState,
   remedies: Remedies,
 ): string {
   const { location } = place
-  const advice = remedies.forDoubt(history)
+  const advice = remedies.forDoubt(state)
   switch (doubt.kind) {
     case 'unlisted':
-      return unlistedText(place, doubt.names)
+      return `${unlistedText(place, doubt.names)}; ${remedies.forGoneMembers(state)}`
     case 'lost':
       return `${location} may be stale, because the backups of ${doubt.names.join(', ')} went to a place that is empty now: check its mount; ${advice}`
     case 'succeeded':
@@ -100,7 +160,6 @@ export function doubtText(
   }
 }
 
-/** Any other advice would make a second cluster beside these members. */
 export function unlistedText({ location }: PlaceName, names: readonly string[]): string {
   const others = names.join(', ')
   return `${location} is the backup of a cluster that may still run on ${others}: add the others to --initial-cluster`

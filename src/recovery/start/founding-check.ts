@@ -4,11 +4,18 @@ import { latestNote, type MemberNote } from '../../backup/member-notes.ts'
 import { reasonOf } from '../../base/reason.ts'
 import type { Origin, QueryCluster } from '../../server/bootstrap/origin.ts'
 import { isOwnBackup } from '../restore/backup-owner.ts'
-import { restoreFlagsOf, type StartParts } from '../restore/backup-seed.ts'
+import type { StartParts } from '../restore/backup-seed.ts'
 import { offerOf } from '../restore/offer.ts'
 import { surveyPlace, type Survey } from '../place/place-survey.ts'
-import { commandText } from '../place/place-texts.ts'
-import { unlistedText } from '../restore/restore-texts.ts'
+import { restoreFlagsOf } from '../restore/restore-flags.ts'
+import {
+  foreignText,
+  restoreRemedies,
+  targetOf,
+  unlistedText,
+  unusableText,
+  type RestoreRemedies,
+} from '../restore/restore-texts.ts'
 
 type Founded = Extract<Origin, { type: 'founded' }>
 
@@ -32,18 +39,23 @@ export async function refusalToFound(
     const answers = await Promise.all(urls.map((url) => query(url, QUERY_TIMEOUT_MS)))
     if (answers.some((one) => one.ok && one.cluster.clusterId === clusterId)) return undefined
   }
-  if (place.kind === 'foreign') return foreignText(parts)
+  if (place.kind === 'foreign') return place.message
+  const used = `this member has no data, but a cluster has used ${parts.place.location} for its backup`
+  const { survey } = place
+  const remedies = remediesOf(parts)
+  if (survey.newest.kind !== 'saved')
+    return `${used}: check --data-dir; ${unusableText(parts.place, survey, survey.newest, remedies)}`
+  const state = targetOf(survey.newest)
   const { initialCluster } = parts.config
   const listed = new Set(initialCluster.ok ? initialCluster.members.map(({ name }) => name) : [])
   const unlisted = place.note?.members.filter((name) => !listed.has(name)) ?? []
   if (unlisted.length > 0 && parts.config.discovery === undefined)
-    return `this member has no data, and ${unlistedText(parts.place, unlisted)}, and add --restore-if-empty`
-  const used = `this member has no data, but a cluster has used ${parts.place.location} for its backup`
+    return `this member has no data, and ${unlistedText(parts.place, unlisted)}, and add --restore-if-empty; ${remedies.forGoneMembers(state)}`
   if (place.note?.role === 'standby')
-    return `${used}, and was a standby: check --data-dir, or add --standby-of`
+    return `${used}, and was a standby: check --data-dir, or add --standby-of; if its source is gone for good, ${remedies.toRestore(state)}`
   return (
     `${used}: check --data-dir, add --restore-if-empty to rejoin that cluster or restore it, ` +
-    `restore it by hand with ${restoreCommand(parts)}, or name an empty place to start afresh`
+    `or name an empty place to start afresh; to restore it by hand, ${remedies.toRestore(state)}`
   )
 }
 
@@ -52,7 +64,7 @@ export async function refusalToFollow(parts: StartParts): Promise<string | undef
   const place = await inspect(parts)
   if (place.kind === 'empty') return undefined
   if (place.kind === 'unreadable') return place.message
-  if (place.kind === 'foreign') return foreignText(parts)
+  if (place.kind === 'foreign') return place.message
   // A fenced source that follows its promoted standby has no write that the other lacks.
   const role = place.note?.role
   if (role === 'standby' || role === 'fenced') return undefined
@@ -72,19 +84,21 @@ export function warnOfFounding({ place, logger }: StartParts): void {
 type Inspected =
   | { readonly kind: 'empty' }
   | { readonly kind: 'unreadable'; readonly message: string }
-  | { readonly kind: 'foreign'; readonly survey: Survey }
+  | { readonly kind: 'foreign'; readonly survey: Survey; readonly message: string }
   | { readonly kind: 'used'; readonly survey: Survey; readonly note: MemberNote | undefined }
 
 async function inspect(parts: StartParts): Promise<Inspected> {
   try {
     const store = await parts.openStore()
     const survey = await surveyPlace(store)
-    const { record, notes, newest } = survey
+    const { owner, notes, newest } = survey
     if (offerOf(survey, parts.config.name).kind === 'empty') return { kind: 'empty' }
     const plan = newest.kind === 'saved' ? newest.plan : undefined
-    if (plan !== undefined && !(await isOwnBackup(store, survey, plan, parts)))
-      return { kind: 'foreign', survey }
-    const note = latestNote(notes, record?.owner ?? '') ?? latestNote(notes, plan?.clusterId ?? '')
+    if (newest.kind === 'saved' && !(await isOwnBackup(store, survey, newest.plan, parts))) {
+      const text = foreignText(parts.place, survey, newest, remediesOf(parts))
+      return { kind: 'foreign', survey, message: `this member has no data, and ${text}` }
+    }
+    const note = latestNote(notes, owner?.owner ?? '') ?? latestNote(notes, plan?.clusterId ?? '')
     return { kind: 'used', survey, note }
   } catch (error) {
     const message = `this member has no data, and cannot tell whether --backup-to holds a backup: ${reasonOf(error)}`
@@ -92,14 +106,6 @@ async function inspect(parts: StartParts): Promise<Inspected> {
   }
 }
 
-function foreignText(parts: StartParts): string {
-  return (
-    `this member has no data, but a cluster has used ${parts.place.location} for its backup, with ` +
-    'another --initial-cluster-token or other addresses: give this cluster its own --backup-to; if ' +
-    `it is to replace that one, run ${restoreCommand(parts)}`
-  )
-}
-
-function restoreCommand({ place, config }: StartParts): string {
-  return commandText('restore', place, ...restoreFlagsOf(config))
+function remediesOf({ place, config }: StartParts): RestoreRemedies {
+  return restoreRemedies(place, restoreFlagsOf(config))
 }

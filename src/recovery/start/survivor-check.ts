@@ -6,15 +6,15 @@
 import { join } from 'node:path'
 import type { BackupStore } from '../../backup/backup-store.ts'
 import { headOf, readCatalog, type History } from '../../backup/chain/catalog.ts'
-import { readPlaceRecord } from '../../backup/place-record.ts'
+import { readOwnership } from '../../backup/ownership.ts'
 import { openBackupStore } from '../../backup/store-opening.ts'
 import { reasonOf } from '../../base/reason.ts'
 import type { BackupSettings } from '../../config/backup-settings.ts'
 import type { Config } from '../../config/config.ts'
 import type { Survivor } from '../../server/bootstrap/forced-cluster.ts'
 import { textOf } from '../../storage/paths.ts'
-import { locationKeyOf, MEMORY_FILE, recallPlace } from '../place/place-memory.ts'
-import { commandText } from '../place/place-texts.ts'
+import { MEMORY_FILE, rememberedPlaceId } from '../place/old-memory.ts'
+import { commandText, locationKeyOf } from '../place/place-texts.ts'
 
 export type SurvivorSettings = Pick<
   Config,
@@ -23,7 +23,7 @@ export type SurvivorSettings = Pick<
 
 export interface SurvivorPorts {
   readonly openStore: () => Promise<BackupStore>
-  /** Returns the text of the member's memory of its place, if it has one. */
+  /** Returns the text of the member's MEMORY_FILE, if it has one. */
   readonly readMemory: () => Promise<string | undefined>
 }
 
@@ -42,13 +42,14 @@ export function survivorPorts(
 
 /** Returns a sentence if the survivor must not continue alone. It writes nothing. */
 export async function refusalToForce(
-  { clusterId, revision }: Survivor,
+  survivor: Survivor,
   member: SurvivorSettings,
   place: PlaceSettings,
   ports: SurvivorPorts,
 ): Promise<string | undefined> {
+  const { revision } = survivor
   const insist = `start once without --backup-to${place.restoresIfEmpty ? ' and --restore-if-empty' : ''}`
-  const newest = await newestHistory(clusterId, place, ports).catch(reasonOf)
+  const newest = await newestHistory(survivor, place, ports).catch(reasonOf)
   if (typeof newest === 'string') {
     return (
       `--force-new-cluster cannot tell whether the backup in ${place.location} is newer than this ` +
@@ -68,7 +69,7 @@ export async function refusalToForce(
 
 /** Returns undefined if the cluster has saved nothing in the place. Rejects if that is not certain. */
 async function newestHistory(
-  clusterId: string,
+  { clusterId, places }: Survivor,
   place: PlaceSettings,
   { openStore, readMemory }: SurvivorPorts,
 ): Promise<History | undefined> {
@@ -76,9 +77,12 @@ async function newestHistory(
   const head = headOf(await readCatalog(store), clusterId)
   if (head !== undefined) return head.last
   // The folder of a member that has never led may have only the record.
-  if ((await readPlaceRecord(store))?.owner === clusterId) return undefined
-  const file = { read: readMemory, write: () => Promise.resolve() }
-  if ((await recallPlace(file, locationKeyOf(place))).placeId === undefined) return undefined
+  if ((await readOwnership(store)).owner?.owner === clusterId) return undefined
+  const location = locationKeyOf(place)
+  const hasUsedIt =
+    places.some((known) => known.location === location) ||
+    rememberedPlaceId(await readMemory(), location) !== undefined
+  if (!hasUsedIt) return undefined
   throw new Error('it is not the place that this member has used, so check its mount')
 }
 

@@ -72,14 +72,23 @@ export class Seeding {
   }
 
   async #fill(offers: OfferTexts): Promise<Origin> {
-    const own = this.#members.filter(({ name }) => name === this.#name)
-    const { members, memberId } = founding(this.#name, this.#members, this.#token)
-    const removed = members.map(({ id }) => id).filter((id) => id !== memberId)
-    let origin = founding(this.#name, own, this.#token)
-    const message = await this.#seed.fill((suffix) => {
-      origin = founding(this.#name, own, this.#token + suffix)
-      return { ...origin, removed }
-    }, offers)
+    const originWith = (suffix: string) =>
+      firstMember(this.#name, this.#members, this.#token, suffix)
+    let origin = originWith('')
+    const message = await this.#seed.fill((suffix) => (origin = originWith(suffix)), offers)
     return message === undefined ? origin : { ok: false, message }
   }
+}
+
+/** Returns a cluster of one member that lists the others as removed, so that they rejoin it. */
+export function firstMember(
+  name: string,
+  members: readonly InitialMember[],
+  token: string,
+  tokenSuffix: string,
+): ReturnType<typeof founding> & RestoredIdentity {
+  const all = founding(name, members, token)
+  const removed = all.members.map(({ id }) => id).filter((id) => id !== all.memberId)
+  const own = members.filter((member) => member.name === name)
+  return { ...founding(name, own, token + tokenSuffix), removed }
 }

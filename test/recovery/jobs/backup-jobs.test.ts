@@ -20,7 +20,12 @@ async function restorableBackup() {
   const [job] = backupJobs({
     server: {
       isLeading: true,
-      view: { applier: {}, onCommit: () => undefined, wallMs: () => 0, clock: { nowMs: () => 0 } },
+      view: {
+        applier: { places: { list: [] } },
+        onCommit: () => undefined,
+        wallMs: () => 0,
+        clock: { nowMs: () => 0 },
+      },
       metrics: { registry: new Registry() },
       reportBackupWith: (given: typeof report) => (report = given),
     },

@@ -1,29 +1,34 @@
-/** Whether a running member may write to a place, from what it remembers and finds. */
+/** Whether a running member may write to a place, from what its cluster has recorded and what it finds. */
 
 import { expect, test } from 'vitest'
 import { readCatalog } from '../../../src/backup/chain/catalog.ts'
 import { noteName } from '../../../src/backup/chain/history-names.ts'
 import type { MemberNote } from '../../../src/backup/member-notes.ts'
-import type { PlaceRecord } from '../../../src/backup/place-record.ts'
+import { CLAIM_TAG, NO_TAG, type Owner } from '../../../src/backup/ownership.ts'
 import { decodeBackupReport, type BackupReport } from '../../../src/codec/quoratepb.ts'
 import { standingIn, type Evidence } from '../../../src/recovery/place/place-standing.ts'
-import type { OwnFacts, OtherMember } from '../../../src/recovery/ports.ts'
+import type { OtherMember, OwnFacts } from '../../../src/recovery/ports.ts'
+import type { KnownPlace } from '../../../src/server/apply/known-places.ts'
+import { CHAIN, ChainFiles } from '../../backup/chain-files.ts'
 import { MemoryStore } from '../../backup/memory-store.ts'
 
-const OWN = '00000000000000c1'
+const OWN = CHAIN.clusterId
 const OTHER = '00000000000000c2'
 const SIGNATURE = { token: 'production', peerUrls: ['http://a:2380'] }
-const FACTS = {
-  clusterId: OWN,
-  memberId: 'a',
-  name: 'a',
-  signature: SIGNATURE,
-} as unknown as OwnFacts
-const FRESH = { location: 'place', formerIds: [] }
-const KNOWING = { ...FRESH, placeId: 'known', formerIds: ['former'] }
+const NO_NUMBER = { number: 0, tags: [] }
 
-function record(id: string, more: Partial<PlaceRecord> = {}): PlaceRecord {
-  return { id, owner: OWN, formerOwners: [], isClaimed: false, ...more }
+function owner(more: Partial<Owner> = {}): Owner {
+  const usual = { id: 'known', owner: OWN, formerOwners: [], isClaimed: false }
+  return { ...usual, number: 5, tag: 'five', ...more }
+}
+
+function known(more: Partial<KnownPlace> = {}): KnownPlace {
+  const tags = [
+    { number: 5, text: 'five' },
+    { number: 6, text: 'six' },
+  ]
+  const saved = { savedRevision: 0, savedTimeMs: 0, isContested: false }
+  return { id: 'known', location: 'place', members: ['a'], number: 5, tags, ...saved, ...more }
 }
 
 function note(clusterId: string, more: Partial<MemberNote> = {}): MemberNote {
@@ -35,89 +40,151 @@ function peer(report: Partial<BackupReport>): OtherMember {
   return { name: 'b', isLeader: true, responds: true, backup }
 }
 
-async function kindOf(evidence: Partial<Evidence>, isRestoredHere = false): Promise<string> {
-  const store = new MemoryStore()
-  const parent = { clusterId: OTHER, chainId: '000000aa', revision: 1, bump: 1 }
-  if (isRestoredHere)
-    await store.write(noteName({ clusterId: OWN, timeMs: 0, parent }), Buffer.alloc(0))
-  const usual = { facts: FACTS, memory: FRESH, peers: [], record: undefined, notes: [] }
-  return standingIn({ ...usual, catalog: await readCatalog(store), ...evidence }).kind
+interface Case extends Partial<Evidence> {
+  readonly places?: readonly KnownPlace[]
+  readonly revision?: number
+  /** The place has the note that the first cluster was restored from the second. */
+  readonly restored?: readonly [string, string]
+  /** The place has the cluster's backup up to revision 2. */
+  readonly hasBackup?: boolean
 }
 
-test('a member accepts the place that it remembers, and no empty or other one', async () => {
-  expect(await kindOf({})).toBe('vacant')
-  expect(await kindOf({ memory: KNOWING, record: record('known') })).toBe('own')
-  expect(await kindOf({ memory: KNOWING })).toBe('emptied')
-  expect(await kindOf({ memory: KNOWING, record: record('new') })).toBe('different')
+async function standing(found: Case): Promise<string> {
+  const { places = [], revision = 2, restored, hasBackup, ...evidence } = found
+  const store = new MemoryStore()
+  if (restored !== undefined) {
+    const parent = { clusterId: restored[1], chainId: CHAIN.chainId, revision: 1, bump: 1 }
+    await store.write(noteName({ clusterId: restored[0], timeMs: 0, parent }), Buffer.alloc(0))
+  }
+  if (hasBackup) {
+    const files = new ChainFiles(store)
+    await files.snapshot()
+    await files.put(1000, 'key')
+  }
+  const member = { clusterId: OWN, memberId: 'a', name: 'a', location: 'place' }
+  const result = standingIn({
+    facts: { ...member, signature: SIGNATURE, places, revision } as unknown as OwnFacts,
+    reached: places,
+    expectedId: places.find(({ members }) => members.includes('a'))?.id,
+    peers: [],
+    owner: undefined,
+    notes: [],
+    catalog: await readCatalog(store),
+    ...evidence,
+  })
+  if (result.kind === 'free') return result.rivals.length > 0 ? 'free after a watch' : 'free'
+  return 'sign' in result ? `${result.kind}: ${result.sign}` : result.kind
+}
+
+test('a member accepts the place that its cluster has left, and no empty or other one', async () => {
+  const places = [known()]
+  expect(await standing({ places, owner: owner() })).toBe('own')
+  expect(await standing({ places })).toBe('behind: empty')
+  expect(await standing({ places, owner: owner({ id: 'new', number: 1 }) })).toBe('behind: other')
 })
 
-test("a member's own note stands in for an expired record, unless it is of another place", async () => {
-  const kindWith = (more: Partial<MemberNote>) =>
-    kindOf({ memory: KNOWING, notes: [note(OWN, more)] })
-  expect(await kindWith({ placeId: 'known' })).toBe('vacant')
-  expect(await kindWith({ placeId: 'former' })).toBe('emptied')
-  expect(await kindWith({})).toBe('emptied')
+test('a place has gone back if its number is lower, or it lacks the last saved file', async () => {
+  const savedAt = (savedRevision: number) =>
+    standing({ places: [known({ savedRevision })], owner: owner(), hasBackup: true, revision: 3 })
+  expect(await standing({ places: [known()], owner: owner({ number: 4 }) })).toBe('behind: older')
+  expect(await savedAt(2)).toBe('own')
+  expect(await savedAt(3)).toBe('behind: older')
+})
+
+test('a number that the cluster takes while the place is being read changes nothing', async () => {
+  const places = [known({ number: 7, tags: [{ number: 7, text: 'seven' }] })]
+  expect(await standing({ reached: [known()], places, owner: owner() })).toBe('own')
+})
+
+test("an owner file with the cluster's id is a copy's, unless the cluster has planned it", async () => {
+  const withFile = (number: number, tag: string) =>
+    standing({ places: [known()], owner: owner({ number, tag }) })
+  expect(await withFile(6, 'six')).toBe('own')
+  expect(await withFile(6, 'other')).toBe('superseded')
+  expect(await withFile(5, 'other')).toBe('superseded')
+  expect(await withFile(5, NO_TAG)).toBe('own')
+})
+
+test('data that is older than its own backup is superseded, unless it has just claimed the place', async () => {
+  const atRevisionOne = (savedRevision: number) =>
+    standing({ places: [known({ savedRevision })], owner: owner(), hasBackup: true, revision: 1 })
+  expect(await atRevisionOne(1)).toBe('superseded')
+  expect(await atRevisionOne(0)).toBe('own')
+})
+
+test('a cluster is superseded by one that was restored from it, but not by a stranger', async () => {
+  const taken = { places: [known()], owner: owner({ owner: OTHER, number: 6, tag: 'other' }) }
+  expect(await standing({ ...taken, restored: [OTHER, OWN] })).toBe('superseded')
+  expect(await standing(taken)).toBe('foreign: owner')
 })
 
 test('a claim moves the backup once, and the place that it replaced does not come back', async () => {
-  const kindWith = (id: string) =>
-    kindOf({ memory: KNOWING, record: record(id, { isClaimed: true }) })
-  expect(await kindWith('new')).toBe('own')
-  expect(await kindWith('former')).toBe('different')
+  const claimed = { id: 'new', isClaimed: true, number: 1 }
+  const claim = owner({ ...claimed, tag: CLAIM_TAG })
+  expect(await standing({ places: [known()], owner: claim })).toBe('free')
+  const moved = known({ id: 'new', number: 2, tags: [{ number: 2, text: 'two' }] })
+  const taken = owner({ ...claimed, number: 2, tag: 'two' })
+  const follower = [{ ...moved, members: ['b'] }, known()]
+  expect(await standing({ places: follower, owner: taken })).toBe('own')
+  const places = [moved, known({ members: [] })]
+  expect(await standing({ places, owner: owner({ isClaimed: true }) })).toBe('behind: other')
 })
 
 test("a claim for another cluster does not move this cluster's backup there", async () => {
   const claimed = {
-    record: record('new', { owner: OTHER, isClaimed: true }),
+    owner: owner({ id: 'new', owner: OTHER, isClaimed: true, tag: CLAIM_TAG }),
     notes: [note(OTHER, { signature: SIGNATURE })],
   }
   const peers = [peer({ placeId: 'known', sharers: ['b', 'c'] })]
-  expect(await kindOf({ ...claimed, memory: KNOWING })).toBe('different')
-  expect(await kindOf({ ...claimed, peers })).toBe('apart')
-  expect(await kindOf(claimed)).toBe('inherited')
+  expect(await standing({ ...claimed, places: [known()] })).toBe('behind: other')
+  expect(await standing({ ...claimed, peers })).toBe('behind: unshared')
+  expect(await standing(claimed)).toBe('free after a watch')
 })
 
-test('a member without a memory follows the place that others share, but not their own disks', async () => {
+test('a new member follows the place that others share, but not their own disks', async () => {
   const shared = peer({ placeId: 'known', sharers: ['b', 'c'] })
-  expect(await kindOf({ peers: [shared] })).toBe('apart')
-  expect(await kindOf({ peers: [shared], record: record('known') })).toBe('own')
-  expect(await kindOf({ peers: [peer({ placeId: 'known', sharers: ['b'] })] })).toBe('vacant')
-  expect(await kindOf({ peers: [peer({ ...shared.backup, location: 'old' })] })).toBe('vacant')
+  const places = [known({ members: ['b', 'c'] })]
+  const beside = (other: OtherMember) => standing({ places, peers: [other] })
+  expect(await beside(shared)).toBe('behind: unshared')
+  expect(await standing({ places, peers: [shared], owner: owner() })).toBe('own')
+  expect(await beside(peer({ placeId: 'known', sharers: ['b'] }))).toBe('free after a watch')
+  expect(await beside(peer({ ...shared.backup, location: 'old' }))).toBe('free after a watch')
 })
 
-test('a place in which any member has seen another writer stays closed until it is claimed', async () => {
-  const peers = [peer({ contestedId: 'known' })]
-  expect(await kindOf({ peers, record: record('known') })).toBe('contested')
-  expect(await kindOf({ peers, record: record('new', { isClaimed: true }) })).toBe('own')
+test('a cluster without a number watches first, and never takes a place where it has seen a writer', async () => {
+  const places = [known({ ...NO_NUMBER, isContested: true })]
+  expect(await standing({ places: [known(NO_NUMBER)], owner: owner() })).toBe('free after a watch')
+  expect(await standing({ places, owner: owner() })).toBe('foreign: writer')
+  const parents = { owner: owner({ owner: OTHER }), restored: [OWN, OTHER] } as const
+  expect(await standing({ places, ...parents })).toBe('superseded')
 })
 
 test('only a cluster that was restored there, or has the same settings, inherits a place', async () => {
-  const others = record('known', { owner: OTHER })
+  const others = owner({ owner: OTHER })
   const staging = [note(OTHER, { signature: { ...SIGNATURE, token: 'staging' } })]
-  expect(await kindOf({ record: others, notes: staging })).toBe('foreign')
-  expect(await kindOf({ record: others, notes: staging }, true)).toBe('inherited')
-  expect(await kindOf({ record: others, notes: [note(OTHER, { signature: SIGNATURE })] })).toBe(
-    'inherited',
-  )
-  expect(await kindOf({ record: { ...others, formerOwners: [OWN] } }, true)).toBe('replaced')
+  const restored = [OWN, OTHER] as const
+  const twin = [note(OTHER, { signature: SIGNATURE })]
+  expect(await standing({ owner: others, notes: staging })).toBe('foreign: owner')
+  expect(await standing({ owner: others, notes: staging, restored })).toBe('free after a watch')
+  expect(await standing({ owner: others, notes: twin })).toBe('free after a watch')
+  expect(await standing({ owner: { ...others, formerOwners: [OWN] }, restored })).toBe('superseded')
 })
 
 test('a place of release 0.4.0 goes to a cluster that has written there, and to no stranger', async () => {
-  expect(await kindOf({ notes: [note(OTHER), note(OWN)] })).toBe('vacant')
-  expect(await kindOf({ notes: [note(OTHER)] })).toBe('foreign')
-  expect(await kindOf({ notes: [note(OTHER)] }, true)).toBe('inherited')
+  const notes = [note(OTHER)]
+  expect(await standing({ notes: [...notes, note(OWN)] })).toBe('free after a watch')
+  expect(await standing({ notes })).toBe('foreign: owner')
+  expect(await standing({ notes, restored: [OWN, OTHER] })).toBe('free after a watch')
 })
 
 test('a copy of a volume with another token and other addresses needs a claim', async () => {
-  const kindAfter = (signature: typeof SIGNATURE, more: Partial<Evidence> = {}) => {
+  const after = (signature: typeof SIGNATURE, peers: OtherMember[] = []) => {
     const notes = [note(OWN, { placeId: 'known', signature })]
-    return kindOf({ memory: KNOWING, record: record('known'), notes, ...more })
+    return standing({ places: [known()], owner: owner(), notes, peers })
   }
   const other = { token: 'original', peerUrls: ['http://b:2380'] }
-  expect(await kindAfter(other)).toBe('copied')
-  expect(await kindAfter(other, { record: record('known', { isClaimed: true }) })).toBe('copied')
-  expect(await kindAfter(other, { record: record('new', { isClaimed: true }) })).toBe('own')
-  expect(await kindAfter(other, { peers: [peer({ isSoleWriter: true })] })).toBe('own')
-  expect(await kindAfter({ ...other, token: SIGNATURE.token })).toBe('own')
-  expect(await kindAfter({ ...other, peerUrls: SIGNATURE.peerUrls })).toBe('own')
+  expect(await after(other)).toBe('foreign: copy')
+  expect(await after(other, [peer({ placeId: 'known' })])).toBe('own')
+  expect(await after({ ...other, token: SIGNATURE.token })).toBe('own')
+  expect(await after({ ...other, peerUrls: SIGNATURE.peerUrls })).toBe('own')
 })

@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest'
 import type { BackupStore } from '../../../src/backup/backup-store.ts'
 import { writePlaceRecord } from '../../../src/backup/place-record.ts'
+import type { KnownPlace } from '../../../src/server/apply/known-places.ts'
 import { refusalToForce } from '../../../src/recovery/start/survivor-check.ts'
 import { CHAIN, ChainFiles } from '../../backup/chain-files.ts'
 import { MemoryStore } from '../../backup/memory-store.ts'
@@ -25,11 +26,11 @@ async function backup(): Promise<BackupStore> {
 function refusalAt(
   revision: number,
   openStore = backup,
-  { clusterId = CHAIN.clusterId, remembered = '' } = {},
+  { clusterId = CHAIN.clusterId, remembered = '', places = [] as KnownPlace[] } = {},
 ) {
   const memory = { location: remembered, placeId: PLACE_ID, formerIds: [] }
   const ports = { openStore, readMemory: async () => JSON.stringify(memory) }
-  return refusalToForce({ clusterId, revision }, MEMBER, PLACE, ports)
+  return refusalToForce({ clusterId, revision, places }, MEMBER, PLACE, ports)
 }
 
 test('refuses a survivor one revision behind, with both ways to go on', async () => {

@@ -13,19 +13,17 @@ import type { MemberServer } from '../../../../src/server/server.ts'
 import { MemberClient } from './member-client.ts'
 import type { DrillProcess } from './process.ts'
 import type { Stage } from './stage.ts'
-import type { Volume } from './volume.ts'
 
 export interface ThreadParts {
   readonly stage: Stage
   readonly process: DrillProcess
   readonly server: MemberServer
-  readonly volume: Volume
   readonly settings: BackupSettings
   readonly storeFor: (thread: DrillProcess) => BackupStore
 }
 
 export function startBackupThread(parts: ThreadParts, member: MemberCalls): RunningBackup {
-  const { stage, process, server, volume, settings } = parts
+  const { stage, process, server, settings } = parts
   const thread = process.spawn('backup')
   const methods = server.ownMethods()
   const client = new MemberClient({ client: thread, server: process, methods, timeoutMs: 30_000 })
@@ -36,9 +34,9 @@ export function startBackupThread(parts: ThreadParts, member: MemberCalls): Runn
     clock: thread,
     source: { ...remoteSource(client), saveSnapshot: (path) => saveSnapshot(client, path) },
     member: thread.remote(process, member),
-    memory: volume.memoryFile(thread),
+    readMemory: async () => undefined,
     newId: () => stage.hex(8),
-    newPlaceId: () => stage.hex(16),
+    newToken: () => stage.hex(16),
   })
   const exit = new AbortController()
   setMaxListeners(0, exit.signal)

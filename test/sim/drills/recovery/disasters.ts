@@ -32,11 +32,17 @@ export const DISASTERS = {
   usersChangeLast,
   copiedFlags,
   copiedToken,
-  copiedVolumes,
+  oldCopy,
+  freshCopy,
+  returningDisks,
+  undo,
+  movedFolder,
+  newLocation,
   expiry,
   outage,
   replacedPlace,
   rehearsal,
+  pausedOriginal,
 }
 
 /** Kills, stops or freezes the leader or any member, moves the leadership, or ends the backup's thread. */
@@ -169,33 +175,113 @@ async function copiedFlags(scene: Scene): Promise<void> {
   })
 }
 
-/** A cluster with the same token starts without data while the original runs. */
+/** A twin with the same token starts without data again and again, while the original crashes and restarts. */
 async function copiedToken(scene: Scene): Promise<void> {
-  const { site } = scene
+  const { stage, site } = scene
   const isNamed = site.flags.token !== DEFAULT_TOKEN
   const staging = secondSite(scene, isNamed ? { subnet: '10.0.2' } : {})
   await beside(scene, staging, async () => {
     staging.start()
+    for (let left = stage.random.between(1, 3); left > 0; left--) {
+      await passWithOriginal(scene)
+      site.kill()
+      await stage.pass(0, 3)
+      site.start()
+    }
     await passWithOriginal(scene)
   })
 }
 
-/** A cluster starts from copies of the volumes while the original runs, and outlasts its next disaster. */
-async function copiedVolumes(scene: Scene): Promise<void> {
-  const { stage, site, laws } = scene
-  const staging = secondSite(scene, {})
-  const generation = site.generation?.copyTo(laws.lineOf(staging))
-  for (const [index, machine] of staging.machines.entries()) {
-    const original = site.machines[index]?.volume
-    if (original && generation) machine.volume = original.copy(generation)
-  }
+/** A cluster starts from copies of the volumes that are over a minute old, and outlasts the next disaster. */
+async function oldCopy(scene: Scene): Promise<void> {
+  const { stage, laws, workload } = scene
+  // Without writes, the copy has all the data of the original.
+  workload.isPaused = stage.random.oneIn(2)
+  await stage.pass(workload.isPaused ? 35 : 0)
+  const staging = copyOfVolumes(scene)
+  if (staging.generation) laws.owners.onReplaced(staging.generation, 0)
+  await stage.pass(75, 90)
   await beside(scene, staging, async () => {
-    await stage.pass(0, 10)
     staging.start()
     await passWithOriginal(scene)
+    workload.isPaused = false
     await stage.random.pick([upsets, totalLoss])(scene)
     await stage.pass(10, 40)
   })
+}
+
+/** A copy that starts at once cannot be told from the original, so either may keep the place. */
+async function freshCopy(scene: Scene): Promise<void> {
+  const { stage, laws, probe } = scene
+  const staging = copyOfVolumes(scene)
+  laws.onRehearsal(staging)
+  probe.onDamage()
+  await beside(scene, staging, async () => {
+    await stage.pass(0, 3)
+    staging.start()
+    await passWithOriginal(scene)
+  })
+  probe.onDamage()
+}
+
+/** The data disks are missing for one boot, so the cluster restores itself. Then they are back. */
+async function returningDisks(scene: Scene): Promise<void> {
+  const { stage, site, laws, operator, probe } = scene
+  const { generation } = site
+  const volumes = site.machines.map(({ volume }) => volume)
+  await loseAll(scene)
+  const isRestored = await stage.until(() => site.generation !== undefined, 60)
+  await stage.pass(0, 30)
+  site.kill()
+  if (isRestored && generation) laws.owners.onReplaced(generation, 0)
+  for (const [index, machine] of site.machines.entries()) machine.volume = volumes[index]!
+  stage.log('the old disks are back')
+  probe.onDamage()
+  await startInTurn(stage, site)
+  await stage.pass(10, 20)
+  if (stage.random.oneIn(2)) await operator.followSuccessor()
+}
+
+/** The operator undoes the last writes, and the new cluster may be lost before or soon after its start. */
+async function undo(scene: Scene): Promise<void> {
+  const { stage, site, operator } = scene
+  const { random } = stage
+  await stage.pass(10, 20)
+  const revision = (site.generation?.saved?.revision ?? 0) - random.between(1, 5)
+  const isOwn = site.generation?.states.has(revision - 1) === true
+  if (!isOwn || !(await operator.restore(victimOf(stage, site), { revision }))) return site.start()
+  if (!random.oneIn(4)) {
+    site.start()
+    await stage.pass(1, 30)
+  }
+  return random.oneIn(4) ? site.start() : loseAll(scene)
+}
+
+/** The folder is copied to a new disk, which is mounted over the old files. Then that mount goes missing. */
+async function movedFolder(scene: Scene): Promise<void> {
+  const { stage, site } = scene
+  const isStopped = stage.random.oneIn(2)
+  if (isStopped) await Promise.all(site.machines.map((machine) => machine.stop()))
+  const old = site.places[0]!
+  const disk = new Place(stage, old.kind, new Map(old.files))
+  for (const { mount } of site.machines) Object.assign(mount, { place: disk, point: old })
+  site.start()
+  await stage.pass(10, 30)
+  await missingMount(scene)
+}
+
+/** The members get another --backup-to, one after the other. */
+async function newLocation({ stage, site, probe }: Scene): Promise<void> {
+  const place = new Place(stage, site.places[0]!.kind)
+  site.flags = { ...site.flags, location: `${site.flags.location}-next` }
+  probe.onDamage()
+  for (const machine of site.machines) {
+    if (stage.random.oneIn(2)) await machine.stop()
+    else machine.kill()
+    machine.mount = new Mount(stage, place)
+    machine.start()
+    await stage.pass(2, 8)
+  }
 }
 
 /** A bucket removes its oldest objects. A running cluster keeps its record and its notes young. */
@@ -256,6 +342,23 @@ async function rehearsal(scene: Scene): Promise<void> {
   await startInTurn(stage, site)
 }
 
+/** The original stands still for so long that a twin restores, and then goes on. */
+async function pausedOriginal(scene: Scene): Promise<void> {
+  const { stage, site, laws, probe } = scene
+  const staging = secondSite(scene, {})
+  laws.onRehearsal(staging)
+  probe.onDamage()
+  await beside(scene, staging, async () => {
+    const thaws = site.machines.map(({ run }) => run?.process.freeze())
+    staging.start()
+    await stage.pass(10, 40)
+    for (const thaw of thaws) thaw?.()
+    if (site.generation) laws.owners.onResumed(site.generation)
+    await stage.pass(20, 40)
+  })
+  probe.onDamage()
+}
+
 async function loseAll({ stage, site }: Scene): Promise<void> {
   stage.log('all volumes are lost')
   site.loseVolumes()
@@ -282,6 +385,17 @@ function secondSite({ stage, laws, site }: Scene, changes: Partial<Flags>): Site
   return new Site(stage, laws, 'staging', { ...site.flags, state: 'new', ...changes }, site.places)
 }
 
+function copyOfVolumes(scene: Scene): Site {
+  const { site, laws } = scene
+  const staging = secondSite(scene, {})
+  const generation = site.generation?.copyTo(laws.lineOf(staging))
+  for (const [index, machine] of staging.machines.entries()) {
+    const original = site.machines[index]?.volume
+    if (original && generation) machine.volume = original.copy(generation)
+  }
+  return staging
+}
+
 /** Gives the second cluster clients during `work`, and then removes it. */
 async function beside({ stage }: Scene, staging: Site, work: () => Promise<void>): Promise<void> {
   const workload = new Workload(stage, staging)
@@ -305,8 +419,8 @@ async function foundElsewhere(stage: Stage, site: Site): Promise<void> {
   for (const [machine, mount] of mounts) machine.mount = mount
 }
 
-/** A copy is recognized only by the original's writes, so the original may only change its leader. */
+/** The original only changes its leader. */
 async function passWithOriginal({ stage, operator }: Scene): Promise<void> {
   const moved = stage.pass(0, 30).then(() => operator.moveLeadership())
-  await Promise.all([moved, stage.pass(50, 60)])
+  await Promise.all([moved, stage.pass(30, 45)])
 }

@@ -14,6 +14,8 @@ export class Line {
   readonly generations: Generation[] = []
   /** The newest state that any place has stored, or the one that the operator has chosen since. */
   saved: SavedPoint | undefined
+  /** The operator has undone everything that this point's generation wrote after it. */
+  undoneAfter: SavedPoint | undefined
 
   constructor(name: string) {
     this.name = name
@@ -44,6 +46,8 @@ export class Generation {
   readonly states = new Map<number, { readonly digest: string; readonly atMs: number }>()
   readonly moments: Moment[] = []
   revision: number
+  /** The newest of its states that a place has stored. */
+  saved: SavedPoint | undefined
   readonly #keys: Map<string, Uint8Array>
 
   constructor(line: Line, clusterId: string, revision = 1, keys: Keys = new Map()) {

@@ -85,6 +85,7 @@ export class LossProbe {
         return new Generation(line, data.checkpoint.clusterId)
       },
       onChange: () => undefined,
+      onServed: () => undefined,
     }
     const twin = new Site(
       stage,

@@ -8,7 +8,7 @@ import type { Config } from '../../../../src/config/config.ts'
 import type { ClientSockets } from '../../../../src/main/client-sockets.ts'
 import { RunningServer } from '../../../../src/main/running-server.ts'
 import { backupJobs, type RunningBackup } from '../../../../src/recovery/jobs/backup-jobs.ts'
-import { restartSettingsOf } from '../../../../src/recovery/jobs/member-calls.ts'
+import { identitySettingsOf } from '../../../../src/recovery/jobs/member-calls.ts'
 import {
   OriginSearch,
   type OriginSearchPorts,
@@ -19,7 +19,7 @@ import { isStillNew, restoredHashOf } from '../../../../src/server/bootstrap/fou
 import { identityBySettings } from '../../../../src/server/bootstrap/origin.ts'
 import { PeerGateway } from '../../../../src/server/cluster/peer-gateway.ts'
 import { MemberServer } from '../../../../src/server/server.ts'
-import { Supervisor } from '../../../../src/server/supervisor.ts'
+import { awaitJobs, Supervisor } from '../../../../src/server/supervisor.ts'
 import type { Stores } from '../../../../src/storage/stores.ts'
 import { startBackupThread } from './backup-thread.ts'
 import type { Generation } from './generation.ts'
@@ -116,7 +116,7 @@ export class MemberRun {
     server.view.onCommit((commit) => generation.onCommit(commit, stage.nowMs))
     gateway.open(server.peers)
     await server.start()
-    this.#startJobs(server)
+    await this.#startJobs(server)
     this.#serve(server, storage)
     return undefined
   }
@@ -130,6 +130,7 @@ export class MemberRun {
       openStore: async () => store,
       clock: process,
       newNonce: () => stage.hex(16),
+      newToken: () => stage.hex(16),
       build: buildInMemory(async (data) => {
         await volume.fill(data, process, logger)
         volume.generation = onRestored(data)
@@ -183,7 +184,7 @@ export class MemberRun {
     })
   }
 
-  #startJobs(server: MemberServer): void {
+  #startJobs(server: MemberServer): Promise<void> {
     const { process, config, logger } = this.#parts
     const settings = this.#settings
     const storeFor = (thread: DrillProcess): MountedStore => this.#storeFor(thread)
@@ -191,12 +192,12 @@ export class MemberRun {
       server,
       settings,
       logger,
-      signature: signatureOf(config),
-      restart: restartSettingsOf(config),
+      ...identitySettingsOf(config, config),
       start: (calls) =>
         (this.#backup = startBackupThread({ ...this.#parts, server, settings, storeFor }, calls)),
     })
     server.jobs.push(...jobs.map((job) => new Supervisor(job, process, logger)))
+    return awaitJobs(jobs, process)
   }
 
   #serve(server: MemberServer, storage: Stores): void {

@@ -3,14 +3,15 @@
 import { readCatalog } from '../../../../src/backup/chain/catalog.ts'
 import { restoreFolder } from '../../../../src/backup/folder-restore.ts'
 import { dropHistories, planDrop } from '../../../../src/backup/history-drop.ts'
-import { claimPlace } from '../../../../src/backup/place-record.ts'
-import { founding } from '../../../../src/server/bootstrap/origin.ts'
+import { claimPlace } from '../../../../src/backup/ownership.ts'
+import type { BackupTarget } from '../../../../src/backup/chain/restore-plan.ts'
+import { firstMember } from '../../../../src/server/bootstrap/seed.ts'
 import type { Machine } from './machine.ts'
 import type { Place } from './place.ts'
-import { lacksPartOf, type RecoveryLaws } from './recovery-laws.ts'
+import type { RecoveryLaws } from './recovery-laws.ts'
 import { problemsOf, type Site } from './site.ts'
 import type { Stage } from './stage.ts'
-import { buildInMemory, Volume, type RestoredData } from './volume.ts'
+import { buildInMemory, type RestoredData } from './volume.ts'
 
 export class Operator {
   readonly #stage: Stage
@@ -29,11 +30,12 @@ export class Operator {
     for (const machine of machines) {
       const { place } = machine.mount
       const problems = problemsOf(machine).join()
-      const offered = numbersAfter('--history', machine.refusal ?? '')
-      const [unwanted] = numbersAfter('--drop-history', problems)
-      if (generation === undefined && offered.length > 0) return this.#restoreByHand(place, offered)
+      const offered = restoresIn(machine.refusal ?? '')
+      const [, unwanted] = /--drop-history (\d+)/.exec(problems) ?? []
+      if (generation === undefined && offered.length > 0)
+        return this.#restoreAsAdvised(machine, offered)
       if (problems.includes('--claim')) return this.#claim(machine)
-      if (unwanted !== undefined) return this.#drop(place, unwanted)
+      if (unwanted !== undefined) return this.#drop(place, Number(unwanted))
       if (problems.includes('move the leadership')) return this.moveLeadership()
     }
     return undefined
@@ -51,7 +53,10 @@ export class Operator {
 
   async #claim({ name, mount, volume }: Machine): Promise<void> {
     this.#note('claims', `claims the place of ${name}`)
-    await claimPlace(mount.place, volume.generation?.clusterId ?? '', this.#stage.hex(16))
+    const { generation } = volume
+    if (generation === undefined) return
+    this.#laws.onClaimed(generation)
+    await claimPlace(mount.place, generation.clusterId, this.#stage.hex(16))
   }
 
   async #drop(place: Place, history: number): Promise<void> {
@@ -60,53 +65,63 @@ export class Operator {
     await dropHistories(place, catalog, planDrop(catalog, history), () => undefined)
   }
 
-  async #restoreByHand(place: Place, offered: readonly number[]): Promise<void> {
-    const stage = this.#stage
+  /** Gives up the data of a cluster that was replaced, and runs the restore that its leader advises. */
+  async followSuccessor(): Promise<void> {
+    const { leader } = this.#site
+    if (leader === undefined) return
+    const offered = restoresIn(problemsOf(leader).join())
+    if (offered.length > 0) await this.#restoreAsAdvised(leader, offered)
+  }
+
+  /** Stops the cluster, and restores one member. Resolves with false if the place lacks the state. */
+  async restore(machine: Machine, target: BackupTarget): Promise<boolean> {
     const site = this.#site
     site.kill()
-    const history = await this.#newestOf(place, offered)
-    if (history === undefined)
-      return stage.breach(6, `the advice offers no history with the newest state of ${site.name}`)
-    this.#note('restores by hand', `restores history ${history}`)
-    let generation
-    for (const machine of site.machines) {
-      const data = await this.#restore(place, history, machine.name, false)
-      machine.volume = new Volume()
-      await machine.volume.fill(data, stage.outside, stage.logger(machine.label))
-      machine.volume.generation = generation ??= this.#laws.onChosen(site, data)
-    }
-    return site.start()
+    const data = await this.#restore(machine, target, false)
+    if (data === undefined) return false
+    this.#note('restores by hand', `restores ${JSON.stringify(target)}`)
+    site.loseVolumes()
+    await machine.volume.fill(data, this.#stage.outside, this.#stage.logger(machine.label))
+    machine.volume.generation = this.#laws.onChosen(site, data)
+    return true
   }
 
   /** With a folder on each disk, no single place needs to have both the newest keys and users. */
-  async #newestOf(place: Place, offered: readonly number[]): Promise<number | undefined> {
+  async #restoreAsAdvised(machine: Machine, offered: readonly BackupTarget[]): Promise<void> {
     const site = this.#site
-    const { saved } = this.#laws.lineOf(site)
-    const isShared = site.places.every((one) => one === place)
-    for (const history of offered) {
-      const point = this.#laws.pointOf(site, await this.#restore(place, history, 'n1', true))
-      if (point === undefined) continue
-      if (!isShared || saved === undefined || !lacksPartOf(point, saved)) return history
+    const isShared = new Set(site.places).size === 1
+    site.kill()
+    for (const target of offered) {
+      const data = await this.#restore(machine, target, true)
+      if (data === undefined) return this.#stage.breach(7, 'an advised restore fails')
+      const point = this.#laws.pointOf(site, data)
+      if (point === undefined || (isShared && this.#laws.flawOf(site, point))) continue
+      await this.restore(machine, target)
+      return site.start()
     }
-    return undefined
+    return this.#stage.breach(6, `the advice offers no restore of the newest state of ${site.name}`)
   }
 
-  /** Does the work of `quorate restore`. */
+  /** Does the work of `quorate restore --first-member`. */
   async #restore(
-    place: Place,
-    history: number,
-    name: string,
+    { name, mount }: Machine,
+    target: BackupTarget,
     isDryRun: boolean,
-  ): Promise<RestoredData> {
+  ): Promise<RestoredData | undefined> {
     const { initialCluster, initialClusterToken } = this.#site.configOf(name)
     const members = initialCluster.ok ? initialCluster.members : []
-    const identityOf = (suffix: string) => founding(name, members, initialClusterToken + suffix)
-    const options = { dataDirectory: '', history, bumpRevision: undefined, isDryRun, identityOf }
+    const identityOf = (suffix: string) => firstMember(name, members, initialClusterToken, suffix)
+    const options = { dataDirectory: '', bumpRevision: undefined, isFirstMember: true, identityOf }
     let data: RestoredData | undefined
     const build = buildInMemory(async (built) => void (data = built))
-    const restored = await restoreFolder(place, options, this.#stage.logger('restore'), build)
-    if (data === undefined)
-      throw new Error(`the advised restore fails: ${JSON.stringify(restored)}`)
+    const logger = this.#stage.logger('restore')
+    const restored = await restoreFolder(
+      mount.place,
+      { ...options, ...target, isDryRun },
+      logger,
+      build,
+    )
+    if (!restored.ok) this.#stage.log(restored.message)
     return data
   }
 
@@ -116,8 +131,17 @@ export class Operator {
   }
 }
 
-function numbersAfter(flag: string, text: string): number[] {
-  return Array.from(text.matchAll(new RegExp(`${flag} (\\d+)`, 'g')), ([, number]) =>
-    Number(number),
-  )
+/** Returns the state that each advised `quorate restore` asks for. */
+function restoresIn(text: string): BackupTarget[] {
+  return Array.from(text.matchAll(/"quorate restore [^"]*"/g), ([command]) => {
+    const valueOf = (flag: string, parse: (word: string) => number = Number) => {
+      const [, word] = new RegExp(`${flag} '?([^ ']+)`).exec(command) ?? []
+      return word === undefined ? undefined : parse(word)
+    }
+    return {
+      history: valueOf('--history'),
+      revision: valueOf('--rev'),
+      timeMs: valueOf('--at', Date.parse),
+    }
+  })
 }

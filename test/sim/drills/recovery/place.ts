@@ -25,9 +25,9 @@ export class Place extends MemoryStore {
 }
 
 export class Mount {
-  readonly place: Place
-  /** The empty folder on which the place is mounted. */
-  readonly point: Place
+  place: Place
+  /** The folder on which the place is mounted. It is empty, unless the backup has moved from there. */
+  point: Place
   isMounted = true
   /** Every call fails. */
   isFailing = false
@@ -76,6 +76,10 @@ export class MountedStore extends MemoryStore {
 
   override async list(prefix?: string): ReturnType<Place['list']> {
     return (await this.#reach()).list(prefix)
+  }
+
+  override async has(name: string): Promise<boolean> {
+    return (await this.#reach()).has(name)
   }
 
   override async read(name: string): Promise<Buffer> {

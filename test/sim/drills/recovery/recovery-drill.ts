@@ -35,10 +35,18 @@ const ANYWHERE = {
   replacedPlace: 1,
 }
 const MOUNTED = { missingMount: 3, lateMount: 3 }
-const SHARED = { copiedFlags: 3, copiedToken: 1, copiedVolumes: 2, rehearsal: 2 }
+const TWINS = {
+  copiedFlags: 2,
+  copiedToken: 2,
+  oldCopy: 2,
+  freshCopy: 2,
+  rehearsal: 2,
+  pausedOriginal: 2,
+}
+const SHARED = { ...TWINS, returningDisks: 3, undo: 3, newLocation: 1 }
 /** The weights of the disasters that each kind of place can meet. */
 const LAYOUTS = {
-  'one folder': { ...ANYWHERE, ...MOUNTED, ...SHARED },
+  'one folder': { ...ANYWHERE, ...MOUNTED, ...SHARED, movedFolder: 4 },
   'one bucket': { ...ANYWHERE, ...SHARED, expiry: 4 },
   'a folder on each disk': { ...ANYWHERE, ...MOUNTED, usersChangeLast: 4 },
 }

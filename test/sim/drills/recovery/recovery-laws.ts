@@ -2,10 +2,11 @@
  * The laws of places and restores. They compare each start of a cluster with the states that the drill
  * saw it commit, and its places store. `loss-probe.ts` checks law 7.
  *
- * 6. A cluster never serves another cluster's data, or an older state than its backup has, unless the
- *    operator chose that. It never changes another cluster's backup.
+ * 6. A restore by itself serves the newest saved state that the operator has not undone, or refuses. A
+ *    cluster never changes an unrelated cluster's backup.
  * 7. If every check is green, a total loss at that moment restores.
  * 8. No revision is used twice for different data.
+ * 9. No two clusters both serve as a place's owner, once each can read the place. `owner-law.ts` checks it.
  */
 
 import { parseChainName } from '../../../../src/backup/chain/chain-names.ts'
@@ -13,6 +14,7 @@ import { decodeLog } from '../../../../src/backup/chain/log-format.ts'
 import { usersIn } from '../../../../src/server/etcd-files/snapshot-users.ts'
 import { digestOf, Generation, Line, usersRankOf, type SavedPoint } from './generation.ts'
 import type { Machine } from './machine.ts'
+import { OwnerLaw } from './owner-law.ts'
 import type { Place, PlaceChange } from './place.ts'
 import { START_WALL_MS } from './process.ts'
 import type { Site, SiteEvents } from './site.ts'
@@ -23,6 +25,7 @@ import type { RestoredData } from './volume.ts'
 const STAMP_ERROR_MS = 30_000
 
 export class RecoveryLaws implements SiteEvents {
+  readonly owners: OwnerLaw
   readonly #stage: Stage
   readonly #lines = new Map<Site, Line>()
   /** The first site that has written to each place. */
@@ -31,6 +34,7 @@ export class RecoveryLaws implements SiteEvents {
 
   constructor(stage: Stage) {
     this.#stage = stage
+    this.owners = new OwnerLaw(stage)
   }
 
   lineOf(site: Site): Line {
@@ -58,34 +62,51 @@ export class RecoveryLaws implements SiteEvents {
 
   onRestored(site: Site, data: RestoredData): Generation {
     if (this.#rehearsals.has(site)) return this.#beginWith(site, data)
-    const { saved } = this.lineOf(site)
     const point = this.pointOf(site, data)
     this.#stage.count('restores')
-    if (point === undefined)
-      this.#stage.breach(6, `${site.name} has restored data that it never had`)
-    else if (saved !== undefined && lacksPartOf(point, saved))
-      this.#stage.breach(
-        6,
-        `${site.name} has restored ${textOf(point)}, and its backup has ${textOf(saved)}`,
-      )
+    const flaw = point === undefined ? 'data that it never had' : this.flawOf(site, point)
+    if (flaw !== undefined) this.#stage.breach(6, `${site.name} has restored ${flaw}`)
     return this.#beginWith(site, data)
+  }
+
+  /** Describes a point unless it is the newest saved one that the operator has not undone. */
+  flawOf(site: Site, point: SavedPoint): string | undefined {
+    const { saved, undoneAfter } = this.lineOf(site)
+    if (saved !== undefined && lacksPartOf(point, saved))
+      return `${textOf(point)}, and its backup has ${textOf(saved)}`
+    if (point.generation === undoneAfter?.generation && lacksPartOf(undoneAfter, point))
+      return `${textOf(point)}, and the operator has gone back to ${textOf(undoneAfter)}`
+    return undefined
+  }
+
+  /** The operator has claimed the place for this generation, and so given up any later one. */
+  onClaimed(generation: Generation): void {
+    const { line } = generation
+    if (line.saved?.generation !== generation) line.saved = generation.saved ?? line.saved
+    this.owners.onChosen(generation)
+  }
+
+  onServed(site: Site): void {
+    this.owners.onServed(site)
   }
 
   /** The operator has restored a state of the site by hand. */
   onChosen(site: Site, data: RestoredData): Generation {
-    this.lineOf(site).saved = this.pointOf(site, data)
+    const line = this.lineOf(site)
+    line.saved = line.undoneAfter = this.pointOf(site, data)
     return this.#beginWith(site, data)
   }
 
   onChange(site: Site, machine: Machine, change: PlaceChange): void {
     const { place, name, bytes, path } = change
+    const { generation } = machine.volume
+    const file = parseChainName(name)
+    if (generation && file && bytes) this.owners.onSaved(generation, place, name)
     if (this.#rehearsals.has(site)) return undefined
     const owner = this.#owners.get(place) ?? site
     this.#owners.set(place, owner)
     if (owner !== site)
       return this.#stage.breach(6, `${site.name} has changed ${name} in the place of ${owner.name}`)
-    const { generation } = machine.volume
-    const file = parseChainName(name)
     if (generation === undefined || bytes === undefined) return undefined
     if (file?.kind === 'db' && path !== undefined) {
       const usersRank = usersRankOf(usersIn(path))
@@ -142,15 +163,12 @@ export class RecoveryLaws implements SiteEvents {
 
 function onSaved(point: SavedPoint): void {
   const { generation } = point
-  const { saved = point } = generation.line
-  generation.line.saved =
-    saved.generation !== generation
-      ? point
-      : {
-          generation,
-          revision: Math.max(saved.revision, point.revision),
-          usersRank: Math.max(saved.usersRank, point.usersRank),
-        }
+  const { saved = point } = generation
+  generation.line.saved = generation.saved = {
+    generation,
+    revision: Math.max(saved.revision, point.revision),
+    usersRank: Math.max(saved.usersRank, point.usersRank),
+  }
 }
 
 /** Whether `point` has older keys or older users than `other`. */

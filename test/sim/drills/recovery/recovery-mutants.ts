@@ -1,4 +1,4 @@
-/** Faults of places and restores that the drills must find. Release 0.4.0 had them all. */
+/** Faults of places and restores that the drills must find. */
 
 import type { Mutant } from '../../mutants/mutant.ts'
 
@@ -6,15 +6,23 @@ import type { Mutant } from '../../mutants/mutant.ts'
 export const RECOVERY_MUTANTS: readonly (Mutant & { readonly seed: number })[] = [
   {
     name: 'any-place',
-    seed: 70,
+    seed: 1,
     bug: 'a member without its mount backs up below the mount point, and every check is green',
     file: 'recovery/place/place-standing.ts',
-    was: 'identityRefusal(evidence) ?? peerRefusal(evidence)',
-    is: 'peerRefusal(evidence)',
+    was: "if (expectedId !== undefined) return { kind: 'behind', sign: 'empty' }",
+    is: '',
+  },
+  {
+    name: 'place-without-position',
+    seed: 1,
+    bug: 'the backup goes on in an old copy of its folder',
+    file: 'recovery/place/place-standing.ts',
+    was: 'const position = placeAmong(reached, evidence)',
+    is: 'const position = undefined',
   },
   {
     name: 'restore-without-owner',
-    seed: 233,
+    seed: 1,
     bug: "a cluster with copied backup flags restores another cluster's data",
     file: 'recovery/restore/backup-owner.ts',
     was: 'return hasSigned(signed, signature)',
@@ -22,23 +30,47 @@ export const RECOVERY_MUTANTS: readonly (Mutant & { readonly seed: number })[] =
   },
   {
     name: 'writer-without-owner',
-    seed: 26,
+    seed: 1,
     bug: "a cluster with copied backup flags takes another cluster's place",
     file: 'recovery/place/place-standing.ts',
-    was: "if (!isSuccessor(evidence, record.owner)) return { kind: 'foreign', owner: record.owner }",
-    is: '',
+    was: 'return !hasHadItsTurn && isSuccessor(evidence, owner.owner)',
+    is: 'return !hasHadItsTurn',
   },
   {
     name: 'unseen-writer',
-    seed: 14,
-    bug: 'a cluster from a copied volume writes to the place of the running original',
-    file: 'recovery/place/live-writer.ts',
-    was: "if (hasEnded(first, search)) return 'none'",
-    is: "return 'none'",
+    seed: 1,
+    bug: 'an empty twin restores, and takes the place of the running original',
+    file: 'recovery/place/writer-watch.ts',
+    was: "if (isFirst && !watched.some((name) => parseChainName(name))) return 'quiet'",
+    is: "return 'quiet'",
+  },
+  {
+    name: 'any-number',
+    seed: 1,
+    bug: 'an old copy of the volumes takes the place of the running original',
+    file: 'recovery/place/place-standing.ts',
+    was: 'return !isOwnNumber(owner, known) || (',
+    is: 'return (',
+  },
+  {
+    name: 'superseded-serves',
+    seed: 1,
+    bug: 'old disks come back after a restore, and their data is served',
+    file: 'recovery/place/place-keeper.ts',
+    was: 'await member.setSuperseded(true)',
+    is: 'await member.facts()',
+  },
+  {
+    name: 'undo-undone',
+    seed: 1,
+    bug: 'a restore by itself brings back the writes that the operator has undone',
+    file: 'backup/restore-note.ts',
+    was: "if (text === '') return undefined",
+    is: 'return undefined',
   },
   {
     name: 'older-users-win',
-    seed: 15,
+    seed: 1,
     bug: 'among places with the same revision, one with older users is restored',
     file: 'recovery/restore/offer.ts',
     was: 'usersOrderOf(newest.usersVersion)',
@@ -47,7 +79,7 @@ export const RECOVERY_MUTANTS: readonly (Mutant & { readonly seed: number })[] =
   },
   {
     name: 'same-bump-twice',
-    seed: 79,
+    seed: 1,
     bug: 'a second restore uses the revisions of a first one that has saved nothing',
     file: 'backup/restore-bump.ts',
     was: '...saved, ...raised',

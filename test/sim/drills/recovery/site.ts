@@ -26,11 +26,14 @@ export interface SiteEvents {
   onFounded(site: Site, clusterId: string): Generation
   onRestored(site: Site, data: RestoredData): Generation
   onChange(site: Site, machine: Machine, change: PlaceChange): void
+  /** A client's write has succeeded. */
+  onServed(site: Site): void
 }
 
 export class Site {
   readonly name: string
   readonly machines: readonly Machine[]
+  readonly events: SiteEvents
   /** They apply from each member's next start. */
   flags: Flags
 
@@ -43,6 +46,7 @@ export class Site {
     places: readonly Place[],
   ) {
     this.name = name
+    this.events = events
     this.flags = flags
     const network = new PeerNetwork(stage)
     this.machines = places.map((place, index) => {

@@ -4,7 +4,6 @@ import { assert } from '../../../../src/base/assert.ts'
 import type { BackendRecord, Logger } from '../../../../src/base/ports.ts'
 import { isRevisionMark, isTombstoneRecord, keyOf } from '../../../../src/mvcc/kv.ts'
 import { decodeRevision } from '../../../../src/mvcc/revision.ts'
-import type { MemoryFile } from '../../../../src/recovery/ports.ts'
 import { encodeCheckpoint, type Checkpoint } from '../../../../src/server/apply/checkpoint.ts'
 import {
   newCheckpoint,
@@ -31,7 +30,6 @@ export class Volume {
   /** Undefined until the volume holds a member. */
   generation: Generation | undefined
   readonly #files = new MemoryFiles()
-  #memory: string | undefined
 
   async open(process: DrillProcess, logger: Logger): Promise<Stores> {
     const files = this.#files.open((_change, finish) => {
@@ -50,16 +48,6 @@ export class Volume {
     this.#files.kill()
   }
 
-  memoryFile(process: DrillProcess): MemoryFile {
-    return {
-      read: async () => this.#memory,
-      write: async (text) => {
-        await process.sleep(WRITE_MS)
-        this.#memory = text
-      },
-    }
-  }
-
   async fill(data: RestoredData, process: DrillProcess, logger: Logger): Promise<void> {
     const { log, state } = await this.open(process, logger)
     for (const { key, value } of data.records) state.put(key, value)
@@ -75,7 +63,6 @@ export class Volume {
     for (const [path, content] of files) copy.#files.tree.files.set(path, content)
     // This gives it records of its own.
     copy.release()
-    copy.#memory = this.#memory
     copy.generation = generation
     return copy
   }

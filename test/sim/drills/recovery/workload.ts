@@ -35,6 +35,7 @@ export class Workload {
     if (members.length === 0) return
     try {
       await this.#send(kind, this.#stage.noise.pick(members))
+      if (kind === 'put') this.#site.events.onServed(this.#site)
     } catch (error) {
       if (!(error instanceof CallError)) throw error
     }

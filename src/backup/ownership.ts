@@ -1,0 +1,210 @@
+/**
+ * The owners of a place are numbered, and the highest number owns it. Each is an empty file:
+ *
+ *     .quorate-owner-NUMBER-CLUSTER-PLACE-TAG       a writer, a restore by itself, or a claim
+ *     .quorate-owner-NUMBER-CLUSTER-END.restored    a restore by hand; its cluster has not started
+ *     .quorate-owner-NUMBER-CLUSTER-END.waiting     that cluster runs, and watches the former owner
+ *
+ * The last two are bids. A bid owns nothing, because the former owner may still run. It lapses when
+ * the backup grows beyond END, the time at which it ended then.
+ *
+ * Invariant: of two writers that take a number at once, at most one goes on. Each creates its file,
+ * then lists, and withdraws if it finds another new one. This needs no conditional write.
+ */
+
+import { randomBytes } from 'node:crypto'
+import { assert } from '../base/assert.ts'
+import type { SmallFiles } from './backup-store.ts'
+import { headOf, type Catalog } from './chain/catalog.ts'
+import {
+  ownersOf,
+  predecessorsOf,
+  readIntactRecord,
+  writePlaceRecord,
+  type PlaceRecord,
+} from './place-record.ts'
+
+export interface Owner extends PlaceRecord {
+  readonly number: number
+  /** Random, or one of the two constants. */
+  readonly tag: string
+}
+
+/** The operator has named this owner, and none of its members has taken the next number yet. */
+export const CLAIM_TAG = 'claim'
+/** Release 0.5.0 has recorded this owner. */
+export const NO_TAG = ''
+
+export interface Bid {
+  readonly number: number
+  readonly clusterId: string
+  readonly endMs: number
+  readonly kind: 'restored' | 'waiting'
+}
+
+export interface Ownership {
+  /** Undefined if the place is empty, or only commands and release 0.4.0 have written there. */
+  readonly owner: Owner | undefined
+  /** Only a bid that is later than the owner. */
+  readonly bid: Bid | undefined
+  readonly nextNumber: number
+  /** The names of all owner files and bids. */
+  readonly names: readonly string[]
+}
+
+type OwnerFile = Pick<Owner, 'number' | 'owner' | 'id' | 'tag'>
+
+export const OWNER_PREFIX = '.quorate-owner-'
+const START = String.raw`^\.quorate-owner-(\d{9,15})-([0-9a-f]{16})`
+const OWNER_NAME = new RegExp(String.raw`${START}-([0-9a-f]{16})-(\w+)$`)
+const BID_NAME = new RegExp(String.raw`${START}-(\d{1,15})\.(restored|waiting)$`)
+const EMPTY = Buffer.alloc(0)
+
+/** Returns an id for a place, or a tag. */
+export function randomToken(): string {
+  return randomBytes(8).toString('hex')
+}
+
+export async function readOwnership(store: SmallFiles): Promise<Ownership> {
+  const record = await readIntactRecord(store)
+  return ownershipOf(record, await listNames(store))
+}
+
+/** Read the record before the names: a listing may miss a file that is being replaced. */
+export function ownershipOf(record: PlaceRecord | undefined, listed: Iterable<string>): Ownership {
+  const names = [...listed].filter((name) => name.startsWith(OWNER_PREFIX)).toSorted()
+  const files = names.flatMap((name) => parseOwnerFile(name) ?? [])
+  const owner = ownerAmong(record, files)
+  const ownerNumber = owner?.number ?? 0
+  const bid = names
+    .flatMap((name) => parseBid(name) ?? [])
+    .findLast((one) => one.number > ownerNumber)
+  return { owner, bid, nextNumber: (bid?.number ?? ownerNumber) + 1, names }
+}
+
+function ownerAmong(
+  record: PlaceRecord | undefined,
+  files: readonly OwnerFile[],
+): Owner | undefined {
+  const top = files.at(-1)
+  if (record !== undefined) {
+    // Every later release numbers the record, so one without a number is later than all files.
+    const { number = top?.number ?? 0, tag = record.isClaimed ? CLAIM_TAG : NO_TAG } = record
+    // The record also settles a tie: only the writer that goes on writes it.
+    if (number >= (top?.number ?? 0)) return { ...record, number, tag }
+  }
+  if (top === undefined) return undefined
+  const earlier = [...files.map(({ owner }) => owner).toReversed(), ...ownersOf(record)]
+  const wasClaimed =
+    record?.isClaimed === true && record.id === top.id && record.owner === top.owner
+  const isClaimed = wasClaimed || top.tag === CLAIM_TAG
+  return { ...top, formerOwners: predecessorsOf(top.owner, earlier), isClaimed }
+}
+
+/** Resolves with false if somebody else has taken a number since `seen`. */
+export async function takePlace(store: SmallFiles, seen: Ownership, next: Owner): Promise<boolean> {
+  assert(next.number === seen.nextNumber, 'an owner takes the next number')
+  const own = ownerFileName(next)
+  await store.write(own, EMPTY)
+  const names = await listNames(store)
+  const isRival = (name: string): boolean =>
+    name !== own && OWNER_NAME.test(name) && !seen.names.includes(name)
+  // A file that is not listed has gone to another mount.
+  if (names.some(isRival) || !names.includes(own)) {
+    await store.remove(own)
+    return false
+  }
+  await writePlaceRecord(store, next)
+  await removeAll(
+    store,
+    seen.names.filter((name) => name !== own),
+  )
+  return true
+}
+
+/** Returns the owner that follows the one in `seen`. A vacant place gets `newId`. */
+export function nextOwner(seen: Ownership, clusterId: string, tag: string, newId: string): Owner {
+  const { owner, nextNumber: number } = seen
+  const isClaim = tag === CLAIM_TAG
+  return {
+    id: isClaim ? newId : (owner?.id ?? newId),
+    owner: clusterId,
+    formerOwners: predecessorsOf(clusterId, ownersOf(owner)),
+    isClaimed: isClaim || (owner?.owner === clusterId && owner.isClaimed),
+    number,
+    tag,
+  }
+}
+
+/** Gives the place to a running cluster, whatever it holds. Resolves with the former owner. */
+export async function claimPlace(
+  store: SmallFiles,
+  clusterId: string,
+  id = randomToken(),
+): Promise<Owner | undefined> {
+  for (let attempt = 0; attempt < 3; attempt++) {
+    const seen = await readOwnership(store)
+    if (await takePlace(store, seen, nextOwner(seen, clusterId, CLAIM_TAG, id))) return seen.owner
+  }
+  throw new Error(`other writers keep changing the owner of ${store.locationOf('')}; stop them`)
+}
+
+export async function placeBid(
+  store: SmallFiles,
+  catalog: Catalog,
+  { clusterId, kind }: Pick<Bid, 'clusterId' | 'kind'>,
+): Promise<void> {
+  const { nextNumber, names } = await readOwnership(store)
+  await store.write(`${nameStart(nextNumber, clusterId)}-${endMsOf(catalog)}.${kind}`, EMPTY)
+  await removeAll(
+    store,
+    names.filter((name) => BID_NAME.test(name)),
+  )
+}
+
+/** Returns the bid unless it has lapsed. */
+export function standingBid({ bid }: Ownership, catalog: Catalog): Bid | undefined {
+  return bid?.endMs === endMsOf(catalog) ? bid : undefined
+}
+
+/** Returns the cluster whose backup a restore follows, where several have one that is still open. */
+export function followedCluster({ owner }: Ownership, catalog: Catalog): string | undefined {
+  if (owner === undefined || owner.tag === NO_TAG) return undefined
+  const head = headOf(catalog, owner.owner)
+  return head !== undefined && head.closedBy === undefined ? owner.owner : undefined
+}
+
+/** Returns the time at which the backup ends. It changes with each new file of a running writer. */
+export function endMsOf({ timelines }: Catalog): number {
+  return Math.max(0, ...timelines.map(({ last }) => last.end.timeMs))
+}
+
+export function parseOwnerFile(name: string): OwnerFile | undefined {
+  const [, number, owner = '', id = '', tag = ''] = OWNER_NAME.exec(name) ?? []
+  return number === undefined ? undefined : { number: Number(number), owner, id, tag }
+}
+
+function parseBid(name: string): Bid | undefined {
+  const [, number, clusterId = '', endMs, kind] = BID_NAME.exec(name) ?? []
+  if (kind !== 'restored' && kind !== 'waiting') return undefined
+  return { number: Number(number), clusterId, endMs: Number(endMs), kind }
+}
+
+function ownerFileName({ number, owner, id, tag }: OwnerFile): string {
+  return `${nameStart(number, owner)}-${id}-${tag}`
+}
+
+function nameStart(number: number, clusterId: string): string {
+  return `${OWNER_PREFIX}${String(number).padStart(9, '0')}-${clusterId}`
+}
+
+async function listNames(store: SmallFiles): Promise<string[]> {
+  return (await store.list(OWNER_PREFIX)).map(({ name }) => name)
+}
+
+/** Outdated files do no harm, so a place that refuses or fails a removal may keep them. */
+async function removeAll(store: SmallFiles, names: readonly string[]): Promise<void> {
+  for (const name of names) {
+    if (!(await store.remove(name).catch(() => false))) return
+  }
+}

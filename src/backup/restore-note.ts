@@ -1,0 +1,58 @@
+/**
+ * The note that a restore leaves in its place. Its name links the new cluster to its origin. It
+ * contains the operator's choice of a state, if there was one, for the case that the new cluster is
+ * lost before it has saved anything.
+ */
+
+import { isCount, type Fields } from '../base/field.ts'
+import type { SmallFiles } from './backup-store.ts'
+import type { Catalog } from './chain/catalog.ts'
+import { noteName, type RestoreNote } from './chain/history-names.ts'
+import type { Target } from './chain/restore-plan.ts'
+
+/** Without a revision and a time, it is the end of the history. */
+export interface ChosenState extends Target {
+  readonly history: number
+}
+
+/** Every member of a cluster leaves the same note, and the first one counts. */
+export async function leaveRestoreNote(
+  store: SmallFiles,
+  note: RestoreNote,
+  chosen?: ChosenState,
+): Promise<void> {
+  const name = noteName(note)
+  const isThere = async (): Promise<boolean> => (await store.list(name)).length > 0
+  const text = chosen === undefined ? '' : `${JSON.stringify(chosen)}\n`
+  try {
+    if (!(await isThere())) await store.write(name, Buffer.from(text))
+  } catch (error) {
+    if (!(await isThere())) throw error
+  }
+}
+
+/** Returns undefined if the cluster began with the newest state, or was not restored from here. */
+export async function chosenStateOf(
+  store: SmallFiles,
+  { notes }: Catalog,
+  clusterId: string,
+): Promise<ChosenState | undefined> {
+  const note = notes.find((one) => one.clusterId === clusterId)
+  if (note === undefined) return undefined
+  const name = noteName(note)
+  const text = String(await store.read(name))
+  if (text === '') return undefined
+  const chosen = parseChoice(text)
+  if (chosen === undefined) throw new Error(`${store.locationOf(name)} is damaged`)
+  return chosen
+}
+
+function parseChoice(text: string): ChosenState | undefined {
+  try {
+    const fields = JSON.parse(text) as Fields<ChosenState>
+    const { history, revision = 0, timeMs = 0 } = fields
+    return [history, revision, timeMs].every(isCount) ? (fields as ChosenState) : undefined
+  } catch {
+    return undefined
+  }
+}

@@ -1,0 +1,59 @@
+/** The notes that a running member writes to its place, and those that the leader removes. */
+
+import type { BackupStore } from '../../backup/backup-store.ts'
+import { headOf, type Catalog } from '../../backup/chain/catalog.ts'
+import { memberNoteName, writeNote, type MemberNote } from '../../backup/member-notes.ts'
+import type { Owner } from '../../backup/ownership.ts'
+import { leaveRestoreNote } from '../../backup/restore-note.ts'
+import type { OwnFacts } from '../ports.ts'
+import type { Survey } from './place-survey.ts'
+
+export function leaveNote(store: BackupStore, facts: OwnFacts, placeId: string): Promise<void> {
+  const { clusterId, memberId, name, members, appliedIndex, signature, role } = facts
+  const note = { clusterId, memberId, name, members, appliedIndex, signature, role, placeId }
+  return writeNote(store, note)
+}
+
+/**
+ * Leaves the note of a restore where the restore itself did not, such as on another member's disk.
+ * This cluster's first history there then closes those of its predecessor.
+ */
+export async function linkToPredecessor(
+  store: BackupStore,
+  catalog: Catalog,
+  facts: OwnFacts,
+  formerOwners: readonly string[],
+): Promise<void> {
+  const { clusterId } = facts
+  const last = formerOwners.map((id) => headOf(catalog, id)).find(Boolean)?.last
+  const isLinked = catalog.notes.some((note) => note.clusterId === clusterId)
+  if (last === undefined || isLinked || headOf(catalog, clusterId) !== undefined) return
+  const { revision, timeMs } = last.end
+  const bump = Math.max(0, facts.revision - revision)
+  const parent = { clusterId: last.clusterId, chainId: last.chainId, revision, bump }
+  await leaveRestoreNote(store, { clusterId, timeMs, parent })
+}
+
+/** Removes the notes of replaced members, and of former owners whose backups have expired. */
+export async function pruneNotes(
+  store: BackupStore,
+  { notes, catalog }: Survey,
+  facts: OwnFacts,
+  { formerOwners }: Owner,
+): Promise<void> {
+  const isOutdated = ({ clusterId, name, appliedIndex }: MemberNote): boolean => {
+    if (clusterId !== facts.clusterId)
+      return formerOwners.includes(clusterId) && headOf(catalog, clusterId) === undefined
+    if (!facts.members.includes(name)) return appliedIndex < facts.appliedIndex
+    return notes.some(
+      (other) =>
+        other.clusterId === clusterId && other.name === name && other.appliedIndex > appliedIndex,
+    )
+  }
+  // Until the cluster has a backup, older notes show which members share the place.
+  if (headOf(catalog, facts.clusterId) === undefined) return
+  for (const note of notes) {
+    if (note.memberId !== facts.memberId && isOutdated(note))
+      await store.remove(memberNoteName(note))
+  }
+}

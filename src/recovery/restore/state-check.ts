@@ -1,0 +1,76 @@
+/** Decides whether the member that was chosen may restore the state in its place by itself. */
+
+import type { BackupStore } from '../../backup/backup-store.ts'
+import { latestNote } from '../../backup/member-notes.ts'
+import { standingBid } from '../../backup/ownership.ts'
+import { chosenStateOf, type ChosenState } from '../../backup/restore-note.ts'
+import type { SavedState, Survey } from '../place/place-survey.ts'
+import type { PlaceName } from '../place/place-texts.ts'
+import { isOwnBackup, type Claimant } from './backup-owner.ts'
+import { offerOf } from './offer.ts'
+import { doubtAbout, type Offers } from './restore-choice.ts'
+import {
+  doubtText,
+  foreignText,
+  targetOf,
+  unusableText,
+  type RestoreRemedies,
+} from './restore-texts.ts'
+
+/** Returns a sentence unless it is the newest state of this cluster, and may accept writes. */
+export async function stateToRestore(
+  store: BackupStore,
+  survey: Survey,
+  offers: Offers,
+  member: Claimant & { readonly place: PlaceName },
+  remedies: RestoreRemedies,
+): Promise<SavedState | string> {
+  const { place, config } = member
+  const { location } = place
+  const state = survey.newest
+  if (state.kind !== 'saved') return unusableText(place, survey, state, remedies)
+  const restore = remedies.toRestore(targetOf(state))
+  if (survey.damagedNote !== undefined)
+    return `${survey.damagedNote} is damaged; if no member of its cluster runs, ${restore}`
+  if (!(await isOwnBackup(store, survey, state.plan, member)))
+    return foreignText(place, survey, state, remedies)
+  const role = latestNote(survey.notes, state.plan.clusterId)?.role
+  if (role === 'fenced') {
+    return (
+      `the cluster in ${location} was fenced for the promotion of its standby, which may accept ` +
+      `writes now: set this one up with --standby-of; if the standby was not promoted, ${restore}`
+    )
+  }
+  if (role === 'standby') {
+    return (
+      `${location} is the backup of a standby, whose source may accept writes: start with ` +
+      `--standby-of instead; if the source is gone for good, ${restore}`
+    )
+  }
+  const unstarted = await unstartedChoice(store, survey, state)
+  if (unstarted !== undefined) {
+    return (
+      `"quorate restore" has taken another state than the newest from ${location}, but that cluster ` +
+      `has not started: for that state, ${remedies.toRestore(unstarted)}; for the newest, ${restore}`
+    )
+  }
+  const own = new Map(offers).set(config.name, offerOf(survey, config.name))
+  const doubt = doubtAbout(config.name, survey, state, own)
+  return doubt === undefined ? state : doubtText(place, doubt, targetOf(state), remedies)
+}
+
+/** The last restore by hand may have been an undo, or only a look at the past. */
+async function unstartedChoice(
+  store: BackupStore,
+  survey: Survey,
+  state: SavedState,
+): Promise<ChosenState | undefined> {
+  const bid = standingBid(survey, survey.catalog)
+  if (bid?.kind !== 'restored') return undefined
+  const end: ChosenState = { history: state.plan.history }
+  const chosen = (await chosenStateOf(store, survey.catalog, bid.clusterId)) ?? end
+  const { history, revision, timeMs } = targetOf(state)
+  const isSame =
+    chosen.history === history && chosen.revision === revision && chosen.timeMs === timeMs
+  return isSame ? undefined : chosen
+}
