@@ -39,6 +39,14 @@ test('the unit accepts the readiness message from a child process', () => {
   expect([valuesOf('Type'), valuesOf('NotifyAccess')]).toEqual([['notify'], ['all']])
 })
 
+test('the unit reloads without /bin/kill, which a minimal Debian lacks', () => {
+  const script = 'trap "echo reloaded" HUP; MAINPID=$$ /bin/sh -c "$1"'
+  const [command = ''] = valuesOf('ExecReload')
+  expect(command).toMatch(/^\/bin\/sh /)
+  const output = execFileSync('/bin/sh', ['-c', script, 'sh', command], { env: { PATH: '/none' } })
+  expect(String(output)).toBe('reloaded\n')
+})
+
 const missing = missingTool('systemd-analyze', '--version')
 test.skipIf(missing !== undefined)(`systemd-analyze accepts the unit${missing ?? ''}`, () => {
   const folder = mkdtempSync(join(tmpdir(), 'quorate-unit-'))
