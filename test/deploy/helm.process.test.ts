@@ -86,6 +86,13 @@ describe.skipIf(missing !== undefined)(`the chart${missing ?? ''}`, () => {
     expect(manifests.map(({ kind }) => kind)).not.toContain('Job')
   })
 
+  test('in maintenance, has no probe that kills an idle pod, and no job that waits for one', () => {
+    const manifests = render({ ...EVERYTHING, maintenance: true }, { isUpgrade: true })
+    const [member] = only(manifests, 'StatefulSet').spec.template.spec.containers
+    expect(Object.keys(member).filter((key) => key.endsWith('Probe'))).toEqual(['readinessProbe'])
+    expect(manifests.map(({ kind }) => kind)).not.toContain('Job')
+  })
+
   test('omits the disruption budget for a single member', () => {
     expect(render({ members: 1 }).map(({ kind }) => kind)).not.toContain('PodDisruptionBudget')
   })

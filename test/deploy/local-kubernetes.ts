@@ -62,6 +62,25 @@ export class LocalKubernetes {
    * are ready. Throws with a pre-upgrade job's output if it fails.
    */
   async apply(manifests: readonly Manifest[]): Promise<void> {
+    const pods = await this.#accept(manifests)
+    const { template } = this.#set!.spec
+    for (const pod of pods) if (!this.#members.has(pod)) await this.restart(pod)
+    // The controller does not look at the pods below the one that it replaces.
+    for (const pod of pods.toReversed()) {
+      const isCurrent = isDeepStrictEqual(this.#members.get(pod)?.set.spec.template, template)
+      if (!isCurrent) await this.restart(pod)
+      await this.ready(pod)
+    }
+  }
+
+  /** Installs or upgrades, and replaces all pods at once, as after `kubectl delete pod`. */
+  async recreate(manifests: readonly Manifest[]): Promise<void> {
+    const pods = await this.#accept(manifests)
+    await Promise.all(pods.map((pod) => this.restart(pod)))
+  }
+
+  /** Runs the pre-upgrade jobs, and stops surplus pods. Returns the names of the wanted ones. */
+  async #accept(manifests: readonly Manifest[]): Promise<string[]> {
     for (const job of manifests.filter(isPreUpgradeJob)) await succeeds(this.start(job, 'hook'))
     const set = (this.#set = only(manifests, 'StatefulSet'))
     const { metadata, spec } = set
@@ -73,13 +92,7 @@ export class LocalKubernetes {
       this.#members.delete(pod)
       await child.stop()
     }
-    for (const pod of pods) if (!this.#members.has(pod)) await this.restart(pod)
-    // The controller does not look at the pods below the one that it replaces.
-    for (const pod of pods.toReversed()) {
-      const isCurrent = isDeepStrictEqual(this.#members.get(pod)?.set.spec.template, spec.template)
-      if (!isCurrent) await this.restart(pod)
-      await this.ready(pod)
-    }
+    return pods
   }
 
   member(pod: string): Child {
@@ -125,7 +138,7 @@ export class LocalKubernetes {
       command.map((word) => localize(expand(word, variables))),
       {
         ...Object.fromEntries(localized),
-        ...(mounts.some(({ mountPath }) => mountPath === '/tmp') && { TMPDIR: localize('/tmp') }),
+        ...(mounts.some(({ mountPath }) => mountPath === '/tmp') && { TMP: localize('/tmp') }),
         IMAGE: images[container.image] ?? ROOT,
       },
     )
@@ -135,8 +148,8 @@ export class LocalKubernetes {
   run([program = '', ...args]: readonly string[], variables = {}): Child {
     const env = {
       IMAGE: ROOT,
-      // A pod's root file system is read-only.
-      TMPDIR: '/nonexistent',
+      // A pod's root file system is read-only. Unlike TMPDIR, this moves only Node's default.
+      TMP: '/nonexistent',
       ...variables,
       CLUSTER_HOSTS: join(this.#folder, 'hosts.json'),
       PATH: `${this.#folder}:/usr/bin:/bin`,
@@ -149,7 +162,13 @@ export class LocalKubernetes {
   /** Runs `quorate` against a member, as `kubectl exec` would. Returns its output, or throws. */
   exec(pod: string, ...args: string[]): Promise<string> {
     const endpoint = this.urlOf(pod, '0.0.0.0:2379')
-    return succeeds(this.run(['quorate', ...args], { ETCDCTL_ENDPOINTS: endpoint }))
+    const variables = { ETCDCTL_ENDPOINTS: endpoint, ETCDCTL_DIAL_TIMEOUT: '30s' }
+    return succeeds(this.run(['quorate', ...args], variables))
+  }
+
+  /** Runs a script with a member's variables and volumes. Returns its output, or throws. */
+  shell(pod: string, script: string): Promise<string> {
+    return succeeds(this.start(this.#set!, pod, ['sh', '-c', script]))
   }
 
   /** Changes a DNS record, also for the pods that are running. */

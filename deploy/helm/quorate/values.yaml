@@ -40,6 +40,10 @@ disruptionBudget:
 upgradeCheck:
   enabled: true
 
+# Lets the pods idle with their volumes, so that you can run "quorate restore" in one. Delete the pods
+# after you turn it on or off: see "Restore by hand" in docs/deployment.md.
+maintenance: false
+
 # TLS for clients and between members. Choose before the first start: members keep their peer URLs.
 tls:
   enabled: false

@@ -49,7 +49,7 @@
 {{- end }}
 {{- with .Values.backup }}
 {{- if hasPrefix "s3://" (.to | default "") }}
-{{- /* Each snapshot passes through a temporary file. */}}
+{{- /* For commands in the pod, such as "quorate restore". The server uses its data directory. */}}
 - { name: tmp, path: /tmp, source: { emptyDir: {} } }
 {{- else if .to }}
 {{- if not (and .existingClaim (hasPrefix "/" .to)) }}

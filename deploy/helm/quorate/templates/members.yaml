@@ -102,6 +102,15 @@ spec:
           envFrom:
             - secretRef: { name: {{ quote . }} }
           {{- end }}
+          {{- if .Values.maintenance }}
+          # The readiness probe stays, and fails: an idle pod gets no clients, and the rollout stops at it.
+          command: [node, --eval]
+          args:
+            - |
+              process.on('SIGTERM', () => process.exit())
+              setInterval(() => {}, 1e9)
+              console.log('no server runs in this pod, because the chart has maintenance=true')
+          {{- else }}
           # Allows five minutes for the start before the liveness probe takes over.
           startupProbe:
             httpGet: { path: /livez, port: metrics }
@@ -112,6 +121,7 @@ spec:
             periodSeconds: 10
             timeoutSeconds: 5
             failureThreshold: 6
+          {{- end }}
           # The response waits for the leader, hence the long timeout.
           readinessProbe:
             # A standby has to stay in the service when its source is gone. The values

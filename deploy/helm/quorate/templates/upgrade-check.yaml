@@ -1,4 +1,4 @@
-{{- if and .Release.IsUpgrade (gt (int .Values.members) 1) (dig "enabled" true (.Values.upgradeCheck | default dict)) }}
+{{- if and .Release.IsUpgrade (not .Values.maintenance) (gt (int .Values.members) 1) (dig "enabled" true (.Values.upgradeCheck | default dict)) }}
 {{- $members := include "quorate.name" . }}
 {{- $name := printf "%s-upgrade" $members -}}
 # Kubernetes restarts the pods from the last to the first, and waits only for those it has restarted.

@@ -23,8 +23,8 @@ quorate user grant-role -- {{ $word }} {{ include "quorate.word" . }}
 quorate auth enable
 {{- end }}
 
-{{- /* A standby has its source's users, and refuses changes. */}}
-{{- if and .Values.auth.enabled (not (include "quorate.standbyOf" .)) }}
+{{- /* A standby has its source's users, and refuses changes. Idle pods would never answer. */}}
+{{- if and .Values.auth.enabled (not .Values.maintenance) (not (include "quorate.standbyOf" .)) }}
 {{- $name := printf "%s-users" (include "quorate.name" .) -}}
 apiVersion: batch/v1
 kind: Job
