@@ -1,6 +1,6 @@
-/** The chart and the alerts of docs/production.md. The Debian recipes' test runs its other steps. */
+/** The chart, the alerts and a failed start of docs/production.md. The Debian recipes' test runs its other steps. */
 
-import { execFileSync } from 'node:child_process'
+import { execFileSync, spawnSync } from 'node:child_process'
 import { readFileSync, symlinkSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
@@ -45,6 +45,29 @@ test.skipIf(noHelm !== undefined)(`the page's chart lacks no step${noHelm ?? ''}
   }
   await expect.poll(doctor).toContain('done: members, tls, compaction, backup, logins\n')
   expect(manifests.map(({ kind }) => kind)).toContain('PrometheusRule')
+})
+
+test('a member whose start has failed can still found the cluster', () => {
+  const sudo = 'sudo() { case $1 in tee) cat ;; systemctl) return 1 ;; esac; }\n'
+  const script = sudo + blockIn(PAGE, '3. Start the members', 'sh')
+  const settings = spawnSync('bash', ['-c', script], { encoding: 'utf8' }).stdout
+  expect(settings).toContain('ETCD_NAME=n1')
+  expect(settings).not.toContain('ETCD_INITIAL_CLUSTER_STATE')
+})
+
+test('a member that waits for a backup names the setting that makes it wait', async () => {
+  const cluster = LocalKubernetes.forTest()
+  const member = cluster.run(['quorate'], {
+    ETCD_DATA_DIR: cluster.pathOf('n1', '/data'),
+    ETCD_LISTEN_CLIENT_URLS: cluster.urlOf('n1', 'http://0.0.0.0:2379'),
+    ETCD_ADVERTISE_CLIENT_URLS: cluster.urlOf('n1', 'http://0.0.0.0:2379'),
+    ETCD_LISTEN_PEER_URLS: cluster.urlOf('n1', 'http://0.0.0.0:2380'),
+    ETCD_INITIAL_CLUSTER_STATE: 'existing',
+    ETCD_BACKUP_TO: await temporaryDirectory(),
+    ETCD_RESTORE_IF_EMPTY: 'true',
+  })
+  await member.waitForOutput(/waiting for a backup.*\n/)
+  expect(member.output).toMatch(/waiting for a backup.*--initial-cluster-state existing/)
 })
 
 test.skipIf(noPromtool !== undefined)(

@@ -5,7 +5,7 @@ import { join } from 'node:path'
 import { promisify } from 'node:util'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { ROOT } from '../deploy/files.ts'
-import { blockIn } from '../docs/pages.ts'
+import { blockIn, sectionOf } from '../docs/pages.ts'
 import { CertificateFolder } from '../support/certificates.ts'
 import { isMissing, suiteName } from '../support/programs/programs.ts'
 import {
@@ -86,7 +86,7 @@ describe.skipIf(missing !== undefined)(`the Debian package${missing ?? ''}`, () 
   test('takes three machines through docs/production.md', async () => {
     const machines = await scratchMachines(inputs.path, 3)
     const first = machines[0]!
-    await first('ln -s $PWD/new/*.deb /mnt/shared; mkdir /mnt/shared/backups')
+    await first('ln -s $PWD/new/*.deb /mnt/shared; install -d -o 379 -m 700 /mnt/shared/backups')
     for (const [at, shell] of machines.entries()) {
       await shell(`ip address add 10.0.0.${at + 1} dev lo`)
       await shell('mount --mkdir --bind /mnt/shared/backups /var/backups/quorate')
@@ -101,11 +101,14 @@ describe.skipIf(missing !== undefined)(`the Debian package${missing ?? ''}`, () 
     const health = 'quorate health --cluster --endpoints https://10.0.0.1:2379 --cacert ca.pem'
     await expect.poll(() => resume(health)).toBeDefined()
     await resume(`${productionStep('4. Require logins')} export -p > /run/variables`)
-    const get = 'quorate get /config/color'
-    expect(await resume(`ETCDCTL_USER=app:$(cat app.password) ${get}`)).toContain('blue')
-    await expect.poll(() => first(`${get} --from /var/backups/quorate`)).toContain('blue')
+    // This step follows at once, in a new shell.
+    expect(await first(productionStep('6. Rehearse a restore'))).toMatch(/\nblue\n$/)
+    expect(await resume('cat app.password')).toMatch(/^\w{32}$/)
+    const locked = 'quorate lock /locks/report -- quorate get /config/color'
+    expect(await resume(`ETCDCTL_USER=app:$(cat app.password) ${locked}`)).toContain('blue')
+    const [alerts] = /\/usr\S+\.yaml/.exec(sectionOf('docs/production.md', '5. Add alerts')) ?? []
+    expect(await first(`cat ${alerts}`)).toContain('QuorateMemberDown')
 
-    expect(await resume(productionStep('6. Rehearse a restore'))).toMatch(/\nblue\n$/)
     // A busy disk may cause a warning, and so another exit code.
     const doctor = `exec 2>&1; set +e; ${productionStep('7. Check the result')} true`
     await expect
@@ -113,6 +116,13 @@ describe.skipIf(missing !== undefined)(`the Debian package${missing ?? ''}`, () 
       .toContain('done: members, tls, compaction, backup, logins\n')
     const targets = blockIn('docs/production.md', '5. Add alerts', 'yaml').match(/[\d.]+:\d+/g)!
     await resume(`unset ETCDCTL_CACERT; quorate health --endpoints ${targets.join()}`)
+
+    const [stop, moveAside] = recipe('Restore').split('\n')
+    await Promise.all(machines.map((shell) => shell(`${stop}\n${moveAside}`)))
+    await first(recipe('Restore a cluster'))
+    await Promise.all(machines.map((shell) => shell('systemctl start quorate')))
+    const get = 'ETCDCTL_ENDPOINTS=https://10.0.0.3:2379 quorate get /config/color'
+    await expect.poll(() => resume(get)).toContain('blue')
   })
 
   test.runIf(IS_THOROUGH)('starts on a new disk that is mounted at its folder', async () => {

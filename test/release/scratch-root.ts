@@ -36,7 +36,8 @@ mount --bind -o ro "$2" mnt/inputs
 mount --bind "$4" mnt/shared
 echo 'APT::Get::Assume-Yes true; Dpkg::Use-Pty false; Dpkg::NoTriggers true;' > etc/apt/apt.conf
 install -m 755 "$3" usr/bin/systemctl
-printf '#!/bin/sh\nexec "$@"\n' | install -m 755 /dev/stdin usr/bin/sudo
+printf '#!/bin/sh\n[ "$1" = -u ] || exec "$@"\nu=$2; shift 2\nexec setpriv --reuid=$u --regid=$u --clear-groups "$@"\n' |
+  install -m 755 /dev/stdin usr/bin/sudo
 printf '#!/bin/sh\necho ETCD_NAME=edited >> "$1"\n' | install -m 755 /dev/stdin usr/bin/sudoedit
 ip link set lo up
 echo ready

@@ -70,7 +70,7 @@ export class BackupSeed implements Seed {
     const { location } = this.#parts.place
     if (this.#offer === undefined) return `${location} to respond`
     if (this.#offer.kind !== 'empty') return 'all members to have --restore-if-empty'
-    return `a backup in ${location}, which is empty or not mounted`
+    return `a backup in ${location}, which is empty or not mounted; to found an empty cluster instead, start all members without --initial-cluster-state existing`
   }
 
   /** A problem with the place stops only a restore, and never a member that can rejoin its cluster. */
