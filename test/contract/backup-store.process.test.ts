@@ -66,6 +66,13 @@ function contract(
     expect(digest(await store.read('file'))).toBe(digest(bytes))
   })
 
+  test('has a file only under its whole name', async () => {
+    const store = await newStore()
+    expect(await store.has('a')).toBe(false)
+    await store.write('ab', TEXT)
+    expect([await store.has('a'), await store.has('ab')]).toEqual([false, true])
+  })
+
   test('reports a missing file with ENOENT and its location', async () => {
     const store = await newStore()
     const missing = { code: 'ENOENT', message: expect.stringContaining(store.locationOf('file')) }

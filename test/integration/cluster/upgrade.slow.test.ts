@@ -1,13 +1,16 @@
 /** Upgrades a cluster of the last release one member at a time, and downgrades it the same way. */
 
+import { execFileSync } from 'node:child_process'
 import { rmSync, symlinkSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, it, type TestContext } from 'vitest'
+import { filesIn } from '../../backup/recording.ts'
 import { CheckedLoad } from '../../chaos/checked-load.ts'
 import { runInProcess } from '../../cli/in-process.ts'
 import { contentsBy, type Call } from '../../fixtures/data.ts'
 import { addUsers, usersBy } from '../../fixtures/users.ts'
 import { fill } from '../../fixtures/writing.ts'
+import { put as putKey, restorable, saved } from '../../recovery/own-backup.ts'
 import type { ProcessCluster } from '../../support/processes/cluster.ts'
 import type { ClusterMember } from '../../support/processes/cluster-member.ts'
 import { isMissing, programOf, serverCommand, suiteName } from '../../support/programs/programs.ts'
@@ -51,6 +54,29 @@ describe.skipIf(isMissing(release, beforeKeptRecords, beforeSchemas))(
       )
       return { cluster, steps }
     }
+
+    it('keeps one history in the backup, which restores after the step back', async (test) => {
+      const place = bed.temporaryDirectory()
+      const { cluster, steps } = await startRelease(test, [
+        '--backup-to',
+        place,
+        '--restore-if-empty',
+      ])
+      await saved(await cluster.leader(), 1)
+      for (const [step, { member, replace }] of steps.entries()) {
+        await member.terminate()
+        replace()
+        await restartAsLeader(cluster, member)
+        await saved(member, await putKey(member, `step ${step}`))
+      }
+      await restorable(await cluster.leader())
+      expect(cluster.log).not.toMatch(/stopped serving|--claim/)
+      expect(filesIn(place, '.history')).toHaveLength(1)
+      const restore = [programOf(release).path, 'restore', place, '--dry-run']
+      expect(
+        execFileSync(process.execPath, restore, { encoding: 'utf8', stdio: 'pipe' }),
+      ).toContain('with 6 keys')
+    })
 
     it('keeps keys, leases and users when members catch up from snapshots', async (test) => {
       const { cluster, steps } = await startRelease(test, SHORT_LOG)

@@ -298,11 +298,11 @@ test.for([1, 3])(
   },
 )
 
-test('a stop that cannot save says so, and a restart after a clean one continues at once', async (test) => {
+test('a stop that cannot save says so, and a restart continues at once', async (test) => {
   const place = newPlace()
   const member = (await bed.startCluster({ test, size: 1, args: ['--backup-to', place] })).member(0)
   await saved(member, await put(member, 'saved'))
-  await member.terminate()
+  await member.kill9()
   member.relaunch()
   await readyToServe(member)
   await saved(member, await put(member, 'after the restart'))

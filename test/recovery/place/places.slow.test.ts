@@ -1,11 +1,12 @@
 /** A place's id and owner, with real processes. The tests mostly wait, so they run side by side. */
 
-import { cpSync, mkdirSync, readdirSync, rmSync, symlinkSync } from 'node:fs'
+import { cpSync, mkdirSync, readdirSync, renameSync, rmSync, symlinkSync } from 'node:fs'
 import { join } from 'node:path'
-import { afterAll, expect, test, type TestContext } from 'vitest'
+import { afterAll, expect, test, vi, type TestContext } from 'vitest'
 import type { ClusterMember } from '../../support/processes/cluster-member.ts'
 import { readyToServe } from '../../support/processes/cluster.ts'
 import { TestBed } from '../../support/processes/test-bed.ts'
+import { until } from '../../support/until.ts'
 import {
   advisedCommand,
   failing,
@@ -17,6 +18,8 @@ import {
   restorable,
   saved,
 } from '../own-backup.ts'
+
+vi.setConfig({ maxConcurrency: 6 })
 
 const bed = new TestBed()
 afterAll(() => bed.cleanUp())
@@ -58,6 +61,11 @@ async function restoreInto(member: ClusterMember, place: string, ...more: string
 function clustersIn(place: string): Set<string | undefined> {
   const names = readdirSync(place).filter((name) => /\.(db|revisions|member)$/.test(name))
   return new Set(names.map((name) => name.split('-')[1]))
+}
+
+async function isFenced(member: ClusterMember): Promise<boolean> {
+  const read = await member.call('KV.Range', { key: Buffer.from('production') })
+  return !read.ok && read.message.includes('corrupt cluster')
 }
 
 async function comesBackWith(member: ClusterMember, keys: readonly string[]): Promise<void> {
@@ -156,12 +164,15 @@ test.concurrent(
 )
 
 test.concurrent(
-  'a cluster with the same token restores at new addresses, unless the owner runs',
+  'a twin with the same token restores at new addresses, but not while the owner restarts',
   async (test) => {
     const [production, place] = await startProduction(test)
     const twin = await emptyMember(test)
     twin.launch(flagsOf(twin, 'production', place))
-    expect(await twin.exited()).toMatchObject({ code: 1 })
+    await twin.waitForOutput(/waiting to see that no cluster writes/)
+    await production.kill9()
+    production.relaunch()
+    await Promise.race([twin.exited(), twin.waitForOutput(/restoring the backup/)])
     expect(twin.output).toContain('a running cluster writes to')
     await production.kill9()
     twin.relaunch()
@@ -171,7 +182,7 @@ test.concurrent(
 )
 
 test.concurrent(
-  'a cluster from a copy of the volume fails its job, and writes nothing',
+  'a cluster from an old copy of the volume neither serves nor writes',
   async (test) => {
     const [production, place] = await startProduction(test)
     const copy = await emptyMember(test)
@@ -181,9 +192,8 @@ test.concurrent(
     await readyToServe(production)
     await saved(production, await put(production, 'after the copy'))
     copy.launch(flagsOf(copy, 'production', place))
-    await readyToServe(copy)
-    for (const key of ['copy 1', 'copy 2']) await put(copy, key)
-    await copy.waitForOutput(/another cluster or process was writing to/)
+    await until('the fence', () => isFenced(copy))
+    await copy.waitForOutput(/another copy of this cluster has taken/)
     await failing(copy, 'backup')
     await restorable(production)
     // The copy does not take over while production is away either.
@@ -197,7 +207,7 @@ test.concurrent("a rehearsal with production's flags does not take its place", a
   const rehearsal = await emptyMember(test)
   await restoreInto(rehearsal, place)
   rehearsal.launch(flagsOf(rehearsal, 'production', place))
-  await rehearsal.waitForOutput(/another cluster or process was writing to/)
+  await until('the fence', () => isFenced(rehearsal))
   expect(clustersIn(place)).toEqual(new Set([(await production.status()).clusterId]))
   await restorable(production)
 })
@@ -216,15 +226,79 @@ test.concurrent(
 
     production.relaunch()
     await production.waitForOutput(/has taken .* over from this one/)
-    const revision = await put(production, 'later')
+    await until('the fence', () => isFenced(production))
     expect(await run(...advisedCommand(production, /--claim/))).toEqual([0, expect.any(String)])
-    await saved(production, revision)
-    await production.waitForOutput(/a restore would not work: the histories in .* disagree/)
-    await restorable(production, false)
-    const drop = advisedCommand(production, /--drop-history/)
-    expect(await run(...drop, '--yes')).toEqual([0, expect.any(String)])
+    await production.waitForOutput(/serving again/)
+    await saved(production, await put(production, 'later'))
     await restorable(production)
     await noted([production])
     await comesBackWith(production, ['later', 'production'])
   },
 )
+
+test.concurrent.for(['at a start', 'under a running member'])(
+  'a backup does not go on in an old copy of its folder that appears %s',
+  async (when, test) => {
+    const [member, place] = await startProduction(test)
+    await member.terminate()
+    member.relaunch()
+    await readyToServe(member)
+    await saved(member, await put(member, 'copied'))
+    member.pause()
+    cpSync(place, `${place}.old`, { recursive: true, filter: (path) => !path.endsWith('.part') })
+    member.resume()
+    await saved(member, await put(member, 'later'))
+    if (when === 'at a start') await member.terminate()
+    else member.pause()
+    renameSync(place, `${place}.unmounted`)
+    renameSync(`${place}.old`, place)
+    if (when === 'at a start') member.relaunch()
+    else member.resume()
+    await readyToServe(member)
+    const revision = await put(member, 'last')
+    await member.waitForOutput(/has gone back, and lacks files/)
+    await failing(member, 'backup')
+
+    rmSync(place, { recursive: true })
+    renameSync(`${place}.unmounted`, place)
+    await saved(member, revision)
+    await restorable(member)
+  },
+)
+
+test.concurrent(
+  'a disk that returns after a restore is not served, and the advised restore gets the newer data',
+  async (test) => {
+    const [member] = await startProduction(test)
+    const { dataDirectory } = member
+    await member.kill9()
+    renameSync(dataDirectory, `${dataDirectory}.missing`)
+    member.relaunch()
+    await readyToServe(member)
+    await saved(member, await put(member, 'newer'))
+    await loseVolumes([member])
+    renameSync(`${dataDirectory}.missing`, dataDirectory)
+    member.relaunch()
+    await member.waitForOutput(/has taken .* over from this one/)
+    await until('the fence', () => isFenced(member))
+    expect(await run('doctor', '--endpoints', member.endpoint)).toEqual([
+      4,
+      expect.stringContaining('another version of its data owns its backup'),
+    ])
+
+    const restore = advisedCommand(member, /^restore/)
+    await loseVolumes([member])
+    expect(await run(...restore)).toEqual([0, expect.stringContaining('with 2 keys')])
+  },
+)
+
+test.concurrent('an undo outlasts the loss of its cluster right after the start', async (test) => {
+  const [member, place] = await startProduction(test)
+  const bad = await put(member, 'bad')
+  await saved(member, bad)
+  await loseVolumes([member])
+  await restoreInto(member, place, '--rev', `${bad - 1}`)
+  member.relaunch()
+  await member.waitForOutput(/watching .* to see that no other cluster writes there/)
+  await comesBackWith(member, ['production'])
+})

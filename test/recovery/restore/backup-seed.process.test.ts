@@ -1,10 +1,11 @@
 /** The choices of empty members, from what their places hold. */
 
-import { writeFileSync } from 'node:fs'
+import { existsSync, readdirSync, rmSync, truncateSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { expect, test } from 'vitest'
+import { expect, onTestFinished, test, vi } from 'vitest'
 import { FolderStore } from '../../../src/backup/folder-store.ts'
 import { writeNote, type MemberNote } from '../../../src/backup/member-notes.ts'
+import { PLACE_RECORD } from '../../../src/backup/place-record.ts'
 import { EtcdClient } from '../../../src/client/etcd-client.ts'
 import { localClientOptions } from '../../../src/client/local-client.ts'
 import { parseCommandLine } from '../../../src/config/config.ts'
@@ -13,6 +14,8 @@ import { BackupSeed, type StartParts } from '../../../src/recovery/restore/backu
 import { refusalToFollow, refusalToFound } from '../../../src/recovery/start/founding-check.ts'
 import { localPort } from '../../../src/recovery/local-port.ts'
 import { founding, type QueryCluster } from '../../../src/server/bootstrap/origin.ts'
+import { ChainFiles } from '../../backup/chain-files.ts'
+import { runInProcess } from '../../cli/in-process.ts'
 import { recordingLogger } from '../../server/support/doubles.ts'
 import { DEFAULT_CLUSTER_ID as clusterId } from '../../support/members/default-ids.ts'
 import { newMemoryServer } from '../../support/members/memory-server.ts'
@@ -48,15 +51,19 @@ async function placeOf(writers: string[], contents: Contents = {}): Promise<stri
     })
   }
   if (!hasBackup) return store.location
+  await store.write(`quorate-${clusterId}-20260101T000000Z.db`, await emptySnapshot())
+  return store.location
+}
+
+async function emptySnapshot(): Promise<Buffer> {
   const server = await newMemoryServer()
   await server.start()
   const client = new EtcdClient(localClientOptions(localPort(server, recordingLogger())))
   const blobs = []
   for await (const { blob } of client.maintenance.snapshot({})) blobs.push(Buffer.from(blob))
-  await store.write(`quorate-${clusterId}-20260101T000000Z.db`, Buffer.concat(blobs))
   await client.close()
   await server.stop()
-  return store.location
+  return Buffer.concat(blobs)
 }
 
 async function partsOf(name: string, place: string, names: string[], token = 'token') {
@@ -68,11 +75,19 @@ async function partsOf(name: string, place: string, names: string[], token = 'to
     '--initial-cluster': names.map((one) => `${one}=${urlOf(one)}`).join(),
     '--initial-cluster-token': token,
   })
-  const parsed = parseCommandLine(words.flat(), {}, () => '')
+  const parsed = parseCommandLine([...words.flat(), '--restore-if-empty'], {}, () => '')
   if (parsed.type !== 'run') throw new Error(JSON.stringify(parsed))
   const { config } = parsed
   const { signal } = new AbortController()
-  return { ...backupPorts(config), config, logger: recordingLogger(), signal } satisfies StartParts
+  // A watch takes no real time.
+  let nowMs = 0
+  const clock = {
+    nowMs: () => nowMs,
+    wallMs: Date.now,
+    sleep: async (ms: number) => void (nowMs += ms),
+  }
+  const logger = recordingLogger()
+  return { ...backupPorts(config), config, clock, logger, signal } satisfies StartParts
 }
 
 /** Returns the name of the member that acts, and its refusal. */
@@ -121,10 +136,13 @@ test('members refuse if a place was used and has no backup, or cannot be read', 
 
 test('a member refuses the backup of another token, and prints the whole command', async () => {
   const place = await placeOf(['a'])
-  const flags = '--name a --data-dir \\S+ --initial-advertise-peer-urls http://a:2380'
+  const flags =
+    '--first-member --name a --data-dir \\S+ --initial-advertise-peer-urls http://a:2380'
   const cluster = '--initial-cluster a=http://a:2380 --initial-cluster-token staging'
   const command = new RegExp(`"quorate restore ${place} --history 1 ${flags} ${cluster}"`)
-  expect(await outcome({ a: place }, 'staging')).toEqual(['a', expect.stringMatching(command)])
+  const [, text] = await outcome({ a: place }, 'staging')
+  expect(text).toMatch(command)
+  expect(text).toContain('its token was token')
 })
 
 test('with the default token, only the same address shows that a backup is its own', async () => {
@@ -162,4 +180,80 @@ test('a new standby may follow over the backup of a standby or a fenced source, 
   expect(await refusalOver({ role: 'fenced' })).toBeUndefined()
   expect(await refusalOver({ role: 'primary' })).toContain('may have accepted writes')
   expect(await refusalOver({})).toContain('may have accepted writes')
+})
+
+/** Returns a place of member a with a snapshot, and a log file for each of the revisions 2 to 4. */
+async function loggedPlace(contents: Contents = {}): Promise<[place: string, files: string[]]> {
+  const place = await placeOf(['a'], { ...contents, hasBackup: false })
+  const chain = new ChainFiles(new FolderStore(place), {
+    chain: { clusterId, chainId: '000000aa' },
+  })
+  const names = [await chain.snapshot(await emptySnapshot())]
+  for (const key of ['x', 'y', 'z']) names.push(await chain.put(1000, key))
+  return [place, names.map((name) => join(place, name))]
+}
+
+/** Runs each restore that member a advises into an empty directory, and returns its first line. */
+async function followAdvice(place: string, token?: string): Promise<string[]> {
+  const [, text] = await outcome({ a: place }, token)
+  const results: string[] = []
+  for (const [, command = ''] of String(text).matchAll(/"quorate (restore [^"]+)"/g)) {
+    const words = command.split(' ')
+    const { code, stdout, stderr } = await runInProcess(words)
+    expect(code, stderr).toBe(0)
+    const member = join(words[words.indexOf('--data-dir') + 1]!, 'member')
+    expect(existsSync(member)).toBe(true)
+    rmSync(member, { recursive: true })
+    results.push(/\d+ keys?/.exec(String(stdout))?.[0] ?? '')
+  }
+  return results
+}
+
+type Damage = (place: string, files: string[]) => void
+const notePath = (place: string): string =>
+  join(
+    place,
+    readdirSync(place).find((name) => name.endsWith('.member'))!,
+  )
+
+test.for<[string, Contents, Damage | undefined, string]>([
+  ['members with other names', { members: ['n1', 'n2'] }, undefined, '3 keys'],
+  ['another token', { note: { signature: { token: 'old', peerUrls: [] } } }, undefined, '3 keys'],
+  ['the backup of a standby', { note: { role: 'standby' } }, undefined, '3 keys'],
+  ['the backup of a fenced source', { note: { role: 'fenced' } }, undefined, '3 keys'],
+  ['a cut note', {}, (place) => truncateSync(notePath(place), 9), '3 keys'],
+  ['a cut log file', {}, (_, files) => truncateSync(files[3]!, 30), '2 keys'],
+  ['a missing log file', {}, (_, files) => rmSync(files[2]!), '1 key'],
+  ['a log without its snapshot', {}, (_, files) => rmSync(files[0]!), '0 keys'],
+  ['notes without a backup', {}, (_, files) => files.forEach((one) => rmSync(one)), '0 keys'],
+])('the refusal of %s prints one command, which works', async ([, contents, damage, keys]) => {
+  const [place, files] = await loggedPlace(contents)
+  damage?.(place, files)
+  expect(await followAdvice(place)).toEqual([keys])
+})
+
+test('a member asks which state is meant, if an undo has been restored but not started', async () => {
+  const [place] = await loggedPlace()
+  const restore = async (...flags: string[]) =>
+    runInProcess(['restore', place, '--data-dir', await temporaryDirectory(), ...flags])
+  await restore('--rev', '2')
+  expect(await followAdvice(place)).toEqual(['1 key', '3 keys'])
+  await restore('--rev', '2', '--copy')
+  expect(await outcome({ a: place })).toEqual(['a', undefined])
+})
+
+test('a member restores from a place whose record is cut', async () => {
+  const [place] = await loggedPlace()
+  writeFileSync(join(place, PLACE_RECORD), '{"id":"00')
+  expect(await outcome({ a: place })).toEqual(['a', undefined])
+})
+
+test('a member restores from a read-only place, but not from one that fails', async () => {
+  const [place] = await loggedPlace()
+  const write = vi.spyOn(FolderStore.prototype, 'write')
+  onTestFinished(() => write.mockRestore())
+  write.mockRejectedValue(Object.assign(new Error('input/output error'), { code: 'EIO' }))
+  expect(await outcome({ a: place })).toEqual(['a', refusal('input/output error')])
+  write.mockRejectedValue(Object.assign(new Error('read-only file system'), { code: 'EROFS' }))
+  expect(await outcome({ a: place })).toEqual(['a', undefined])
 })

@@ -14,7 +14,16 @@ import { BUCKET, SeaweedFs, stubS3Environment, WEED } from '../../support/progra
 import { TestBed } from '../../support/processes/test-bed.ts'
 import { until } from '../../support/until.ts'
 import { lostWrites, WriteLoad } from '../../support/clients/write-load.ts'
-import { keysOf, loseVolumes, metricOf, noted, put, restorable, saved } from '../own-backup.ts'
+import {
+  advisedCommand,
+  keysOf,
+  loseVolumes,
+  metricOf,
+  noted,
+  put,
+  restorable,
+  saved,
+} from '../own-backup.ts'
 
 const bed = new TestBed()
 afterAll(() => bed.cleanUp())
@@ -148,6 +157,8 @@ test('members with their own folders restore the newest copy, and never a stale 
   })
   await saved(newest, await put(newest, 'only in the newest'))
   await noted(cluster.members)
+  const { child: doctor } = await bed.runQuorate(['doctor', '--endpoints', newest.endpoint])
+  expect(doctor.output).toMatch(/do not share one backup place: no other member uses that of m/)
   await loseVolumes(cluster.members)
   const restore = ['restore', join(disks, stale.name), '--data-dir', join(disks, 'by-hand')]
   const { result, child } = await bed.runQuorate(restore)
@@ -254,8 +265,25 @@ test.concurrent('a member that lists only itself is told to list the others', as
     founder.launch(args)
     expect(await founder.exited()).toMatchObject({ code: 1 })
     expect(founder.output).toContain('may still run on m2: add the others to --initial-cluster')
-    expect(founder.output).not.toContain('quorate restore')
+    expect(founder.output).toContain('only if they are gone for good, run')
   }
+})
+
+test.concurrent('empty members join the one that the operator has restored', async (test) => {
+  const place = bed.temporaryDirectory()
+  const cluster = await startCluster(test, () => place)
+  const leader = await cluster.leader()
+  await saved(leader, await put(leader, 'key'))
+  await noted(cluster.members)
+  await loseVolumes(cluster.members)
+  for (const member of cluster.members)
+    member.launch([...member.arguments, '--initial-cluster-token', 'renamed'])
+  const refusing = await until('a refusal', () => cluster.members.find((one) => !one.isRunning))
+  const { result, child } = await bed.runQuorate(advisedCommand(refusing, /--first-member/))
+  expect([result.code, child.stderr]).toEqual([0, expect.stringContaining('join it')])
+  refusing.relaunch()
+  await whole(cluster)
+  for (const member of cluster.members) expect(await keysOf(member)).toEqual(['key'])
 })
 
 test('an empty member rejoins its cluster without waiting for its place', async (test) => {

@@ -1,0 +1,112 @@
+/** Numbered owners, on a store without conditional writes. */
+
+import fc from 'fast-check'
+import { expect, test } from 'vitest'
+import type { SmallFiles } from '../../src/backup/backup-store.ts'
+import { readCatalog } from '../../src/backup/chain/catalog.ts'
+import {
+  CLAIM_TAG,
+  claimPlace,
+  nextOwner,
+  NO_TAG,
+  placeBid,
+  readOwnership,
+  standingBid,
+  takePlace,
+} from '../../src/backup/ownership.ts'
+import { PLACE_RECORD, writePlaceRecord } from '../../src/backup/place-record.ts'
+import { ChainFiles } from './chain-files.ts'
+import { MemoryStore } from './memory-store.ts'
+
+const [A, B, C] = ['00000000000000a1', '00000000000000b1', '00000000000000c1'] as const
+const PLACE = '00000000000000f1'
+
+async function take(store: SmallFiles, clusterId: string): Promise<boolean> {
+  const seen = await readOwnership(store)
+  return takePlace(store, seen, nextOwner(seen, clusterId, `of${clusterId}`, PLACE))
+}
+
+async function ownerOf(store: SmallFiles) {
+  return (await readOwnership(store)).owner
+}
+
+test('each owner takes the next number, and removes the earlier files', async () => {
+  const store = new MemoryStore()
+  for (const clusterId of [A, A, B]) expect(await take(store, clusterId)).toBe(true)
+  expect(await ownerOf(store)).toMatchObject({ id: PLACE, number: 3, owner: B, formerOwners: [A] })
+  expect((await readOwnership(store)).names).toHaveLength(1)
+})
+
+test('of writers that take one number, at most one goes on, and it is the owner', async () => {
+  const winnerCounts = new Set<number>()
+  const law = fc.asyncProperty(fc.scheduler(), fc.boolean(), async (scheduler, mayRemove) => {
+    const store = new MemoryStore()
+    await take(store, C)
+    const seen = await readOwnership(store)
+    const later = <Result>(call: () => Promise<Result>): Promise<Result> =>
+      scheduler.schedule(Promise.resolve()).then(call)
+    const slow: SmallFiles = {
+      locationOf: (name) => name,
+      list: (prefix) => later(() => store.list(prefix)),
+      read: (name) => later(() => store.read(name)),
+      write: (name, bytes) => later(() => store.write(name, bytes)),
+      remove: (name) => later(async () => mayRemove && store.remove(name)),
+    }
+    const rivals = [A, B, C]
+    const takes = rivals.map((id) => takePlace(slow, seen, nextOwner(seen, id, 'new', PLACE)))
+    const results = await scheduler.waitFor(Promise.all(takes))
+    const winners = rivals.filter((_, index) => results[index])
+    winnerCounts.add(winners.length)
+    if (winners.length > 0) expect([(await ownerOf(store))?.owner]).toEqual(winners)
+  })
+  await fc.assert(law, { numRuns: 300 })
+  expect([...winnerCounts].toSorted()).toEqual([0, 1])
+})
+
+test('the owner file and the record each stand in for the other', async () => {
+  const store = new MemoryStore()
+  await take(store, A)
+  const owner = await ownerOf(store)
+  const withOnly = (isKept: (name: string) => boolean) =>
+    new MemoryStore('', new Map([...store.files].filter(([name]) => isKept(name))))
+  expect(await ownerOf(withOnly((name) => name === PLACE_RECORD))).toEqual(owner)
+  expect(await ownerOf(withOnly((name) => name !== PLACE_RECORD))).toEqual(owner)
+  await store.write(PLACE_RECORD, Buffer.from('{"id":"00'))
+  expect(await ownerOf(store)).toEqual(owner)
+})
+
+test("a paused owner's late record does not win, but one of release 0.5.0 does", async () => {
+  const store = new MemoryStore()
+  await take(store, A)
+  const late = await store.read(PLACE_RECORD)
+  await take(store, B)
+  await store.write(PLACE_RECORD, late)
+  expect(await ownerOf(store)).toMatchObject({ number: 2, owner: B, formerOwners: [A] })
+  await writePlaceRecord(store, { id: PLACE, owner: C, formerOwners: [B, A], isClaimed: false })
+  expect(await ownerOf(store)).toMatchObject({ number: 2, owner: C, tag: NO_TAG })
+})
+
+test('a claim takes the next number, and gives the place a new id', async () => {
+  const store = new MemoryStore()
+  await take(store, A)
+  expect(await claimPlace(store, B, C)).toMatchObject({ owner: A })
+  expect(await ownerOf(store)).toMatchObject({ id: C, number: 2, owner: B, tag: CLAIM_TAG })
+})
+
+test('a bid owns nothing, and lapses when the owner saves a file or takes a number', async () => {
+  const store = new MemoryStore()
+  const files = new ChainFiles(store)
+  await files.snapshot()
+  await take(store, C)
+  const bid = async () =>
+    placeBid(store, await readCatalog(store), { clusterId: B, kind: 'restored' })
+  const standing = async () => standingBid(await readOwnership(store), await readCatalog(store))
+  await bid()
+  expect([await standing(), await ownerOf(store)]).toMatchObject([{ clusterId: B }, { owner: C }])
+  await files.put(1000, 'key')
+  expect(await standing()).toBeUndefined()
+  await bid()
+  expect((await readOwnership(store)).names).toHaveLength(2)
+  await take(store, C)
+  expect(await standing()).toBeUndefined()
+})
