@@ -82,6 +82,8 @@ export class MaintenanceService {
   /** The member's own backup must not wait for slow clients. */
   readonly #ownSnapshots = new Slots(WHOLE_READS_MAX)
   readonly #hashes = new Slots(WHOLE_READS_MAX)
+  /** A defragmentation waits for snapshots, so one that is not being read fails soon. */
+  #awaitsSnapshots = false
 
   constructor(parts: MaintenanceParts) {
     this.#parts = parts
@@ -169,7 +171,9 @@ export class MaintenanceService {
     // Compacted records free no space until they have been deleted.
     await compactor.purge()
     // A snapshot that is still being read keeps them in its links to the old tables.
+    this.#awaitsSnapshots = true
     while (state.hasOutdatedReads) await delay(OUTDATED_READS_CHECK_MS)
+    this.#awaitsSnapshots = false
     // Run as a read, so that no snapshot replaces the state in the meantime.
     await measureDefragment(() =>
       reads.run(SERVER, async () => {
@@ -207,7 +211,8 @@ export class MaintenanceService {
     const size = { revision, bytes: snapshot.totalBytes }
     logger.info('sending database snapshot to client', size)
     try {
-      await streamSnapshot(snapshot, stream, context, () => slots.waitingCount > 0)
+      const isAwaited = (): boolean => slots.waitingCount > 0 || this.#awaitsSnapshots
+      await streamSnapshot(snapshot, stream, context, isAwaited)
     } finally {
       await snapshot.close()
     }
