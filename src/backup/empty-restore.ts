@@ -11,13 +11,15 @@ import {
 import type { EtcdState } from '../server/etcd-files/etcd-state.ts'
 import type { BackupStore } from './backup-store.ts'
 import { readCatalog } from './chain/catalog.ts'
-import { claimPlace } from './ownership.ts'
+import { claimPlace, readOwnership } from './ownership.ts'
 import { bumpBeyond, highestRevision } from './restore-bump.ts'
 
 export interface EmptyRestoreOptions extends Pick<
   HistoryOptions,
   'dataDirectory' | 'walDirectory' | 'isDryRun'
 > {
+  /** By default, the revision is raised beyond all that the place knows of. */
+  readonly bumpRevision: number | undefined
   /** Derives the new cluster's ids from its token with this suffix. */
   readonly identityOf: (tokenSuffix: string) => RestoredIdentity
 }
@@ -37,12 +39,15 @@ export async function restoreEmpty(
   store: BackupStore,
   options: EmptyRestoreOptions,
   logger: Logger,
-  build = restoreHistory,
 ): Promise<Restored> {
-  const bumpRevision = bumpBeyond(highestRevision(await readCatalog(store)), NO_DATA.revision)
+  const highest = highestRevision(await readCatalog(store))
+  const { bumpRevision = bumpBeyond(highest, NO_DATA.revision) } = options
   const identity = options.identityOf(` empty ${bumpRevision}`)
   const history = { ...options, file: store.location, bumpRevision, identityOf: () => identity }
-  const restored = await build(async () => NO_DATA, history, logger)
-  if (restored.ok && options.isDryRun !== true) await claimPlace(store, identity.clusterId)
+  const restored = await restoreHistory(async () => NO_DATA, history, logger)
+  if (!restored.ok || options.isDryRun === true) return restored
+  // Another member's restore may have claimed it already.
+  const { owner } = await readOwnership(store)
+  if (owner?.owner !== identity.clusterId) await claimPlace(store, identity.clusterId)
   return restored
 }

@@ -107,8 +107,8 @@ export async function takePlace(store: SmallFiles, seen: Ownership, next: Owner)
   const own = ownerFileName(next)
   await store.write(own, EMPTY)
   const names = await listNames(store)
-  const isRival = (name: string): boolean =>
-    name !== own && OWNER_NAME.test(name) && !seen.names.includes(name)
+  const known = new Set([own, ...seen.names])
+  const isRival = (name: string): boolean => OWNER_NAME.test(name) && !known.has(name)
   // A file that is not listed has gone to another mount.
   if (names.some(isRival) || !names.includes(own)) {
     await store.remove(own)

@@ -6,7 +6,7 @@
 
 import { isCount, type Fields } from '../base/field.ts'
 import type { SmallFiles } from './backup-store.ts'
-import type { Catalog } from './chain/catalog.ts'
+import { keyOf, type Catalog } from './chain/catalog.ts'
 import { noteName, type RestoreNote } from './chain/history-names.ts'
 import type { Target } from './chain/restore-plan.ts'
 
@@ -34,17 +34,17 @@ export async function leaveRestoreNote(
 /** Returns undefined if the cluster began with the newest state, or was not restored from here. */
 export async function chosenStateOf(
   store: SmallFiles,
-  { notes }: Catalog,
+  { notes, records }: Catalog,
   clusterId: string,
 ): Promise<ChosenState | undefined> {
   const note = notes.find((one) => one.clusterId === clusterId)
   if (note === undefined) return undefined
-  const name = noteName(note)
-  const text = String(await store.read(name))
+  const text = String(await store.read(noteName(note)))
   if (text === '') return undefined
-  const chosen = parseChoice(text)
-  if (chosen === undefined) throw new Error(`${store.locationOf(name)} is damaged`)
-  return chosen
+  // The name of a damaged note still has the revision.
+  const { parent } = note
+  const history = records.find((record) => keyOf(record) === keyOf(parent))?.number ?? 0
+  return parseChoice(text) ?? { history, revision: parent.revision }
 }
 
 function parseChoice(text: string): ChosenState | undefined {

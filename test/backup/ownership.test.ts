@@ -60,7 +60,7 @@ test('of writers that take one number, at most one goes on, and it is the owner'
     if (winners.length > 0) expect([(await ownerOf(store))?.owner]).toEqual(winners)
   })
   await fc.assert(law, { numRuns: 300 })
-  expect([...winnerCounts].toSorted()).toEqual([0, 1])
+  expect(winnerCounts).toEqual(new Set([0, 1]))
 })
 
 test('the owner file and the record each stand in for the other', async () => {

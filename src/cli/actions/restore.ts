@@ -174,10 +174,15 @@ async function restoreNothing(location: string, flags: Flags): Promise<number> {
   const destination = await destinationOf(flags)
   if (typeof destination === 'string') return fail(destination, 2)
   const { restoreEmpty } = await import('../../backup/empty-restore.ts')
-  const restored = await restoreEmpty(await openBackupStore(location, flags), destination, LOGGER)
+  const options = { ...destination, bumpRevision: flags.bumpRevision }
+  const restored = await restoreEmpty(await openBackupStore(location, flags), options, LOGGER)
   if (!restored.ok) return fail(restored.message, 1)
   print([summaryOf(restored, destination)])
-  showOthers([location, '--empty'], destination, flags)
+  showOthers(
+    [location, '--empty', '--bump-revision', `${restored.revision - 1}`],
+    destination,
+    flags,
+  )
   return 0
 }
 

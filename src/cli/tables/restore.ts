@@ -118,7 +118,7 @@ export const RESTORE: CommandSpec = {
     {
       syntax: '--empty',
       help: 'create a cluster without data that takes the place over, if nothing there can be restored',
-      conflicts: ['rev', 'at', 'history', 'clusterId', 'copy', 'bumpRevision'],
+      conflicts: ['rev', 'at', 'history', 'clusterId', 'copy'],
     },
     ...MEMBER_FLAGS,
     { ...BUMP, help: `${BUMP.help} (default: 1000000000 for a folder, 0 for a file)` },

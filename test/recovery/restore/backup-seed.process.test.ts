@@ -5,6 +5,7 @@ import { join } from 'node:path'
 import { expect, onTestFinished, test, vi } from 'vitest'
 import { FolderStore } from '../../../src/backup/folder-store.ts'
 import { writeNote, type MemberNote } from '../../../src/backup/member-notes.ts'
+import { readOwnership } from '../../../src/backup/ownership.ts'
 import { PLACE_RECORD } from '../../../src/backup/place-record.ts'
 import { EtcdClient } from '../../../src/client/etcd-client.ts'
 import { localClientOptions } from '../../../src/client/local-client.ts'
@@ -256,4 +257,36 @@ test('a member restores from a read-only place, but not from one that fails', as
   expect(await outcome({ a: place })).toEqual(['a', refusal('input/output error')])
   write.mockRejectedValue(Object.assign(new Error('read-only file system'), { code: 'EROFS' }))
   expect(await outcome({ a: place })).toEqual(['a', undefined])
+})
+
+test('the commands for the other members name their own folders, and give one cluster', async () => {
+  const [[place], parent] = [await loggedPlace(), await temporaryDirectory()]
+  const cluster = ['--initial-cluster', `a=${urlOf('a')},b=${urlOf('b')}`]
+  const own = ['--name', 'a', '--initial-advertise-peer-urls', urlOf('a'), ...cluster]
+  const first = await runInProcess([
+    'restore',
+    place,
+    '--empty',
+    '--data-dir',
+    join(parent, 'data-a'),
+    ...own,
+  ])
+  const { owner } = await readOwnership(new FolderStore(place))
+  const [, command = ''] = /^for b, run:\n {2}quorate (.*)$/m.exec(first.stderr) ?? []
+  expect(await runInProcess(command.replaceAll("'", '').split(' '))).toMatchObject({ code: 0 })
+  expect(readdirSync(parent)).toEqual(['data-a', 'data-b'])
+  expect((await readOwnership(new FolderStore(place))).owner).toEqual(owner)
+})
+
+test('the revision of an undo outlasts damage to its note', async () => {
+  const [place] = await loggedPlace()
+  await runInProcess(['restore', place, '--data-dir', await temporaryDirectory(), '--rev', '2'])
+  truncateSync(
+    join(
+      place,
+      readdirSync(place).find((name) => name.endsWith('.restored'))!,
+    ),
+    5,
+  )
+  expect(await followAdvice(place)).toEqual(['1 key', '3 keys'])
 })
