@@ -13,7 +13,8 @@
  * - A write cannot run twice. One that returns records waits before it runs, and only for its own
  *   connection. Its response is assumed to be as large as the recent ones.
  * - A connection that takes no bytes for a while loses its responses, if the pool is full and
- *   another connection uses it. One that is merely slow loses nothing.
+ *   another connection cannot be let in. A slow one only looks like that, because the kernel takes
+ *   its bytes megabytes at a time, so it gets a minute while the others are served.
  */
 
 import { sizeText } from '../base/amounts.ts'
@@ -47,6 +48,7 @@ const ESTIMATE_DECAY = 0.95
 
 /** Checks are counted instead of time, so that a pause of the server is not blamed on a client. */
 const STALL_CHECKS = 10
+const PATIENT_CHECKS = 120
 const STALL_CHECK_MS = 500
 export const STALL_MS = STALL_CHECKS * STALL_CHECK_MS
 
@@ -353,8 +355,8 @@ export class ResponsePool {
   #watchStalls(): void {
     if (!this.#isFull || this.#stallCheck !== undefined) return
     this.#stallCheck = setInterval(() => {
-      this.#dropStalled()
       this.#admitBeyondLimit()
+      this.#dropStalled()
       if (this.#isFull) return
       clearInterval(this.#stallCheck)
       this.#stallCheck = undefined
@@ -367,13 +369,15 @@ export class ResponsePool {
    */
   #admitBeyondLimit(): void {
     const lane = this.#large
-    const claim = lane.queue.take(
-      (account) => account.held.bytes < SMALL_BYTES && lane.hasPlaceFor(account),
-    )
-    if (claim === undefined) return
-    if (this.#usedBytes + claim.bytes > this.#limits.longestResponseBytes)
+    for (let tries = [...lane.queue.owners()].length; tries > 0; tries--) {
+      const claim = lane.queue.take(
+        (account) => account.held.bytes < SMALL_BYTES && lane.hasPlaceFor(account),
+      )
+      if (claim === undefined) return
+      const fits = this.#usedBytes + claim.bytes <= this.#limits.longestResponseBytes
+      if (fits) return this.#rerun(claim, lane)
       this.#enqueue(claim, lane)
-    else this.#rerun(claim, lane)
+    }
   }
 
   #dropStalled(): void {
@@ -381,7 +385,10 @@ export class ResponsePool {
     let connections = 0
     for (const [account, claims] of holders) {
       if (account.stalledChecks < STALL_CHECKS) continue
-      if (!this.#isFull || !this.#isUsedBeside(account)) break
+      const isInTheWay =
+        this.#isAwaitedBeside(account) ||
+        (account.stalledChecks >= PATIENT_CHECKS && this.#usedBytes > account.held.bytes)
+      if (!this.#isFull || !isInTheWay) continue
       for (const claim of claims) {
         claim.call.dropResponse()
         this.end(claim)
@@ -409,8 +416,7 @@ export class ResponsePool {
     return holders
   }
 
-  #isUsedBeside(account: Account): boolean {
-    if (this.#usedBytes > account.held.bytes) return true
+  #isAwaitedBeside(account: Account): boolean {
     const waiting = [...this.#large.queue.owners(), ...this.#small.queue.owners()]
     return waiting.some((other) => other !== account)
   }

@@ -141,9 +141,26 @@ describe('a connection that fills the pool', () => {
     reads(1, 3 * MB, account)
     vi.advanceTimersByTime(10 * STALL_MS)
     expect(stalled.isDropped).toBe(false)
-    const other = reads(1, 3 * MB)
+    const other = reads(1, 150 * MB)
     vi.advanceTimersByTime(STALL_MS)
     expect([stalled.isDropped, building(other)]).toEqual([true, 1])
+  })
+
+  test('may show no progress for a minute while the others are served beside it', () => {
+    const slow = new Call().respond(60 * MB)
+    const other = reads(1, 3 * MB)
+    vi.advanceTimersByTime(59_000)
+    expect([slow.isDropped, building(other)]).toEqual([false, 1])
+    vi.advanceTimersByTime(1000)
+    expect(slow.isDropped).toBe(true)
+  })
+
+  test('lets a read that fits pass those that do not', () => {
+    new Call().respond(150 * MB)
+    for (let i = 0; i < 5; i++) reads(1, 70 * MB)
+    const fitting = reads(1, 3 * MB)
+    vi.advanceTimersByTime(500)
+    expect(building(fitting)).toBe(1)
   })
 
   test("lets others' large reads through one by one, up to the longest size in all", () => {

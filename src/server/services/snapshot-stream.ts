@@ -15,12 +15,12 @@ import { STORAGE_VERSION } from '../../config/version.ts'
 
 /** The same size as etcd's. */
 const BLOB_BYTES = 32 * 1024
-/** How long a client may stall if nothing waits for it. Its snapshot holds disk space. */
+/** How long a client may stall if no other waits for its slot. Its snapshot holds disk space. */
 const STALL_LIMIT_MS = 300_000
 
 /**
  * Sends the snapshot and ends the stream, or returns early if the client cancels. `isAwaited` tells
- * whether another call waits for this one to end.
+ * whether another call waits for this one's slot.
  */
 export async function streamSnapshot(
   snapshot: EtcdSnapshot,

@@ -2,10 +2,7 @@ import { afterEach, beforeEach, expect, test, vi } from 'vitest'
 import type { SnapshotResponseInput } from '../../../src/codec/etcdserverpb.ts'
 import type { ResponseStream } from '../../../src/rpc/engine.ts'
 import { STALL_MS } from '../../../src/rpc/response-pool.ts'
-import type { StateStore } from '../../../src/storage/ports.ts'
-import { until } from '../../support/until.ts'
 import { turns, turnsUntil } from '../support/doubles.ts'
-import { k, putRequest } from '../support/requests.ts'
 import { TestServer } from '../support/test-server.ts'
 
 /** Takes no byte of its snapshot. */
@@ -61,21 +58,4 @@ test('a stalled snapshot fails only after five minutes if no call waits', async 
   expect(client?.state).toBe('started')
   vi.advanceTimersByTime(1)
   await turnsUntil(() => client?.state === 'failed')
-})
-
-test('a stalled snapshot gives way to a defragmentation that waits for its compacted records', async () => {
-  for (let i = 0; i < 2; i++) await server.call('KV.Put', putRequest({ key: k('key') }))
-  const [client] = await frozenClients(1)
-  await server.call('KV.Compact', { revision: 3, physical: false })
-  const defragmented = server.call('Maintenance.Defragment', {})
-  const state = server.server.view.state as StateStore
-  await until('the rewrite', () => state.hasOutdatedReads)
-  let stalledMs = 0
-  await until('the end of the snapshot', () => {
-    vi.advanceTimersByTime(STALL_MS)
-    stalledMs += STALL_MS
-    return client?.state === 'failed'
-  })
-  await defragmented
-  expect(stalledMs).toBeLessThan(300_000)
 })
