@@ -43,11 +43,9 @@ import { Slots } from '../reads/slots.ts'
 import { streamSnapshot } from './snapshot-stream.ts'
 import { serverStream, type ServiceMethod, unary } from './rpc.ts'
 import { type Caller, type ClientCall, SERVER } from '../caller.ts'
-import { delay } from '../turn.ts'
 
 /** Calls of one kind that read the whole store at once. Each holds buffers and files. */
 const WHOLE_READS_MAX = 4
-const OUTDATED_READS_CHECK_MS = 20
 
 export interface MaintenanceParts {
   readonly applier: Applier
@@ -82,8 +80,6 @@ export class MaintenanceService {
   /** The member's own backup must not wait for slow clients. */
   readonly #ownSnapshots = new Slots(WHOLE_READS_MAX)
   readonly #hashes = new Slots(WHOLE_READS_MAX)
-  /** A defragmentation waits for snapshots, so one that is not being read fails soon. */
-  #awaitsSnapshots = false
 
   constructor(parts: MaintenanceParts) {
     this.#parts = parts
@@ -170,10 +166,6 @@ export class MaintenanceService {
     logger.info('starting defragment')
     // Compacted records free no space until they have been deleted.
     await compactor.purge()
-    // A snapshot that is still being read keeps them in its links to the old tables.
-    this.#awaitsSnapshots = true
-    while (state.hasOutdatedReads) await delay(OUTDATED_READS_CHECK_MS)
-    this.#awaitsSnapshots = false
     // Run as a read, so that no snapshot replaces the state in the meantime.
     await measureDefragment(() =>
       reads.run(SERVER, async () => {
@@ -182,6 +174,11 @@ export class MaintenanceService {
       }),
     )
     logger.info('finished defragment')
+    // Waiting for it would let any slow client hold up the call.
+    if (state.hasOutdatedReads)
+      logger.warn(
+        'a snapshot that is still being sent keeps compacted records on disk until it ends',
+      )
     return {}
   }
 
@@ -211,8 +208,7 @@ export class MaintenanceService {
     const size = { revision, bytes: snapshot.totalBytes }
     logger.info('sending database snapshot to client', size)
     try {
-      const isAwaited = (): boolean => slots.waitingCount > 0 || this.#awaitsSnapshots
-      await streamSnapshot(snapshot, stream, context, isAwaited)
+      await streamSnapshot(snapshot, stream, context, () => slots.waitingCount > 0)
     } finally {
       await snapshot.close()
     }

@@ -9,7 +9,6 @@ import type { StateStore } from '../../../src/storage/ports.ts'
 import { openStores } from '../../../src/storage/stores.ts'
 import { filesWith } from '../../support/storage/files-with.ts'
 import { quietOptions, temporaryDirectory } from '../../support/storage/storage.ts'
-import { isSettled } from '../support/doubles.ts'
 import { bytes, deleteRequest, k, putRequest } from '../support/requests.ts'
 import { bootServer, TestServer } from '../support/test-server.ts'
 
@@ -53,18 +52,15 @@ test('Defragment keeps a valid saved index, and removes one that names a compact
   expect(filesWith('secret-', folder)).toEqual([])
 })
 
-test('Defragment waits for a snapshot only if it keeps compacted records on disk', async () => {
+test('Defragment does not wait for a snapshot, which keeps its old files until it ends', async () => {
   const { server, state, folder } = await withSecret()
   const { records } = await state.exportRecords(() => undefined)
   await server.call('Maintenance.Defragment', {})
+  expect(state.hasOutdatedReads).toBe(false)
   await deleteSecret(server)
-  const defragmented = server.call('Maintenance.Defragment', {})
-  await expect.poll(() => state.hasOutdatedReads).toBe(true)
-  // Without the wait, the call would end before a second rewrite does.
-  for (let i = 0; i < 3; i++) await state.defragment()
-  expect(await isSettled(defragmented)).toBe(false)
+  await server.call('Maintenance.Defragment', {})
+  expect(state.hasOutdatedReads).toBe(true)
   expect(filesWith('secret-value', folder)).not.toEqual([])
   await records.close()
-  await defragmented
   expect(filesWith('secret-value', folder)).toEqual([])
 })
