@@ -6,7 +6,7 @@ import type { Mutant } from '../../mutants/mutant.ts'
 export const RECOVERY_MUTANTS: readonly (Mutant & { readonly seed: number })[] = [
   {
     name: 'any-place',
-    seed: 1,
+    seed: 7,
     bug: 'a member without its mount backs up below the mount point, and every check is green',
     file: 'recovery/place/place-standing.ts',
     was: "if (expectedId !== undefined) return { kind: 'behind', sign: 'empty' }",
@@ -14,7 +14,7 @@ export const RECOVERY_MUTANTS: readonly (Mutant & { readonly seed: number })[] =
   },
   {
     name: 'place-without-position',
-    seed: 1,
+    seed: 18,
     bug: 'the backup goes on in an old copy of its folder',
     file: 'recovery/place/place-standing.ts',
     was: 'const position = placeAmong(reached, evidence)',
@@ -22,7 +22,7 @@ export const RECOVERY_MUTANTS: readonly (Mutant & { readonly seed: number })[] =
   },
   {
     name: 'restore-without-owner',
-    seed: 1,
+    seed: 38,
     bug: "a cluster with copied backup flags restores another cluster's data",
     file: 'recovery/restore/backup-owner.ts',
     was: 'return hasSigned(signed, signature)',
@@ -38,7 +38,7 @@ export const RECOVERY_MUTANTS: readonly (Mutant & { readonly seed: number })[] =
   },
   {
     name: 'unseen-writer',
-    seed: 1,
+    seed: 11,
     bug: 'an empty twin restores, and takes the place of the running original',
     file: 'recovery/place/writer-watch.ts',
     was: "if (isFirst && !watched.some((name) => parseChainName(name))) return 'quiet'",
@@ -46,7 +46,7 @@ export const RECOVERY_MUTANTS: readonly (Mutant & { readonly seed: number })[] =
   },
   {
     name: 'any-number',
-    seed: 1,
+    seed: 3,
     bug: 'an old copy of the volumes takes the place of the running original',
     file: 'recovery/place/place-standing.ts',
     was: 'return !isOwnNumber(owner, known) || (',
@@ -54,7 +54,7 @@ export const RECOVERY_MUTANTS: readonly (Mutant & { readonly seed: number })[] =
   },
   {
     name: 'superseded-serves',
-    seed: 1,
+    seed: 3,
     bug: 'old disks come back after a restore, and their data is served',
     file: 'recovery/place/place-keeper.ts',
     was: 'await member.setSuperseded(true)',
@@ -62,7 +62,7 @@ export const RECOVERY_MUTANTS: readonly (Mutant & { readonly seed: number })[] =
   },
   {
     name: 'undo-undone',
-    seed: 1,
+    seed: 6,
     bug: 'a restore by itself brings back the writes that the operator has undone',
     file: 'backup/restore-note.ts',
     was: "if (text === '') return undefined",
@@ -79,7 +79,7 @@ export const RECOVERY_MUTANTS: readonly (Mutant & { readonly seed: number })[] =
   },
   {
     name: 'same-bump-twice',
-    seed: 1,
+    seed: 2,
     bug: 'a second restore uses the revisions of a first one that has saved nothing',
     file: 'backup/restore-bump.ts',
     was: '...saved, ...raised',
