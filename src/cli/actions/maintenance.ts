@@ -13,8 +13,8 @@ const FENCE_WARNING =
   'Warning: this lifted the fence of "quorate promote". If the standby was promoted, both clusters ' +
   'accept writes now: stop this one, or run "quorate promote" again'
 const SUPERSEDED_WARNING =
-  'Warning: the alarm returns while another cluster owns the place of --backup-to; the log of the ' +
-  'leader says how to choose one of the two'
+  'Warning: this cluster accepts writes again, although another version of its data owns its backup. ' +
+  'If it still has that --backup-to, the alarm returns within half a minute'
 
 export function listAlarms(invocation: Invocation): Promise<void> {
   return callAndPrint(invocation, alarm, {}, ({ alarms }) => alarms.map(alarmText))

@@ -35,7 +35,7 @@ function failureOf(member: string, job: JobFacts, isRefused: boolean): Verdict {
   const failure = `The ${name} job of ${member} has been failing for ${Math.ceil(failingMs / 1000)} s`
   const effect = isRefused
     ? 'The backup would not restore the cluster now.'
-    : 'The member keeps serving, and retries by itself.'
+    : 'The member retries by itself.'
   const pointer = problem
     ? 'Its log has more.'
     : `The log of ${member} and the console give the reason.`

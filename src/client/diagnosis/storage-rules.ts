@@ -100,7 +100,8 @@ const FENCED = critical(
 
 const SUPERSEDED = critical(
   'The cluster serves no requests, because another version of its data owns its backup.',
-  'Decide which of the two goes on. The log of the leader and the console give the command for each choice.',
+  'Decide which of the two goes on. The log of the leader and the console give the command for each choice. ' +
+    'If you have removed --backup-to so that both run, use "quorate alarm disarm".',
 )
 
 export function alarms(facts: ClusterFacts): Verdict[] {

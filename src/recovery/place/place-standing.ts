@@ -53,11 +53,15 @@ export function standingIn(evidence: Evidence): Standing {
     return sharingRefusal(evidence) ?? standingByNotes(evidence)
   }
   const position = placeAmong(reached, evidence)
-  if (owner.number < (position?.number ?? 0))
-    return { kind: 'behind', sign: owner.id === position?.id ? 'older' : 'other' }
-  if (isSuperseded(evidence, owner, known)) return { kind: 'superseded', owner: owner.owner }
-  if (!isExpected(evidence, owner)) return { kind: 'behind', sign: 'other' }
-  return sharingRefusal(evidence) ?? standingByOwner(evidence, owner, known, position)
+  if (position !== undefined && hasGoneBack(evidence, owner, position))
+    return { kind: 'behind', sign: owner.id === position.id ? 'older' : 'other' }
+  const isOther = !isExpected(evidence, owner)
+  // An unknown id may be that of a claim. A known one is that of a place which the cluster has left.
+  const hasLeft = isOther && known?.id === owner.id
+  if (!hasLeft && isSuperseded(evidence, owner, known))
+    return { kind: 'superseded', owner: owner.owner }
+  if (isOther) return { kind: 'behind', sign: 'other' }
+  return sharingRefusal(evidence) ?? standingByOwner(evidence, owner, known)
 }
 
 /** Whether the cluster itself has created the owner's file. */
@@ -107,7 +111,6 @@ function standingByOwner(
   evidence: Evidence,
   owner: Owner,
   known: KnownPlace | undefined,
-  position: KnownPlace | undefined,
 ): Standing {
   const { clusterId } = evidence.facts
   if (owner.owner !== clusterId) {
@@ -116,10 +119,7 @@ function standingByOwner(
     return { kind: 'free', rivals: [owner.owner, ...owner.formerOwners] }
   }
   if (isCopy(evidence, owner)) return { kind: 'foreign', sign: 'copy' }
-  if (known !== undefined && known.number > 0) {
-    const isWhole = position?.id !== owner.id || reaches(evidence, position)
-    return isWhole ? { kind: 'own' } : { kind: 'behind', sign: 'older' }
-  }
+  if (known !== undefined && known.number > 0) return { kind: 'own' }
   // An earlier release has used the place, or the cluster has just been restored or forced.
   if (known?.isContested === true) return { kind: 'foreign', sign: 'writer' }
   return { kind: 'free', rivals: [clusterId] }
@@ -134,18 +134,21 @@ function isCopy({ facts, peers, notes }: Evidence, { id }: Owner): boolean {
   return !peers.some(({ backup }) => backup?.placeId === id)
 }
 
-/** Whether the place has a file that ends at the position or later. */
-function reaches({ catalog, facts }: Evidence, known: KnownPlace): boolean {
-  if (known.savedRevision === 0) return true
-  const saved = { revision: known.savedRevision, timeMs: known.savedTimeMs }
-  return catalog.timelines
-    .flatMap(({ histories }) => histories)
+/** Whether the place lacks the cluster's number, or a file that ends at its position or later. */
+function hasGoneBack({ catalog, facts }: Evidence, owner: Owner, position: KnownPlace): boolean {
+  if (owner.number < position.number) return true
+  if (position.savedRevision === 0) return false
+  const saved = { revision: position.savedRevision, timeMs: position.savedTimeMs }
+  const histories = catalog.timelines
+    .flatMap((timeline) => timeline.histories)
     .filter(({ clusterId }) => clusterId === facts.clusterId)
-    .some(
-      ({ log, snapshots }) =>
-        log.some(({ to }) => !isBeyond(saved, to)) ||
-        snapshots.some(({ at }) => !isBeyond(saved, at)),
-    )
+  // A later owner may have pruned them all.
+  if (histories.length === 0) return owner.owner === facts.clusterId
+  return histories.every(
+    ({ log, snapshots }) =>
+      log.every(({ to }) => isBeyond(saved, to)) &&
+      snapshots.every(({ at }) => isBeyond(saved, at)),
+  )
 }
 
 /** A cluster takes the place of another at most once, and only if it has replaced that one. */

@@ -39,7 +39,7 @@ export function placeRefusalText(
       const other =
         refusal.owner === clusterId ? 'another copy of this cluster' : `cluster ${refusal.owner}`
       return (
-        `${other} has taken ${location} over from this one, so this data is not served. To go on ` +
+        `${other} owns ${location} with another version of this data, so this one is not served. To go on ` +
         `with the other's data, stop this cluster; if the other is gone, move the members' data ` +
         `aside, and run ${commandText('restore', place, ...restoreFlags)}. To go on with this data ` +
         `instead, stop the other, and ${claim}. To run both, ${ownPlace}`

@@ -118,6 +118,19 @@ test('a cluster is superseded by one that was restored from it, but not by a str
   expect(await standing(taken)).toBe('foreign: owner')
 })
 
+test('a cluster is not superseded in an old copy of its place, or in one that it has left', async () => {
+  const taken = {
+    owner: owner({ owner: OTHER, number: 9, tag: 'other' }),
+    restored: [OTHER, OWN],
+    hasBackup: true,
+  } as const
+  const left = known({ members: [], savedRevision: 2 })
+  const current = known({ id: 'new', savedRevision: 3 })
+  expect(await standing({ ...taken, places: [known({ savedRevision: 2 })] })).toBe('superseded')
+  expect(await standing({ ...taken, places: [known({ savedRevision: 3 })] })).toBe('behind: older')
+  expect(await standing({ ...taken, places: [current, left] })).toBe('behind: other')
+})
+
 test('a claim moves the backup once, and the place that it replaced does not come back', async () => {
   const claimed = { id: 'new', isClaimed: true, number: 1 }
   const claim = owner({ ...claimed, tag: CLAIM_TAG })

@@ -193,7 +193,7 @@ test.concurrent(
     await saved(production, await put(production, 'after the copy'))
     copy.launch(flagsOf(copy, 'production', place))
     await until('the fence', () => isFenced(copy))
-    await copy.waitForOutput(/another copy of this cluster has taken/)
+    await copy.waitForOutput(/another copy of this cluster owns/)
     await failing(copy, 'backup')
     await restorable(production)
     // The copy does not take over while production is away either.
@@ -225,7 +225,7 @@ test.concurrent(
     await rehearsal.kill9()
 
     production.relaunch()
-    await production.waitForOutput(/has taken .* over from this one/)
+    await production.waitForOutput(/with another version of this data/)
     await until('the fence', () => isFenced(production))
     expect(await run(...advisedCommand(production, /--claim/))).toEqual([0, expect.any(String)])
     await production.waitForOutput(/serving again/)
@@ -279,7 +279,7 @@ test.concurrent(
     await loseVolumes([member])
     renameSync(`${dataDirectory}.missing`, dataDirectory)
     member.relaunch()
-    await member.waitForOutput(/has taken .* over from this one/)
+    await member.waitForOutput(/with another version of this data/)
     await until('the fence', () => isFenced(member))
     expect(await run('doctor', '--endpoints', member.endpoint)).toEqual([
       4,

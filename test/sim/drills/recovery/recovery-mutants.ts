@@ -30,7 +30,7 @@ export const RECOVERY_MUTANTS: readonly (Mutant & { readonly seed: number })[] =
   },
   {
     name: 'writer-without-owner',
-    seed: 1,
+    seed: 105,
     bug: "a cluster with copied backup flags takes another cluster's place",
     file: 'recovery/place/place-standing.ts',
     was: 'return !hasHadItsTurn && isSuccessor(evidence, owner.owner)',
