@@ -23,6 +23,7 @@ import type { RestoredData } from './volume.ts'
 
 /** A stamp is the time of the proposal, by a clock that is a little off. */
 const STAMP_ERROR_MS = 30_000
+const IN_FLIGHT_MAX = 3
 
 export class RecoveryLaws implements SiteEvents {
   readonly owners: OwnerLaw
@@ -154,7 +155,10 @@ export class RecoveryLaws implements SiteEvents {
     )
     for (const [first, , timeMs] of runs) {
       const { atMs = 0 } = states.get(first) ?? {}
-      if (atMs > 0 && Math.abs(START_WALL_MS + atMs - timeMs) > STAMP_ERROR_MS)
+      // A write that was on its way at a crash is committed after the restart.
+      const { atMs: earliestMs = 0 } = states.get(first - IN_FLIGHT_MAX) ?? {}
+      const stampMs = timeMs - START_WALL_MS
+      if (atMs > 0 && (stampMs < earliestMs - STAMP_ERROR_MS || stampMs > atMs + STAMP_ERROR_MS))
         this.#stage.breach(7, `${name} has a wrong time for revision ${first}`)
     }
     if (runs.length > 0) this.#stage.count('stamped files')
