@@ -9,7 +9,7 @@ import { decodeOffer, offerOf, type Offer } from '../restore/offer.ts'
 import type { Survey } from '../place/place-survey.ts'
 import { commandText, type PlaceName } from '../place/place-texts.ts'
 import type { OwnFacts } from '../ports.ts'
-import { chooseMember, doubtAbout } from '../restore/restore-choice.ts'
+import { chosenInsteadOf, doubtAbout } from '../restore/restore-choice.ts'
 import { doubtText, runningRemedies, unusableText } from '../restore/restore-texts.ts'
 
 export interface RestoreProblem {
@@ -48,8 +48,8 @@ export function restoreProblem(outlook: Outlook): RestoreProblem | undefined {
       return { reason: `${name} has not reported a place that it can use`, isUncertain: true }
     offers.set(name, offer)
   }
-  const chosen = chooseMember(offers) ?? facts.name
-  if (!isSamePlace(offers.get(chosen), offers.get(facts.name))) {
+  const chosen = chosenInsteadOf(facts.name, offers)
+  if (chosen !== undefined) {
     const list = commandText('backup', place, '--list')
     const reason =
       `it would use the place of ${chosen}, which lacks the newest state; run ${list} there, ` +
@@ -70,13 +70,6 @@ function offerOfMember(name: string, { facts, survey, reports }: Outlook): Offer
   const sharesPlace = report === undefined ? hasNote : report.placeId === survey.owner?.id
   if (name === facts.name || sharesPlace) return offerOf(survey, name)
   return report && decodeOffer(report.offer)
-}
-
-/** Two places with one state are as good as one. */
-function isSamePlace(chosen: Offer | undefined, own: Offer | undefined): boolean {
-  if (chosen?.kind !== 'backup' || own?.kind !== 'backup') return false
-  const isSameUsers = chosen.usersOrder === own.usersOrder
-  return chosen.clusterId === own.clusterId && chosen.revision === own.revision && isSameUsers
 }
 
 /** Empty members find each other by their settings, which a change of members does not update. */

@@ -36,6 +36,18 @@ export function chooseMember(offers: Offers): string | undefined {
   return withKind('unusable') ?? best?.[0] ?? withKind('used')
 }
 
+/** Returns the chosen member, unless the place of `name` is as good: two places may have one state. */
+export function chosenInsteadOf(name: string, offers: Offers): string | undefined {
+  const chosen = chooseMember(offers) ?? name
+  const [theirs, own] = [offers.get(chosen), offers.get(name)]
+  if (theirs?.kind !== 'backup' || own?.kind !== 'backup') return chosen
+  const isSame =
+    theirs.clusterId === own.clusterId &&
+    theirs.revision === own.revision &&
+    theirs.usersOrder === own.usersOrder
+  return isSame ? undefined : chosen
+}
+
 /** `name` is the chosen member, and `survey` and `state` describe its place. */
 export function doubtAbout(
   name: string,

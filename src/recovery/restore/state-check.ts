@@ -8,7 +8,7 @@ import type { SavedState, Survey } from '../place/place-survey.ts'
 import type { PlaceName } from '../place/place-texts.ts'
 import { isOwnBackup, type Claimant } from './backup-owner.ts'
 import { offerOf } from './offer.ts'
-import { doubtAbout, type Offers } from './restore-choice.ts'
+import { chosenInsteadOf, doubtAbout, type Offers } from './restore-choice.ts'
 import {
   doubtText,
   foreignText,
@@ -55,6 +55,10 @@ export async function stateToRestore(
     )
   }
   const own = new Map(offers).set(config.name, offerOf(survey, config.name))
+  // This member may have been chosen only to report a place that it could not read.
+  const other = chosenInsteadOf(config.name, own)
+  if (other !== undefined)
+    return `${location} has changed since the members compared their places, and ${other} now goes first; start this member again`
   const doubt = doubtAbout(config.name, survey, state, own)
   return doubt === undefined ? state : doubtText(place, doubt, targetOf(state), remedies)
 }

@@ -12,6 +12,7 @@ import { localClientOptions } from '../../../src/client/local-client.ts'
 import { parseCommandLine } from '../../../src/config/config.ts'
 import { backupPorts } from '../../../src/main/backup-ports.ts'
 import { BackupSeed, type StartParts } from '../../../src/recovery/restore/backup-seed.ts'
+import { encodeOffer } from '../../../src/recovery/restore/offer.ts'
 import { refusalToFollow, refusalToFound } from '../../../src/recovery/start/founding-check.ts'
 import { localPort } from '../../../src/recovery/local-port.ts'
 import { founding, type QueryCluster } from '../../../src/server/bootstrap/origin.ts'
@@ -289,4 +290,18 @@ test('the revision of an undo outlasts damage to its note', async () => {
     5,
   )
   expect(await followAdvice(place)).toEqual(['1 key', '3 keys'])
+})
+
+test('a member that was chosen for its unreadable place does not restore it over a newer one', async () => {
+  const [[newer], older] = [await loggedPlace(), await placeOf(['b'])]
+  const seedOf = async (name: string, place: string) =>
+    new BackupSeed(await partsOf(name, place, ['a', 'b']))
+  const [a, b] = [await seedOf('a', newer), await seedOf('b', older)]
+  a.look()
+  const offers = new Map([
+    ['a', await until('an offer', () => a.offer)],
+    ['b', encodeOffer({ kind: 'unusable' })],
+  ])
+  expect(b.choose(offers)).toBe('b')
+  expect(await b.fill(() => FOUNDED, offers)).toContain('a now goes first')
 })
