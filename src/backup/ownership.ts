@@ -24,7 +24,7 @@ import {
   type PlaceRecord,
 } from './place-record.ts'
 
-export interface Owner extends PlaceRecord {
+export interface PlaceOwner extends PlaceRecord {
   readonly number: number
   /** Random, or one of the two constants. */
   readonly tag: string
@@ -44,7 +44,7 @@ export interface Bid {
 
 export interface Ownership {
   /** Undefined if the place is empty, or only commands and release 0.4.0 have written there. */
-  readonly owner: Owner | undefined
+  readonly owner: PlaceOwner | undefined
   /** Only a bid that is later than the owner. */
   readonly bid: Bid | undefined
   readonly nextNumber: number
@@ -52,7 +52,7 @@ export interface Ownership {
   readonly names: readonly string[]
 }
 
-type OwnerFile = Pick<Owner, 'number' | 'owner' | 'id' | 'tag'>
+type OwnerFile = Pick<PlaceOwner, 'number' | 'owner' | 'id' | 'tag'>
 
 export const OWNER_PREFIX = '.quorate-owner-'
 const START = String.raw`^\.quorate-owner-(\d{9,15})-([0-9a-f]{16})`
@@ -85,7 +85,7 @@ export function ownershipOf(record: PlaceRecord | undefined, listed: Iterable<st
 function ownerAmong(
   record: PlaceRecord | undefined,
   files: readonly OwnerFile[],
-): Owner | undefined {
+): PlaceOwner | undefined {
   const top = files.at(-1)
   if (record !== undefined) {
     // Every later release numbers the record, so one without a number is later than all files.
@@ -102,7 +102,11 @@ function ownerAmong(
 }
 
 /** Resolves with false if somebody else has taken a number since `seen`. */
-export async function takePlace(store: SmallFiles, seen: Ownership, next: Owner): Promise<boolean> {
+export async function takePlace(
+  store: SmallFiles,
+  seen: Ownership,
+  next: PlaceOwner,
+): Promise<boolean> {
   assert(next.number === seen.nextNumber, 'an owner takes the next number')
   const own = ownerFileName(next)
   await store.write(own, EMPTY)
@@ -123,7 +127,12 @@ export async function takePlace(store: SmallFiles, seen: Ownership, next: Owner)
 }
 
 /** Returns the owner that follows the one in `seen`. A vacant place gets `newId`. */
-export function nextOwner(seen: Ownership, clusterId: string, tag: string, newId: string): Owner {
+export function nextOwner(
+  seen: Ownership,
+  clusterId: string,
+  tag: string,
+  newId: string,
+): PlaceOwner {
   const { owner, nextNumber: number } = seen
   const isClaim = tag === CLAIM_TAG
   return {
@@ -141,7 +150,7 @@ export async function claimPlace(
   store: SmallFiles,
   clusterId: string,
   id = randomToken(),
-): Promise<Owner | undefined> {
+): Promise<PlaceOwner | undefined> {
   for (let attempt = 0; attempt < 3; attempt++) {
     const seen = await readOwnership(store)
     if (await takePlace(store, seen, nextOwner(seen, clusterId, CLAIM_TAG, id))) return seen.owner

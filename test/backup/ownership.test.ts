@@ -37,7 +37,7 @@ test('each owner takes the next number, and removes the earlier files', async ()
   expect((await readOwnership(store)).names).toHaveLength(1)
 })
 
-test('of writers that take one number, at most one goes on, and it is the owner', async () => {
+test('at most one writer goes on if several take one number, and it is the owner', async () => {
   const winnerCounts = new Set<number>()
   const law = fc.asyncProperty(fc.scheduler(), fc.boolean(), async (scheduler, mayRemove) => {
     const store = new MemoryStore()

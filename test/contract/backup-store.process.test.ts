@@ -66,7 +66,7 @@ function contract(
     expect(digest(await store.read('file'))).toBe(digest(bytes))
   })
 
-  test('has a file only under its whole name', async () => {
+  test('finds a file only under its whole name', async () => {
     const store = await newStore()
     expect(await store.has('a')).toBe(false)
     await store.write('ab', TEXT)

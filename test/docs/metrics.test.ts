@@ -1,7 +1,11 @@
 /** docs/metrics.md lists exactly the metrics that Quorate defines. */
 
 import { expect, test } from 'vitest'
-import { backupMetrics, registerRestorable } from '../../src/backup/backup-metrics.ts'
+import {
+  backupMetrics,
+  registerBackupRisks,
+  registerRestorable,
+} from '../../src/backup/backup-metrics.ts'
 import { Lag } from '../../src/base/lag.ts'
 import { registerJobMetrics } from '../../src/main/jobs.ts'
 import { ImportMetrics } from '../../src/mirror/import-metrics.ts'
@@ -30,6 +34,7 @@ new PeerMetrics('8e9e05c52164694d').register(registry)
 new Datacenters(view.applier.store, view.wallMs).register(registry)
 view.metrics.process = new ProcessMetrics(registry)
 registerRestorable(registry, () => true)
+registerBackupRisks(registry, () => ({ hasOwnPlace: false, needsSameUrls: false }))
 registerSharedCaNames(registry, () => 0)
 registerLoadGauges(
   registry,

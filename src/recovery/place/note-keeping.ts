@@ -3,7 +3,7 @@
 import type { BackupStore } from '../../backup/backup-store.ts'
 import { headOf, type Catalog } from '../../backup/chain/catalog.ts'
 import { memberNoteName, writeNote, type MemberNote } from '../../backup/member-notes.ts'
-import type { Owner } from '../../backup/ownership.ts'
+import type { PlaceOwner } from '../../backup/ownership.ts'
 import { leaveRestoreNote } from '../../backup/restore-note.ts'
 import type { OwnFacts } from '../ports.ts'
 import type { Survey } from './place-survey.ts'
@@ -39,7 +39,7 @@ export async function pruneNotes(
   store: BackupStore,
   { notes, catalog }: Survey,
   facts: OwnFacts,
-  { formerOwners }: Owner,
+  { formerOwners }: PlaceOwner,
 ): Promise<void> {
   const isOutdated = ({ clusterId, name, appliedIndex }: MemberNote): boolean => {
     if (clusterId !== facts.clusterId)

@@ -19,7 +19,7 @@ import {
   placeBid,
   randomToken,
   takePlace,
-  type Owner,
+  type PlaceOwner,
   type Ownership,
 } from '../../backup/ownership.ts'
 import { predecessorsOf, readIntactRecord } from '../../backup/place-record.ts'
@@ -94,7 +94,7 @@ export class PlaceKeeper {
   #state: PlaceState = PENDING
   #checking: Promise<PlaceCheck> | undefined
   /** The owner when the place was last found to be this cluster's. */
-  #owner: Owner | undefined
+  #owner: PlaceOwner | undefined
   #watch: WriterWatch | undefined
   /** The last survey that led to a ready place. An empty version asks for another. */
   #surveyed = { version: '', atMs: 0, isWriter: false }
@@ -268,7 +268,11 @@ export class PlaceKeeper {
   }
 
   /** `formerOwners` applies to a place that has had no owner. */
-  async #take(seen: Ownership, facts: OwnFacts, formerOwners: readonly string[]): Promise<Owner> {
+  async #take(
+    seen: Ownership,
+    facts: OwnFacts,
+    formerOwners: readonly string[],
+  ): Promise<PlaceOwner> {
     const { store, member, newToken = randomToken } = this.#parts
     const { clusterId } = facts
     const known = knownPlace(facts, seen.owner?.id)
@@ -294,7 +298,7 @@ export class PlaceKeeper {
     return next
   }
 
-  async #join(owner: Owner, facts: OwnFacts): Promise<void> {
+  async #join(owner: PlaceOwner, facts: OwnFacts): Promise<void> {
     const known = knownPlace(facts, owner.id)
     const isRecorded = known?.members.includes(facts.memberId) && known.location === facts.location
     if (isRecorded !== true) await this.#record({ placeId: owner.id })
@@ -302,7 +306,7 @@ export class PlaceKeeper {
   }
 
   /** The leader owns its place, so the cluster may serve. */
-  async #resume(facts: OwnFacts, survey: Survey, owner: Owner): Promise<void> {
+  async #resume(facts: OwnFacts, survey: Survey, owner: PlaceOwner): Promise<void> {
     const { store, member } = this.#parts
     assert(owner.owner === facts.clusterId, 'only the owner of a place prunes there')
     if (facts.isSuperseded && !(await member.setSuperseded(false))) throw new Unsettled()
@@ -322,12 +326,12 @@ function knownPlace({ places }: OwnFacts, id: string | undefined): KnownPlace | 
   return places.find((place) => place.id === id)
 }
 
-function holding({ id, number, tag }: Owner) {
+function holding({ id, number, tag }: PlaceOwner) {
   return { placeId: id, number, tags: [{ number, text: tag }] }
 }
 
 /** `held` is older than `owner`, and `facts` are newer. */
-function isStillOwn(owner: Owner | undefined, held: Owner, facts: OwnFacts): boolean {
+function isStillOwn(owner: PlaceOwner | undefined, held: PlaceOwner, facts: OwnFacts): boolean {
   if (owner?.id !== held.id || owner.owner !== held.owner || owner.number < held.number)
     return false
   const known = knownPlace(facts, held.id)
@@ -335,7 +339,7 @@ function isStillOwn(owner: Owner | undefined, held: Owner, facts: OwnFacts): boo
 }
 
 /** `survey` was made before the member wrote its note. */
-function readyPlace(facts: OwnFacts, survey: Survey & { readonly owner: Owner }): ReadyPlace {
+function readyPlace(facts: OwnFacts, survey: Survey & { readonly owner: PlaceOwner }): ReadyPlace {
   const notes = [...survey.notes, facts]
   const sharers = [...new Set(notes.map(({ name }) => name))].toSorted()
   const offer = encodeOffer(offerOf({ ...survey, notes }, facts.name))

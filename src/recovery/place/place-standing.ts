@@ -6,7 +6,7 @@
 import { familyOf, headOf, type Catalog } from '../../backup/chain/catalog.ts'
 import { isBeyond } from '../../backup/chain/position.ts'
 import type { MemberNote } from '../../backup/member-notes.ts'
-import { CLAIM_TAG, NO_TAG, type Owner } from '../../backup/ownership.ts'
+import { CLAIM_TAG, NO_TAG, type PlaceOwner } from '../../backup/ownership.ts'
 import { hasTag, type KnownPlace } from '../../server/apply/known-places.ts'
 import type { OtherMember, OwnFacts } from '../ports.ts'
 import { hasSigned } from './signature.ts'
@@ -19,7 +19,7 @@ export interface Evidence {
   /** The id of the place that this member has used at its location, if any. */
   readonly expectedId: string | undefined
   readonly peers: readonly OtherMember[]
-  readonly owner: Owner | undefined
+  readonly owner: PlaceOwner | undefined
   readonly notes: readonly MemberNote[]
   readonly catalog: Catalog
 }
@@ -65,7 +65,7 @@ export function standingIn(evidence: Evidence): Standing {
 }
 
 /** Whether the cluster itself has created the owner's file. */
-export function isOwnNumber({ number, tag }: Owner, known: KnownPlace): boolean {
+export function isOwnNumber({ number, tag }: PlaceOwner, known: KnownPlace): boolean {
   // A lower number has been overtaken by the cluster's own since it was read.
   return tag === NO_TAG || number < known.number || hasTag(known, { number, text: tag })
 }
@@ -88,7 +88,11 @@ function isFreshClaim({ owner, facts }: Evidence): boolean {
   return !facts.places.some(({ id, number }) => id === owner.id && number > 0)
 }
 
-function isSuperseded(evidence: Evidence, owner: Owner, known: KnownPlace | undefined): boolean {
+function isSuperseded(
+  evidence: Evidence,
+  owner: PlaceOwner,
+  known: KnownPlace | undefined,
+): boolean {
   const { facts, catalog } = evidence
   if (owner.owner !== facts.clusterId) {
     const isRelative = familyOf(catalog, owner.owner) === familyOf(catalog, facts.clusterId)
@@ -101,7 +105,7 @@ function isSuperseded(evidence: Evidence, owner: Owner, known: KnownPlace | unde
 }
 
 /** After a claim, the members follow the one that has taken the next number. */
-function isExpected({ expectedId, facts }: Evidence, owner: Owner): boolean {
+function isExpected({ expectedId, facts }: Evidence, owner: PlaceOwner): boolean {
   if (expectedId === undefined || expectedId === owner.id) return true
   const isInUse = facts.places.some(({ id, members }) => id === owner.id && members.length > 0)
   return isInUse && owner.isClaimed
@@ -109,7 +113,7 @@ function isExpected({ expectedId, facts }: Evidence, owner: Owner): boolean {
 
 function standingByOwner(
   evidence: Evidence,
-  owner: Owner,
+  owner: PlaceOwner,
   known: KnownPlace | undefined,
 ): Standing {
   const { clusterId } = evidence.facts
@@ -126,7 +130,7 @@ function standingByOwner(
 }
 
 /** A member that moves keeps its token or its address, or else has peers that vouch for the cluster. */
-function isCopy({ facts, peers, notes }: Evidence, { id }: Owner): boolean {
+function isCopy({ facts, peers, notes }: Evidence, { id }: PlaceOwner): boolean {
   const { signature } =
     notes.find((note) => note.memberId === facts.memberId && note.placeId === id) ?? {}
   if (signature === undefined || signature.token === facts.signature.token) return false
@@ -135,7 +139,11 @@ function isCopy({ facts, peers, notes }: Evidence, { id }: Owner): boolean {
 }
 
 /** Whether the place lacks the cluster's number, or a file that ends at its position or later. */
-function hasGoneBack({ catalog, facts }: Evidence, owner: Owner, position: KnownPlace): boolean {
+function hasGoneBack(
+  { catalog, facts }: Evidence,
+  owner: PlaceOwner,
+  position: KnownPlace,
+): boolean {
   if (owner.number < position.number) return true
   if (position.savedRevision === 0) return false
   const saved = { revision: position.savedRevision, timeMs: position.savedTimeMs }
@@ -152,7 +160,7 @@ function hasGoneBack({ catalog, facts }: Evidence, owner: Owner, position: Known
 }
 
 /** A cluster takes the place of another at most once, and only if it has replaced that one. */
-function mayInherit(evidence: Evidence, owner: Owner, known: KnownPlace | undefined): boolean {
+function mayInherit(evidence: Evidence, owner: PlaceOwner, known: KnownPlace | undefined): boolean {
   const hasHadItsTurn =
     owner.formerOwners.includes(evidence.facts.clusterId) ||
     (known !== undefined && (known.number > 0 || known.isContested))

@@ -4,7 +4,7 @@ import { expect, test } from 'vitest'
 import { readCatalog } from '../../../src/backup/chain/catalog.ts'
 import { noteName } from '../../../src/backup/chain/history-names.ts'
 import type { MemberNote } from '../../../src/backup/member-notes.ts'
-import { CLAIM_TAG, NO_TAG, type Owner } from '../../../src/backup/ownership.ts'
+import { CLAIM_TAG, NO_TAG, type PlaceOwner } from '../../../src/backup/ownership.ts'
 import { decodeBackupReport, type BackupReport } from '../../../src/codec/quoratepb.ts'
 import { standingIn, type Evidence } from '../../../src/recovery/place/place-standing.ts'
 import type { OtherMember, OwnFacts } from '../../../src/recovery/ports.ts'
@@ -17,7 +17,7 @@ const OTHER = '00000000000000c2'
 const SIGNATURE = { token: 'production', peerUrls: ['http://a:2380'] }
 const NO_NUMBER = { number: 0, tags: [] }
 
-function owner(more: Partial<Owner> = {}): Owner {
+function owner(more: Partial<PlaceOwner> = {}): PlaceOwner {
   const usual = { id: 'known', owner: OWN, formerOwners: [], isClaimed: false }
   return { ...usual, number: 5, tag: 'five', ...more }
 }
