@@ -117,7 +117,7 @@ describe.skipIf(isMissing(release, beforeKeptRecords, beforeSchemas))(
       await compact(false)
       await expect
         .poll(() => member.output, { timeout: 60_000 })
-        .toMatch(/finished scheduled compaction[^]*saved the key index/)
+        .toMatch(/saved the key index[^]*finished scheduled compaction/)
 
       // The release deletes the tombstone, so it must know of the first put, which was kept.
       await restart(cluster.members.length)
