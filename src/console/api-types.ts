@@ -269,7 +269,7 @@ export interface DiagnosisResponse {
 export interface Finding {
   readonly check:
     | ('reachability' | 'identity' | 'leader' | 'voters' | 'lag' | 'versions' | 'standby')
-    | ('alarms' | 'quota' | 'compaction' | 'disk' | 'jobs' | 'backup' | 'schemas')
+    | ('alarms' | 'quota' | 'compaction' | 'disk' | 'jobs' | 'schemas')
     | ('certificates' | 'access')
   readonly severity: 'warning' | 'critical'
   readonly problem: string

@@ -1,6 +1,5 @@
 /** Turns the facts about a cluster into findings. It does no I/O and reads no clock. */
 
-import { backupSettings } from './backup-rules.ts'
 import { backupSummary, type BackupSummary } from './backup-summary.ts'
 import type { ClusterFacts } from './facts.ts'
 import { jobs } from './job-rules.ts'
@@ -23,7 +22,6 @@ const RULES = {
   compaction,
   disk,
   jobs,
-  backup: backupSettings,
   schemas,
   certificates,
   access,

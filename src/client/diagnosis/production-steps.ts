@@ -51,6 +51,11 @@ function compaction({ servers }: ClusterFacts): Progress {
 }
 
 function backup(facts: ClusterFacts): Progress {
+  const seen = facts.servers.flatMap(({ metrics }) => (metrics.ok ? [metrics.value] : []))
+  if (seen.some(({ hasOwnPlace }) => hasOwnPlace))
+    return missing('the members do not share one folder or bucket')
+  if (seen.some(({ needsSameUrls }) => needsSameUrls))
+    return missing('with the default cluster token, --restore-if-empty needs the same peer URLs')
   const summary = backupSummary(facts)
   if (summary === undefined) return unknown('a server does not report its backup')
   switch (summary.state) {

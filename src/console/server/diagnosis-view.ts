@@ -114,8 +114,6 @@ function reportedFacts(
       syncs,
       standbyLagSeconds: figures && figures.lagMs / 1000,
       backup: backupFacts(report),
-      hasOwnPlace: report.backup?.hasOwnPlace === true,
-      needsSameUrls: report.backup?.needsSameUrls === true,
     }),
   }
 }

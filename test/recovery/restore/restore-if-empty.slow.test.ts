@@ -158,7 +158,7 @@ test('members with their own folders restore the newest copy, and never a stale 
   await saved(newest, await put(newest, 'only in the newest'))
   await noted(cluster.members)
   const { child: doctor } = await bed.runQuorate(['doctor', '--endpoints', newest.endpoint])
-  expect(doctor.output).toMatch(/do not share one backup place: no other member uses that of m/)
+  expect(doctor.output).toMatch(/the members do not share one folder or bucket/)
   await loseVolumes(cluster.members)
   const restore = ['restore', join(disks, stale.name), '--data-dir', join(disks, 'by-hand')]
   const { result, child } = await bed.runQuorate(restore)

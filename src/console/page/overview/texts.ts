@@ -67,10 +67,6 @@ export const t = translator({
     '历史记录长期未压缩，最终会占满配额。请开启自动压缩。',
   ],
   diskFinding: ['A disk is slow.', '有成员的磁盘同步缓慢，会拖慢写入并可能引发选举。'],
-  backupFinding: [
-    'The backup may not restore after a loss.',
-    '按当前设置，数据丢失后备份可能无法自动恢复。',
-  ],
   jobsFinding: [
     'A background job needs attention.',
     '备份或备用同步任务出现问题。成员仍在正常提供服务，请查看其日志。',
