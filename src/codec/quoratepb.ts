@@ -3144,8 +3144,6 @@ export interface BackupReport {
   readonly foundingId: string
   readonly lagMs: number
   readonly restorability: BackupReport_Restorability
-  readonly hasOwnPlace: boolean
-  readonly needsSameUrls: boolean
 }
 
 export interface BackupReportInput {
@@ -3158,8 +3156,6 @@ export interface BackupReportInput {
   foundingId?: string | undefined
   lagMs?: number | undefined
   restorability?: BackupReport_Restorability | undefined
-  hasOwnPlace?: boolean | undefined
-  needsSameUrls?: boolean | undefined
 }
 
 export function readBackupReport(reader: Reader): BackupReport {
@@ -3172,8 +3168,6 @@ export function readBackupReport(reader: Reader): BackupReport {
   let foundingId = ''
   let lagMs = 0
   let restorability: BackupReport_Restorability = 0
-  let hasOwnPlace = false
-  let needsSameUrls = false
   while (reader.pos < reader.end) {
     const tag = reader.tag()
     switch (tag) {
@@ -3204,12 +3198,6 @@ export function readBackupReport(reader: Reader): BackupReport {
       case 0x50:
         restorability = reader.int32()
         break
-      case 0x58:
-        hasOwnPlace = reader.bool()
-        break
-      case 0x60:
-        needsSameUrls = reader.bool()
-        break
       default:
         reader.skip(tag)
     }
@@ -3224,8 +3212,6 @@ export function readBackupReport(reader: Reader): BackupReport {
     foundingId,
     lagMs,
     restorability,
-    hasOwnPlace,
-    needsSameUrls,
   }
 }
 
@@ -3240,8 +3226,6 @@ export function sizeOfBackupReport(message: BackupReportInput): number {
     foundingId,
     lagMs,
     restorability,
-    hasOwnPlace,
-    needsSameUrls,
   } = message
   let size = 0
   if (location !== undefined && location.length !== 0) {
@@ -3271,12 +3255,6 @@ export function sizeOfBackupReport(message: BackupReportInput): number {
   if (restorability !== undefined && restorability !== 0) {
     size += 1 + sizeOfInt(restorability)
   }
-  if (hasOwnPlace === true) {
-    size += 1 + 1
-  }
-  if (needsSameUrls === true) {
-    size += 1 + 1
-  }
   return size
 }
 
@@ -3291,18 +3269,8 @@ export function writeBackupReport(buffer: Buffer, end: number, message: BackupRe
     foundingId,
     lagMs,
     restorability,
-    hasOwnPlace,
-    needsSameUrls,
   } = message
   let pos = end
-  if (needsSameUrls === true) {
-    buffer[--pos] = 1
-    buffer[--pos] = 0x60
-  }
-  if (hasOwnPlace === true) {
-    buffer[--pos] = 1
-    buffer[--pos] = 0x58
-  }
   if (restorability !== undefined && restorability !== 0) {
     pos = writeInt(buffer, pos, restorability)
     buffer[--pos] = 0x50

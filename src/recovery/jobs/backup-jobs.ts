@@ -252,7 +252,7 @@ class BackupJobs {
   }
 
   #report(): BackupReport {
-    const { settings, restart, signature } = this.#parts
+    const { settings, restart } = this.#parts
     const state = this.#checked?.state
     const { placeId = '', sharers = [], offer = '' } = state?.kind === 'ready' ? state : {}
     return {
@@ -265,8 +265,6 @@ class BackupJobs {
       foundingId: restart?.foundingId ?? '',
       lagMs: this.#isWriter() ? Math.round(this.#lagMs()) : 0,
       restorability: this.#restorability(),
-      hasOwnPlace: this.#hasOwnPlace(),
-      needsSameUrls: restart !== undefined && signature.token === DEFAULT_TOKEN,
     }
   }
 
@@ -287,7 +285,11 @@ class BackupJobs {
       const isKnown = restorability !== Restorability.UNKNOWN
       return isKnown ? restorability === Restorability.RESTORABLE : undefined
     })
-    registerBackupRisks(metrics.registry, () => this.#report())
+    const { restart, signature } = this.#parts
+    registerBackupRisks(metrics.registry, () => ({
+      hasOwnPlace: this.#hasOwnPlace(),
+      needsSameUrls: restart !== undefined && signature.token === DEFAULT_TOKEN,
+    }))
   }
 
   #nowMs(): number {
