@@ -176,11 +176,14 @@ export function standingBid({ bid }: Ownership, catalog: Catalog): Bid | undefin
   return bid?.endMs === endMsOf(catalog) ? bid : undefined
 }
 
-/** Returns the cluster whose backup a restore follows, where several have one that is still open. */
+/**
+ * Returns the cluster whose backup a restore follows, where several have one that is still open: the
+ * latest owner that has saved anything.
+ */
 export function followedCluster({ owner }: Ownership, catalog: Catalog): string | undefined {
   if (owner === undefined || owner.tag === NO_TAG) return undefined
-  const head = headOf(catalog, owner.owner)
-  return head !== undefined && head.closedBy === undefined ? owner.owner : undefined
+  const [head] = ownersOf(owner).flatMap((clusterId) => headOf(catalog, clusterId) ?? [])
+  return head?.closedBy === undefined ? head?.root.clusterId : undefined
 }
 
 /** Returns the time at which the backup ends. It changes with each new file of a running writer. */

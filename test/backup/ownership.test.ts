@@ -7,6 +7,7 @@ import { readCatalog } from '../../src/backup/chain/catalog.ts'
 import {
   CLAIM_TAG,
   claimPlace,
+  followedCluster,
   nextOwner,
   NO_TAG,
   placeBid,
@@ -109,4 +110,16 @@ test('a bid owns nothing, and lapses when the owner saves a file or takes a numb
   expect((await readOwnership(store)).names).toHaveLength(2)
   await take(store, C)
   expect(await standing()).toBeUndefined()
+})
+
+test('a restore follows the latest owner that has saved anything', async () => {
+  const store = new MemoryStore()
+  const followed = async () => followedCluster(await readOwnership(store), await readCatalog(store))
+  await take(store, C)
+  expect(await followed()).toBeUndefined()
+  await new ChainFiles(store).snapshot()
+  await take(store, A)
+  expect(await followed()).toBe(C)
+  await new ChainFiles(store, { chain: { clusterId: A, chainId: '000000bb' } }).snapshot()
+  expect(await followed()).toBe(A)
 })
