@@ -2,10 +2,12 @@
 
 import { join } from 'node:path'
 import { checkNode, ensureBuild, ensureCompiled, ensurePackages } from './setup.mjs'
+import { useShippedNode } from './shipped-node.mjs'
 import { runTool } from './tool.mjs'
 
 checkNode()
 ensurePackages(true)
+await useShippedNode()
 ensureBuild()
 const output = ensureCompiled('bench', ['src', 'test/support', 'test/interop/kubernetes'])
 runTool(join(output, 'bench', 'index.js'), process.argv.slice(2))

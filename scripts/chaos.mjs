@@ -5,12 +5,14 @@
 
 import { join } from 'node:path'
 import { checkNode, ensureBuild, ensureCompiled, ensurePackages, ROOT, SERVER } from './setup.mjs'
+import { useShippedNode } from './shipped-node.mjs'
 import { runTool } from './tool.mjs'
 
 const SOURCES = ['src', 'test/sim', 'test/server/support', 'test/support']
 
 checkNode()
 ensurePackages(true)
+await useShippedNode()
 ensureBuild()
 const output = ensureCompiled('test/chaos', SOURCES)
 const [first, ...others] = process.argv.slice(2)

@@ -18,19 +18,19 @@ export function ensureCondaPrograms() {
   const missing = Object.keys(PACKAGES).filter((name) => !inPath(name))
   if (missing.length === 0) return undefined
   if (missing.every((name) => existsSync(join(binaries, name)))) return binaries
-  const problem = inPath('micromamba')
-    ? install(missing.map((name) => PACKAGES[name]))
-    : 'there is no micromamba'
+  const packages = missing.map((name) => PACKAGES[name])
+  // Both programs are static, and need none of the packages that conda-forge lists for them.
+  const problem = installFromConda(PREFIX, packages, ['--no-deps'])
   if (problem === undefined) return binaries
   say(`no ${missing.join(', ')}, so tests that need them are skipped: ${problem}`)
   return undefined
 }
 
-/** Returns the reason for a failure, or undefined. */
-function install(packages) {
+/** Replaces the folder `prefix` with `packages`. Returns the reason for a failure, or undefined. */
+export function installFromConda(prefix, packages, flags = []) {
+  if (!inPath('micromamba')) return 'there is no micromamba'
   say(`fetching conda-forge's ${packages.join(', ')}`)
-  rmSync(PREFIX, { recursive: true, force: true })
-  // Both programs are static, and need none of the packages that conda-forge lists for them.
-  const options = ['--yes', '--quiet', '--no-deps', '--override-channels', '--channel=conda-forge']
-  return run('micromamba', ['create', '--prefix', PREFIX, ...options, ...packages], ROOT)
+  rmSync(prefix, { recursive: true, force: true })
+  const options = ['--yes', '--quiet', '--override-channels', '--channel=conda-forge', ...flags]
+  return run('micromamba', ['create', '--prefix', prefix, ...options, ...packages], ROOT)
 }

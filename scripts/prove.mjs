@@ -2,12 +2,14 @@
 
 import { join } from 'node:path'
 import { checkNode, ensureBuild, ensureCompiled, ensurePackages, SERVER } from './setup.mjs'
+import { useShippedNode } from './shipped-node.mjs'
 import { runTool } from './tool.mjs'
 
 const SOURCES = ['src', 'test/interop', 'test/sim', 'test/server/support', 'test/support']
 
 checkNode()
 ensurePackages(true)
+await useShippedNode()
 ensureBuild()
 const output = ensureCompiled('test/prove', SOURCES)
 // The compiled tool is in dist-bench, so it cannot find the server relative to itself.

@@ -4,13 +4,15 @@
  */
 
 import { checkNode, ensurePackages } from './setup.mjs'
+import { useShippedNode } from './shipped-node.mjs'
 
 checkNode()
 ensurePackages(true)
-const { parseCLI } = await import('vitest/node')
-
 const args = process.argv.slice(2)
 const tier = args[0]?.startsWith('--tier=') ? args.shift().slice('--tier='.length) : undefined
+if (tier === 'slow') await useShippedNode()
+
+const { parseCLI } = await import('vitest/node')
 const { filter, options } = parseCLI(['vitest', 'run', ...args])
 const isChosen = filter.length > 0 || options.project !== undefined
 const tiers = tier === undefined ? (isChosen ? [] : ['unit', 'process']) : [tier]

@@ -14,13 +14,14 @@ import {
   LAST_RELEASE,
   type ReleaseName,
 } from '../support/programs/releases.ts'
+import { PACKED_NODE } from './packed-node.ts'
 import { missingScratchRoot, scratchMachines, scratchRoot, type Shell } from './scratch-root.ts'
 import { IS_THOROUGH } from '../support/test-factor.ts'
 
 const BUILD_TIMEOUT_MS = 900_000
 const COLOR = 'quorate get color --print-value-only'
 
-const missing = missingScratchRoot()
+const missing = PACKED_NODE.unfit ?? missingScratchRoot()
 /** Holds the certificates, and the packages in `new` and in a folder for each release. */
 const inputs = new CertificateFolder()
 afterAll(() => inputs.remove())
@@ -36,7 +37,7 @@ function productionStep(heading: string): string {
 
 async function buildPackages(checkout: string, name: string): Promise<void> {
   const args = [join(checkout, 'scripts/release.mjs'), '--quick', '--out', join(inputs.path, name)]
-  await promisify(execFile)(process.execPath, args)
+  await promisify(execFile)(PACKED_NODE.path, args)
 }
 
 async function installed(name: 'new' | ReleaseName, before = ''): Promise<Shell> {

@@ -11,6 +11,7 @@ import { freePort } from '../support/processes/free-port.ts'
 import { isMissing, suiteName } from '../support/programs/programs.ts'
 import { findPython, pythonWith } from '../support/programs/python.ts'
 import { READY } from '../support/processes/test-bed.ts'
+import { PACKED_NODE } from './packed-node.ts'
 
 interface Sbom {
   readonly components: readonly { name: string; version?: string; licenses: readonly object[] }[]
@@ -23,9 +24,7 @@ const DEB = `quorate_${version.replaceAll('-', '~')}_${ARCH}.deb`
 const PIP_TIMEOUT_MS = 300_000
 const AS_NOBODY = ['setpriv', '--reuid=65534', '--regid=65534', '--clear-groups']
 
-const { node_shared: isShared } = process.config.variables as { node_shared?: boolean }
-const unfit =
-  isShared === true ? ' (skipped: this Node needs libnode)' : missingTool('dpkg-deb', '--version')
+const unfit = PACKED_NODE.unfit ?? missingTool('dpkg-deb', '--version')
 
 // The run's scratch folder is closed to other users, and its file system may not run programs.
 const folder = fs.mkdtempSync('/tmp/quorate-release-test-')
@@ -41,7 +40,7 @@ afterAll(() => {
 
 function release(...args: string[]): ReturnType<typeof spawnSync> {
   const options = { encoding: 'utf8', env: { ...process.env, TMPDIR: folder } } as const
-  return spawnSync(process.execPath, [join(ROOT, 'scripts/release.mjs'), ...args], options)
+  return spawnSync(PACKED_NODE.path, [join(ROOT, 'scripts/release.mjs'), ...args], options)
 }
 
 /** Runs a program without privileges, and with only these variables. PATH is empty by default. */
@@ -110,7 +109,7 @@ describe.skipIf(unfit !== undefined)(`a release${unfit ?? ''}`, () => {
     expect(warningOn('20.20.2', '2026-04-30')).toBe('')
     expect(warningOn('20.20.2', '2026-05-01')).toMatch(/no security fixes since 2026-04-30/)
     const [warning = ''] = /warning: .*/.exec(progress) ?? []
-    expect(warning).toBe(warningOn(process.versions.node, new Date().toISOString()))
+    expect(warning).toBe(warningOn(PACKED_NODE.version, new Date().toISOString()))
   })
 
   test('lists Node, the bundled packages and the installed ones, each with its licence', () => {
@@ -129,7 +128,7 @@ describe.skipIf(unfit !== undefined)(`a release${unfit ?? ''}`, () => {
     const crates = [...paths].map(([, name, number]) => `${name} ${number}`)
     expect(crates).not.toEqual([])
     const linked = ['leveldb 1.20', 'mimalloc', ...crates]
-    const wanted = [`node ${process.versions.node}`, ...linked, ...bundled, ...copied]
+    const wanted = [`node ${PACKED_NODE.version}`, ...linked, ...bundled, ...copied]
     expect(listed).toEqual(expect.arrayContaining(wanted))
     const licenses = read(installed, 'licenses.txt')
     expect(listed.filter((title) => !licenses.includes(`${title}\n\n`))).toEqual([])
@@ -255,7 +254,7 @@ print(JsonStrictValidator(SchemaVersion.V1_6).validate_str(sys.argv[1]))`
       const library = join(folder, 'libnode.so.115')
       fs.copyFileSync(libm, library)
       const node = join(folder, 'shared-node')
-      const script = `#!/bin/sh\nLD_PRELOAD=${library} exec "${process.execPath}" "$@"\n`
+      const script = `#!/bin/sh\nLD_PRELOAD=${library} exec "${PACKED_NODE.path}" "$@"\n`
       fs.writeFileSync(node, script, { mode: 0o755 })
       expectRefusal(['--node', node], /needs libnode\.so\.115, .* --node/)
     })
