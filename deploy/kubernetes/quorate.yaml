@@ -116,6 +116,7 @@ spec:
             # A pod that has lost its volume replaces its member by itself.
             - name: ETCD_REJOIN_AFTER_LOSS
               value: 'true'
+            - { name: ETCD_MEMORY_BUDGET, value: "536870912" }
             - name: ETCD_AUTO_COMPACTION_RETENTION
               value: "1h"
           # Allows five minutes for the start before the liveness probe takes over.

@@ -59,14 +59,22 @@ describe.skipIf(missing !== undefined)(`the chart${missing ?? ''}`, () => {
     }
   })
 
+  const requests = (memory: unknown) => ({ resources: { requests: { memory } } })
+  const limits = (memory: unknown) => ({ resources: { limits: { memory } } })
   test.each([
-    ['512Mi', {}],
-    ['768Mi', { backup: { to: 's3://a' } }],
-    ['512Mi', { backup: { to: 's3://a' }, resources: { limits: { memory: '600Mi' } } }],
-    ['2Gi', { backup: { to: 's3://a' }, resources: { requests: { memory: '2Gi' } } }],
-  ])('requests %s of memory with the values %j', (memory, values) => {
+    ['512Mi', `${512 * 2 ** 20}`, {}],
+    ['768Mi', `${768 * 2 ** 20}`, { backup: { to: 's3://a' } }],
+    ['1.5G', '1500000000', { backup: { to: 's3://a' }, ...requests('1.5G') }],
+    ['64Mi', `${128 * 2 ** 20}`, requests('64Mi')],
+    ['512Mi', '2GiB', { settings: { ETCD_MEMORY_BUDGET: '2GiB' } }],
+    ['512Mi', undefined, { backup: { to: 's3://a' }, ...limits('0.6Gi') }],
+    ['384Mi', undefined, limits('384Mi')],
+    [3e8, undefined, limits(3e8)],
+  ])('requests %s of memory and sets the budget %s with the values %j', (memory, set, values) => {
     const [member] = only(render(values), 'StatefulSet').spec.template.spec.containers
     expect(member).toMatchObject({ resources: { requests: { cpu: '500m', memory } } })
+    const budgets = member.env?.filter(({ name }) => name === 'ETCD_MEMORY_BUDGET')
+    expect(budgets?.map(({ value }) => value)).toEqual(set === undefined ? [] : [set])
   })
 
   test.each([20250301, 1.5, 0, '1.10'])('takes the image tag %j', (tag) => {

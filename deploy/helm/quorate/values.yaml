@@ -14,6 +14,7 @@ storage:
   className: ''
 
 # Unless you set it, the memory request is 512Mi, or 768Mi with backup.to and no memory limit.
+# It is never above the limit. A member's memory budget is the limit, or else the request.
 resources:
   requests: { cpu: 500m }
 

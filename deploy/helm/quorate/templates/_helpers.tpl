@@ -113,14 +113,34 @@ resources:
   requests: { storage: {{ .size }} }
 {{- end }}
 
+{{/* Converts a quantity, such as 512Mi, 1.5G or 1e9, to bytes. Nothing is 0. */}}
+{{- define "quorate.bytes" -}}
+{{- $text := include "quorate.text" (default 0 .) }}
+{{- $unit := regexFind "[A-Za-z]*$" $text }}
+{{- $factors := dict "m" 1e-3 "k" 1e3 "M" 1e6 "G" 1e9 "T" 1e12 "Ki" 0x1p10 "Mi" 0x1p20 "Gi" 0x1p30 "Ti" 0x1p40 }}
+{{- mulf (trimSuffix $unit $text) (get $factors $unit | default 1) | int64 }}
+{{- end }}
+
 {{/* A member's resources. The backup's thread needs memory, but a request must not exceed a limit. */}}
 {{- define "quorate.resources" -}}
 {{- $resources := deepCopy (.Values.resources | default dict) }}
 {{- $requests := $resources.requests }}
 {{- if and $requests (not (hasKey $requests "memory")) }}
-{{- $backsUp := (.Values.backup | default dict).to }}
-{{- $limit := ($resources.limits | default dict).memory }}
-{{- $_ := set $requests "memory" (and (not (empty $backsUp)) (empty $limit) | ternary "768Mi" "512Mi") }}
+{{- $memory := empty (.Values.backup | default dict).to | ternary "512Mi" "768Mi" }}
+{{- with ($resources.limits | default dict).memory }}
+{{- $memory = lt (include "quorate.bytes" . | int64) (include "quorate.bytes" "512Mi" | int64) | ternary . "512Mi" }}
+{{- end }}
+{{- $_ := set $requests "memory" $memory }}
 {{- end }}
 {{- toYaml $resources }}
+{{- end }}
+
+{{/* A member finds its limit by itself, but not its request. It refuses a budget below 128 MiB. */}}
+{{- define "quorate.budgetEnv" -}}
+{{- $resources := include "quorate.resources" . | fromYaml }}
+{{- $request := include "quorate.bytes" ($resources.requests | default dict).memory | int64 }}
+{{- $isSet := hasKey (.Values.settings | default dict) "ETCD_MEMORY_BUDGET" }}
+{{- if and $request (not $isSet) (not ($resources.limits | default dict).memory) -}}
+- { name: ETCD_MEMORY_BUDGET, value: {{ include "quorate.bytes" "128Mi" | max $request | quote }} }
+{{- end }}
 {{- end }}

@@ -91,6 +91,9 @@ spec:
             - { name: ETCD_PEER_CERT_ALLOWED_HOSTNAME, value: {{ $name }}-0.{{ $name }}-members }
             - { name: ETCD_PEER_SKIP_CLIENT_SAN_VERIFICATION, value: 'true' }
             {{- end }}
+            {{- with include "quorate.budgetEnv" . }}
+            {{- nindent 12 . }}
+            {{- end }}
             {{- with include "quorate.recoveryEnv" . | trim }}
             {{- nindent 12 . }}
             {{- end }}
