@@ -2,7 +2,7 @@
 
 import { createSecureContext, type SecureContextOptions } from 'node:tls'
 import { trustListsOf, type TrustLists } from '../tls/trust-lists.ts'
-import type { ClusterAddress } from './cluster-address.ts'
+import type { ClientTlsOptions, ClusterAddress } from './cluster-address.ts'
 import type { Credentials } from './dial-options.ts'
 import type { ClientOptions } from './etcd-client.ts'
 
@@ -33,16 +33,32 @@ function endpointList(endpoints: string | readonly string[]): readonly string[] 
 function credentialSource(tls: NonNullable<ClusterAddress['tls']>): () => Credentials {
   if (typeof tls === 'function') return () => credentialsOf(tls())
   // Invalid options throw now, and not at each dial.
-  createSecureContext(tls)
+  credentialsOf(tls)
   const options = { ...tls }
   return () => credentialsOf(options)
 }
 
-function credentialsOf(options: SecureContextOptions): Credentials {
+function credentialsOf(options: ClientTlsOptions): Credentials {
+  refuseFileNames(options)
+  const { servername, rejectUnauthorized, checkServerIdentity } = options
+  const checks = {
+    ...(servername && { servername }),
+    ...(rejectUnauthorized === false && { rejectUnauthorized }),
+    ...(checkServerIdentity && { checkServerIdentity }),
+  }
   const trust = trustListsIn(options.ca)
-  if (trust === undefined) return { contexts: [createSecureContext(options)], sharedNames: [] }
-  const contexts = trust.lists.map((ca) => createSecureContext({ ...options, ca: [...ca] }))
-  return { contexts, sharedNames: trust.sharedNames }
+  const contexts = trust?.lists.map((ca) => createSecureContext({ ...options, ca: [...ca] }))
+  const sharedNames = trust?.sharedNames ?? []
+  return { contexts: contexts ?? [createSecureContext(options)], sharedNames, checks }
+}
+
+/** Node ignores a `ca` that is not PEM, and reports the others as "no start line". */
+function refuseFileNames(options: SecureContextOptions): void {
+  for (const name of ['ca', 'cert', 'key', 'crl'] as const) {
+    const texts = [options[name]].flat().filter((one) => typeof one === 'string')
+    if (texts.every((text) => text === '' || text.includes('-----BEGIN'))) continue
+    throw new TypeError(`tls.${name} must be PEM, not a file name; pass the file's contents`)
+  }
 }
 
 /** Leaves to Node whatever is not a plain list of certificates. */

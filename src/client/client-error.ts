@@ -14,6 +14,9 @@ export type ClientErrorCode =
   | 'ERR_ABORTED'
   | 'ERR_CLOSED'
 
+/** A program may load this module twice, by `import` and by `require`. Both copies share the symbol. */
+const BRAND = Symbol.for('quorate.ClientError')
+
 export class ClientError extends Error {
   override readonly name = 'ClientError'
   readonly code: ClientErrorCode
@@ -21,5 +24,15 @@ export class ClientError extends Error {
   constructor(code: ClientErrorCode, message: string, cause?: unknown) {
     super(message, cause === undefined ? {} : { cause })
     this.code = code
+  }
+
+  static {
+    Object.defineProperty(this.prototype, BRAND, { value: true })
+    Object.defineProperty(this, Symbol.hasInstance, {
+      value(this: typeof ClientError, value: unknown): boolean {
+        if (this === ClientError) return BRAND in Object(value)
+        return Function.prototype[Symbol.hasInstance].call(this, value)
+      },
+    })
   }
 }

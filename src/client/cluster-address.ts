@@ -1,12 +1,19 @@
 /** The connection settings of the package's functions. This file has types only: users import it. */
 
-import type { SecureContextOptions } from 'node:tls'
+import type { ConnectionOptions, SecureContextOptions } from 'node:tls'
 
-type NoOptions = { readonly [Name in keyof SecureContextOptions]?: never }
+export type CertificateChecks = Pick<
+  ConnectionOptions,
+  'servername' | 'rejectUnauthorized' | 'checkServerIdentity'
+>
+
+export interface ClientTlsOptions extends SecureContextOptions, CertificateChecks {}
+
+type NoOptions = { readonly [Name in keyof ClientTlsOptions]?: never }
 
 /** It declares the options as absent, so that a program can read `tls?.ca` without narrowing the type. */
 interface TlsFunction extends NoOptions {
-  (): SecureContextOptions
+  (): ClientTlsOptions
 }
 
 /** The cluster to connect to, and the credentials. */
@@ -18,5 +25,5 @@ export interface ClusterAddress {
   readonly endpoints?: string | readonly string[] | undefined
   readonly user?: { readonly name: string; readonly password: string } | undefined
   /** A function is called for each connection, so it can read a certificate that gets renewed. */
-  readonly tls?: SecureContextOptions | TlsFunction | undefined
+  readonly tls?: ClientTlsOptions | TlsFunction | undefined
 }

@@ -2,6 +2,7 @@
 
 import type { Duplex } from 'node:stream'
 import type { SecureContext } from 'node:tls'
+import type { CertificateChecks } from './cluster-address.ts'
 
 export interface DialOptions {
   /** Tried in this order. */
@@ -29,6 +30,8 @@ export interface Credentials {
   /** Tried in turn if the trusted CAs share a name. */
   readonly contexts: readonly SecureContext[]
   readonly sharedNames: readonly string[]
+  /** These override the checks in `DialTls`. */
+  readonly checks?: CertificateChecks
 }
 
 export interface DialTls {

@@ -135,11 +135,16 @@ async function secureSocket(
   tls: DialOptions['tls'],
   signal: AbortSignal,
 ): Promise<Socket> {
-  const { credentials, ...checks } = tls ?? {}
-  const contexts = (await credentials?.())?.contexts ?? []
+  const { credentials, ...defaults } = tls ?? {}
+  const { contexts = [], checks } = (await credentials?.()) ?? {}
   for (let index = 0; ; index++) {
     const secureContext = contexts[index]
-    const socket = connectTls({ ...options, ...checks, ...(secureContext && { secureContext }) })
+    const socket = connectTls({
+      ...options,
+      ...defaults,
+      ...checks,
+      ...(secureContext && { secureContext }),
+    })
     try {
       return await connected(socket, 'secureConnect', signal)
     } catch (error) {

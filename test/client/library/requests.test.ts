@@ -1,5 +1,5 @@
 import { expect, onTestFinished, test, vi } from 'vitest'
-import type { Client } from '../../../src/client.ts'
+import { ClientError, type Client } from '../../../src/client.ts'
 import { etcdError } from '../../../src/server/errors.ts'
 import { freePort } from '../../support/processes/free-port.ts'
 import { answer, mockMember, refuse } from './mock-member.ts'
@@ -40,6 +40,23 @@ test('splits endpoints at commas, and names no flag when none answers', async ()
   await expect(open({ endpoints: '' })).rejects.toThrow('names no server')
 })
 
+test('recognizes the errors of another copy of the module, and no others', async () => {
+  vi.resetModules()
+  const { ClientError: Copy } = await import('../../../src/client/client-error.ts')
+  class Subclass extends ClientError {}
+  const error = new Copy('ERR_CLOSED', '')
+  expect(Copy).not.toBe(ClientError)
+  expect([error, new Error(), null].map((one) => one instanceof ClientError)).toEqual([
+    true,
+    false,
+    false,
+  ])
+  expect([error, new Subclass('ERR_CLOSED', '')].map((one) => one instanceof Subclass)).toEqual([
+    false,
+    true,
+  ])
+})
+
 test('gives up an update that loses every race', async () => {
   const random = vi.spyOn(Math, 'random').mockReturnValue(0)
   onTestFinished(() => random.mockRestore())
@@ -68,6 +85,8 @@ test.each<[string, (db: Client) => Promise<unknown>]>([
   ['no option "ttl"', (db) => db.put('a', '', { ttl: 2 } as never)],
   ['no option "wait"', (db) => db.withLock('l', () => 1, { wait: 0 } as never)],
   ['no option "hosts"', () => open({ endpoints: '', hosts: 'a' } as never)],
+  ['tls.cert must be PEM', () => open({ endpoints: '', tls: { cert: 'client.pem' } })],
+  ['tls.ca must be PEM', () => open({ endpoints: '', tls: { ca: ['ca.pem'] } })],
   ['as an object', (db) => db.lease(5 as never)],
   ['needs a name', (db) => db.withLock('', () => 1)],
   ['the work first', (db) => db.withLock('l', {} as never)],
