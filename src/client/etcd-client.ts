@@ -14,9 +14,7 @@ import {
   LeaseService,
   MaintenanceService,
 } from '../codec/etcdserverpb.ts'
-import { STATUS } from '../rpc/status.ts'
 import {
-  hasCode,
   unsentError,
   type CallError,
   type CallOptions,
@@ -28,14 +26,9 @@ import type { DialOptions } from './dial-options.ts'
 import { Dialler } from './dial.ts'
 import type { Keepalive } from './keepalive.ts'
 import { isRefusal } from './refusals.ts'
-import {
-  isLearnerRefusal,
-  isMemberFailure,
-  isRepeatable,
-  isStaleLogin,
-  retryPauseMs,
-} from './retry-policy.ts'
-import { forwardAborts, onAbort, sleep, unlessAborted } from './signals.ts'
+import { retrying } from './retries.ts'
+import { commandRule, isMemberFailure, isStaleLogin, type CallRule } from './retry-policy.ts'
+import { forwardAborts, onAbort, unlessAborted } from './signals.ts'
 import { stubOf, type Channel, type ServiceMethods, type Stub } from './stubs.ts'
 
 export interface ClientOptions extends DialOptions {
@@ -54,16 +47,6 @@ export interface ClientOptions extends DialOptions {
 interface Login {
   readonly name: string
   readonly password: string
-}
-
-export interface SendOptions {
-  /** Counts from when the request is sent. */
-  readonly timeoutMs: number
-  /** Defaults to true: a member that is cut off then refuses at once. */
-  readonly needsLeader?: boolean
-  readonly signal?: AbortSignal | undefined
-  /** Runs just before the request is sent, and may throw. Until then the call has had no effect. */
-  readonly onSend?: () => void
 }
 
 /** These calls go ahead of a burst, because the time of their lease runs while they wait. */
@@ -107,46 +90,45 @@ export class EtcdClient implements Channel {
   }
 
   /**
-   * Makes a unary call with encoded messages, and retries it where that is safe. Throws a DialError
-   * or a CallError; a write that fails may still have taken effect.
+   * Makes a unary call with encoded messages, and retries it as `rule` allows. Throws a DialError or
+   * a CallError; a write that fails may still have taken effect.
    */
-  async call(path: string, request: Uint8Array): Promise<Uint8Array> {
-    const { callTimeoutMs, user } = this.#options
-    const { signal: closed } = this.#closing
-    const mayRepeat = isRepeatable(path)
-    let mayLogIn = user !== undefined
-    let deadlineMs: number | undefined
-    const startClock = (): number => (deadlineMs ??= performance.now() + callTimeoutMs)
-    for (let failures = 0; ;) {
-      // A failure to connect or to log in is final: the dial has tried every server.
-      await this.#connect()
-      const leftMs = deadlineMs === undefined ? callTimeoutMs : deadlineMs - performance.now()
-      const hasChoice = this.#hasChoice(failures)
-      let isSent = false
-      const onSend = (): void => {
-        isSent = true
-        startClock()
-      }
-      try {
-        const timeoutMs = Math.max(1, Math.ceil(leftMs))
-        const needsLeader = mayRepeat && hasChoice
-        return await this.send(path, request, { timeoutMs, needsLeader, onSend })
-      } catch (error) {
-        const isSafe = mayRepeat || !isSent || isRefusal(error, 'not-taken')
-        const isUnavailable = hasCode(error, STATUS.UNAVAILABLE)
-        if (isStaleLogin(error) && mayLogIn) mayLogIn = false
-        else if (!(isLearnerRefusal(error) ? hasChoice : isSafe && isUnavailable)) throw error
-        const pauseMs = retryPauseMs(++failures, this.serverCount)
-        if (performance.now() + pauseMs >= startClock()) throw error
-        await sleep(pauseMs, closed)
-        if (closed.aborted) throw error
-      }
+  call(path: string, request: Uint8Array, rule: CallRule = commandRule(path)): Promise<Uint8Array> {
+    const { callTimeoutMs } = this.#options
+    const { signal } = rule
+    let deadlineMs = performance.now() + callTimeoutMs
+    let [isSent, wasEverSent] = [false, false]
+    // The wait for a first turn does not count for as long as the calls ahead were answered.
+    const excuseWait = (): void => {
+      if (!wasEverSent) deadlineMs = Math.max(deadlineMs, this.#answeredMs + callTimeoutMs)
     }
+    const attempt = (failures: number): Promise<Uint8Array> => {
+      const leftMs = wasEverSent ? deadlineMs - performance.now() : Infinity
+      const share = this.serverCount > 1 ? (rule.share ?? 1) : 1
+      const timeoutMs = Math.max(1, Math.ceil(Math.min(callTimeoutMs * share, leftMs)))
+      isSent = false
+      return this.#send(path, request, signal, () => {
+        rule.onSend?.()
+        excuseWait()
+        isSent = wasEverSent = true
+        return { timeoutMs, needsLeader: rule.needsLeader(this.#hasChoice(failures)) }
+      })
+    }
+    const mayRetry = (error: unknown, failures: number, pauseMs: number): boolean => {
+      excuseWait()
+      const hasTime = performance.now() + pauseMs < deadlineMs
+      return rule.mayRetry(error, isSent, this.#hasChoice(failures)) && hasTime
+    }
+    return retrying(this, attempt, { signal: signal ?? this.#closing.signal, mayRetry })
   }
 
-  /** Makes one attempt at a unary call, when its turn has come. */
-  async send(path: string, request: Uint8Array, options: SendOptions): Promise<Uint8Array> {
-    const { timeoutMs, needsLeader = true, signal, onSend } = options
+  /** Makes one attempt when its turn has come. Until `onSend` runs, the call has had no effect. */
+  async #send(
+    path: string,
+    request: Uint8Array,
+    signal: AbortSignal | undefined,
+    onSend: () => CallOptions,
+  ): Promise<Uint8Array> {
     const { limits, trace } = this.#options
     const turn = { bytes: request.length, isUrgent: path.startsWith(LEASE_PATHS), signal }
     for (;;) {
@@ -159,8 +141,7 @@ export class EtcdClient implements Channel {
         signal?.throwIfAborted()
         if (!isUsable(connection)) continue
         trace?.(`calling ${path} with ${request.length} bytes`)
-        onSend?.()
-        const call = connection.start(path, { timeoutMs, needsLeader, limits })
+        const call = connection.start(path, { ...onSend(), limits })
         unsubscribe = onAbort(signal, () => call.cancel())
         response = await call.exchange(request)
         this.#answeredMs = performance.now()
@@ -215,10 +196,7 @@ export class EtcdClient implements Channel {
     return this.close()
   }
 
-  /**
-   * Whether a server is left that has not failed. Until then a call that may be repeated asks
-   * for a leader, so that a member without one refuses at once. Later it waits for an election.
-   */
+  /** Whether a server is left that has not failed. */
   #hasChoice(failures: number): boolean {
     return this.serverCount > 1 && failures < this.serverCount
   }

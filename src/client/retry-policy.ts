@@ -1,4 +1,4 @@
-/** Decides which failed calls are sent again. A single call follows the rules of Go's clientv3. */
+/** Decides which failed calls are sent again. */
 
 import { STATUS } from '../rpc/status.ts'
 import { CallError, hasCode } from './client-call.ts'
@@ -25,11 +25,40 @@ const REPEATABLE: ReadonlySet<string> = new Set(
 
 const FIRST_PAUSE_MS = 25
 const LONGEST_PAUSE_MS = 1000
-/** A watch that has lasted this long has worked, so its failure starts a new outage. */
+/** An attempt that has lasted this long has worked, so its failure starts a new outage. */
 export const STEADY_MS = 60_000
 
-export function isRepeatable(path: string): boolean {
-  return REPEATABLE.has(path)
+/** The part of a unary call's retries that differs between the commands and the library. */
+export interface CallRule {
+  readonly signal?: AbortSignal | undefined
+  /** The share of the time limit that one of several servers gets. Defaults to all of it. */
+  readonly share?: number
+  /** Whether a member without a leader must refuse at once. `hasChoice`: another server is untried. */
+  needsLeader(hasChoice: boolean): boolean
+  mayRetry(error: unknown, isSent: boolean, hasChoice: boolean): boolean
+  /** Runs just before each request is sent, and may throw. */
+  onSend?(): void
+}
+
+/** For a caller that has retries of its own. */
+export const SINGLE_ATTEMPT: CallRule = { needsLeader: () => true, mayRetry: () => false }
+
+/**
+ * The rule of Go's clientv3, which etcdctl's users expect. A failure to connect is final, and a call
+ * waits for an election unless it can be repeated on another server.
+ */
+export function commandRule(path: string): CallRule {
+  const isRepeatable = REPEATABLE.has(path)
+  let logins = 0
+  return {
+    needsLeader: (hasChoice) => isRepeatable && hasChoice,
+    mayRetry(error, isSent, hasChoice) {
+      if (error instanceof CallError && error.renewsLogin) return logins++ === 0
+      if (isLearnerRefusal(error)) return hasChoice
+      const isSafe = isRepeatable || !isSent || isRefusal(error, 'not-taken')
+      return isSafe && hasCode(error, STATUS.UNAVAILABLE)
+    },
+  }
 }
 
 /**

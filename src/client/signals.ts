@@ -7,8 +7,11 @@ import { setMaxListeners } from 'node:events'
 import { setTimeout as elapse } from 'node:timers/promises'
 
 /** Resolves after `ms`, or as soon as the signal aborts. It never rejects. */
-export function sleep(ms: number, signal?: AbortSignal): Promise<void> {
-  return elapse(ms, undefined, { signal }).catch(() => undefined)
+export async function sleep(ms: number, signal?: AbortSignal): Promise<void> {
+  const own = new AbortController()
+  const stopForwarding = forwardAborts(own, signal)
+  await elapse(ms, undefined, { signal: own.signal }).catch(() => undefined)
+  stopForwarding()
 }
 
 /** A signal takes longer to add a listener the more it has, and a burst of calls may share one. */

@@ -98,23 +98,6 @@ export async function* resuming<Item>(
   }
 }
 
-/** Repeats a call until it succeeds or fails for good. `onBreak` runs once for each outage. */
-export async function untilAnswered<Answer>(
-  client: EtcdClient,
-  call: () => Promise<Answer>,
-  onBreak: (error: unknown) => void,
-): Promise<Answer> {
-  for (let failures = 0; ;) {
-    try {
-      return await call()
-    } catch (error) {
-      if (!isTemporary(error)) throw error
-      if (failures === 0) onBreak(error)
-      await sleep(retryPauseMs(++failures, client.serverCount))
-    }
-  }
-}
-
 /**
  * Like `watchOnce`, but resumes on any member that serves, however long that takes. `onBreak` runs
  * once for each outage. Throws if no server can be reached at the start.

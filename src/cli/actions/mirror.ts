@@ -5,8 +5,9 @@ import { reasonOf } from '../../base/reason.ts'
 import { UsageError } from '../../base/usage-error.ts'
 import { EtcdClient } from '../../client/etcd-client.ts'
 import { keyPages } from '../../client/key-pages.ts'
+import { retrying } from '../../client/retries.ts'
 import { currentRevision } from '../../client/revision-feed.ts'
-import { cancelReasonOf, untilAnswered, watchAndResume } from '../../client/watch.ts'
+import { cancelReasonOf, watchAndResume } from '../../client/watch.ts'
 import type * as pb from '../../codec/etcdserverpb.ts'
 import { decodeKeyValue, Event_EventType, type Event } from '../../codec/mvccpb.ts'
 import { clientOptions, type ClientFlags } from '../client-options.ts'
@@ -50,7 +51,7 @@ export async function makeMirror(
   try {
     const write = async (count: number, call: () => Promise<unknown>): Promise<void> => {
       // Only the first write gives up on an outage: the destination's address may be wrong.
-      await (copied === 0 ? call() : untilAnswered(destination, call, reportFailedWrite))
+      await (copied === 0 ? call() : retrying(destination, call, { onBreak: reportFailedWrite }))
       copied += count
     }
     const copyAll = async (): Promise<number> => {

@@ -36,7 +36,7 @@ export async function openClient(options: ConnectOptions, clock: AlarmClock): Pr
   const closing = new AbortController()
   const closed = closing.signal
   setMaxListeners(0, closed)
-  const requests = new Requests(client, closed, timeoutMs)
+  const requests = new Requests(client, closed)
   await greet(requests, options.signal)
 
   const onBreak = (error: unknown): void => {

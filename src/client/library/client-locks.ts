@@ -5,8 +5,8 @@ import { keyFromText } from '../../base/key.ts'
 import { reasonOf } from '../../base/reason.ts'
 import { ClientError } from '../client-error.ts'
 import { Claim, type AcquireOptions, type ClaimParts } from '../locks/claim.ts'
-import { retryPauseMs } from '../retry-policy.ts'
-import { checkedController, forwardAborts, onAbort, sleep, unlessAborted } from '../signals.ts'
+import { retrying } from '../retries.ts'
+import { checkedController, forwardAborts, onAbort, unlessAborted } from '../signals.ts'
 import type { ClientLeases } from './client-leases.ts'
 import { abortError, clientErrorOf, hasClientCode } from './failures.ts'
 import { keyText, valueBytes } from './messages.ts'
@@ -95,18 +95,14 @@ export class ClientLocks {
   async #acquire(name: string, options: LockOptions, signal: AbortSignal): Promise<Claim> {
     const value = valueBytes(options.value ?? this.#defaultValue)
     const { patience, cancel } = this.#limitWait(name, options.waitMs)
+    const queue = () => this.#queue(name, options.ttl, { value, patience }, signal)
+    const mayRetry = (error: unknown): boolean =>
+      hasClientCode(error, 'ERR_UNAVAILABLE', 'ERR_LEASE_LOST') && patience?.aborted !== true
+    const { client, onBreak } = this.#parts
     try {
-      for (let failures = 0; ;) {
-        try {
-          return await this.#queue(name, options.ttl, { value, patience }, signal)
-        } catch (error) {
-          if (signal.aborted) throw abortError(signal)
-          const mayRetry = hasClientCode(error, 'ERR_UNAVAILABLE', 'ERR_LEASE_LOST')
-          if (!mayRetry || patience?.aborted === true) throw error
-          if (failures === 0) this.#parts.onBreak(error)
-          await sleep(retryPauseMs(++failures, 1), signal)
-        }
-      }
+      return await retrying(client, queue, { signal, mayRetry, onBreak })
+    } catch (error) {
+      throw signal.aborted ? abortError(signal) : error
     } finally {
       cancel?.()
     }

@@ -12,8 +12,9 @@ import { DialError } from '../dial-errors.ts'
 import type { EtcdClient } from '../etcd-client.ts'
 import { LeaseRenewals } from '../lease-renewals.ts'
 import { isRefusal } from '../refusals.ts'
-import { isTemporary, retryPauseMs, STEADY_MS } from '../retry-policy.ts'
-import { sleep, unlessAborted } from '../signals.ts'
+import { retrying } from '../retries.ts'
+import { isTemporary, SINGLE_ATTEMPT } from '../retry-policy.ts'
+import { unlessAborted } from '../signals.ts'
 import { MONOTONIC_CLOCK } from './alarm-clock.ts'
 import type { KeptLease, KeptLeaseParts } from './kept-lease.ts'
 import { KeyDeletions } from './key-deletions.ts'
@@ -132,11 +133,9 @@ export class Claim {
 
   /** Gives the claim up when somebody deletes its key or revokes its lease. */
   async #monitor(joinedRevision: number): Promise<void> {
-    let isFirst = true
     try {
-      await this.#persist(async () => {
-        const revision = isFirst ? joinedRevision : await this.#readOwnKey()
-        isFirst = false
+      await this.#persist(async (failures) => {
+        const revision = failures === 0 ? joinedRevision : await this.#readOwnKey()
         await this.#parts.deletions.next(this.key, revision, this.lease.signal)
       })
       this.lease.distrust(KEY_GONE)
@@ -163,8 +162,11 @@ export class Claim {
   }
 
   async #txn(request: pb.TxnRequestInput): Promise<pb.TxnResponse> {
-    const { client, timeoutMs } = this.#parts
-    const response = client.send(pb.KVService.txn.path, pb.encodeTxnRequest(request), { timeoutMs })
+    const response = this.#parts.client.call(
+      pb.KVService.txn.path,
+      pb.encodeTxnRequest(request),
+      SINGLE_ATTEMPT,
+    )
     return pb.decodeTxnResponse(await unlessAborted(response, this.lease.signal))
   }
 
@@ -175,27 +177,20 @@ export class Claim {
 
   /** Repeats `attempt` after temporary failures, until the lease or the patience ends. */
   async #persist<Result>(
-    attempt: () => Promise<Result>,
+    attempt: (failures: number) => Promise<Result>,
     onBreak?: ClaimParts['onBreak'],
     patience?: AbortSignal,
   ): Promise<Result> {
     const { signal } = this.lease
-    const { serverCount } = this.#parts.client
-    for (let failures = 0; ;) {
+    // The first failure may be an expired login, which is no reason to give up.
+    const mayRetry = (error: unknown, failures: number): boolean =>
+      isTemporary(error) && (patience?.aborted !== true || failures === 0)
+    signal.throwIfAborted()
+    try {
+      return await retrying(this.#parts.client, attempt, { signal, mayRetry, onBreak })
+    } catch (error) {
       signal.throwIfAborted()
-      const startMs = performance.now()
-      try {
-        return await attempt()
-      } catch (error) {
-        if (isRefusal(error, 'lease-not-found')) throw this.#lose(reasonOf(error))
-        // The first failure may be an expired login, which is no reason to give up.
-        const isOverdue = patience?.aborted === true && failures > 0
-        if (!isTemporary(error) || isOverdue) throw error
-        if (patience === undefined && performance.now() - startMs > STEADY_MS) failures = 0
-        if (failures === 0) onBreak?.(error)
-      }
-      const pauseMs = retryPauseMs(++failures, serverCount)
-      await sleep(pauseMs, signal)
+      throw isRefusal(error, 'lease-not-found') ? this.#lose(reasonOf(error)) : error
     }
   }
 }

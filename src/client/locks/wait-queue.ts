@@ -8,7 +8,8 @@ import * as pb from '../../codec/etcdserverpb.ts'
 import { decodeKeyValue, Event_EventType, type Event } from '../../codec/mvccpb.ts'
 import type { EtcdClient } from '../etcd-client.ts'
 import { wirePrefix, type WireRange } from '../key-pages.ts'
-import { cancelReasonOf, untilAnswered, watchAndResume } from '../watch.ts'
+import { retrying } from '../retries.ts'
+import { cancelReasonOf, watchAndResume } from '../watch.ts'
 
 const { ASCEND, DESCEND } = pb.RangeRequest_SortOrder
 const { CREATE } = pb.RangeRequest_SortTarget
@@ -73,7 +74,7 @@ export class WaitQueue {
   async #read(request: pb.RangeRequestInput): Promise<pb.RangeResponse> {
     const read = (): Promise<pb.RangeResponse> => this.#client.kv.range(request)
     const response = await (this.#hasRead
-      ? untilAnswered(this.#client, read, this.#onBreak)
+      ? retrying(this.#client, read, { onBreak: this.#onBreak })
       : read())
     this.#hasRead = true
     return response
