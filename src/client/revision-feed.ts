@@ -2,9 +2,8 @@
  * Follows all keys of a cluster, Quorate or etcd, and yields whole, consecutive revisions with the
  * records that the source stores. Appended to a snapshot, they reproduce the source's HashKV.
  *
- * Every watch starts at the last revision received, not at the next one. etcd silently drops events
- * of the revision that it has compacted at, so a compaction at the next one must cancel the watch.
- * The repeated revision also exposes a source that was restored and has written another history.
+ * The revision at which a watch resumes arrives again. That exposes a source that was restored and
+ * has written another history.
  *
  * Fragments are never requested: etcd cuts them in quadratic time, and may split a revision.
  */
@@ -16,8 +15,7 @@ import { encodeTombstone } from '../mvcc/kv.ts'
 import { STATUS } from '../rpc/status.ts'
 import { CallError } from './client-call.ts'
 import type { EtcdClient } from './etcd-client.ts'
-import { isTemporary } from './retry-policy.ts'
-import { resuming, watchOnce } from './watch.ts'
+import { watchAndResume } from './watch.ts'
 
 export interface FeedChange {
   readonly key: Key
@@ -78,13 +76,11 @@ export class FeedBreak extends Error {
   }
 }
 
-class WatchRefusal extends CallError {}
-
 /**
  * Yields the revisions after `from`, moving to another member when one fails. It reads only as fast
  * as the caller iterates. Throws a FeedBreak, or a CallError if the source refuses the user.
  */
-export function followRevisions(
+export async function* followRevisions(
   client: EtcdClient,
   from: FeedPosition,
   { signal, onOutage, progressMs = 1000, gathers = false, purpose }: FeedOptions = {},
@@ -93,33 +89,16 @@ export function followRevisions(
   const metadata: Record<string, string> = {}
   if (gathers) metadata['quorate-gather'] = 'true'
   if (purpose !== undefined) metadata['quorate-watcher'] = purpose
-  const options = { signal, progressMs, metadata }
-  let mayLogIn = true
-  async function* attempt(): AsyncGenerator<FeedBatch, void> {
-    const all = { key: ZERO_KEY, rangeEnd: ZERO_KEY, startRevision: cursor.revision }
-    try {
-      for await (const { response } of watchOnce(client, [all], options)) {
-        const batch = cursor.advance(response)
-        // A member may lag, so only a linearizable read proves that the cluster is behind.
-        if (response.created && (response.header?.revision ?? 0) < cursor.revision) {
-          cursor.checkReached(await currentRevision(client))
-        }
-        mayLogIn = true
-        yield batch
-      }
-    } catch (error) {
-      if (!mayLogIn || !(error instanceof WatchRefusal)) throw error
-      // A watch reports an expired token as a refusal. A unary call logs in again.
-      await currentRevision(client).catch((failure: unknown) => {
-        if (isTemporary(failure)) throw failure
-      })
-      mayLogIn = false
-    }
+  const onBehind = async (response: WatchResponse): Promise<void> => {
+    // Another cluster is reported as that, and not as one that has gone back.
+    cursor.advance(response)
+    cursor.checkReached(await currentRevision(client))
   }
-  const onFailure = (error: unknown, failures: number): void => {
-    if (failures === 0) onOutage?.(error)
+  const all = { key: ZERO_KEY, rangeEnd: ZERO_KEY, after: from.revision }
+  const options = { signal, progressMs, metadata, repeats: true, onBreak: onOutage, onBehind }
+  for await (const { response } of watchAndResume(client, [all], options)) {
+    yield cursor.advance(response)
   }
-  return resuming(client, attempt, { signal, onFailure })
 }
 
 /** Reads the cluster's revision linearizably. The user must be allowed to read `key`. */
@@ -148,7 +127,7 @@ export class FeedCursor {
       throw new FeedBreak('compacted', `${text}, and the copy ends at ${this.revision}`)
     }
     if (canceled) {
-      throw new WatchRefusal(STATUS.PERMISSION_DENIED, `the watch was refused: ${cancelReason}`)
+      throw new CallError(STATUS.PERMISSION_DENIED, `the watch was refused: ${cancelReason}`)
     }
     const revisions = wholeRevisions(events)
     if (revisions[0]?.revision === this.revision) this.#checkRepeated(revisions.shift()?.changes)

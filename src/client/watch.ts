@@ -1,4 +1,10 @@
-/** Watches, and the loop that resumes them on another member without a gap or a repeated event. */
+/**
+ * Watches, and the loop that resumes them on another member without a gap or a repeated event.
+ *
+ * A watch resumes at the last revision that it has seen, not at the next one. Older etcd silently
+ * drops the deletions of the revision that it has compacted at, so a compaction at the next
+ * revision must cancel the watch.
+ */
 
 import {
   WatchService,
@@ -6,18 +12,12 @@ import {
   type WatchRequestInput,
   type WatchResponse,
 } from '../codec/etcdserverpb.ts'
-import { decodeKeyValue } from '../codec/mvccpb.ts'
+import { decodeKeyValue, type Event } from '../codec/mvccpb.ts'
 import { STATUS } from '../rpc/status.ts'
 import { CallError } from './client-call.ts'
 import type { EtcdClient } from './etcd-client.ts'
-import {
-  isLearnerRefusal,
-  isMemberFailure,
-  isStaleLogin,
-  isTemporary,
-  retryPauseMs,
-} from './retry-policy.ts'
-import { sleep } from './signals.ts'
+import { Retries, type RetryOptions } from './retries.ts'
+import { isLearnerRefusal, isMemberFailure, isTemporary } from './retry-policy.ts'
 import type { StreamOptions } from './stubs.ts'
 
 export interface WatchAnswer {
@@ -68,84 +68,106 @@ export async function* watchOnce(
   throw new CallError(STATUS.UNAVAILABLE, 'the server has ended the watch')
 }
 
-export interface ResumeOptions {
-  /** Aborting it ends the loop without an error. */
-  readonly signal?: AbortSignal | undefined
-  /** Runs for each temporary failure, with the count of earlier failures in a row. It may throw. */
-  readonly onFailure: (error: unknown, earlierFailures: number) => void
+export interface ResumableWatch extends WatchCreateRequestInput {
+  /** The caller has every change up to this revision. It replaces `startRevision`. */
+  readonly after?: number | undefined
 }
 
-/** Yields from `attempt`, and starts it again whenever it returns or fails temporarily. */
-export async function* resuming<Item>(
-  client: EtcdClient,
-  attempt: () => AsyncIterable<Item>,
-  { signal, onFailure }: ResumeOptions,
-): AsyncGenerator<Item, void> {
-  const isAborted = (): boolean => signal?.aborted === true
-  for (let failures = 0; !isAborted();) {
-    try {
-      for await (const item of attempt()) {
-        failures = 0
-        yield item
-      }
-    } catch (error) {
-      if (isAborted()) return
-      if (!isTemporary(error)) throw error
-      onFailure(error, failures)
-      const pauseMs = retryPauseMs(++failures, client.serverCount)
-      await sleep(pauseMs, signal)
-    }
-  }
+export interface ResumeOptions extends WatchStreamOptions, Pick<RetryOptions, 'onBreak'> {
+  /** Also yields the events of the revision at which a watch resumes. */
+  readonly repeats?: boolean
+  /** Runs if a member accepts a watch although it is behind `after`. It may only be lagging. */
+  readonly onBehind?: (response: WatchResponse, after: number) => Promise<void>
 }
 
 /**
- * Like `watchOnce`, but resumes on any member that serves, however long that takes. `onBreak` runs
- * once for each outage. Throws if no server can be reached at the start.
+ * Like `watchOnce`, but resumes on any member that serves, however long that takes. An abort ends it
+ * without an error. Without `after`, it throws if no server can be reached at the start.
  */
-export function watchAndResume(
+export async function* watchAndResume(
   client: EtcdClient,
-  watches: readonly WatchCreateRequestInput[],
-  onBreak: (error: unknown) => void,
+  watches: readonly ResumableWatch[],
+  options: ResumeOptions,
 ): AsyncGenerator<WatchAnswer, void> {
-  const remaining = [...watches]
-  let hasStarted = false
+  const { signal, repeats = false, onBreak, onBehind } = options
+  const positions = [...watches]
+  let hasStarted = watches.some(({ after }) => after !== undefined)
   let mayLogIn = true
-  async function* attempt(): AsyncGenerator<WatchAnswer> {
-    for await (const answer of watchOnce(client, remaining)) {
-      // The server refuses an expired token by cancelling the watch, not by failing the stream.
-      const { canceled, cancelReason } = answer.response
-      const logsIn = mayLogIn && canceled && isStaleLogin(new Error(cancelReason))
-      mayLogIn = !logsIn
-      if (logsIn && client.renewLogin()) return
-      const index = Number(answer.response.watchId)
-      const watch = remaining[index]
-      if (watch !== undefined) {
-        const startRevision = nextRevision(watch.startRevision ?? 0, answer.response)
-        remaining[index] = { ...watch, startRevision }
+  let learners = 0
+  const mayRetry = (error: unknown): boolean =>
+    hasStarted ? isTemporary(error) : isMemberFailure(error) && !isLearnerRefusal(error)
+  const retries = new Retries(client, { signal, mayRetry, onBreak })
+  while (!signal?.aborted) {
+    const starts = [...positions]
+    try {
+      for await (const answer of watchOnce(client, starts.map(requestOf), options)) {
+        const { response } = answer
+        const { created, canceled, header, events } = response
+        // A server refuses an expired token by cancelling the watch, not by failing the stream.
+        if (canceled && response.compactRevision === 0 && mayLogIn && client.renewLogin()) {
+          mayLogIn = false
+          break
+        }
+        hasStarted = true
+        learners = 0
+        const index = Number(response.watchId)
+        const { after = 0 } = starts[index] ?? {}
+        if (created && !canceled && (header?.revision ?? 0) < after)
+          await onBehind?.(response, after)
+        const fresh = repeats ? events : eventsAfter(after, events)
+        if (fresh.length === 0 && events.length > 0) continue
+        // A server that ends each watch right after creating it must not reset the backoff.
+        if (!created && !canceled) {
+          retries.reset()
+          mayLogIn = true
+        }
+        // A requested progress response has no watch's id, and may be ahead of the events.
+        const watch = positions[index]
+        if (watch !== undefined)
+          positions[index] = { ...watch, after: positionAfter(watch, response) }
+        yield { ...answer, response: { ...response, events: fresh } }
       }
-      hasStarted = true
-      yield answer
+    } catch (error) {
+      mayLogIn = true
+      // A learner among the servers is no outage.
+      if (isLearnerRefusal(error) && ++learners < client.serverCount) continue
+      await retries.pauseAfter(error).catch((failure: unknown) => {
+        if (!signal?.aborted) throw failure
+      })
     }
   }
-  const onFailure = (error: unknown, failures: number): void => {
-    const isLearner = isLearnerRefusal(error)
-    const hasOnlyLearners = isLearner && failures >= client.serverCount
-    if (!hasStarted && (hasOnlyLearners || !isMemberFailure(error))) throw error
-    if (failures === 0 && !isLearner) onBreak(error)
-  }
-  return resuming(client, attempt, { onFailure })
+}
+
+function requestOf({ after, ...watch }: ResumableWatch): WatchCreateRequestInput {
+  return after === undefined ? watch : { ...watch, startRevision: Math.max(after, 1) }
+}
+
+function revisionOf({ kv }: Event): number {
+  return kv === undefined ? 0 : decodeKeyValue(kv).modRevision
+}
+
+function eventsAfter(after: number, events: WatchResponse['events']): WatchResponse['events'] {
+  const first = events.findIndex((event) => revisionOf(event) > after)
+  return first < 0 ? [] : events.slice(first)
+}
+
+function positionAfter(
+  { after, startRevision = 0 }: ResumableWatch,
+  { header, created, canceled, events }: WatchResponse,
+): number | undefined {
+  const last = events.at(-1)
+  // The header of a response with events may be ahead of them.
+  if (last !== undefined) return revisionOf(last)
+  const isFromNow = after === undefined && startRevision === 0
+  if (canceled || (created && !isFromNow)) return after
+  return Math.max(after ?? startRevision - 1, header?.revision ?? 0)
+}
+
+export function cancellationOf(response: WatchResponse): Error {
+  return new Error(`the watch was cancelled: ${cancelReasonOf(response)}`)
 }
 
 export function cancelReasonOf({ compactRevision, cancelReason }: WatchResponse): string {
   if (compactRevision === 0) return cancelReason
   return `the history before revision ${compactRevision} is compacted`
-}
-
-/** The first revision that a watch has not seen after this response. 0 means "from now". */
-export function nextRevision(before: number, { header, created, events }: WatchResponse): number {
-  const last = events.at(-1)?.kv
-  // The header of a response with events may be ahead of them.
-  if (last !== undefined) return decodeKeyValue(last).modRevision + 1
-  if (created && before !== 0) return before
-  return Math.max(before, (header?.revision ?? 0) + 1)
 }

@@ -160,9 +160,9 @@ test('counts a refused token as temporary if the client can log in again', async
 
 test('resumes a watch after an unclassified failure, unless it never started', async () => {
   const fresh = await setUp(['a'], [DROPPED])
-  await expect(watchAndResume(fresh.client, [], () => undefined).next()).rejects.toThrow('dropped')
+  await expect(watchAndResume(fresh.client, [], {}).next()).rejects.toThrow('dropped')
   const { client, calls } = await setUp(['a'], [OK, DROPPED])
-  const answers = watchAndResume(client, [], () => undefined)
+  const answers = watchAndResume(client, [], {})
   await answers.next()
   await answers.next()
   expect(calls).toHaveLength(3)

@@ -5,7 +5,7 @@ import { UsageError } from '../../base/usage-error.ts'
 import type { EtcdClient } from '../../client/etcd-client.ts'
 import { Claim, claimParts } from '../../client/locks/claim.ts'
 import { KeptLease } from '../../client/locks/kept-lease.ts'
-import { WaitQueue } from '../../client/locks/wait-queue.ts'
+import { queueOwners } from '../../client/locks/wait-queue.ts'
 import { onAbort } from '../../client/signals.ts'
 import * as pb from '../../codec/etcdserverpb.ts'
 import { decodeKeyValue } from '../../codec/mvccpb.ts'
@@ -53,8 +53,11 @@ export async function elect(
     return hold(invocation, { name, ttl: DEFAULT_TTL, value: bytesOfText(proposal) })
   }
   exitOnSignal()
-  const owners = new WaitQueue(client, keyOfText(name), reportBreak).owners()
-  for (;;) printOwner((await owners.next()).value, flags)
+  const owners = queueOwners(client, keyOfText(name), { onBreak: reportBreak })
+  for (;;) {
+    const { value: owner } = await owners.next()
+    if (owner.kvs?.length) printOwner(owner, flags)
+  }
 }
 
 async function hold(invocation: Invocation<unknown>, wanted: Wanted): Promise<number> {

@@ -7,7 +7,7 @@ import { EtcdClient } from '../../client/etcd-client.ts'
 import { keyPages } from '../../client/key-pages.ts'
 import { retrying } from '../../client/retries.ts'
 import { currentRevision } from '../../client/revision-feed.ts'
-import { cancelReasonOf, watchAndResume } from '../../client/watch.ts'
+import { cancellationOf, watchAndResume } from '../../client/watch.ts'
 import type * as pb from '../../codec/etcdserverpb.ts'
 import { decodeKeyValue, Event_EventType, type Event } from '../../codec/mvccpb.ts'
 import { clientOptions, type ClientFlags } from '../client-options.ts'
@@ -63,13 +63,9 @@ export async function makeMirror(
       }
       return revision
     }
-    const startRevision = rev > 1 ? rev : (await copyAll()) + 1
-    for await (const { response } of watchAndResume(
-      source,
-      [{ ...range, startRevision }],
-      reportBreak,
-    )) {
-      if (response.canceled) throw new Error(`the watch was cancelled: ${cancelReasonOf(response)}`)
+    const watch = { ...range, ...(rev > 1 ? { startRevision: rev } : { after: await copyAll() }) }
+    for await (const { response } of watchAndResume(source, [watch], { onBreak: reportBreak })) {
+      if (response.canceled) throw cancellationOf(response)
       for (const success of transactionsOf(response.events, renamed, flags.maxTxnOps)) {
         await write(success.length, () => destination.kv.txn({ success }))
       }

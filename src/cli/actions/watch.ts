@@ -73,7 +73,8 @@ async function follow(
   { request, program }: Watch,
   onCreated?: (askProgress: () => void) => void,
 ): Promise<string> {
-  for await (const { response, askProgress } of watchAndResume(client, [request], reportBreak)) {
+  const answers = watchAndResume(client, [request], { onBreak: reportBreak })
+  for await (const { response, askProgress } of answers) {
     const { created, canceled, events, header } = response
     if (created) onCreated?.(askProgress)
     if (created && !canceled) continue

@@ -1,93 +1,100 @@
-/** The library's watch. A slow consumer stops the stream through flow control, so nothing piles up. */
+/** The library's watches. A slow consumer stops a stream through flow control, so nothing piles up. */
 
 import { reasonOf } from '../../base/reason.ts'
 import { KVService, type WatchResponse } from '../../codec/etcdserverpb.ts'
-import { decodeKeyValue, Event_EventType } from '../../codec/mvccpb.ts'
+import { decodeKeyValue, Event_EventType, type Event } from '../../codec/mvccpb.ts'
 import { ClientError } from '../client-error.ts'
-import { isRefusal } from '../refusals.ts'
-import { isStaleLogin, retryPauseMs, STEADY_MS } from '../retry-policy.ts'
-import { forwardAborts, sleep } from '../signals.ts'
-import { cancelReasonOf, nextRevision, watchOnce } from '../watch.ts'
+import { currentRevision } from '../revision-feed.ts'
+import { forwardAborts } from '../signals.ts'
+import { cancellationOf, cancelReasonOf, watchAndResume, type ResumeOptions } from '../watch.ts'
 import { clientErrorOf } from './failures.ts'
 import { keyText, rangeOf, storedKeyOf, wholeNumber } from './messages.ts'
 import type { Requests } from './requests.ts'
-import type { ChangeOptions, WatchedChange } from './types.ts'
+import type { ChangeOptions, Client, WatchedChange, WatchedRevision } from './types.ts'
 
-export async function* changeStream(
-  requests: Requests,
-  onProblem: (reason: string) => void,
-  key: string,
-  { prefix, after, signal: given }: ChangeOptions = {},
-): AsyncGenerator<WatchedChange, void> {
-  const { client } = requests
-  const range = rangeOf(key, prefix)
-  let seen = after === undefined ? undefined : wholeNumber('after', after, 0)
-  let failures = 0
-  let createdMs = Infinity
-  const stop = new AbortController()
-  const { signal } = stop
+type WatchCalls = Pick<Client, 'watch'>
 
-  async function* attempt(): AsyncGenerator<WatchedChange, void> {
-    // A cluster that has gone back would accept the watch, and stay silent until it catches up.
+export function watchCalls(requests: Requests, onProblem: (reason: string) => void): WatchCalls {
+  /** Runs `source` until the caller or the client stops it, and converts its errors. */
+  async function* follow<Item>(
+    subject: string,
+    signal: AbortSignal | undefined,
+    source: (options: ResumeOptions) => AsyncIterable<Item>,
+  ): AsyncGenerator<Item, void> {
+    const stop = new AbortController()
+    const stopForwarding = forwardAborts(stop, signal, requests.closed)
+    const onBreak = (error: unknown): void => {
+      onProblem(`the watch of ${subject} was interrupted: ${reasonOf(error)}`)
+    }
+    try {
+      for await (const item of source({ signal: stop.signal, keepsMember: true, onBreak })) {
+        if (stop.signal.aborted) break
+        yield item
+      }
+    } catch (error) {
+      if (!stop.signal.aborted) throw clientErrorOf(error)
+    } finally {
+      stopForwarding()
+    }
+    requests.throwIfStopped(signal)
+  }
+
+  async function* watchRevisions(key: string, options: ChangeOptions = {}) {
+    const range = rangeOf(key, options.prefix)
     const probe = { key: range.key, countOnly: true }
-    const now = (await requests.repeatable(KVService.range, probe, signal)).header?.revision ?? 0
-    seen ??= now
-    if (now < seen) throw historyLost(`the cluster is at revision ${now}, before ${seen}`)
-    const watch = { ...range, startRevision: seen + 1, progressNotify: true }
-    for await (const { response } of watchOnce(client, [watch], { signal, keepsMember: true })) {
-      if (response.canceled) throw cancellation(requests, response)
-      // A server that ends each watch right after creating it must not reset the backoff.
-      if (response.created) createdMs = performance.now()
-      else failures = 0
-      for (const change of changesIn(response)) {
-        requests.throwIfStopped(given)
-        yield change
-      }
-      seen = nextRevision(seen + 1, response) - 1
+    const { signal, after: given } = options
+    const after =
+      given === undefined
+        ? ((await requests.repeatable(KVService.range, probe, signal)).header?.revision ?? 0)
+        : wholeNumber('after', given, 0)
+    const watch = { ...range, after, progressNotify: true }
+    // A cluster that has gone back would stay silent until it catches up.
+    const onBehind = async (_: WatchResponse, seen: number): Promise<void> => {
+      const now = await currentRevision(requests.client, range.key)
+      if (now < seen) throw historyLost(`the cluster is at revision ${now}, before ${seen}`)
     }
+    yield* follow(key, signal, async function* (resume) {
+      const answers = watchAndResume(requests.client, [watch], { ...resume, onBehind })
+      for await (const { response } of answers) {
+        if (response.compactRevision !== 0) throw historyLost(cancelReasonOf(response))
+        if (response.canceled) throw cancellationOf(response)
+        yield* revisionsIn(response.events)
+      }
+    })
   }
 
-  const stopForwarding = forwardAborts(stop, given, requests.closed)
-  try {
-    for (;;) {
-      try {
-        yield* attempt()
-      } catch (cause) {
-        requests.throwIfStopped(given)
-        const error = clientErrorOf(cause)
-        // Until the start revision is known, a retry would skip the changes during the outage.
-        if (error.code !== 'ERR_UNAVAILABLE' || seen === undefined) throw error
-        if (performance.now() - createdMs > STEADY_MS) failures = 0
-        createdMs = Infinity
-        if (failures === 0) onProblem(`the watch of ${key} was interrupted: ${reasonOf(error)}`)
-        const pauseMs = retryPauseMs(++failures, 1)
-        await sleep(pauseMs, signal)
+  return {
+    async *watch(key, options) {
+      for await (const { revision, changes } of watchRevisions(key, options)) {
+        for (const [index, change] of changes.entries()) {
+          requests.throwIfStopped(options?.signal)
+          yield { ...change, position: index === changes.length - 1 ? revision : revision - 1 }
+        }
       }
-    }
-  } finally {
-    stopForwarding()
+    },
   }
 }
 
-function* changesIn({ events }: WatchResponse): Generator<WatchedChange, void> {
-  for (const { type, kv } of events) {
-    if (kv === undefined) continue
-    const record = decodeKeyValue(kv)
-    const revision = record.modRevision
-    if (type === Event_EventType.PUT) yield { type: 'put', revision, ...storedKeyOf(record) }
-    else yield { type: 'delete', revision, key: keyText(record.key) }
+/** Servers never split a revision between responses, unless a watch asks for fragments. */
+function* revisionsIn(events: readonly Event[]): Generator<WatchedRevision, void> {
+  let changes: WatchedChange[] = []
+  for (const event of events) {
+    const change = changeOf(event)
+    const [first = change] = changes
+    if (first.revision !== change.revision) {
+      yield { revision: first.revision, changes }
+      changes = []
+    }
+    changes.push(change)
   }
+  if (changes[0] !== undefined) yield { revision: changes[0].revision, changes }
 }
 
-function cancellation({ client }: Requests, response: WatchResponse): ClientError {
-  const reason = cancelReasonOf(response)
-  if (response.compactRevision !== 0) return historyLost(reason)
-  const refusal = new Error(`the watch was cancelled: ${reason}`)
-  if (isStaleLogin(refusal) && client.renewLogin()) {
-    return new ClientError('ERR_UNAVAILABLE', refusal.message)
-  }
-  if (isRefusal(refusal, 'permission-denied')) return new ClientError('ERR_DENIED', refusal.message)
-  return clientErrorOf(refusal)
+function changeOf({ type, kv = new Uint8Array(0) }: Event): WatchedChange {
+  const record = decodeKeyValue(kv)
+  const revision = record.modRevision
+  if (type === Event_EventType.PUT) return { type: 'put', revision, ...storedKeyOf(record) }
+  return { type: 'delete', revision, key: keyText(record.key) }
 }
 
 function historyLost(reason: string): ClientError {

@@ -9,7 +9,7 @@ import { EtcdClient } from '../etcd-client.ts'
 import { LONGEST_TIMER_MS, type AlarmClock } from '../locks/alarm-clock.ts'
 import { claimParts } from '../locks/claim.ts'
 import { withinLimit } from '../time-limit.ts'
-import { changeStream } from './change-stream.ts'
+import { watchCalls } from './change-stream.ts'
 import { ClientLeases } from './client-leases.ts'
 import { ClientLocks } from './client-locks.ts'
 import { keyCalls } from './key-calls.ts'
@@ -67,7 +67,7 @@ export async function openClient(options: ConnectOptions, clock: AlarmClock): Pr
 
   return withOptionChecks({
     ...keyCalls(requests),
-    watch: (key, given) => changeStream(requests, onProblem, key, given),
+    ...watchCalls(requests, onProblem),
     lease: (given) => leases.grantToUser(given),
     withLock: (name, work, given) => locks.withLock(name, work, given),
     whileLeader: (name, work, given) => locks.whileLeader(name, work, given),

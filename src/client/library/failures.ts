@@ -53,7 +53,10 @@ export function clientErrorOf(error: unknown): ClientError {
 function codeOf(error: unknown): ClientErrorCode {
   if (isRefusal(error, 'compacted', 'future')) return 'ERR_HISTORY_LOST'
   if (isRefusal(error, 'lease-not-found')) return 'ERR_LEASE_LOST'
-  if (isRefusal(error, 'auth-failed', 'no-password-user') || isStaleLogin(error))
+  if (
+    isRefusal(error, 'auth-failed', 'no-password-user', 'permission-denied') ||
+    isStaleLogin(error)
+  )
     return 'ERR_DENIED'
   if (hasCode(error, STATUS.PERMISSION_DENIED, STATUS.UNAUTHENTICATED)) return 'ERR_DENIED'
   return isTemporary(error) ? 'ERR_UNAVAILABLE' : 'ERR_REFUSED'

@@ -87,13 +87,27 @@ export interface TransactionResult {
 
 export interface ChangeOptions extends AbortOptions {
   readonly prefix?: boolean | undefined
-  /** The last revision that you have seen. Defaults to the current one when the loop starts. */
+  /** You have seen all changes up to this revision. Defaults to the current one when the loop starts. */
   readonly after?: number | undefined
 }
 
 export type WatchedChange =
   | ({ readonly type: 'put'; readonly revision: number } & StoredKey)
   | { readonly type: 'delete'; readonly revision: number; readonly key: string }
+
+export type ResumableChange = WatchedChange & {
+  /**
+   * Save this, and pass it as `after` to resume. It reaches `revision` only with the revision's
+   * last change, so a program that stops inside a transaction gets all of it again.
+   */
+  readonly position: number
+}
+
+export interface WatchedRevision {
+  /** Save this, and pass it as `after` to resume. */
+  readonly revision: number
+  readonly changes: readonly WatchedChange[]
+}
 
 export interface LeaseOptions extends AbortOptions {
   /** Seconds that the lease outlives its last renewal. Defaults to 30. */
@@ -152,7 +166,7 @@ export interface Client {
     options?: WriteOptions,
   ): Promise<StoredKey>
   /** Yields each change once and in order, through any outage, or throws ERR_HISTORY_LOST. */
-  watch(key: string, options?: ChangeOptions): AsyncGenerator<WatchedChange, void>
+  watch(key: string, options?: ChangeOptions): AsyncGenerator<ResumableChange, void>
   /** Grants a lease, and renews it until you end it or close the client. */
   lease(options?: LeaseOptions): Promise<HeldLease>
   /** Runs `work` once, under the lock. If the lock is lost, it rejects with ERR_LOCK_LOST. */

@@ -5,11 +5,12 @@
 
 import type { Key } from '../../base/key.ts'
 import * as pb from '../../codec/etcdserverpb.ts'
-import { decodeKeyValue, Event_EventType, type Event } from '../../codec/mvccpb.ts'
+import { decodeKeyValue, Event_EventType, type KeyValue } from '../../codec/mvccpb.ts'
 import type { EtcdClient } from '../etcd-client.ts'
 import { wirePrefix, type WireRange } from '../key-pages.ts'
 import { retrying } from '../retries.ts'
-import { cancelReasonOf, watchAndResume } from '../watch.ts'
+import { unlessAborted } from '../signals.ts'
+import { cancellationOf, watchAndResume, type ResumeOptions } from '../watch.ts'
 
 const { ASCEND, DESCEND } = pb.RangeRequest_SortOrder
 const { CREATE } = pb.RangeRequest_SortTarget
@@ -34,64 +35,37 @@ export function createdAt(key: Key, revision: number): pb.CompareInput {
   return { key, target, targetUnion: { case: 'createRevision', value: revision } }
 }
 
-/** Observes a queue without joining it. */
-export class WaitQueue {
-  readonly #client: EtcdClient
-  readonly #name: Key
-  readonly #onBreak: (error: unknown) => void
-  #hasRead = false
-
-  /** `onBreak` runs when a watch loses its member. */
-  constructor(client: EtcdClient, name: Key, onBreak: (error: unknown) => void) {
-    this.#client = client
-    this.#name = name
-    this.#onBreak = onBreak
-  }
-
-  /** Yields the owner's key, and again whenever the owner or its value changes. */
-  async *owners(): AsyncGenerator<pb.RangeResponseInput, never> {
-    for (;;) {
-      const oldest = await this.#read(ownerRequest(this.#name))
-      let owner: pb.RangeResponseInput = { header: oldest.header, kvs: oldest.kvs }
-      if (oldest.kvs.length === 0) {
-        for await (const { event, header } of this.#eventsAfter(oldest, queueRange(this.#name))) {
-          if (event.kv === undefined || isDelete(event)) continue
-          const revision = decodeKeyValue(event.kv).modRevision
-          owner = { header: { ...header, revision }, kvs: [event.kv] }
-          break
-        }
-      }
-      yield owner
-      const { key } = decodeKeyValue(owner.kvs?.[0] ?? new Uint8Array(0))
-      for await (const { event, header } of this.#eventsAfter(owner, { key })) {
-        if (event.kv === undefined || isDelete(event)) break
-        yield { header, kvs: [event.kv] }
+/**
+ * Observes a queue without joining it. Yields the owner's key, or no key, and again whenever the
+ * owner or its value changes.
+ */
+export async function* queueOwners(
+  client: EtcdClient,
+  name: Key,
+  options: ResumeOptions,
+): AsyncGenerator<pb.RangeResponseInput, never> {
+  const read = () => unlessAborted(client.kv.range(ownerRequest(name)), options.signal)
+  let shown: KeyValue | undefined
+  // Only the first read gives up during an outage, because the endpoints may be wrong.
+  for (let isFirst = true; ; isFirst = false) {
+    const { header, kvs } = await (isFirst ? read() : retrying(client, read, options))
+    const after = header?.revision ?? 0
+    const owner = kvs[0] && decodeKeyValue(kvs[0])
+    if (isFirst || owner?.modRevision !== shown?.modRevision) yield { header, kvs }
+    shown = owner
+    const answers = watchAndResume(client, [{ ...queueRange(name), after }], options)
+    watching: for await (const { response } of answers) {
+      if (response.canceled && response.compactRevision === 0) throw cancellationOf(response)
+      // After a compaction or a restore, only a read can tell the owner.
+      if (response.canceled || (response.header?.revision ?? 0) < after) break
+      for (const { type, kv } of response.events) {
+        if (kv === undefined) continue
+        const record = decodeKeyValue(kv)
+        if (shown !== undefined && record.key !== shown.key) continue
+        if (type === Event_EventType.DELETE) break watching
+        shown = record
+        yield { header: { ...response.header, revision: record.modRevision }, kvs: [kv] }
       }
     }
   }
-
-  /** Only the first read gives up during an outage, because the endpoints may be wrong. */
-  async #read(request: pb.RangeRequestInput): Promise<pb.RangeResponse> {
-    const read = (): Promise<pb.RangeResponse> => this.#client.kv.range(request)
-    const response = await (this.#hasRead
-      ? retrying(this.#client, read, { onBreak: this.#onBreak })
-      : read())
-    this.#hasRead = true
-    return response
-  }
-
-  async *#eventsAfter(
-    read: pb.RangeResponseInput,
-    range: pb.WatchCreateRequestInput,
-  ): AsyncGenerator<{ event: Event; header: pb.ResponseHeader | undefined }> {
-    const watch = { ...range, startRevision: (read.header?.revision ?? 0) + 1 }
-    for await (const { response } of watchAndResume(this.#client, [watch], this.#onBreak)) {
-      if (response.canceled) throw new Error(`the watch was cancelled: ${cancelReasonOf(response)}`)
-      for (const event of response.events) yield { event, header: response.header }
-    }
-  }
-}
-
-function isDelete({ type }: Event): boolean {
-  return type === Event_EventType.DELETE
 }

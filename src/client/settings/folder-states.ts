@@ -39,7 +39,8 @@ export async function* folderStates(
   const state = (): FolderState => ({ revision, layers: copies.map((copy) => copy.entries()) })
   yield { type: 'read', state: state() }
 
-  const watches = ranges.map((range) => ({ ...range, startRevision: revision + 1 }))
+  // Starting at the next revision could miss a deletion: see watch.ts.
+  const watches = ranges.map((range) => ({ ...range, startRevision: revision }))
   for await (const { response } of watchOnce(client, watches, { signal })) {
     if (response.canceled) {
       yield { type: 'cancelled', reason: cancelReasonOf(response) }

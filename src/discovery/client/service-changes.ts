@@ -2,7 +2,7 @@
 
 import { Event_EventType, type Event } from '../../codec/mvccpb.ts'
 import type { EtcdClient } from '../../client/etcd-client.ts'
-import { watchAndResume, watchOnce } from '../../client/watch.ts'
+import { watchAndResume } from '../../client/watch.ts'
 import {
   instanceOf,
   rangeOfScope,
@@ -17,19 +17,17 @@ export interface ServiceChange {
 
 /**
  * Yields the changes after `revision`. Throws when the watch is cancelled. When the member fails,
- * it resumes on another if `onBreak` is given, and throws otherwise.
+ * it resumes on another, unless `onBreak` throws.
  */
 export async function* serviceChanges(
   client: EtcdClient,
   scopes: readonly ServiceScope[],
   revision: number,
-  onBreak?: (error: unknown) => void,
+  onBreak: (error: unknown) => void,
 ): AsyncGenerator<ServiceChange, void> {
-  const from = { startRevision: revision + 1, prevKv: true }
-  const watches = scopes.map((scope) => ({ ...rangeOfScope(scope), ...from }))
-  const answers = onBreak ? watchAndResume(client, watches, onBreak) : watchOnce(client, watches)
+  const watches = scopes.map((scope) => ({ ...rangeOfScope(scope), after: revision, prevKv: true }))
   const zone = scopes[0]?.zone ?? ''
-  for await (const { response } of answers) {
+  for await (const { response } of watchAndResume(client, watches, { onBreak })) {
     const { events, canceled, cancelReason } = response
     if (canceled) throw new Error(`the watch was cancelled: ${cancelReason}`)
     for (const event of events) yield* changesIn(event, zone)

@@ -150,7 +150,8 @@ export async function* watchService(
         const shown = JSON.stringify(listed)
         if (shown !== last) yield listed
         last = shown
-        for await (const { type, instance } of serviceChanges(client, found.scopes, revision)) {
+        const changes = serviceChanges(client, found.scopes, revision, listAgain)
+        for await (const { type, instance } of changes) {
           if (type === 'added') known.set(idOf(instance), instance)
           else known.delete(idOf(instance))
           const now = inOrder(known, nearness)
@@ -167,6 +168,11 @@ export async function* watchService(
   } finally {
     await client.close()
   }
+}
+
+/** A new list after each outage also covers a restored cluster. */
+function listAgain(error: unknown): never {
+  throw error
 }
 
 /** Sorts the instances, so that the result does not depend on their order of arrival. */

@@ -3,7 +3,7 @@
 import { getEventListeners } from 'node:events'
 import { afterAll, beforeAll, describe, expect, onTestFinished, test, vi } from 'vitest'
 import { keyFromText } from '../../../src/base/key.ts'
-import type { HeldLock, StoredKey, TxnCondition } from '../../../src/client.ts'
+import type { HeldLock, StoredKey, TxnCondition, TxnStep } from '../../../src/client.ts'
 import { wirePrefix } from '../../../src/client/key-pages.ts'
 import { CertificateFolder } from '../../support/certificates.ts'
 import { Child } from '../../support/processes/child-process.ts'
@@ -23,6 +23,7 @@ import { aborted, codeOf, keysOf, open, operator, take, ttl, untilQueued } from 
 const [etcd, etcdctl] = [findEtcd(), findEtcdctl()]
 const bed = new TestBed()
 afterAll(() => bed.cleanUp())
+const put = (key: string, value = ''): TxnStep => ({ put: key, value })
 
 const SERVERS = [
   { name: 'Quorate', needs: [], start: (args: string[]) => bed.startQuorate({ args }) },
@@ -57,7 +58,7 @@ for (const { name, needs, start } of SERVERS) {
     test('lists all pages at one revision', async () => {
       const db = await open({ endpoints })
       const keys = Array.from({ length: 120 }, (_, i) => `/list/${100 + i}`)
-      await db.txn({ success: keys.map((put) => ({ put, value: '' })) })
+      await db.txn({ success: keys.map((key) => put(key)) })
       const listing = await db.list('/list/')
       await db.delete('/list/219')
       const listed: string[] = []
@@ -127,9 +128,32 @@ for (const { name, needs, start } of SERVERS) {
       expect((await changes.next()).value).toMatchObject({ type: 'put', value: 'one' })
       relay.redirect(endpoints)
       const { revision } = await db.delete('/w/1')
-      expect((await changes.next()).value).toEqual({ type: 'delete', key: '/w/1', revision })
+      expect((await changes.next()).value).toMatchObject({ type: 'delete', key: '/w/1', revision })
       await operator({ endpoints }).kv.compact({ revision })
       expect(await codeOf(db.watch('/w/1', { after }).next())).toBe('ERR_HISTORY_LOST')
+    })
+
+    test('skips no change of a transaction, whichever position was saved', async () => {
+      const db = await open({ endpoints })
+      const { revision } = await db.txn({ success: [...'abc'].map((n) => put(`/saved/${n}`)) })
+      await db.put('/saved/d', '')
+      const watch = (after: number) => db.watch('/saved/', { prefix: true, after })
+      const resumed: unknown[] = []
+      for await (const { position } of watch(revision - 1)) {
+        if (resumed.push((await watch(position).next()).value?.key) === 3) break
+      }
+      expect(resumed).toEqual(['/saved/a', '/saved/a', '/saved/d'])
+    })
+
+    test('reports a compaction at the next deletion, and outlasts one at its position', async () => {
+      const db = await open({ endpoints })
+      const after = (await db.put('/gone', '')).revision
+      const { revision } = await db.delete('/gone')
+      await db.put('/gone', 'again')
+      await operator({ endpoints }).kv.compact({ revision, physical: true })
+      const first = (after: number) => db.watch('/gone', { after }).next()
+      await expect(first(after)).rejects.toMatchObject({ code: 'ERR_HISTORY_LOST' })
+      expect((await first(revision)).value).toMatchObject({ value: 'again' })
     })
 
     test('hands a lock over in order and with rising tokens, even when a waiter leaves', async () => {
@@ -253,6 +277,10 @@ for (const { name, needs, start } of SERVERS) {
       const untrusting = (): Promise<unknown> =>
         open({ endpoints: url, timeoutMs: 1 }).catch(String)
       await expect.poll(untrusting).toContain('name one with tls.ca')
+      await open({ endpoints: url, user, tls: { rejectUnauthorized: false } })
+      const tls = () => ({ ...address.tls, servername: 'other.test' })
+      const misnamed = () => open({ endpoints: url, tls, timeoutMs: 1 }).then(String, String)
+      await expect.poll(misnamed).toContain('its certificate is not for other.test')
     })
   })
 }
