@@ -1,7 +1,9 @@
 /** The `lease` commands. */
 
+import { once } from 'node:events'
 import { LeaseRenewals } from '../../client/lease-renewals.ts'
-import { keepLeaseAlive } from '../../client/lease-keeper.ts'
+import { MONOTONIC_CLOCK as clock } from '../../client/locks/alarm-clock.ts'
+import { KeptLease, type KeptLeaseParts } from '../../client/locks/kept-lease.ts'
 import * as pb from '../../codec/etcdserverpb.ts'
 import type { Invocation } from '../command-spec.ts'
 import { leaseText } from '../formats/go-text.ts'
@@ -54,11 +56,31 @@ export async function keepAlive({
       simple: () => [`lease ${leaseText(id)} keepalived with TTL(${response.ttl})`],
     })
   }
-  if (flags.once) {
-    const response = await new LeaseRenewals(client, options.callTimeoutMs).request(id)
-    if (response.ttl <= 0) throw new Error('etcdserver: requested lease not found')
-    return onRenewed(response)
-  }
-  await keepLeaseAlive(client, id, { timeoutMs: options.callTimeoutMs, onRenewed })
+  const timeoutMs = options.callTimeoutMs
+  const renewals = new LeaseRenewals(client, timeoutMs)
+  const sentMs = clock.nowMs()
+  const first = await renewals.request(id)
+  if (first.ttl > 0) onRenewed(first)
+  else if (flags.once) throw new Error('etcdserver: requested lease not found')
+  if (flags.once) return
+  const parts = { client, renewals, clock, timeoutMs, onRenewed }
+  if (first.ttl > 0) await renewUntilGone(parts, first, sentMs)
   if (flags.writeOut === 'simple') print([`lease ${leaseText(id)} expired or revoked.`])
+}
+
+/** Rejects once no renewal has succeeded for a whole TTL. */
+async function renewUntilGone(
+  parts: KeptLeaseParts,
+  first: pb.LeaseKeepAliveResponse,
+  sentMs: number,
+): Promise<void> {
+  let failure: Error | undefined
+  const onFailure = (error: unknown): void => {
+    if (!lease.signal.aborted) return
+    failure = error as Error
+    lease.abandon('the command has ended')
+  }
+  const lease = new KeptLease({ ...parts, trustedShare: 1, onFailure }, first, sentMs)
+  await once(lease.abandoned, 'abort')
+  if (failure !== undefined) throw failure
 }

@@ -6,7 +6,7 @@
  * counts from when the last confirmed request was sent, however late the response came.
  */
 
-import type { LeaseGrantResponse } from '../../codec/etcdserverpb.ts'
+import type { LeaseGrantResponse, LeaseKeepAliveResponse } from '../../codec/etcdserverpb.ts'
 import { ClientError } from '../client-error.ts'
 import type { EtcdClient } from '../etcd-client.ts'
 import type { LeaseRenewals } from '../lease-renewals.ts'
@@ -30,6 +30,9 @@ export interface KeptLeaseParts {
   readonly timeoutMs: number
   /** The share of the TTL after which the signal aborts. */
   readonly trustedShare?: number
+  readonly onRenewed?: (response: LeaseKeepAliveResponse) => void
+  /** Runs after each failed renewal. */
+  readonly onFailure?: (error: unknown) => void
 }
 
 type Grant = Pick<LeaseGrantResponse, 'id' | 'ttl'>
@@ -63,7 +66,8 @@ export class KeptLease {
     return new KeptLease(parts, await request(), nowMs)
   }
 
-  private constructor(parts: KeptLeaseParts, { id, ttl }: Grant, sentMs: number) {
+  /** `sentMs` is when the request was sent that has granted or last renewed the lease. */
+  constructor(parts: KeptLeaseParts, { id, ttl }: Grant, sentMs: number) {
     this.id = id
     this.#parts = parts
     this.#extend(sentMs, ttl)
@@ -107,21 +111,23 @@ export class KeptLease {
   }
 
   async #renew(): Promise<void> {
-    const { client, clock, renewals, timeoutMs } = this.#parts
+    const { client, clock, renewals, timeoutMs, onRenewed, onFailure } = this.#parts
     const limitMs = Math.min(timeoutMs, this.#ttlMs * ATTEMPT_SHARE)
     const sentMs = clock.nowMs()
     try {
-      const { ttl } = await renewals.request(this.id, limitMs)
+      const response = await renewals.request(this.id, limitMs)
       this.checkDeadline()
       if (this.abandoned.aborted) return
-      if (ttl > 0) this.#extend(sentMs, ttl)
-      else this.abandon('the lease has expired or was revoked')
+      if (response.ttl <= 0) return this.abandon('the lease has expired or was revoked')
+      this.#extend(sentMs, response.ttl)
+      onRenewed?.(response)
     } catch (error) {
       this.#lastFailure = error
       if (!isTemporary(error)) this.distrust('the lease cannot be renewed', error)
       if (this.abandoned.aborted) return
       const pauseMs = retryPauseMs(++this.#failures, client.serverCount)
       this.#renewAt(clock.nowMs() + Math.min(pauseMs, this.#ttlMs * PAUSE_SHARE))
+      onFailure?.(error)
     }
   }
 }

@@ -1,7 +1,6 @@
 /**
- * Keeps an instance listed while it is wanted and this process is alive, under a lease that is
- * renewed three times per TTL. The next renewal recovers from a lost connection, a leader change or
- * an expired lease.
+ * Keeps an instance listed while it is wanted and this process is alive. If its lease has ended, it
+ * is listed again under a new one.
  *
  * The last check result is stored under the same lease, even while the instance is not listed.
  */
@@ -9,11 +8,15 @@
 import { keyFromText } from '../../base/key.ts'
 import { reasonOf } from '../../base/reason.ts'
 import { SerialQueue } from '../../base/serial-queue.ts'
-import { sleep } from '../../client/signals.ts'
+import { onAbort, sleep } from '../../client/signals.ts'
 import type { RequestOpInput } from '../../codec/etcdserverpb.ts'
 import { hasCode } from '../../client/client-call.ts'
 import type { EtcdClient } from '../../client/etcd-client.ts'
 import { LeaseRenewals } from '../../client/lease-renewals.ts'
+import { MONOTONIC_CLOCK } from '../../client/locks/alarm-clock.ts'
+import { KeptLease, type KeptLeaseParts } from '../../client/locks/kept-lease.ts'
+import { isRefusal } from '../../client/refusals.ts'
+import { retryPauseMs } from '../../client/retry-policy.ts'
 import { STATUS } from '../../rpc/status.ts'
 import { valueOfCheck, type CheckResult } from '../check-results.ts'
 import { valueOfInstance, type ServiceInstance } from '../service-instance.ts'
@@ -34,19 +37,16 @@ export interface RegistrationEvents {
   readonly onProblem: (reason: string) => void
 }
 
-const RENEWALS = 3
-const RETRY_MS = 500
 const CLOSE_LIMIT_MS = 1000
-/** Bounds for the wait for a renewal, which leaves a third of the lease to try another member. */
-const RENEWAL_WAIT_MS = { min: 1000, max: 5000 }
+const RENEWAL_LIMIT_MS = 5000
 
 export class Registration {
   readonly #client: EtcdClient
-  readonly #renewals: LeaseRenewals
+  readonly #leaseParts: KeptLeaseParts
   readonly #instance: RegisteredInstance
   readonly #ttl: number
   readonly #events: RegistrationEvents
-  #lease: bigint | undefined
+  #lease: KeptLease | undefined
   #isWanted = false
   #isListed = false
   #check: CheckResult | undefined
@@ -55,6 +55,8 @@ export class Registration {
   #mayWriteChecks = true
   #isClosed = false
   #problem = ''
+  /** Steps that have failed in a row. */
+  #failures = 0
   #timer: NodeJS.Timeout | undefined
   readonly #steps = new SerialQueue()
 
@@ -66,9 +68,16 @@ export class Registration {
     events: RegistrationEvents,
   ) {
     this.#client = client
-    const { min, max } = RENEWAL_WAIT_MS
-    const waitMs = Math.min(Math.max((ttl * 1000) / RENEWALS, min), max)
-    this.#renewals = new LeaseRenewals(client, waitMs)
+    this.#leaseParts = {
+      client,
+      renewals: new LeaseRenewals(client, RENEWAL_LIMIT_MS),
+      clock: MONOTONIC_CLOCK,
+      timeoutMs: RENEWAL_LIMIT_MS,
+      onRenewed: () => {
+        if (this.#failures === 0) this.#problem = ''
+      },
+      onFailure: (error) => this.#report(reasonOf(error)),
+    }
     this.#instance = instance
     this.#ttl = ttl
     this.#events = events
@@ -94,6 +103,7 @@ export class Registration {
   async close(): Promise<void> {
     this.#isClosed = true
     clearTimeout(this.#timer)
+    this.#lease?.abandon('the registration is closed')
     const late = new AbortController()
     await Promise.race([
       this.#revoke().then(() => this.#client.close()),
@@ -105,7 +115,7 @@ export class Registration {
 
   async #revoke(): Promise<void> {
     await this.#steps.idle
-    const id = this.#lease
+    const id = this.#lease?.id
     if (id === undefined) return
     this.#lease = undefined
     try {
@@ -123,27 +133,19 @@ export class Registration {
 
   async #step(): Promise<void> {
     if (this.#isClosed) return
-    let pauseMs = (this.#ttl * 1000) / RENEWALS
     try {
-      await this.#keepLease()
+      if (this.#lease?.abandoned.aborted) this.#dropLease()
+      this.#lease ??= await this.#grant()
       await this.#write()
+      this.#failures = 0
       this.#problem = ''
     } catch (error) {
-      // After a first failure the client's next member is tried at once.
-      pauseMs = this.#problem === '' ? 0 : Math.min(pauseMs, RETRY_MS)
+      if (isRefusal(error, 'lease-not-found')) this.#lease?.abandon(reasonOf(error))
       this.#report(reasonOf(error))
+      const pauseMs = retryPauseMs(++this.#failures, this.#client.serverCount)
+      clearTimeout(this.#timer)
+      if (!this.#isClosed) this.#timer = setTimeout(() => void this.#schedule(), pauseMs)
     }
-    clearTimeout(this.#timer)
-    if (!this.#isClosed) this.#timer = setTimeout(() => void this.#schedule(), pauseMs)
-  }
-
-  async #keepLease(): Promise<void> {
-    if (this.#lease !== undefined && (await this.#renewals.renew(this.#lease)) === 0) {
-      this.#lease = undefined
-      this.#writtenCheck = undefined
-      this.#setListed(false)
-    }
-    this.#lease ??= await this.#grant()
   }
 
   /** Writes all changes in one transaction, so an instance and its check never disagree. */
@@ -176,12 +178,23 @@ export class Registration {
   }
 
   #put(key: string, value: Uint8Array): RequestOpInput {
-    const put = { key: keyFromText(key), value, lease: this.#lease ?? 0n }
+    const put = { key: keyFromText(key), value, lease: this.#lease?.id ?? 0n }
     return { request: { case: 'requestPut', value: put } }
   }
 
-  async #grant(): Promise<bigint> {
-    return (await this.#client.lease.leaseGrant({ ttl: this.#ttl })).id
+  async #grant(): Promise<KeptLease> {
+    const request = () => this.#client.lease.leaseGrant({ ttl: this.#ttl })
+    const lease = await KeptLease.grant(this.#leaseParts, request)
+    if (this.#isClosed) lease.abandon('the registration is closed')
+    onAbort(lease.abandoned, () => void this.#schedule())
+    return lease
+  }
+
+  /** Forgets the keys that have gone with their lease. */
+  #dropLease(): void {
+    this.#lease = undefined
+    this.#writtenCheck = undefined
+    this.#setListed(false)
   }
 
   #report(problem: string): void {
