@@ -197,7 +197,8 @@ async function checkMember(
   if (!names.includes(LOG)) return corrupt(root, 'member/log is missing')
   if (!hasState(names)) return corrupt(root, 'member/state is missing')
   const { mode } = await stat(root)
-  if ((mode & 0o077) !== 0) {
+  // Windows has access lists instead, and reports every folder as open to all.
+  if (process.platform !== 'win32' && (mode & 0o077) !== 0) {
     const permissions = (mode & 0o777).toString(8)
     logger.warn('data directory is open to other users', { path: root, permissions })
   }

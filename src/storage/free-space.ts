@@ -13,7 +13,7 @@ const FREE_SHARE_MIN = 0.1
 const CHECK_BYTES = 16 * 1024 * 1024
 
 export interface SpaceCalls {
-  statfs(path: string): Promise<StatsFs>
+  statfs(path: string): Promise<StatsFs & { readonly frsize?: number }>
 }
 
 export interface DiskSpace {
@@ -28,11 +28,12 @@ export async function diskSpace(
   folder: string,
   calls: SpaceCalls = { statfs },
 ): Promise<DiskSpace> {
-  const { bavail, blocks, bsize } = await calls.statfs(folder)
+  // The counts are in units of `frsize`, which Node 20 does not report. It differs on virtiofs.
+  const { bavail, blocks, bsize, frsize = bsize } = await calls.statfs(folder)
   // Some file systems, such as ramfs, report no size.
   if (blocks === 0) return UNLIMITED_SPACE
-  const keptBytes = Math.min(FREE_BYTES_MIN, blocks * bsize * FREE_SHARE_MIN)
-  return { freeBytes: bavail * bsize, keptBytes }
+  const keptBytes = Math.min(FREE_BYTES_MIN, blocks * frsize * FREE_SHARE_MIN)
+  return { freeBytes: bavail * frsize, keptBytes }
 }
 
 /** Rejects if writing `neededBytes` to `folder` would use up the reserve. */

@@ -4,7 +4,7 @@ import { once } from 'node:events'
 import { chmod, mkdir, readdir, rm, stat, symlink, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 
-import { describe, expect, onTestFinished, test } from 'vitest'
+import { describe, expect, onTestFinished, test, vi } from 'vitest'
 
 import { openDataDirectory } from '../../src/storage/data-directory.ts'
 import type { OpenedDataDirectory } from '../../src/storage/data-directory.ts'
@@ -165,6 +165,16 @@ describe('the data directory', () => {
     const logger = recordedLogger()
     expect(await openDataDirectory(path, logger)).toMatchObject({ ok: true })
     expect(logger.warnings).toEqual(['data directory is open to other users'])
+  })
+
+  test('a directory opens without that warning on Windows, where modes mean nothing', async () => {
+    const path = await created()
+    await chmod(path, 0o777)
+    const platform = vi.spyOn(process, 'platform', 'get').mockReturnValue('win32')
+    onTestFinished(() => platform.mockRestore())
+    const logger = recordedLogger()
+    expect(await openDataDirectory(path, logger)).toMatchObject({ ok: true })
+    expect(logger.warnings).toEqual([])
   })
 })
 

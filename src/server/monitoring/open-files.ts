@@ -1,17 +1,22 @@
 /** The number of open file descriptors, and its limit. */
 
+import { spawnSync } from 'node:child_process'
 import { readdirSync, readFileSync, statSync } from 'node:fs'
 import type { Registry } from 'prom-client'
 import { registerGauge } from './plain-metric.ts'
 
+let inheritedLimit: number | undefined
+
 /** Returns Infinity if the system does not report a limit. */
-export function openFilesLimit(): number {
+export function openFilesLimit(limitsFile = '/proc/self/limits'): number {
   try {
-    const limits = readFileSync('/proc/self/limits', 'utf8')
+    const limits = readFileSync(limitsFile, 'utf8')
     const soft = /^Max open files\s+(\d+)/m.exec(limits)?.[1]
     return soft === undefined ? Infinity : Number(soft)
   } catch {
-    return Infinity
+    // macOS has no /proc, but a shell inherits the limit. Windows has neither.
+    inheritedLimit ??= Number(spawnSync('/bin/sh', ['-c', 'ulimit -n']).stdout) || Infinity
+    return inheritedLimit
   }
 }
 
