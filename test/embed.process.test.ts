@@ -1,6 +1,6 @@
 /** Embedded servers, tested through a real client library. */
 
-import { execFile, execFileSync } from 'node:child_process'
+import { execFile, execFileSync, spawnSync } from 'node:child_process'
 import { once } from 'node:events'
 import { readFileSync } from 'node:fs'
 import { connect, createServer, type AddressInfo } from 'node:net'
@@ -25,6 +25,8 @@ import { canBlockPool } from './support/storage/blocked-pool.ts'
 import { freePort } from './support/processes/free-port.ts'
 import { PATIENCE_MS } from './support/patience.ts'
 import { temporaryDirectory } from './support/storage/storage.ts'
+
+const IS_WINE = process.platform === 'win32' && 'WINEPREFIX' in process.env
 
 function clientOf({ endpoints }: { readonly endpoints: string[] }): Etcd3 {
   const client = new Etcd3({ hosts: endpoints })
@@ -76,7 +78,8 @@ describe('a server in memory', () => {
     expect(await client.getAll().keys()).toEqual(['long'])
   })
 
-  test('expires any number of due leases before advance resolves', async () => {
+  // Wine fails a write of more than 1,024 buffers, which this burst of calls makes.
+  test.skipIf(IS_WINE)('expires any number of due leases before advance resolves', async () => {
     const server = await newServer()
     const { leaseClient } = clientOf(server)
     await Promise.all(Array.from({ length: 400 }, () => leaseClient.leaseGrant({ TTL: 60 })))
@@ -109,7 +112,7 @@ describe('a server in memory', () => {
   })
 
   test('does not keep the process alive or handle its signals', async () => {
-    const embed = fileURLToPath(new URL('../dist/embed.js', import.meta.url))
+    const embed = new URL('../dist/embed.js', import.meta.url).href
     const program = `
       const { startServer, startCluster } = await import(${JSON.stringify(embed)})
       const { endpoints } = await startServer()
@@ -159,6 +162,18 @@ describe('a server with a folder', () => {
     expect(await clientOf(second).get('key').string()).toBeNull()
   })
 })
+
+test.runIf(process.platform === 'linux')(
+  'a server that has stopped holds no file open',
+  async () => {
+    const folder = await temporaryDirectory()
+    const server = await startServer({ dataDir: folder, logOutputs: join(folder, 'log') })
+    await server.stop()
+    const { stdout } = spawnSync('ls', ['-l', `/proc/${process.pid}/fd`], { encoding: 'utf8' })
+    expect(stdout).toContain(' -> ')
+    expect(stdout).not.toContain(folder)
+  },
+)
 
 describe('the options', () => {
   test('mirror the flags and their types', () => {

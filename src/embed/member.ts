@@ -110,6 +110,11 @@ export class EmbeddedMember {
     await this.#freeAddress()
   }
 
+  /** Windows cannot delete a folder while a log file in it is open. */
+  closeLog(): void {
+    this.#log.close()
+  }
+
   /** Like SIGKILL. */
   async kill(): Promise<void> {
     await this.#abortStart()

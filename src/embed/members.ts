@@ -44,6 +44,7 @@ export class Members {
 
   async stop(): Promise<void> {
     await Promise.all(this.#members.map((member) => member.stop(false)))
+    for (const member of this.#members) member.closeLog()
   }
 
   /** Restarts all members empty, at the same addresses. */

@@ -12,8 +12,8 @@ const NICENESS = 10
 
 assert(parentPort !== null, 'this file runs in a worker thread')
 const port = parentPort
-// On Linux, 0 means the calling thread, not the process. Only root may lower its niceness.
-if (getPriority(0) < NICENESS) setPriority(0, NICENESS)
+// Only on Linux does 0 mean this thread, and not the process. Only root may lower its niceness.
+if (process.platform === 'linux' && getPriority(0) < NICENESS) setPriority(0, NICENESS)
 port.on('message', (task: PasswordTask) => {
   port.postMessage(
     task.type === 'hash'
