@@ -114,7 +114,9 @@ async function bundle() {
     comments: { jsdoc: false, annotation: false },
     entryFileNames: '[name].js',
     chunkFileNames: 'server/[name].js',
-    codeSplitting: { groups: CHUNKS },
+    codeSplitting: {
+      groups: CHUNKS.map(({ name, test }) => ({ name, test: (id) => test.test(slashed(id)) })),
+    },
   })
   await program.close()
   for (const { type, fileName, code } of output) {
@@ -158,14 +160,14 @@ async function bundleClient() {
  * It would add about 60 kB, and take a user's bundle over the promised 300 kB.
  */
 function withoutServerCodecs(code, id) {
-  return id.endsWith('/codec/etcdserverpb.ts')
+  return slashed(id).endsWith('/codec/etcdserverpb.ts')
     ? code.replace(/^ {4}codec: \{[^}]*\},\n/gm, '')
     : null
 }
 
 /** Keeps only the native part of classic-level external: its JavaScript is many small files. */
 function nativeCode(source, importer) {
-  return source === './binding' && /\/classic-level\/[^/]+$/.test(importer ?? '')
+  return source === './binding' && /\/classic-level\/[^/]+$/.test(slashed(importer))
     ? { id: 'classic-level/binding.js', external: true }
     : null
 }
@@ -174,13 +176,18 @@ function nativeCode(source, importer) {
 async function awsModules(source, importer) {
   if (!/^@(aws-sdk|smithy)\//.test(source)) return null
   const { id } = await this.resolve(source, importer)
-  return this.resolve(id.replace('/dist-cjs/', '/dist-es/'), importer)
+  return this.resolve(slashed(id).replace('/dist-cjs/', '/dist-es/'), importer)
 }
 
 /** Replaces the modules in UNUSED with an empty one. */
 function unusedCode(source, importer) {
-  const [, name] = /\/node_modules\/([^/]+)\//.exec(importer ?? '') ?? []
+  const [, name] = /\/node_modules\/([^/]+)\//.exec(slashed(importer)) ?? []
   return UNUSED[name]?.test(source) ? EMPTY_MODULE : null
+}
+
+/** A module's id is its path, which has backslashes on Windows. */
+function slashed(id) {
+  return (id ?? '').replaceAll('\\', '/')
 }
 
 function emptyModule(id) {
@@ -221,7 +228,7 @@ function compile() {
 
 /** Records the bundled packages: their licences for users, and their folders for the SBOM. */
 function writeLicenses(output) {
-  const modules = output.flatMap((file) => file.moduleIds ?? [])
+  const modules = output.flatMap((file) => file.moduleIds ?? []).map(slashed)
   const found = modules.flatMap((id) => /^.*\/node_modules\/(?:@[^/]+\/)?[^/]+/.exec(id) ?? [])
   const folders = [...new Set(found)].sort((a, b) => (a < b ? -1 : 1))
   writeFileSync(join(OUTPUT, 'licenses.txt'), joinLicenses(folders.map(packageAt)))

@@ -206,6 +206,8 @@ function copyLines(from, to, { name, color }) {
 /** In a terminal each member also gets the Ctrl-C directly. Members tolerate the duplicate. */
 function stop(signal) {
   stopping = true
+  // On Windows, signals come only from the console, and `kill` would cut the shutdown short.
+  if (process.platform === 'win32') return
   for (const child of children) child.kill(signal === 'SIGHUP' ? 'SIGTERM' : signal)
 }
 
@@ -252,6 +254,7 @@ function clientFlags() {
 /** Returns the absolute path, quoted for a shell if necessary. */
 function shellPath(path) {
   const absolute = resolve(path)
+  if (process.platform === 'win32') return `"${absolute}"`
   return /^[\w./-]+$/.test(absolute) ? absolute : `'${absolute.replaceAll("'", String.raw`'\''`)}'`
 }
 

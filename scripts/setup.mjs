@@ -29,11 +29,13 @@ export function checkNode() {
 export function ensurePackages(withTools) {
   if (packagesAreInstalled(withTools)) return
   const args = ['ci', '--include=dev', '--loglevel=error', '--no-audit', '--no-fund']
-  // Under npm, run that same npm with the current Node.
+  // Under npm, run that same npm with the current Node. On Windows, only a shell can start `npm`.
   const npm = process.env.npm_execpath
   const usable = npm !== undefined && /npm-cli\.c?js$/.test(npm)
   const problem = withProgress('installing packages (npm ci) and building', () =>
-    usable ? run(process.execPath, [npm, ...args]) : run('npm', args),
+    usable
+      ? run(process.execPath, [npm, ...args])
+      : run(`npm ${args.join(' ')}`, [], { shell: true }),
   )
   if (problem !== undefined) fail(`the packages cannot be installed:\n${problem}`)
 }
@@ -174,12 +176,13 @@ function digestOf(folders, files) {
 }
 
 /** Returns the first lines of a failed command's output, or undefined on success. */
-function run(command, args) {
+function run(command, args, options = {}) {
   const { status, error, stdout, stderr } = spawnSync(command, args, {
     cwd: ROOT,
     encoding: 'utf8',
     maxBuffer: 64 * 1024 * 1024,
     stdio: ['ignore', 'pipe', 'pipe'],
+    ...options,
   })
   if (status === 0) return undefined
   if (error !== undefined) return `${command} cannot be run: ${error.message}`

@@ -11,7 +11,7 @@ import { ensurePatroni } from './patroni.mjs'
 import { ensureBuild, ensureBundles, ROOT } from './setup.mjs'
 
 export default function setUp({ vitest }) {
-  const files = vitest.state.getPaths().map((path) => relative(ROOT, path))
+  const files = vitest.state.getPaths().map((path) => relative(ROOT, path).replaceAll('\\', '/'))
   const needy = files.filter((path) => tierOf(path) !== 'unit')
   if (needy.length === 0) return
   const runs = (pattern) => needy.some((path) => pattern.test(path))
@@ -20,7 +20,7 @@ export default function setUp({ vitest }) {
   if (runs(/^test\/(deploy|release)\//)) addToPath(ensureCondaPrograms())
   if (runs(/patroni/)) process.env.QUORATE_TEST_PATRONI ??= ensurePatroni() ?? ''
   // These tests use the whole package, or run a script that would replace a partial build mid-run.
-  if (runs(/^test\/(package\/|release\/|examples)|npm-cluster/)) ensureBuild()
+  if (runs(/^test\/(package\/|release\/|examples|desktop)|npm-cluster/)) ensureBuild()
   else ensureBundles()
 }
 

@@ -1,3 +1,4 @@
+import { normalize } from 'node:path'
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { DEFAULT_AUTH_SETTINGS } from '../../src/config/auth-settings.ts'
@@ -730,8 +731,8 @@ peer-transport-security:
   test('self-signed certificates are used when no others are given', () => {
     const auto = ['--auto-tls', '--peer-auto-tls', '--data-dir=/d', '--self-signed-cert-validity=2']
     const made = (who: string) => ({
-      certFile: `/d/fixtures/${who}/cert.pem`,
-      keyFile: `/d/fixtures/${who}/key.pem`,
+      certFile: normalize(`/d/fixtures/${who}/cert.pem`),
+      keyFile: normalize(`/d/fixtures/${who}/key.pem`),
     })
     const { config: settings } = run([...urls, ...peerUrls, ...auto], {}, files)
     expect(settings.clientTls).toMatchObject(made('client'))

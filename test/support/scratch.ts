@@ -14,7 +14,7 @@ const PREFIX = 'quorate-tests-'
 
 export default function setUp(): () => void {
   const base = process.env['TMPDIR'] === undefined && hasRoom() ? MEMORY : tmpdir()
-  removeLeftovers(base)
+  if (process.platform === 'linux') removeLeftovers(base)
   const folder = mkdtempSync(join(base, `${PREFIX}${process.pid}-`))
   process.env['TMPDIR'] = folder
   return () => rmSync(folder, { recursive: true, force: true, maxRetries: 3 })

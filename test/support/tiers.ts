@@ -14,6 +14,6 @@ export function tierOf(path: string): Tier {
 
 export function filesOf(tier: Tier): string[] {
   return readdirSync(new URL('..', import.meta.url), { recursive: true, encoding: 'utf8' })
-    .map((name) => `test/${name}`)
+    .map((name) => `test/${name.replaceAll('\\', '/')}`)
     .filter((path) => path.endsWith('.test.ts') && tierOf(path) === tier)
 }

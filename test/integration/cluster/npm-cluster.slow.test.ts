@@ -7,12 +7,11 @@ import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { afterAll, describe, expect, it } from 'vitest'
 import { Child } from '../../support/processes/child-process.ts'
-import { randomBetween, takePorts } from '../../support/processes/free-port.ts'
+import { CLUSTER_STEPS, freeFirstPort } from '../../support/processes/free-port.ts'
 import { GrpcClient } from '../../support/clients/grpc-client.ts'
 import { TestBed } from '../../support/processes/test-bed.ts'
 
 const SCRIPT = fileURLToPath(new URL('../../../scripts/cluster.mjs', import.meta.url))
-const STEPS = [0, 20_000, 30_000]
 
 const bed = new TestBed()
 afterAll(() => bed.cleanUp())
@@ -23,14 +22,6 @@ function startCluster(...args: string[]): Child {
   )
 }
 
-/** Finds a base port such that it and the five derived from it are below the ephemeral range. */
-async function freeFirstPort(): Promise<number> {
-  for (;;) {
-    const port = randomBetween(1100, 2700)
-    if (await takePorts(STEPS.flatMap((step) => [port + step, port + step + 1]))) return port
-  }
-}
-
 describe('npm run cluster', () => {
   it('starts a cluster of three members, and stops them all', async () => {
     const port = await freeFirstPort()
@@ -38,7 +29,7 @@ describe('npm run cluster', () => {
     const child = startCluster('--port', String(port), `--data-dir=${folder}`, '--max-txn-ops=2')
     try {
       await child.waitForOutput(/all members are ready/)
-      const endpoints = STEPS.map((step) => `127.0.0.1:${port + step}`)
+      const endpoints = CLUSTER_STEPS.map((step) => `127.0.0.1:${port + step}`)
       const urls = endpoints.map((endpoint) => `http://${endpoint}`)
       expect(child.output).toContain(`quorate --endpoints ${urls.join(',')} `)
       for (const endpoint of endpoints) {

@@ -1,13 +1,16 @@
 /**
  * Ports for servers under test. They lie below the ephemeral range, so the system never hands one
  * out while its server restarts. A process reserves a port against all other tests on this machine
- * by holding an abstract Unix socket of that number until it exits.
+ * by holding an abstract Unix socket of that number until it exits. Only Linux has those;
+ * elsewhere, tests rely on the random choice.
  */
 
 import { createServer, type ListenOptions, type Server } from 'node:net'
 
 const FIRST = 10_000
 const COUNT = 10_000
+/** The distances of the members of `npm run cluster` from its first port. */
+export const CLUSTER_STEPS = [0, 20_000, 30_000]
 
 /** Returns a different unused loopback TCP port on each call. */
 export async function freePort(): Promise<number> {
@@ -17,12 +20,23 @@ export async function freePort(): Promise<number> {
   }
 }
 
+/** Finds a base port such that it and the five derived from it are below the ephemeral range. */
+export async function freeFirstPort(): Promise<number> {
+  for (;;) {
+    const port = randomBetween(1100, 2700)
+    if (await takePorts(CLUSTER_STEPS.flatMap((step) => [port + step, port + step + 1])))
+      return port
+  }
+}
+
 /** Reserves the ports for this process. Returns false if any is reserved or in use. */
 export async function takePorts(ports: readonly number[]): Promise<boolean> {
   for (const port of ports) {
-    const claim = await listen({ path: `\0quorate-test-port-${port}` })
-    if (claim === undefined) return false
-    claim.unref()
+    if (process.platform === 'linux') {
+      const claim = await listen({ path: `\0quorate-test-port-${port}` })
+      if (claim === undefined) return false
+      claim.unref()
+    }
     const probe = await listen({ host: '127.0.0.1', port })
     if (probe === undefined) return false
     await new Promise((resolve) => probe.close(resolve))
