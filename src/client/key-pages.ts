@@ -27,26 +27,34 @@ export interface RangeReader {
   range(request: RangeRequestInput): Promise<Pick<RangeResponse, 'kvs' | 'more'>>
 }
 
+export interface PageOptions {
+  /** The most keys in all pages together. */
+  readonly limit?: number | undefined
+  /** Set it if the reader sorts by key in descending order. */
+  readonly isDescending?: boolean | undefined
+}
+
 /** Prefetches one page ahead. With `revision` 0, each page is read at the current revision. */
 export async function* keyPages(
   cluster: RangeReader,
   { key, rangeEnd }: WireRange,
   revision: number,
+  { limit: left = Infinity, isDescending = false }: PageOptions = {},
 ): KeyPages {
-  let limit = FIRST_KEYS
-  let next = cluster.range({ key, rangeEnd, revision, limit })
+  let next = cluster.range({ key, rangeEnd, revision, limit: Math.min(FIRST_KEYS, left) })
   for (;;) {
     const { kvs, more } = await next
     const page = kvs.map(decodeKeyValue)
-    const last = page.at(-1)
-    if (more && last !== undefined) {
-      limit = nextLimit(kvs)
-      next = cluster.range({ key: `${last.key}\0` as Key, rangeEnd, revision, limit })
+    left -= page.length
+    const last = more && left > 0 ? page.at(-1)?.key : undefined
+    if (last !== undefined) {
+      const rest = isDescending ? { key, rangeEnd: last } : { key: `${last}\0` as Key, rangeEnd }
+      next = cluster.range({ ...rest, revision, limit: Math.min(nextLimit(kvs), left) })
       // Avoid an unhandled rejection: the caller may stop before this page is awaited.
       next.catch(() => undefined)
     }
     yield page
-    if (!more || last === undefined) return
+    if (last === undefined) return
   }
 }
 

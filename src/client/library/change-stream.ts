@@ -1,20 +1,24 @@
 /** The library's watches. A slow consumer stops a stream through flow control, so nothing piles up. */
 
 import { reasonOf } from '../../base/reason.ts'
-import { KVService, type WatchResponse } from '../../codec/etcdserverpb.ts'
+import type { WatchResponse } from '../../codec/etcdserverpb.ts'
 import { decodeKeyValue, Event_EventType, type Event } from '../../codec/mvccpb.ts'
 import { ClientError } from '../client-error.ts'
+import { queueOwners } from '../locks/wait-queue.ts'
 import { currentRevision } from '../revision-feed.ts'
 import { forwardAborts } from '../signals.ts'
 import { cancellationOf, cancelReasonOf, watchAndResume, type ResumeOptions } from '../watch.ts'
 import { clientErrorOf } from './failures.ts'
-import { keyText, rangeOf, storedKeyOf, wholeNumber } from './messages.ts'
+import { firstKeyOf, storedKeyOf, wholeNumber } from './messages.ts'
+import type { Namespace } from './namespace.ts'
 import type { Requests } from './requests.ts'
 import type { ChangeOptions, Client, WatchedChange, WatchedRevision } from './types.ts'
 
-type WatchCalls = Pick<Client, 'watch'>
+type WatchCalls = Pick<Client, 'watch' | 'watchRevisions' | 'watchHolder'>
 
 export function watchCalls(requests: Requests, onProblem: (reason: string) => void): WatchCalls {
+  const { client, names } = requests
+
   /** Runs `source` until the caller or the client stops it, and converts its errors. */
   async function* follow<Item>(
     subject: string,
@@ -40,30 +44,37 @@ export function watchCalls(requests: Requests, onProblem: (reason: string) => vo
   }
 
   async function* watchRevisions(key: string, options: ChangeOptions = {}) {
-    const range = rangeOf(key, options.prefix)
+    const range = names.range(key, options.prefix)
     const probe = { key: range.key, countOnly: true }
     const { signal, after: given } = options
     const after =
       given === undefined
-        ? ((await requests.repeatable(KVService.range, probe, signal)).header?.revision ?? 0)
+        ? ((await requests.range(probe, { signal })).header?.revision ?? 0)
         : wholeNumber('after', given, 0)
-    const watch = { ...range, after, progressNotify: true }
+    const watch = { ...range, after, prevKv: options.previous, progressNotify: true }
     // A cluster that has gone back would stay silent until it catches up.
     const onBehind = async (_: WatchResponse, seen: number): Promise<void> => {
-      const now = await currentRevision(requests.client, range.key)
+      const now = await currentRevision(client, range.key)
       if (now < seen) throw historyLost(`the cluster is at revision ${now}, before ${seen}`)
     }
     yield* follow(key, signal, async function* (resume) {
-      const answers = watchAndResume(requests.client, [watch], { ...resume, onBehind })
+      const answers = watchAndResume(client, [watch], { ...resume, onBehind })
       for await (const { response } of answers) {
         if (response.compactRevision !== 0) throw historyLost(cancelReasonOf(response))
         if (response.canceled) throw cancellationOf(response)
-        yield* revisionsIn(response.events)
+        yield* revisionsIn(response.events.map((event) => changeOf(names, event)))
       }
     })
   }
 
   return {
+    watchRevisions,
+    watchHolder: (name, options) =>
+      follow(name, options?.signal, async function* (resume) {
+        for await (const owner of queueOwners(client, names.key(name), resume)) {
+          yield firstKeyOf(names, owner)
+        }
+      }),
     async *watch(key, options) {
       for await (const { revision, changes } of watchRevisions(key, options)) {
         for (const [index, change] of changes.entries()) {
@@ -76,25 +87,24 @@ export function watchCalls(requests: Requests, onProblem: (reason: string) => vo
 }
 
 /** Servers never split a revision between responses, unless a watch asks for fragments. */
-function* revisionsIn(events: readonly Event[]): Generator<WatchedRevision, void> {
-  let changes: WatchedChange[] = []
-  for (const event of events) {
-    const change = changeOf(event)
-    const [first = change] = changes
-    if (first.revision !== change.revision) {
-      yield { revision: first.revision, changes }
-      changes = []
-    }
-    changes.push(change)
+function* revisionsIn(changes: readonly WatchedChange[]): Generator<WatchedRevision, void> {
+  let start = 0
+  for (const [index, { revision }] of changes.entries()) {
+    if (changes[index + 1]?.revision === revision) continue
+    yield { revision, changes: changes.slice(start, index + 1) }
+    start = index + 1
   }
-  if (changes[0] !== undefined) yield { revision: changes[0].revision, changes }
 }
 
-function changeOf({ type, kv = new Uint8Array(0) }: Event): WatchedChange {
+function changeOf(
+  names: Namespace,
+  { type, kv = new Uint8Array(0), prevKv }: Event,
+): WatchedChange {
   const record = decodeKeyValue(kv)
-  const revision = record.modRevision
-  if (type === Event_EventType.PUT) return { type: 'put', revision, ...storedKeyOf(record) }
-  return { type: 'delete', revision, key: keyText(record.key) }
+  const previous = prevKv && storedKeyOf(names, decodeKeyValue(prevKv))
+  const shared = { revision: record.modRevision, ...(previous && { previous }) }
+  if (type === Event_EventType.PUT) return { type: 'put', ...shared, ...storedKeyOf(names, record) }
+  return { type: 'delete', ...shared, key: names.text(record.key) }
 }
 
 function historyLost(reason: string): ClientError {

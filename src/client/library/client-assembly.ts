@@ -14,6 +14,7 @@ import { ClientLeases } from './client-leases.ts'
 import { ClientLocks } from './client-locks.ts'
 import { keyCalls } from './key-calls.ts'
 import { wholeNumber } from './messages.ts'
+import { Namespace } from './namespace.ts'
 import { checked, withOptionChecks } from './option-check.ts'
 import { Requests } from './requests.ts'
 import type { Client, ConnectOptions } from './types.ts'
@@ -25,10 +26,11 @@ const CLOSE_SILENCE_SHARE = 1 / 8
 const MIN_CLOSE_SILENCE_MS = 1000
 
 export async function openClient(options: ConnectOptions, clock: AlarmClock): Promise<Client> {
-  checked(options, ['endpoints', 'user', 'tls', 'timeoutMs', 'onProblem', 'signal'])
+  checked(options, ['endpoints', 'user', 'tls', 'namespace', 'timeoutMs', 'onProblem', 'signal'])
   const { timeoutMs = DEFAULT_TIMEOUT_MS, onProblem = (text) => process.emitWarning(text) } =
     options
   wholeNumber('timeoutMs', timeoutMs, 1, LONGEST_TIMER_MS)
+  const names = new Namespace(options.namespace ?? '')
   const address = optionsOfAddress(options)
   const lookupTimeoutMs = Math.max(timeoutMs, address.dialTimeoutMs)
   const client = new EtcdClient({ ...address, callTimeoutMs: timeoutMs, lookupTimeoutMs })
@@ -36,7 +38,7 @@ export async function openClient(options: ConnectOptions, clock: AlarmClock): Pr
   const closing = new AbortController()
   const closed = closing.signal
   setMaxListeners(0, closed)
-  const requests = new Requests(client, closed)
+  const requests = new Requests(client, closed, names)
   await greet(requests, options.signal)
 
   const onBreak = (error: unknown): void => {
@@ -44,7 +46,7 @@ export async function openClient(options: ConnectOptions, clock: AlarmClock): Pr
   }
   const parts = claimParts(client, timeoutMs, onBreak, clock)
   const leases = new ClientLeases(requests, parts)
-  const locks = new ClientLocks({ ...parts, leases, closed, onProblem })
+  const locks = new ClientLocks({ ...parts, leases, names, closed, onProblem })
 
   async function shutDown(): Promise<void> {
     closing.abort(new ClientError('ERR_CLOSED', 'the client is closed'))

@@ -1,7 +1,6 @@
 /** Runs the user's work under a lock or as a leader. */
 
 import { hostname } from 'node:os'
-import { keyFromText } from '../../base/key.ts'
 import { reasonOf } from '../../base/reason.ts'
 import { ClientError } from '../client-error.ts'
 import { Claim, type AcquireOptions, type ClaimParts } from '../locks/claim.ts'
@@ -9,7 +8,8 @@ import { retrying } from '../retries.ts'
 import { checkedController, forwardAborts, onAbort, unlessAborted } from '../signals.ts'
 import type { ClientLeases } from './client-leases.ts'
 import { abortError, clientErrorOf, hasClientCode } from './failures.ts'
-import { keyText, valueBytes } from './messages.ts'
+import { valueBytes } from './messages.ts'
+import type { Namespace } from './namespace.ts'
 import type { HeldLock, LockedWork, LockOptions } from './types.ts'
 
 /** The end of one turn as the holder, unless the work has failed by itself. */
@@ -19,6 +19,7 @@ type Term<Result> =
 
 export interface ClientLocksParts extends ClaimParts {
   readonly leases: ClientLeases
+  readonly names: Namespace
   readonly closed: AbortSignal
   readonly onProblem: (reason: string) => void
 }
@@ -84,7 +85,7 @@ export class ClientLocks {
       claim = await this.#acquire(name, options, stop.signal)
       // The work is tracked before it starts, because it may be the caller of `close`.
       const run = (lock: HeldLock) => tracked(this.#works, Promise.resolve(lock).then(work))
-      return await hold(name, claim, run, stop, this.#parts.closed)
+      return await hold(name, claim, run, stop, this.#parts)
     } finally {
       stopForwarding()
       await claim?.release()
@@ -115,7 +116,7 @@ export class ClientLocks {
     signal: AbortSignal,
   ): Promise<Claim> {
     const lease = await this.#parts.leases.grant({ ttl, signal })
-    const claim = new Claim(this.#parts, keyFromText(name), lease)
+    const claim = new Claim(this.#parts, this.#parts.names.key(name), lease)
     try {
       await unlessAborted(claim.acquire(options), signal)
       return claim
@@ -149,7 +150,7 @@ async function hold<Result>(
   claim: Claim,
   work: LockedWork<Result>,
   stop: AbortController,
-  closed: AbortSignal,
+  { closed, names }: ClientLocksParts,
 ): Promise<Term<Result>> {
   const lost = claim.lease.signal
   const lossOf = (reason: unknown, cause = reason): ClientError =>
@@ -158,7 +159,7 @@ async function hold<Result>(
   let outcome: { readonly result: Result } | { readonly error: unknown }
   try {
     if (stop.signal.aborted) throw abortError(stop.signal)
-    const lock = { signal: stop.signal, token: claim.token, key: keyText(claim.key) }
+    const lock = { signal: stop.signal, token: claim.token, key: names.text(claim.key) }
     outcome = { result: await work(lock) }
   } catch (error) {
     outcome = { error }

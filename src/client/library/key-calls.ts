@@ -1,38 +1,41 @@
 /** The library's reads and writes of keys. */
 
-import { keyFromText } from '../../base/key.ts'
 import * as pb from '../../codec/etcdserverpb.ts'
 import { ClientError } from '../client-error.ts'
-import { keyPages, wirePrefix } from '../key-pages.ts'
 import { createdAt, ownerRequest } from '../locks/wait-queue.ts'
 import { sleep } from '../signals.ts'
+import { list } from './listing.ts'
 import {
-  compareOf,
   firstKeyOf,
   leaseIdOf,
   operationOf,
   readsOf,
-  storedKeyOf,
   txnRequestOf,
   valueBytes,
   wholeNumber,
 } from './messages.ts'
 import type { Requests } from './requests.ts'
-import type { Client, KeyListing, ReadOptions, StoredKey, WriteOptions } from './types.ts'
+import { SnapshotTransaction } from './snapshot-transaction.ts'
+import type { Client, ReadOptions, StoredKey, TransactionWork, WriteOptions } from './types.ts'
 
-const UPDATE_ATTEMPTS = 100
+const RACE_ATTEMPTS = 100
 
-type KeyCalls = Pick<Client, 'get' | 'list' | 'put' | 'delete' | 'txn' | 'update' | 'holder'>
+type KeyCalls = Pick<
+  Client,
+  'get' | 'list' | 'put' | 'delete' | 'txn' | 'update' | 'transact' | 'holder'
+>
 
 export function keyCalls(requests: Requests): KeyCalls {
+  const { names } = requests
   return {
     get: (key, options) => get(requests, key, options),
     list: (prefix, options) => list(requests, prefix, options),
     update: (key, change, options) => update(requests, key, change, options),
+    transact: (work, options) => transact(requests, work, options),
 
     async put(key, value, options = {}) {
       const put = {
-        key: keyFromText(key),
+        key: names.key(key),
         value: valueBytes(value),
         lease: leaseIdOf(options.lease),
       }
@@ -45,7 +48,7 @@ export function keyCalls(requests: Requests): KeyCalls {
     },
 
     async delete(key, options = {}) {
-      const success = [operationOf({ delete: key, prefix: options.prefix })]
+      const success = [operationOf(names, { delete: key, prefix: options.prefix })]
       const { header, responses } = await commit(requests, { success }, options)
       const response = responses[0]?.response
       const deleted = response?.case === 'responseDeleteRange' ? response.value.deleted : 0
@@ -53,14 +56,13 @@ export function keyCalls(requests: Requests): KeyCalls {
     },
 
     async txn(transaction, options = {}) {
-      const response = await commit(requests, txnRequestOf(transaction), options)
+      const response = await commit(requests, txnRequestOf(names, transaction), options)
       const { succeeded, header } = response
-      return { succeeded, revision: header?.revision ?? 0, reads: readsOf(response) }
+      return { succeeded, revision: header?.revision ?? 0, reads: readsOf(names, response) }
     },
 
-    async holder(name, { signal } = {}) {
-      const request = ownerRequest(keyFromText(name))
-      return firstKeyOf(await requests.repeatable(pb.KVService.range, request, signal))
+    async holder(name, options = {}) {
+      return firstKeyOf(names, await requests.range(ownerRequest(names.key(name)), options))
     },
   }
 }
@@ -68,55 +70,66 @@ export function keyCalls(requests: Requests): KeyCalls {
 async function get(
   requests: Requests,
   key: string,
-  { revision = 0, signal }: ReadOptions = {},
+  options: ReadOptions = {},
 ): Promise<StoredKey | undefined> {
-  const request = { key: keyFromText(key), revision: wholeNumber('revision', revision, 0) }
-  return firstKeyOf(await requests.repeatable(pb.KVService.range, request, signal))
+  const { names } = requests
+  const { revision = 0 } = options
+  const request = { key: names.key(key), revision: wholeNumber('revision', revision, 0) }
+  return firstKeyOf(names, await requests.range(request, options))
 }
 
-async function list(
-  requests: Requests,
-  prefix: string,
-  { revision: wanted = 0, signal }: ReadOptions = {},
-): Promise<KeyListing> {
-  const range = wirePrefix(keyFromText(prefix))
-  const read = (request: pb.RangeRequestInput): Promise<pb.RangeResponse> =>
-    requests.repeatable(pb.KVService.range, request, signal)
-  wholeNumber('revision', wanted, 0)
-  const { header } = await read({ key: range.key, revision: wanted, countOnly: true })
-  const revision = wanted === 0 ? (header?.revision ?? 0) : wanted
-  return {
-    revision,
-    async *[Symbol.asyncIterator]() {
-      for await (const page of keyPages({ range: read }, range, revision)) {
-        for (const record of page) {
-          requests.throwIfStopped(signal)
-          yield storedKeyOf(record)
-        }
-      }
-    },
-  }
-}
-
-async function update(
+function update(
   requests: Requests,
   key: string,
   change: Parameters<Client['update']>[1],
   options: WriteOptions = {},
 ): Promise<StoredKey> {
+  const { names } = requests
   const { signal } = options
-  for (let attempt = 1; attempt <= UPDATE_ATTEMPTS; attempt++) {
+  return untilWon(key, signal, async () => {
     const current = await get(requests, key, { signal })
     const value = valueBytes(await change(current))
-    const put = putOperation({ key: keyFromText(key), value, ignoreLease: current !== undefined })
-    const compare = [compareOf({ key, modRevision: current?.modRevision ?? 0 })]
-    const success = [put, operationOf({ get: key })]
-    const [written] = readsOf(await commit(requests, { compare, success }, options))
-    if (written !== undefined) return written
+    const put = putOperation({ key: names.key(key), value, ignoreLease: current !== undefined })
+    const unchanged = txnRequestOf(names, {
+      compare: [{ key, modRevision: current?.modRevision ?? 0 }],
+    })
+    const success = [put, operationOf(names, { get: key })]
+    return readsOf(names, await commit(requests, { ...unchanged, success }, options))[0]
+  })
+}
+
+async function transact<Result>(
+  requests: Requests,
+  work: TransactionWork<Result>,
+  options: WriteOptions = {},
+): Promise<Result> {
+  const { result } = await untilWon('a key that was read', options.signal, async () => {
+    const scope = new SnapshotTransaction(requests, options.signal)
+    try {
+      const result = await work(scope)
+      const request = txnRequestOf(requests.names, await scope.finish())
+      return (await commit(requests, request, options)).succeeded ? { result } : undefined
+    } catch (error) {
+      if (scope.isOutdated) return undefined
+      throw error
+    }
+  })
+  return result
+}
+
+/** Repeats `attempt`, which returns undefined if another writer came first. */
+async function untilWon<Result>(
+  subject: string,
+  signal: AbortSignal | undefined,
+  attempt: () => Promise<Result | undefined>,
+): Promise<Result> {
+  for (let losses = 1; losses <= RACE_ATTEMPTS; losses++) {
+    const result = await attempt()
+    if (result !== undefined) return result
     // A random pause keeps the writers that lost from colliding again.
-    await sleep(Math.random() * attempt, signal)
+    await sleep(Math.random() * losses, signal)
   }
-  const message = `${key} was changed by others during ${UPDATE_ATTEMPTS} attempts; use a lock`
+  const message = `${subject} was changed by others during ${RACE_ATTEMPTS} attempts; use a lock`
   throw new ClientError('ERR_CONFLICT', message)
 }
 
@@ -137,7 +150,7 @@ async function commit(
   // A token of 0 would match exactly when the lock is gone.
   const token = wholeNumber('lock.token', lock.token, 1)
   const { header, responses } = await send({
-    compare: [createdAt(keyFromText(lock.key), token)],
+    compare: [createdAt(requests.names.key(lock.key), token)],
     success: [{ request: { case: 'requestTxn', value: txn } }],
   })
   const inner = responses[0]?.response

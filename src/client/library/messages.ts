@@ -1,10 +1,9 @@
 /** Converts between the library's types and etcd's messages. */
 
 import { isUint8Array } from 'node:util/types'
-import { keyFromText, type Key } from '../../base/key.ts'
 import * as pb from '../../codec/etcdserverpb.ts'
 import { decodeKeyValue, type KeyValue } from '../../codec/mvccpb.ts'
-import { wirePrefix } from '../key-pages.ts'
+import type { Namespace } from './namespace.ts'
 import type { PutOptions, StoredKey, Transaction, TxnCondition, TxnStep } from './types.ts'
 
 const { EQUAL, NOT_EQUAL, LESS, GREATER } = pb.Compare_CompareResult
@@ -35,30 +34,42 @@ export function leaseIdOf(lease: PutOptions['lease']): bigint | undefined {
   throw new TypeError('pass the lease itself, or { id } with a bigint')
 }
 
-export function keyText(key: Key): string {
-  return Buffer.from(key, 'latin1').toString()
+/** A bare bigint would make `JSON.stringify` throw for a key that has a lease. */
+class LeaseReference {
+  readonly id: bigint
+
+  constructor(id: bigint) {
+    this.id = id
+  }
+
+  toJSON(): { id: string } {
+    return { id: String(this.id) }
+  }
 }
 
-export function storedKeyOf(record: KeyValue): StoredKey {
+export function storedKeyOf(names: Namespace, record: KeyValue): StoredKey {
   const { createRevision, modRevision, version } = record
   // A view would keep the whole response in memory.
   const bytes = Buffer.from(record.value)
-  const key = keyText(record.key)
-  return { key, value: bytes.toString(), bytes, createRevision, modRevision, version }
+  const key = names.text(record.key)
+  const stored = { key, value: bytes.toString(), bytes, createRevision, modRevision, version }
+  return record.lease === 0n ? stored : { ...stored, lease: new LeaseReference(record.lease) }
 }
 
-export function firstKeyOf({ kvs: [record] }: pb.RangeResponse): StoredKey | undefined {
-  return record && storedKeyOf(decodeKeyValue(record))
+export function firstKeyOf(
+  names: Namespace,
+  { kvs }: pb.RangeResponseInput,
+): StoredKey | undefined {
+  return kvs?.[0] && storedKeyOf(names, decodeKeyValue(kvs[0]))
 }
 
-export function readsOf({ responses }: pb.TxnResponse): (StoredKey | undefined)[] {
+export function readsOf(
+  names: Namespace,
+  { responses }: pb.TxnResponse,
+): (StoredKey | undefined)[] {
   return responses.flatMap(({ response }) =>
-    response?.case === 'responseRange' ? [firstKeyOf(response.value)] : [],
+    response?.case === 'responseRange' ? [firstKeyOf(names, response.value)] : [],
   )
-}
-
-export function rangeOf(key: string, isPrefix = false): { key: Key; rangeEnd?: Key } {
-  return isPrefix ? wirePrefix(keyFromText(key)) : { key: keyFromText(key) }
 }
 
 /** A misspelt `compare` would make a write unconditional, and an ignored `ttl` would make it last. */
@@ -68,23 +79,23 @@ function checkFields(subject: string, given: object, names: readonly string[]): 
   throw new TypeError(`${subject} has { ${names.join(', ')} }, but no "${unknown}"`)
 }
 
-export function txnRequestOf(transaction: Transaction): pb.TxnRequestInput {
+export function txnRequestOf(names: Namespace, transaction: Transaction): pb.TxnRequestInput {
   checkFields('a transaction', transaction, ['compare', 'success', 'failure'])
   const { compare = [], success = [], failure = [] } = transaction
   return {
-    compare: compare.map(compareOf),
-    success: success.map(operationOf),
-    failure: failure.map(operationOf),
+    compare: compare.map((condition) => compareOf(names, condition)),
+    success: success.map((step) => operationOf(names, step)),
+    failure: failure.map((step) => operationOf(names, step)),
   }
 }
 
-export function compareOf({ key, is = '=', ...fields }: TxnCondition): pb.CompareInput {
+function compareOf(names: Namespace, { key, is = '=', ...fields }: TxnCondition): pb.CompareInput {
   const [name = '', ...others] = Object.keys(fields)
   if (!Object.hasOwn(TARGETS, name) || others.length > 0) {
     throw new TypeError(`a condition needs exactly one of ${Object.keys(TARGETS).join(', ')}`)
   }
   if (!Object.hasOwn(RESULTS, is)) throw new TypeError(`"is" must be =, !=, < or >, not ${is}`)
-  const shared = { key: keyFromText(key), result: RESULTS[is] }
+  const shared = { key: names.key(key), result: RESULTS[is] }
   if ('value' in fields) {
     const value = valueBytes(fields.value)
     return { ...shared, target: VALUE, targetUnion: { case: 'value', value } }
@@ -94,15 +105,15 @@ export function compareOf({ key, is = '=', ...fields }: TxnCondition): pb.Compar
   return { ...shared, target: TARGETS[field], targetUnion: { case: field, value } }
 }
 
-export function operationOf(step: TxnStep): pb.RequestOpInput {
+export function operationOf(names: Namespace, step: TxnStep): pb.RequestOpInput {
   if ('get' in step) {
     checkFields('a get step', step, ['get'])
-    return { request: { case: 'requestRange', value: rangeOf(step.get) } }
+    return { request: { case: 'requestRange', value: names.range(step.get) } }
   }
   if ('put' in step) {
     checkFields('a put step', step, ['put', 'value', 'lease'])
     const value = {
-      ...rangeOf(step.put),
+      key: names.key(step.put),
       value: valueBytes(step.value),
       lease: leaseIdOf(step.lease),
     }
@@ -112,5 +123,5 @@ export function operationOf(step: TxnStep): pb.RequestOpInput {
   checkFields('a delete step', step, ['delete', 'prefix'])
   // An unset variable must not wipe the store.
   if (step.delete === '') throw new TypeError('the key or prefix to delete is empty')
-  return { request: { case: 'requestDeleteRange', value: rangeOf(step.delete, step.prefix) } }
+  return { request: { case: 'requestDeleteRange', value: names.range(step.delete, step.prefix) } }
 }

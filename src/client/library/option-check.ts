@@ -2,7 +2,9 @@
 
 import type { Client } from './types.ts'
 
-const READ = ['signal', 'revision']
+const READ = ['signal', 'revision', 'serializable']
+const LIST = [...READ, 'from', 'to', 'limit', 'keysOnly', 'sortBy', 'descending']
+const WATCH = ['signal', 'prefix', 'after', 'previous']
 const WRITE = ['signal', 'lock']
 const LOCK = ['signal', 'ttl', 'waitMs', 'value']
 
@@ -25,12 +27,15 @@ export function withOptionChecks(db: Client): Client {
   return {
     ...db,
     get: async (key, options) => db.get(key, checked(options, READ)),
-    list: async (prefix, options) => db.list(prefix, checked(options, READ)),
+    list: async (prefix, options) => db.list(prefix, checked(options, LIST)),
     put: async (key, value, options) => db.put(key, value, checked(options, [...WRITE, 'lease'])),
     delete: async (key, options) => db.delete(key, checked(options, [...WRITE, 'prefix'])),
     txn: async (transaction, options) => db.txn(transaction, checked(options, WRITE)),
     update: async (key, change, options) => db.update(key, change, checked(options, WRITE)),
-    watch: (key, options) => db.watch(key, checked(options, ['signal', 'prefix', 'after'])),
+    transact: async (work, options) => db.transact(work, checked(options, WRITE)),
+    watch: (key, options) => db.watch(key, checked(options, WATCH)),
+    watchRevisions: (key, options) => db.watchRevisions(key, checked(options, WATCH)),
+    watchHolder: (name, options) => db.watchHolder(name, checked(options, ['signal'])),
     lease: async (options) => db.lease(checked(options, ['signal', 'ttl'])),
     withLock: async (name, work, options) => db.withLock(name, work, checked(options, LOCK)),
     whileLeader: async (name, work, options) => db.whileLeader(name, work, checked(options, LOCK)),

@@ -1,18 +1,28 @@
 /** Sends the library's unary calls, and repeats one only if that cannot apply a write twice. */
 
+import { KVService, type RangeRequestInput, type RangeResponse } from '../../codec/etcdserverpb.ts'
 import type { EtcdClient } from '../etcd-client.ts'
 import { isTemporary, type CallRule } from '../retry-policy.ts'
 import type { ClientMethod } from '../stubs.ts'
 import { abortError, clientErrorOf, provesNotApplied, unknownOutcome } from './failures.ts'
+import type { Namespace } from './namespace.ts'
+import type { ReadOptions } from './types.ts'
 
 export class Requests {
   readonly client: EtcdClient
   /** Aborts when the user closes the client. */
   readonly closed: AbortSignal
+  readonly names: Namespace
 
-  constructor(client: EtcdClient, closed: AbortSignal) {
+  constructor(client: EtcdClient, closed: AbortSignal, names: Namespace) {
     this.client = client
     this.closed = closed
+    this.names = names
+  }
+
+  /** A member that has lost its leader still serves a serializable read. */
+  range(request: RangeRequestInput, { serializable, signal }: ReadOptions): Promise<RangeResponse> {
+    return this.#call(KVService.range, { ...request, serializable }, true, signal, !serializable)
   }
 
   /** Makes a call that does no harm when it runs twice. */
@@ -42,6 +52,7 @@ export class Requests {
     request: In,
     isRepeatable: boolean,
     signal: AbortSignal | undefined,
+    needsLeader = true,
   ): Promise<Out> {
     const message = codec.encode(request)
     this.throwIfStopped(signal)
@@ -50,7 +61,7 @@ export class Requests {
       signal,
       // A frozen member must leave time to ask another one.
       share: isRepeatable ? 1 / 2 : 1,
-      needsLeader: () => true,
+      needsLeader: () => needsLeader,
       onSend: () => this.closed.throwIfAborted(),
       mayRetry: (error, isSent) => {
         isInDoubt = isSent && !isRepeatable && !provesNotApplied(error)

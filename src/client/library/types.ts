@@ -8,6 +8,8 @@ export interface AbortOptions {
 
 /** `signal` cancels only the attempt to connect. */
 export interface ConnectOptions extends ClusterAddress, AbortOptions {
+  /** Precedes every key and lock name in the cluster, and is removed from the keys that you read. */
+  readonly namespace?: string | undefined
   /** Limits each request, including its retries. Defaults to 15,000. */
   readonly timeoutMs?: number | undefined
   /** Called for problems that the client outlasts by itself. Defaults to a process warning. */
@@ -23,17 +25,36 @@ export interface StoredKey {
   readonly modRevision: number
   /** The number of puts since the key was created. */
   readonly version: number
+  /** Absent if the key has no lease. You can pass it to `put`. */
+  readonly lease?: Pick<HeldLease, 'id'>
 }
 
 export interface ReadOptions extends AbortOptions {
   /** Reads the past. Defaults to the current revision. */
   readonly revision?: number | undefined
+  /** Lets one member answer alone, even without a leader. The result may be stale. */
+  readonly serializable?: boolean | undefined
 }
 
-/** Keys in ascending order, fetched in pages while you iterate. */
+export interface ListOptions extends ReadOptions {
+  /** Skips the keys before this one. */
+  readonly from?: string | undefined
+  /** Skips this key and all after it. */
+  readonly to?: string | undefined
+  readonly limit?: number | undefined
+  /** Leaves all values empty. */
+  readonly keysOnly?: boolean | undefined
+  /** Defaults to `key`. The others need a `limit`, and are read in one page. */
+  readonly sortBy?: 'key' | 'createRevision' | 'modRevision' | undefined
+  readonly descending?: boolean | undefined
+}
+
+/** Keys that are fetched in pages while you iterate. */
 export interface KeyListing extends AsyncIterable<StoredKey> {
   /** All pages are read at this revision. Pass it to `watch` as `after`. */
   readonly revision: number
+  /** The number of keys in the range, whatever the `limit`. */
+  readonly count: number
 }
 
 export interface WriteOptions extends AbortOptions {
@@ -85,15 +106,26 @@ export interface TransactionResult {
   readonly reads: readonly (StoredKey | undefined)[]
 }
 
+/** Reads see one revision and your own writes. Writes are sent together when the work returns. */
+export interface TransactionScope {
+  get(key: string): Promise<Pick<StoredKey, 'value' | 'bytes' | 'lease'> | undefined>
+  put(key: string, value: string | Uint8Array, options?: Pick<PutOptions, 'lease'>): void
+  delete(key: string): void
+}
+
+export type TransactionWork<Result> = (scope: TransactionScope) => Result | Promise<Result>
+
 export interface ChangeOptions extends AbortOptions {
   readonly prefix?: boolean | undefined
   /** You have seen all changes up to this revision. Defaults to the current one when the loop starts. */
   readonly after?: number | undefined
+  /** Adds `previous` to each change of a key that existed. */
+  readonly previous?: boolean | undefined
 }
 
-export type WatchedChange =
-  | ({ readonly type: 'put'; readonly revision: number } & StoredKey)
-  | { readonly type: 'delete'; readonly revision: number; readonly key: string }
+export type WatchedChange = { readonly revision: number; readonly previous?: StoredKey } & (
+  ({ readonly type: 'put' } & StoredKey) | { readonly type: 'delete'; readonly key: string }
+)
 
 export type ResumableChange = WatchedChange & {
   /**
@@ -145,7 +177,7 @@ export type LockedWork<Result> = (lock: HeldLock) => Result | Promise<Result>
 
 export interface Client {
   get(key: string, options?: ReadOptions): Promise<StoredKey | undefined>
-  list(prefix: string, options?: ReadOptions): Promise<KeyListing>
+  list(prefix: string, options?: ListOptions): Promise<KeyListing>
   put(
     key: string,
     value: string | Uint8Array,
@@ -165,8 +197,15 @@ export interface Client {
     change: (current: StoredKey | undefined) => string | Uint8Array | Promise<string | Uint8Array>,
     options?: WriteOptions,
   ): Promise<StoredKey>
+  /**
+   * Commits the writes of `work`, and calls it again if a key that it has read has changed in the
+   * meantime. Throw in `work` to write nothing.
+   */
+  transact<Result>(work: TransactionWork<Result>, options?: WriteOptions): Promise<Result>
   /** Yields each change once and in order, through any outage, or throws ERR_HISTORY_LOST. */
   watch(key: string, options?: ChangeOptions): AsyncGenerator<ResumableChange, void>
+  /** Like `watch`, but yields the changes of each revision together. */
+  watchRevisions(key: string, options?: ChangeOptions): AsyncGenerator<WatchedRevision, void>
   /** Grants a lease, and renews it until you end it or close the client. */
   lease(options?: LeaseOptions): Promise<HeldLease>
   /** Runs `work` once, under the lock. If the lock is lost, it rejects with ERR_LOCK_LOST. */
@@ -179,6 +218,8 @@ export interface Client {
   ): Promise<Result>
   /** Returns the key of a lock's holder or an election's leader. */
   holder(name: string, options?: AbortOptions): Promise<StoredKey | undefined>
+  /** Yields the result of `holder`, and again when it changes. It may skip a short term. */
+  watchHolder(name: string, options?: AbortOptions): AsyncGenerator<StoredKey | undefined, void>
   /** Aborts work under locks, releases locks and leases, and disconnects. */
   close(): Promise<void>
   [Symbol.asyncDispose](): Promise<void>

@@ -3,7 +3,14 @@
 import { getEventListeners } from 'node:events'
 import { afterAll, beforeAll, describe, expect, onTestFinished, test, vi } from 'vitest'
 import { keyFromText } from '../../../src/base/key.ts'
-import type { HeldLock, StoredKey, TxnCondition, TxnStep } from '../../../src/client.ts'
+import type {
+  HeldLock,
+  ListOptions,
+  StoredKey,
+  TransactionScope,
+  TxnCondition,
+  TxnStep,
+} from '../../../src/client.ts'
 import { wirePrefix } from '../../../src/client/key-pages.ts'
 import { CertificateFolder } from '../../support/certificates.ts'
 import { Child } from '../../support/processes/child-process.ts'
@@ -64,6 +71,104 @@ for (const { name, needs, start } of SERVERS) {
       const listed: string[] = []
       for await (const { key } of listing) listed.push(key)
       expect(listed).toEqual(keys)
+      const { revision } = listing
+      await db.put('/list/150', 'newest')
+      const cases: [ListOptions, string[]][] = [
+        [{ revision, descending: true }, keys.toReversed()],
+        [{ limit: 110, serializable: true }, keys.slice(0, 110)],
+        [{ from: '/list/110', to: '/list/112' }, ['/list/110', '/list/111']],
+        [{ revision, from: '/', to: '/m' }, keys],
+        [{ from: '/list/110', to: '' }, []],
+        [{ sortBy: 'modRevision', descending: true, limit: 1 }, ['/list/150']],
+        [{ sortBy: 'modRevision', from: '/list/150', to: '/list/152', limit: 1 }, ['/list/151']],
+      ]
+      for (const [options, expected] of cases) {
+        expect(await keysOf(db, '/list/', options), JSON.stringify(options)).toEqual(expected)
+      }
+      const bare = await db.list('/list/', { from: '/list/150', limit: 1, keysOnly: true })
+      const { value } = await bare[Symbol.asyncIterator]().next()
+      expect([bare.count, value]).toMatchObject([69, { key: '/list/150', value: '' }])
+    })
+
+    test('keeps keys, watches and locks inside its namespace', async () => {
+      const [all, db] = [await open({ endpoints }), await open({ endpoints, namespace: '/é/' })]
+      const after = (await all.put('/é0', 'outside')).revision
+      const lock = await take(db, 'lock')
+      await db.put('a', '1', { lock })
+      await db.update('a', (current) => `${current?.key}2`)
+      await db.transact(async (tx) => tx.put('b', (await tx.get('a'))!.value))
+      const { reads } = await db.txn({
+        compare: [{ key: 'b', value: 'a2' }],
+        success: [{ get: 'b' }, { delete: 'a' }],
+      })
+      expect(reads).toMatchObject([{ key: 'b' }])
+      expect(await keysOf(db, '')).toEqual(['b', lock.key])
+      expect(await keysOf(all, '/é/')).toEqual(['/é/b', `/é/${lock.key}`])
+      const firsts = [db.watch('', { prefix: true, after }), db.watchHolder('lock')]
+      for (const stream of firsts) expect((await stream.next()).value?.key).toBe(lock.key)
+      expect((await db.holder('lock'))?.key).toBe(lock.key)
+    })
+
+    test('repeats a transaction that has lost a race or its revision', async () => {
+      const db = await open({ endpoints })
+      const setBoth = (value: string) =>
+        db.txn({ success: [put('/tx/a', value), put('/tx/b', value)] })
+      const disturbances = [
+        () => setBoth('2'),
+        async () => operator({ endpoints }).kv.compact({ revision: (await setBoth('3')).revision }),
+      ]
+      await setBoth('1')
+      const seen: string[] = []
+      const work = async (tx: TransactionScope): Promise<unknown[]> => {
+        const a = await tx.get('/tx/a')
+        await disturbances.shift()?.()
+        seen.push(`${a?.value}${(await tx.get('/tx/b'))?.value}`)
+        tx.put('/tx/sum', seen.at(-1)!)
+        tx.delete('/tx/a')
+        return [(await tx.get('/tx/sum'))?.value, await tx.get('/tx/a')]
+      }
+      expect(await db.transact(work)).toEqual(['33', undefined])
+      expect(seen).toEqual(['11', '33'])
+      const failing = db.transact((tx) => {
+        tx.delete('/tx/b')
+        throw new Error('a bug')
+      })
+      await expect(failing).rejects.toThrow('a bug')
+      expect(await keysOf(db, '/tx/')).toEqual(['/tx/b', '/tx/sum'])
+      const ended = await db.transact((tx) => tx)
+      expect(() => ended.put('/tx/late', '')).toThrow('has ended')
+    })
+
+    test('yields the changes of a revision together, with previous values', async () => {
+      const db = await open({ endpoints })
+      const after = (await db.put('/rev/a', 'old')).revision
+      await db.txn({ success: [{ delete: '/rev/a' }, put('/rev/b', 'new')] })
+      await db.put('/rev/b', 'newer')
+      const revisions = db.watchRevisions('/rev/', { prefix: true, after, previous: true })
+      expect([(await revisions.next()).value, (await revisions.next()).value]).toMatchObject([
+        { revision: after + 1, changes: [{ previous: { value: 'old' } }, { value: 'new' }] },
+        { revision: after + 2, changes: [{ value: 'newer', previous: { value: 'new' } }] },
+      ])
+    })
+
+    test('follows an election through a vacancy, a waiter and a compaction', async () => {
+      const db = await open({ endpoints })
+      const stop = new AbortController()
+      const leaders = db.watchHolder('/vote', stop)
+      const next = async () => (await leaders.next()).value?.value
+      expect(await next()).toBeUndefined()
+      const first = await take(db, '/vote', { value: 'first' })
+      expect(await next()).toBe('first')
+      const second = take(db, '/vote', { value: 'second' })
+      await untilQueued(db, '/vote', 2)
+      await first.finish()
+      expect(await next()).toBe('second')
+      await (await second).finish()
+      await operator({ endpoints }).kv.compact({ revision: (await db.put('/x', '')).revision })
+      expect(await next()).toBeUndefined()
+      const last = codeOf(leaders.next())
+      stop.abort()
+      expect(await last).toBe('ERR_ABORTED')
     })
 
     test('runs the branch of a transaction that its conditions choose', async () => {
@@ -99,7 +204,9 @@ for (const { name, needs, start } of SERVERS) {
       const [db, other] = [await open({ endpoints }), await open({ endpoints })]
       const lease = await db.lease({ ttl })
       await db.put('/leased/a', '', { lease })
-      await db.update('/leased/a', () => 'new')
+      const updated = await db.update('/leased/a', () => 'new')
+      expect(updated.lease?.id).toBe(lease.id)
+      expect(JSON.stringify(updated)).toContain(`{"id":"${lease.id}"}`)
       await other.put('/leased/b', '', { lease: await other.lease({ ttl }) })
       await lease.revoke()
       await lease.revoke()

@@ -9,7 +9,7 @@ import { CallError, OutgoingCall } from '../../../src/client/client-call.ts'
 import { LeaseRenewals } from '../../../src/client/lease-renewals.ts'
 import { MONOTONIC_CLOCK } from '../../../src/client/locks/alarm-clock.ts'
 import { KeyDeletions } from '../../../src/client/locks/key-deletions.ts'
-import { startServer, type ServerOptions } from '../../../src/embed.ts'
+import { startCluster, startServer, type ServerOptions } from '../../../src/embed.ts'
 import { STATUS } from '../../../src/rpc/status.ts'
 import { runInProcess } from '../../cli/in-process.ts'
 import { JsonClient } from '../../console/json-client.ts'
@@ -17,7 +17,7 @@ import { temporaryDirectory } from '../../support/storage/storage.ts'
 import { PATIENCE_MS } from '../../support/patience.ts'
 import { TcpRelay } from '../../support/processes/tcp-relay.ts'
 import { ManualAlarmClock } from '../locks/manual-clock.ts'
-import { aborted, codeOf, keysOf, open, take, ttl, untilQueued } from './support.ts'
+import { aborted, codeOf, keysOf, open, operator, take, ttl, untilQueued } from './support.ts'
 
 async function setUp(options: ServerOptions = {}) {
   const server = await startServer(options)
@@ -159,6 +159,20 @@ test('a holder and a watch notice that the cluster has come back empty', async (
   await server.clear()
   await aborted(held.signal)
   expect(await codeOf(changes.next())).toBe('ERR_HISTORY_LOST')
+})
+
+test('a member that has lost its leader serves serializable reads', async () => {
+  await using cluster = await startCluster(3)
+  const leader = await cluster.leader()
+  const member = cluster.members.find((one) => one !== leader)!
+  const db = await open({ endpoints: member.endpoints })
+  await db.put('a', 'stale')
+  cluster.partition([member])
+  const { maintenance } = operator({ endpoints: member.endpoints })
+  await expect
+    .poll(async () => (await maintenance.status({})).errors)
+    .toContain('etcdserver: no leader')
+  expect((await db.get('a', { serializable: true }))?.value).toBe('stale')
 })
 
 test('an aborted watch throws, and the client keeps its connection', async () => {

@@ -6,6 +6,7 @@ import type {
   ClientError,
   ConnectOptions,
   HeldLock,
+  ListOptions,
   LockOptions,
 } from '../../../src/client.ts'
 import { optionsOfAddress } from '../../../src/client/address-options.ts'
@@ -48,9 +49,9 @@ export function aborted(signal: AbortSignal): Promise<void> {
   return new Promise((resolve) => onAbort(signal, resolve))
 }
 
-export async function keysOf(db: Client, prefix: string): Promise<string[]> {
+export async function keysOf(db: Client, prefix: string, options?: ListOptions): Promise<string[]> {
   const keys: string[] = []
-  for await (const { key } of await db.list(prefix)) keys.push(key)
+  for await (const { key } of await db.list(prefix, options)) keys.push(key)
   return keys
 }
 

@@ -1,0 +1,61 @@
+/** The library's `list`. */
+
+import * as pb from '../../codec/etcdserverpb.ts'
+import { decodeKeyValue } from '../../codec/mvccpb.ts'
+import { keyPages, type KeyPages } from '../key-pages.ts'
+import { storedKeyOf, wholeNumber } from './messages.ts'
+import type { Requests } from './requests.ts'
+import type { KeyListing, ListOptions } from './types.ts'
+
+const { KEY, CREATE, MOD } = pb.RangeRequest_SortTarget
+const TARGETS = { key: KEY, createRevision: CREATE, modRevision: MOD }
+
+export async function list(
+  requests: Requests,
+  prefix: string,
+  options: ListOptions = {},
+): Promise<KeyListing> {
+  const { revision: wanted = 0, limit, keysOnly, descending, signal } = options
+  const range = requests.names.slice(prefix, options.from, options.to)
+  const order = orderOf(options)
+  wholeNumber('revision', wanted, 0)
+  if (limit !== undefined) wholeNumber('limit', limit, 1)
+  const { header, count } = await requests.range(
+    { ...range, revision: wanted, countOnly: true },
+    options,
+  )
+  const revision = wanted === 0 ? (header?.revision ?? 0) : wanted
+  const read = (request: pb.RangeRequestInput): Promise<pb.RangeResponse> =>
+    requests.range({ ...request, ...order, keysOnly }, options)
+
+  async function* pages(): KeyPages {
+    if (order.sortTarget !== KEY)
+      yield (await read({ ...range, revision, limit })).kvs.map(decodeKeyValue)
+    else yield* keyPages({ range: read }, range, revision, { limit, isDescending: descending })
+  }
+  return {
+    revision,
+    count,
+    async *[Symbol.asyncIterator]() {
+      for await (const page of pages()) {
+        for (const record of page) {
+          requests.throwIfStopped(signal)
+          yield storedKeyOf(requests.names, record)
+        }
+      }
+    },
+  }
+}
+
+function orderOf({ sortBy = 'key', descending, limit }: ListOptions): pb.RangeRequestInput {
+  if (!Object.hasOwn(TARGETS, sortBy)) {
+    throw new TypeError(`sortBy must be one of ${Object.keys(TARGETS).join(', ')}, not ${sortBy}`)
+  }
+  // Many keys may share a revision, so a page could not say where the next one starts.
+  if (sortBy !== 'key' && limit === undefined)
+    throw new TypeError(`sorting by ${sortBy} needs a limit`)
+  const { NONE, ASCEND, DESCEND } = pb.RangeRequest_SortOrder
+  // With any explicit order, etcd reads the whole range for each page.
+  const ascending = sortBy === 'key' ? NONE : ASCEND
+  return { sortTarget: TARGETS[sortBy], sortOrder: descending ? DESCEND : ascending }
+}

@@ -1,0 +1,79 @@
+/** One attempt of `transact`: reads at one revision, and writes that wait for the commit. */
+
+import { hasClientCode } from './failures.ts'
+import { firstKeyOf, valueBytes } from './messages.ts'
+import { checked } from './option-check.ts'
+import type { Requests } from './requests.ts'
+import type { PutOptions, StoredKey, Transaction, TransactionScope, TxnStep } from './types.ts'
+
+export class SnapshotTransaction implements TransactionScope {
+  /** A compaction has removed the revision of the reads. */
+  isOutdated = false
+  readonly #requests: Requests
+  readonly #signal: AbortSignal | undefined
+  readonly #reads = new Map<string, Promise<StoredKey | undefined>>()
+  readonly #writes = new Map<string, TxnStep>()
+  /** The first read chooses it. */
+  #revision: Promise<number> | undefined
+  #isOver = false
+
+  constructor(requests: Requests, signal: AbortSignal | undefined) {
+    this.#requests = requests
+    this.#signal = signal
+  }
+
+  async get(key: string): ReturnType<TransactionScope['get']> {
+    this.#throwIfOver()
+    const write = this.#writes.get(key)
+    if (write === undefined) {
+      if (!this.#reads.has(key)) this.#reads.set(key, this.#read(key))
+      return this.#reads.get(key)
+    }
+    if (!('put' in write)) return undefined
+    const bytes = Buffer.from(write.value)
+    return { value: bytes.toString(), bytes, ...(write.lease && { lease: write.lease }) }
+  }
+
+  put(key: string, value: string | Uint8Array, options: Pick<PutOptions, 'lease'> = {}): void {
+    const { lease } = checked(options, ['lease'])
+    this.#write(key, { put: key, value: valueBytes(value), lease })
+  }
+
+  delete(key: string): void {
+    this.#write(key, { delete: key })
+  }
+
+  /** Returns the writes, on the condition that no key that was read has changed. */
+  async finish(): Promise<Transaction> {
+    this.#isOver = true
+    const conditions = [...this.#reads].map(async ([key, read]) => {
+      return { key, modRevision: (await read)?.modRevision ?? 0 }
+    })
+    const compare = await Promise.all(conditions)
+    // Reads at one revision are consistent by themselves.
+    return this.#writes.size === 0 ? {} : { compare, success: [...this.#writes.values()] }
+  }
+
+  #write(key: string, step: TxnStep): void {
+    this.#throwIfOver()
+    this.#writes.set(key, step)
+  }
+
+  #throwIfOver(): void {
+    if (this.#isOver) throw new TypeError('the transaction has ended; await all work inside it')
+  }
+
+  async #read(key: string): Promise<StoredKey | undefined> {
+    const { names } = this.#requests
+    const readAt = (revision: number) =>
+      this.#requests.range({ key: names.key(key), revision }, { signal: this.#signal })
+    const response = this.#revision?.then(readAt) ?? readAt(0)
+    this.#revision ??= response.then(({ header }) => header?.revision ?? 0)
+    try {
+      return firstKeyOf(names, (await Promise.all([response, this.#revision]))[0])
+    } catch (error) {
+      this.isOutdated ||= hasClientCode(error, 'ERR_HISTORY_LOST')
+      throw error
+    }
+  }
+}
