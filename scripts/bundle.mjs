@@ -6,6 +6,7 @@
  *     dist/server/console/     the console's pages
  *     dist/embed.js            the module 'quorate'
  *     dist/client.js, .mjs     the module 'quorate/client', for require and for import
+ *     dist/quorate-client/     the same module as a package of its own
  *     dist/vitest.js           the module 'quorate/vitest'
  *     dist/licenses.txt        the licences of the bundled packages
  *
@@ -20,6 +21,7 @@ import { spawn } from 'node:child_process'
 import { mkdirSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
 import { basename, join, relative } from 'node:path'
 import { rolldown } from 'rolldown'
+import { writeClientPackage } from './client-package.mjs'
 import { bundleConsole } from './console.mjs'
 import { joinLicenses, packageAt } from './licenses.mjs'
 import { ROOT } from './setup.mjs'
@@ -68,6 +70,7 @@ else if (parts.includes('package')) process.exitCode = 1
 function completePackage(output) {
   writeLicenses(output)
   writeTypes()
+  writeClientPackage(packagesIn(output.filter(({ fileName }) => fileName === 'client.js')))
   // vitest would mistake a CommonJS module's default export for the setup function.
   const reexport = "export { setup, teardown } from '../vitest.js'\n"
   writeFileSync(join(OUTPUT, 'esm', 'vitest.js'), reexport)
@@ -226,11 +229,15 @@ function compile() {
   })
 }
 
-/** Records the bundled packages: their licences for users, and their folders for the SBOM. */
-function writeLicenses(output) {
+function packagesIn(output) {
   const modules = output.flatMap((file) => file.moduleIds ?? []).map(slashed)
   const found = modules.flatMap((id) => /^.*\/node_modules\/(?:@[^/]+\/)?[^/]+/.exec(id) ?? [])
-  const folders = [...new Set(found)].sort((a, b) => (a < b ? -1 : 1))
+  return [...new Set(found)].sort((a, b) => (a < b ? -1 : 1))
+}
+
+/** Records the bundled packages: their licences for users, and their folders for the SBOM. */
+function writeLicenses(output) {
+  const folders = packagesIn(output)
   writeFileSync(join(OUTPUT, 'licenses.txt'), joinLicenses(folders.map(packageAt)))
   const paths = folders.map((folder) => relative(ROOT, folder))
   writeFileSync(join(OUTPUT, '.packages'), JSON.stringify(paths))

@@ -17,7 +17,7 @@ import { checkNode, ensureBuild, ensurePackages, fail, ROOT, say } from './setup
 
 const USAGE = `Usage: npm run release -- [options]
 
-Builds the archive, the Debian package, the npm package and the Helm chart.
+Builds the archive, the Debian package, the npm packages and the Helm chart.
 
   --node <program>        the Node to ship (default: the one that runs this script)
   --node-license <file>   its licence (default: found in its installation)
@@ -85,9 +85,10 @@ async function buildAll(node, work, out, { quick, maintainer }) {
   say('running it to fill the compile cache')
   await fillCompileCache(folder, work, quick)
 
-  say('packing the archive, the npm package and the Helm chart')
+  say('packing the archive, the npm packages and the Helm chart')
   await writeArchive(folder, join(out, `${name}.tar.gz`), packing)
-  output('npm', ['pack', '--ignore-scripts', '--silent', '--pack-destination', out])
+  const packages = ['.', './dist/quorate-client']
+  output('npm', ['pack', ...packages, '--ignore-scripts', '--silent', '--pack-destination', out])
   const chart = join(ROOT, 'deploy/helm/quorate')
   await writeArchive(chart, join(out, `quorate-chart-${version}.tgz`), packing)
 

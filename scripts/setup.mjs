@@ -16,7 +16,9 @@ const DIST = join(ROOT, 'dist')
 export const SERVER = join(DIST, 'server', 'index.js')
 const MAX_SHOWN_LINES = 20
 const PROGRESS_INTERVAL_MS = 5000
-const BUNDLERS = ['bundle', 'console', 'licenses', 'types'].map((name) => `scripts/${name}.mjs`)
+const BUNDLERS = ['bundle', 'client-package', 'console', 'licenses', 'types'].map(
+  (name) => `scripts/${name}.mjs`,
+)
 const STAMP = join(DIST, '.inputs')
 
 export function checkNode() {
@@ -155,7 +157,9 @@ function digestsOfBuild() {
   const settings = ['package.json', 'package-lock.json', 'tsconfig.json', 'tsconfig.build.json']
   const files = [...settings, ...BUNDLERS]
   const all = digestOf(['src'], files)
-  return { server: all, console: digestOf(['src/console', 'src/transfer'], files), package: all }
+  const page = digestOf(['src/console', 'src/transfer'], files)
+  // This page is the README of the client's package.
+  return { server: all, console: page, package: all + digestOf([], ['docs/node.md']) }
 }
 
 /** Hashes names and contents, because file times mean nothing after a clone. */

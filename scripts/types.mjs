@@ -17,12 +17,18 @@ const DECLARATIONS = join(ROOT, 'node_modules', '.cache', 'quorate', 'types')
 const RELATIVE_IMPORT = /(\bfrom |\bimport\()(['"])(\.[^'"]*)\.ts\2/g
 
 export function writeTypes() {
-  const texts = reachable(['embed', 'client', 'vitest'])
+  writeDeclarations(join(ROOT, 'dist'), ['embed', 'client', 'vitest'])
+  // The program is an entry point too, and exports nothing.
+  writeFileSync(join(ROOT, 'dist', 'server', 'index.d.ts'), 'export {}\n')
+}
+
+export function writeDeclarations(output, entries) {
+  const texts = reachable(entries)
   for (const [name, type] of [
     ['esm', 'module'],
     ['cjs', 'commonjs'],
   ]) {
-    const folder = join(ROOT, 'dist', name)
+    const folder = join(output, name)
     for (const [file, text] of texts) {
       const path = join(folder, `${file}.d.ts`)
       mkdirSync(dirname(path), { recursive: true })
@@ -30,8 +36,6 @@ export function writeTypes() {
     }
     writeFileSync(join(folder, 'package.json'), `{ "type": "${type}" }\n`)
   }
-  // The program is an entry point too, and exports nothing.
-  writeFileSync(join(ROOT, 'dist', 'server', 'index.d.ts'), 'export {}\n')
 }
 
 /** Returns the declarations that `entries` reach, keyed by path without the extension. */

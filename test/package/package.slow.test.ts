@@ -1,5 +1,6 @@
 /** The installed package: its files, its entry points, and everything earlier releases offered. */
 
+import { execFileSync } from 'node:child_process'
 import { copyFileSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { buildSync } from 'esbuild'
@@ -30,7 +31,9 @@ describe('the package', () => {
   test('includes the bundled licences, and no tests, source maps or build records', () => {
     const files = readdirSync(installed.folder, { recursive: true, encoding: 'utf8' })
     expect(
-      files.filter((file) => /\.test\.|\.map$|\.inputs|\.packages|\.cache|tsbuildinfo/.test(file)),
+      files.filter((file) =>
+        /\.test\.|\.map$|\.inputs|\.packages|\.cache|tsbuildinfo|quorate-client/.test(file),
+      ),
     ).toEqual([])
     const licenses = readFileSync(join(installed.folder, 'dist/licenses.txt'), 'utf8')
     for (const name of ['pino', '@aws-sdk/client-s3']) expect(licenses).toContain(`\n${name} `)
@@ -98,7 +101,8 @@ describe('the package', () => {
 
 describe('quorate/client', () => {
   const blocks = readPage('docs/node.md').match(/(?<=^```js\n).*?(?=^```$)/gms) ?? []
-  const page = blocks.join('\n')
+  const ownPage = blocks.join('\n')
+  const page = ownPage.replace('quorate-client', 'quorate/client')
   const printed = page.match(/(?<=console\.log.* \/\/ ).*\n/g)?.join('')
   const bed = new TestBed()
   let endpoint: string
@@ -135,6 +139,39 @@ describe('quorate/client', () => {
     save('page.mts', `${page}\n// @ts-expect-error: a value is text or bytes\nawait db.put('a', 1)`)
     save('page.cts', wrapped("import { ClientError, connect } from 'quorate/client'"))
     expect(typeCheck('--module', 'node16', 'page.mts', 'page.cts')).toBe('')
+  })
+
+  test('installs alone as quorate-client in an empty project, type-checks and runs', async () => {
+    const project = bed.temporaryDirectory()
+    const npm = (...args: string[]): string =>
+      execFileSync('npm', [...args, '--silent'], { cwd: project, encoding: 'utf8' }).trim()
+    const required = wrapped("import { ClientError, connect } from 'quorate-client'")
+    const sources = {
+      'package.json': '{}',
+      'a.mts': ownPage,
+      'b.cts': required,
+      'c.mjs': ownPage,
+      'd.cjs': wrapped("const { ClientError, connect } = require('quorate-client')"),
+    }
+    for (const [name, text] of Object.entries(sources)) writeFileSync(join(project, name), text)
+    npm('install', '--offline', '--no-audit', npm('pack', join(ROOT, 'dist/quorate-client')))
+    expect(
+      typeCheck(
+        '--module',
+        'node16',
+        '--skipLibCheck',
+        'false',
+        join(project, 'a.mts'),
+        join(project, 'b.cts'),
+      ),
+    ).toBe('')
+    for (const name of ['c.mjs', 'd.cjs']) expect(await outputOf(join(project, name))).toBe(printed)
+
+    const read = (...path: string[]): string => readFileSync(join(...path), 'utf8')
+    const folder = join(project, 'node_modules/quorate-client')
+    expect(read(folder, 'client.js') === read(installed.folder, 'dist/client.js')).toBe(true)
+    expect(read(folder, 'licenses.txt').match(/^\S+(?= \d+\.\d+\.\d+$)/gm)).toEqual(['js-yaml'])
+    expect(read(folder, 'README.md')).not.toContain('.md')
   })
 
   test.each([

@@ -95,7 +95,8 @@ describe.skipIf(unfit !== undefined)(`a release${unfit ?? ''}`, () => {
     const checked = run('sha256sum', ['--check', 'SHA256SUMS'], out).trim().split('\n')
     const files = [
       ...['tar.gz', 'sbom.cdx.json', 'licenses.txt'].map((ending) => `${NAME}.${ending}`),
-      ...[DEB, `quorate-${version}.tgz`, `quorate-chart-${version}.tgz`],
+      DEB,
+      ...['quorate', 'quorate-client', 'quorate-chart'].map((name) => `${name}-${version}.tgz`),
     ]
     expect(checked.toSorted()).toEqual(files.map((file) => `${file}: OK`).toSorted())
   })
