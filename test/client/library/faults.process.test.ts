@@ -130,14 +130,16 @@ test.each(['dead', 'frozen'])(
     const { server, clock } = await setUp()
     using relay = await TcpRelay.start(server.endpoints[0]!)
     // The clock stands still, so only the server's silence can end the wait.
-    const db = await open({ endpoints: relay.address, timeoutMs: 8000 }, clock)
+    const options = { endpoints: relay.address, timeoutMs: 8000 }
+    const [db, other] = [await open(options, clock), await open(options)]
     await db.lease({ ttl })
     const held = await take(db, '/l')
     if (how === 'dead') relay[Symbol.dispose]()
     else relay.freeze()
-    const closing = db.close()
+    const timedOut = codeOf(other.get('a'))
+    const closing = codeOf(db.close())
     expect(await held.finish()).toBe('ERR_LOCK_LOST')
-    await closing
+    expect(await Promise.race([closing, timedOut])).toBe('ok')
   },
 )
 
