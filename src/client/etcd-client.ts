@@ -172,12 +172,11 @@ export class EtcdClient implements Channel {
     }
   }
 
-  /** Makes the next call log in again. Returns false if the client has no password to do so. */
-  renewLogin(): boolean {
-    if (this.#options.user === undefined) return false
+  /** Makes the next call log in again. It does nothing if the client has no password. */
+  renewLogin(): void {
+    if (this.#options.user === undefined) return
     void this.#current?.then((connection) => connection.retire()).catch(() => undefined)
     this.#current = undefined
-    return true
   }
 
   /** Fails the open calls, and stops a dial. A later call opens a new connection. */

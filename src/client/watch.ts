@@ -103,8 +103,9 @@ export async function* watchAndResume(
       for await (const answer of watchOnce(client, starts.map(requestOf), options)) {
         const { response } = answer
         const { created, canceled, header, events } = response
-        // A server refuses an expired token by cancelling the watch, not by failing the stream.
-        if (canceled && response.compactRevision === 0 && mayLogIn && client.renewLogin()) {
+        // A server cancels a watch whose login has expired, or that began before auth was enabled.
+        if (canceled && response.compactRevision === 0 && mayLogIn) {
+          client.renewLogin()
           mayLogIn = false
           break
         }

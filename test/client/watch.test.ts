@@ -19,6 +19,7 @@ test.each<[string, ResumableWatch, pb.WatchResponseInput[], number[]]>([
   ['its creation', {}, [], [0, 50]],
   ['the start that it was given', { startRevision: 7 }, [], [7, 7]],
   ['its last event', { after: 7 }, [eventsAt(8, 9)], [7, 9]],
+  ['its position after one cancellation', { after: 7 }, [{ header, canceled: true }], [7, 7]],
   ['its last notification', { after: 7 }, [{ header }], [7, 50]],
   ['its position, and not at requested progress', { after: 7 }, [{ header, watchId: -1n }], [7, 7]],
 ])('resumes a watch at %s', async (_, watch, responses, expected) => {
@@ -33,6 +34,7 @@ test.each<[string, ResumableWatch, pb.WatchResponseInput[], number[]]>([
   })
   let revisions: number[] = []
   for await (const { response } of watchAndResume(operator({ endpoints }), [watch], {})) {
+    expect(response.canceled).toBe(false)
     revisions = response.events.map(({ kv }) => decodeKeyValue(kv!).modRevision)
     if (revisions.includes(60)) break
   }
