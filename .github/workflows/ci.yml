@@ -11,14 +11,18 @@ permissions:
 
 jobs:
   check:
-    name: Node ${{ matrix.node }}
-    runs-on: ubuntu-24.04
+    name: ${{ matrix.os }}, Node ${{ matrix.node }}
+    runs-on: ${{ matrix.os }}
     timeout-minutes: 40
     strategy:
       fail-fast: false
       matrix:
-        # The oldest supported version, and the one that releases ship.
-        node: ['20.19', '24']
+        # Everything runs on the Node that releases ship, and the quick tests on the oldest one.
+        include:
+          - { os: ubuntu-24.04, node: '24', run: .ci/run }
+          - { os: ubuntu-24.04, node: '20.19', run: npm test }
+          - { os: macos-15, node: '24', run: npm test }
+          - { os: windows-2025, node: '24', run: npm test }
     steps:
       - uses: actions/checkout@v4
         with:
@@ -30,5 +34,6 @@ jobs:
           node-version: ${{ matrix.node }}
           cache: npm
       # The tests download etcd and promtool with apt, which needs current package lists.
-      - run: sudo apt-get update
-      - run: .ci/run
+      - if: runner.os == 'Linux'
+        run: sudo apt-get update
+      - run: ${{ matrix.run }}
