@@ -37,8 +37,8 @@ export class KeyDeletions {
   }
 
   /**
-   * Resolves when `key`, which exists at `revision`, is deleted. If it rejects, a deletion may have
-   * been missed, so read the key before you wait again.
+   * Resolves when `key` is deleted after `revision`. If it rejects, a deletion may have been
+   * missed, so read the key before you wait again.
    */
   async next(key: Key, revision: number, signal: AbortSignal): Promise<void> {
     signal.throwIfAborted()
@@ -47,8 +47,8 @@ export class KeyDeletions {
     const deleted = new Promise<void>((resolve, reject) => {
       stream.waits.set(watchId, { resolve, reject })
     })
-    // Starting at the next revision could miss a deletion: see watch.ts.
-    const watch = { key, watchId, startRevision: revision, filters: ONLY_DELETIONS }
+    // Unlike a resumed watch, it starts at the next revision: etcd serves the past only every 100 ms.
+    const watch = { key, watchId, startRevision: revision + 1, filters: ONLY_DELETIONS }
     send(stream, { case: 'createRequest', value: watch })
     try {
       await unlessAborted(deleted, signal)
