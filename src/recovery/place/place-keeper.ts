@@ -30,6 +30,7 @@ import type { PlaceUse } from '../../codec/quoratepb.ts'
 import type { KnownPlace } from '../../server/apply/known-places.ts'
 import { versionOf, type MemberPort, type OtherMember, type OwnFacts } from '../ports.ts'
 import { encodeOffer, offerOf } from '../restore/offer.ts'
+import { targetOf } from '../restore/restore-texts.ts'
 import { leaveNote, linkToPredecessor, pruneNotes } from './note-keeping.ts'
 import { rememberedPlaceId } from './old-memory.ts'
 import {
@@ -206,7 +207,8 @@ export class PlaceKeeper {
     if (facts === undefined) throw new Unsettled()
     const expectedId = await this.#expectedId(facts)
     const standing = standingIn({ ...survey, reached: before.places, facts, expectedId, peers })
-    if (standing.kind !== 'own' && standing.kind !== 'free') return this.#refuse(standing, facts)
+    if (standing.kind !== 'own' && standing.kind !== 'free')
+      return this.#refuse(standing, facts, survey)
 
     // Members that share a place must not each give it an id or an owner.
     this.#awaitsLeader = standing.kind === 'free' && !facts.isWriter && !isLeaderDone(peers)
@@ -233,11 +235,12 @@ export class PlaceKeeper {
     return used.location === location ? used.id : undefined
   }
 
-  async #refuse(refusal: PlaceRefusal, facts: OwnFacts): Promise<PlaceState> {
+  async #refuse(refusal: PlaceRefusal, facts: OwnFacts, { newest }: Survey): Promise<PlaceState> {
     const { place, member } = this.#parts
     const isSuperseded = refusal.kind === 'superseded'
     if (isSuperseded && facts.isWriter && !facts.isSuperseded) await member.setSuperseded(true)
-    return { kind: 'failing', reason: placeRefusalText(refusal, place, facts), isSuperseded }
+    const state = newest.kind === 'saved' ? targetOf(newest) : undefined
+    return { kind: 'failing', reason: placeRefusalText(refusal, place, facts, state), isSuperseded }
   }
 
   /** Resolves with true once none of the rivals has written for long enough. */

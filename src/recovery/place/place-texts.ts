@@ -1,5 +1,6 @@
 /** Words the reasons for which a running member does not write to its place. */
 
+import type { ChosenState } from '../../backup/restore-note.ts'
 import { unreachable } from '../../base/assert.ts'
 import { shellWord } from '../../base/shell-word.ts'
 import type { OwnFacts } from '../ports.ts'
@@ -22,6 +23,7 @@ export function placeRefusalText(
   refusal: PlaceRefusal,
   place: PlaceName,
   { clusterId, clientUrl, restoreFlags }: OwnFacts,
+  newest?: ChosenState,
 ): string {
   const { location } = place
   const claim = `run ${commandText('backup', place, '--claim', '--endpoints', clientUrl)}`
@@ -38,16 +40,26 @@ export function placeRefusalText(
     case 'superseded': {
       const other =
         refusal.owner === clusterId ? 'another copy of this cluster' : `cluster ${refusal.owner}`
+      const flags = [...(newest === undefined ? [] : flagsFor(newest)), ...restoreFlags]
       return (
         `${other} owns ${location} with another version of this data, so this one is not served. To go on ` +
         `with the other's data, stop this cluster; if the other is gone, move the members' data ` +
-        `aside, and run ${commandText('restore', place, ...restoreFlags)}. To go on with this data ` +
+        `aside, and run ${commandText('restore', place, ...flags)}. To go on with this data ` +
         `instead, stop the other, and ${claim}. To run both, ${ownPlace}`
       )
     }
     default:
       return unreachable(refusal)
   }
+}
+
+/** An advised restore names its state, because one that must choose by itself may refuse. */
+export function flagsFor({ history, revision, timeMs }: ChosenState): string[] {
+  return [
+    ...['--history', `${history}`],
+    ...(revision === undefined ? [] : ['--rev', `${revision}`]),
+    ...(timeMs === undefined ? [] : ['--at', new Date(timeMs).toISOString()]),
+  ]
 }
 
 /** Returns the location in the form in which members record and compare it. */

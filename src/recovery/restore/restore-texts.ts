@@ -9,7 +9,7 @@ import type { Disagreement } from '../../backup/chain/restore-plan.ts'
 import { latestNote } from '../../backup/member-notes.ts'
 import type { ChosenState } from '../../backup/restore-note.ts'
 import type { NewestState, SavedState, Survey } from '../place/place-survey.ts'
-import { commandText, type PlaceName } from '../place/place-texts.ts'
+import { commandText, flagsFor, type PlaceName } from '../place/place-texts.ts'
 import type { Doubt } from './restore-choice.ts'
 
 /** The remedies differ between a cluster that is gone and one that still runs. */
@@ -32,12 +32,7 @@ export interface RestoreRemedies extends Remedies {
 export function restoreRemedies(place: PlaceName, flags: readonly string[]): RestoreRemedies {
   const run = (...words: string[]): string =>
     `run ${commandText('restore', place, ...words, ...flags)}`
-  const toRestore = ({ history, revision, timeMs }: ChosenState): string =>
-    run(
-      ...['--history', `${history}`],
-      ...(revision === undefined ? [] : ['--rev', `${revision}`]),
-      ...(timeMs === undefined ? [] : ['--at', new Date(timeMs).toISOString()]),
-    )
+  const toRestore = (state: ChosenState): string => run(...flagsFor(state))
   return {
     toRestore,
     forHistory: (history) => `to restore it, ${toRestore({ history })}`,
