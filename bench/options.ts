@@ -48,6 +48,11 @@ export interface Options {
   readonly work: number
   /** The sizes of the stores that replace the cluster of control-plane. */
   readonly fillMegabytes: readonly number[]
+  /** The calls a second to such a store, and the time without calls before its last measurement. */
+  readonly rate: number
+  readonly restSeconds: number
+  /** Each member's memory limit in a storm. */
+  readonly memoryMib: number
   readonly etcds: readonly string[]
   /** Our server's entry point and extra flags for it. */
   readonly server: string
@@ -98,6 +103,9 @@ npm run bench -- put | range | list | txn | lease | auth | responsive | watch-fa
   --growth NAMES         (soak) follow three members under these loads: ${churnNames.join(',')}
   --work 10              (soak --growth) the multiple of the usual work
   --fill 60,600          (control-plane) one member with that many MB, compacted every --seconds
+  --rate 1000            (control-plane --fill) calls a second
+  --rest 1               (control-plane --fill) seconds without calls before the last memory figure
+  --memory 512           (storm) each member's limit in MiB; the loads are scaled to it
   --etcd PATH            a real etcd to compare with; may be repeated
   --etcd-tool PATH       etcd's benchmark tool (default: built with Go on first use)
   --baseline PATH        the entry point of another build of Quorate to compare with
@@ -127,6 +135,9 @@ export function parseOptions(args: readonly string[]): Options {
       growth: { type: 'string', multiple: true, default: [] },
       work: { type: 'string', default: '10' },
       fill: { type: 'string' },
+      rate: { type: 'string', default: '1000' },
+      rest: { type: 'string', default: '1' },
+      memory: { type: 'string', default: '512' },
       etcd: { type: 'string', multiple: true, default: [] },
       server: { type: 'string', default: 'dist/server/index.js' },
       'server-flag': { type: 'string', multiple: true, default: [] },
@@ -158,6 +169,9 @@ export function parseOptions(args: readonly string[]): Options {
     churns: namesIn('--growth', values.growth, churnNames),
     work: positive('--work', values.work),
     fillMegabytes: values.fill?.split(',').map((size) => positive('--fill', size)) ?? [],
+    rate: positive('--rate', values.rate),
+    restSeconds: positive('--rest', values.rest),
+    memoryMib: positive('--memory', values.memory),
     etcds: values.etcd,
     server: values.server,
     serverFlags: values['server-flag'],

@@ -1,6 +1,7 @@
 /** control-plane --fill: the cost of compactions on one member, by the size of its store. */
 
 import { readFileSync } from 'node:fs'
+import { setTimeout as sleep } from 'node:timers/promises'
 import { connectTo } from '../requests/comparison.ts'
 import type { Options } from '../options.ts'
 import { anonymousBytes, type ServerProcess, type Target } from '../servers/server-process.ts'
@@ -20,11 +21,13 @@ export interface FilledSample {
   readonly calm: Phase
   readonly compacting: Phase
   readonly anonymousBytes: number
+  /** The same after `--rest`. */
+  readonly restedBytes: number
   /** dbSize ÷ dbSizeInUse at the end. */
   readonly sizeRatio: number
 }
 
-const CALLS_PER_SECOND = 1000
+const DEFAULT_QUOTA_BYTES = 2 ** 31
 /** The length of each phase, in periods of `--seconds`. */
 const COMPACTING_PERIODS = 8
 const CALM_PERIODS = 2
@@ -36,8 +39,9 @@ export async function benchFilled(
   const samples: FilledSample[] = []
   for (const megabytes of options.fillMegabytes) {
     const turns = await inTurns(targets, options, async (target) => {
-      const sample = await withServer(target, options, (server) =>
-        measure(server, target.label, megabytes, options.seconds),
+      const quotaBytes = Math.max(DEFAULT_QUOTA_BYTES, 3e6 * megabytes)
+      const sample = await withServer({ ...target, quotaBytes }, options, (server) =>
+        measure(server, target.label, megabytes, options),
       )
       console.error(filledTable([sample]))
       return [sample]
@@ -51,14 +55,14 @@ async function measure(
   server: ServerProcess,
   target: string,
   megabytes: number,
-  seconds: number,
+  { seconds, rate, restSeconds }: Options,
 ): Promise<FilledSample> {
   const connection = await connectTo(server)
   const traffic = new FilledTraffic(connection, megabytes * 1e6)
   const phase = async (periods: number, compactSeconds?: number): Promise<Phase> => {
     const writtenBefore = writtenBytes(server.pid)
     const valuesBefore = traffic.valueBytes
-    const latency = await traffic.run(CALLS_PER_SECOND, periods * seconds, compactSeconds)
+    const latency = await traffic.run(rate, periods * seconds, compactSeconds)
     const written = writtenBytes(server.pid) - writtenBefore
     const amplification = written / (traffic.valueBytes - valuesBefore)
     return { p99Ms: latency.quantileMicros(0.99) / 1000, amplification }
@@ -70,7 +74,9 @@ async function measure(
     const compacting = await phase(COMPACTING_PERIODS, seconds)
     const end = { anonymousBytes: anonymousBytes(server.pid), sizeRatio: await traffic.sizeRatio() }
     await phase(1)
-    return { target, megabytes, compacting, calm: await phase(CALM_PERIODS), ...end }
+    const calm = await phase(CALM_PERIODS)
+    await sleep(restSeconds * 1000)
+    return { target, megabytes, compacting, calm, ...end, restedBytes: anonymousBytes(server.pid) }
   } finally {
     connection.close()
   }
@@ -89,6 +95,7 @@ const COLUMNS: readonly [title: string, cell: (sample: FilledSample) => string][
   ['written ÷ values', ({ compacting }) => fixed(compacting.amplification, 1)],
   ['calm', ({ calm }) => fixed(calm.amplification, 1)],
   ['own MiB', (sample) => count(sample.anonymousBytes / 2 ** 20)],
+  ['at rest', ({ restedBytes }) => count(restedBytes / 2 ** 20)],
   ['disk ÷ in use', ({ sizeRatio }) => fixed(sizeRatio, 2)],
 ]
 

@@ -25,6 +25,8 @@ export interface Target {
   readonly certificate?: ServerCertificate
   /** If true, authentication is enabled and clients send a user's token. */
   readonly hasUsers?: boolean
+  /** Defaults to 32 GiB. */
+  readonly quotaBytes?: number
 }
 
 export interface Endpoint {
@@ -89,7 +91,7 @@ export class ServerProcess implements Server {
     this.#target = target
     this.#place = place
     this.port = place.port
-    this.#flags = flags(place, members, target.certificate)
+    this.#flags = flags(place, members, target)
     this.#child = this.#spawn()
     process.on('exit', this.#onExit)
   }
@@ -228,7 +230,7 @@ export async function newPlace(name: string, parentDir: string): Promise<Place> 
 function flags(
   place: Place,
   members: readonly Place[],
-  certificate: ServerCertificate | undefined,
+  { certificate, quotaBytes = 2 ** 35 }: Target,
 ): string[] {
   const client = `${certificate === undefined ? 'http' : 'https'}://127.0.0.1:${place.port}`
   const tls =
@@ -243,7 +245,7 @@ function flags(
     `--listen-peer-urls=http://127.0.0.1:${place.peerPort}`,
     `--initial-advertise-peer-urls=${peerUrl(place)}`,
     `--initial-cluster=${members.map((member) => `${member.name}=${peerUrl(member)}`).join(',')}`,
-    '--quota-backend-bytes=34359738368',
+    `--quota-backend-bytes=${quotaBytes}`,
     ...tls,
   ]
 }

@@ -10,7 +10,7 @@ import { Cleanup } from './cleanup.ts'
 import { LoopDisk } from './loop-disk.ts'
 import type { Fault } from './storms.ts'
 
-export const BUDGET_MIB = 512
+const PROBE_LIMIT_BYTES = 2 ** 29
 const MEMBERS = 3
 const SLOW_BYTES_PER_SECOND = 1_000_000
 
@@ -26,6 +26,7 @@ export interface Setup {
   readonly faults: readonly Fault[]
   readonly parentDir: string
   readonly hasCgroups: boolean
+  readonly memoryMib: number
   /** The storm's Go program. */
   readonly program: string
 }
@@ -43,7 +44,7 @@ export class StormCluster {
   }
 
   static async start(setup: Setup, cleanup: Cleanup): Promise<StormCluster> {
-    const { target, faults, hasCgroups } = setup
+    const { target, faults, hasCgroups, memoryMib } = setup
     const folder = newFolder(setup.parentDir, cleanup)
     const diskFor = (fault: Fault, name: string): LoopDisk | undefined =>
       faults.includes(fault) ? new LoopDisk(join(folder, name), cleanup) : undefined
@@ -56,17 +57,15 @@ export class StormCluster {
           ? await LoopDisk.withLatency(join(folder, 'state1'), setup.program, cleanup)
           : diskFor('slow-disk', `state${n}`)
       const cgroups = new Cgroups(cleanup)
-      if (hasCgroups) cgroups.limitMemory(BUDGET_MIB * 2 ** 20)
+      if (hasCgroups) cgroups.limitMemory(memoryMib * 2 ** 20)
       if (disk !== undefined) cgroups.limitWrites(disk.device, Infinity)
       parts.push({ disk, cgroups, place: await newPlace(`bench${n}`, disk?.folder ?? folder) })
     }
     const places = parts.map(({ place }) => place)
     const members = parts.map(({ disk, cgroups, place }) => {
       const command = cgroups.around([
-        // The container image sets this. Go programs ignore it.
-        ...['env', 'MALLOC_MMAP_THRESHOLD_=1048576'],
         ...target.command,
-        ...(hasCgroups || target.kind === 'etcd' ? [] : [`--memory-budget=${BUDGET_MIB}MiB`]),
+        ...(hasCgroups || target.kind === 'etcd' ? [] : [`--memory-budget=${memoryMib}MiB`]),
         ...(disk === undefined ? [] : [`--wal-dir=${join(folder, `log-${place.name}`)}`]),
         ...(backup === undefined
           ? []
@@ -122,7 +121,7 @@ export function findObstacles(parentDir: string): Partial<Record<Fault | 'memory
     new LoopDisk(join(newFolder(parentDir, cleanup), 'disk'), cleanup)
   return {
     ...attempt('memory', 'make a memory cgroup', (cleanup) =>
-      new Cgroups(cleanup).limitMemory(BUDGET_MIB * 2 ** 20),
+      new Cgroups(cleanup).limitMemory(PROBE_LIMIT_BYTES),
     ),
     ...attempt('slow-disk', 'slow down a loop device', (cleanup) => {
       const { device } = newDisk(cleanup)
@@ -131,7 +130,7 @@ export function findObstacles(parentDir: string): Partial<Record<Fault | 'memory
     ...attempt('read-latency', 'outgrow the memory on a FUSE disk', (cleanup) => {
       accessSync('/dev/fuse', constants.W_OK)
       newDisk(cleanup)
-      new Cgroups(cleanup).limitMemory(BUDGET_MIB * 2 ** 20)
+      new Cgroups(cleanup).limitMemory(PROBE_LIMIT_BYTES)
     }),
     ...attempt('hung-backup', 'freeze a loop device', (cleanup) => {
       const disk = newDisk(cleanup)

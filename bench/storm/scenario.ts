@@ -8,7 +8,7 @@ import { anonymousBytes, readUsage } from '../servers/server-process.ts'
 import type { Target } from '../servers/server-process.ts'
 import { Cleanup } from './cleanup.ts'
 import { builtClients, Clients } from './clients.ts'
-import { BUDGET_MIB, findObstacles, StormCluster } from './cluster.ts'
+import { findObstacles, StormCluster } from './cluster.ts'
 import type { Member } from './cluster.ts'
 import { CALL_PERIOD_MS, RECOVERY_LIMIT_MS, recoveryMs, stormTable } from './figures.ts'
 import type { Figures, StormSample } from './figures.ts'
@@ -55,8 +55,8 @@ export async function benchStorm(
     }
   }
   const budget = hasCgroups
-    ? `Each member has a cgroup of ${BUDGET_MIB} MiB.`
-    : `Quorate has --memory-budget ${BUDGET_MIB}MiB, and etcd has no limit: ${obstacles.memory}.`
+    ? `Each member has a cgroup of ${options.memoryMib} MiB.`
+    : `Quorate has --memory-budget ${options.memoryMib}MiB, and etcd has no limit: ${obstacles.memory}.`
   const legend = `Each storm lasts ${options.seconds} s. Leases, latencies and failed writes are the bystander's.`
   return { samples, text: `${budget}\n${legend}\n\n${stormTable(samples)}` }
 }
@@ -77,7 +77,8 @@ async function attempt(run: Run, notes: string[]): Promise<Figures | 'failed'> {
 
 async function measure(run: Run, cleanup: Cleanup, notes: string[]): Promise<Figures> {
   const { storm, target, options, hasCgroups, program } = run
-  const setup = { target, faults: storm.faults, parentDir: options.dataDir, hasCgroups, program }
+  const { dataDir: parentDir, memoryMib } = options
+  const setup = { target, faults: storm.faults, parentDir, hasCgroups, memoryMib, program }
   const cluster = await StormCluster.start(setup, cleanup)
   const { members } = cluster
   const loads = await startClients(run, cluster, storm.loads, cleanup)
@@ -127,6 +128,7 @@ async function startClients(
     `--members=${cluster.addresses.join(',')}`,
     `--certificate=${target.certificate!.certFile}`,
     `--duration=${options.seconds}s`,
+    `--memory=${options.memoryMib}`,
   ]
   const clients = new Clients(program, [...flags, ...words], Math.ceil(availableParallelism() / 2))
   cleanup.add(() => clients.kill())

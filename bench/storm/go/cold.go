@@ -33,7 +33,7 @@ func withColdStore(run func(client *clientv3.Client, storm context.Context, t *t
 			const writers = 50
 			value := randomValue(coldValueBytes)
 			inParallel(writers, func(writer int) {
-				for index := writer; index < coldKeys; index += writers {
+				for index := writer; index < scaled(coldKeys); index += writers {
 					retried(func() error {
 						_, err := setup.Put(context.Background(), coldKey(index), value)
 						return err
@@ -76,7 +76,7 @@ func takeLeadership(setup *clientv3.Client) error {
 func coldGets(client *clientv3.Client, storm context.Context, t *tally) {
 	inParallel(16, func(int) {
 		for storm.Err() == nil {
-			_, err := client.Get(storm, coldKey(rand.IntN(coldKeys)))
+			_, err := client.Get(storm, coldKey(rand.IntN(scaled(coldKeys))))
 			t.count(storm, err)
 		}
 	})

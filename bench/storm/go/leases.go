@@ -11,7 +11,6 @@ import (
 )
 
 const (
-	leaseCount  = 100_000
 	leasePrefix = "leased/"
 	// Each granter attaches the keys of this many leases in one transaction.
 	leaseBatch = 50
@@ -25,7 +24,8 @@ const (
 // last load to prepare, because its clock is running.
 func expiringLeases(setup *clientv3.Client) func(context.Context, *tally) {
 	ctx := context.Background()
-	estimate := timeToGrant(setup)
+	leaseCount := int64(scaled(100_000))
+	estimate := timeToGrant(setup, leaseCount)
 	readyAt := time.Now().Add(min(estimate, longestSetup))
 	expiry := readyAt.Add(leadTime)
 	var claimed, granted atomic.Int64
@@ -59,8 +59,9 @@ func expiringLeases(setup *clientv3.Client) func(context.Context, *tally) {
 
 // timeToGrant estimates how long the grants will take, with a margin. Its own leases stay, because
 // revoking them can take far longer than granting them.
-func timeToGrant(setup *clientv3.Client) time.Duration {
-	const sample, margin = 3000, 1.5
+func timeToGrant(setup *clientv3.Client, leaseCount int64) time.Duration {
+	const margin = 1.5
+	sample := scaled(3200)
 	grantSample := func() {
 		inParallel(granters, func(int) {
 			for range sample / granters {
@@ -72,5 +73,5 @@ func timeToGrant(setup *clientv3.Client) time.Duration {
 	grantSample()
 	start := time.Now()
 	grantSample()
-	return time.Duration(float64(time.Since(start))*leaseCount/sample*margin) + 2*time.Second
+	return time.Duration(float64(time.Since(start))*float64(leaseCount)/float64(sample)*margin) + 2*time.Second
 }

@@ -96,7 +96,7 @@ func lists(prefix string, keys, valueBytes, clients, connections int) load {
 	return func(setup *clientv3.Client) func(context.Context, *tally) {
 		const writers = 20
 		inParallel(writers, func(writer int) {
-			for key := writer; key < keys; key += writers {
+			for key := writer; key < scaled(keys); key += writers {
 				must(setup.Put(context.Background(), fmt.Sprint(prefix, key), randomValue(valueBytes)))
 			}
 		})
@@ -106,7 +106,7 @@ func lists(prefix string, keys, valueBytes, clients, connections int) load {
 			must(pool[index].Get(context.Background(), "warm-up"))
 		}
 		return func(storm context.Context, t *tally) {
-			inParallel(clients, func(index int) {
+			inParallel(scaled(clients), func(index int) {
 				for storm.Err() == nil {
 					_, err := pool[index%connections].Get(storm, prefix, clientv3.WithPrefix())
 					t.count(storm, err)
@@ -122,7 +122,7 @@ func lists(prefix string, keys, valueBytes, clients, connections int) load {
 // reconnects has 1,000 clients connect at once, read a key, and start over every 2 s.
 func reconnects(*clientv3.Client) func(context.Context, *tally) {
 	return func(storm context.Context, t *tally) {
-		inParallel(1000, func(int) {
+		inParallel(scaled(1000), func(int) {
 			for storm.Err() == nil {
 				next := time.After(2 * time.Second)
 				client := connect()
@@ -143,7 +143,7 @@ func stuckWatchers(setup *clientv3.Client) func(context.Context, *tally) {
 	inParallel(10, func(int) {
 		// clientv3's watcher would read the stream into memory, and so would a growing window.
 		watches := pb.NewWatchClient(connect(grpc.WithStaticStreamWindowSize(1 << 16)).ActiveConnection())
-		for range 100 {
+		for range scaled(100) {
 			stream := must(watches.Watch(context.Background()))
 			check(stream.Send(request))
 			must(stream.Recv())
@@ -162,7 +162,7 @@ func puts(prefix string, valueBytes, perSecond int) load {
 		values := randomValue(valueBytes + spare)
 		var sent atomic.Int64
 		return func(storm context.Context, t *tally) {
-			onSchedule(storm.Done(), time.Second/time.Duration(perSecond), func(time.Time) {
+			onSchedule(storm.Done(), time.Second/time.Duration(scaled(perSecond)), func(time.Time) {
 				n := int(sent.Add(1))
 				_, err := client.Put(storm, fmt.Sprint(prefix, n%100), values[n*valueBytes%spare:][:valueBytes])
 				t.count(storm, err)

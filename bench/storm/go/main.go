@@ -29,6 +29,7 @@ var (
 	// Clients connect to the first member.
 	members   []string
 	tlsConfig *tls.Config
+	memoryMiB int
 	// Receives one value for each line of input.
 	signals = make(chan struct{}, 8)
 	output  sync.Mutex
@@ -41,6 +42,7 @@ func main() {
 	addresses := flag.String("members", "", "host:port of each member, separated by commas")
 	certificate := flag.String("certificate", "", "the file with the certificate to trust")
 	duration := flag.Duration("duration", 10*time.Second, "how long the loads run")
+	flag.IntVar(&memoryMiB, "memory", 512, "each member's memory in MiB, to which the loads are scaled")
 	flag.Parse()
 	go readSignals()
 	if flag.Arg(0) == "latency" {
@@ -54,6 +56,11 @@ func main() {
 	} else {
 		runLoads(flag.Args(), *duration)
 	}
+}
+
+// scaled takes an amount that suits members of 512 MiB. The first 64 MiB hold the program.
+func scaled(amount int) int {
+	return amount * (memoryMiB - 64) / (512 - 64)
 }
 
 func readSignals() {
