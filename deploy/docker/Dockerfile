@@ -15,8 +15,6 @@ RUN npm ci --ignore-scripts \
 FROM node:24-slim
 COPY --from=build /opt/quorate /opt/quorate
 ENV PATH=/opt/quorate/bin:$PATH
-# Makes glibc return large freed buffers, which would otherwise count against the memory limit.
-ENV MALLOC_MMAP_THRESHOLD_=1048576
 # The data directory is ./<name>.etcd.
 WORKDIR /data
 # A volume at /backups takes this folder's owner.

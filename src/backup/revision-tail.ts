@@ -23,7 +23,6 @@ export interface Tail {
   readonly stamps: readonly StampRun[]
 }
 
-/** A backup that falls further behind catches up with a watch. */
 const MAX_BYTES = 16 * 1024 * 1024
 
 /** Each feed has a tail of its own: a new history's recorder starts before the old one has ended. */
@@ -39,11 +38,14 @@ type TailState = Pick<AppliedState, 'store' | 'stamps' | 'leases'>
 
 export class RevisionTails implements TailCalls {
   readonly #state: TailState
+  readonly #maxBytes: number
   readonly #tails = new Map<number, RevisionTail>()
   #lastId = 0
 
-  constructor(state: TailState) {
+  /** A backup that falls more than `maxBytes` behind catches up with a watch. */
+  constructor(state: TailState, maxBytes = MAX_BYTES) {
     this.#state = state
+    this.#maxBytes = maxBytes
   }
 
   onCommit(commit: Commit): void {
@@ -52,7 +54,7 @@ export class RevisionTails implements TailCalls {
   }
 
   openTail(): number {
-    this.#tails.set(++this.#lastId, new RevisionTail(this.#state))
+    this.#tails.set(++this.#lastId, new RevisionTail(this.#state, this.#maxBytes))
     return this.#lastId
   }
 
@@ -82,6 +84,7 @@ export class RevisionTails implements TailCalls {
 
 class RevisionTail {
   readonly #state: TailState
+  readonly #maxBytes: number
   readonly #leases = new Set<bigint>()
   readonly #output = new PackBuffer()
   /** Takes all bytes at once, because V8 copies a record into shared memory byte by byte. */
@@ -90,8 +93,9 @@ class RevisionTail {
   #start = 0
   #last = 0
 
-  constructor(state: TailState) {
+  constructor(state: TailState, maxBytes: number) {
     this.#state = state
+    this.#maxBytes = maxBytes
   }
 
   onCommit({ revision, changes, sweeps }: Commit): void {
@@ -104,7 +108,7 @@ class RevisionTail {
     output.arrayHead(changes.length)
     for (const change of changes) {
       const record = change.type === 'put' ? change.record : encodeTombstone(change.key)
-      if (output.size + record.length > MAX_BYTES) return this.#restart(revision)
+      if (output.size + record.length > this.#maxBytes) return this.#restart(revision)
       output.binary(record)
       const lease = this.#state.leases.size > 0 ? leaseOf(record) : 0n
       if (lease !== 0n) this.#leases.add(lease)

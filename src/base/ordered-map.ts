@@ -73,6 +73,7 @@ export class OrderedMap<V> {
   #root: Node<V>
   #size: number
   #liveCount: number
+  #keyBytes = 0
   // Where the last `locate` ended: the branches from the root down with the slot taken in each,
   // the leaf, and the position in it. Kept in fields so that a put allocates nothing.
   readonly #path: Branch<V>[]
@@ -105,6 +106,11 @@ export class OrderedMap<V> {
 
   get liveCount(): number {
     return this.#liveCount
+  }
+
+  /** The total length of the keys. */
+  get keyBytes(): number {
+    return this.#keyBytes
   }
 
   get(key: Key): V | undefined {
@@ -156,6 +162,7 @@ export class OrderedMap<V> {
       return
     }
     this.#size++
+    this.#keyBytes += key.length
     this.#leaf.insert(this.#position, key, value)
     if (this.#leaf.keys.length > NODE_KEYS_MAX) this.#splitLeaf()
   }
@@ -170,6 +177,7 @@ export class OrderedMap<V> {
     removeAt(leaf.keys, this.#position)
     removeAt(leaf.values, this.#position)
     this.#size--
+    this.#keyBytes -= key.length
     this.#liveCount -= lost
     this.#refreshPath(this.#measure.stamp(value as V), lost)
     this.#mergePath()
@@ -285,6 +293,7 @@ export class OrderedMap<V> {
     if (this.#size === 0) this.#replaceLeaf(leaf)
     else this.#addAfterLeaf(leaf)
     this.#size += keys.length
+    this.#keyBytes += keys.keyBytes
   }
 
   /** Asserts every invariant of the tree, in time linear in its size. For tests. */
@@ -292,6 +301,9 @@ export class OrderedMap<V> {
     const totals = checkNode(this.#root, undefined, undefined, this.#measure, true)
     assert(totals.size === this.#size, 'size is exact', { counted: totals.size, kept: this.#size })
     assert(totals.live === this.#liveCount, 'live count is exact')
+    let keyBytes = 0
+    this.ascend(undefined, undefined, (key) => (keyBytes += key.length) >= 0)
+    assert(keyBytes === this.#keyBytes, 'the length of the keys is exact')
   }
 
   /** In a large map both halves are packed, except a new last leaf, where ascending inserts go. */

@@ -40,6 +40,11 @@ export class PackedKeys {
     this.#width = text.length - length * SHORT_WIDTH <= SHORT_MAX ? SHORT_WIDTH : LONG_WIDTH
   }
 
+  /** The total length of the keys when they are unpacked. */
+  get keyBytes(): number {
+    return this.text.length + this.length * (this.prefix.length - this.#width)
+  }
+
   static of(keys: readonly Key[]): PackedKeys {
     const first = keys[0] ?? ''
     const prefixLength = sharedLength(first, keys.at(-1) ?? '')

@@ -71,3 +71,9 @@ export interface Backend extends Partial<Prefetcher> {
    */
   readAll(start?: Uint8Array): AsyncIterable<readonly BackendRecord[]>
 }
+
+export interface HeapUsage {
+  /** V8 aborts the process near this size. */
+  readonly limitBytes: number
+  readonly usedBytes: () => number
+}

@@ -1,25 +1,40 @@
 /**
- * Divides a member's memory among the caches and queues that grow under load. Node, the key index,
- * leases and uncollected garbage take the rest. One kind of load fills only a few of the shares.
+ * Divides a member's memory among the caches and queues that grow under load:
+ *
+ *     | fixed: 96 MiB | the room: shares, and at least an eighth that is left for keys and leases |
+ *
  * docs/resources.md lists what happens at each bound.
  */
 
 import { totalmem } from 'node:os'
+import { assert } from '../base/assert.ts'
+import { containerLimitBytes } from './container-limit.ts'
 import type { Parsed } from './flag-values.ts'
 
 const KIB = 1024
 const MIB = 1024 * KIB
 const GIB = 1024 * MIB
 
-/** With less, the memory that does not depend on the budget leaves no room for the shares. */
-export const BUDGET_BYTES_MIN = 256 * MIB
+export const BUDGET_BYTES_MIN = 128 * MIB
+/** The program's part of V8's heap. Keys may take a share of the rest, because a GC needs room too. */
+const PROGRAM_HEAP_BYTES = 24 * MIB
+const KEYS_HEAP_SHARE = 0.68
+/** Node, the compiled program, and the threads of the log and the backup. */
+const PROGRAM_BYTES = 64 * MIB
+/** The program, and a margin for connections, the allocator and the kernel's cache of files. */
+const FIXED_BYTES = PROGRAM_BYTES + 32 * MIB
 /** The largest table has 16 MiB, and about 30 bytes of index for each block of 4 KiB. */
 const TABLE_INDEX_BYTES = 128 * KIB
+const WAITING_READ_BYTES = 512
 
 export interface MemoryBudget {
   readonly totalBytes: number
   readonly source: 'setting' | 'container' | 'machine'
   readonly recordCacheBytes: number
+  /** Each of LevelDB's two buffers. */
+  readonly writeBufferBytes: number
+  /** LevelDB's cache for the tables that it cannot map into memory. */
+  readonly blockCacheBytes: number
   /** The number of LevelDB's tables that may stay open with their indexes in memory. */
   readonly extraOpenTables: number
   /** Large responses of all clients, while they are built and until they are read. */
@@ -30,6 +45,10 @@ export interface MemoryBudget {
   readonly waitingReads: number
   /** Events that wait on all watch streams. */
   readonly watchBytes: number
+  /** The records of a large deletion that are kept for its watchers. */
+  readonly deferredWatchBytes: number
+  /** The newest revisions, for watchers that are a little behind. */
+  readonly recentBytes: number
   /** Large writes of all clients, from their first bytes until their responses. */
   readonly uploadBytes: number
   /** The log between two checkpoints. As much again is kept for members that are behind. */
@@ -44,8 +63,14 @@ export interface MemoryBudget {
   readonly unwrittenBytes: number
   /** Proposals that wait for a leader or for the disk. */
   readonly heldProposalBytes: number
-  /** Garbage that a small heap may gather. V8 collects after 64 MiB of new buffers in any case. */
-  readonly heapHeadroomBytes: number
+  /** Revisions that the backup's thread has not taken yet. */
+  readonly backupTailBytes: number
+  /** A full log file of the backup. */
+  readonly backupFileBytes: number
+  /** Objects and buffers that wait for the garbage collector. */
+  readonly garbageBytes: number
+  /** The key index and the leases. Beyond it, the member raises the NOSPACE alarm. */
+  readonly keyBytes: number
   /** The heap of the thread that checks values against schemas. */
   readonly schemaHeapBytes: number
 }
@@ -53,37 +78,70 @@ export interface MemoryBudget {
 /** Without a setting, the budget is the container's limit, or else the machine's memory. */
 export function memoryBudgetOf(
   settingBytes: number,
-  containerBytes = process.constrainedMemory(),
+  containerBytes = containerLimitBytes(),
   machineBytes = totalmem(),
 ): MemoryBudget {
-  if (settingBytes > 0) return divide(settingBytes, 'setting')
-  // Without a limit, Node reports undefined, 0 or a number near 2^64, depending on its version.
-  const isLimited = containerBytes > 0 && containerBytes < machineBytes
-  return isLimited ? divide(containerBytes, 'container') : divide(machineBytes, 'machine')
+  const real =
+    containerBytes < machineBytes
+      ? divide(containerBytes, 'container')
+      : divide(machineBytes, 'machine')
+  // A setting sizes caches and queues. Keys may still take the memory that is really there.
+  return settingBytes > 0 ? { ...divide(settingBytes, 'setting'), keyBytes: real.keyBytes } : real
 }
 
 function divide(totalBytes: number, source: MemoryBudget['source']): MemoryBudget {
-  const share = (divisor: number, max: number): number =>
-    Math.min(Math.floor(totalBytes / divisor), max)
+  const budgetBytes = Math.max(totalBytes, BUDGET_BYTES_MIN)
+  const roomBytes = budgetBytes - FIXED_BYTES
+  let sharedBytes = 0
+  /** Takes that many 64ths of the room, `count` times. */
+  const share = (parts: number, max: number, count = 1): number => {
+    const bytes = Math.min(Math.floor((roomBytes * parts) / 64), max)
+    sharedBytes += count * bytes
+    return bytes
+  }
+  const shares = {
+    recordCacheBytes: share(3, 128 * MIB),
+    writeBufferBytes: share(4, 16 * MIB, 2),
+    blockCacheBytes: share(0.5, 8 * MIB),
+    extraOpenTables: Math.floor(share(1, 2 * GIB) / TABLE_INDEX_BYTES),
+    responseBytes: share(7, 4 * GIB),
+    waitingReads: Math.floor(share(2, 100 * MIB) / WAITING_READ_BYTES),
+    watchBytes: share(3, 256 * MIB),
+    deferredWatchBytes: share(0.5, 64 * MIB),
+    recentBytes: share(1, 8 * MIB),
+    uploadBytes: share(1, 32 * MIB),
+    checkpointBytes: share(2, 64 * MIB, 2),
+    heldLogBytes: share(6, 4 * GIB),
+    uncommittedBytes: share(2, GIB),
+    unwrittenBytes: share(2, 64 * MIB, 2),
+    heldProposalBytes: share(2, 64 * MIB),
+    backupTailBytes: share(1, 16 * MIB, 2),
+    backupFileBytes: share(1, 8 * MIB, 3),
+    garbageBytes: share(6, 96 * MIB),
+  }
+  assert(sharedBytes <= (7 / 8) * roomBytes, 'the shares add up to less than the budget')
+  const freeBytes = budgetBytes - PROGRAM_BYTES
   return {
+    ...shares,
     totalBytes,
     source,
-    recordCacheBytes: share(16, 128 * MIB),
-    extraOpenTables: share(32 * TABLE_INDEX_BYTES, 16_000),
-    responseBytes: share(8, 4 * GIB),
-    longestResponseBytes: Math.max(share(2, Infinity), totalBytes - BUDGET_BYTES_MIN),
-    waitingReads: share(32 * KIB, 200_000),
-    watchBytes: share(16, 256 * MIB),
-    uploadBytes: share(64, 32 * MIB),
-    checkpointBytes: share(32, 64 * MIB),
-    heldLogBytes: share(8, 512 * MIB),
-    uncommittedBytes: share(8, GIB),
-    inflightBytes: share(32, 64 * MIB),
-    unwrittenBytes: share(32, 64 * MIB),
-    heldProposalBytes: share(8, 64 * MIB),
-    heapHeadroomBytes: share(16, 96 * MIB),
-    schemaHeapBytes: share(4, 512 * MIB),
+    // These entries are part of the log.
+    inflightBytes: shares.checkpointBytes,
+    // The rest are limits on one thing, which may use the shares that are empty.
+    keyBytes: Math.max(Math.floor(freeBytes / 2), roomBytes - sharedBytes),
+    longestResponseBytes: Math.floor(
+      Math.max(Math.min(budgetBytes / 2, (freeBytes * 2) / 3), budgetBytes - 256 * MIB),
+    ),
+    schemaHeapBytes: Math.min(Math.floor(budgetBytes / 4), 512 * MIB),
   }
+}
+
+export function keyBytesInHeap(heapLimitBytes: number): number {
+  return Math.floor((heapLimitBytes - PROGRAM_HEAP_BYTES) * KEYS_HEAP_SHARE)
+}
+
+export function heapBytesForKeys(keyBytes: number): number {
+  return Math.ceil(keyBytes / KEYS_HEAP_SHARE) + PROGRAM_HEAP_BYTES
 }
 
 const SIZE = /^(\d+(?:\.\d+)?) ?(?:([kmgt])(i?))?b?$/i
@@ -96,5 +154,5 @@ export function parseMemoryBudget(text: string): Parsed<number> {
   const power = prefix === undefined ? 0 : PREFIXES.indexOf(prefix.toLowerCase()) + 1
   const value = Math.floor(Number(amount) * (binary ? 1024 : 1000) ** power)
   if (value === 0 || value >= BUDGET_BYTES_MIN) return { ok: true, value }
-  return { ok: false, reason: 'expected 256MiB or more' }
+  return { ok: false, reason: 'expected 128MiB or more' }
 }

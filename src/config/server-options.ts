@@ -1,6 +1,6 @@
 /** The options for creating a member. */
 
-import type { Clock, Logger, Random } from '../base/ports.ts'
+import type { Clock, HeapUsage, Logger, Random } from '../base/ports.ts'
 import type { WatchLimits } from '../mvcc/watch-limits.ts'
 import type { Transport } from '../peer/ports.ts'
 import type { Method } from '../rpc/engine.ts'
@@ -58,6 +58,8 @@ export interface MemberOptions extends ServerSettings {
   readonly passwords?: Passwords
   /** Logs logins, denials and permission changes, if set. */
   readonly auditLogger?: Logger
+  /** Without it, only the memory budget limits keys and leases. */
+  readonly heap?: HeapUsage
   readonly clock: Clock
   /** Ages leases and history. Defaults to `clock`. */
   readonly ageClock?: Clock

@@ -121,6 +121,11 @@ export class LeaseTable {
     return this.#leases.size
   }
 
+  /** The number of keys that have a lease. */
+  get keyCount(): number {
+    return this.#leaseOfKey.size
+  }
+
   get(id: bigint): Lease | undefined {
     return this.#leases.get(id)
   }

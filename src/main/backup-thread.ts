@@ -23,7 +23,7 @@ import { addExposedThread } from './process-exit.ts'
 /** At an exit, a thread that does not answer within this time counts as stuck. */
 const PULSE_MS = 3000
 /** Node's default for a thread is 48 MiB, whatever the container's limit. */
-const YOUNG_HEAP_MIB = 6
+const YOUNG_HEAP_MIB = 3
 
 export interface BackedUpMember {
   readonly server: MemberServer
@@ -44,11 +44,13 @@ export function threadedBackupJobs(
   const files = {
     memoryPath: memberFolder && join(memberFolder, MEMORY_FILE),
     scratchFolder: scratchFolderOf(member),
+    memory: config.memory,
   }
   return backupJobs({
     server,
     settings,
     logger,
+    tailBytes: config.memory.backupTailBytes,
     ...identitySettingsOf(config, asked),
     start: (calls) => startThread({ settings, ...files }, calls, accept),
   })

@@ -17,9 +17,11 @@ import { SerialQueue } from '../base/serial-queue.ts'
 import { EtcdClient } from '../client/etcd-client.ts'
 import { localClientOptions } from '../client/local-client.ts'
 import type { BackupSettings } from '../config/backup-settings.ts'
+import type { MemoryBudget } from '../config/memory-budget.ts'
 import { MemberBackup } from '../recovery/jobs/member-backup.ts'
 import type { MemberCalls } from '../recovery/ports.ts'
 import { textOf } from '../storage/paths.ts'
+import { paceGarbageCollection } from './garbage-pacer.ts'
 
 /** The thread's only messages to its parent are the ports of new client connections. */
 export interface ThreadData {
@@ -27,6 +29,7 @@ export interface ThreadData {
   /** Undefined for a member in memory. */
   readonly memoryPath: string | undefined
   readonly scratchFolder: string
+  readonly memory: MemoryBudget
   /** Carries the calls to the member. */
   readonly memberPort: MessagePort
   /** Carries the calls from the member. */
@@ -43,6 +46,7 @@ async function serve(data: ThreadData): Promise<void> {
     Atomics.notify(data.pulse, 0)
   }
   beat()
+  paceGarbageCollection(data.memory.garbageBytes)
   parentPort?.on('message', beat)
   await rm(scratchFolder, { recursive: true, force: true })
   const store =
@@ -51,7 +55,7 @@ async function serve(data: ThreadData): Promise<void> {
       : await openBackupStore(location, { ...settings, scratchFolder })
   const client = new EtcdClient(localClientOptions((port) => parentPort?.postMessage(port, [port])))
   const backup = new MemberBackup({
-    settings,
+    settings: { ...settings, fileBytes: data.memory.backupFileBytes },
     place: settings,
     store,
     clock: SYSTEM_CLOCK,

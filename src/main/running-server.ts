@@ -5,6 +5,7 @@
  */
 
 import { setTimeout as elapse } from 'node:timers/promises'
+import { getHeapStatistics } from 'node:v8'
 import type { Config } from '../config/config.ts'
 import type { MemberOptions } from '../config/server-options.ts'
 import { HttpApi } from '../gateway/http-api.ts'
@@ -363,6 +364,10 @@ class StartAttempt {
       ...(pause && { pause }),
       clock,
       ageClock,
+      heap: {
+        limitBytes: getHeapStatistics().heap_size_limit,
+        usedBytes: () => getHeapStatistics().used_heap_size,
+      },
       mayRest: ownsProcess,
       // An embedded member has no peer port.
       ownPeerUrls: ownsProcess ? ownPeerUrls(asked) : [],

@@ -6,7 +6,7 @@
  *   2  invalid settings
  */
 
-import { readFileSync } from 'node:fs'
+import { readFileSync, statSync } from 'node:fs'
 import type { Logger } from '../base/ports.ts'
 import { handleOutputErrors } from '../cli/output-errors.ts'
 import { parseCommandLine, type Config } from '../config/config.ts'
@@ -16,12 +16,17 @@ import { enlargeThreadPool } from '../config/thread-pool.ts'
 import type { Log } from '../server/monitoring/logger.ts'
 import { notifySystemd } from '../server/monitoring/readiness.ts'
 import { firstSteps } from './first-steps.ts'
-import { tuneCompilerWhenBusy } from './compiler-settings.ts'
-import { keepHeapHeadroom } from './heap-headroom.ts'
+import { paceGarbageCollection } from './garbage-pacer.ts'
+import { relaunchWithSettings, spareCompilerMemory } from './memory-settings.ts'
 import { Shutdown } from './shutdown.ts'
 
 export async function runServerCommand(words: readonly string[]): Promise<void> {
-  const parsed = parseCommandLine(words, process.env, (path) => readFileSync(path))
+  let hasReadPipe = false
+  const parsed = parseCommandLine(words, process.env, (path) => {
+    const bytes = readFileSync(path)
+    hasReadPipe ||= !statSync(path).isFile()
+    return bytes
+  })
   switch (parsed.type) {
     case 'print':
       handleOutputErrors()
@@ -31,6 +36,7 @@ export async function runServerCommand(words: readonly string[]): Promise<void> 
       fail(parsed.message, parsed.exitCode)
       return
     case 'run': {
+      if (!hasReadPipe) relaunchWithSettings(parsed.config.memory)
       enlargeThreadPool(process.env)
       const log = await openServerLog(parsed.config)
       if (log === undefined) return
@@ -96,6 +102,7 @@ async function runServer(config: Config, log: Log): Promise<void> {
   process.on('uncaughtException', (error) => exit('server stopped: unexpected error', error))
   process.on('unhandledRejection', (error) => exit('server stopped: unexpected error', error))
   logMemoryBudget(config.memory, logger)
+  paceGarbageCollection(config.memory.garbageBytes)
   const shutdown = new Shutdown(log, [...config.logOutputs, ...config.auth.auditOutputs])
   const { RunningServer } = await import('./running-server.ts')
   const started = await RunningServer.start(config, log, {
@@ -104,8 +111,7 @@ async function runServer(config: Config, log: Log): Promise<void> {
   })
   if (!started.ok) return exit(started.message)
   shutdown.server = started.server
-  keepHeapHeadroom(config.memory.heapHeadroomBytes)
-  tuneCompilerWhenBusy()
+  spareCompilerMemory(config.memory.totalBytes)
   notifySystemd(process.env, logger)
   const { config: bound, server } = started.server
   const urls = exposedUrls(bound, server.isAuthEnabled)

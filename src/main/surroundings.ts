@@ -29,7 +29,7 @@ import type { Config } from '../config/config.ts'
 import type { Log } from '../server/monitoring/logger.ts'
 import type { PeerMetrics } from '../server/monitoring/peer-metrics.ts'
 import { openFilesLimit } from '../server/monitoring/open-files.ts'
-import { extraTablesMax } from './file-budget.ts'
+import { extraTablesMax, writeBufferFor } from './file-budget.ts'
 import type { Pause } from './pause.ts'
 import { findDataPlace, holdsMember, memberFolderIn } from '../server/etcd-files/data-place.ts'
 import type { StorageFailure } from '../storage/failure.ts'
@@ -174,7 +174,9 @@ export async function openStorage(
   const startMs = CLOCK.nowMs()
   const { unsafeNoFsync, maxConnections, memory } = config
   const extraOpenTables = extraTablesMax(openFilesLimit(), maxConnections, memory.extraOpenTables)
-  const stores = await openStores(opened.directory, { ...options, unsafeNoFsync, extraOpenTables })
+  const writeBufferBytes = writeBufferFor(config.quotaBackendBytes, memory.writeBufferBytes)
+  const limits = { unsafeNoFsync, memory: { ...memory, extraOpenTables, writeBufferBytes } }
+  const stores = await openStores(opened.directory, { ...options, ...limits })
   if (!stores.ok) return stores
   const { entries, bytes } = stores.storage.recoveredLog
   options.logger.info('opened the data directory', {

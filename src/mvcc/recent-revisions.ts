@@ -54,6 +54,7 @@ export class RecentRevisions {
   #first: number
   #next: number
   #bytes: number
+  #nextAtLastDrop = 0
 
   /**
    * Starts empty, expecting revision `next`. Keeps at most `revisionsMax` revisions and `bytesMax`
@@ -84,6 +85,12 @@ export class RecentRevisions {
   get(revision: number): RevisionEvents | undefined {
     if (revision < this.#first || revision >= this.#next) return undefined
     return this.#ring[revision % this.#ring.length]
+  }
+
+  /** Drops the revisions that were already here at the last call, except the newest. */
+  dropOld(): void {
+    while (this.#first < Math.min(this.#nextAtLastDrop, this.#next - 1)) this.#drop()
+    this.#nextAtLastDrop = this.#next
   }
 
   #drop(): void {

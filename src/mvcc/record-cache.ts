@@ -12,6 +12,8 @@
  * The scan starts at a random block. If the oldest were evicted, a client that repeatedly lists
  * more than fits would never get a hit. This way it mostly does, and other clients' records stay.
  *
+ * `shrink` drops the blocks that have earned too few hits, so the cache is only as large as it helps.
+ *
  * A hash table maps revisions to locations. Each row has a few slots, and a new entry may overwrite
  * an old one; entries for evicted blocks are detected on lookup. When a row is full, new entries go
  * to a larger table, because rehashing would block the event loop. Tables and blocks hold only
@@ -44,6 +46,9 @@ const SPREAD = 0x9e3779b1
 const SUBS = 2048
 const MAIN_MAX = Math.floor(Number.MAX_SAFE_INTEGER / SUBS) - 1
 
+/** Between two calls of `shrink`, a block must earn this many hits for each of its records. */
+const HITS_MIN = 1 / 8
+
 const EMPTY = Buffer.alloc(0)
 
 /** Packs short records into a slab. Long ones have their own buffers and are never copied. */
@@ -55,6 +60,8 @@ class Block {
   #slab = EMPTY
   bytes = 0
   isRead = false
+  /** The hits since the last `shrink`. A new block has had no time to earn any. */
+  hits = Infinity
 
   record(index: number): EncodedKeyValue {
     const start = this.#ends[index - 1] ?? 0
@@ -98,21 +105,20 @@ export class RecordCache {
   readonly #blocksMax: number
   readonly #rowBitsMax: number
   /** Largest first. New records go into the first table. */
-  #tables: Table[]
-  #blocks: Block[]
+  #tables: Table[] = []
+  #blocks: Block[] = []
   /** The block that is being filled. */
-  #current: number
-  #random: number
+  #current = 0
+  /** Blocks that `shrink` has emptied. */
+  #free: number[] = []
+  #random = 1
 
   /** Uses at most about `maxBytes` of memory. */
   constructor(maxBytes: number) {
     this.#blockBytes = Math.min(BLOCK_BYTES, Math.floor(maxBytes / BLOCKS_MIN))
     this.#blocksMax = Math.max(BLOCKS_MIN, Math.floor(maxBytes / BLOCK_BYTES))
     this.#rowBitsMax = Math.max(1, Math.ceil(Math.log2(maxBytes / SHORT_BYTES / ROW_SLOTS)))
-    this.#tables = [new Table(Math.min(FIRST_ROW_BITS, this.#rowBitsMax))]
-    this.#blocks = [new Block()]
-    this.#current = 0
-    this.#random = 1
+    this.clear()
   }
 
   get(main: number, sub: number): EncodedKeyValue | undefined {
@@ -136,8 +142,29 @@ export class RecordCache {
     block.add(id, record, this.#blockBytes - block.bytes)
   }
 
+  /** The approximate memory of the cached records. */
+  get bytes(): number {
+    return this.#blocks.reduce((sum, { bytes }) => sum + bytes, 0)
+  }
+
+  /** Call it every few seconds. */
+  shrink(): void {
+    const blocks = this.#blocks
+    for (const [at, block] of blocks.entries()) {
+      if (block.hits >= HITS_MIN * block.ids.length) {
+        block.hits = 0
+        continue
+      }
+      blocks[at] = new Block()
+      if (at !== this.#current) this.#free.push(at)
+    }
+    if (this.bytes === 0 && blocks.length > 1) this.clear()
+  }
+
   clear(): void {
+    this.#tables = [new Table(Math.min(FIRST_ROW_BITS, this.#rowBitsMax))]
     this.#blocks = [new Block()]
+    this.#free = []
     this.#current = 0
   }
 
@@ -152,6 +179,7 @@ export class RecordCache {
       const index = location & INDEX_MASK
       if (block?.ids[index] !== id) continue
       block.isRead = true
+      block.hits++
       return block.record(index)
     }
     return undefined
@@ -159,7 +187,8 @@ export class RecordCache {
 
   #nextBlock(): void {
     const blocks = this.#blocks
-    this.#current = blocks.length < this.#blocksMax ? blocks.length : this.#unreadBlock()
+    this.#current =
+      this.#free.pop() ?? (blocks.length < this.#blocksMax ? blocks.length : this.#unreadBlock())
     blocks[this.#current] = new Block()
   }
 

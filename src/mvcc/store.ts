@@ -264,6 +264,11 @@ export class Store {
     this.#records = new RecordCache(maxBytes)
   }
 
+  /** Drops cached records that were hardly read since the last call. */
+  shrinkCache(): void {
+    this.#records.shrink()
+  }
+
   /** Like `record`, but adds nothing to the cache, so a large scan does not evict hot records. */
   recordOnce(revision: Revision): EncodedKeyValue {
     return this.#records.get(revision.main, revision.sub) ?? this.#read(revision)
@@ -386,7 +391,7 @@ export class Store {
     return hashAllRecords(this, this.#backend, this.#guarded(onSlice))
   }
 
-  /** The key index, for checks and tests. */
+  /** The key index, for measurements, checks and tests. */
   get index(): TreeIndex {
     return this.#index
   }

@@ -11,6 +11,7 @@ import { rangeEnd, rangeStart } from '../base/key-range.ts'
 import type { Key } from '../base/key.ts'
 import { OrderedMap, type OwnedRun, type Run } from '../base/ordered-map.ts'
 import {
+  countUpTo,
   cutIndex,
   entriesOf,
   isLive,
@@ -29,6 +30,9 @@ const MEASURE = { live: isLive, stamp: newestMain, swept: withTombstone }
 
 export class TreeIndex {
   readonly #keys: OrderedMap<KeyIndex>
+  #versionCount = 0
+  /** The versions that the located key had. */
+  #locatedCount = 0
 
   constructor() {
     this.#keys = new OrderedMap<KeyIndex>(MEASURE)
@@ -44,26 +48,41 @@ export class TreeIndex {
     return this.#keys.size
   }
 
+  /** The total length of those keys. */
+  get keyBytes(): number {
+    return this.#keys.keyBytes
+  }
+
+  /** The number of versions and tombstones of all keys. */
+  get versionCount(): number {
+    return this.#versionCount
+  }
+
   get(key: Key): KeyIndex | undefined {
     return this.#keys.get(key)
   }
 
   /** Restore only: returns the key's entries, and remembers its position for `place`. */
   locate(key: Key): KeyIndex | undefined {
-    return this.#keys.locate(key)
+    const index = this.#keys.locate(key)
+    this.#locatedCount = countOf(index)
+    return index
   }
 
   /** Restore only: sets the entries of the key that was just located. */
   place(index: KeyIndex, wasLive: boolean): void {
+    this.#versionCount += countOf(index) - this.#locatedCount
     this.#keys.place(index, wasLive)
   }
 
   delete(key: Key): void {
+    this.#versionCount -= countOf(this.#keys.get(key))
     this.#keys.delete(key)
   }
 
   /** Adds a put and returns the version it replaces. */
   put(key: Key, main: number, sub: number): KeyVersion | undefined {
+    this.#versionCount++
     const index = this.#keys.locate(key)
     if (index === undefined) {
       this.#keys.place(withPut(undefined, main, sub), false)
@@ -79,6 +98,7 @@ export class TreeIndex {
   tombstone(key: Key, main: number, sub: number): void {
     const index = this.#keys.locate(key)
     assert(index !== undefined, 'a tombstone is put on a known key')
+    this.#versionCount++
     this.#keys.place(withTombstone(index, main, sub), true)
   }
 
@@ -88,11 +108,14 @@ export class TreeIndex {
    */
   sweep(range: KeyRange, main: number, firstSub = 0): number {
     if (range.type === 'half-open' && range.end <= range.start) return 0
-    return this.#keys.sweep(rangeStart(range), rangeEnd(range), main, firstSub)
+    const count = this.#keys.sweep(rangeStart(range), rangeEnd(range), main, firstSub)
+    this.#versionCount += count
+    return count
   }
 
   /** Like `sweep`, for a sorted list of live keys. */
   sweepKeys(keys: readonly Key[], main: number): void {
+    this.#versionCount += keys.length
     this.#keys.sweepKeys(keys, main)
   }
 
@@ -135,6 +158,7 @@ export class TreeIndex {
     let next: Key | undefined
     const dropAndCount: DropRevision = (main, sub, tombstone) => {
       work++
+      this.#versionCount--
       drop(main, sub, tombstone)
     }
     this.#keys.ascend(start, undefined, (key, index) => {
@@ -158,6 +182,7 @@ export class TreeIndex {
 
   /** Restore only: appends keys that sort after all others. See `OrderedMap.append`. */
   append(run: OwnedRun<KeyIndex>, size: number): void {
+    for (const index of run.values) this.#versionCount += countOf(index)
     this.#keys.append(run, size)
   }
 
@@ -198,5 +223,11 @@ export class TreeIndex {
   /** Asserts the invariants of the tree. For tests. */
   verify(): void {
     this.#keys.verify()
+    const counted = this.dump().reduce((sum, { entries }) => sum + entries.length, 0)
+    assert(counted === this.#versionCount, 'the count of versions is exact', { counted })
   }
+}
+
+function countOf(index: KeyIndex | undefined): number {
+  return index === undefined ? 0 : countUpTo(index, Infinity)
 }

@@ -119,6 +119,11 @@ export class WatchHub {
     return stream
   }
 
+  /** Call it every few seconds. A watcher that is further behind reads from the store. */
+  dropOldRevisions(): void {
+    this.#recent.dropOld()
+  }
+
   /** Must be called right after each transaction. Ignores those that changed nothing. */
   onCommit(commit: Commit): void {
     const { revision, changes, sweeps = NO_SWEEPS } = commit

@@ -28,8 +28,3 @@ export const WATCH_LIMITS: WatchLimits = {
   deferredBytes: 64 * 1024 * 1024,
   roundRevisions: 10_000,
 }
-
-/** Returns the default limits for a member that can spare `totalBytes` for pending events. */
-export function watchLimitsWithin(totalBytes: number): WatchLimits {
-  return { ...WATCH_LIMITS, totalBytes, deferredBytes: Math.floor(totalBytes / 4) }
-}

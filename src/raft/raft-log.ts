@@ -55,6 +55,7 @@ export class RaftLog {
   #applied: number
   #durable: number
   #unappliedBytes = 0
+  #appliedBytes = 0
   #write: LogWrite | undefined
   /** The index of the last founding entry, or 0. */
   readonly #lastFoundingIndex: number
@@ -71,7 +72,8 @@ export class RaftLog {
     // it.
     this.#committed = Math.max(initial.hardState.commit, initial.applied)
     this.#checkPositions()
-    this.#unappliedBytes = this.payloadBytes(this.#applying + 1, this.lastIndex)
+    this.#appliedBytes = this.payloadBytes(this.firstIndex, this.#applying)
+    this.#unappliedBytes -= this.#appliedBytes
   }
 
   /** The index before the first entry that is still here. */
@@ -110,6 +112,11 @@ export class RaftLog {
   /** The payload of the entries after `applying`. */
   get unappliedBytes(): number {
     return this.#unappliedBytes
+  }
+
+  /** The payload of the entries up to `applying`. */
+  get appliedBytes(): number {
+    return this.#appliedBytes
   }
 
   get writing(): boolean {
@@ -275,7 +282,10 @@ export class RaftLog {
     const last = Math.min(to, this.#applying + APPLY_ENTRIES_MAX)
     const entries = this.slice(this.#applying + 1, last, maxBytes)
     this.#applying += entries.length
-    for (const { data } of entries) this.#unappliedBytes -= data.length
+    for (const { data } of entries) {
+      this.#unappliedBytes -= data.length
+      this.#appliedBytes += data.length
+    }
     return entries
   }
 
@@ -289,6 +299,7 @@ export class RaftLog {
     if (index <= this.#snapshotIndex) return
     assert(index <= this.#applied, 'only applied entries may be compacted')
     const term = this.term(index) as number
+    this.#appliedBytes -= this.payloadBytes(this.firstIndex, index)
     this.#entries = this.#entries.slice(index - this.#snapshotIndex)
     this.#confIndexes = this.#confIndexes.filter((one) => one > index)
     this.#snapshotIndex = index
@@ -307,6 +318,7 @@ export class RaftLog {
     this.#entries = []
     this.#confIndexes = []
     this.#unappliedBytes = 0
+    this.#appliedBytes = 0
     this.#snapshotIndex = index
     this.#snapshotTerm = term
     this.#committed = index

@@ -453,6 +453,11 @@ export class RawNode {
     this.#raft.log.compact(index)
   }
 
+  /** The payload of the entries in memory that have been handed out to be applied. */
+  get appliedBytes(): number {
+    return this.#raft.log.appliedBytes
+  }
+
   /** The entry as it is in memory, durable or not; undefined when compacted or not there. */
   entry(index: number): Entry | undefined {
     return this.#raft.log.entry(index)

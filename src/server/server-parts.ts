@@ -11,7 +11,7 @@
 import type { MemberOptions } from '../config/server-options.ts'
 import type { Commit } from '../mvcc/store.ts'
 import { WatchHub } from '../mvcc/watch-hub.ts'
-import { watchLimitsWithin } from '../mvcc/watch-limits.ts'
+import { WATCH_LIMITS, type WatchLimits } from '../mvcc/watch-limits.ts'
 import type { StateStore } from '../storage/ports.ts'
 import { Applier } from './apply/applier.ts'
 import type { Bootstrapped, OpenedStorage } from './bootstrap/bootstrap.ts'
@@ -21,6 +21,8 @@ import { ChangeConfirmations } from './cluster/change-confirmations.ts'
 import { ClusterTime } from './cluster/cluster-time.ts'
 import { CommitWatch } from './cluster/commit-watch.ts'
 import { DiskHandover } from './cluster/disk-handover.ts'
+import { KeyMemory } from './cluster/key-memory.ts'
+import { LogTrimmer } from './cluster/log-trimmer.ts'
 import { MemberReports } from './cluster/member-reports.ts'
 import { OwnPromotion } from './cluster/own-promotion.ts'
 import { PeerCalls } from './cluster/peer-calls.ts'
@@ -33,6 +35,7 @@ import { readThreadsOf } from '../config/thread-pool.ts'
 import { SlicedReads } from './reads/sliced-reads.ts'
 import { Consensus } from './consensus/consensus.ts'
 import { ElectionLog } from './monitoring/election-log.ts'
+import { registerKeyMemory } from './monitoring/load-metrics.ts'
 import { measureSeconds } from './monitoring/measure.ts'
 import { Metrics } from './monitoring/metrics.ts'
 import { OperationCounter } from './monitoring/operation-counter.ts'
@@ -44,7 +47,7 @@ import { CallGuard } from './services/call-guard.ts'
 import { ClientServices } from './services/client-services.ts'
 import { Readmission } from './services/readmission.ts'
 import { SchemaTable } from './services/settings/schema-table.ts'
-import { SpaceGuard } from './services/space-guard.ts'
+import { raiseSpaceAlarm, SpaceGuard } from './services/space-guard.ts'
 import type { Supervisor } from './supervisor.ts'
 import { AutoCompactor } from './upkeep/auto-compactor.ts'
 import { LeaseLoop } from './upkeep/lease-loop.ts'
@@ -53,6 +56,7 @@ import { Upkeep } from './upkeep/upkeep.ts'
 /** As in etcd, a request may take this long plus two election timeouts. */
 const REQUEST_BASE_TIMEOUT_MS = 5000
 const LEASE_CHECKPOINT_MS = 300_000
+const UNKNOWN_HEAP = { limitBytes: Infinity, usedBytes: () => Infinity }
 
 export interface PartsInput {
   readonly storage: OpenedStorage
@@ -89,6 +93,8 @@ interface Background extends Core {
   readonly peers: Peers
   readonly leaseLoop: LeaseLoop
   readonly reports: MemberReports
+  readonly logTrimmer: LogTrimmer
+  readonly keyMemory: KeyMemory
   readonly stateGuard: StateGuard
   readonly commitWatch: CommitWatch
   readonly diskHandover: DiskHandover
@@ -109,6 +115,11 @@ function requestTimeoutOf({ electionTimeoutMs }: MemberOptions): number {
   return REQUEST_BASE_TIMEOUT_MS + 2 * electionTimeoutMs
 }
 
+function watchLimitsOf({ memory, watchLimits }: MemberOptions): WatchLimits {
+  const { watchBytes: totalBytes, deferredWatchBytes: deferredBytes, recentBytes } = memory
+  return watchLimits ?? { ...WATCH_LIMITS, totalBytes, deferredBytes, recentBytes }
+}
+
 function buildCore({ storage, member, options, onCommit }: PartsInput): Core {
   const { clock, wallMs, logger, transport } = options
   const { store, leases, checkpoint } = member
@@ -121,9 +132,9 @@ function buildCore({ storage, member, options, onCommit }: PartsInput): Core {
     revision: () => store.currentRevision,
     reads: () => operations.range,
   })
-  const { memory, watchLimits = watchLimitsWithin(memory.watchBytes) } = options
+  const { memory } = options
   store.resizeCache(memory.recordCacheBytes)
-  const watchHub = new WatchHub(store, watchLimits)
+  const watchHub = new WatchHub(store, watchLimitsOf(options))
   const schemas = new SchemaTable(store)
   const publish = (commit: Commit): void => {
     operations.onCommit(commit)
@@ -222,6 +233,16 @@ function buildAutoCompactor(
   })
 }
 
+function buildKeyMemory(
+  { applier, proposer, raftNode, metrics }: Core,
+  { memory, heap = UNKNOWN_HEAP }: MemberOptions,
+): KeyMemory {
+  const raiseAlarm = () => raiseSpaceAlarm(proposer, raftNode.memberId)
+  const keyMemory = new KeyMemory({ applier, heap, raiseAlarm }, memory.keyBytes)
+  registerKeyMemory(metrics.registry, keyMemory)
+  return keyMemory
+}
+
 function buildBackground(core: Core, { member, options, jobs }: PartsInput): Background {
   const { applier, raftNode, metrics } = core
   const { clock, logger, transport } = options
@@ -267,7 +288,9 @@ function buildBackground(core: Core, { member, options, jobs }: PartsInput): Bac
   const leaseLoop = buildLeaseLoop(core, peers, options)
   const { holders } = leaseLoop
   const reports = new MemberReports({ ...options, ...core, peers, holders, jobs })
-  const stateGuard = new StateGuard({ ...ports, peers })
+  const logTrimmer = new LogTrimmer({ raftNode, reports, clock }, options.memory.checkpointBytes)
+  const keyMemory = buildKeyMemory(core, options)
+  const stateGuard = new StateGuard({ ...ports, peers, keyMemory })
   const committed = new CommittedEntries({
     ...ports,
     snapshotter: upkeep.snapshotter,
@@ -285,7 +308,8 @@ function buildBackground(core: Core, { member, options, jobs }: PartsInput): Bac
     snapshotDiskWaitMs: () => peers.snapshotDiskWaitMs,
   })
   const cluster = { reports, removal, peers, stateGuard, commitWatch, diskHandover, startup }
-  return { ...core, ...cluster, confirmations, upkeep, leaseLoop, committed, autoCompactor }
+  const background = { upkeep, logTrimmer, leaseLoop, committed, autoCompactor }
+  return { ...core, ...cluster, ...background, confirmations, keyMemory }
 }
 
 export function buildParts(input: PartsInput): ServerParts {
@@ -301,18 +325,17 @@ export function buildParts(input: PartsInput): ServerParts {
     { membership, raftStatus: () => raftNode.status(), activeSinceMs, clock },
     { memberId, strictReconfigCheck: options.strictReconfigCheck },
   )
+  const usedBytes = (): number => state.bytesInUse
+  const isMemoryFull = (): boolean => parts.keyMemory.isFull
+  const space = { proposer: parts.proposer, memberId, usedBytes, isMemoryFull }
+  const spaceGuard = new SpaceGuard(space, quotaBackendBytes)
   const services = new ClientServices(
     {
       ...parts,
       leadership: consensus.leadership,
       headers: consensus.headers,
       compactor: upkeep.compactor,
-      spaceGuard: new SpaceGuard(
-        parts.proposer,
-        memberId,
-        () => state.bytesInUse,
-        quotaBackendBytes,
-      ),
+      spaceGuard,
       reconfiguration,
       sweepsFinished: () => upkeep.sweeper.finished(),
       replayTo: member.lastIndex,

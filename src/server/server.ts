@@ -229,14 +229,17 @@ export class MemberServer {
     parts.slowRequests.tick()
     parts.leaseLoop.tick(afterMs)
     parts.stateGuard.tick()
-    parts.upkeep.tick()
+    parts.upkeep.tick(afterMs)
     parts.autoCompactor?.tick((ageClock ?? clock).nowMs())
     parts.peers.tick()
     parts.reports.tick()
+    parts.logTrimmer.tick()
     parts.startup.tick()
     parts.confirmations.tick()
     parts.removal.tick()
-    if (this.#isCaughtUp) parts.promotion?.tick()
+    if (!this.#isCaughtUp) return
+    parts.keyMemory.tick()
+    parts.promotion?.tick()
   }
 
   /** Whether ticks would find nothing to do for the next `ms`, unless Raft advances. */

@@ -17,6 +17,7 @@ import { directoryBytes, openLevel, trimInfoLog } from './leveldb/level.ts'
 import type { LevelOptions, OpenedLevel } from './leveldb/level.ts'
 import type { PageWriter } from './leveldb/page-writer.ts'
 import { makeMovable } from './movable-directories.ts'
+import { MANIFEST_RENEWAL, type ManifestRenewal } from './leveldb/stand-in.ts'
 import { TABLE_AUDIT, type TableAudit } from './leveldb/table-audit.ts'
 import { TableScan } from './leveldb/table-scan.ts'
 import { isNotFound } from './failure.ts'
@@ -39,6 +40,8 @@ export interface Files {
   findDamage(directory: string, checkedFrom?: Buffer): Promise<string | undefined>
   /** See table-audit.ts. Absent if the databases have no table files. */
   readonly audit?: TableAudit
+  /** See stand-in.ts. Absent if the databases have no manifests. */
+  readonly renewal?: ManifestRenewal
   /** See level-files.ts. This is only an optimization. */
   extendLogFile(directory: string, bytes: number): Promise<void>
   /** The size at which the Raft log starts a new segment. */
@@ -84,6 +87,7 @@ export const REAL_FILES: Files = {
     openAppender(directory, isSynced ? SYNC : 'never', writer),
   findDamage,
   audit: TABLE_AUDIT,
+  renewal: MANIFEST_RENEWAL,
   extendLogFile,
   logSegmentBytes: LOG_SEGMENT_BYTES,
   stretchBytes: STRETCH_BYTES,

@@ -21,6 +21,13 @@ export interface StorageOptions {
   readonly unsafeNoFsync?: boolean
   /** This process has just written the tables, so they need no check. */
   readonly hasNewTables?: boolean
+  readonly memory?: LevelMemory
+}
+
+/** The memory of the records' database. */
+export interface LevelMemory {
+  readonly writeBufferBytes?: number
+  readonly blockCacheBytes?: number
   /** The tables that may stay open beyond the first 800. Each may take memory and a descriptor. */
   readonly extraOpenTables?: number
 }

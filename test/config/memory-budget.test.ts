@@ -1,5 +1,7 @@
+import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { parseCommandLine } from '../../src/config/config.ts'
+import { containerLimitBytes } from '../../src/config/container-limit.ts'
 import { memoryBudgetOf, parseMemoryBudget } from '../../src/config/memory-budget.ts'
 
 const MIB = 2 ** 20
@@ -8,7 +10,7 @@ const MACHINE = 16 * 1024 * MIB
 test.each([
   ['the setting', 300 * MIB, 512 * MIB, { totalBytes: 300 * MIB, source: 'setting' }],
   ["the container's limit", 0, 512 * MIB, { totalBytes: 512 * MIB, source: 'container' }],
-  ['the machine, if the limit is 0', 0, 0, { totalBytes: MACHINE, source: 'machine' }],
+  ['the machine, without a limit', 0, Infinity, { totalBytes: MACHINE, source: 'machine' }],
   ['the machine, if the limit is larger', 0, 2 ** 63, { totalBytes: MACHINE, source: 'machine' }],
 ])('the budget comes from %s', (_, setting, container, expected) => {
   expect(memoryBudgetOf(setting, container, MACHINE)).toMatchObject(expected)
@@ -16,13 +18,70 @@ test.each([
 
 test('the shares shrink with the budget, and stop growing on a large machine', () => {
   const cacheOf = (mib: number): number => memoryBudgetOf(mib * MIB).recordCacheBytes / MIB
-  expect([256, 512, 2048, 65_536].map(cacheOf)).toEqual([16, 32, 128, 128])
+  expect([128, 512, 4096, 65_536].map(cacheOf)).toEqual([1.5, 19.5, 128, 128])
+})
+
+test('the shares and the program fit into every budget', () => {
+  // These limit one thing, are counts, or lie within another share.
+  const others = /^(total|key|longestResponse|schemaHeap|inflight)Bytes$|^source$|Tables$|Reads$/
+  const law = fc.property(fc.integer({ min: 128, max: 2 ** 20 }), (mib) => {
+    const shares = Object.entries(memoryBudgetOf(mib * MIB)).filter(([name]) => !others.test(name))
+    const sum = shares.reduce((bytes, [, share]) => bytes + Number(share), 0)
+    expect(sum).toBeLessThan((mib - 96) * MIB)
+  })
+  fc.assert(law, { examples: [[128]] })
+})
+
+test('a container below the lowest budget gets the shares of that budget', () => {
+  expect(memoryBudgetOf(0, 64 * MIB, MACHINE)).toEqual({
+    ...memoryBudgetOf(0, 128 * MIB, MACHINE),
+    totalBytes: 64 * MIB,
+    source: 'container',
+  })
+})
+
+test("keys may take half of a container beside the program, whatever the budget's setting", () => {
+  const keyMib = (setting: number): number => memoryBudgetOf(setting, 512 * MIB).keyBytes / MIB
+  expect([0, 128 * MIB, 4096 * MIB].map(keyMib)).toEqual([224, 224, 224])
+})
+
+const V1 = '5:cpu:/other\n4:blkio,memory:/docker/c1\n0::/\n'
+const V2 = '0::/app.slice/quorate.service\n'
+
+test.each([
+  [
+    'a parent group',
+    V2,
+    { 'app.slice/memory.max': '512\n', 'app.slice/quorate.service/memory.max': 'max\n' },
+    512,
+  ],
+  [
+    'the least of all',
+    V2,
+    { 'app.slice/memory.max': '512\n', 'app.slice/quorate.service/memory.high': '300\n' },
+    300,
+  ],
+  ["a container's own root", V1, { 'memory/memory.limit_in_bytes': '700\n' }, 700],
+  [
+    'the hard limit, not the soft one',
+    V1,
+    {
+      'memory/docker/c1/memory.limit_in_bytes': '4096\n',
+      'memory/docker/c1/memory.soft_limit_in_bytes': '64\n',
+    },
+    4096,
+  ],
+  ['no group', '', {}, Infinity],
+])('the limit of a container comes from %s', (_, groups, files: Record<string, string>, bytes) => {
+  const read = (path: string): string =>
+    path === '/proc/self/cgroup' ? groups : (files[path.replace('/sys/fs/cgroup/', '')] ?? '')
+  expect(containerLimitBytes(read)).toBe(bytes)
 })
 
 test.each([
   ['0', 0],
   ['536870912', 512 * MIB],
-  ['512Mi', 512 * MIB],
+  ['128Mi', 128 * MIB],
   ['512 mib', 512 * MIB],
   ['1.5GiB', 1536 * MIB],
   ['2G', 2e9],
@@ -32,8 +91,8 @@ test.each([
 })
 
 test.each([
-  ['512', 'expected 256MiB or more'],
-  ['255MiB', 'expected 256MiB or more'],
+  ['512', 'expected 128MiB or more'],
+  ['127MiB', 'expected 128MiB or more'],
   ['-1', 'expected a size, such as 512MiB or 2GiB'],
   ['half', 'expected a size, such as 512MiB or 2GiB'],
 ])('refuses the size %s', (text, reason) => {

@@ -124,6 +124,10 @@ const MEMBER_CASES: readonly AlertCase[] = [
     [ofPod('etcd_mvcc_db_total_size_in_use_in_bytes')]: steady(95),
     [ofPod('etcd_server_quota_backend_bytes')]: steady(quota),
   })),
+  ...limit('KeyMemoryLow', 85, 75, (bytes) => ({
+    ...gauge('quorate_key_memory_bytes')(bytes),
+    ...gauge('quorate_key_memory_limit_bytes')(100),
+  })),
   ...limit('Alarm', 1, 0, (value) => ({
     [ofPod('etcd_debugging_server_alarms', 0, ', alarm_type="CORRUPT"')]: steady(value),
   })),

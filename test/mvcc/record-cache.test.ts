@@ -126,6 +126,23 @@ describe('RecordCache', () => {
     expect(lost).toEqual([])
   })
 
+  test('shrinks to the blocks that earn hits, and to nothing when the reads have ended', () => {
+    const cache = new RecordCache(128 * 1024 * 1024)
+    for (let main = 1; main <= 5000; main++) cache.add(main, 0, recordOf(main, 0, 1000))
+    cache.shrink()
+    expect(cache.bytes).toBeGreaterThan(5_000_000)
+    for (let main = 1; main <= 500; main++) cache.get(main, 0)
+    cache.get(4000, 0)
+    cache.shrink()
+    expect([500, 4000].map((main) => cache.get(main, 0) !== undefined)).toEqual([true, false])
+    expect(cache.bytes).toBeLessThan(800_000)
+    for (let main = 6000; main < 7000; main++) cache.add(main, 0, recordOf(main, 0, 1000))
+    expect(cache.get(6000, 0)).toEqual(recordOf(6000, 0, 1000))
+    cache.shrink()
+    cache.shrink()
+    expect(cache.bytes).toBe(0)
+  })
+
   test('forgets everything on clear', () => {
     const cache = new RecordCache(1024 * 1024)
     cache.add(5, 0, recordOf(5, 0, 50))

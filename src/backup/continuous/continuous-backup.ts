@@ -35,6 +35,8 @@ import { findResumption, lastSpanOf } from './resumption.ts'
 import { SnapshotSchedule, type LogState } from './snapshot-schedule.ts'
 
 export interface ContinuousParts extends PrunerParts {
+  /** The size of a full log file, of which a few are in memory at once. */
+  readonly fileBytes?: number
   readonly source: BackupSource
   readonly clock: BackupClock
   /** The time between two snapshots. */
@@ -89,7 +91,7 @@ export class ContinuousBackup {
     this.#parts = parts
     this.#pollMs = parts.pollMs ?? 1000
     this.#newId = parts.newId ?? randomId
-    this.#files = withRecentFiles(parts.store)
+    this.#files = withRecentFiles(parts.store, parts.fileBytes)
     this.#failures = new FailureLog(parts.report)
     this.#schedule = new SnapshotSchedule(parts.everyMs, this.#pollMs)
     this.#pruner = new Pruner(parts)
@@ -303,6 +305,7 @@ export class ContinuousBackup {
         clock,
         pollMs: this.#pollMs,
         writeIntervalMs: store.writeIntervalMs,
+        fileBytes: this.#parts.fileBytes,
         store: this.#files,
         writer: this.#newId(),
         failures: this.#failures,
@@ -442,11 +445,13 @@ export class ContinuousBackup {
     const files = (await readChain(store, recorder.chain)).log.filter(
       ({ name, writer }) => writer === recorder.writer && !this.#damaged.has(name),
     )
-    await mergeLog(this.#files, files, recorder.log.received.timeMs, (name, phrase) => {
+    const onDamage = (name: string, phrase: string): void => {
       report(`${store.locationOf(name)} ${phrase}`, 'warning')
       this.#damaged.add(name)
       this.requestSnapshot()
-    })
+    }
+    const { timeMs } = recorder.log.received
+    await mergeLog(this.#files, files, timeMs, onDamage, this.#parts.fileBytes)
   }
 
   async #prune(clusterId: string): Promise<Catalog> {

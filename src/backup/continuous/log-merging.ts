@@ -4,7 +4,7 @@ import type { SmallFiles } from '../backup-store.ts'
 import { logFile } from '../chain/chain-names.ts'
 import { decodeLog, encodeLog, LogFormatError, type LogBody } from '../chain/log-format.ts'
 import type { Chain } from '../chain/spans.ts'
-import { FILE_BYTES, SMALL_BYTES } from './log-writer.ts'
+import { FILE_BYTES, SMALL_SHARE } from './log-writer.ts'
 
 const MINUTE_MS = 60_000
 const HOUR_MS = 60 * MINUTE_MS
@@ -22,6 +22,7 @@ export async function mergeLog(
   files: Files,
   nowMs: number,
   onDamage: OnDamage,
+  fileBytes = FILE_BYTES,
 ): Promise<void> {
   const groups: Files[] = []
   let untilMs = 0
@@ -33,11 +34,11 @@ export async function mergeLog(
       if (!(await store.remove(file.name))) return
       continue
     }
-    const isSmall = file.kind === 'revisions' && file.bytes < SMALL_BYTES
+    const isSmall = file.kind === 'revisions' && file.bytes < fileBytes * SMALL_SHARE
     const period = isSmall ? periodOf(file.to.timeMs, nowMs) : undefined
     const follows = period !== undefined && period === lastPeriod && file.from.timeMs === untilMs
     groupBytes += file.bytes
-    if (follows && groupBytes <= FILE_BYTES) groups.at(-1)?.push(file)
+    if (follows && groupBytes <= fileBytes) groups.at(-1)?.push(file)
     else {
       groups.push([file])
       groupBytes = file.bytes

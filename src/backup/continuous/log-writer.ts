@@ -15,6 +15,8 @@ export interface LogWriterParts {
   readonly clock: BackupClock
   /** The pause between two polls of the source, which sets the pace of the log. */
   readonly pollMs: number
+  /** Defaults to FILE_BYTES. */
+  readonly fileBytes?: number | undefined
   readonly chain: ChainId
   readonly writer: string
   /** Once it aborts, a failed write is not repeated. */
@@ -26,7 +28,7 @@ export interface LogWriterParts {
 /** At this size a file is written at once, and the source waits until it is. */
 export const FILE_BYTES = 8 * 1024 * 1024
 /** Only smaller files are merged and remembered: otherwise a busy log would be written twice. */
-export const SMALL_BYTES = FILE_BYTES / 8
+export const SMALL_SHARE = 1 / 8
 /** The source reports its progress twice per poll, so this many polls without it are a silence. */
 const SILENCE_POLLS = 3
 /** An idle source gets a file after this many polls, which proves that nothing has happened. */
@@ -43,6 +45,7 @@ export class LogWriter {
   readonly #parts: LogWriterParts
   /** At least a second, so that a busy event loop does not look like a silence. */
   readonly #paceMs: number
+  readonly #fileBytes: number
   /** The start of the file that is being filled. */
   #from: Position
   #encoder = new LogEncoder()
@@ -53,6 +56,7 @@ export class LogWriter {
   constructor(parts: LogWriterParts, from: Position, usersVersion: string) {
     this.#parts = parts
     this.#paceMs = Math.max(parts.pollMs, 1000)
+    this.#fileBytes = parts.fileBytes ?? FILE_BYTES
     this.usersVersion = usersVersion
     this.storedUsersVersion = usersVersion
     this.stored = from
@@ -66,7 +70,7 @@ export class LogWriter {
   }
 
   get isFull(): boolean {
-    return this.#encoder.size >= FILE_BYTES
+    return this.#encoder.size >= this.#fileBytes
   }
 
   /** Records contact to the source, with any new revisions. Resolves when there is room for more. */
@@ -88,7 +92,7 @@ export class LogWriter {
     for (const one of whole) {
       revisions.push(one.changes.map(({ record }) => record))
       for (const { record } of one.changes) bytes += record.length
-      if (one !== whole.at(-1) && this.#encoder.size + bytes < FILE_BYTES) continue
+      if (one !== whole.at(-1) && this.#encoder.size + bytes < this.#fileBytes) continue
       await append(one.revision, revisions.splice(0))
       if (this.#parts.signal.aborted) return
       bytes = 0

@@ -1,10 +1,10 @@
 /** Remembers a writer's newest small log files, so that merging them downloads nothing. */
 
 import type { BackupStore, SmallFiles } from '../backup-store.ts'
-import { FILE_BYTES, SMALL_BYTES } from './log-writer.ts'
+import { FILE_BYTES, SMALL_SHARE } from './log-writer.ts'
 
 /** Keeps as many bytes as one merged file has. */
-export function withRecentFiles(store: BackupStore): SmallFiles {
+export function withRecentFiles(store: BackupStore, fileBytes = FILE_BYTES): SmallFiles {
   const recent = new Map<string, Buffer>()
   let bytes = 0
   const forget = (name: string): void => {
@@ -18,11 +18,11 @@ export function withRecentFiles(store: BackupStore): SmallFiles {
     async write(name, contents) {
       await store.write(name, contents)
       forget(name)
-      if (contents.length >= SMALL_BYTES) return
+      if (contents.length >= fileBytes * SMALL_SHARE) return
       // A copy of its own, because a small Buffer keeps its whole pool alive.
       recent.set(name, Buffer.from(new Uint8Array(contents).buffer))
       bytes += contents.length
-      for (const oldest of recent.keys()) if (bytes > FILE_BYTES) forget(oldest)
+      for (const oldest of recent.keys()) if (bytes > fileBytes) forget(oldest)
     },
     remove(name) {
       forget(name)

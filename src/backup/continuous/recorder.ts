@@ -10,9 +10,9 @@ import type { Break, Tip } from '../history-start.ts'
 import { lastRecordsOf, type BackupClock, type BackupSource, type CurrentUsers } from '../ports.ts'
 import type { FailureLog } from './failure-log.ts'
 import { LeaseTracker } from './lease-tracker.ts'
-import { LogWriter } from './log-writer.ts'
+import { LogWriter, type LogWriterParts } from './log-writer.ts'
 
-export interface RecorderParts {
+export interface RecorderParts extends Pick<LogWriterParts, 'fileBytes'> {
   readonly source: BackupSource
   readonly clock: BackupClock
   readonly store: SmallFiles

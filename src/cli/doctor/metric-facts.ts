@@ -29,6 +29,8 @@ export function metricFacts(page: string): MetricFacts & { readonly memberId: st
     ...peers,
     peerUrls: [...page.matchAll(PEER_URLS)].map(([, url = '']) => url),
     quotaBytes: valueOf('etcd_server_quota_backend_bytes'),
+    keyMemoryBytes: valueOf('quorate_key_memory_bytes'),
+    keyMemoryLimitBytes: valueOf('quorate_key_memory_limit_bytes'),
     compactedRevision: valueOf('etcd_debugging_mvcc_compact_revision'),
     hasAutoCompaction: autoCompaction === undefined ? undefined : autoCompaction === 1,
     sharedCaNameCount: valueOf('quorate_tls_shared_ca_names'),

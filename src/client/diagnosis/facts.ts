@@ -73,6 +73,9 @@ export interface MetricFacts {
   /** Its peer URLs according to its settings. Empty for etcd, and up to 0.5.0. */
   readonly peerUrls?: readonly string[]
   readonly quotaBytes: number | undefined
+  /** Undefined for etcd, and up to 0.5.0. */
+  readonly keyMemoryBytes?: number | undefined
+  readonly keyMemoryLimitBytes?: number | undefined
   /** 0 or less before the first compaction. */
   readonly compactedRevision: number | undefined
   /** Undefined for etcd, and up to 0.4.0. */

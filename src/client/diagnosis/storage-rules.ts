@@ -3,7 +3,7 @@
 import { grouped, keysText } from '../../base/amounts.ts'
 import { AlarmType } from '../../codec/etcdserverpb.ts'
 import { isFence, SUPERSEDED_FENCE } from '../fence.ts'
-import { SLOW_SYNC_MS, type ClusterFacts } from './facts.ts'
+import { SLOW_SYNC_MS, type ClusterFacts, type MetricFacts } from './facts.ts'
 import { critical, eachServer, listed, memberName, warning, type Verdict } from './verdict.ts'
 
 /** Fewer slow syncs than this may be a single stall, such as one at startup. */
@@ -31,6 +31,8 @@ export const disk = eachServer(({ metrics }, name) => {
 })
 
 export const quota = eachServer(({ status, metrics }, name) => {
+  const memory = metrics.ok ? keyMemoryProblem(metrics.value, name) : undefined
+  if (memory !== undefined) return memory
   if (!status.ok) return status.reason
   const { fileBytes, usedBytes } = status.value
   const limit = status.value.quotaBytes || (metrics.ok ? metrics.value.quotaBytes : undefined)
@@ -48,6 +50,17 @@ export const quota = eachServer(({ status, metrics }, name) => {
     `Writes fail at 100%. Run "quorate compaction"${defrag}, or raise --quota-backend-bytes.`,
   )
 })
+
+function keyMemoryProblem(
+  { keyMemoryBytes: bytes = 0, keyMemoryLimitBytes: limit = Infinity }: MetricFacts,
+  name: string,
+) {
+  if (bytes < limit * QUOTA_WARNING) return undefined
+  return (bytes < limit * QUOTA_CRITICAL ? warning : critical)(
+    `${name} uses ${Math.floor((100 * bytes) / limit)}% of its ${sizeText(limit)} of memory for keys and leases.`,
+    'Writes fail at 100%. Delete keys and run "quorate compaction", or give the member more memory.',
+  )
+}
 
 function sizeText(bytes: number): string {
   const [unit, size] = bytes < 2 ** 30 ? ['MiB', bytes / 2 ** 20] : ['GiB', bytes / 2 ** 30]

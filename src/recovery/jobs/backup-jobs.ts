@@ -43,6 +43,7 @@ export interface MemberJobParts extends IdentitySettings {
   readonly server: MemberServer
   readonly settings: BackupSettings
   readonly start: StartBackup
+  readonly tailBytes?: number
   readonly logger: Logger
 }
 
@@ -100,7 +101,7 @@ class BackupJobs {
   constructor(parts: MemberJobParts) {
     const { server } = parts
     this.#parts = parts
-    this.#tails = new RevisionTails(server.view.applier)
+    this.#tails = new RevisionTails(server.view.applier, parts.tailBytes)
     const location = locationKeyOf(parts.settings)
     const isWriter = (): boolean => this.#isWriter()
     this.#member = memberCalls({ ...parts, location, tails: this.#tails, isWriter })

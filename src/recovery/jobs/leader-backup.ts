@@ -11,7 +11,7 @@ import type { KeeperParts, PlaceKeeper } from '../place/place-keeper.ts'
 import { RestoreCheck, type RestoreVerdict } from './restore-check.ts'
 
 export interface BackupParts extends KeeperParts {
-  readonly settings: Pick<BackupSettings, 'everyMs' | 'retention'>
+  readonly settings: Pick<BackupSettings, 'everyMs' | 'retention'> & { readonly fileBytes?: number }
   /** The member's own API. */
   readonly source: BackupSource
   /** Returns 8 random hex digits. */

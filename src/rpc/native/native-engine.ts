@@ -44,7 +44,7 @@ export class NativeEngine implements Engine {
       staticFields: staticTable(),
       huffman: new HuffmanDecoder(),
       slabs: new SlabPool(),
-      requestBuffers: new RequestBuffers(),
+      requestBuffers: new RequestBuffers(options.maxUploadBytes),
       uploads: new UploadPool(options.maxUploadBytes ?? Infinity),
       decompressor: new Decompressor(),
       nowMs: () => performance.now(),

@@ -15,6 +15,12 @@ export class RequestBuffers {
   /** Oldest first. */
   #free: Buffer[] = []
   #freeBytes = 0
+  readonly #keptBytes: number
+
+  /** Keeps no more than the uploads may take. */
+  constructor(uploadBytes = Infinity) {
+    this.#keptBytes = Math.min(uploadBytes, KEPT_BYTES)
+  }
 
   /** Returns a buffer of at least `bytes`, and at most about twice that. */
   take(bytes: number): Buffer {
@@ -27,7 +33,7 @@ export class RequestBuffers {
   giveBack(buffer: Buffer): void {
     this.#free.push(buffer)
     this.#freeBytes += buffer.length
-    while (this.#free.length > KEPT_COUNT || this.#freeBytes > KEPT_BYTES) this.#remove(0)
+    while (this.#free.length > KEPT_COUNT || this.#freeBytes > this.#keptBytes) this.#remove(0)
   }
 
   /** Runs periodically, so that an idle server keeps none. */

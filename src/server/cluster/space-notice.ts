@@ -7,12 +7,17 @@ import type { Alarm } from '../apply/alarms.ts'
 const QUOTA_EXHAUSTED =
   'the space quota is exhausted: all members reject writes that need space. Compact the history or raise ' +
   '--quota-backend-bytes, then run "etcdctl alarm disarm"'
+const MEMORY_FULL =
+  'keys and leases fill the memory of this member: all members reject writes that need space. Delete ' +
+  'some and compact, or give it more memory, then run "etcdctl alarm disarm"'
 
 export class SpaceNotice {
   readonly #logger: Logger
+  readonly #isMemoryFull: () => boolean
   #isFull = false
 
-  constructor(logger: Logger) {
+  constructor(logger: Logger, isMemoryFull = (): boolean => false) {
+    this.#isMemoryFull = isMemoryFull
     this.#logger = logger
   }
 
@@ -22,6 +27,9 @@ export class SpaceNotice {
     if ((raised !== undefined) === this.#isFull) return
     this.#isFull = raised !== undefined
     if (raised === undefined) this.#logger.info('writes that need space are accepted again')
-    else this.#logger.warn(QUOTA_EXHAUSTED, { 'raised-by': raised.memberId })
+    else {
+      const text = this.#isMemoryFull() ? MEMORY_FULL : QUOTA_EXHAUSTED
+      this.#logger.warn(text, { 'raised-by': raised.memberId })
+    }
   }
 }

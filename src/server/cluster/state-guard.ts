@@ -7,6 +7,7 @@ import type { Clock, Logger } from '../../base/ports.ts'
 import { AlarmRequest_AlarmAction as AlarmAction, AlarmType } from '../../codec/etcdserverpb.ts'
 import type { Applier } from '../apply/applier.ts'
 import { CorruptionCheck, type HashVerdict } from './corruption-check.ts'
+import type { KeyMemory } from './key-memory.ts'
 import type { Peers } from './peers.ts'
 import type { Proposer } from '../consensus/proposer.ts'
 import { Quarantine } from './quarantine.ts'
@@ -20,6 +21,7 @@ export interface StateGuardPorts {
   readonly raftNode: RaftNode
   readonly proposer: Proposer
   readonly peers: Peers
+  readonly keyMemory: Pick<KeyMemory, 'isFull'>
   readonly clock: Clock
   readonly logger: Logger
 }
@@ -42,7 +44,7 @@ export class StateGuard {
       isLeader: () => raftNode.isLeader,
       transferLeadership: () => raftNode.handOver('its state is corrupt') === 'started',
     })
-    this.#spaceNotice = new SpaceNotice(logger)
+    this.#spaceNotice = new SpaceNotice(logger, () => ports.keyMemory.isFull)
     this.#check = new CorruptionCheck(stateHash, {
       memberId,
       logger,

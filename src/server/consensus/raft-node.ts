@@ -307,6 +307,16 @@ export class RaftNode {
     await this.#log.compact(index)
   }
 
+  /** The payload of the applied entries that are still in memory. */
+  get appliedLogBytes(): number {
+    return this.#raw.appliedBytes
+  }
+
+  /** Drops the applied entries up to `index` from memory, but not from the disk. */
+  trimLog(index: number): void {
+    this.#raw.compactLog(Math.min(index, this.#raw.status().applied))
+  }
+
   /** Runs the loop once later in this turn, however often it is called. */
   schedule(): void {
     if (this.#scheduled || this.#stopped) return

@@ -30,3 +30,21 @@ export function registerLoadGauges(
     () => reads.waitingCount + responses.waitingCount,
   )
 }
+
+export function registerKeyMemory(
+  registry: Registry,
+  keys: { readonly bytes: number; readonly limitBytes: number },
+): void {
+  registerGauge(
+    registry,
+    'quorate_key_memory_bytes',
+    'An upper estimate of the memory that keys, their history and leases take.',
+    () => Math.round(keys.bytes),
+  )
+  registerGauge(
+    registry,
+    'quorate_key_memory_limit_bytes',
+    'The memory for keys and leases, at which this member raises the NOSPACE alarm.',
+    () => keys.limitBytes,
+  )
+}

@@ -5,27 +5,25 @@
 
 import type { MemberId } from '../../raft/types.ts'
 import { AlarmRequest_AlarmAction as AlarmAction, AlarmType } from '../../codec/etcdserverpb.ts'
-import { etcdError } from '../errors.ts'
+import { etcdError, type Outcome } from '../errors.ts'
 import type { Proposer } from '../consensus/proposer.ts'
 import { hasRoom, requestCost, type GrowingRequest } from '../apply/quota.ts'
 import { SERVER } from '../caller.ts'
 
+export interface SpaceGuardPorts {
+  readonly proposer: Proposer
+  readonly memberId: MemberId
+  readonly usedBytes: () => number
+  readonly isMemoryFull: () => boolean
+}
+
 export class SpaceGuard {
-  readonly #proposer: Proposer
-  readonly #memberId: MemberId
-  readonly #usedBytes: () => number
+  readonly #ports: SpaceGuardPorts
   readonly #quotaBackendBytes: number
 
   /** `quotaBackendBytes` may be Infinity. */
-  constructor(
-    proposer: Proposer,
-    memberId: MemberId,
-    usedBytes: () => number,
-    quotaBackendBytes: number,
-  ) {
-    this.#proposer = proposer
-    this.#memberId = memberId
-    this.#usedBytes = usedBytes
+  constructor(ports: SpaceGuardPorts, quotaBackendBytes: number) {
+    this.#ports = ports
     this.#quotaBackendBytes = quotaBackendBytes
   }
 
@@ -34,17 +32,18 @@ export class SpaceGuard {
   }
 
   hasRoomFor(cost: number): boolean {
-    return hasRoom(this.#usedBytes(), cost, this.#quotaBackendBytes)
+    const { usedBytes, isMemoryFull } = this.#ports
+    return hasRoom(usedBytes(), cost, isMemoryFull() ? 0 : this.#quotaBackendBytes)
   }
 
   /** Raises the alarm, then rejects with a StatusError. */
   async refuse(): Promise<never> {
-    const value = {
-      action: AlarmAction.ACTIVATE,
-      memberId: this.#memberId,
-      alarm: AlarmType.NOSPACE,
-    }
-    const outcome = await this.#proposer.propose({ case: 'alarm', value }, SERVER)
+    const outcome = await raiseSpaceAlarm(this.#ports.proposer, this.#ports.memberId)
     throw etcdError(outcome.ok ? 'no-space' : outcome.error)
   }
+}
+
+export function raiseSpaceAlarm(proposer: Proposer, memberId: MemberId): Promise<Outcome<object>> {
+  const value = { action: AlarmAction.ACTIVATE, memberId, alarm: AlarmType.NOSPACE }
+  return proposer.propose({ case: 'alarm', value }, SERVER)
 }

@@ -15,8 +15,8 @@ import { StampSaver } from '../snapshot/saved-stamps.ts'
 import { encodeInSlices, needsSlices } from './checkpoint-slices.ts'
 import { Sweeper } from './sweeper.ts'
 
-/** Checkpoints closer together than this share a mark, so idle compactions add none. */
-const MARK_BYTES = 8 * 1024 * 1024
+/** There are at most this many marks in `checkpointBytes` of entries, so idle compactions add none. */
+const MARKS = 8
 
 /** A checkpoint on disk, and the total bytes of entries applied by then. */
 interface Mark {
@@ -51,7 +51,7 @@ export class Snapshotter {
   #appliedBytes = 0
   /** The part of `#appliedBytes` that the last checkpoint covers. */
   #durableBytes = 0
-  /** Checkpoints up to which the log may be compacted; oldest first, at least MARK_BYTES apart. */
+  /** Checkpoints up to which the log may be compacted; oldest first. */
   #marks: Mark[] = []
   readonly #job = new Job(
     'the checkpoint',
@@ -151,8 +151,9 @@ export class Snapshotter {
       revision: checkpoint.revision,
     })
     const last = this.#marks.at(-1)
-    if (last === undefined || mark.bytes - last.bytes >= MARK_BYTES) this.#marks.push(mark)
-    const { catchUpEntries, heldIndex } = this.#options
+    const { catchUpEntries, checkpointBytes, heldIndex } = this.#options
+    const isApart = last === undefined || mark.bytes - last.bytes >= checkpointBytes / MARKS
+    if (isApart) this.#marks.push(mark)
     const compactIndex = Math.min(
       Math.max(mark.index - catchUpEntries, this.#indexBeforeCatchUpBytes(mark)),
       heldIndex(),

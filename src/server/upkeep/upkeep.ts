@@ -3,6 +3,7 @@
  * catching up watchers that are behind.
  */
 
+import type { Store } from '../../mvcc/store.ts'
 import type { WatchHub } from '../../mvcc/watch-hub.ts'
 import type { StateStore } from '../../storage/ports.ts'
 import type { Applier } from '../apply/applier.ts'
@@ -28,6 +29,8 @@ export interface UpkeepPorts {
   readonly savedRecords: number | undefined
 }
 
+const SHRINK_CACHE_MS = 5000
+
 export class Upkeep {
   readonly sweeper: Sweeper
   readonly snapshotter: Snapshotter
@@ -35,6 +38,8 @@ export class Upkeep {
   readonly #indexSaver: IndexSaver
   readonly #watchFeeder: WatchFeeder
   readonly #watchHub: WatchHub
+  readonly #store: Store
+  #sinceShrinkMs = 0
 
   constructor(ports: UpkeepPorts, options: MemberOptions) {
     const { applier, state, watchHub, metrics, compactLog, heldIndex, isLeaving, savedRecords } =
@@ -42,6 +47,7 @@ export class Upkeep {
     const { store, leases } = applier
     const { clock, logger, snapshotCount, snapshotCatchUpEntries: catchUpEntries } = options
     this.#watchHub = watchHub
+    this.#store = store
     this.sweeper = new Sweeper(applier, state, watchHub)
     this.#watchFeeder = new WatchFeeder(watchHub, () => this.sweeper.finished())
     const snapshotter = new Snapshotter(
@@ -86,9 +92,14 @@ export class Upkeep {
   }
 
   /** Runs on every heartbeat. */
-  tick(): void {
+  tick(afterMs: number): void {
     this.compactor.tick()
     this.#indexSaver.tick()
+    this.#sinceShrinkMs += afterMs
+    if (this.#sinceShrinkMs < SHRINK_CACHE_MS) return
+    this.#sinceShrinkMs = 0
+    this.#store.shrinkCache()
+    this.#watchHub.dropOldRevisions()
   }
 
   /** Resolves once no job is using the store. None starts until `onInstalled`. */

@@ -87,7 +87,7 @@ async function checkAndOpen(
 }
 
 /** The constructor starts to open the database, so it must get all options. */
-function newLevel(directory: string, options: LevelOptions, isNew: boolean): LevelDatabase {
+export function newLevel(directory: string, options: LevelOptions, isNew: boolean): LevelDatabase {
   return new ClassicLevel<Uint8Array, Uint8Array>(directory, {
     keyEncoding: 'buffer',
     valueEncoding: 'buffer',

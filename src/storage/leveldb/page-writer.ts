@@ -88,8 +88,9 @@ export class PageWriter {
     if (this.#state !== 'unstarted') return
     this.#state = 'starting'
     try {
+      const resourceLimits = { maxYoungGenerationSizeMb: 1 }
       // The host's options could load modules through the pool.
-      const options = { workerData: this.memory.shared, execArgv: [], env: {} }
+      const options = { workerData: this.memory.shared, execArgv: [], env: {}, resourceLimits }
       this.#thread = new Worker(this.#workerFile, options)
         .once('message', () => this.#onRunning())
         .on('error', (error) => this.#onEnded(error))

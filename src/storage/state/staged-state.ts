@@ -12,10 +12,10 @@
 
 import { assert } from '../../base/assert.ts'
 import { keyFromBytes } from '../../base/key.ts'
-import type { BackendRecord, Logger } from '../../base/ports.ts'
+import type { BackendRecord } from '../../base/ports.ts'
 import { reasonOf } from '../../base/reason.ts'
 import { encodeCheckpointCopy } from './checkpoint-record.ts'
-import type { StagedState } from '../ports.ts'
+import type { StagedState, StorageOptions } from '../ports.ts'
 import { RecordCodec, storedBound } from '../record-codec.ts'
 import { COPY_POSITIONS, findStateDamage, openStateDatabase } from './state-database.ts'
 import type { StateDatabase } from './state-database.ts'
@@ -29,7 +29,7 @@ const BATCH_BYTES = 128 * 1024
 
 export class LevelStagedState implements StagedState {
   readonly #directory: StateDirectory
-  readonly #logger: Logger
+  readonly #options: Pick<StorageOptions, 'logger' | 'memory'>
   readonly #codec: RecordCodec
   #database: StateDatabase | undefined
   /** The stored key of the last record written. */
@@ -40,9 +40,9 @@ export class LevelStagedState implements StagedState {
   #work: Promise<void>
   #aborting: Promise<void> | undefined
 
-  constructor(directory: StateDirectory, logger: Logger) {
+  constructor(directory: StateDirectory, options: Pick<StorageOptions, 'logger' | 'memory'>) {
     this.#directory = directory
-    this.#logger = logger
+    this.#options = options
     this.#codec = new RecordCodec()
     this.#database = undefined
     this.#newestKey = undefined
@@ -62,9 +62,8 @@ export class LevelStagedState implements StagedState {
     return this.#step(async () => {
       await this.#directory.removeStaged()
       await this.#directory.removeOld()
-      const opened = await openStateDatabase(this.#directory.files, this.#directory.staging, {
-        logger: this.#logger,
-      })
+      const { files, staging } = this.#directory
+      const opened = await openStateDatabase(files, staging, this.#options)
       if (!opened.ok) throw new Error(opened.message)
       this.#database = opened.database
     })
@@ -164,7 +163,7 @@ export class LevelStagedState implements StagedState {
     } catch (error) {
       // The next staging, or the next start, tries again.
       const reason = reasonOf(error)
-      this.#logger.warn('cannot remove an aborted snapshot', { error: reason })
+      this.#options.logger.warn('cannot remove an aborted snapshot', { error: reason })
     }
   }
 }

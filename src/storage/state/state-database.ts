@@ -22,12 +22,12 @@ import {
 import type { CheckpointCopy, FoundCopy } from './checkpoint-record.ts'
 import type { Files } from '../files.ts'
 import { newestLogFile } from '../leveldb/level-files.ts'
-import type { LevelDatabase, UsableLevel } from '../leveldb/level.ts'
+import type { LevelDatabase, LevelOptions, OpenedLevel, UsableLevel } from '../leveldb/level.ts'
 import type { WriteBatch } from '../leveldb/reused-batch.ts'
-import type { StorageOptions } from '../ports.ts'
+import type { LevelMemory, StorageOptions } from '../ports.ts'
 import { RECORD_PREFIX } from '../record-codec.ts'
 import { corrupt, type StorageFailure, unwritable } from '../failure.ts'
-import type { TableLinks } from '../leveldb/table-links.ts'
+import { STAND_IN_NAME } from '../leveldb/stand-in.ts'
 import { isUnfinished } from '../whole-file.ts'
 
 const CHECKPOINT = 'checkpoint'
@@ -61,21 +61,28 @@ const FEW_TABLES = 100
  */
 const OPEN_TABLES_MIN = 800
 
-const RECORD_OPTIONS = {
-  writeBufferSize: 16 * 1024 * 1024,
-  // Only tables that are not mapped use this cache. The store has its own, of records.
-  cacheSize: 8 * 1024 * 1024,
-  maxFileSize: 8 * 1024 * 1024,
-}
+const WRITE_BUFFER_BYTES_MAX = 16 * 1024 * 1024
+/** Only tables that are not mapped use this cache. The store has its own, of records. */
+const BLOCK_CACHE_BYTES = 8 * 1024 * 1024
+const TABLE_BYTES = 8 * 1024 * 1024
 
 /** The tables that a barrier may write: one for each of LevelDB's two buffers. */
-export const BARRIER_BYTES_MAX = 2 * RECORD_OPTIONS.writeBufferSize
+export const BARRIER_BYTES_MAX = 2 * WRITE_BUFFER_BYTES_MAX
 
 const CHECKPOINT_OPTIONS = {
   writeBufferSize: 1024 * 1024,
   cacheSize: 64 * 1024,
   maxFileSize: 8 * 1024 * 1024,
   maxOpenFiles: 100,
+}
+
+function recordOptionsOf(memory: LevelMemory): LevelOptions {
+  return {
+    writeBufferSize: Math.min(memory.writeBufferBytes ?? Infinity, WRITE_BUFFER_BYTES_MAX),
+    cacheSize: memory.blockCacheBytes ?? BLOCK_CACHE_BYTES,
+    maxFileSize: TABLE_BYTES,
+    maxOpenFiles: OPEN_TABLES_MIN + (memory.extraOpenTables ?? 0),
+  }
 }
 
 export type OpenedStateDatabase =
@@ -95,7 +102,7 @@ export type OpenedStateDatabase =
 export async function openStateDatabase(
   files: Files,
   directory: string,
-  { logger, hasNewTables = false, extraOpenTables = 0 }: Omit<StorageOptions, 'onFatal'>,
+  { logger, hasNewTables = false, memory = {} }: Omit<StorageOptions, 'onFatal'>,
 ): Promise<OpenedStateDatabase> {
   const inner = join(directory, CHECKPOINT)
   // Both databases exist before anything is acknowledged, so a crash cannot explain a missing one.
@@ -105,21 +112,27 @@ export async function openStateDatabase(
     return corrupt(directory, 'its checkpoint is missing')
   }
   // An unfinished index file may be what filled the disk.
-  for (const name of names.filter(isUnfinished)) await files.remove(join(directory, name))
+  const leftovers = names.filter((name) => isUnfinished(name) || name === STAND_IN_NAME)
+  for (const name of leftovers) await files.remove(join(directory, name))
   const replaced = await files.audit?.findReplacedDamage(directory)
   if (replaced !== undefined) return corrupt(directory, replaced)
   // With a saved index, a start needs only the newest records.
   const isChecked = !names.includes(INDEX_FILE) || !(await canCheckLater(files, directory))
   const checkedFrom = isChecked && !hasNewTables ? undefined : NOTHING_END
-  const maxOpenFiles = OPEN_TABLES_MIN + extraOpenTables
-  const records = await files.openLevel(directory, { ...RECORD_OPTIONS, maxOpenFiles }, checkedFrom)
+  const recordOptions = recordOptionsOf(memory)
+  const records = await files.openLevel(directory, recordOptions, checkedFrom)
   if (!records.ok) return records
   const copies = await files.openLevel(inner, CHECKPOINT_OPTIONS)
   if (!copies.ok) {
     await records.db.close()
     return copies
   }
-  const database = new StateDatabase(records, copies, files, directory, isChecked)
+  const database = new StateDatabase(
+    records,
+    copies,
+    { files, directory, recordOptions },
+    isChecked,
+  )
   const chosen = chooseCheckpoint(COPY_KEYS.map((key) => readCopy(copies.db, key)))
   if (chosen.kind === 'damaged') {
     await database.close()
@@ -154,33 +167,39 @@ export async function findStateDamage(
   )
 }
 
+interface StatePlace {
+  readonly files: Files
+  readonly directory: string
+  readonly recordOptions: LevelOptions
+}
+
 export class StateDatabase {
-  readonly records: LevelDatabase
   /** Whether all tables were verified when the database was opened. */
   readonly isChecked: boolean
-  readonly #links: TableLinks | undefined
-  readonly #batch: WriteBatch | undefined
-  readonly #copies: UsableLevel
+  #records: UsableLevel
+  #copies: UsableLevel
   readonly #files: Files
   readonly #directory: string
+  readonly #recordOptions: LevelOptions
   readonly #tableSizes = new Map<string, number>()
   readonly #prefetches = new Set<Promise<unknown>>()
   #measured: { readonly bytes: number; readonly untilMs: number } | undefined
+  #userCount = 0
+  #renewing: Promise<void> | undefined
+  /** The size of the manifests after the last renewal, or the last attempt. */
+  #renewedBytes = 0
 
-  constructor(
-    records: UsableLevel,
-    copies: UsableLevel,
-    files: Files,
-    directory: string,
-    isChecked: boolean,
-  ) {
-    this.records = records.db
-    this.#links = records.links
-    this.#batch = records.batch
+  constructor(records: UsableLevel, copies: UsableLevel, place: StatePlace, isChecked: boolean) {
+    this.#records = records
     this.isChecked = isChecked
     this.#copies = copies
-    this.#files = files
-    this.#directory = directory
+    this.#files = place.files
+    this.#directory = place.directory
+    this.#recordOptions = place.recordOptions
+  }
+
+  get records(): LevelDatabase {
+    return this.#records.db
   }
 
   /** Reads the stored keys on the thread pool, and resolves with the size of their values. */
@@ -194,8 +213,8 @@ export class StateDatabase {
 
   /** Starts a batch of record writes. The previous one must have been written. */
   batch(): WriteBatch {
-    this.#links?.onWrite()
-    return this.#batch ?? this.records.batch()
+    this.#records.links?.onWrite()
+    return this.#records.batch ?? this.records.batch()
   }
 
   /**
@@ -210,7 +229,7 @@ export class StateDatabase {
    */
   async barrier(newestKey: Uint8Array | undefined): Promise<void> {
     if (newestKey === undefined) return
-    this.#links?.onWrite()
+    this.#records.links?.onWrite()
     const before = await this.#logFile()
     await flushMemtable(this.records)
     if ((await this.#logFile()) === before)
@@ -261,10 +280,67 @@ export class StateDatabase {
 
   /** Rewrites the records between two stored keys, inclusive, without the deleted ones. */
   async rewriteRecords(first: Uint8Array, last: Uint8Array = NOTHING_END): Promise<void> {
-    await this.#links?.refresh()
-    await this.records.compactRange(first, last)
-    await this.#links?.refresh()
-    this.#measured = undefined
+    await this.use(async () => {
+      await this.#records.links?.refresh()
+      await this.records.compactRange(first, last)
+      await this.#records.links?.refresh()
+      this.#measured = undefined
+    })
+  }
+
+  /** Keeps `records` the same database while `work` runs. */
+  async use(work: () => Promise<void>): Promise<void> {
+    this.#userCount++
+    try {
+      await this.#renewing
+      await work()
+    } finally {
+      this.#userCount--
+    }
+  }
+
+  async needsRenewal(): Promise<boolean> {
+    const { renewal } = this.#files
+    if (renewal === undefined) return false
+    return (await this.#manifestBytes()) >= Math.max(renewal.fromBytes, 2 * this.#renewedBytes)
+  }
+
+  /**
+   * Opens both databases again, so that LevelDB replaces their manifests. Call it right after a
+   * barrier, while no write, scan or export runs. Gets and prefetches go on.
+   */
+  async renew(): Promise<void> {
+    if (this.#userCount > 0) return
+    await (this.#renewing = this.#reopen())
+  }
+
+  async #reopen(): Promise<void> {
+    const files = this.#files
+    const directory = this.#directory
+    const standIn = await files.renewal?.openStandIn(directory, this.#recordOptions)
+    if (standIn !== undefined) {
+      const { db } = this.#records
+      await this.#readFrom({ ok: true, db: standIn.db })
+      await db.close()
+      await this.#readFrom(
+        usable(await files.openLevel(directory, this.#recordOptions, NOTHING_END)),
+      )
+      await standIn.close()
+      await this.#copies.db.close()
+      this.#copies = usable(await files.openLevel(join(directory, CHECKPOINT), CHECKPOINT_OPTIONS))
+    }
+    this.#renewedBytes = await this.#manifestBytes()
+  }
+
+  async #manifestBytes(): Promise<number> {
+    const sizeIn = async (folder: string) => (await this.#files.renewal?.manifestBytes(folder)) ?? 0
+    return (await sizeIn(this.#directory)) + (await sizeIn(join(this.#directory, CHECKPOINT)))
+  }
+
+  /** Resolves when nothing reads from the former database. */
+  async #readFrom(records: UsableLevel): Promise<void> {
+    this.#records = records
+    await Promise.all(this.#prefetches)
   }
 
   /** Returns the size of all files of the state. One call at a time. */
@@ -297,6 +373,11 @@ export class StateDatabase {
   async #logFile(): Promise<string | undefined> {
     return newestLogFile(await this.#files.names(this.#directory))
   }
+}
+
+function usable(opened: OpenedLevel): UsableLevel {
+  if (!opened.ok) throw new Error(opened.message)
+  return opened
 }
 
 function flushMemtable(db: LevelDatabase): Promise<void> {

@@ -77,14 +77,19 @@ export class StateReads {
 
   /** Runs `deletion` while no read is open. Returns false if it was cancelled before that. */
   async between(deletion: () => Promise<void>, isCancelled: () => boolean): Promise<boolean> {
-    while (!this.#open.isEmpty) {
+    while (!this.#open.isEmpty || this.#deleting !== undefined) {
       if (isCancelled()) return false
-      await this.#open.ended(CANCEL_CHECK_MS)
+      await (this.#deleting ?? this.#open.ended(CANCEL_CHECK_MS))
     }
     this.#deleting = deletion()
     await this.#deleting
     this.#deleting = undefined
     return true
+  }
+
+  /** Like `between`, but it skips `work` instead of waiting, and also if an export has detached. */
+  async ifUnused(work: () => Promise<void>): Promise<void> {
+    if (!this.has('detached')) await this.between(work, () => true)
   }
 
   async *scan(start: Uint8Array, end: Uint8Array): AsyncGenerator<readonly BackendRecord[]> {

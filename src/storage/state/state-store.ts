@@ -246,7 +246,7 @@ export class LevelStateStore implements StateStore {
     if (chosen === undefined) return true
     const run = partThatFits(this.#stretches, chosen, freeBytes)
     if (run.length === 0) return false
-    await this.#reclaimer.reclaim(this.#stretches, run, isCancelled)
+    await this.#database.use(() => this.#reclaimer.reclaim(this.#stretches, run, isCancelled))
     return true
   }
 
@@ -293,6 +293,8 @@ export class LevelStateStore implements StateStore {
       }
       await this.#database.settleCopies()
       await this.#database.trimInfoLogs()
+      if (await this.#database.needsRenewal())
+        await this.#reads.ifUnused(() => this.#flusher.barrier(() => this.#database.renew()))
     } catch (error) {
       this.#fail('saving a checkpoint to', error)
     }
@@ -307,7 +309,7 @@ export class LevelStateStore implements StateStore {
     if (failed) return this.#failStop.never()
     const before = this.#staged
     assert(before?.isOpen !== true, 'one state is staged at a time')
-    const staged = new LevelStagedState(this.#directory, this.#options.logger)
+    const staged = new LevelStagedState(this.#directory, this.#options)
     this.#staged = staged
     await before?.abort()
     await this.#installing

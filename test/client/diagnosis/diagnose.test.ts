@@ -121,6 +121,12 @@ test.for<[Check, string, string, facts.ClusterFacts]>([
     '80%',
     cluster({ status: { usedBytes: 0.8 * GIB }, metrics: { isQuorate: true } }),
   ],
+  [
+    'quota',
+    'warning',
+    '80% of its 1 GiB of memory for keys and leases',
+    cluster({ metrics: { keyMemoryBytes: 0.8 * GIB, keyMemoryLimitBytes: GIB } }),
+  ],
   ['compaction', 'warning', '10,001 revisions has never been', cluster(never(10_001))],
   [
     'compaction',
@@ -155,6 +161,10 @@ test.for<[string, facts.ClusterFacts]>([
   ['a lag of 1,000 entries', cluster({ status: { appliedIndex: 4000 } })],
   ['1% of slow syncs', cluster({ metrics: { syncs: { count: 1000, slow: 10 } } })],
   ['a few slow syncs at startup', cluster({ metrics: { syncs: { count: 30, slow: 4 } } })],
+  [
+    '79% of the memory for keys',
+    cluster({ metrics: { keyMemoryBytes: 0.79 * GIB, keyMemoryLimitBytes: GIB } }),
+  ],
   ['79% of the quota', cluster({ status: { fileBytes: 0.79 * GIB } })],
   ['members of one Quorate release', cluster(UPGRADED, UPGRADED, UPGRADED)],
   ['a large file in Quorate', cluster({ status: FULL_FILE, metrics: { isQuorate: true } })],

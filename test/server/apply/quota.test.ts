@@ -98,9 +98,14 @@ describe('the guard', () => {
     }
   }
 
+  function guardOf(proposer: Proposer, usedBytes = () => 0) {
+    const isMemoryFull = () => false
+    return new SpaceGuard({ proposer, memberId: 'aa', usedBytes, isMemoryFull }, 1000)
+  }
+
   test('checks the current usage on each request', () => {
     let used = 0
-    const guard = new SpaceGuard(new RecordingProposer(), 'aa', () => used, 1000)
+    const guard = guardOf(new RecordingProposer(), () => used)
     const request = putRequest({ key: k('a'), value: bytes('vvv') })
     expect(guard.hasRoom(request)).toBe(true)
     used = 1000 - PUT_COST
@@ -109,7 +114,7 @@ describe('the guard', () => {
 
   test("raises its member's alarm before it rejects a request", async () => {
     const proposer = new RecordingProposer()
-    const guard = new SpaceGuard(proposer, 'aa', () => 0, 1000)
+    const guard = guardOf(proposer)
     await expect(guard.refuse()).rejects.toMatchObject({
       code: 8,
       message: 'etcdserver: mvcc: database space exceeded',
@@ -121,7 +126,7 @@ describe('the guard', () => {
   test('reports a failure to raise the alarm', async () => {
     const proposer = new RecordingProposer()
     proposer.outcome = { ok: false, error: 'no-leader' }
-    const guard = new SpaceGuard(proposer, 'aa', () => 0, 1000)
+    const guard = guardOf(proposer)
     await expect(guard.refuse()).rejects.toMatchObject({ message: 'etcdserver: no leader' })
   })
 })

@@ -14,7 +14,7 @@ export const STORAGE_MUTANTS: readonly Mutant[] = [
     await $saved`,
     uses: [
       'this.#durableIndex = mark.index',
-      'const { catchUpEntries, heldIndex } = this.#options',
+      'const { catchUpEntries, checkpointBytes, heldIndex } = this.#options',
       'if (compactIndex > 0) await this.#compactLog(compactIndex)',
     ],
     profile: 'crash-storm',

@@ -75,6 +75,13 @@ groups:
         annotations:
           summary: '{{ $labels.instance }} has used {{ $value | humanizePercentage }} of its quota'
 
+      - alert: QuorateKeyMemoryLow
+        expr: quorate_key_memory_bytes / quorate_key_memory_limit_bytes > 0.8
+        for: 10m
+        labels: { severity: critical }
+        annotations:
+          summary: '{{ $labels.instance }} has used {{ $value | humanizePercentage }} of its memory for keys and leases'
+
       - alert: QuorateAlarm
         expr: max by (job, alarm_type) (etcd_debugging_server_alarms) > 0
         labels: { severity: critical }

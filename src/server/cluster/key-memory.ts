@@ -1,0 +1,64 @@
+/**
+ * Keeps keys and leases from filling the heap, which would abort all members at once. Beyond their
+ * limit, the member raises the NOSPACE alarm, as at the quota.
+ *
+ * The estimate is generous, and the heap also holds garbage and clients' state. Each is an upper bound,
+ * so the smaller one counts.
+ */
+
+import type { HeapUsage } from '../../base/ports.ts'
+import { AlarmType } from '../../codec/etcdserverpb.ts'
+import { keyBytesInHeap } from '../../config/memory-budget.ts'
+import type { Applier } from '../apply/applier.ts'
+import { inBackground } from '../job.ts'
+
+export interface KeyMemoryPorts {
+  readonly applier: Pick<Applier, 'store' | 'leases' | 'alarms'>
+  readonly heap: HeapUsage
+  readonly raiseAlarm: () => Promise<unknown>
+}
+
+/** A key takes these bytes beside its own, in the index and again if it has a lease. */
+const KEY_BYTES = 80
+const VERSION_BYTES = 36
+const LEASE_BYTES = 750
+
+export class KeyMemory {
+  readonly limitBytes: number
+  readonly #ports: KeyMemoryPorts
+  #isRaising = false
+  #lastEstimate = Infinity
+
+  constructor(ports: KeyMemoryPorts, keyBytes: number) {
+    this.#ports = ports
+    this.limitBytes = Math.min(keyBytes, keyBytesInHeap(ports.heap.limitBytes))
+  }
+
+  get bytes(): number {
+    return Math.min(this.#estimate, this.#ports.heap.usedBytes())
+  }
+
+  get isFull(): boolean {
+    return this.#estimate >= this.limitBytes && this.bytes >= this.limitBytes
+  }
+
+  /** A member with less memory than the others may get all its writes through them. */
+  tick(): void {
+    const { applier, raiseAlarm } = this.#ports
+    const hasGrown = this.#estimate > this.#lastEstimate
+    this.#lastEstimate = this.#estimate
+    if (!hasGrown || this.#isRaising || !this.isFull) return
+    if (applier.alarms.isActive(AlarmType.NOSPACE)) return
+    this.#isRaising = true
+    const raised = raiseAlarm().finally(() => (this.#isRaising = false))
+    inBackground('raising the NOSPACE alarm', raised)
+  }
+
+  get #estimate(): number {
+    const { store, leases } = this.#ports.applier
+    const { size, keyBytes, versionCount } = store.index
+    const indexBytes = keyBytes + size * KEY_BYTES
+    const leasedShare = Math.min(1, leases.keyCount / Math.max(1, size))
+    return indexBytes * (1 + leasedShare) + versionCount * VERSION_BYTES + leases.size * LEASE_BYTES
+  }
+}

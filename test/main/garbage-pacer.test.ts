@@ -1,0 +1,42 @@
+import { expect, test } from 'vitest'
+import { GarbagePacer } from '../../src/main/garbage-pacer.ts'
+
+const MIB = 2 ** 20
+
+/** Allocates for ten seconds. `kept` is the share of the garbage that survives a scavenge. */
+function run(mibPerSecond: number, { boundMib = 96, heapMib = 16, kept = 0 } = {}) {
+  const pacer = new GarbagePacer(boundMib * MIB)
+  const seen = { scavenge: 0, full: 0, peakMib: 0 }
+  let [young, old] = [0, 0]
+  for (let ms = 0; ms < 10_000; ms += 4) {
+    young += mibPerSecond / 250
+    seen.peakMib = Math.max(seen.peakMib, young + old)
+    const collection = pacer.onLook((heapMib + old + young) * MIB, heapMib * MIB, ms)
+    if (collection === undefined) continue
+    seen[collection]++
+    ;[young, old] = [0, collection === 'full' ? 0 : old + kept * young]
+  }
+  return seen
+}
+
+test('an idle member collects nothing', () => {
+  expect(run(0)).toEqual({ scavenge: 0, full: 0, peakMib: 0 })
+})
+
+test('a light load leaves little garbage, however large the budget is', () => {
+  expect(run(5).peakMib).toBeLessThan(4)
+  expect(run(5, { kept: 1 }).peakMib).toBeLessThan(16)
+})
+
+test('a heavy load gets at most five scavenges a second, and no full GC without survivors', () => {
+  expect(run(100).scavenge).toBeLessThanOrEqual(50)
+  expect(run(100).full).toBe(0)
+})
+
+test('a small bound holds under a heavy load', () => {
+  expect(run(100, { boundMib: 8, kept: 1 }).peakMib).toBeLessThan(16)
+})
+
+test('a large heap is not collected for a little garbage', () => {
+  expect(run(5, { heapMib: 1000, kept: 1 }).full).toBe(0)
+})

@@ -1,0 +1,102 @@
+/** The log in memory, and the memory of keys and leases, in whole clusters. */
+
+import { describe, expect, test } from 'vitest'
+import { AlarmRequest_AlarmAction, AlarmType } from '../../../src/codec/etcdserverpb.ts'
+import { heapBytesForKeys, memoryBudgetOf } from '../../../src/config/memory-budget.ts'
+import { compact, contents, grant, put, remove } from '../support/client.ts'
+import { recordingLogger } from '../support/doubles.ts'
+import { fakeTimers, TestCluster, type TestMember } from '../support/test-cluster.ts'
+
+fakeTimers()
+
+const MEMORY = memoryBudgetOf(2 ** 33)
+const NO_SPACE = 'etcdserver: mvcc: database space exceeded'
+
+describe('the log in memory', () => {
+  const keptOf = ({ server }: TestMember): number => {
+    const { firstIndex, lastIndex } = server.view.raftNode.status()
+    return lastIndex + 1 - firstIndex
+  }
+
+  async function write(cluster: TestCluster, leader: TestMember): Promise<void> {
+    for (let n = 0; n < 4; n++) await cluster.run(put(leader, `key${n}`, 'v'.repeat(300_000)))
+    await cluster.advance(1000)
+  }
+
+  test('drops the entries that every member has', async () => {
+    const cluster = await TestCluster.start()
+    await write(cluster, await cluster.leader())
+    expect(cluster.running.map(keptOf)).toEqual([0, 0, 0])
+  })
+
+  test('keeps the entries that a member lacks, on followers too, until it has them', async () => {
+    const cluster = await TestCluster.start()
+    const leader = await cluster.leader()
+    const [near, far] = (await cluster.followers()) as [TestMember, TestMember]
+    cluster.isolate(far)
+    await write(cluster, leader)
+    for (const member of [leader, near]) expect(keptOf(member)).toBe(4)
+    cluster.heal()
+    await cluster.until(() => cluster.running.every((member) => keptOf(member) === 0))
+    expect(await cluster.run(contents(far))).toHaveLength(4)
+  })
+})
+
+describe('the memory of keys and leases', () => {
+  const memory = { ...MEMORY, keyBytes: 20_000 }
+  const longKey = (n: number): string => String(n).padEnd(4000, 'k')
+
+  async function fill(cluster: TestCluster, member: TestMember): Promise<void> {
+    for (let n = 0; n < 5; n++) await cluster.run(put(member, longKey(n), ''))
+  }
+
+  test('refuses puts and grants when it is full, until keys are deleted and compacted', async () => {
+    const logger = recordingLogger()
+    const cluster = await TestCluster.start({ size: 1, options: { memory, logger } })
+    const member = await cluster.leader()
+    await fill(cluster, member)
+    expect(await cluster.refusal(put(member, 'one more'))).toContain(NO_SPACE)
+    expect(await cluster.refusal(grant(member, 1, 60))).toContain(NO_SPACE)
+    expect(logger.messages.join()).toContain('keys and leases fill the memory')
+
+    await cluster.run(remove(member, longKey(0)))
+    await cluster.run(remove(member, longKey(1)))
+    await cluster.run(compact(member, member.server.view.applier.store.currentRevision))
+    await cluster.advance(1000)
+    const action = AlarmRequest_AlarmAction.DEACTIVATE
+    const disarm = { action, memberId: member.id, alarm: AlarmType.NOSPACE }
+    await cluster.run(member.test.call('Maintenance.Alarm', disarm))
+    await cluster.run(put(member, 'one more'))
+  })
+
+  test('counts leases', async () => {
+    const cluster = await TestCluster.start({ size: 1, options: { memory } })
+    const member = await cluster.leader()
+    for (let id = 1; id <= 27; id++) await cluster.run(grant(member, id, 60))
+    expect(await cluster.refusal(grant(member, 28, 60))).toContain(NO_SPACE)
+  })
+
+  test('accepts a put while the whole heap is smaller than the estimate', async () => {
+    const heap = { limitBytes: Infinity, usedBytes: () => 19_000 }
+    const cluster = await TestCluster.start({ size: 1, options: { memory, heap } })
+    const member = await cluster.leader()
+    await fill(cluster, member)
+    await expect(cluster.run(put(member, 'one more'))).resolves.toBeDefined()
+  })
+
+  test('raises the alarm on a small member that gets its writes from the others', async () => {
+    const cluster = await TestCluster.start()
+    const [small] = (await cluster.followers()) as [TestMember]
+    await small.stop()
+    Object.assign(small.options, {
+      heap: { limitBytes: heapBytesForKeys(20_000), usedBytes: () => Infinity },
+    })
+    await cluster.restart(small)
+    const leader = await cluster.leader()
+    await cluster.advance(1000)
+    await fill(cluster, leader)
+    await cluster.advance(1000)
+    expect(leader.server.view.applier.alarms.list()).toMatchObject([{ memberId: small.id }])
+    expect(await cluster.refusal(put(leader, 'one more'))).toContain(NO_SPACE)
+  })
+})
