@@ -117,7 +117,7 @@ function divide(totalBytes: number, source: MemoryBudget['source']): MemoryBudge
     heldProposalBytes: share(2, 64 * MIB),
     backupTailBytes: share(1, 16 * MIB, 2),
     backupFileBytes: share(1, 8 * MIB, 3),
-    garbageBytes: share(6, 96 * MIB),
+    garbageBytes: share(6, 160 * MIB),
   }
   assert(sharedBytes <= (7 / 8) * roomBytes, 'the shares add up to less than the budget')
   const freeBytes = budgetBytes - PROGRAM_BYTES

@@ -81,7 +81,7 @@ class Loader implements CodeCache {
   readonly #scripts: LoadedScript[] = []
   /** Whether a second save is scheduled. */
   #savesAgain = false
-  /** Changes with V8's flags (memory-settings.ts). The next start would reject such code. */
+  /** Changes with V8's flags (garbage-pacer.ts). The next start would reject such code. */
   readonly #versionTag = cachedDataVersionTag()
 
   /** `folder` holds the cache. */

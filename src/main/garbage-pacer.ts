@@ -6,11 +6,14 @@
  *     after the last full GC   after the last scavenge
  *
  * Either distance starts a collection once it is worth the time, or at once at half of the bound.
- * Under heavy load V8's own collections come first, so this costs no throughput.
+ *
+ * V8 also counts new buffers against a limit in proportion to the heap, so with large values a small
+ * heap would run full GCs back to back. Under heavy load, that limit is raised to the bound.
  */
 
 import { getHeapStatistics, setFlagsFromString } from 'node:v8'
 import { measureMemory, runInNewContext } from 'node:vm'
+import { isMainThread } from 'node:worker_threads'
 
 const MIB = 1024 * 1024
 const YOUNG = { bytes: 3 * MIB, intervalMs: 200 }
@@ -18,10 +21,14 @@ const OLD = { bytes: 6 * MIB, intervalMs: 2000 }
 /** A full GC takes time in proportion to the heap, so it waits for this share of it in garbage. */
 const OLD_SHARE = 1 / 2
 const LOOK_MS = 4
+/** The load is heavy once this much is allocated between two scavenges. */
+const HEAVY_BYTES = 6 * MIB
 
 export type Collection = 'scavenge' | 'full' | undefined
 
 export class GarbagePacer {
+  /** For V8's `--heap-growing-percent`. With 0, V8 decides. */
+  growingPercent = 0
   readonly #halfBytes: number
   #floor = { bytes: Infinity, atMs: 0 }
   #base = { bytes: Infinity, atMs: 0 }
@@ -42,18 +49,21 @@ export class GarbagePacer {
     const isYoungDue = youngBytes >= YOUNG.bytes && nowMs - base.atMs >= YOUNG.intervalMs
     if (!isYoungDue && youngBytes < this.#halfBytes) return undefined
     this.#base = { bytes, atMs: nowMs }
+    if (youngBytes >= HEAVY_BYTES || this.growingPercent > 0)
+      this.growingPercent = 100 * Math.floor((2 * this.#halfBytes) / heapBytes)
     if (!isOldDue && oldBytes < Math.max(this.#halfBytes, heapBytes / 8)) return 'scavenge'
     this.#floor = { bytes, atMs: nowMs }
     return 'full'
   }
 }
 
-/** Affects the whole process, so an embedded server does not call it. */
+/** Paces the calling thread. It sets flags of the whole process, so an embedded server does not call it. */
 export function paceGarbageCollection(garbageBytes: number): void {
   const pacer = new GarbagePacer(garbageBytes)
   const scavenge = scavenger()
   let nextMs = 0
   let isMarking = false
+  let percent = 0
   const look = (): void => {
     // An immediate without a reference runs in the next turn, and never causes one.
     setImmediate(look).unref()
@@ -63,6 +73,8 @@ export function paceGarbageCollection(garbageBytes: number): void {
     const { used_heap_size: heapBytes, external_memory: bufferBytes } = getHeapStatistics()
     const collection = pacer.onLook(heapBytes + bufferBytes, heapBytes, nowMs)
     if (collection === undefined) return
+    if (isMainThread && pacer.growingPercent !== percent)
+      setFlagsFromString(`--heap-growing-percent=${(percent = pacer.growingPercent)}`)
     scavenge()
     if (collection === 'scavenge' || isMarking) return
     isMarking = true

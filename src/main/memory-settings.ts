@@ -13,12 +13,13 @@ import { heapBytesForKeys, type MemoryBudget } from '../config/memory-budget.ts'
 type Environment = Readonly<Record<string, string | undefined>>
 type Execve = (file: string, words: readonly string[], env: Environment) => never
 
+const MIB = 1024 * 1024
 const MARK = '_QUORATE_RELAUNCHED'
 const OWN_FILE = /^(anon_inode:|\/dev\/(null|u?random)$)/
 const O_CLOEXEC = 0o2000000
 const HEAP_FLAG = /--max[-_](old[-_]space|heap)[-_]size/
 /** Below this budget, a member gives up some speed for memory. */
-const TIGHT_BYTES = 256 * 1024 * 1024
+const TIGHT_BYTES = 256 * MIB
 
 type Budget = Pick<MemoryBudget, 'totalBytes' | 'keyBytes'>
 
@@ -30,16 +31,18 @@ export function missingSettings(
   heapLimitBytes: number,
 ): Record<string, string> {
   // By default each of some twenty threads keeps what it has freed, and so do large buffers.
+  const isTight = totalBytes < TIGHT_BYTES
   const allocator = {
     MALLOC_ARENA_MAX: '1',
-    MALLOC_MMAP_THRESHOLD_: String(totalBytes < TIGHT_BYTES ? 64 * 1024 : 1024 * 1024),
+    MALLOC_MMAP_THRESHOLD_: String(isTight ? MIB / 16 : 2 * MIB),
+    MALLOC_TRIM_THRESHOLD_: String(isTight ? MIB / 8 : 8 * MIB),
   }
   const missing = Object.fromEntries(Object.entries(allocator).filter(([name]) => !(name in env)))
   const { NODE_OPTIONS = '' } = env
   const wantedBytes = heapBytesForKeys(keyBytes)
   if (wantedBytes <= heapLimitBytes || HEAP_FLAG.test([NODE_OPTIONS, ...nodeFlags].join()))
     return missing
-  const flag = `--max-old-space-size=${Math.ceil(wantedBytes / 2 ** 20)}`
+  const flag = `--max-old-space-size=${Math.ceil(wantedBytes / MIB)}`
   return { ...missing, NODE_OPTIONS: `${NODE_OPTIONS} ${flag}`.trim() }
 }
 

@@ -16,11 +16,11 @@ function run(mibPerSecond: number, { boundMib = 96, heapMib = 16, kept = 0 } = {
     seen[collection]++
     ;[young, old] = [0, collection === 'full' ? 0 : old + kept * young]
   }
-  return seen
+  return { ...seen, percent: pacer.growingPercent }
 }
 
 test('an idle member collects nothing', () => {
-  expect(run(0)).toEqual({ scavenge: 0, full: 0, peakMib: 0 })
+  expect(run(0)).toEqual({ scavenge: 0, full: 0, peakMib: 0, percent: 0 })
 })
 
 test('a light load leaves little garbage, however large the budget is', () => {
@@ -31,6 +31,11 @@ test('a light load leaves little garbage, however large the budget is', () => {
 test('a heavy load gets at most five scavenges a second, and no full GC without survivors', () => {
   expect(run(100).scavenge).toBeLessThanOrEqual(50)
   expect(run(100).full).toBe(0)
+})
+
+test('only a heavy load lets a small heap grow by the bound', () => {
+  const runs = [run(100), run(5), run(100, { heapMib: 1000 })]
+  expect(runs.map(({ percent }) => percent)).toEqual([600, 0, 0])
 })
 
 test('a small bound holds under a heavy load', () => {

@@ -7,14 +7,18 @@ const missing = (env: Record<string, string>, mib: number, flags: string[] = [])
   missingSettings(env, flags, memoryBudgetOf(0, mib * MIB), 259 * MIB)
 
 test("the heap's limit is raised only if the keys may need more", () => {
-  expect(missing({}, 128)).toEqual({ MALLOC_ARENA_MAX: '1', MALLOC_MMAP_THRESHOLD_: '65536' })
+  expect(missing({}, 128)).toEqual({
+    MALLOC_ARENA_MAX: '1',
+    MALLOC_MMAP_THRESHOLD_: '65536',
+    MALLOC_TRIM_THRESHOLD_: '131072',
+  })
   expect(missing({ NODE_OPTIONS: '--no-warnings' }, 512)).toMatchObject({
     NODE_OPTIONS: '--no-warnings --max-old-space-size=354',
   })
 })
 
 test("the user's own settings stay", () => {
-  const env = { MALLOC_ARENA_MAX: '4', MALLOC_MMAP_THRESHOLD_: '1' }
+  const env = { MALLOC_ARENA_MAX: '4', MALLOC_MMAP_THRESHOLD_: '1', MALLOC_TRIM_THRESHOLD_: '1' }
   expect(missing({ ...env, NODE_OPTIONS: '--max_old_space_size=100' }, 512)).toEqual({})
   expect(missing(env, 512, ['--max-old-space-size-percentage=50'])).toEqual({})
 })
