@@ -3,7 +3,7 @@
  *
  * A watch resumes at the last revision that it has seen, not at the next one. Older etcd silently
  * drops the deletions of the revision that it has compacted at, so a compaction at the next
- * revision must cancel the watch.
+ * revision must cancel the watch. Only a server that is known to keep them then gets another try.
  */
 
 import {
@@ -113,6 +113,14 @@ export async function* watchAndResume(
         learners = 0
         const index = Number(response.watchId)
         const { after = 0 } = starts[index] ?? {}
+        const isCompactedAtNext = after > 0 && response.compactRevision === after + 1 && !repeats
+        if (isCompactedAtNext && (await keepsCompactedDeletions(client))) {
+          for (const [at, one] of positions.entries()) {
+            if (one.after === after)
+              positions[at] = { ...one, after: undefined, startRevision: after + 1 }
+          }
+          break
+        }
         if (created && !canceled && (header?.revision ?? 0) < after)
           await onBehind?.(response, after)
         const fresh = repeats ? events : eventsAfter(after, events)
@@ -137,6 +145,13 @@ export async function* watchAndResume(
       })
     }
   }
+}
+
+/** Quorate does, and etcd from 3.6. Some patch releases before it do too. */
+async function keepsCompactedDeletions(client: EtcdClient): Promise<boolean> {
+  const { version = '' } = (await client.maintenance.status({}).catch(() => undefined)) ?? {}
+  const [major = 0, minor = 0] = version.split('.').map(Number)
+  return major > 3 || (major === 3 && minor >= 6)
 }
 
 function requestOf({ after, ...watch }: ResumableWatch): WatchCreateRequestInput {

@@ -252,14 +252,19 @@ for (const { name, needs, start } of SERVERS) {
       expect(resumed).toEqual(['/saved/a', '/saved/a', '/saved/d'])
     })
 
-    test('reports a compaction at the next deletion, and outlasts one at its position', async () => {
+    test('never skips a deletion at which the history is compacted', async () => {
       const db = await open({ endpoints })
       const after = (await db.put('/gone', '')).revision
       const { revision } = await db.delete('/gone')
       await db.put('/gone', 'again')
       await operator({ endpoints }).kv.compact({ revision, physical: true })
       const first = (after: number) => db.watch('/gone', { after }).next()
-      await expect(first(after)).rejects.toMatchObject({ code: 'ERR_HISTORY_LOST' })
+      const { version } = await operator({ endpoints }).maintenance.status({})
+      const outcome = await first(after).then(
+        ({ value }) => value?.type,
+        ({ code }) => code,
+      )
+      expect(outcome).toBe(/^3\.[45]\./.test(version) ? 'ERR_HISTORY_LOST' : 'delete')
       expect((await first(revision)).value).toMatchObject({ value: 'again' })
     })
 
