@@ -16,7 +16,11 @@ test('a state keeps its extra tables open, also after a snapshot has replaced it
       return REAL_FILES.openLevel(directory, options, checkedFrom)
     },
   }
-  const opened = await openStateStore(live, { ...quietOptions(), files, memory: { extraOpenTables: 3000 } })
+  const opened = await openStateStore(live, {
+    ...quietOptions(),
+    files,
+    memory: { extraOpenTables: 3000 },
+  })
   if (!opened.ok) throw new Error(opened.message)
   const staged = await opened.store.stage()
   await staged.finish(bytes('checkpoint'))
