@@ -28,7 +28,7 @@ export function watchCalls(requests: Requests, onProblem: (reason: string) => vo
     const stop = new AbortController()
     const stopForwarding = forwardAborts(stop, signal, requests.closed)
     const onBreak = (error: unknown): void => {
-      onProblem(`the watch of ${subject} was interrupted: ${reasonOf(error)}`)
+      onProblem(`the watch of ${subject || 'all keys'} was interrupted: ${reasonOf(error)}`)
     }
     try {
       for await (const item of source({ signal: stop.signal, keepsMember: true, onBreak })) {

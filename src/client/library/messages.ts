@@ -4,6 +4,7 @@ import { isUint8Array } from 'node:util/types'
 import * as pb from '../../codec/etcdserverpb.ts'
 import { decodeKeyValue, type KeyValue } from '../../codec/mvccpb.ts'
 import type { Namespace } from './namespace.ts'
+import { checkOption } from './option-check.ts'
 import type { PutOptions, StoredKey, Transaction, TxnCondition, TxnStep } from './types.ts'
 
 const { EQUAL, NOT_EQUAL, LESS, GREATER } = pb.Compare_CompareResult
@@ -26,7 +27,8 @@ export function wholeNumber(
 ): number {
   if (typeof value === 'number' && Number.isInteger(value) && value >= min && value <= max)
     return value
-  throw new RangeError(`${name} must be an integer from ${min} to ${max}, not ${String(value)}`)
+  const given = typeof value === 'string' ? `the string "${value}"` : String(value)
+  throw new RangeError(`${name} must be an integer from ${min} to ${max}, not ${given}`)
 }
 
 export function leaseIdOf(lease: PutOptions['lease']): bigint | undefined {
@@ -121,6 +123,7 @@ export function operationOf(names: Namespace, step: TxnStep): pb.RequestOpInput 
   }
   if (!('delete' in step)) throw new TypeError('a step needs get, put or delete')
   checkFields('a delete step', step, ['delete', 'prefix'])
+  checkOption('prefix', step.prefix)
   // An unset variable must not wipe the store.
   if (step.delete === '') throw new TypeError('the key or prefix to delete is empty')
   return { request: { case: 'requestDeleteRange', value: names.range(step.delete, step.prefix) } }

@@ -7,6 +7,7 @@ const LIST = [...READ, 'from', 'to', 'limit', 'keysOnly', 'sortBy', 'descending'
 const WATCH = ['signal', 'prefix', 'after', 'previous']
 const WRITE = ['signal', 'lock']
 const LOCK = ['signal', 'ttl', 'waitMs', 'value']
+const SWITCHES = ['prefix', 'previous', 'serializable', 'keysOnly', 'descending']
 
 export function checked<Options extends object | undefined>(
   options: Options,
@@ -20,7 +21,19 @@ export function checked<Options extends object | undefined>(
   if (names.includes('lease') && 'id' in options) throw new TypeError('pass a lease as { lease }')
   const unknown = Object.keys(options).find((name) => !names.includes(name))
   if (unknown !== undefined) throw new TypeError(`there is no option "${unknown}"; ${known}`)
+  for (const [name, value] of Object.entries(options)) checkOption(name, value)
   return options
+}
+
+/** Refuses the values that would otherwise act as their opposite, or fail much later. */
+export function checkOption(name: string, value: unknown): void {
+  if (!value) return
+  if (SWITCHES.includes(name) && typeof value === 'string' && value !== 'true')
+    throw new TypeError(`${name} must be true or false, not the string "${value}"`)
+  if (name === 'onProblem' && typeof value !== 'function')
+    throw new TypeError('onProblem must be a function')
+  if (name === 'signal' && !('aborted' in Object(value)))
+    throw new TypeError("signal must be an AbortSignal, such as a controller's signal")
 }
 
 export function withOptionChecks(db: Client): Client {

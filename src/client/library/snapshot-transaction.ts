@@ -22,7 +22,8 @@ export class SnapshotTransaction implements TransactionScope {
     this.#signal = signal
   }
 
-  async get(key: string): ReturnType<TransactionScope['get']> {
+  async get(key: string, options?: never): ReturnType<TransactionScope['get']> {
+    refuseOptions('get', options)
     this.#throwIfOver()
     const write = this.#writes.get(key)
     if (write === undefined) {
@@ -39,7 +40,8 @@ export class SnapshotTransaction implements TransactionScope {
     this.#write(key, { put: key, value: valueBytes(value), lease })
   }
 
-  delete(key: string): void {
+  delete(key: string, options?: never): void {
+    refuseOptions('delete', options)
     this.#write(key, { delete: key })
   }
 
@@ -76,4 +78,9 @@ export class SnapshotTransaction implements TransactionScope {
       throw error
     }
   }
+}
+
+/** The client's calls of the same names take some. An index from `map` does no harm. */
+function refuseOptions(call: string, options: unknown): void {
+  if (typeof options === 'object') throw new TypeError(`a transaction's ${call} takes no options`)
 }

@@ -151,6 +151,25 @@ for (const { name, needs, start } of SERVERS) {
       ])
     })
 
+    test('refuses options that would be ignored, or act as their opposite', async () => {
+      const db = await open({ endpoints })
+      await db.put('/kept/a', '')
+      const [prefix, five] = ['false', '5'] as [never, never]
+      const refusals: [() => Promise<unknown>, string][] = [
+        [() => db.delete('/kept/', { prefix }), 'not the string "false"'],
+        [() => db.txn({ success: [{ delete: '/kept/', prefix }] }), 'not the string "false"'],
+        [() => db.get('/kept/a', { revision: five }), 'not the string "5"'],
+        [() => db.get('/kept/a', { signal: new AbortController() as never }), 'an AbortSignal'],
+        [() => open({ endpoints, onProblem: five }), 'must be a function'],
+        [
+          () => db.transact((tx) => Reflect.apply(tx.delete.bind(tx), tx, ['/', { prefix: true }])),
+          'takes no options',
+        ],
+      ]
+      for (const [call, message] of refusals) await expect(call()).rejects.toThrow(message)
+      expect(await keysOf(db, '/kept/')).toEqual(['/kept/a'])
+    })
+
     test('follows an election through a vacancy, a waiter and a compaction', async () => {
       const db = await open({ endpoints })
       const stop = new AbortController()
