@@ -1,7 +1,6 @@
 /** The memory of a real process. */
 
-import { readFileSync } from 'node:fs'
-import { join } from 'node:path'
+import { readFileSync, readlinkSync } from 'node:fs'
 import { afterAll, expect, onTestFinished, test } from 'vitest'
 import { Child } from '../support/processes/child-process.ts'
 import { READY, TestBed } from '../support/processes/test-bed.ts'
@@ -17,18 +16,18 @@ const URLS = ['listen-client', 'advertise-client', 'listen-peer', 'initial-adver
 const procFile = ({ pid }: Child, name: string) => readFileSync(`/proc/${pid}/${name}`, 'latin1')
 
 /** `script` runs the server as "$@". */
-async function startIn(script: string): Promise<{ child: Child; folder: string }> {
+async function startIn(script: string): Promise<Child> {
   const folder = bed.temporaryDirectory()
   const child = new Child('bash', ['-c', script, 'bash', ...serverCommand()], { cwd: folder })
   onTestFinished(async () => void (await child.kill9()))
   await child.waitForOutput(READY)
-  return { child, folder }
+  return child
 }
 
 test.runIf(canRelaunch)(
   'a server gets its memory settings, and keeps its command line',
   async () => {
-    const { child } = await startIn(`exec "$@" ${URLS.join(' ')}`)
+    const child = await startIn(`exec "$@" ${URLS.join(' ')}`)
     expect(procFile(child, 'environ')).toMatch(/MALLOC_ARENA_MAX=1\0/)
     expect(procFile(child, 'cmdline').split('\0').slice(0, 3)).toEqual([
       ...serverCommand(),
@@ -38,16 +37,13 @@ test.runIf(canRelaunch)(
 )
 
 test.runIf(canRelaunch)('a server keeps a file that it has inherited', async () => {
-  const { child, folder } = await startIn(`exec "$@" ${URLS.join(' ')} 9>lock`)
-  expect(procFile(child, 'fdinfo/9')).toContain('flags')
-  expect(readFileSync(join(folder, 'lock'))).toHaveLength(0)
+  const child = await startIn(`exec "$@" ${URLS.join(' ')} 9>lock`)
+  expect(readlinkSync(`/proc/${child.pid}/fd/9`)).toMatch(/\/lock$/)
 })
 
 test.runIf(canRelaunch)('a server reads its settings from a pipe only once', async () => {
   const lines = [...URLS, '--name=piped'].map((flag) => flag.slice(2).replace('=', ': '))
-  const { child } = await startIn(
-    `exec "$@" --config-file /dev/stdin < <(echo '${lines.join('\n')}')`,
-  )
+  const child = await startIn(`exec "$@" --config-file /dev/stdin < <(echo '${lines.join('\n')}')`)
   expect(String(child.stderr)).toContain('piped.etcd')
 })
 
