@@ -10,8 +10,8 @@ import { TestBed } from '../../support/processes/test-bed.ts'
 import { until } from '../../support/until.ts'
 import { k } from '../support/requests.ts'
 
-/** Large responses get 32 MiB of this. */
-const BUDGET = ['--memory-budget', '256MiB']
+/** Large responses get 33 MiB of this. */
+const BUDGET = ['--memory-budget', '400MiB']
 const MB = Buffer.alloc(1_000_000)
 const WINDOW_MAX = 2 ** 31 - 1
 
