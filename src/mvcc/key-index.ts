@@ -130,7 +130,8 @@ function push(
   history.main = main
   history.sub = sub
   history.version = version
-  if (older === undefined) setOlder(history, [history.created, ...pushed])
+  // A literal with a spread would reserve spare slots too.
+  if (older === undefined) setOlder(history, [history.created].concat(pushed))
   else if (older.length < EXACT_LENGTH_MAX) history.older = older.concat(pushed)
   else older.push(...pushed)
   history.created = created
