@@ -9,7 +9,7 @@ import { assert } from '../base/assert.ts'
 import { keyFromBytes } from '../base/key.ts'
 import type { OwnedRun, Run } from '../base/ordered-map.ts'
 import { PackedKeys } from '../base/packed-keys.ts'
-import { KeyHistory, olderOf, setOlder, type KeyIndex } from './key-index.ts'
+import { countUpTo, KeyHistory, olderOf, setOlder, type KeyIndex } from './key-index.ts'
 
 export type SavedRun = readonly [
   length: number,
@@ -18,6 +18,20 @@ export type SavedRun = readonly [
   keys: Uint8Array,
   values: number[],
 ]
+
+/** Returns the start of a run that has about `versionsMax` versions, and at least one key. */
+export function startOfRun(run: Run<KeyIndex>, versionsMax: number): Run<KeyIndex> {
+  let versions = 0
+  const end =
+    run.values.findIndex((index) => (versions += countUpTo(index, Infinity)) > versionsMax) + 1
+  if (end === 0 || end === run.values.length) return run
+  const keys = run.keys.all()
+  return {
+    keys: PackedKeys.of(keys.slice(0, end)),
+    values: run.values.slice(0, end),
+    next: keys[end],
+  }
+}
 
 export function saveRun({ keys, values }: Run<KeyIndex>): SavedRun {
   const numbers: number[] = []

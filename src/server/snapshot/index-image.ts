@@ -18,7 +18,7 @@ import { EMPTY_KEY, type Key } from '../../base/key.ts'
 import type { Logger } from '../../base/ports.ts'
 import { reasonOf } from '../../base/reason.ts'
 import type { LeaseTable } from '../../lease/lease-table.ts'
-import { loadRun, saveRun, type SavedRun } from '../../mvcc/saved-index.ts'
+import { loadRun, saveRun, startOfRun, type SavedRun } from '../../mvcc/saved-index.ts'
 import type { SavedIndex, Store } from '../../mvcc/store.ts'
 import { TreeIndex } from '../../mvcc/tree-index.ts'
 import type { StateStore } from '../../storage/ports.ts'
@@ -33,6 +33,8 @@ import { nextTurn } from '../turn.ts'
 const FORMAT = 2
 /** Index leaves per slice: about a quarter of a millisecond. */
 const SLICE_RUNS = 32
+/** A few keys may have most of the history. A version is saved as three numbers. */
+const SLICE_VERSIONS = 10_000
 const SLICE_LEASES = 1000
 const SLICE_STRETCHES = 4
 
@@ -96,9 +98,12 @@ export async function* imageOf(
   while (next !== undefined) {
     check()
     const runs: SavedRun[] = []
-    while (next !== undefined && runs.length < SLICE_RUNS) {
-      const run = store.index.runFrom(next)
-      runs.push(saveRun(run))
+    let numbers = 0
+    while (next !== undefined && runs.length < SLICE_RUNS && numbers < 3 * SLICE_VERSIONS) {
+      const run = startOfRun(store.index.runFrom(next), SLICE_VERSIONS)
+      const saved = saveRun(run)
+      runs.push(saved)
+      numbers += saved[3].length
       next = run.next
     }
     yield block({ runs })
