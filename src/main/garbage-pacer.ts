@@ -21,8 +21,8 @@ const OLD = { bytes: 6 * MIB, intervalMs: 2000 }
 /** A full GC takes time in proportion to the heap, so it waits for this share of it in garbage. */
 const OLD_SHARE = 1 / 2
 const LOOK_MS = 4
-/** The load is heavy once this much is allocated between two scavenges. */
-const HEAVY_BYTES = 6 * MIB
+/** The load is heavy once this much is allocated before several scavenges in a row, unlike at a start. */
+const HEAVY = { bytes: 6 * MIB, count: 5 }
 
 export type Collection = 'scavenge' | 'full' | undefined
 
@@ -30,6 +30,7 @@ export class GarbagePacer {
   /** For V8's `--heap-growing-percent`. With 0, V8 decides. */
   growingPercent = 0
   readonly #halfBytes: number
+  #heavyCount = 0
   #floor = { bytes: Infinity, atMs: 0 }
   #base = { bytes: Infinity, atMs: 0 }
 
@@ -49,7 +50,8 @@ export class GarbagePacer {
     const isYoungDue = youngBytes >= YOUNG.bytes && nowMs - base.atMs >= YOUNG.intervalMs
     if (!isYoungDue && youngBytes < this.#halfBytes) return undefined
     this.#base = { bytes, atMs: nowMs }
-    if (youngBytes >= HEAVY_BYTES || this.growingPercent > 0)
+    this.#heavyCount = youngBytes >= HEAVY.bytes ? this.#heavyCount + 1 : 0
+    if (this.#heavyCount >= HEAVY.count || this.growingPercent > 0)
       this.growingPercent = 100 * Math.floor((2 * this.#halfBytes) / heapBytes)
     if (!isOldDue && oldBytes < Math.max(this.#halfBytes, heapBytes / 8)) return 'scavenge'
     this.#floor = { bytes, atMs: nowMs }
