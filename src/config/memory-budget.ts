@@ -128,7 +128,7 @@ function divide(totalBytes: number, source: MemoryBudget['source']): MemoryBudge
     // These entries are part of the log.
     inflightBytes: shares.checkpointBytes,
     // The rest are limits on one thing, which may use the shares that are empty.
-    keyBytes: Math.max(Math.floor(freeBytes / 2), roomBytes - sharedBytes),
+    keyBytes: Math.floor(Math.max(freeBytes / 2, (roomBytes * 3) / 4)),
     longestResponseBytes: Math.floor(
       Math.max(Math.min(budgetBytes / 2, (freeBytes * 2) / 3), budgetBytes - 256 * MIB),
     ),

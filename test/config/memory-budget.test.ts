@@ -40,9 +40,9 @@ test('a container below the lowest budget gets the shares of that budget', () =>
   })
 })
 
-test("keys may take half of a container beside the program, whatever the budget's setting", () => {
+test("keys may take three quarters of a container's room, whatever the budget's setting", () => {
   const keyMib = (setting: number): number => memoryBudgetOf(setting, 512 * MIB).keyBytes / MIB
-  expect([0, 128 * MIB, 4096 * MIB].map(keyMib)).toEqual([224, 224, 224])
+  expect([0, 128 * MIB, 4096 * MIB].map(keyMib)).toEqual([312, 312, 312])
 })
 
 const V1 = '5:cpu:/other\n4:blkio,memory:/docker/c1\n0::/\n'

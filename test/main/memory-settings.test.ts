@@ -13,7 +13,7 @@ test("the heap's limit is raised only if the keys may need more", () => {
     MALLOC_TRIM_THRESHOLD_: '131072',
   })
   expect(missing({ NODE_OPTIONS: '--no-warnings' }, 512)).toMatchObject({
-    NODE_OPTIONS: '--no-warnings --max-old-space-size=354',
+    NODE_OPTIONS: '--no-warnings --max-old-space-size=483',
   })
 })
 

@@ -58,7 +58,7 @@ function keyMemoryProblem(
   if (bytes < limit * QUOTA_WARNING) return undefined
   return (bytes < limit * QUOTA_CRITICAL ? warning : critical)(
     `${name} uses ${Math.floor((100 * bytes) / limit)}% of its ${sizeText(limit)} of memory for keys and leases.`,
-    'Writes fail at 100%. Delete keys and run "quorate compaction", or give the member more memory.',
+    'Writes fail at 100%. Delete keys before you run "quorate compaction REVISION", or give the member more memory.',
   )
 }
 

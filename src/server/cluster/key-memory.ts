@@ -3,7 +3,7 @@
  * limit, the member raises the NOSPACE alarm, as at the quota.
  *
  * The estimate is generous, and the heap also holds garbage and clients' state. Each is an upper bound,
- * so the smaller one counts.
+ * so the smaller one counts. Deletions must work in a full member, so their tombstones count in advance.
  */
 
 import type { HeapUsage } from '../../base/ports.ts'
@@ -20,7 +20,9 @@ export interface KeyMemoryPorts {
 
 /** A key takes these bytes beside its own, in the index and again if it has a lease. */
 const KEY_BYTES = 80
-const VERSION_BYTES = 36
+/** A version takes 24 bytes in an array, which has spare slots and is copied to grow. */
+const VERSION_BYTES = 60
+const TOMBSTONE_BYTES = 80
 const LEASE_BYTES = 750
 
 export class KeyMemory {
@@ -28,6 +30,8 @@ export class KeyMemory {
   readonly #ports: KeyMemoryPorts
   #isRaising = false
   #lastEstimate = Infinity
+  /** The deleted keys that the compaction at this revision had to keep. */
+  #kept = { revision: -1, bytes: 0 }
 
   constructor(ports: KeyMemoryPorts, keyBytes: number) {
     this.#ports = ports
@@ -35,16 +39,17 @@ export class KeyMemory {
   }
 
   get bytes(): number {
-    return Math.min(this.#estimate, this.#ports.heap.usedBytes())
+    return Math.max(0, Math.min(this.#estimate, this.#ports.heap.usedBytes()) + this.#adjustment)
   }
 
   get isFull(): boolean {
-    return this.#estimate >= this.limitBytes && this.bytes >= this.limitBytes
+    return this.#estimate + this.#adjustment >= this.limitBytes && this.bytes >= this.limitBytes
   }
 
   /** A member with less memory than the others may get all its writes through them. */
   tick(): void {
     const { applier, raiseAlarm } = this.#ports
+    this.#noteCompaction()
     const hasGrown = this.#estimate > this.#lastEstimate
     this.#lastEstimate = this.#estimate
     if (!hasGrown || this.#isRaising || !this.isFull) return
@@ -52,6 +57,22 @@ export class KeyMemory {
     this.#isRaising = true
     const raised = raiseAlarm().finally(() => (this.#isRaising = false))
     inBackground('raising the NOSPACE alarm', raised)
+  }
+
+  /**
+   * A compaction keeps the keys that its own revision deleted, and without a write there is no later
+   * revision to compact at. So they do not count until the next one, up to a quarter of the limit.
+   */
+  #noteCompaction(): void {
+    const { index, currentRevision, finishedCompactRevision: revision } = this.#ports.applier.store
+    if (revision === this.#kept.revision) return
+    const deadShare = revision === currentRevision ? 1 - index.liveCount / (index.size || 1) : 0
+    const bytes = deadShare * (index.keyBytes + index.size * (KEY_BYTES + VERSION_BYTES))
+    this.#kept = { revision, bytes: Math.min(bytes, this.limitBytes / 4) }
+  }
+
+  get #adjustment(): number {
+    return this.#ports.applier.store.keyCount * TOMBSTONE_BYTES - this.#kept.bytes
   }
 
   get #estimate(): number {

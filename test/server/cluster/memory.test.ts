@@ -59,8 +59,8 @@ describe('the memory of keys and leases', () => {
     expect(await cluster.refusal(grant(member, 1, 60))).toContain(NO_SPACE)
     expect(logger.messages.join()).toContain('keys and leases fill the memory')
 
+    // The compaction keeps this key in the index, because it is at the same revision.
     await cluster.run(remove(member, longKey(0)))
-    await cluster.run(remove(member, longKey(1)))
     await cluster.run(compact(member, member.server.view.applier.store.currentRevision))
     await cluster.advance(1000)
     const action = AlarmRequest_AlarmAction.DEACTIVATE
@@ -77,7 +77,7 @@ describe('the memory of keys and leases', () => {
   })
 
   test('accepts a put while the whole heap is smaller than the estimate', async () => {
-    const heap = { limitBytes: Infinity, usedBytes: () => 19_000 }
+    const heap = { limitBytes: Infinity, usedBytes: () => 18_000 }
     const cluster = await TestCluster.start({ size: 1, options: { memory, heap } })
     const member = await cluster.leader()
     await fill(cluster, member)
