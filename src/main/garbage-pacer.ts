@@ -20,7 +20,9 @@ const YOUNG = { bytes: 3 * MIB, intervalMs: 200 }
 const OLD = { bytes: 6 * MIB, intervalMs: 2000 }
 /** A full GC takes time in proportion to the heap, so it waits for this share of it in garbage. */
 const OLD_SHARE = 1 / 2
-const LOOK_MS = 4
+/** The pause between two looks while the thread is busy, which is once it has allocated BUSY_BYTES. */
+const LOOK_MS = 8
+const BUSY_BYTES = 64 * 1024
 /** The load is heavy once this much is allocated before several scavenges in a row, unlike at a start. */
 const HEAVY = { bytes: 6 * MIB, count: 5 }
 
@@ -63,17 +65,17 @@ export class GarbagePacer {
 export function paceGarbageCollection(garbageBytes: number): void {
   const pacer = new GarbagePacer(garbageBytes)
   const scavenge = scavenger()
-  let nextMs = 0
+  let lastBytes = 0
   let isMarking = false
   let percent = 0
   const look = (): void => {
-    // An immediate without a reference runs in the next turn, and never causes one.
-    setImmediate(look).unref()
-    const nowMs = performance.now()
-    if (nowMs < nextMs) return
-    nextMs = nowMs + LOOK_MS
     const { used_heap_size: heapBytes, external_memory: bufferBytes } = getHeapStatistics()
-    const collection = pacer.onLook(heapBytes + bufferBytes, heapBytes, nowMs)
+    const bytes = heapBytes + bufferBytes
+    // An immediate without a reference runs in the next turn, and never wakes an idle thread.
+    if (Math.abs(bytes - lastBytes) < BUSY_BYTES) return void setImmediate(look).unref()
+    lastBytes = bytes
+    setTimeout(look, LOOK_MS).unref()
+    const collection = pacer.onLook(bytes, heapBytes, performance.now())
     if (collection === undefined) return
     if (isMainThread && pacer.growingPercent !== percent)
       setFlagsFromString(`--heap-growing-percent=${(percent = pacer.growingPercent)}`)

@@ -126,12 +126,12 @@ function push(
     assert(false, 'revisions of a key ascend', { main, sub, newest: history.main })
   }
   const older = olderOf(history)
-  const pushed = [history.main, history.sub, history.version]
+  const pushed = [history.main, history.sub, history.version] as const
   history.main = main
   history.sub = sub
   history.version = version
   // A literal with a spread would reserve spare slots too.
-  if (older === undefined) setOlder(history, [history.created].concat(pushed))
+  if (older === undefined) setOlder(history, [history.created, pushed[0], pushed[1], pushed[2]])
   else if (older.length < EXACT_LENGTH_MAX) history.older = older.concat(pushed)
   else older.push(...pushed)
   history.created = created
