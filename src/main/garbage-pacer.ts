@@ -20,6 +20,8 @@ const YOUNG = { bytes: 3 * MIB, intervalMs: 200 }
 const OLD = { bytes: 6 * MIB, intervalMs: 2000 }
 /** A full GC takes time in proportion to the heap, so it waits for this share of it in garbage. */
 const OLD_SHARE = 1 / 2
+/** The bound grows with a larger heap, or filling it would take a full GC for every few keys. */
+const SMALL_HEAP_BYTES = 128 * MIB
 /** The pause between two looks while the thread is busy, which is once it has allocated BUSY_BYTES. */
 const LOOK_MS = 8
 const BUSY_BYTES = 64 * 1024
@@ -55,7 +57,8 @@ export class GarbagePacer {
     this.#heavyCount = youngBytes >= HEAVY.bytes ? this.#heavyCount + 1 : 0
     if (this.#heavyCount >= HEAVY.count || this.growingPercent > 0)
       this.growingPercent = 100 * Math.floor((2 * this.#halfBytes) / heapBytes)
-    if (!isOldDue && oldBytes < Math.max(this.#halfBytes, heapBytes / 8)) return 'scavenge'
+    const allowedBytes = this.#halfBytes * Math.max(1, heapBytes / SMALL_HEAP_BYTES)
+    if (!isOldDue && oldBytes < Math.max(allowedBytes, heapBytes / 8)) return 'scavenge'
     this.#floor = { bytes, atMs: nowMs }
     return 'full'
   }

@@ -43,5 +43,5 @@ test('a small bound holds under a heavy load', () => {
 })
 
 test('a large heap is not collected for a little garbage', () => {
-  expect(run(5, { heapMib: 1000, kept: 1 }).full).toBe(0)
+  expect(run(30, { heapMib: 1000, kept: 1 }).full).toBe(0)
 })
