@@ -302,7 +302,10 @@ export class OrderedMap<V> {
     assert(totals.size === this.#size, 'size is exact', { counted: totals.size, kept: this.#size })
     assert(totals.live === this.#liveCount, 'live count is exact')
     let keyBytes = 0
-    this.ascend(undefined, undefined, (key) => (keyBytes += key.length) >= 0)
+    this.ascend(undefined, undefined, (key) => {
+      keyBytes += key.length
+      return true
+    })
     assert(keyBytes === this.#keyBytes, 'the length of the keys is exact')
   }
 

@@ -26,6 +26,8 @@ const FIXED_BYTES = PROGRAM_BYTES + 32 * MIB
 /** The largest table has 16 MiB, and about 30 bytes of index for each block of 4 KiB. */
 const TABLE_INDEX_BYTES = 128 * KIB
 const WAITING_READ_BYTES = 512
+const WRITE_BUFFER_BYTES_MIN = 4 * MIB
+const FULL_STORE_TABLES = 512
 
 export interface MemoryBudget {
   readonly totalBytes: number
@@ -134,6 +136,12 @@ function divide(totalBytes: number, source: MemoryBudget['source']): MemoryBudge
     ),
     schemaHeapBytes: Math.min(Math.floor(budgetBytes / 4), 512 * MIB),
   }
+}
+
+/** Each of LevelDB's buffers becomes a table. So only a store that may grow large needs large ones. */
+export function writeBufferFor(quotaBytes: number, maxBytes: number): number {
+  const wanted = Math.max(WRITE_BUFFER_BYTES_MIN, Math.floor(quotaBytes / FULL_STORE_TABLES))
+  return Math.min(wanted, maxBytes)
 }
 
 export function keyBytesInHeap(heapLimitBytes: number): number {

@@ -16,12 +16,3 @@ export function connectionsMax(openFiles: number, listeners: number, wanted: num
 export function extraTablesMax(openFiles: number, connections: number, wanted: number): number {
   return Math.max(0, Math.min(openFiles - RESERVED_FILES - connections, wanted))
 }
-
-const WRITE_BUFFER_BYTES_MIN = 4 * 1024 * 1024
-const FULL_STORE_TABLES = 512
-
-/** Each buffer becomes a table. So only a store that may grow large needs large ones. */
-export function writeBufferFor(quotaBytes: number, maxBytes: number): number {
-  const wanted = Math.max(WRITE_BUFFER_BYTES_MIN, Math.floor(quotaBytes / FULL_STORE_TABLES))
-  return Math.min(wanted, maxBytes)
-}

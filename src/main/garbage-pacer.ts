@@ -80,8 +80,10 @@ export function paceGarbageCollection(garbageBytes: number): void {
     setTimeout(look, LOOK_MS).unref()
     const collection = pacer.onLook(bytes, heapBytes, performance.now())
     if (collection === undefined) return
-    if (isMainThread && pacer.growingPercent !== percent)
-      setFlagsFromString(`--heap-growing-percent=${(percent = pacer.growingPercent)}`)
+    if (isMainThread && pacer.growingPercent !== percent) {
+      percent = pacer.growingPercent
+      setFlagsFromString(`--heap-growing-percent=${percent}`)
+    }
     scavenge()
     if (collection === 'scavenge' || isMarking) return
     isMarking = true

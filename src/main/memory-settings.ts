@@ -46,7 +46,7 @@ export function missingSettings(
   return { ...missing, NODE_OPTIONS: `${NODE_OPTIONS} ${flag}`.trim() }
 }
 
-/** Node 24's last compiler takes up to 10 MiB for one function, and the one before it is nearly as good. */
+/** Node 24's TurboFan takes up to 10 MiB for one function. Maglev still optimizes the code. */
 export function spareCompilerMemory(budgetBytes: number): void {
   const major = Number(process.versions.node.split('.')[0])
   if (major >= 24 && budgetBytes < TIGHT_BYTES) setFlagsFromString('--no-turbofan')

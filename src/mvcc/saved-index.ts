@@ -21,10 +21,14 @@ export type SavedRun = readonly [
 
 /** Returns the start of a run that has about `versionsMax` versions, and at least one key. */
 export function startOfRun(run: Run<KeyIndex>, versionsMax: number): Run<KeyIndex> {
+  let end = 0
   let versions = 0
-  const end =
-    run.values.findIndex((index) => (versions += countUpTo(index, Infinity)) > versionsMax) + 1
-  if (end === 0 || end === run.values.length) return run
+  for (const index of run.values) {
+    if (versions > versionsMax) break
+    versions += countUpTo(index, Infinity)
+    end++
+  }
+  if (end === run.values.length) return run
   const keys = run.keys.all()
   return {
     keys: PackedKeys.of(keys.slice(0, end)),

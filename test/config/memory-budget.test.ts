@@ -2,7 +2,11 @@ import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { parseCommandLine } from '../../src/config/config.ts'
 import { containerLimitBytes } from '../../src/config/container-limit.ts'
-import { memoryBudgetOf, parseMemoryBudget } from '../../src/config/memory-budget.ts'
+import {
+  memoryBudgetOf,
+  parseMemoryBudget,
+  writeBufferFor,
+} from '../../src/config/memory-budget.ts'
 
 const MIB = 2 ** 20
 const MACHINE = 16 * 1024 * MIB
@@ -99,4 +103,10 @@ test.each([
   expect(parseCommandLine([`--memory-budget=${text}`], {}, () => Buffer.alloc(0))).toMatchObject({
     message: `invalid value "${text}" for --memory-budget: ${reason}`,
   })
+})
+
+test("LevelDB's buffer grows with the quota, within its share of the memory", () => {
+  const mibFor = (quotaMib: number): number => writeBufferFor(quotaMib * MIB, 16 * MIB) / MIB
+  expect([100, 2048, 4096, Infinity].map(mibFor)).toEqual([4, 4, 8, 16])
+  expect(writeBufferFor(2048 * MIB, 2 * MIB)).toBe(2 * MIB)
 })

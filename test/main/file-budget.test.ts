@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { connectionsMax, extraTablesMax, writeBufferFor } from '../../src/main/file-budget.ts'
+import { connectionsMax, extraTablesMax } from '../../src/main/file-budget.ts'
 
 test('the connection limit leaves file descriptors for the databases', () => {
   expect(connectionsMax(20_000, 1, 10_000)).toBe(10_000)
@@ -18,11 +18,4 @@ test('extra tables get only the descriptors that connections cannot take', () =>
   expect(extraTablesMax(65_536, 10_000, 4096)).toBe(4096)
   expect(extraTablesMax(12_000, 10_000, 4096)).toBe(800)
   expect(extraTablesMax(4096, 10_000, 4096)).toBe(0)
-})
-
-test("LevelDB's buffer grows with the quota, within its share of the memory", () => {
-  const MIB = 2 ** 20
-  const mibFor = (quotaMib: number): number => writeBufferFor(quotaMib * MIB, 16 * MIB) / MIB
-  expect([100, 2048, 4096, Infinity].map(mibFor)).toEqual([4, 4, 8, 16])
-  expect(writeBufferFor(2048 * MIB, 2 * MIB)).toBe(2 * MIB)
 })
