@@ -31,7 +31,7 @@ jobs:
           - name: recovery drills
             run: npm run sim -- drills --recovery --count 2000 --from $((1 + GITHUB_RUN_NUMBER * 2000))
           - name: mutants
-            run: npm run sim:mutants -- --keep-page
+            run: npm run sim:mutants -- --keep-seeds
           - name: robustness of schedules
             run: npm run prove -- robustness schedules changed bugs
           - name: robustness of processes

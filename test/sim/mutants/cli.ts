@@ -8,25 +8,24 @@ import { availableParallelism } from 'node:os'
 import path from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { parseArgs } from 'node:util'
-import { format, resolveConfig } from 'prettier'
 import { MUTANTS } from './catalogue.ts'
 import type { Mutant } from './mutant.ts'
-import { listedSeed, withLines } from './page-list.ts'
 import { tryMutant, type Outcome } from './trial.ts'
 
 const QUICK = 300
-const PAGE = path.resolve(
+/** The seed that last caught each mutant, by its name. */
+const SEEDS = path.resolve(
   fileURLToPath(new URL('../../../../..', import.meta.url)),
-  'docs/development/mutants.md',
+  'test/sim/mutants/seeds.json',
 )
 
-const HELP = `npm run sim:mutants                          run all, and rewrite the list in docs/development/mutants.md
-npm run sim:mutants -- forgotten-vote        run these, and rewrite their lines
-npm run sim:mutants -- --quick               at most 300 schedules each; keep the page as it is
-npm run sim:mutants -- --keep-page           keep the page as it is
+const HELP = `npm run sim:mutants                          run all, and update test/sim/mutants/seeds.json
+npm run sim:mutants -- forgotten-vote        run these, and update their seeds
+npm run sim:mutants -- --quick               at most 300 schedules each; keep the seeds as they are
+npm run sim:mutants -- --keep-seeds          keep the seeds as they are
 
   --schedules N    the most schedules per mutant (default 2000)
-  --from SEED      the first seed (default: the one on the page, then 1)
+  --from SEED      the first seed (default: the one in seeds.json, then 1)
   --workers N      mutants at a time (default: cores minus one)
 Exit code 1 if a mutant survives.`
 
@@ -37,9 +36,7 @@ const { values, positionals } = parseArgs({
     schedules: { type: 'string', default: '2000' },
     from: { type: 'string' },
     workers: { type: 'string' },
-    'keep-page': { type: 'boolean', default: false },
-    // The option's earlier name.
-    'keep-readme': { type: 'boolean', default: false },
+    'keep-seeds': { type: 'boolean', default: false },
     help: { type: 'boolean', default: false },
   },
 })
@@ -67,15 +64,15 @@ async function tryAll(
 ): Promise<ReadonlyMap<string, Outcome>> {
   const outcomes = new Map<string, Outcome>()
   const waiting = [...mutants]
-  const isWritten = !values.quick && !values['keep-page'] && !values['keep-readme']
+  const isWritten = !values.quick && !values['keep-seeds']
   const schedulesMax = values.quick ? QUICK : Number(values.schedules)
-  const page = readFileSync(PAGE, 'utf8')
+  const seeds = readSeeds()
   const work = async (): Promise<void> => {
     for (;;) {
       const mutant = waiting.shift()
       if (mutant === undefined) return
       const startMs = performance.now()
-      const knownSeed = values.from === undefined ? listedSeed(page, mutant.name) : undefined
+      const knownSeed = values.from === undefined ? seeds[mutant.name] : undefined
       const outcome = await tryMutant(mutant, {
         from: Number(values.from ?? 1),
         knownSeed,
@@ -83,7 +80,7 @@ async function tryAll(
       })
       const tookS = Math.round((performance.now() - startMs) / 1000)
       outcomes.set(mutant.name, outcome)
-      if (isWritten) await writeLine(mutant.name, outcome)
+      if (isWritten && outcome.type === 'caught') saveSeed(mutant.name, outcome.seed)
       print(`${mutant.name} [${tookS} s] ${sentenceOf(outcome)}`)
     }
   }
@@ -91,18 +88,14 @@ async function tryAll(
   return outcomes
 }
 
-/** Writes each line at once, so that an interrupted run keeps its results. */
-async function writeLine(name: string, outcome: Outcome): Promise<void> {
-  const options = await resolveConfig(PAGE)
-  const known = (): string => readFileSync(PAGE, 'utf8')
-  for (;;) {
-    const before = known()
-    const text = withLines(before, MUTANTS, new Map([[name, outcome]]))
-    const formatted = await format(text, { ...options, filepath: PAGE })
-    // Another worker may have written its line in the meantime.
-    if (known() !== before) continue
-    return writeFileSync(PAGE, formatted)
-  }
+function readSeeds(): Readonly<Record<string, number>> {
+  return JSON.parse(readFileSync(SEEDS, 'utf8')) as Record<string, number>
+}
+
+/** Writes at once, so that an interrupted run keeps its results. */
+function saveSeed(name: string, seed: number): void {
+  const seeds = { ...readSeeds(), [name]: seed }
+  writeFileSync(SEEDS, `${JSON.stringify(seeds, Object.keys(seeds).sort(), 2)}\n`)
 }
 
 function summary(mutants: readonly Mutant[], outcomes: ReadonlyMap<string, Outcome>): string {

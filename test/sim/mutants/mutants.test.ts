@@ -1,8 +1,7 @@
 import { readFileSync } from 'node:fs'
 import { expect, test } from 'vitest'
 import { MUTANTS } from './catalogue.ts'
-import { patchesOf, type Mutant } from './mutant.ts'
-import { LIST_BEGIN, LIST_END, listedSeed, withLines } from './page-list.ts'
+import { patchesOf } from './mutant.ts'
 import { applyPatch } from './patch.ts'
 
 const source = (file: string): string =>
@@ -20,31 +19,8 @@ test('no two mutants have the same name', () => {
   expect(new Set(names).size).toBe(names.length)
 })
 
-test('the list updates the lines of tried mutants, keeps the others, and drops removed mutants', () => {
-  const mutant = (name: string): Mutant => ({
-    name,
-    bug: 'a bug (source)',
-    file: 'x.ts',
-    was: 'a',
-    is: 'b',
-  })
-  const page = `x\n${LIST_BEGIN}\n- \`old\`: as it was\n- \`gone\`: b\n${LIST_END}\ny`
-  const caught = {
-    type: 'caught',
-    schedules: 3,
-    seed: 9,
-    profile: 'churn',
-    by: 'watch: x',
-  } as const
-  const lines = withLines(
-    page,
-    [mutant('new'), mutant('old')],
-    new Map([['new', { ...caught, sentence: '' }]]),
-  )
-  expect(lines).toContain(
-    '- `new`: a bug. Caught by _watch: x_, seed 9 (churn).\n- `old`: as it was',
-  )
-  expect(lines).not.toContain('gone')
-  expect(listedSeed(lines, 'new')).toBe(9)
-  expect(listedSeed(lines, 'old')).toBeUndefined()
+test('seeds.json names only mutants that exist', () => {
+  const seeds = JSON.parse(readFileSync(new URL('seeds.json', import.meta.url), 'utf8')) as object
+  const names = MUTANTS.map(({ name }) => name)
+  expect(Object.keys(seeds).filter((name) => !names.includes(name))).toEqual([])
 })
