@@ -70,7 +70,7 @@ export const CLUSTER_FLAGS = {
     placeholder: 'state',
     choices: ['new', 'existing'],
     default: 'new',
-    description: 'new to found a cluster, or existing to join one that has added this member',
+    description: 'new to create a cluster, or existing to join one that has added this member',
     parse: clusterState,
   },
   'initial-cluster-token': {

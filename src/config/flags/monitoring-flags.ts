@@ -11,7 +11,7 @@ export const MONITORING_FLAGS = {
     placeholder: 'level',
     choices: LOG_LEVELS,
     default: 'info',
-    description: LOG_LEVELS.join(', '),
+    description: `lowest level to log: ${LOG_LEVELS.join(', ')}`,
     parse: logLevel,
   },
   'log-outputs': {
@@ -57,7 +57,8 @@ export const MONITORING_FLAGS = {
   },
   'listen-metrics-urls': {
     ...HTTP_URLS,
-    description: 'additional URLs that serve only /metrics and /health; https needs --cert-file',
+    description:
+      'additional URLs that serve metrics and health checks, but not the API; https needs --cert-file',
   },
 } as const satisfies Readonly<Record<string, Flag<unknown>>>
 

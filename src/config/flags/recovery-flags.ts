@@ -9,7 +9,7 @@ const COUNT = { placeholder: 'count', parse: wholeNumber(0) } as const
 
 export const RECOVERY_FLAGS = {
   'backup-to': {
-    placeholder: 'place',
+    placeholder: 'repository',
     default: '',
     shownDefault: 'none',
     description: 'folder or s3://bucket/prefix in which the leader keeps a continuous backup',
