@@ -1,11 +1,9 @@
 /** Yielding: long work is cut into slices, and the event loop serves others in between. */
 
+import { nextTurn } from '../storage/next-turn.ts'
 import type { StateStore } from '../storage/ports.ts'
 
-/** Resolves in a later event-loop turn, after pending I/O. */
-export function nextTurn(): Promise<void> {
-  return new Promise((resolve) => setImmediate(resolve))
-}
+export { nextTurn }
 
 export function delay(ms: number): Promise<void> {
   return new Promise((resolve) => setTimeout(resolve, ms))

@@ -12,6 +12,7 @@
 
 import { keyToBytes, type Key } from '../../base/key.ts'
 import type { WriteBatch } from '../leveldb/reused-batch.ts'
+import { nextTurn } from '../next-turn.ts'
 import type { ReclaimScope } from '../ports.ts'
 import { type RecordCodec, storedBound } from '../record-codec.ts'
 import { DeadRecords } from './dead-records.ts'
@@ -144,8 +145,4 @@ async function visitDead(
       if (++work % SLICE_LOOKUPS === 0) await nextTurn()
     }
   }
-}
-
-function nextTurn(): Promise<void> {
-  return new Promise((resolve) => setImmediate(resolve))
 }

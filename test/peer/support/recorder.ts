@@ -3,6 +3,7 @@
 import type { BackendRecord } from '../../../src/base/ports.ts'
 import type { SnapshotSink, TransportEvents } from '../../../src/peer/ports.ts'
 import type { MemberId, Message, MsgSnap } from '../../../src/raft/types.ts'
+import { nextTurn } from '../../../src/server/turn.ts'
 
 export interface ReceivedSnapshot {
   readonly message: MsgSnap
@@ -83,10 +84,6 @@ export class Recorder implements TransportEvents {
 /** Resolves in the first turn in which the condition holds. The test's timeout limits the wait. */
 export async function eventually(holds: () => boolean): Promise<void> {
   while (!holds()) await nextTurn()
-}
-
-export function nextTurn(): Promise<void> {
-  return new Promise((resolve) => setImmediate(resolve))
 }
 
 export async function turns(count: number): Promise<void> {

@@ -1,4 +1,5 @@
 import { Duplex } from 'node:stream'
+import { setImmediate as nextTurn } from 'node:timers/promises'
 import { expect, test } from 'vitest'
 import { FrameWriter } from '../../../src/rpc/native/frame-writer.ts'
 import { MAX_WINDOW_BYTES } from '../../../src/rpc/native/protocol.ts'
@@ -29,8 +30,6 @@ function send(flow: SendFlow, bytes: number): () => number {
   queue.sendAll()
   return () => MAX_WINDOW_BYTES - owner.sendWindow
 }
-
-const nextTurn = (): Promise<void> => new Promise((resolve) => setImmediate(resolve))
 
 test('a large response to a fast client is spread over several turns', async () => {
   const flow = openFlow(new SendTurns())
