@@ -30,7 +30,7 @@ import type { RequestBuffers } from './request-buffers.ts'
 import { NO_TIMEOUT, type RequestHead } from './request-head.ts'
 import { RequestMessages, type MessageSink } from './request-messages.ts'
 import type { Stream, StreamListener } from './stream.ts'
-import { SMALL_REQUEST_BYTES, type Upload, type Uploader, type UploadPool } from './upload-pool.ts'
+import { NARROW_WINDOW_BYTES, type Upload, type Uploader, type UploadPool } from './upload-pool.ts'
 
 /** The connection, as a call sees it. */
 export interface CallHost extends Uploader {
@@ -228,7 +228,7 @@ export class Call
 
   /** Only puts and transactions are uploads. A campaign, for one, could keep its room for days. */
   onAnnounced(bytes: number): void {
-    if (bytes <= SMALL_REQUEST_BYTES || !this.#copiesRequest) return
+    if (bytes <= NARROW_WINDOW_BYTES || !this.#copiesRequest) return
     this.#upload ??= this.#host.uploads.enter(this.#host, this.#stream, bytes)
   }
 

@@ -40,13 +40,13 @@ import { HeaderEncoder } from './response-headers.ts'
 import { SendFlow } from './send-flow.ts'
 import { StreamTable } from './stream-table.ts'
 import { Stream, type Http2StreamHost } from './stream.ts'
-import { SMALL_REQUEST_BYTES, type UploadPool } from './upload-pool.ts'
+import { NARROW_WINDOW_BYTES, type UploadPool } from './upload-pool.ts'
 
 /** Receive windows: the unprocessed bytes allowed per connection and per stream. */
 const CONNECTION_WINDOW_BYTES = 16 * 1024 * 1024
 const STREAM_WINDOW_BYTES = 1024 * 1024
 /** The part of each stream's window that `narrowWindows` takes away. */
-const WITHHELD_BYTES = STREAM_WINDOW_BYTES - SMALL_REQUEST_BYTES
+const WITHHELD_BYTES = STREAM_WINDOW_BYTES - NARROW_WINDOW_BYTES
 /** A later cancellation is a timeout or a caller that gave up, not a rapid-reset flood. */
 const RAPID_RESET_MS = 10
 /** Late DATA of this size is an upload in flight, and costs the sender more than it costs us. */
@@ -401,7 +401,7 @@ export class Session implements FrameListener, Http2StreamHost, CallHost, Contro
   narrowWindows(): void {
     if (this.#hasNarrowWindows) return
     this.#hasNarrowWindows = true
-    this.#writer.settings([[SETTING.INITIAL_WINDOW_SIZE, SMALL_REQUEST_BYTES]])
+    this.#writer.settings([[SETTING.INITIAL_WINDOW_SIZE, NARROW_WINDOW_BYTES]])
     for (const stream of this.#streams.all()) {
       stream.withhold(WITHHELD_BYTES)
       stream.restoreWindow()

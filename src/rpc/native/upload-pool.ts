@@ -9,8 +9,8 @@
 
 import { FairQueue } from '../../base/fair-queue.ts'
 
-/** A request of up to this size never waits here. */
-export const SMALL_REQUEST_BYTES = 16 * 1024
+/** A stream keeps at least this window, so a request that fits into it cannot be made to wait. */
+export const NARROW_WINDOW_BYTES = 16 * 1024
 
 /** A connection. Only the pool changes the count. */
 export interface Uploader {
