@@ -11,6 +11,7 @@
  * once. So followers write in parallel with their leader.
  */
 
+import { assert } from '../../base/assert.ts'
 import type { Clock, Logger } from '../../base/ports.ts'
 import type { ProposeResult } from '../../raft/proposals.ts'
 import type { RaftStatus, RawNode } from '../../raft/raw-node.ts'
@@ -394,7 +395,13 @@ export class RaftNode {
     }
   }
 
+  /** Raft hands out one write or snapshot at a time, and waits for the report that it is done. */
+  get #isLogIdle(): boolean {
+    return this.#writing === undefined && this.#installing === undefined
+  }
+
   #write(block: Parameters<RaftLogStore['append']>[0]): void {
+    assert(this.#isLogIdle, 'a write started while the log was busy')
     const { clock, onSynced, callCount } = this.#ports
     const isAlone = this.#loneWriter.isAlone(callCount()) && this.#raw.isOnlyVoter
     const startMs = clock.nowMs()
@@ -435,6 +442,7 @@ export class RaftNode {
   }
 
   #install(snapshot: SnapshotMetadata): void {
+    assert(this.#isLogIdle, 'a snapshot installation started while the log was busy')
     this.#installing = this.#installSnapshot(snapshot).then(() => {
       this.#installing = undefined
       this.#raw.snapshotInstalled()
