@@ -4,7 +4,7 @@ import { assert } from '../../base/assert.ts'
 import { Pending } from '../../base/pending.ts'
 import type { ResponseHeaderInput } from '../../codec/etcdserverpb.ts'
 import { etcdError, type DeferredValues, type Outcome } from '../errors.ts'
-import type { OutcomeListener } from './proposer.ts'
+import type { OutcomeListener } from './proposal.ts'
 import type { ResponseHeaders } from './response-header.ts'
 
 /** Any response of etcd's API. */

@@ -1,18 +1,16 @@
 /**
  * The proposer hands a request to Raft and waits for the result of applying it.
  *
- *   propose ─► no leader, refused by it, or the disk is behind ─► held ─┐ retried
- *           └► in the leader's log, or on its way ◄─────────────────────┘ ─► applied ─► outcome
- *
  * Every proposal gets a unique ID, which routes its outcome back. A proposal that may still commit
  * is never proposed again: its outcome is unknown, and only the client may retry. Any other is held
- * until a leader accepts it.
+ * until a leader accepts it. proposal.ts draws the states.
  */
 
+import { assert } from '../../base/assert.ts'
 import { NumberMap } from '../../base/number-map.ts'
 import type { Clock, Random } from '../../base/ports.ts'
 import type { ProposeResult } from '../../raft/proposals.ts'
-import { NO_MEMBER, type EntryType, type MemberId } from '../../raft/types.ts'
+import type { EntryType, MemberId } from '../../raft/types.ts'
 import {
   decodeInternalRequest,
   encodeConfChange,
@@ -28,13 +26,13 @@ import type { ErrorName, Outcome } from '../errors.ts'
 import type { Identity } from '../../auth/identity.ts'
 import type { Caller } from '../caller.ts'
 import type { TimedOutWrite } from '../stages.ts'
+import { Proposal, type Lane, type OutcomeListener, type ProposalState } from './proposal.ts'
 import type { ReadOutcome, ReadWaiter } from './read-index.ts'
-import { SMALL_WRITE_BYTES } from './state-backlog.ts'
+import { RetryBudget } from './retry-budget.ts'
+import { isSmallWrite, reserveFor } from './small-writes.ts'
 
 /** New proposals are rejected while more committed entries than this wait to be applied. */
 const APPLY_BACKLOG_MAX = 5000
-/** The bytes to retry after a leader has refused proposals. It doubles with each retry. */
-const RETRY_BYTES_MIN = 1024 * 1024
 /**
  * Our envelope is larger than etcd's by the proposer's ID. The size limit is etcd's, so these bytes
  * do not count, and neither do the time and precomputed compares.
@@ -93,8 +91,6 @@ export interface ProposerOptions {
 
 export type ProposedRequest = NonNullable<InternalRequest['request']>
 
-type Lane = 'client' | 'upkeep'
-
 /** Proposals that were forwarded to a leader in one message. */
 interface Forwarded {
   readonly target: MemberId
@@ -120,68 +116,17 @@ function credentialsOf(
   return { username: identity.user, authRevision: identity.authRevision }
 }
 
-export interface OutcomeListener {
-  /**
-   * Called once: either before `submit` returns, or in the middle of applying a batch of entries.
-   * It may send the response, but must not propose or read.
-   */
-  onOutcome(outcome: Outcome<object>): void
-}
-
-class Proposal {
-  readonly requestId: number
-  readonly lane: Lane
-  readonly caller: Caller
-  readonly type: EntryType
-  data: Uint8Array
-  readonly requestedMs: number
-  /** When `data` got its time. */
-  stampedMs: number
-  /** The time at which Raft accepted it. */
-  acceptedMs: number
-  /** The term in which Raft accepted it, and the member that it went to. */
-  term = 0
-  target = NO_MEMBER
-  /** It went into this member's own log, and no snapshot has replaced that since. */
-  isInOwnLog = false
-  /** When to stop waiting for the member that it went to, which no longer leads. */
-  giveUpMs = Infinity
-  readonly listener: OutcomeListener
-
-  constructor(
-    requestId: number,
-    lane: Lane,
-    caller: Caller,
-    type: EntryType,
-    data: Uint8Array,
-    requestedMs: number,
-    listener: OutcomeListener,
-  ) {
-    this.requestId = requestId
-    this.lane = lane
-    this.caller = caller
-    this.type = type
-    this.data = data
-    this.requestedMs = requestedMs
-    this.stampedMs = requestedMs
-    this.acceptedMs = requestedMs
-    this.listener = listener
-  }
-}
-
 export class Proposer {
   readonly #options: ProposerOptions
   readonly #sink: ProposalSink
-  /** All pending proposals, by request ID. */
+  /** All proposals that are not settled, by request ID. */
   readonly #waiting = new NumberMap<Proposal>()
-  /** Pending proposals that are in no log, by request ID and in arrival order. */
-  readonly #held = new Map<number, Proposal>()
+  /** The held ones, in the order in which they were held. */
+  readonly #held = new Set<Proposal>()
   #heldBytes = 0
   /** Proposals in flight to the leader, by the ID of the message that carries them. */
   readonly #forwarded = new Map<number, Forwarded>()
-  /** The member that last refused proposals, and the bytes that the next retry may send it. */
-  #refuser = NO_MEMBER
-  #retryBytes = Infinity
+  readonly #retryBudget = new RetryBudget()
   #appliedTerm = 0
   #nextRequestId: number
   #stopped = false
@@ -290,10 +235,10 @@ export class Proposer {
     })
   }
 
-  /** Small writes have a reserve here too; see state-backlog.ts. */
   #isOverloaded(bytes: number): boolean {
-    const heldBytesMax = this.#options.heldBytesMax * (bytes <= SMALL_WRITE_BYTES ? 1.125 : 1)
-    return this.#sink.applyBacklog > APPLY_BACKLOG_MAX || this.#heldBytes > heldBytesMax
+    const { heldBytesMax } = this.#options
+    const limit = heldBytesMax + reserveFor(bytes, 'held', heldBytesMax)
+    return this.#sink.applyBacklog > APPLY_BACKLOG_MAX || this.#heldBytes > limit
   }
 
   #begin(
@@ -307,7 +252,7 @@ export class Proposer {
     const requestedMs = this.#options.clock.nowMs()
     const proposal = new Proposal(requestId, lane, caller, type, data, requestedMs, listener)
     this.#waiting.set(requestId, proposal)
-    if (this.#mustWait(proposal)) this.#hold(proposal)
+    if (this.#mustWait(proposal)) this.#move(proposal, 'held')
     else this.#offer(proposal)
   }
 
@@ -319,37 +264,40 @@ export class Proposer {
 
   #offer(proposal: Proposal): void {
     const outcome = this.#sink.propose(proposal.type, proposal.data)
-    if (!outcome.ok) return this.#hold(proposal)
+    if (!outcome.ok) return this.#move(proposal, 'held')
     const { forwardId } = outcome
     const { term, target } = this.#sink
     proposal.term = term
     proposal.target = target
-    proposal.isInOwnLog = forwardId === undefined
-    if (forwardId !== undefined) {
-      const together = this.#forwarded.get(forwardId)
-      if (together === undefined) this.#forwarded.set(forwardId, { target, proposals: [proposal] })
-      else together.proposals.push(proposal)
+    if (forwardId === undefined) return this.#move(proposal, 'appended')
+    this.#move(proposal, 'forwarded')
+    const together = this.#forwarded.get(forwardId)
+    if (together === undefined) this.#forwarded.set(forwardId, { target, proposals: [proposal] })
+    else together.proposals.push(proposal)
+  }
+
+  /** Every change of state goes through here, so that `#held` and `#waiting` follow it. */
+  #move(proposal: Proposal, to: ProposalState): void {
+    if (proposal.state === 'held') {
+      this.#held.delete(proposal)
+      this.#heldBytes -= proposal.data.length
+      assert(this.#held.size > 0 || this.#heldBytes === 0, 'held bytes without a held proposal')
     }
-  }
-
-  #hold(proposal: Proposal): void {
-    if (this.#held.has(proposal.requestId)) return
-    proposal.giveUpMs = Infinity
-    this.#held.set(proposal.requestId, proposal)
-    this.#heldBytes += proposal.data.length
-  }
-
-  #release(proposal: Proposal): void {
-    if (this.#held.delete(proposal.requestId)) this.#heldBytes -= proposal.data.length
+    proposal.moveTo(to)
+    if (to === 'held') {
+      proposal.giveUpMs = Infinity
+      this.#held.add(proposal)
+      this.#heldBytes += proposal.data.length
+    } else if (to === 'settled') {
+      this.#waiting.delete(proposal.requestId)
+    }
   }
 
   /** Retries the held proposals. Runs on every tick, and when a leader appears. */
   retryHeld(): void {
     const { clock, timeoutMs } = this.#options
     const nowMs = clock.nowMs()
-    // A leader without room would get all held bytes, and refuse them, on every tick.
-    let room = this.#sink.target === this.#refuser ? this.#retryBytes : Infinity
-    this.#retryBytes *= 2
+    let room = this.#retryBudget.take(this.#sink.target)
     const held = [...this.#held.values()]
     // The leader takes or refuses one turn's proposals together, so small ones go without the others.
     const sendsOnlySmall = room < this.#heldBytes && held.some(isSmall)
@@ -363,7 +311,7 @@ export class Proposer {
       const hasRoom = room > 0 && (!sendsOnlySmall || isSmall(proposal))
       if (!hasRoom && proposal.lane === 'client') continue
       room -= proposal.data.length
-      this.#release(proposal)
+      this.#move(proposal, 'offered')
       proposal.acceptedMs = nowMs
       if (proposal.acceptedMs - proposal.stampedMs >= RESTAMP_MS) this.#restamp(proposal)
       this.#offer(proposal)
@@ -385,11 +333,10 @@ export class Proposer {
       if (forwarded === undefined) continue
       this.#forwarded.delete(forwardId)
       for (const proposal of forwarded.proposals) {
-        if (this.#isPending(proposal)) this.#hold(proposal)
+        if (proposal.state !== 'settled') this.#move(proposal, 'held')
       }
       hasNewLeader ||= forwarded.target !== this.#sink.target
-      this.#refuser = forwarded.target
-      this.#retryBytes = RETRY_BYTES_MIN
+      this.#retryBudget.onRefused(forwarded.target)
     }
     // Retry at once only with a new leader: the same one would reject them again in a tight loop.
     if (hasNewLeader) this.retryHeld()
@@ -401,13 +348,15 @@ export class Proposer {
    */
   onApplied(applied: Applied): Pick<Proposal, 'requestedMs' | 'acceptedMs'> | undefined {
     if (applied.proposer !== this.#options.memberId) return undefined
-    const proposal = this.#waiting.delete(applied.requestId)
-    proposal?.listener.onOutcome(applied.outcome)
+    const proposal = this.#waiting.get(applied.requestId)
+    if (proposal === undefined) return undefined
+    this.#move(proposal, 'settled')
+    proposal.listener.onOutcome(applied.outcome)
     return proposal
   }
 
   /**
-   * Settles the proposals of earlier terms once an entry of a new term is applied. Terms never
+   * Reviews the proposals of earlier terms once an entry of a new term is applied. Terms never
    * decrease along the log, so one that this member appended as the leader can no longer commit.
    *
    * One that was forwarded may still reach the former leader, which could lead again by then. Its
@@ -419,8 +368,8 @@ export class Proposer {
     const { clock, electionTimeoutMs } = this.#options
     const giveUpMs = clock.nowMs() + electionTimeoutMs / 2
     for (const proposal of inOrder(this.#waiting.values())) {
-      if (proposal.term >= term || this.#held.has(proposal.requestId)) continue
-      if (proposal.isInOwnLog) this.#hold(proposal)
+      if (proposal.term >= term || proposal.state === 'held') continue
+      if (proposal.state === 'appended') this.#move(proposal, 'held')
       else if (proposal.target !== this.#sink.target) {
         proposal.giveUpMs = Math.min(proposal.giveUpMs, giveUpMs)
       }
@@ -435,9 +384,9 @@ export class Proposer {
    */
   onInstalled(): void {
     for (const proposal of inOrder(this.#waiting.values())) {
-      const isHeld = this.#held.has(proposal.requestId)
-      proposal.isInOwnLog = false
-      if (proposal.lane === 'upkeep' && !isHeld) this.#fail(proposal, 'leader-changed')
+      if (proposal.state === 'held') continue
+      if (proposal.lane === 'upkeep') this.#fail(proposal, 'leader-changed')
+      else if (proposal.state === 'appended') this.#move(proposal, 'in-doubt')
     }
   }
 
@@ -449,9 +398,9 @@ export class Proposer {
       .values()
       .filter(({ requestedMs, giveUpMs }) => requestedMs <= nowMs - timeoutMs || giveUpMs <= nowMs)
     for (const proposal of inOrder(overdue)) {
-      const { requestId, requestedMs, lane, type, data } = proposal
+      const { requestedMs, lane, type, data } = proposal
       const cause = proposal.giveUpMs <= nowMs ? 'timeout-leader-fail' : timeoutError(requestedMs)
-      const isHeld = this.#held.has(requestId)
+      const isHeld = proposal.state === 'held'
       // No leader accepted it. In that case etcd reports only that the deadline passed.
       const error = cause === 'timeout' && isHeld ? 'deadline-exceeded' : cause
       this.#fail(proposal, error)
@@ -467,13 +416,8 @@ export class Proposer {
     for (const proposal of inOrder(this.#waiting.values())) this.#fail(proposal, 'stopped')
   }
 
-  #isPending({ requestId }: Proposal): boolean {
-    return this.#waiting.get(requestId) !== undefined
-  }
-
   #fail(proposal: Proposal, error: ErrorName): void {
-    this.#release(proposal)
-    this.#waiting.delete(proposal.requestId)
+    this.#move(proposal, 'settled')
     this.#failedCount++
     proposal.listener.onOutcome({ ok: false, error })
   }
@@ -484,14 +428,14 @@ export class Proposer {
    */
   #forgetAnswered(): void {
     for (const [forwardId, { proposals }] of this.#forwarded) {
-      if (proposals.some((proposal) => this.#isPending(proposal))) return
+      if (proposals.some(({ state }) => state !== 'settled')) return
       this.#forwarded.delete(forwardId)
     }
   }
 }
 
 function isSmall({ data }: Proposal): boolean {
-  return data.length <= SMALL_WRITE_BYTES
+  return isSmallWrite(data.length)
 }
 
 /** Sorts by arrival, which is also deadline order because all have the same timeout. */

@@ -13,11 +13,10 @@ import type { Logger } from '../../base/ports.ts'
 import type { MemoryBudget } from '../../config/memory-budget.ts'
 import type { StateStore } from '../../storage/ports.ts'
 import { inBackground } from '../job.ts'
+import { reserveFor } from './small-writes.ts'
 
 /** In election timeouts. With a limit of 64 MiB, a disk that writes under about 10 MB/s is behind. */
 const BEHIND_AFTER = 5
-
-export const SMALL_WRITE_BYTES = 4 * 1024
 
 export interface StateBacklogPorts {
   readonly state: Pick<StateStore, 'pendingBytes' | 'flush'>
@@ -68,9 +67,8 @@ export class StateBacklog {
     return this.#limit - state.pendingBytes - (this.isPressed ? unappliedBytes() : 0)
   }
 
-  /** Small writes have a reserve, so that a heavy writer does not hold up locks and registrations. */
   hasRoomFor(bytes: number): boolean {
-    return this.room + (bytes <= SMALL_WRITE_BYTES ? this.#limit / 2 : 0) > 0
+    return this.room + reserveFor(bytes, 'unwritten', this.#limit) > 0
   }
 
   /**

@@ -10,6 +10,7 @@ import {
   Proposer,
   type ProposalSink,
 } from '../../../src/server/consensus/proposer.ts'
+import { Proposal, type ProposalState } from '../../../src/server/consensus/proposal.ts'
 import { isSettled, ManualClock } from '../support/doubles.ts'
 import { bytes, k, putRequest } from '../support/requests.ts'
 import type { Outcome } from '../../../src/server/errors.ts'
@@ -178,6 +179,18 @@ describe('a proposal', () => {
     proposer.onApplied({ operation: 'put', proposer: MEMBER, requestId: 499, outcome: outcome(1) })
     expect(await isSettled(waiting)).toBe(false)
   })
+})
+
+test.each<ProposalState[]>([
+  ['appended', 'offered'],
+  ['forwarded', 'offered'],
+  ['appended', 'in-doubt', 'held'],
+  ['settled', 'settled'],
+])('asserts against a second commit or outcome: %s, %s', (...states) => {
+  const listener = { onOutcome: () => undefined }
+  const proposal = new Proposal(1, 'client', SERVER, 'EntryNormal', bytes('v'), 0, listener)
+  for (const state of states.slice(0, -1)) proposal.moveTo(state)
+  expect(() => proposal.moveTo(states.at(-1)!)).toThrow('invalid transition')
 })
 
 describe('admission', () => {

@@ -131,7 +131,11 @@ export const KV_MUTANTS: readonly Mutant[] = [
     file: 'server/consensus/proposer.ts',
     was: 'const held = [...this.#held.values()]',
     is: 'const held = [...this.#waiting.values()].slice(0, 20)',
-    uses: ['const proposal = this.#waiting.delete(applied.requestId)'],
+    uses: ['const proposal = this.#waiting.get(applied.requestId)'],
+    // Without the assertion, so that a checker has to notice the second write.
+    also: [
+      { file: 'server/consensus/proposal.ts', was: '!NEXT_STATES[from].includes(to)', is: 'false' },
+    ],
   },
   {
     name: 'revoke-order',
