@@ -37,11 +37,11 @@ settings:
 disruptionBudget:
   enabled: true
 
-# Holds back "helm upgrade" while a member is down, because a restart would take the majority.
+# Holds back "helm upgrade" while a member is down, because a restart would cost the majority.
 upgradeCheck:
   enabled: true
 
-# Lets the pods idle with their volumes, so that you can run "quorate restore" in one. Delete the pods
+# Runs the pods without a server, so that you can run "quorate restore" in one. Delete the pods
 # after you turn it on or off: see "Restore by hand" in docs/deployment.md.
 maintenance: false
 
@@ -72,7 +72,7 @@ auth:
   users: {}
 
 backup:
-  # The members keep a continuous backup here: s3://bucket/prefix, or a path for existingClaim.
+  # The repository for a continuous backup: s3://bucket/prefix, or a path for existingClaim.
   to: ''
   # Starts from that backup when all members have lost their volumes.
   restoreIfEmpty: false

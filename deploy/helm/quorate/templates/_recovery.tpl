@@ -49,7 +49,7 @@
 {{- end }}
 {{- with .Values.backup }}
 {{- if hasPrefix "s3://" (.to | default "") }}
-{{- /* For commands in the pod, such as "quorate restore". The server uses its data directory. */}}
+{{- /* "quorate restore" in a pod downloads snapshots here. The server uses its data directory. */}}
 - { name: tmp, path: /tmp, source: { emptyDir: {} } }
 {{- else if .to }}
 {{- if not (and .existingClaim (hasPrefix "/" .to)) }}

@@ -127,9 +127,9 @@ spec:
           {{- end }}
           # The response waits for the leader, hence the long timeout.
           readinessProbe:
-            # A standby has to stay in the service when its source is gone. The values
-            # do not show one that "quorate standby" feeds. Equally slow disks would
-            # take all members out at once.
+            # A standby has to stay in the service when its source is gone. The check is always
+            # excluded, because "quorate standby" can feed a cluster without standby.of.
+            # state_disk is excluded because equally slow disks would take all members out.
             httpGet: { path: '/readyz?exclude=standby&exclude=state_disk', port: metrics }
             periodSeconds: 5
             timeoutSeconds: 5
