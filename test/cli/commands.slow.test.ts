@@ -18,7 +18,6 @@ import { durationText, quote, unquote } from '../../src/cli/formats/go-text.ts'
 import { bytesOfText, textOfBytes } from '../../src/cli/raw-text.ts'
 import { discoverEndpoints } from '../../src/cli/srv-endpoints.ts'
 import { startCluster, startServer, type Server } from '../../src/embed.ts'
-import { readPage } from '../docs/pages.ts'
 import { cleanEnvironment } from '../support/processes/child-process.ts'
 import { freePort } from '../support/processes/free-port.ts'
 import { PATIENCE_MS } from '../support/patience.ts'
@@ -257,12 +256,11 @@ test('sizes and durations are written as Go writes them', () => {
   expect([0.8125, 21.5, 1500, 62_500].map(durationText).join()).toBe('812.5µs,21.5ms,1.5s,1m2.5s')
 })
 
-test('the help and the manual list every command', () => {
-  const [help, manual] = [commandList(), readPage('docs/commands.md')]
+test('the help and the manual page list every command', async () => {
+  const help = commandList()
   expect(shownIn(COMMANDS).filter(([name]) => !help.includes(`  ${name} `))).toEqual([])
-  expect(
-    allCommands().filter(([name]) => !new RegExp(`\`(quorate )?${name}\\b`).test(manual)),
-  ).toEqual([])
+  const manual = String((await runInProcess(['manual'])).stdout).replaceAll('\\-', '-')
+  expect(allCommands().filter(([name]) => !manual.includes(`quorate ${name}`))).toEqual([])
 })
 
 test.skipIf(!hasScript)(
