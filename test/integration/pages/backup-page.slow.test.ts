@@ -103,7 +103,7 @@ describe('the commands of docs/backup.md', () => {
     const contents = await contentsOf(client)
     await server.waitForOutput(/saved /)
     renameSync(place, `${place}.lost`)
-    await shell.run(commandsOf('Move to a new place'))
+    await shell.run(commandsOf('Move to a new repository'))
     await server.waitForOutput(/saved [^]*saved /)
     await server.stop()
 
