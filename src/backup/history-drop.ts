@@ -5,7 +5,7 @@
  */
 
 import type { BackupStore } from './backup-store.ts'
-import { keyOf, type Catalog, type History, type Timeline } from './chain/catalog.ts'
+import { keyOf, type Catalog, type History, type Lineage } from './chain/catalog.ts'
 import { parseChainName, type ChainId } from './chain/chain-names.ts'
 import { positionName } from './chain/history-names.ts'
 import { adoptOldFiles } from './history-start.ts'
@@ -31,29 +31,27 @@ export function planDrop(catalog: Catalog, number: number): DropPlan {
   if (records.length === 0) {
     throw new Error(`it has no history ${number}; see "quorate backup FOLDER --list"`)
   }
-  const saved = catalog.timelines
+  const saved = catalog.lineages
     .flatMap(({ histories }) => histories)
     .findLast((history) => history.number === number)
-  const timeline = catalog.timelines.find(({ histories }) => saved && histories.includes(saved))
-  if (saved === undefined || timeline === undefined) {
+  const lineage = catalog.lineages.find(({ histories }) => saved && histories.includes(saved))
+  if (saved === undefined || lineage === undefined) {
     const files = records.flatMap((record) => filesOf(catalog, record))
     return { closings: [], histories: [{ number, saved: undefined, files }] }
   }
 
-  // Without its last history, a competing timeline would offer the one before it instead.
-  const others = catalog.timelines.filter(
-    (one) => one !== timeline && one.family === timeline.family,
-  )
-  const isWhole = saved === timeline.last && others.length > 0
-  const dropped = isWhole ? timeline.histories : [saved]
-  const kept = catalog.timelines
+  // Without its last history, a competing lineage would offer the one before it instead.
+  const others = catalog.lineages.filter((one) => one !== lineage && one.family === lineage.family)
+  const isWhole = saved === lineage.last && others.length > 0
+  const dropped = isWhole ? lineage.histories : [saved]
+  const kept = catalog.lineages
     .flatMap(({ histories }) => histories)
     .filter((history) => !dropped.includes(history))
   if (!kept.some(({ spans }) => spans.some(({ kind }) => kind !== 'orphaned'))) {
     throw new Error(`history ${number} is the only one that can be restored`)
   }
   return {
-    closings: isWhole ? closingsBy(timeline, others) : [],
+    closings: isWhole ? closingsBy(lineage, others) : [],
     histories: dropped.map((one) => ({
       number: one.number,
       saved: one,
@@ -84,9 +82,9 @@ export async function dropHistories(
   }
 }
 
-/** Returns the closings that a timeline has written, unless a later one relies on them. */
-function closingsBy({ root }: Timeline, others: readonly Timeline[]): string[] {
-  // A later restore has closed only the timelines that were still open.
+/** Returns the closings that a lineage has written, unless a later one relies on them. */
+function closingsBy({ root }: Lineage, others: readonly Lineage[]): string[] {
+  // A later restore has closed only the lineages that were still open.
   const hasSuccessor = others.some(
     (one) =>
       one.root.number > root.number &&

@@ -140,17 +140,17 @@ function beginningOf(
 }
 
 /**
- * A restore is the operator's choice among a family's timelines, so the next restore need not ask
- * again. This writes a `.closed` file with the current end of each open timeline. One that later
+ * A restore is the operator's choice among a family's lineages, so the next restore need not ask
+ * again. This writes a `.closed` file with the current end of each open lineage. One that later
  * grows beyond that end belongs to a cluster that still runs, and competes again.
  */
 async function closeFamily(
   store: BackupStore,
-  { timelines }: Catalog,
+  { lineages }: Catalog,
   { number, parent }: HistoryRecord,
 ): Promise<void> {
-  const own = timelines.find(({ root }) => root.clusterId === parent?.clusterId)?.family
-  for (const { last, family, closedBy } of timelines) {
+  const own = lineages.find(({ root }) => root.clusterId === parent?.clusterId)?.family
+  for (const { last, family, closedBy } of lineages) {
     if (family !== own || closedBy !== undefined) continue
     await store.write(closingName(last, last.end, number), Buffer.alloc(0))
   }

@@ -187,8 +187,8 @@ export function followedCluster({ owner }: Ownership, catalog: Catalog): string 
 }
 
 /** Returns the time at which the backup ends. It changes with each new file of a running writer. */
-export function endMsOf({ timelines }: Catalog): number {
-  return Math.max(0, ...timelines.map(({ last }) => last.end.timeMs))
+export function endMsOf({ lineages }: Catalog): number {
+  return Math.max(0, ...lineages.map(({ last }) => last.end.timeMs))
 }
 
 export function parseOwnerFile(name: string): OwnerFile | undefined {

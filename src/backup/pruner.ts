@@ -1,7 +1,7 @@
 /** Removes the expired files of a backup. */
 
 import type { BackupStore } from './backup-store.ts'
-import type { Catalog, Timeline } from './chain/catalog.ts'
+import type { Catalog, Lineage } from './chain/catalog.ts'
 import type { ReportText } from './ports.ts'
 import { expiredFiles, type Retention } from './retention.ts'
 
@@ -20,7 +20,7 @@ export class Pruner {
     this.#parts = parts
   }
 
-  async prune(catalog: Catalog, own: Timeline | undefined): Promise<void> {
+  async prune(catalog: Catalog, own: Lineage | undefined): Promise<void> {
     const { store, retention, report } = this.#parts
     for (const name of own === undefined ? [] : expiredFiles(catalog, own, retention)) {
       if (!(await store.remove(name))) {

@@ -61,8 +61,8 @@ export function bumpBeyond(highest: number, revision: number): number {
 }
 
 /** Returns the highest revision that a place shows to have been used. A note outlasts a lost cluster. */
-export function highestRevision({ timelines, notes }: Catalog): number {
-  const saved = timelines.map(({ last }) => last.end.revision)
+export function highestRevision({ lineages, notes }: Catalog): number {
+  const saved = lineages.map(({ last }) => last.end.revision)
   const raised = notes.map(({ parent }) => parent.revision + parent.bump)
   return Math.max(0, ...saved, ...raised)
 }

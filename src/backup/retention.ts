@@ -5,7 +5,7 @@
  */
 
 import { assert } from '../base/assert.ts'
-import { headOf, keyOf, type Catalog, type History, type Timeline } from './chain/catalog.ts'
+import { headOf, keyOf, type Catalog, type History, type Lineage } from './chain/catalog.ts'
 import { noteName, plainName, positionName, recordName } from './chain/history-names.ts'
 import { isBeyond } from './chain/position.ts'
 import { planNewest } from './chain/restore-planner.ts'
@@ -57,38 +57,38 @@ function lastOfEach(
 }
 
 /**
- * Returns the expired files of a writer's timeline and of those that it has replaced, in an order
+ * Returns the expired files of a writer's lineage and of those that it has replaced, in an order
  * of removal that leaves no log without its snapshot. Plain and continuous backups prune only their
  * own kind.
  */
-export function expiredFiles(catalog: Catalog, own: Timeline, retention: Retention): string[] {
-  const family = catalog.timelines.filter((timeline) => timeline.family === own.family)
+export function expiredFiles(catalog: Catalog, own: Lineage, retention: Retention): string[] {
+  const family = catalog.lineages.filter((lineage) => lineage.family === own.family)
   assert(
     headOf(catalog, own.root.clusterId) === own,
-    "a writer continues its cluster's last timeline",
+    "a writer continues its cluster's last lineage",
   )
-  const expired = family.flatMap((timeline, index) => {
-    // A timeline is ended by a restore, or by the next timeline of its own cluster.
-    const { root, closedBy = Infinity } = timeline
+  const expired = family.flatMap((lineage, index) => {
+    // A lineage is ended by a restore, or by the next lineage of its own cluster.
+    const { root, closedBy = Infinity } = lineage
     const next = family.slice(index + 1).find((one) => one.root.clusterId === root.clusterId)
     const endedBy = Math.min(closedBy, next?.root.number ?? Infinity)
     // Another cluster may still be running, and then prunes its own files.
-    if (timeline !== own && endedBy === Infinity) return []
-    const later = family.filter((one) => one !== timeline && one.last.number >= endedBy)
-    const histories = [timeline, ...later].flatMap((one) => one.histories)
+    if (lineage !== own && endedBy === Infinity) return []
+    const later = family.filter((one) => one !== lineage && one.last.number >= endedBy)
+    const histories = [lineage, ...later].flatMap((one) => one.histories)
     const outlived = histories.slice(0, countOutlived(histories, retention))
-    const isOver = outlived.includes(timeline.last)
+    const isOver = outlived.includes(lineage.last)
     return isOver
-      ? timeline.histories.flatMap((history) => unneeded(history, new Set(), Infinity, retention))
-      : thinned(timeline, outlived, retention)
+      ? lineage.histories.flatMap((history) => unneeded(history, new Set(), Infinity, retention))
+      : thinned(lineage, outlived, retention)
   })
   const names = [...expired, ...leftovers(catalog, own)].filter((name) => catalog.names.has(name))
   assertNewestIsKept(own, new Set(names))
   return names
 }
 
-/** A timeline that nothing has replaced keeps every file that its newest state needs. */
-function assertNewestIsKept(own: Timeline, expired: ReadonlySet<string>): void {
+/** A lineage that nothing has replaced keeps every file that its newest state needs. */
+function assertNewestIsKept(own: Lineage, expired: ReadonlySet<string>): void {
   const plan = planNewest(own.histories, own.last)
   if (own.closedBy !== undefined || plan.kind === 'broken') return
   const needed = [...plan.snapshots.slice(0, 1).map(({ name }) => name), ...(plan.log ?? [])]
@@ -112,7 +112,7 @@ function countOutlived(histories: readonly History[], retention: Retention): num
   return 0
 }
 
-function thinned({ histories }: Timeline, outlived: History[], retention: Retention): string[] {
+function thinned({ histories }: Lineage, outlived: History[], retention: Retention): string[] {
   const snapshots = histories.flatMap((history) => snapshotsOf(history, retention))
   const kept = keptSnapshots(snapshots, retention)
   let leftMs = retention.revisionsMs ?? 0
@@ -178,14 +178,14 @@ function basesOf(span: Span, startMs: number, revisionsMs: number): Snapshot[] {
 }
 
 /** Returns the small files that describe data which is gone. */
-function leftovers(catalog: Catalog, own: Timeline): string[] {
-  const { timelines, records, notes, positions, names } = catalog
-  const histories = timelines.flatMap((one) => (one.family === own.family ? one.histories : []))
+function leftovers(catalog: Catalog, own: Lineage): string[] {
+  const { lineages, records, notes, positions, names } = catalog
+  const histories = lineages.flatMap((one) => (one.family === own.family ? one.histories : []))
   const clusters = clustersOf(own.family, histories, records)
 
   // A later record without files may still be waiting for its first snapshot.
   const firstNumber = Math.min(...histories.map(({ number }) => number))
-  const saved = new Set(timelines.flatMap((timeline) => timeline.histories.map(keyOf)))
+  const saved = new Set(lineages.flatMap((lineage) => lineage.histories.map(keyOf)))
   const gone = records.filter(
     (one) => clusters.has(one.clusterId) && one.number < firstNumber && !saved.has(keyOf(one)),
   )

@@ -83,7 +83,7 @@ describe('a backup that finishes', () => {
 describe('a running backup', () => {
   test('names its chain and its writer', async () => {
     const { store, backup } = await newBackup()
-    const { chainId, log } = (await readCatalog(store)).timelines[0]!.last
+    const { chainId, log } = (await readCatalog(store)).lineages[0]!.last
     expect(backup.status.log?.recorder).toMatchObject({ chainId, stored: log.at(-1)!.to })
   })
 

@@ -21,9 +21,9 @@ const HOUR = 60 * MINUTE
 /** Returns the spans that remain. */
 async function prune(store: BackupStore, retention: Retention) {
   const catalog = await readCatalog(store)
-  for (const name of expiredFiles(catalog, catalog.timelines.at(-1)!, retention))
+  for (const name of expiredFiles(catalog, catalog.lineages.at(-1)!, retention))
     await store.remove(name)
-  return (await readCatalog(store)).timelines.at(-1)!.last.spans
+  return (await readCatalog(store)).lineages.at(-1)!.last.spans
 }
 
 async function mergeAll(store: BackupStore, nowMs: number): Promise<string[]> {

@@ -37,7 +37,7 @@ class Writer {
   readonly bucket: Bucket
   lastSnapshot = ''
   revision = 1
-  /** The snapshots of timelines that a rollback has left, since the last restore. */
+  /** The snapshots of lineages that a rollback has left, since the last restore. */
   rivals: string[] = []
   readonly #snapshots: readonly Buffer[]
   readonly #isPlain: boolean

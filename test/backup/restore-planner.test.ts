@@ -51,7 +51,7 @@ describe('a plan', () => {
 
   test('lists a merged file instead of its parts', async () => {
     const { store, plan } = await newPlace()
-    const { log } = (await readCatalog(store)).timelines[0]!.last
+    const { log } = (await readCatalog(store)).lineages[0]!.last
     await mergeLog(store, log, NINE + 120 * MINUTE, () => undefined)
     expect(await plan()).toMatchObject({ log: [expect.stringMatching(/-r1-.*-r5-/)] })
   })

@@ -1,9 +1,9 @@
 /**
  * Arranges the files in a place by their records. No clock takes part.
  *
- *     timeline   1 ────────── 2 ──────────✗        2: compacted, so it continues 1
- *     timeline                   │         3 ──✗   3: rolled back, so it competes with 2
- *     timeline                   └──────────────── 4 ────►   4: restored, so it closes the others
+ *     lineage    1 ────────── 2 ──────────✗        2: compacted, so it continues 1
+ *     lineage                    │         3 ──✗   3: rolled back, so it competes with 2
+ *     lineage                    └──────────────── 4 ────►   4: restored, so it closes the others
  */
 
 import { assert } from '../../base/assert.ts'
@@ -26,12 +26,12 @@ import { endOf, spansOf, type Chain, type SavedChain, type Span } from './spans.
 export interface History extends HistoryRecord, SavedChain {}
 
 /** Histories that continue one another, so that a revision means the same in all of them. */
-export interface Timeline {
+export interface Lineage {
   /** The record with which it began. That history's files may be gone. */
   readonly root: HistoryRecord
   /** In the order of their last revisions, and then of their numbers. Never empty. */
   readonly histories: readonly History[]
-  /** The last of the histories, which has the timeline's newest state. */
+  /** The last of the histories, which has the lineage's newest state. */
   readonly last: History
   /** The id of the first cluster from which its own descends through restores, or else its own. */
   readonly family: string
@@ -41,7 +41,7 @@ export interface Timeline {
 
 export interface Catalog {
   /** In the order of their roots' numbers. */
-  readonly timelines: readonly Timeline[]
+  readonly lineages: readonly Lineage[]
   /** By number. Includes those of histories that have no files yet, or no longer. */
   readonly records: readonly HistoryRecord[]
   readonly notes: readonly RestoreNote[]
@@ -89,7 +89,7 @@ export async function readCatalog(
   const closings = verdicts.filter(({ closedBy }) => closedBy !== undefined)
   const notes = names.flatMap((name) => parseNote(name) ?? [])
   return {
-    timelines: timelinesOf(records, saved, closings),
+    lineages: lineagesOf(records, saved, closings),
     records,
     notes,
     positions,
@@ -107,31 +107,31 @@ export async function readChain(store: SmallFiles, id: ChainId): Promise<Chain> 
   return chainIn(chainsOf(await store.list(`quorate-${keyOf(id)}-`)), id)
 }
 
-/** Returns the timeline that a backup of this cluster continues. */
-export function headOf({ timelines }: Catalog, clusterId: string): Timeline | undefined {
-  return timelines.findLast(({ root }) => root.clusterId === clusterId)
+/** Returns the lineage that a backup of this cluster continues. */
+export function headOf({ lineages }: Catalog, clusterId: string): Lineage | undefined {
+  return lineages.findLast(({ root }) => root.clusterId === clusterId)
 }
 
 /** Returns the history that a plan of this catalog names. */
-export function historyIn({ timelines }: Catalog, id: ChainId): History {
-  const histories = timelines.flatMap((timeline) => timeline.histories)
+export function historyIn({ lineages }: Catalog, id: ChainId): History {
+  const histories = lineages.flatMap((lineage) => lineage.histories)
   const history = histories.find((one) => keyOf(one) === keyOf(id))
   assert(history !== undefined, 'a plan is read with its own catalog', { chain: keyOf(id) })
   return history
 }
 
 /**
- * Returns the family of a cluster, as `Timeline.family` names it. A restored cluster that has saved
+ * Returns the family of a cluster, as `Lineage.family` names it. A restored cluster that has saved
  * nothing yet is known from its record or its note, and an unknown cluster is a family of its own.
  */
-export function familyOf({ timelines, records, notes }: Catalog, clusterId: string): string {
+export function familyOf({ lineages, records, notes }: Catalog, clusterId: string): string {
   const origins = [...records, ...notes]
   const seen = new Set<string>()
   let id = clusterId
   while (!seen.has(id)) {
     seen.add(id)
-    const timeline = timelines.find(({ root }) => root.clusterId === id)
-    if (timeline !== undefined) return timeline.family
+    const lineage = lineages.find(({ root }) => root.clusterId === id)
+    if (lineage !== undefined) return lineage.family
     const origin = origins.find(
       (one) => one.clusterId === id && one.parent !== undefined && one.parent.clusterId !== id,
     )
@@ -140,8 +140,8 @@ export function familyOf({ timelines, records, notes }: Catalog, clusterId: stri
   return id
 }
 
-export function spansOfCluster({ timelines }: Catalog, clusterId: string): Span[] {
-  const histories = timelines.flatMap((timeline) => timeline.histories)
+export function spansOfCluster({ lineages }: Catalog, clusterId: string): Span[] {
+  const histories = lineages.flatMap((lineage) => lineage.histories)
   return histories.flatMap((history) => (history.clusterId === clusterId ? history.spans : []))
 }
 
@@ -177,17 +177,17 @@ function chainIn(chains: Map<string, Chain>, id: ChainId): Chain {
   return chain
 }
 
-type OpenTimeline = Omit<Timeline, 'closedBy'>
+type OpenLineage = Omit<Lineage, 'closedBy'>
 
 /** Takes the records by number, and one for every chain. */
-function timelinesOf(
+function lineagesOf(
   records: readonly HistoryRecord[],
   chains: readonly SavedChain[],
   closings: readonly PointFile[],
-): Timeline[] {
+): Lineage[] {
   const chainsByKey = new Map(chains.map((chain) => [keyOf(chain), chain]))
   const families = familiesOf(records)
-  const timelines = recordsByTimeline(records).flatMap(({ root, members }): OpenTimeline[] => {
+  const lineages = recordsByLineage(records).flatMap(({ root, members }): OpenLineage[] => {
     const histories = members.flatMap((record) => {
       const chain = chainsByKey.get(keyOf(record))
       return chain === undefined ? [] : [{ ...chain, ...record }]
@@ -196,10 +196,10 @@ function timelinesOf(
     const family = families.get(root.clusterId) ?? root.clusterId
     return last === undefined ? [] : [{ root, histories, last, family }]
   })
-  const count = timelines.reduce((sum, { histories }) => sum + histories.length, 0)
-  assert(count === chains.length, 'every chain is in exactly one timeline')
-  return timelines.map((timeline) => {
-    return { ...timeline, closedBy: closerOf(timeline, timelines, closings) }
+  const count = lineages.reduce((sum, { histories }) => sum + histories.length, 0)
+  assert(count === chains.length, 'every chain is in exactly one lineage')
+  return lineages.map((lineage) => {
+    return { ...lineage, closedBy: closerOf(lineage, lineages, closings) }
   })
 }
 
@@ -220,7 +220,7 @@ interface RecordGroup {
 }
 
 /** If a chain has several records, only the first counts. */
-function recordsByTimeline(records: readonly HistoryRecord[]): RecordGroup[] {
+function recordsByLineage(records: readonly HistoryRecord[]): RecordGroup[] {
   const groups = new Map<string, RecordGroup>()
   const groupKeysByChain = new Map<string, string>()
   for (const record of records) {
@@ -235,8 +235,8 @@ function recordsByTimeline(records: readonly HistoryRecord[]): RecordGroup[] {
 }
 
 /**
- * A timeline is identified by where it began, and not by its first chain: two writers may begin the
- * same timeline at once, each with a chain of its own.
+ * A lineage is identified by where it began, and not by its first chain: two writers may begin the
+ * same lineage at once, each with a chain of its own.
  */
 function groupKeyOf(
   { clusterId, reason, parent }: HistoryRecord,
@@ -250,16 +250,16 @@ function groupKeyOf(
   return groupKeysByChain.get(keyOf(parent)) ?? `rest of ${keyOf(parent)}`
 }
 
-/** Returns the number of the restored history that has replaced a timeline. */
+/** Returns the number of the restored history that has replaced a lineage. */
 function closerOf(
-  { last, family }: OpenTimeline,
-  timelines: readonly OpenTimeline[],
+  { last, family }: OpenLineage,
+  lineages: readonly OpenLineage[],
   closings: readonly PointFile[],
 ): number | undefined {
   const number = closings.find((closing) => closes(closing, last))?.closedBy
   if (number === undefined) return undefined
   // The closing is written before the restored cluster's first snapshot, which may never come.
-  const isReplaced = timelines.some((one) => one.family === family && one.last.number >= number)
+  const isReplaced = lineages.some((one) => one.family === family && one.last.number >= number)
   return isReplaced ? number : undefined
 }
 

@@ -68,7 +68,7 @@ export function warningText(warning: PlanWarning, readMs: number): string {
 export function adviceText(catalog: Catalog, before: SavedRevision | undefined): string {
   if (before === undefined) return SEE_LIST
   const { history, revision } = before
-  const flag = catalog.timelines.length > 1 ? `--history ${history} ` : ''
+  const flag = catalog.lineages.length > 1 ? `--history ${history} ` : ''
   return `the last revision before that is ${revision}: use ${flag}--rev ${revision}`
 }
 

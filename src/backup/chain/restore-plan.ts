@@ -97,11 +97,11 @@ export type Refusal =
     }
   | BrokenPlan
 
-/** Several timelines of one family have the target, and only the operator can choose. */
+/** Several lineages of one family have the target, and only the operator can choose. */
 export interface Disagreement {
   readonly kind: 'disagreement'
   readonly target: Target
-  /** One history of each timeline, in the order in which the timelines began. */
+  /** One history of each lineage, in the order in which the lineages began. */
   readonly candidates: readonly RivalHistory[]
 }
 
@@ -111,7 +111,7 @@ export interface RivalHistory extends ChainId {
   readonly revision: number
   /** The time at which the history ends. */
   readonly timeMs: number
-  /** The reason for which its timeline left another. Undefined for a timeline without a parent. */
+  /** The reason for which its lineage left another. Undefined for a lineage without a parent. */
   readonly reason: Reason | undefined
 }
 

@@ -2,11 +2,11 @@
  * Chooses the state that a restore gets, and the files that it reads. The choice is a pure function
  * of the names in a place:
  *
- *     one family ─► one timeline ─► one span ─► a snapshot, and the log after it
+ *     one family ─► one lineage ─► one span ─► a snapshot, and the log after it
  */
 
 import { assert } from '../../base/assert.ts'
-import { familyOf, type Catalog, type History, type Timeline } from './catalog.ts'
+import { familyOf, type Catalog, type History, type Lineage } from './catalog.ts'
 import { pointFile } from './chain-names.ts'
 import { walkLog } from './log-walk.ts'
 import { isBeyond, type Position } from './position.ts'
@@ -43,79 +43,77 @@ export function planRestore(
   const family = oneFamily(catalog, target)
   if (!Array.isArray(family)) return family
 
-  const candidates = timelinesWith(family, target)
+  const candidates = lineagesWith(family, target)
   if (candidates.length > 1) return disagreement(candidates, target)
-  const [timeline] = candidates
-  assert(timeline !== undefined, 'a family has a timeline')
+  const [lineage] = candidates
+  assert(lineage !== undefined, 'a family has a lineage')
 
-  if (target.revision !== undefined) return planRevision(timeline, target.revision, target.timeMs)
-  if (target.timeMs !== undefined) return planTime(timeline, target.timeMs)
-  return planNewest(timeline.histories, timeline.last)
+  if (target.revision !== undefined) return planRevision(lineage, target.revision, target.timeMs)
+  if (target.timeMs !== undefined) return planTime(lineage, target.timeMs)
+  return planNewest(lineage.histories, lineage.last)
 }
 
-/** Returns the timelines of one family, cut down to the cluster and history that the target names. */
-function oneFamily(catalog: Catalog, target: BackupTarget): Timeline[] | Refusal {
+/** Returns the lineages of one family, cut down to the cluster and history that the target names. */
+function oneFamily(catalog: Catalog, target: BackupTarget): Lineage[] | Refusal {
   const { clusterId, family, history } = target
-  let timelines = [...catalog.timelines]
-  if (timelines.length === 0) return { kind: 'no-backups' }
+  let lineages = [...catalog.lineages]
+  if (lineages.length === 0) return { kind: 'no-backups' }
 
   // The snapshots of release 0.1.0 name no cluster. Beside newer files, only their number selects them.
-  const named = timelines.filter((timeline) => timeline.family !== '')
-  if (named.length > 0 && history === undefined) timelines = named
+  const named = lineages.filter((lineage) => lineage.family !== '')
+  if (named.length > 0 && history === undefined) lineages = named
 
   if (family !== undefined) {
     const wanted = familyOf(catalog, family)
-    timelines = timelines.filter((timeline) => timeline.family === wanted)
-    if (timelines.length === 0) return { kind: 'unknown-cluster', clusterId: family }
+    lineages = lineages.filter((lineage) => lineage.family === wanted)
+    if (lineages.length === 0) return { kind: 'unknown-cluster', clusterId: family }
   }
   if (clusterId !== undefined) {
-    timelines = timelines.filter(({ root }) => root.clusterId === clusterId)
-    if (timelines.length === 0) return { kind: 'unknown-cluster', clusterId }
+    lineages = lineages.filter(({ root }) => root.clusterId === clusterId)
+    if (lineages.length === 0) return { kind: 'unknown-cluster', clusterId }
   }
   if (history !== undefined) {
-    timelines = timelines.flatMap((timeline) => withOnlyHistory(timeline, history) ?? [])
-    if (timelines.length === 0) return { kind: 'unknown-history', history }
+    lineages = lineages.flatMap((lineage) => withOnlyHistory(lineage, history) ?? [])
+    if (lineages.length === 0) return { kind: 'unknown-history', history }
   }
 
-  if (new Set(timelines.map((timeline) => timeline.family)).size === 1) return timelines
-  const clusterIds = new Set(timelines.map(({ root }) => root.clusterId))
+  if (new Set(lineages.map((lineage) => lineage.family)).size === 1) return lineages
+  const clusterIds = new Set(lineages.map(({ root }) => root.clusterId))
   return { kind: 'several-clusters', clusterIds: [...clusterIds].toSorted() }
 }
 
-function withOnlyHistory(timeline: Timeline, number: number): Timeline | undefined {
-  const histories = timeline.histories.filter((history) => history.number === number)
+function withOnlyHistory(lineage: Lineage, number: number): Lineage | undefined {
+  const histories = lineage.histories.filter((history) => history.number === number)
   const last = histories.at(-1)
-  return last && { ...timeline, histories, last }
+  return last && { ...lineage, histories, last }
 }
 
-/** Returns the timelines that the target may mean, or one whose refusal explains why none has it. */
-function timelinesWith(timelines: Timeline[], { revision, timeMs }: Target): Timeline[] {
+/** Returns the lineages that the target may mean, or one whose refusal explains why none has it. */
+function lineagesWith(lineages: Lineage[], { revision, timeMs }: Target): Lineage[] {
   if (revision !== undefined) {
-    const passed = timelines.filter((timeline) => hasPassed(timeline, revision))
-    return passed.length > 0 ? passed : timelines.slice(-1)
+    const passed = lineages.filter((lineage) => hasPassed(lineage, revision))
+    return passed.length > 0 ? passed : lineages.slice(-1)
   }
-  if (timeMs !== undefined) return timelinesAt(timelines, timeMs)
-  const open = timelines.filter(
-    (timeline, index) => !isSettled(timeline, timelines.slice(index + 1)),
-  )
-  return open.length > 0 ? open : timelines
+  if (timeMs !== undefined) return lineagesAt(lineages, timeMs)
+  const open = lineages.filter((lineage, index) => !isSettled(lineage, lineages.slice(index + 1)))
+  return open.length > 0 ? open : lineages
 }
 
-/** Whether a timeline no longer competes with the later ones for the newest state. */
-function isSettled(timeline: Timeline, later: readonly Timeline[]): boolean {
-  if (timeline.closedBy !== undefined) return true
-  // A lifecycle rule removes the snapshots of a timeline before its last log files.
-  const hasExpired = spansIn(timeline.histories).every(({ kind }) => kind === 'orphaned')
+/** Whether a lineage no longer competes with the later ones for the newest state. */
+function isSettled(lineage: Lineage, later: readonly Lineage[]): boolean {
+  if (lineage.closedBy !== undefined) return true
+  // A lifecycle rule removes the snapshots of a lineage before its last log files.
+  const hasExpired = spansIn(lineage.histories).every(({ kind }) => kind === 'orphaned')
   if (hasExpired && later.length > 0) return true
-  return later.some((one) => hasOvertaken(one, timeline))
+  return later.some((one) => hasOvertaken(one, lineage))
 }
 
 /**
  * Whether plain backups show that a cluster went on after its rollback: it has passed the lost
- * revisions, was saved over at least a day, and was still running a week after the earlier timeline
+ * revisions, was saved over at least a day, and was still running a week after the earlier lineage
  * ended. Nothing watches plain backups, so nobody has been told to settle the choice.
  */
-function hasOvertaken(later: Timeline, earlier: Timeline): boolean {
+function hasOvertaken(later: Lineage, earlier: Lineage): boolean {
   const { end, newest } = later.last
   if (newest.kind !== 'plain' || later.root.clusterId !== earlier.root.clusterId) return false
   const lost = earlier.last.end
@@ -126,8 +124,8 @@ function hasOvertaken(later: Timeline, earlier: Timeline): boolean {
   )
 }
 
-/** Whether the timeline's cluster has written the revision itself, or may have. */
-function hasPassed({ root, last }: Timeline, revision: number): boolean {
+/** Whether the lineage's cluster has written the revision itself, or may have. */
+function hasPassed({ root, last }: Lineage, revision: number): boolean {
   if (root.reason === 'restored' && root.parent !== undefined) {
     // The revisions up to the restored one are the parent's, and a bump skips those that follow.
     const firstOwn = root.parent.revision + Math.max(root.parent.bump, 1)
@@ -136,25 +134,25 @@ function hasPassed({ root, last }: Timeline, revision: number): boolean {
   return revision <= last.end.revision || !hasKnownRevision(last.newest)
 }
 
-/** A time means the last timeline that had begun by then, unless an earlier one was still growing. */
-function timelinesAt(timelines: Timeline[], timeMs: number): Timeline[] {
-  const started = timelines.filter((timeline) => startMsOf(timeline) <= timeMs)
+/** A time means the last lineage that had begun by then, unless an earlier one was still growing. */
+function lineagesAt(lineages: Lineage[], timeMs: number): Lineage[] {
+  const started = lineages.filter((lineage) => startMsOf(lineage) <= timeMs)
   const latest = started.pop()
-  if (latest === undefined) return timelines.slice(0, 1)
-  // An earlier timeline competes if it grew after the latest began, and until about the time of the
+  if (latest === undefined) return lineages.slice(0, 1)
+  // An earlier lineage competes if it grew after the latest began, and until about the time of the
   // latest one's state. Two clusters ran at once then, or a clock was wrong.
   const stateMs = Math.min(timeMs, latest.last.end.timeMs)
   const sinceMs = Math.max(startMsOf(latest), stateMs - STALE_MS)
   return [...started.filter(({ last }) => last.end.timeMs > sinceMs), latest]
 }
 
-function startMsOf({ histories }: Timeline): number {
+function startMsOf({ histories }: Lineage): number {
   return Math.min(...spansIn(histories).map(({ from }) => from.timeMs))
 }
 
-function disagreement(timelines: readonly Timeline[], target: Target): Disagreement {
+function disagreement(lineages: readonly Lineage[], target: Target): Disagreement {
   const limit = limitOf(target)
-  const candidates = timelines.map(({ root, histories, last }): RivalHistory => {
+  const candidates = lineages.map(({ root, histories, last }): RivalHistory => {
     const begun = histories.filter(({ spans }) => spans.some(({ from }) => !isBeyond(from, limit)))
     const { clusterId, chainId, number, end } = begun.at(-1) ?? last
     const reason = root.parent === undefined ? undefined : root.reason
@@ -164,7 +162,7 @@ function disagreement(timelines: readonly Timeline[], target: Target): Disagreem
   return { kind: 'disagreement', target: { revision, timeMs }, candidates }
 }
 
-/** Plans the end of one of a timeline's histories. */
+/** Plans the end of one of a lineage's histories. */
 export function planNewest(histories: readonly History[], last: History): RestorePlan | BrokenPlan {
   return planInSpan(histories, last.newest, {
     until: {},
@@ -176,7 +174,7 @@ export function planNewest(histories: readonly History[], last: History): Restor
 
 /** With a time too, it repeats exactly what an earlier restore has chosen. */
 function planRevision(
-  { histories }: Timeline,
+  { histories }: Lineage,
   revision: number,
   timeMs: number | undefined,
 ): RestorePlan | SnapshotSearch | Refusal {
@@ -213,7 +211,7 @@ function lackingRevision(histories: readonly History[], revision: number): Resto
   return { kind: 'no-revision', revision, before: before && lastRevisionOf(histories, before) }
 }
 
-function planTime({ histories }: Timeline, targetMs: number): RestorePlan | Refusal {
+function planTime({ histories }: Lineage, targetMs: number): RestorePlan | Refusal {
   const spans = spansIn(histories)
   const started = spans.filter(({ from }) => from.timeMs <= targetMs)
   const span = started.findLast(({ kind }) => kind !== 'plain')
@@ -346,7 +344,7 @@ function spansIn(histories: readonly History[]): Span[] {
 
 function historyOf(histories: readonly History[], span: Span): History {
   const history = histories.find(({ spans }) => spans.includes(span))
-  assert(history !== undefined, 'a span belongs to a history of its timeline')
+  assert(history !== undefined, 'a span belongs to a history of its lineage')
   return history
 }
 

@@ -1,8 +1,8 @@
-/** Finds the place at which a new writer continues a timeline. */
+/** Finds the place at which a new writer continues a lineage. */
 
 import { isNotFound } from '../../storage/failure.ts'
 import type { BackupStore } from '../backup-store.ts'
-import type { Timeline } from '../chain/catalog.ts'
+import type { Lineage } from '../chain/catalog.ts'
 import { summarize } from '../chain/chain-check.ts'
 import { REASONS } from '../chain/history-names.ts'
 import { decodeLog, LogFormatError } from '../chain/log-format.ts'
@@ -17,7 +17,7 @@ export interface Resumption extends RecorderStart {
 }
 
 /** Returns the span that a continuous backup wrote last. */
-export function lastSpanOf({ histories }: Timeline): Span | undefined {
+export function lastSpanOf({ histories }: Lineage): Span | undefined {
   return histories.flatMap(({ spans }) => spans).findLast(({ kind }) => kind !== 'plain')
 }
 

@@ -85,7 +85,7 @@ export async function verify(store: BackupStore): Promise<void> {
 
 /** Returns a sentence for each family whose newest state a restore would refuse to choose. */
 function disagreementsIn(catalog: Catalog): string[] {
-  const clusterByFamily = new Map(catalog.timelines.map((one) => [one.family, one.root.clusterId]))
+  const clusterByFamily = new Map(catalog.lineages.map((one) => [one.family, one.root.clusterId]))
   return [...clusterByFamily.values()].flatMap((family) => {
     const outcome = planRestore(catalog, { family })
     if (outcome.kind !== 'disagreement') return []
@@ -99,12 +99,12 @@ function disagreementsIn(catalog: Catalog): string[] {
 
 async function catalogOf(store: BackupStore): Promise<Catalog> {
   const catalog = await readCatalog(store)
-  if (catalog.timelines.length === 0) throw new Error(`there are no backups in ${store.location}`)
+  if (catalog.lineages.length === 0) throw new Error(`there are no backups in ${store.location}`)
   return catalog
 }
 
-function historiesOf({ timelines }: Catalog): History[] {
-  return timelines.flatMap(({ histories }) => histories).toSorted((a, b) => a.number - b.number)
+function historiesOf({ lineages }: Catalog): History[] {
+  return lineages.flatMap(({ histories }) => histories).toSorted((a, b) => a.number - b.number)
 }
 
 /** Returns undefined once the parent has expired. */

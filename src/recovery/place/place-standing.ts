@@ -147,8 +147,8 @@ function hasGoneBack(
   if (owner.number < position.number) return true
   if (position.savedRevision === 0) return false
   const saved = { revision: position.savedRevision, timeMs: position.savedTimeMs }
-  const histories = catalog.timelines
-    .flatMap((timeline) => timeline.histories)
+  const histories = catalog.lineages
+    .flatMap((lineage) => lineage.histories)
     .filter(({ clusterId }) => clusterId === facts.clusterId)
   // A later owner may have pruned them all.
   if (histories.length === 0) return owner.owner === facts.clusterId
@@ -190,7 +190,7 @@ function standingByNotes(evidence: Evidence): Standing {
 /** Returns the clusters of one family that have a backup in the place, the latest first. */
 export function relativesOf(catalog: Catalog, clusterId: string): string[] {
   const family = familyOf(catalog, clusterId)
-  const relatives = catalog.timelines.filter((timeline) => timeline.family === family)
+  const relatives = catalog.lineages.filter((lineage) => lineage.family === family)
   return relatives.map(({ root }) => root.clusterId).toReversed()
 }
 

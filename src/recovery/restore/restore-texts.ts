@@ -117,7 +117,7 @@ export function unusableText(
   }
   const { refusal } = state
   if (refusal.kind === 'disagreement') return disagreementText(location, refusal, remedies)
-  const choices = catalog.timelines
+  const choices = catalog.lineages
     .filter(({ closedBy }) => closedBy === undefined)
     .map(({ last }) => `Cluster ${last.clusterId}: ${remedies.forHistory(last.number)}`)
   const problem =

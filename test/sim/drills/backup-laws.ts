@@ -189,10 +189,10 @@ export class BackupLaws {
 
   /** Tries each history that has passed the revision, which also puts law 3 to the test. */
   async #hasState(state: State): Promise<boolean> {
-    const { timelines } = await readCatalog(this.#site.place)
+    const { lineages } = await readCatalog(this.#site.place)
     const { revision } = state
     let isFound = false
-    for (const { number, end, spans } of timelines.flatMap(({ histories }) => histories)) {
+    for (const { number, end, spans } of lineages.flatMap(({ histories }) => histories)) {
       if (end.revision < revision || spans.every(({ from }) => from.revision > revision)) continue
       const restored = await this.restore({ history: number, revision })
       isFound ||= typeof restored !== 'string' && restored.data === dataOf(state)

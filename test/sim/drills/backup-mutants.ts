@@ -17,8 +17,8 @@ export const BACKUP_MUTANTS: readonly (Mutant & { readonly seed: number })[] = [
     seed: 1,
     bug: 'a restore takes the last history, even that of a cluster that has lost its data',
     file: 'backup/chain/restore-planner.ts',
-    was: 'return open.length > 0 ? open : timelines',
-    is: 'return timelines.slice(-1)',
+    was: 'return open.length > 0 ? open : lineages',
+    is: 'return lineages.slice(-1)',
   },
   {
     name: 'last-good-pruned',
