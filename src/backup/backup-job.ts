@@ -1,7 +1,7 @@
 /**
- * Makes plain backups, once or repeatedly. They form histories without a log.
+ * Makes plain backups, once or repeatedly. They form timelines without a log.
  *
- *     snapshot ─► *.part ─► verify ─► record its history, if needed ─► rename ─► prune older backups
+ *     snapshot ─► *.part ─► verify ─► record its timeline, if needed ─► rename ─► prune older backups
  *
  * A failure at any step leaves the existing backups in place.
  */
@@ -20,9 +20,9 @@ import {
   positionName,
   REASONS,
   recordName,
-} from './chain/history-names.ts'
+} from './chain/timeline-names.ts'
 import { FIRST_CHAIN_ID } from './chain/old-backups.ts'
-import { adoptOldFiles, beginHistory, tipOf, type Break } from './history-start.ts'
+import { adoptOldFiles, beginTimeline, tipOf, type Break } from './timeline-start.ts'
 import type { BackupClock, BackupSource, BackupStatus, SavedSnapshot } from './ports.ts'
 import { Pruner, type PrunerParts } from './pruner.ts'
 import { withNewSnapshot } from './snapshot-intake.ts'
@@ -103,7 +103,7 @@ export class BackupJob {
   async #lastTimeMs(): Promise<number> {
     const { source, store } = this.#parts
     const head = headOf(await readCatalog(store), (await source.position()).clusterId)
-    const spans = head?.histories.flatMap((history) => history.spans)
+    const spans = head?.timelines.flatMap((timeline) => timeline.spans)
     return spans?.findLast(({ kind }) => kind === 'plain')?.to.timeMs ?? 0
   }
 
@@ -124,7 +124,7 @@ export class BackupJob {
         const { chainId } =
           last !== undefined && cause === undefined
             ? last
-            : await beginHistory(store, catalog, { clusterId, chainId: newId() }, revision, cause)
+            : await beginTimeline(store, catalog, { clusterId, chainId: newId() }, revision, cause)
         const checksum = checksumOf(summary.lastRecords)
         const position = { clusterId, timeMs, chainId, revision, checksum }
         await store.write(positionName(position), Buffer.alloc(0))
@@ -139,7 +139,7 @@ export class BackupJob {
     })
   }
 
-  /** Names have whole seconds, and a snapshot must not replace that of another history. */
+  /** Names have whole seconds, and a snapshot must not replace that of another timeline. */
   async #unusedSecond(clusterId: string): Promise<number> {
     const { store, clock } = this.#parts
     for (; ; await clock.sleep(1000)) {
@@ -151,7 +151,7 @@ export class BackupJob {
 }
 
 /**
- * A folder with one history has only snapshots, because programs take any file in it for one. Its
+ * A folder with one timeline has only snapshots, because programs take any file in it for one. Its
  * snapshots say all that records would. A bucket always has records, which save downloads.
  */
 function needsRecords(store: BackupStore, catalog: Catalog, clusterId: string): boolean {
@@ -182,7 +182,7 @@ function isPlainNameOf(clusterId: string, name: string): boolean {
   return owner === clusterId || owner === ''
 }
 
-/** Within a history, times only increase. */
+/** Within a timeline, times only increase. */
 function clockBreak(catalog: Catalog, clusterId: string, timeMs: number): Break | undefined {
   const isBack = headOf(catalog, clusterId)?.last.plain.some((one) => one.timeMs > timeMs) === true
   return isBack ? { reason: 'clock', detail: REASONS.clock } : undefined

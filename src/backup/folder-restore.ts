@@ -15,7 +15,7 @@ import {
 import type { AddHistory } from '../server/etcd-files/etcd-state.ts'
 import type { BackupStore } from './backup-store.ts'
 import { headOf, readCatalog } from './chain/catalog.ts'
-import type { RestoreNote } from './chain/history-names.ts'
+import type { RestoreNote } from './chain/timeline-names.ts'
 import { usersEntry } from './chain/ledger.ts'
 import { DamagedPlan } from './chain/plan-reader.ts'
 import { choosePoint, type ChosenPoint } from './chain/point-choice.ts'
@@ -53,7 +53,7 @@ export interface RestoredState {
   /** The new cluster's id. */
   readonly clusterId: string
   /** Selects the same state again, whatever the place gains in the meantime. */
-  readonly exact: { history: number; revision: number; timeMs: number; bumpRevision: number }
+  readonly exact: { timeline: number; revision: number; timeMs: number; bumpRevision: number }
 }
 
 export type RestoredPoint =
@@ -161,16 +161,16 @@ async function chooseRestorePoint(
   throw new Error(
     `it may be stale, because only the leader writes the backup, and ${elsewhere.join(', ')} did not ` +
       'write here; compare "quorate backup FOLDER --list" on all members, and if this copy is the ' +
-      `newest, add --history ${point.history.number}`,
+      `newest, add --history ${point.timeline.number}`,
   )
 }
 
-function hasTarget({ history, revision, timeMs }: BackupTarget): boolean {
-  return (history ?? revision ?? timeMs) !== undefined
+function hasTarget({ timeline, revision, timeMs }: BackupTarget): boolean {
+  return (timeline ?? revision ?? timeMs) !== undefined
 }
 
 function planOf(
-  { history, timeMs }: ChosenPoint,
+  { timeline, timeMs }: ChosenPoint,
   evidence: BumpEvidence,
   state: PointState,
   digest: number,
@@ -180,13 +180,13 @@ function planOf(
   // A copy must not get the id of a real restore, whose note would let it take the place over.
   const copySuffix = options.isCopy === true ? ' copy' : ''
   const identityWith = (by: number): RestoredIdentity =>
-    options.identityOf(fingerprintOf(history.clusterId, state, digest, by) + copySuffix)
+    options.identityOf(fingerprintOf(timeline.clusterId, state, digest, by) + copySuffix)
   const chosen = chooseBump(evidence, revision, identityWith)
   const bumpRevision = options.bumpRevision ?? chosen.by
   const isOwnChoice = options.bumpRevision === undefined && options.isCopy !== true
   const saferBump = isOwnChoice ? chosen.safer : undefined
   const identity = identityWith(bumpRevision)
-  const exact = { history: history.number, revision, timeMs: readUntilMs, bumpRevision }
+  const exact = { timeline: timeline.number, revision, timeMs: readUntilMs, bumpRevision }
   const { clusterId } = identity
   return {
     identity,
@@ -214,11 +214,11 @@ function fingerprintOf(sourceId: string, state: PointState, digest: number, by: 
 }
 
 /** Tells the new cluster's first backup where it comes from. */
-function noteOf({ history }: ChosenPoint, restored: RestoredState): RestoreNote | undefined {
+function noteOf({ timeline }: ChosenPoint, restored: RestoredState): RestoreNote | undefined {
   const { clusterId, timeMs, sourceRevision, exact } = restored
-  const parent = { ...history, revision: sourceRevision, bump: exact.bumpRevision }
+  const parent = { ...timeline, revision: sourceRevision, bump: exact.bumpRevision }
   // The snapshots of release 0.1.0 name no cluster.
-  return history.clusterId === '' ? undefined : { clusterId, timeMs, parent }
+  return timeline.clusterId === '' ? undefined : { clusterId, timeMs, parent }
 }
 
 /** Records the operator's choice, so that no restore by itself undoes it. */
@@ -230,9 +230,9 @@ async function recordRestore(
 ): Promise<void> {
   const note = noteOf(point, restored)
   if (note === undefined) return
-  const { history, revision, timeMs } = restored.exact
+  const { timeline, revision, timeMs } = restored.exact
   const isEnd = (options.revision ?? options.timeMs) === undefined
-  const chosen = isEnd ? { history } : { history, revision, timeMs }
+  const chosen = isEnd ? { timeline } : { timeline, revision, timeMs }
   const isChosen = hasTarget(options) || options.clusterId !== undefined
   await leaveRestoreNote(store, note, isChosen ? chosen : undefined)
   await placeBid(store, point.catalog, { clusterId: note.clusterId, kind: 'restored' })

@@ -67,7 +67,7 @@ export function lastRecordsOf({
 }
 
 export interface BackupClock {
-  /** Unix milliseconds, which may jump. They label the files and never order two histories. */
+  /** Unix milliseconds, which may jump. They label the files and never order two timelines. */
   wallMs(): number
   /** Monotonic milliseconds, for schedules. */
   nowMs(): number

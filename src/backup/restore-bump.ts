@@ -5,7 +5,7 @@
 
 import type { RestoredIdentity } from '../server/etcd-files/etcd-restore.ts'
 import type { Catalog } from './chain/catalog.ts'
-import type { RestoreNote } from './chain/history-names.ts'
+import type { RestoreNote } from './chain/timeline-names.ts'
 import type { MemberNote } from './member-notes.ts'
 
 export interface BumpEvidence {

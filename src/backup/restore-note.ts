@@ -4,16 +4,19 @@
  * lost before it has saved anything.
  */
 
-import { isCount, type Fields } from '../base/field.ts'
+import { isCount } from '../base/field.ts'
 import type { SmallFiles } from './backup-store.ts'
 import { keyOf, type Catalog } from './chain/catalog.ts'
-import { noteName, type RestoreNote } from './chain/history-names.ts'
+import { noteName, type RestoreNote } from './chain/timeline-names.ts'
 import type { Target } from './chain/restore-plan.ts'
 
-/** Without a revision and a time, it is the end of the history. */
+/** Without a revision and a time, it is the end of the timeline. */
 export interface ChosenState extends Target {
-  readonly history: number
+  readonly timeline: number
 }
+
+/** The note's JSON, in which a timeline has its earlier name. */
+type StoredChoice = Target & { readonly history: number }
 
 /** Every member of a cluster leaves the same note, and the first one counts. */
 export async function leaveRestoreNote(
@@ -23,7 +26,7 @@ export async function leaveRestoreNote(
 ): Promise<void> {
   const name = noteName(note)
   const isThere = async (): Promise<boolean> => (await store.list(name)).length > 0
-  const text = chosen === undefined ? '' : `${JSON.stringify(chosen)}\n`
+  const text = chosen === undefined ? '' : choiceText(chosen)
   try {
     if (!(await isThere())) await store.write(name, Buffer.from(text))
   } catch (error) {
@@ -43,15 +46,19 @@ export async function chosenStateOf(
   if (text === '') return undefined
   // The name of a damaged note still has the revision.
   const { parent } = note
-  const history = records.find((record) => keyOf(record) === keyOf(parent))?.number ?? 0
-  return parseChoice(text) ?? { history, revision: parent.revision }
+  const timeline = records.find((record) => keyOf(record) === keyOf(parent))?.number ?? 0
+  return parseChoice(text) ?? { timeline, revision: parent.revision }
+}
+
+function choiceText({ timeline, revision, timeMs }: ChosenState): string {
+  return `${JSON.stringify({ history: timeline, revision, timeMs } satisfies StoredChoice)}\n`
 }
 
 function parseChoice(text: string): ChosenState | undefined {
   try {
-    const fields = JSON.parse(text) as Fields<ChosenState>
-    const { history, revision = 0, timeMs = 0 } = fields
-    return [history, revision, timeMs].every(isCount) ? (fields as ChosenState) : undefined
+    const { history: timeline, ...target } = JSON.parse(text) as StoredChoice
+    const { revision = 0, timeMs = 0 } = target
+    return [timeline, revision, timeMs].every(isCount) ? { timeline, ...target } : undefined
   } catch {
     return undefined
   }

@@ -5,8 +5,8 @@
  */
 
 import { assert } from '../base/assert.ts'
-import { headOf, keyOf, type Catalog, type History, type Lineage } from './chain/catalog.ts'
-import { noteName, plainName, positionName, recordName } from './chain/history-names.ts'
+import { headOf, keyOf, type Catalog, type Timeline, type Lineage } from './chain/catalog.ts'
+import { noteName, plainName, positionName, recordName } from './chain/timeline-names.ts'
 import { isBeyond } from './chain/position.ts'
 import { planNewest } from './chain/restore-planner.ts'
 import type { Snapshot, Span } from './chain/spans.ts'
@@ -75,11 +75,11 @@ export function expiredFiles(catalog: Catalog, own: Lineage, retention: Retentio
     // Another cluster may still be running, and then prunes its own files.
     if (lineage !== own && endedBy === Infinity) return []
     const later = family.filter((one) => one !== lineage && one.last.number >= endedBy)
-    const histories = [lineage, ...later].flatMap((one) => one.histories)
-    const outlived = histories.slice(0, countOutlived(histories, retention))
+    const timelines = [lineage, ...later].flatMap((one) => one.timelines)
+    const outlived = timelines.slice(0, countOutlived(timelines, retention))
     const isOver = outlived.includes(lineage.last)
     return isOver
-      ? lineage.histories.flatMap((history) => unneeded(history, new Set(), Infinity, retention))
+      ? lineage.timelines.flatMap((timeline) => unneeded(timeline, new Set(), Infinity, retention))
       : thinned(lineage, outlived, retention)
   })
   const names = [...expired, ...leftovers(catalog, own)].filter((name) => catalog.names.has(name))
@@ -89,7 +89,7 @@ export function expiredFiles(catalog: Catalog, own: Lineage, retention: Retentio
 
 /** A lineage that nothing has replaced keeps every file that its newest state needs. */
 function assertNewestIsKept(own: Lineage, expired: ReadonlySet<string>): void {
-  const plan = planNewest(own.histories, own.last)
+  const plan = planNewest(own.timelines, own.last)
   if (own.closedBy !== undefined || plan.kind === 'broken') return
   const needed = [...plan.snapshots.slice(0, 1).map(({ name }) => name), ...(plan.log ?? [])]
   const lost = needed.find((name) => expired.has(name))
@@ -97,43 +97,43 @@ function assertNewestIsKept(own: Lineage, expired: ReadonlySet<string>): void {
 }
 
 /**
- * Counts the histories at the start whose ends have expired. Like the oldest snapshot, an end lasts
- * until the later histories alone fill every period.
+ * Counts the timelines at the start whose ends have expired. Like the oldest snapshot, an end lasts
+ * until the later timelines alone fill every period.
  */
-function countOutlived(histories: readonly History[], retention: Retention): number {
+function countOutlived(timelines: readonly Timeline[], retention: Retention): number {
   let later: Snapshot[] = []
   let leftMs = retention.revisionsMs ?? 0
-  for (const [index, history] of [...histories.entries()].toReversed()) {
-    later = [...snapshotsOf(history, retention), ...later]
-    leftMs = spend(history, leftMs).leftMs
+  for (const [index, timeline] of [...timelines.entries()].toReversed()) {
+    later = [...snapshotsOf(timeline, retention), ...later]
+    leftMs = spend(timeline, leftMs).leftMs
     const isFull = PERIODS.every(([name, of]) => lastOfEach(later, of).length >= retention[name])
     if (later.length > 0 && leftMs === 0 && isFull) return index
   }
   return 0
 }
 
-function thinned({ histories }: Lineage, outlived: History[], retention: Retention): string[] {
-  const snapshots = histories.flatMap((history) => snapshotsOf(history, retention))
+function thinned({ timelines }: Lineage, outlived: Timeline[], retention: Retention): string[] {
+  const snapshots = timelines.flatMap((timeline) => snapshotsOf(timeline, retention))
   const kept = keptSnapshots(snapshots, retention)
   let leftMs = retention.revisionsMs ?? 0
-  return histories.toReversed().flatMap((history) => {
-    const spent = spend(history, leftMs)
+  return timelines.toReversed().flatMap((timeline) => {
+    const spent = spend(timeline, leftMs)
     leftMs = spent.leftMs
-    const last = outlived.includes(history) ? undefined : snapshotsOf(history, retention).at(-1)
+    const last = outlived.includes(timeline) ? undefined : snapshotsOf(timeline, retention).at(-1)
     if (last !== undefined) kept.add(last)
-    return unneeded(history, kept, Math.min(spent.startMs, last?.at.timeMs ?? Infinity), retention)
+    return unneeded(timeline, kept, Math.min(spent.startMs, last?.at.timeMs ?? Infinity), retention)
   })
 }
 
 /** Returns the snapshots of the kind of backup that the retention is for. */
-function snapshotsOf({ spans }: History, { revisionsMs }: Retention): Snapshot[] {
+function snapshotsOf({ spans }: Timeline, { revisionsMs }: Retention): Snapshot[] {
   const isForPlain = revisionsMs === undefined
   const own = spans.filter(({ kind }) => (isForPlain ? kind === 'plain' : kind !== 'plain'))
   return own.flatMap(({ snapshots }) => snapshots)
 }
 
-/** Goes back from the end of a history's log by `leftMs` of recorded time. Silences do not count. */
-function spend({ log }: History, leftMs: number): { startMs: number; leftMs: number } {
+/** Goes back from the end of a timeline's log by `leftMs` of recorded time. Silences do not count. */
+function spend({ log }: Timeline, leftMs: number): { startMs: number; leftMs: number } {
   let startMs = Infinity
   for (const { kind, from, to } of log.toSorted((a, b) => b.to.timeMs - a.to.timeMs)) {
     if (kind === 'silence' || leftMs === 0 || from.timeMs >= startMs) continue
@@ -146,20 +146,20 @@ function spend({ log }: History, leftMs: number): { startMs: number; leftMs: num
 
 /** Returns the files that are not `kept`, and not needed to restore the times from `startMs` on. */
 function unneeded(
-  history: History,
+  timeline: Timeline,
   kept: ReadonlySet<Snapshot>,
   startMs: number,
   retention: Retention,
 ): string[] {
   const { revisionsMs } = retention
-  const surplus = snapshotsOf(history, retention).filter((snapshot) => !kept.has(snapshot))
+  const surplus = snapshotsOf(timeline, retention).filter((snapshot) => !kept.has(snapshot))
   if (revisionsMs === undefined) return surplus.toReversed().map(({ name }) => name)
-  const bases = history.spans.flatMap((span) => basesOf(span, startMs, revisionsMs))
-  const log = history.log.filter(
+  const bases = timeline.spans.flatMap((span) => basesOf(span, startMs, revisionsMs))
+  const log = timeline.log.filter(
     ({ to }) => to.timeMs <= startMs && !bases.some(({ at }) => isBeyond(to, at)),
   )
-  const rejections = history.verdicts.filter(
-    ({ kind }) => kind === 'rejected' && log.length === history.log.length,
+  const rejections = timeline.verdicts.filter(
+    ({ kind }) => kind === 'rejected' && log.length === timeline.log.length,
   )
   const snapshots = surplus.filter((snapshot) => !bases.includes(snapshot))
   return [...log.toReversed(), ...rejections, ...snapshots].map(({ name }) => name)
@@ -180,12 +180,12 @@ function basesOf(span: Span, startMs: number, revisionsMs: number): Snapshot[] {
 /** Returns the small files that describe data which is gone. */
 function leftovers(catalog: Catalog, own: Lineage): string[] {
   const { lineages, records, notes, positions, names } = catalog
-  const histories = lineages.flatMap((one) => (one.family === own.family ? one.histories : []))
-  const clusters = clustersOf(own.family, histories, records)
+  const timelines = lineages.flatMap((one) => (one.family === own.family ? one.timelines : []))
+  const clusters = clustersOf(own.family, timelines, records)
 
   // A later record without files may still be waiting for its first snapshot.
-  const firstNumber = Math.min(...histories.map(({ number }) => number))
-  const saved = new Set(lineages.flatMap((lineage) => lineage.histories.map(keyOf)))
+  const firstNumber = Math.min(...timelines.map(({ number }) => number))
+  const saved = new Set(lineages.flatMap((lineage) => lineage.timelines.map(keyOf)))
   const gone = records.filter(
     (one) => clusters.has(one.clusterId) && one.number < firstNumber && !saved.has(keyOf(one)),
   )
@@ -196,7 +196,7 @@ function leftovers(catalog: Catalog, own: Lineage): string[] {
   const oldRecords = gone.filter(({ reason }) => reason !== 'restored')
 
   // A note has the time of the restored state, rounded down to a second.
-  const times = histories.flatMap(({ spans }) => spans.map(({ from }) => from.timeMs))
+  const times = timelines.flatMap(({ spans }) => spans.map(({ from }) => from.timeMs))
   const firstMs = Math.min(...times) - 1000
   const oldNotes = notes.filter((one) => clusters.has(one.parent.clusterId) && one.timeMs < firstMs)
 
@@ -216,10 +216,10 @@ function leftovers(catalog: Catalog, own: Lineage): string[] {
 /** Returns the ids of a family's clusters, including those of which only records are left. */
 function clustersOf(
   family: string,
-  histories: readonly History[],
+  timelines: readonly Timeline[],
   records: Catalog['records'],
 ): Set<string> {
-  const clusters = new Set([family, ...histories.map(({ clusterId }) => clusterId)])
+  const clusters = new Set([family, ...timelines.map(({ clusterId }) => clusterId)])
   for (const { clusterId, parent } of records) {
     if (parent !== undefined && clusters.has(parent.clusterId)) clusters.add(clusterId)
   }

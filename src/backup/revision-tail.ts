@@ -25,7 +25,7 @@ export interface Tail {
 
 const MAX_BYTES = 16 * 1024 * 1024
 
-/** Each feed has a tail of its own: a new history's recorder starts before the old one has ended. */
+/** Each feed has a tail of its own: a new timeline's recorder starts before the old one has ended. */
 export interface TailCalls {
   /** Returns the id for the other calls. */
   openTail(): number

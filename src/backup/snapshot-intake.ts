@@ -7,7 +7,7 @@
 import { NO_PROGRESS, readingProgress, type ProgressPort } from '../base/progress.ts'
 import type { BackupStore } from './backup-store.ts'
 import { summarize, type SnapshotSummary } from './chain/chain-check.ts'
-import { findRollback, type Break, type Tip } from './history-start.ts'
+import { findRollback, type Break, type Tip } from './timeline-start.ts'
 import type { BackupSource } from './ports.ts'
 
 export interface IntakeOptions {

@@ -1,11 +1,11 @@
-/** Reads every snapshot and the whole log of a history, with the checks of a restore. */
+/** Reads every snapshot and the whole log of a timeline, with the checks of a restore. */
 
 import { reasonOf } from '../base/reason.ts'
 import { HistoryCheck } from '../server/etcd-files/history-check.ts'
 import type { AddHistory } from '../server/etcd-files/etcd-state.ts'
 import type { OnRead } from '../server/etcd-files/snapshot-file.ts'
 import type { BackupStore } from './backup-store.ts'
-import type { History } from './chain/catalog.ts'
+import type { Timeline } from './chain/catalog.ts'
 import { checkLog, summarize } from './chain/chain-check.ts'
 import { readLog } from './chain/point-reader.ts'
 import { hasLog, type Span } from './chain/spans.ts'
@@ -18,13 +18,13 @@ export interface Verified {
   readonly problems: readonly string[]
 }
 
-export async function verifyHistory(
+export async function verifyTimeline(
   store: BackupStore,
-  history: History,
+  timeline: Timeline,
   onRead?: OnRead,
 ): Promise<Verified> {
   let verified: Verified = { revision: 0, keys: 0, problems: [] }
-  for (const span of history.spans) {
+  for (const span of timeline.spans) {
     const next = await verifySpan(store, span, onRead)
     verified = { ...next, problems: [...verified.problems, ...next.problems] }
   }

@@ -11,10 +11,10 @@ import {
   plainName,
   positionName,
   type Reason,
-} from '../../src/backup/chain/history-names.ts'
+} from '../../src/backup/chain/timeline-names.ts'
 import { readPlan } from '../../src/backup/chain/plan-reader.ts'
 import { planRestore } from '../../src/backup/chain/restore-planner.ts'
-import { adoptOldFiles, beginHistory } from '../../src/backup/history-start.ts'
+import { adoptOldFiles, beginTimeline } from '../../src/backup/timeline-start.ts'
 import { temporaryDirectory } from '../support/storage/storage.ts'
 import { ChainFiles, NINE } from './chain-files.ts'
 import { MemoryStore } from './memory-store.ts'
@@ -94,7 +94,7 @@ class Writer {
     await adoptOldFiles(this.bucket, catalog)
     const fresh = { ...this.#chain, chainId: `${++this.#ids}`.padStart(8, 'a') }
     const cause = { reason, detail: '' }
-    const { clusterId, chainId } = await beginHistory(
+    const { clusterId, chainId } = await beginTimeline(
       this.bucket,
       catalog,
       fresh,
@@ -106,7 +106,7 @@ class Writer {
     const start = { chain: this.#chain, revision: this.revision, timeMs: this.#timeMs }
     this.#log = this.#isPlain ? undefined : new ChainFiles(this.bucket, start)
     await this.#save()
-    // A writer ends the old log only after it has stored the new history's snapshot.
+    // A writer ends the old log only after it has stored the new timeline's snapshot.
     if (isSameWriter && reason !== 'restored') await old?.silence(1000)
   }
 
@@ -152,7 +152,7 @@ async function checkNewest({ bucket, lastSnapshot, revision, rivals }: Writer): 
   let plan = planRestore(catalog, {})
   if (!bucket.files.has(lastSnapshot)) return expect(plan.kind, files).not.toBe('plan')
   if (plan.kind === 'disagreement' && rivals.some((name) => bucket.files.has(name))) {
-    plan = planRestore(catalog, { history: plan.candidates.at(-1)?.history })
+    plan = planRestore(catalog, { timeline: plan.candidates.at(-1)?.timeline })
   }
   expect(plan, files).toMatchObject({ kind: 'plan', revision })
   if (plan.kind !== 'plan') return

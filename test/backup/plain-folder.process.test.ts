@@ -52,7 +52,7 @@ async function newRollback() {
 }
 
 describe('a plain backup', () => {
-  test('with one history leaves only its snapshots', async () => {
+  test('with one timeline leaves only its snapshots', async () => {
     const source = await startSource()
     const folder = await temporaryDirectory()
     for (const day of [0, 1]) {
@@ -92,7 +92,7 @@ describe('a plain backup', () => {
 })
 
 describe('after a rollback, a restore of plain backups', () => {
-  test('takes the later history once it has passed the earlier one for a week', async () => {
+  test('takes the later timeline once it has passed the earlier one for a week', async () => {
     const { source, folder } = await newRollback()
     await save(source, folder, 1)
     for (const key of ['d', 'e']) await source.put(key)
@@ -103,13 +103,13 @@ describe('after a rollback, a restore of plain backups', () => {
     expect((await tryRestore(folder, '--history', '1')).stdout).toMatch(/^restored revision 3 /)
   })
 
-  test('still asks if the later history has fewer revisions', async () => {
+  test('still asks if the later timeline has fewer revisions', async () => {
     const { source, folder } = await newRollback()
     for (const day of [1, 9]) await save(source, folder, day)
     expect(await newest(folder)).toContain('choose --history 1')
   })
 
-  test('still asks if the later history began only today, after a pause in the backups', async () => {
+  test('still asks if the later timeline began only today, after a pause in the backups', async () => {
     const { source, folder } = await newRollback()
     for (const key of ['d', 'e']) await source.put(key)
     await save(source, folder, 9)

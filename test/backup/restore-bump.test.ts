@@ -2,7 +2,7 @@
 
 import { expect, test } from 'vitest'
 import { readCatalog } from '../../src/backup/chain/catalog.ts'
-import { noteName } from '../../src/backup/chain/history-names.ts'
+import { noteName } from '../../src/backup/chain/timeline-names.ts'
 import { chooseBump, type Bump, type BumpEvidence } from '../../src/backup/restore-bump.ts'
 import { CHAIN, ChainFiles, NINE } from './chain-files.ts'
 import { MemoryStore } from './memory-store.ts'

@@ -3,11 +3,11 @@
 import { describe, expect, test } from 'vitest'
 import { readCatalog } from '../../src/backup/chain/catalog.ts'
 import { pointFile } from '../../src/backup/chain/chain-names.ts'
-import { noteName } from '../../src/backup/chain/history-names.ts'
+import { noteName } from '../../src/backup/chain/timeline-names.ts'
 import type { BackupTarget } from '../../src/backup/chain/restore-plan.ts'
 import { planRestore } from '../../src/backup/chain/restore-planner.ts'
 import { mergeLog } from '../../src/backup/continuous/log-merging.ts'
-import { beginHistory } from '../../src/backup/history-start.ts'
+import { beginTimeline } from '../../src/backup/timeline-start.ts'
 import { CHAIN, ChainFiles, NINE } from './chain-files.ts'
 import { MemoryStore } from './memory-store.ts'
 
@@ -17,7 +17,7 @@ const EMPTY = Buffer.alloc(0)
 /** Has snapshots at revisions 1 and 2, and one revision a minute from 9:01 to 9:04. */
 async function newPlace() {
   const store = new MemoryStore()
-  await beginHistory(store, await readCatalog(store), CHAIN, 1, undefined)
+  await beginTimeline(store, await readCatalog(store), CHAIN, 1, undefined)
   const files = new ChainFiles(store)
   const first = { at: files.position, name: await files.snapshot() }
   const log = [await files.put(MINUTE, 'a')]
@@ -33,7 +33,7 @@ describe('a plan', () => {
     expect(JSON.parse(JSON.stringify(await plan()))).toEqual({
       kind: 'plan',
       ...CHAIN,
-      history: 1,
+      timeline: 1,
       snapshots: [second, first],
       log: log.slice(1),
       until: {},
@@ -75,7 +75,7 @@ describe('a plan', () => {
     await store.write(noteName({ clusterId: restored.clusterId, timeMs: NINE, parent }), EMPTY)
     expect(await plan({ family: restored.clusterId })).toMatchObject({ kind: 'plan', ...CHAIN })
 
-    await beginHistory(store, await readCatalog(store), restored, 105, undefined)
+    await beginTimeline(store, await readCatalog(store), restored, 105, undefined)
     await new ChainFiles(store, { chain: restored, revision: 105 }).snapshot()
     expect(await plan({ family: CHAIN.clusterId })).toMatchObject({ kind: 'plan', ...restored })
     expect(await plan({ clusterId: CHAIN.clusterId })).toMatchObject({ kind: 'plan', ...CHAIN })
@@ -91,30 +91,30 @@ describe('a refusal', () => {
   test('says which part of the target the place lacks', async () => {
     const { plan } = await newPlace()
     expect(planRestore(await readCatalog(new MemoryStore()), {})).toEqual({ kind: 'no-backups' })
-    expect(await plan({ history: 2 })).toEqual({ kind: 'unknown-history', history: 2 })
+    expect(await plan({ timeline: 2 })).toEqual({ kind: 'unknown-timeline', timeline: 2 })
     expect(await plan({ timeMs: 5 })).toEqual({ kind: 'too-early', targetMs: 5, firstMs: NINE })
     expect(await plan({ revision: 6 })).toEqual({
       kind: 'no-revision',
       revision: 6,
-      before: { history: 1, revision: 5 },
+      before: { timeline: 1, revision: 5 },
     })
   })
 
-  test('lists the histories that disagree', async () => {
+  test('lists the timelines that disagree', async () => {
     const { store, plan } = await newPlace()
     const chain = { ...CHAIN, chainId: '000000bb' }
     const cause = { reason: 'rolled-back', detail: '' } as const
-    await beginHistory(store, await readCatalog(store), chain, 1, cause)
+    await beginTimeline(store, await readCatalog(store), chain, 1, cause)
     await new ChainFiles(store, { chain, timeMs: NINE + 9 * MINUTE }).snapshot()
     expect(await plan()).toEqual({
       kind: 'disagreement',
       target: {},
       candidates: [
-        { ...CHAIN, history: 1, revision: 5, timeMs: NINE + 4 * MINUTE, reason: undefined },
-        { ...chain, history: 2, revision: 1, timeMs: NINE + 9 * MINUTE, reason: 'rolled-back' },
+        { ...CHAIN, timeline: 1, revision: 5, timeMs: NINE + 4 * MINUTE, reason: undefined },
+        { ...chain, timeline: 2, revision: 1, timeMs: NINE + 9 * MINUTE, reason: 'rolled-back' },
       ],
     })
-    expect(await plan({ history: 1 })).toMatchObject({ kind: 'plan', revision: 5 })
+    expect(await plan({ timeline: 1 })).toMatchObject({ kind: 'plan', revision: 5 })
   })
 
   test('names a missing log file only if the target needs it', async () => {
@@ -122,7 +122,7 @@ describe('a refusal', () => {
     await store.remove(log[2]!)
     expect(await plan()).toMatchObject({
       kind: 'broken',
-      obstacle: { kind: 'missing', name: log[2], before: { history: 1, revision: 3 } },
+      obstacle: { kind: 'missing', name: log[2], before: { timeline: 1, revision: 3 } },
     })
     expect(await plan({ revision: 3 })).toMatchObject({ kind: 'plan' })
   })
@@ -138,7 +138,7 @@ describe('a refusal', () => {
     const { name } = pointFile(CHAIN, 'rejected', second.at)
     await store.write(name, EMPTY)
     expect(await plan()).toMatchObject({
-      obstacle: { kind: 'rejected', name, before: { history: 1, revision: 2 } },
+      obstacle: { kind: 'rejected', name, before: { timeline: 1, revision: 2 } },
     })
     expect(await plan({ revision: 2 })).toMatchObject({ kind: 'plan' })
   })

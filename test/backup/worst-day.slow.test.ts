@@ -95,7 +95,7 @@ describe('after the server has come back empty', () => {
   const CHOICES =
     /choose --history 1 \(revision 3 with 2 keys, saved \S+Z\) or --history 2 \(revision 1 with 0 keys, saved \S+Z, since the source went back/
 
-  test('a restore refuses and shows both histories, and retention keeps the good one', async () => {
+  test('a restore refuses and shows both timelines, and retention keeps the good one', async () => {
     const { source, folder, recording } = await newBackup(clockAt(-3 * DAY_MS))
     await recording.stop()
     const friday = new Date(recording.backup.status.log!.safeUntilMs + 500).toISOString()
@@ -150,7 +150,7 @@ describe('after the server has come back empty', () => {
     expect(await restored(folder)).toMatch(CHOICES)
   })
 
-  test('the old history keeps its time, even if the server has passed its revision', async () => {
+  test('the old timeline keeps its time, even if the server has passed its revision', async () => {
     const { source, folder, recording } = await newBackup(clockAt(-3 * DAY_MS))
     await recording.stop()
     await source.server.clear()
@@ -160,7 +160,7 @@ describe('after the server has come back empty', () => {
     expect((await tryRestore(folder, '--history', '1')).stderr).toContain('(3d ago)')
   })
 
-  test('a revision of both histories is refused, and never gives one cluster ID', async () => {
+  test('a revision of both timelines is refused, and never gives one cluster ID', async () => {
     const { source, folder, recording } = await newBackup()
     await recording.stop()
     const before = new Date().toISOString()

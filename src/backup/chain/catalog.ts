@@ -15,35 +15,35 @@ import {
   parsePosition,
   parseRecord,
   plainName,
-  type HistoryRecord,
+  type TimelineRecord,
   type PlainPosition,
   type RestoreNote,
-} from './history-names.ts'
+} from './timeline-names.ts'
 import { inferPositions, withInferredRecords, type PlainFile } from './old-backups.ts'
 import { isBeyond } from './position.ts'
 import { endOf, spansOf, type Chain, type SavedChain, type Span } from './spans.ts'
 
-export interface History extends HistoryRecord, SavedChain {}
+export interface Timeline extends TimelineRecord, SavedChain {}
 
-/** Histories that continue one another, so that a revision means the same in all of them. */
+/** Timelines that continue one another, so that a revision means the same in all of them. */
 export interface Lineage {
-  /** The record with which it began. That history's files may be gone. */
-  readonly root: HistoryRecord
+  /** The record with which it began. That timeline's files may be gone. */
+  readonly root: TimelineRecord
   /** In the order of their last revisions, and then of their numbers. Never empty. */
-  readonly histories: readonly History[]
-  /** The last of the histories, which has the lineage's newest state. */
-  readonly last: History
+  readonly timelines: readonly Timeline[]
+  /** The last of the timelines, which has the lineage's newest state. */
+  readonly last: Timeline
   /** The id of the first cluster from which its own descends through restores, or else its own. */
   readonly family: string
-  /** The number of the restored history that has replaced it, unless it has grown since. */
+  /** The number of the restored timeline that has replaced it, unless it has grown since. */
   readonly closedBy: number | undefined
 }
 
 export interface Catalog {
   /** In the order of their roots' numbers. */
   readonly lineages: readonly Lineage[]
-  /** By number. Includes those of histories that have no files yet, or no longer. */
-  readonly records: readonly HistoryRecord[]
+  /** By number. Includes those of timelines that have no files yet, or no longer. */
+  readonly records: readonly TimelineRecord[]
   readonly notes: readonly RestoreNote[]
   /** Includes those whose snapshots are gone. */
   readonly positions: readonly PlainPosition[]
@@ -112,12 +112,12 @@ export function headOf({ lineages }: Catalog, clusterId: string): Lineage | unde
   return lineages.findLast(({ root }) => root.clusterId === clusterId)
 }
 
-/** Returns the history that a plan of this catalog names. */
-export function historyIn({ lineages }: Catalog, id: ChainId): History {
-  const histories = lineages.flatMap((lineage) => lineage.histories)
-  const history = histories.find((one) => keyOf(one) === keyOf(id))
-  assert(history !== undefined, 'a plan is read with its own catalog', { chain: keyOf(id) })
-  return history
+/** Returns the timeline that a plan of this catalog names. */
+export function timelineIn({ lineages }: Catalog, id: ChainId): Timeline {
+  const timelines = lineages.flatMap((lineage) => lineage.timelines)
+  const timeline = timelines.find((one) => keyOf(one) === keyOf(id))
+  assert(timeline !== undefined, 'a plan is read with its own catalog', { chain: keyOf(id) })
+  return timeline
 }
 
 /**
@@ -141,8 +141,8 @@ export function familyOf({ lineages, records, notes }: Catalog, clusterId: strin
 }
 
 export function spansOfCluster({ lineages }: Catalog, clusterId: string): Span[] {
-  const histories = lineages.flatMap((lineage) => lineage.histories)
-  return histories.flatMap((history) => (history.clusterId === clusterId ? history.spans : []))
+  const timelines = lineages.flatMap((lineage) => lineage.timelines)
+  return timelines.flatMap((timeline) => (timeline.clusterId === clusterId ? timeline.spans : []))
 }
 
 export function keyOf({ clusterId, chainId }: ChainId): string {
@@ -181,22 +181,22 @@ type OpenLineage = Omit<Lineage, 'closedBy'>
 
 /** Takes the records by number, and one for every chain. */
 function lineagesOf(
-  records: readonly HistoryRecord[],
+  records: readonly TimelineRecord[],
   chains: readonly SavedChain[],
   closings: readonly PointFile[],
 ): Lineage[] {
   const chainsByKey = new Map(chains.map((chain) => [keyOf(chain), chain]))
   const families = familiesOf(records)
   const lineages = recordsByLineage(records).flatMap(({ root, members }): OpenLineage[] => {
-    const histories = members.flatMap((record) => {
+    const timelines = members.flatMap((record) => {
       const chain = chainsByKey.get(keyOf(record))
       return chain === undefined ? [] : [{ ...chain, ...record }]
     })
-    const last = histories.sort((a, b) => a.end.revision - b.end.revision).at(-1)
+    const last = timelines.sort((a, b) => a.end.revision - b.end.revision).at(-1)
     const family = families.get(root.clusterId) ?? root.clusterId
-    return last === undefined ? [] : [{ root, histories, last, family }]
+    return last === undefined ? [] : [{ root, timelines, last, family }]
   })
-  const count = lineages.reduce((sum, { histories }) => sum + histories.length, 0)
+  const count = lineages.reduce((sum, { timelines }) => sum + timelines.length, 0)
   assert(count === chains.length, 'every chain is in exactly one lineage')
   return lineages.map((lineage) => {
     return { ...lineage, closedBy: closerOf(lineage, lineages, closings) }
@@ -204,7 +204,7 @@ function lineagesOf(
 }
 
 /** Maps each cluster to its family. A cluster's first record decides. */
-function familiesOf(records: readonly HistoryRecord[]): Map<string, string> {
+function familiesOf(records: readonly TimelineRecord[]): Map<string, string> {
   const families = new Map<string, string>()
   for (const { clusterId, parent } of records) {
     if (families.has(clusterId)) continue
@@ -215,12 +215,12 @@ function familiesOf(records: readonly HistoryRecord[]): Map<string, string> {
 }
 
 interface RecordGroup {
-  readonly root: HistoryRecord
-  readonly members: HistoryRecord[]
+  readonly root: TimelineRecord
+  readonly members: TimelineRecord[]
 }
 
 /** If a chain has several records, only the first counts. */
-function recordsByLineage(records: readonly HistoryRecord[]): RecordGroup[] {
+function recordsByLineage(records: readonly TimelineRecord[]): RecordGroup[] {
   const groups = new Map<string, RecordGroup>()
   const groupKeysByChain = new Map<string, string>()
   for (const record of records) {
@@ -239,7 +239,7 @@ function recordsByLineage(records: readonly HistoryRecord[]): RecordGroup[] {
  * same lineage at once, each with a chain of its own.
  */
 function groupKeyOf(
-  { clusterId, reason, parent }: HistoryRecord,
+  { clusterId, reason, parent }: TimelineRecord,
   groupKeysByChain: ReadonlyMap<string, string>,
 ): string {
   if (reason === 'rolled-back' || reason === 'restored') {
@@ -250,7 +250,7 @@ function groupKeyOf(
   return groupKeysByChain.get(keyOf(parent)) ?? `rest of ${keyOf(parent)}`
 }
 
-/** Returns the number of the restored history that has replaced a lineage. */
+/** Returns the number of the restored timeline that has replaced a lineage. */
 function closerOf(
   { last, family }: OpenLineage,
   lineages: readonly OpenLineage[],
@@ -263,9 +263,9 @@ function closerOf(
   return isReplaced ? number : undefined
 }
 
-function closes(closing: PointFile, history: History): boolean {
-  // A history that has grown beyond its closing belongs to a cluster that still runs.
-  if (closing.clusterId !== history.clusterId || isBeyond(history.end, closing.at)) return false
+function closes(closing: PointFile, timeline: Timeline): boolean {
+  // A timeline that has grown beyond its closing belongs to a cluster that still runs.
+  if (closing.clusterId !== timeline.clusterId || isBeyond(timeline.end, closing.at)) return false
   // A plain snapshot whose position has expired no longer names its chain, but its time matches.
-  return closing.chainId === history.chainId || closing.at.timeMs === history.end.timeMs
+  return closing.chainId === timeline.chainId || closing.at.timeMs === timeline.end.timeMs
 }

@@ -11,10 +11,10 @@ import type { BackupStore, StoredFile } from '../backup-store.ts'
 import type { ChainId } from './chain-names.ts'
 import {
   plainName,
-  type HistoryRecord,
+  type TimelineRecord,
   type PlainName,
   type PlainPosition,
-} from './history-names.ts'
+} from './timeline-names.ts'
 import { hasKnownRevision, type SavedChain } from './spans.ts'
 
 export interface PlainFile extends StoredFile, PlainName {}
@@ -31,7 +31,7 @@ export async function inferPositions(
   store: BackupStore,
   files: readonly PlainFile[],
   recorded: readonly PlainPosition[],
-  records: readonly HistoryRecord[],
+  records: readonly TimelineRecord[],
 ): Promise<PlainPosition[]> {
   const known = new Map(recorded.map((position) => [plainName(position), position]))
   const inferred: PlainPosition[] = []
@@ -53,9 +53,9 @@ export async function inferPositions(
 
 /**
  * Returns the chain of the snapshots before a cluster's first position. A record is written before its
- * history's positions, so a snapshot that has lost its position is older than any record that is left.
+ * timeline's positions, so a snapshot that has lost its position is older than any record that is left.
  */
-function chainBefore(next: PlainPosition | undefined, records: readonly HistoryRecord[]): string {
+function chainBefore(next: PlainPosition | undefined, records: readonly TimelineRecord[]): string {
   if (next === undefined) return FIRST_CHAIN_ID
   const own = records.filter(({ clusterId }) => clusterId === next.clusterId)
   if (own.some(({ chainId }) => chainId === FIRST_CHAIN_ID)) return FIRST_CHAIN_ID
@@ -113,8 +113,8 @@ export async function revisionOf(store: BackupStore, name: string): Promise<numb
 /** Returns all records by number, with one added for each chain that has none. */
 export function withInferredRecords(
   chains: readonly SavedChain[],
-  recorded: readonly HistoryRecord[],
-): HistoryRecord[] {
+  recorded: readonly TimelineRecord[],
+): TimelineRecord[] {
   const records = recorded.toSorted((a, b) => a.number - b.number)
   const unknown = chains.filter((chain) => !recorded.some((record) => isSame(record, chain)))
   unknown.sort((a, b) => a.newest.to.timeMs - b.newest.to.timeMs)
@@ -132,13 +132,13 @@ export function withInferredRecords(
 }
 
 /**
- * Numbers the chains that came before a recorded history, so their own records must have expired.
- * They get the unused numbers below that history's, which are usually the ones that they had.
+ * Numbers the chains that came before a recorded timeline, so their own records must have expired.
+ * They get the unused numbers below that timeline's, which are usually the ones that they had.
  */
 function earlierNumbers(
   unknown: readonly SavedChain[],
   chains: readonly SavedChain[],
-  records: readonly HistoryRecord[],
+  records: readonly TimelineRecord[],
 ): Map<SavedChain, number> {
   const numbers = new Map<SavedChain, number>()
   const used = new Set(records.map(({ number }) => number))
@@ -155,8 +155,12 @@ function earlierNumbers(
   return numbers
 }
 
-/** Whether a recorded history began after a chain that has no record. */
-function follows(record: HistoryRecord, chain: SavedChain, chains: readonly SavedChain[]): boolean {
+/** Whether a recorded timeline began after a chain that has no record. */
+function follows(
+  record: TimelineRecord,
+  chain: SavedChain,
+  chains: readonly SavedChain[],
+): boolean {
   const { parent } = record
   if (parent?.clusterId !== chain.clusterId) return false
   if (parent.chainId === chain.chainId) return true
@@ -172,7 +176,7 @@ function recordAfter(
   before: SavedChain | undefined,
   chain: SavedChain,
   number: number,
-): HistoryRecord {
+): TimelineRecord {
   const { clusterId, chainId } = chain
   if (before === undefined)
     return { clusterId, chainId, number, reason: 'first', parent: undefined }

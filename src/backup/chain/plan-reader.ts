@@ -2,7 +2,7 @@
 
 import { checkSnapshot } from '../../server/etcd-files/snapshot-check.ts'
 import type { BackupStore } from '../backup-store.ts'
-import { historyIn, type Catalog } from './catalog.ts'
+import { timelineIn, type Catalog } from './catalog.ts'
 import { ChainDamage } from './log-reader.ts'
 import { adviceText, warningText } from './plan-texts.ts'
 import { readPoint, type PointSink, type PointState } from './point-reader.ts'
@@ -54,7 +54,7 @@ export async function readPlan(
   isFromStart = false,
 ): Promise<PointState> {
   const bases = isFromStart ? plan.snapshots.toReversed() : plan.snapshots
-  const chain = plan.log === undefined ? undefined : historyIn(catalog, plan)
+  const chain = plan.log === undefined ? undefined : timelineIn(catalog, plan)
   try {
     const state = await readPoint(store, { ...plan.until, bases, chain }, sink)
     // The state is known to have lasted until a silence began, unless it was written during it.
@@ -65,7 +65,7 @@ export async function readPlan(
   } catch (error) {
     if (!(error instanceof ChainDamage)) throw error
     const { reached } = error
-    const before = reached ? { history: plan.history, revision: reached.revision } : plan.fallback
+    const before = reached ? { timeline: plan.timeline, revision: reached.revision } : plan.fallback
     throw new DamagedPlan(error, before, catalog)
   }
 }

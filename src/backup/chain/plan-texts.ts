@@ -2,34 +2,34 @@
 
 import { unreachable } from '../../base/assert.ts'
 import type { Catalog } from './catalog.ts'
-import { REASONS } from './history-names.ts'
+import { REASONS } from './timeline-names.ts'
 import { timeText } from './position.ts'
 import type {
   Disagreement,
   Obstacle,
   PlanWarning,
   Refusal,
-  RivalHistory,
+  RivalTimeline,
   SavedRevision,
 } from './restore-plan.ts'
 
-/** Describes the last state of a history. */
-export type DescribeHistory = (history: RivalHistory) => string
+/** Describes the last state of a timeline. */
+export type DescribeTimeline = (timeline: RivalTimeline) => string
 
 const SEE_LIST = 'see "quorate backup FOLDER --list"'
 
 export function refusalText(
   catalog: Catalog,
   refusal: Refusal,
-  describe: DescribeHistory = ({ revision }) => `revision ${revision}`,
+  describe: DescribeTimeline = ({ revision }) => `revision ${revision}`,
 ): string {
   switch (refusal.kind) {
     case 'no-backups':
       return 'it has no backups'
     case 'unknown-cluster':
       return `it has no backups of cluster ${refusal.clusterId}; ${SEE_LIST}`
-    case 'unknown-history':
-      return `it has no history ${refusal.history}; ${SEE_LIST}`
+    case 'unknown-timeline':
+      return `it has no history ${refusal.timeline}; ${SEE_LIST}`
     case 'several-clusters':
       return `it has backups of several clusters (${refusal.clusterIds.join(', ')}); choose one with --cluster-id`
     case 'disagreement':
@@ -67,16 +67,19 @@ export function warningText(warning: PlanWarning, readMs: number): string {
 /** Advises the flags that restore the last state before a problem. */
 export function adviceText(catalog: Catalog, before: SavedRevision | undefined): string {
   if (before === undefined) return SEE_LIST
-  const { history, revision } = before
-  const flag = catalog.lineages.length > 1 ? `--history ${history} ` : ''
+  const { timeline, revision } = before
+  const flag = catalog.lineages.length > 1 ? `--history ${timeline} ` : ''
   return `the last revision before that is ${revision}: use ${flag}--rev ${revision}`
 }
 
-function disagreementText({ target, candidates }: Disagreement, describe: DescribeHistory): string {
+function disagreementText(
+  { target, candidates }: Disagreement,
+  describe: DescribeTimeline,
+): string {
   const choices = candidates.map((candidate) => {
-    const { history, timeMs, reason } = candidate
+    const { timeline, timeMs, reason } = candidate
     const since = reason === undefined ? '' : `, since ${REASONS[reason]}`
-    return `--history ${history} (${describe(candidate)}, saved ${timeText(timeMs)}${since})`
+    return `--history ${timeline} (${describe(candidate)}, saved ${timeText(timeMs)}${since})`
   })
   let subject = 'the newest state'
   if (target.revision !== undefined) subject = `revision ${target.revision}`

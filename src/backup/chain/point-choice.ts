@@ -2,12 +2,12 @@
 
 import { keysText } from '../../base/amounts.ts'
 import type { BackupStore } from '../backup-store.ts'
-import { historyIn, readCatalog, type Catalog, type History } from './catalog.ts'
+import { timelineIn, readCatalog, type Catalog, type Timeline } from './catalog.ts'
 import { HistoryDigest } from './history-digest.ts'
 import { readPlan, searchSnapshots } from './plan-reader.ts'
 import { refusalText } from './plan-texts.ts'
 import type { PointSink, PointState } from './point-reader.ts'
-import type { BackupTarget, Refusal, RestorePlan, RivalHistory } from './restore-plan.ts'
+import type { BackupTarget, Refusal, RestorePlan, RivalTimeline } from './restore-plan.ts'
 import { planNewest, planRestore } from './restore-planner.ts'
 
 export class NoBackups extends Error {
@@ -17,7 +17,7 @@ export class NoBackups extends Error {
 export interface ChosenPoint extends Pick<RestorePlan, 'clusterId' | 'revision' | 'timeMs'> {
   readonly catalog: Catalog
   readonly plan: RestorePlan
-  readonly history: History
+  readonly timeline: Timeline
   /** See `readPlan`. */
   read(sink: PointSink, isFromStart?: boolean): Promise<PointState>
 }
@@ -36,7 +36,7 @@ export async function choosePoint(
   return {
     catalog,
     plan,
-    history: historyIn(catalog, plan),
+    timeline: timelineIn(catalog, plan),
     clusterId: plan.clusterId,
     revision: plan.revision,
     timeMs: plan.timeMs,
@@ -47,21 +47,21 @@ export async function choosePoint(
 async function errorOf(store: BackupStore, catalog: Catalog, refusal: Refusal): Promise<Error> {
   if (refusal.kind === 'no-backups') return new NoBackups(refusalText(catalog, refusal))
   if (refusal.kind !== 'disagreement') return new Error(refusalText(catalog, refusal))
-  const contents = new Map<RivalHistory, string>()
+  const contents = new Map<RivalTimeline, string>()
   for (const rival of refusal.candidates) {
     contents.set(rival, await contentsOf(store, catalog, rival))
   }
   return new Error(refusalText(catalog, refusal, (rival) => contents.get(rival) ?? ''))
 }
 
-/** Reads a history to its end, because the number of keys shows best which one has lost its data. */
+/** Reads a timeline to its end, because the number of keys shows best which one has lost its data. */
 async function contentsOf(
   store: BackupStore,
   catalog: Catalog,
-  rival: RivalHistory,
+  rival: RivalTimeline,
 ): Promise<string> {
-  const history = historyIn(catalog, rival)
-  const outcome = planNewest([history], history)
+  const timeline = timelineIn(catalog, rival)
+  const outcome = planNewest([timeline], timeline)
   const plan = outcome.kind === 'broken' ? outcome.attempt : outcome
   const digest = new HistoryDigest()
   try {

@@ -4,7 +4,7 @@
  */
 
 import type { ChainId } from './chain-names.ts'
-import type { Reason } from './history-names.ts'
+import type { Reason } from './timeline-names.ts'
 import type { Position } from './position.ts'
 import type { Snapshot } from './spans.ts'
 
@@ -15,22 +15,22 @@ export interface Target {
 }
 
 export interface BackupTarget extends Target {
-  /** Considers only this cluster's own histories. */
+  /** Considers only this cluster's own timelines. */
   readonly clusterId?: string | undefined
   /**
    * The id of any cluster. Considers only its family: the clusters that it was restored from, and
    * all that were restored from those.
    */
   readonly family?: string | undefined
-  /** A history's number. Needed if several have the target. */
-  readonly history?: number | undefined
+  /** A timeline's number. Needed if several have the target. */
+  readonly timeline?: number | undefined
 }
 
 /** The files that give a state. As far as their names show, none is missing. */
 export interface RestorePlan extends ChainId {
   readonly kind: 'plan'
-  /** The number of the history that has the state. */
-  readonly history: number
+  /** The number of the timeline that has the state. */
+  readonly timeline: number
   /** The snapshots to start from, best first. The next one stands in for a damaged one. */
   readonly snapshots: readonly Snapshot[]
   /**
@@ -59,7 +59,7 @@ export type PlanWarning =
   | { readonly kind: 'later-snapshot'; readonly at: Position }
 
 export interface SavedRevision {
-  readonly history: number
+  readonly timeline: number
   readonly revision: number
 }
 
@@ -79,7 +79,7 @@ export type Refusal =
   | { readonly kind: 'no-backups' }
   /** The place has backups, but none of the target's cluster or family. */
   | { readonly kind: 'unknown-cluster'; readonly clusterId: string }
-  | { readonly kind: 'unknown-history'; readonly history: number }
+  | { readonly kind: 'unknown-timeline'; readonly timeline: number }
   /** The clusters belong to more than one family. Their ids are sorted. */
   | { readonly kind: 'several-clusters'; readonly clusterIds: readonly string[] }
   | Disagreement
@@ -101,15 +101,15 @@ export type Refusal =
 export interface Disagreement {
   readonly kind: 'disagreement'
   readonly target: Target
-  /** One history of each lineage, in the order in which the lineages began. */
-  readonly candidates: readonly RivalHistory[]
+  /** One timeline of each lineage, in the order in which the lineages began. */
+  readonly candidates: readonly RivalTimeline[]
 }
 
-export interface RivalHistory extends ChainId {
-  readonly history: number
-  /** The history's last revision. */
+export interface RivalTimeline extends ChainId {
+  readonly timeline: number
+  /** The timeline's last revision. */
   readonly revision: number
-  /** The time at which the history ends. */
+  /** The time at which the timeline ends. */
   readonly timeMs: number
   /** The reason for which its lineage left another. Undefined for a lineage without a parent. */
   readonly reason: Reason | undefined

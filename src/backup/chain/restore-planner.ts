@@ -6,7 +6,7 @@
  */
 
 import { assert } from '../../base/assert.ts'
-import { familyOf, type Catalog, type History, type Lineage } from './catalog.ts'
+import { familyOf, type Catalog, type Timeline, type Lineage } from './catalog.ts'
 import { pointFile } from './chain-names.ts'
 import { walkLog } from './log-walk.ts'
 import { isBeyond, type Position } from './position.ts'
@@ -17,7 +17,7 @@ import type {
   PlanWarning,
   Refusal,
   RestorePlan,
-  RivalHistory,
+  RivalTimeline,
   SavedRevision,
   SnapshotSearch,
   Target,
@@ -50,18 +50,18 @@ export function planRestore(
 
   if (target.revision !== undefined) return planRevision(lineage, target.revision, target.timeMs)
   if (target.timeMs !== undefined) return planTime(lineage, target.timeMs)
-  return planNewest(lineage.histories, lineage.last)
+  return planNewest(lineage.timelines, lineage.last)
 }
 
-/** Returns the lineages of one family, cut down to the cluster and history that the target names. */
+/** Returns the lineages of one family, cut down to the cluster and timeline that the target names. */
 function oneFamily(catalog: Catalog, target: BackupTarget): Lineage[] | Refusal {
-  const { clusterId, family, history } = target
+  const { clusterId, family, timeline } = target
   let lineages = [...catalog.lineages]
   if (lineages.length === 0) return { kind: 'no-backups' }
 
   // The snapshots of release 0.1.0 name no cluster. Beside newer files, only their number selects them.
   const named = lineages.filter((lineage) => lineage.family !== '')
-  if (named.length > 0 && history === undefined) lineages = named
+  if (named.length > 0 && timeline === undefined) lineages = named
 
   if (family !== undefined) {
     const wanted = familyOf(catalog, family)
@@ -72,9 +72,9 @@ function oneFamily(catalog: Catalog, target: BackupTarget): Lineage[] | Refusal 
     lineages = lineages.filter(({ root }) => root.clusterId === clusterId)
     if (lineages.length === 0) return { kind: 'unknown-cluster', clusterId }
   }
-  if (history !== undefined) {
-    lineages = lineages.flatMap((lineage) => withOnlyHistory(lineage, history) ?? [])
-    if (lineages.length === 0) return { kind: 'unknown-history', history }
+  if (timeline !== undefined) {
+    lineages = lineages.flatMap((lineage) => withOnlyTimeline(lineage, timeline) ?? [])
+    if (lineages.length === 0) return { kind: 'unknown-timeline', timeline }
   }
 
   if (new Set(lineages.map((lineage) => lineage.family)).size === 1) return lineages
@@ -82,10 +82,10 @@ function oneFamily(catalog: Catalog, target: BackupTarget): Lineage[] | Refusal 
   return { kind: 'several-clusters', clusterIds: [...clusterIds].toSorted() }
 }
 
-function withOnlyHistory(lineage: Lineage, number: number): Lineage | undefined {
-  const histories = lineage.histories.filter((history) => history.number === number)
-  const last = histories.at(-1)
-  return last && { ...lineage, histories, last }
+function withOnlyTimeline(lineage: Lineage, number: number): Lineage | undefined {
+  const timelines = lineage.timelines.filter((timeline) => timeline.number === number)
+  const last = timelines.at(-1)
+  return last && { ...lineage, timelines, last }
 }
 
 /** Returns the lineages that the target may mean, or one whose refusal explains why none has it. */
@@ -103,7 +103,7 @@ function lineagesWith(lineages: Lineage[], { revision, timeMs }: Target): Lineag
 function isSettled(lineage: Lineage, later: readonly Lineage[]): boolean {
   if (lineage.closedBy !== undefined) return true
   // A lifecycle rule removes the snapshots of a lineage before its last log files.
-  const hasExpired = spansIn(lineage.histories).every(({ kind }) => kind === 'orphaned')
+  const hasExpired = spansIn(lineage.timelines).every(({ kind }) => kind === 'orphaned')
   if (hasExpired && later.length > 0) return true
   return later.some((one) => hasOvertaken(one, lineage))
 }
@@ -146,25 +146,28 @@ function lineagesAt(lineages: Lineage[], timeMs: number): Lineage[] {
   return [...started.filter(({ last }) => last.end.timeMs > sinceMs), latest]
 }
 
-function startMsOf({ histories }: Lineage): number {
-  return Math.min(...spansIn(histories).map(({ from }) => from.timeMs))
+function startMsOf({ timelines }: Lineage): number {
+  return Math.min(...spansIn(timelines).map(({ from }) => from.timeMs))
 }
 
 function disagreement(lineages: readonly Lineage[], target: Target): Disagreement {
   const limit = limitOf(target)
-  const candidates = lineages.map(({ root, histories, last }): RivalHistory => {
-    const begun = histories.filter(({ spans }) => spans.some(({ from }) => !isBeyond(from, limit)))
+  const candidates = lineages.map(({ root, timelines, last }): RivalTimeline => {
+    const begun = timelines.filter(({ spans }) => spans.some(({ from }) => !isBeyond(from, limit)))
     const { clusterId, chainId, number, end } = begun.at(-1) ?? last
     const reason = root.parent === undefined ? undefined : root.reason
-    return { clusterId, chainId, history: number, ...end, reason }
+    return { clusterId, chainId, timeline: number, ...end, reason }
   })
   const { revision, timeMs } = target
   return { kind: 'disagreement', target: { revision, timeMs }, candidates }
 }
 
-/** Plans the end of one of a lineage's histories. */
-export function planNewest(histories: readonly History[], last: History): RestorePlan | BrokenPlan {
-  return planInSpan(histories, last.newest, {
+/** Plans the end of one of a lineage's timelines. */
+export function planNewest(
+  timelines: readonly Timeline[],
+  last: Timeline,
+): RestorePlan | BrokenPlan {
+  return planInSpan(timelines, last.newest, {
     until: {},
     revision: endOf(last.newest).revision,
     timeMs: last.end.timeMs,
@@ -174,11 +177,11 @@ export function planNewest(histories: readonly History[], last: History): Restor
 
 /** With a time too, it repeats exactly what an earlier restore has chosen. */
 function planRevision(
-  { histories }: Lineage,
+  { timelines }: Lineage,
   revision: number,
   timeMs: number | undefined,
 ): RestorePlan | SnapshotSearch | Refusal {
-  const spans = spansIn(histories)
+  const spans = spansIn(timelines)
   const exact = spans.find(({ kind, from }) => kind === 'plain' && from.timeMs === timeMs)
   const logged = spans.findLast(
     (span) =>
@@ -188,38 +191,38 @@ function planRevision(
       revision <= span.to.revision,
   )
   if (logged !== undefined && exact === undefined) {
-    return planInSpan(histories, logged, atRevision({ revision, timeMs }))
+    return planInSpan(timelines, logged, atRevision({ revision, timeMs }))
   }
   const candidates = (exact === undefined ? spans : [exact]).flatMap((span) =>
     span.snapshots
       .filter(({ at }) => !hasKnownRevision(span) || at.revision >= revision)
-      .map((snapshot) => planOf(histories, span, atRevision({ revision }), [snapshot], undefined)),
+      .map((snapshot) => planOf(timelines, span, atRevision({ revision }), [snapshot], undefined)),
   )
-  const otherwise = lackingRevision(histories, revision)
+  const otherwise = lackingRevision(timelines, revision)
   return candidates.length === 0 ? otherwise : { kind: 'search', revision, candidates, otherwise }
 }
 
 /** Names the missing file if the log should have the revision. */
-function lackingRevision(histories: readonly History[], revision: number): RestorePlan | Refusal {
-  const spans = spansIn(histories)
+function lackingRevision(timelines: readonly Timeline[], revision: number): RestorePlan | Refusal {
+  const spans = spansIn(timelines)
   const broken = spans.findLast(
     ({ kind, from, extent }) =>
       kind !== 'plain' && from.revision <= revision && revision <= extent.revision,
   )
-  if (broken !== undefined) return planInSpan(histories, broken, atRevision({ revision }))
+  if (broken !== undefined) return planInSpan(timelines, broken, atRevision({ revision }))
   const before = spans.findLast((span) => hasKnownRevision(span) && span.to.revision < revision)
-  return { kind: 'no-revision', revision, before: before && lastRevisionOf(histories, before) }
+  return { kind: 'no-revision', revision, before: before && lastRevisionOf(timelines, before) }
 }
 
-function planTime({ histories }: Lineage, targetMs: number): RestorePlan | Refusal {
-  const spans = spansIn(histories)
+function planTime({ timelines }: Lineage, targetMs: number): RestorePlan | Refusal {
+  const spans = spansIn(timelines)
   const started = spans.filter(({ from }) => from.timeMs <= targetMs)
   const span = started.findLast(({ kind }) => kind !== 'plain')
   const plain = started.findLast(({ kind }) => kind === 'plain')
 
   if (plain !== undefined && plain.to.timeMs > (span?.to.timeMs ?? 0)) {
     const stateMs = plain.to.timeMs
-    return planInSpan(histories, plain, {
+    return planInSpan(timelines, plain, {
       until: {},
       revision: plain.from.revision,
       timeMs: stateMs,
@@ -232,18 +235,18 @@ function planTime({ histories }: Lineage, targetMs: number): RestorePlan | Refus
   }
   // A span with a missing file claims the later times too, so that the refusal names the file.
   const isWithin = targetMs <= span.to.timeMs || isBeyond(span.extent, span.to)
-  return isWithin ? planTimeWithin(histories, span, targetMs) : planAfter(histories, span, targetMs)
+  return isWithin ? planTimeWithin(timelines, span, targetMs) : planAfter(timelines, span, targetMs)
 }
 
 function planTimeWithin(
-  histories: readonly History[],
+  timelines: readonly Timeline[],
   span: Span,
   targetMs: number,
 ): RestorePlan | BrokenPlan {
   const silence = silencesOf(span).find(
     ({ from, to }) => from.timeMs < targetMs && targetMs <= to.timeMs,
   )
-  return planInSpan(histories, span, {
+  return planInSpan(timelines, span, {
     until: { timeMs: targetMs },
     revision: span.from.revision,
     // The revisions written during a silence may have been logged later, with their own times.
@@ -254,18 +257,18 @@ function planTimeWithin(
 
 /** A time after a span gets the span's end, unless revisions in between are lost. */
 function planAfter(
-  histories: readonly History[],
+  timelines: readonly Timeline[],
   span: Span,
   targetMs: number,
 ): RestorePlan | Refusal {
   const stateMs = span.to.timeMs
-  const hole = holesOf(spansIn(histories)).find(({ from }) => from === span.to)
+  const hole = holesOf(spansIn(timelines)).find(({ from }) => from === span.to)
   // `backup --list` rounds times to seconds, and each time that it prints must work.
   if (hole !== undefined && Math.floor(targetMs / 1000) > Math.ceil(stateMs / 1000)) {
-    const before = lastRevisionOf(histories, span)
+    const before = lastRevisionOf(timelines, span)
     return { kind: 'hole', fromMs: hole.from.timeMs, toMs: hole.to.timeMs, before }
   }
-  return planInSpan(histories, span, {
+  return planInSpan(timelines, span, {
     until: { timeMs: stateMs },
     revision: span.from.revision,
     timeMs: stateMs,
@@ -287,38 +290,38 @@ function atRevision(until: Target & { readonly revision: number }): Goal {
 
 /** Lists the files that lead to the goal, and checks that the place has them all. */
 function planInSpan(
-  histories: readonly History[],
+  timelines: readonly Timeline[],
   span: Span,
   goal: Goal,
 ): RestorePlan | BrokenPlan {
-  if (span.kind === 'plain') return planOf(histories, span, goal, span.snapshots, undefined)
+  if (span.kind === 'plain') return planOf(timelines, span, goal, span.snapshots, undefined)
 
   const limit = limitOf(goal.until)
   const snapshots = span.snapshots.filter(({ at }) => !isBeyond(at, limit)).toReversed()
   const [base] = snapshots
   if (base === undefined) {
     const { name, at } = pointFile(span.chain, 'db', span.from)
-    const attempt = planOf(histories, span, goal, isBeyond(at, limit) ? [] : [{ name, at }], [])
+    const attempt = planOf(timelines, span, goal, isBeyond(at, limit) ? [] : [{ name, at }], [])
     const obstacle = { kind: 'missing', name, before: attempt.fallback } as const
     return { kind: 'broken', obstacle, attempt }
   }
 
   const { files, stop } = walkLog(span.chain, base.at, limit)
-  const plan = planOf(histories, span, goal, snapshots, files)
+  const plan = planOf(timelines, span, goal, snapshots, files)
   if (stop === undefined) return plan
-  const before = { history: plan.history, revision: stop.reached.revision }
+  const before = { timeline: plan.timeline, revision: stop.reached.revision }
   return { kind: 'broken', obstacle: { kind: stop.kind, name: stop.name, before }, attempt: plan }
 }
 
 function planOf(
-  histories: readonly History[],
+  timelines: readonly Timeline[],
   span: Span,
   goal: Goal,
   snapshots: readonly Snapshot[],
   log: readonly string[] | undefined,
 ): RestorePlan {
-  const { clusterId, chainId, number } = historyOf(histories, span)
-  const spans = spansIn(histories)
+  const { clusterId, chainId, number } = timelineOf(timelines, span)
+  const spans = spansIn(timelines)
   const earlier = spans
     .slice(0, spans.indexOf(span))
     .findLast((one) => one.kind !== 'orphaned' && hasKnownRevision(one))
@@ -326,11 +329,11 @@ function planOf(
     kind: 'plan',
     clusterId,
     chainId,
-    history: number,
+    timeline: number,
     snapshots: snapshots.map(({ name, at }) => ({ name, at })),
     log,
     ...goal,
-    fallback: earlier && lastRevisionOf(histories, earlier),
+    fallback: earlier && lastRevisionOf(timelines, earlier),
   }
 }
 
@@ -338,16 +341,16 @@ function limitOf({ revision = Infinity, timeMs = Infinity }: Target): Position {
   return { revision, timeMs }
 }
 
-function spansIn(histories: readonly History[]): Span[] {
-  return histories.flatMap(({ spans }) => spans)
+function spansIn(timelines: readonly Timeline[]): Span[] {
+  return timelines.flatMap(({ spans }) => spans)
 }
 
-function historyOf(histories: readonly History[], span: Span): History {
-  const history = histories.find(({ spans }) => spans.includes(span))
-  assert(history !== undefined, 'a span belongs to a history of its lineage')
-  return history
+function timelineOf(timelines: readonly Timeline[], span: Span): Timeline {
+  const timeline = timelines.find(({ spans }) => spans.includes(span))
+  assert(timeline !== undefined, 'a span belongs to a timeline of its lineage')
+  return timeline
 }
 
-function lastRevisionOf(histories: readonly History[], span: Span): SavedRevision {
-  return { history: historyOf(histories, span).number, revision: span.to.revision }
+function lastRevisionOf(timelines: readonly Timeline[], span: Span): SavedRevision {
+  return { timeline: timelineOf(timelines, span).number, revision: span.to.revision }
 }

@@ -1,11 +1,11 @@
-/** Works out from the names of one history's files which times and revisions it can restore. */
+/** Works out from the names of one timeline's files which times and revisions it can restore. */
 
 import { assert } from '../../base/assert.ts'
 import type { ChainId, LogFile, PointFile } from './chain-names.ts'
-import type { PlainPosition } from './history-names.ts'
+import type { PlainPosition } from './timeline-names.ts'
 import { furthest, isBeyond, type Position } from './position.ts'
 
-/** The files of one history. Each list is oldest first. */
+/** The files of one timeline. Each list is oldest first. */
 export interface Chain extends ChainId {
   /** The snapshots of a continuous backup, which the log connects. */
   readonly snapshots: PointFile[]
@@ -33,7 +33,7 @@ export interface Snapshot {
 }
 
 /**
- * A stretch of a history without a missing file.
+ * A stretch of a timeline without a missing file.
  *
  *     S──────S─────   ─────   S──
  *     from        to  extent  the next span

@@ -1,8 +1,8 @@
 /**
  * A continuous backup. A recorder logs the revisions, and never waits for the rest:
  *
- *     snapshot ─► log has reached it ─► log gives the same state ─► joins the history
- *                        └─────────────────────┴─► otherwise it begins a new history
+ *     snapshot ─► log has reached it ─► log gives the same state ─► joins the timeline
+ *                        └─────────────────────┴─► otherwise it begins a new timeline
  */
 
 import { sizeText } from '../../base/amounts.ts'
@@ -22,7 +22,13 @@ import { parseChainName, pointFile, randomId, type ChainId } from '../chain/chai
 import { ChainDamage } from '../chain/log-reader.ts'
 import { timeText, type Position } from '../chain/position.ts'
 import { holesOf, isSound, type Snapshot } from '../chain/spans.ts'
-import { adoptOldFiles, beginHistory, laggingMember, tipOf, type Break } from '../history-start.ts'
+import {
+  adoptOldFiles,
+  beginTimeline,
+  laggingMember,
+  tipOf,
+  type Break,
+} from '../timeline-start.ts'
 import type { BackupClock, BackupSource, BackupStatus, SavedSnapshot } from '../ports.ts'
 import { Pruner, type PrunerParts } from '../pruner.ts'
 import type { Retention } from '../retention.ts'
@@ -266,7 +272,7 @@ export class ContinuousBackup {
     return hasOldUsers || isFarBehind || isRequested ? 'insufficient' : 'sufficient'
   }
 
-  /** Continues the cluster's last history, which another writer may have begun, or says why not. */
+  /** Continues the cluster's last timeline, which another writer may have begun, or says why not. */
   async #resume(clusterId: string, signal: AbortSignal): Promise<Break | undefined> {
     const { source, store, clock, report } = this.#parts
     const old = this.#recorder
@@ -314,7 +320,7 @@ export class ContinuousBackup {
     )
   }
 
-  /** Without a `cause`, the snapshot joins the recorder's history if it passes the check. */
+  /** Without a `cause`, the snapshot joins the recorder's timeline if it passes the check. */
   async #snapshot(
     clusterId: string,
     cause: Break | undefined,
@@ -369,7 +375,7 @@ export class ContinuousBackup {
     const { store } = this.#parts
     const catalog = await readCatalog(store)
     await adoptOldFiles(store, catalog)
-    return beginHistory(store, catalog, fresh, revision, cause)
+    return beginTimeline(store, catalog, fresh, revision, cause)
   }
 
   /** Returns undefined if the snapshot continues the recorder's chain. */
@@ -400,7 +406,7 @@ export class ContinuousBackup {
       return undefined
     } catch (error) {
       if (!(error instanceof ChainDamage)) throw error
-      // A snapshot of another history says nothing against the log.
+      // A snapshot of another timeline says nothing against the log.
       return recorder.break ?? { reason: 'damaged', detail: error.message, trusted: error.reached }
     }
   }
@@ -462,7 +468,7 @@ export class ContinuousBackup {
 
   async #catalog(clusterId: string): Promise<Catalog> {
     const catalog = await readCatalog(this.#parts.store)
-    // The end of a history outlasts the period of the log, and then no longer counts as a hole.
+    // The end of a timeline outlasts the period of the log, and then no longer counts as a hole.
     const spans = spansOfCluster(catalog, clusterId)
     const sinceMs = (spans.at(-1)?.to.timeMs ?? 0) - this.#parts.retention.revisionsMs
     this.#holes = holesOf(spans).filter(({ to }) => to.timeMs >= sinceMs).length

@@ -6,7 +6,7 @@ import { checksumOf } from '../chain/chain-check.ts'
 import type { ChainId } from '../chain/chain-names.ts'
 import { usersEntry } from '../chain/ledger.ts'
 import { isBeyond, type Position } from '../chain/position.ts'
-import type { Break, Tip } from '../history-start.ts'
+import type { Break, Tip } from '../timeline-start.ts'
 import { lastRecordsOf, type BackupClock, type BackupSource, type CurrentUsers } from '../ports.ts'
 import type { FailureLog } from './failure-log.ts'
 import { LeaseTracker } from './lease-tracker.ts'
@@ -41,7 +41,7 @@ const STANDSTILL_MS = 60_000
 /** The pause between two looks at the log, while a stop waits for it. */
 const FINISH_PAUSE_MS = 10
 
-/** It ends the recorder, but its history can go on if the cluster returns. */
+/** It ends the recorder, but its timeline can go on if the cluster returns. */
 export const OTHER_CLUSTER = { reason: 'first', detail: 'the source is another cluster' } as const
 
 const BREAK_REASONS = {

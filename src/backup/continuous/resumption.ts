@@ -4,11 +4,11 @@ import { isNotFound } from '../../storage/failure.ts'
 import type { BackupStore } from '../backup-store.ts'
 import type { Lineage } from '../chain/catalog.ts'
 import { summarize } from '../chain/chain-check.ts'
-import { REASONS } from '../chain/history-names.ts'
+import { REASONS } from '../chain/timeline-names.ts'
 import { decodeLog, LogFormatError } from '../chain/log-format.ts'
 import { ChainDamage } from '../chain/log-reader.ts'
 import { isSound, type Span } from '../chain/spans.ts'
-import { lastLogged, type Break } from '../history-start.ts'
+import { lastLogged, type Break } from '../timeline-start.ts'
 import { clockBreak, type RecorderStart } from './recorder.ts'
 
 export interface Resumption extends RecorderStart {
@@ -17,8 +17,8 @@ export interface Resumption extends RecorderStart {
 }
 
 /** Returns the span that a continuous backup wrote last. */
-export function lastSpanOf({ histories }: Lineage): Span | undefined {
-  return histories.flatMap(({ spans }) => spans).findLast(({ kind }) => kind !== 'plain')
+export function lastSpanOf({ timelines }: Lineage): Span | undefined {
+  return timelines.flatMap(({ spans }) => spans).findLast(({ kind }) => kind !== 'plain')
 }
 
 export async function findResumption(

@@ -23,7 +23,7 @@ export class SnapshotSchedule {
   #restUntilMs = 0
   /**
    * Doubles with each false start. Otherwise a source that compacts faster than a snapshot is
-   * saved would fill the store with histories, whose ends retention keeps.
+   * saved would fill the store with timelines, whose ends retention keeps.
    */
   #restartPauseMs = 0
   #restartMs = 0
@@ -46,7 +46,7 @@ export class SnapshotSchedule {
     return nowMs >= this.#dueMs || (log === 'insufficient' && nowMs >= this.#restUntilMs)
   }
 
-  /** The backup continues a history whose last snapshot is `ageMs` old. */
+  /** The backup continues a timeline whose last snapshot is `ageMs` old. */
   onResumed(ageMs: number, nowMs: number): void {
     this.#dueMs = nowMs + this.#everyMs - Math.max(0, ageMs)
   }

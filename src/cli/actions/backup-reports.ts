@@ -6,14 +6,14 @@ import {
   readCatalog,
   spansOfCluster,
   type Catalog,
-  type History,
+  type Timeline,
 } from '../../backup/chain/catalog.ts'
-import { REASONS } from '../../backup/chain/history-names.ts'
+import { REASONS } from '../../backup/chain/timeline-names.ts'
 import { revisionOf } from '../../backup/chain/old-backups.ts'
 import { timeText, type Position } from '../../backup/chain/position.ts'
 import { planRestore } from '../../backup/chain/restore-planner.ts'
 import { hasKnownRevision, holesOf, silencesOf, type Span } from '../../backup/chain/spans.ts'
-import { verifyHistory } from '../../backup/verification.ts'
+import { verifyTimeline } from '../../backup/verification.ts'
 import { counted, keysText, sizeText } from '../../base/amounts.ts'
 import { readingProgress } from '../../base/progress.ts'
 import { instantText } from '../../client/local-time.ts'
@@ -30,16 +30,16 @@ interface Row {
 
 const HEADINGS = ['FROM', 'TO', 'REVISIONS', 'CAN BE RESTORED']
 
-/** The tables go to standard output, and the histories to standard error. */
+/** The tables go to standard output, and the timelines to standard error. */
 export async function list(store: BackupStore, isJson: boolean): Promise<void> {
   const catalog = await catalogOf(store)
-  const histories = historiesOf(catalog)
+  const timelines = timelinesOf(catalog)
   if (isJson) {
     const objects: object[] = []
-    for (const history of histories) objects.push(await jsonOf(store, catalog, history))
+    for (const timeline of timelines) objects.push(await jsonOf(store, catalog, timeline))
     return print([JSON.stringify({ histories: objects })])
   }
-  for (const id of [...new Set(histories.map(({ clusterId }) => clusterId))].toSorted()) {
+  for (const id of [...new Set(timelines.map(({ clusterId }) => clusterId))].toSorted()) {
     const rows = rowsOf(spansOfCluster(catalog, id)).map(
       ({ fromMs, toMs, revisions, restorable }) => {
         // Rounds inwards, so that both times work with --at.
@@ -49,9 +49,9 @@ export async function list(store: BackupStore, isJson: boolean): Promise<void> {
     )
     print([`cluster ${id || 'unknown'}`, ...tableLines({ headings: HEADINGS, rows })])
   }
-  for (const history of histories) {
-    const { number, reason, end, bytes } = history
-    const parent = parentOf(catalog, history)
+  for (const timeline of timelines) {
+    const { number, reason, end, bytes } = timeline
+    const parent = parentOf(catalog, timeline)
     const where = reason === 'rolled-back' ? 'at or before' : 'at'
     const after = parent
       ? `; it left history ${parent.number} ${where} revision ${parent.revision}`
@@ -66,14 +66,14 @@ export async function list(store: BackupStore, isJson: boolean): Promise<void> {
 export async function verify(store: BackupStore): Promise<void> {
   const catalog = await catalogOf(store)
   let failures = 0
-  for (const history of historiesOf(catalog)) {
+  for (const timeline of timelinesOf(catalog)) {
     const { revision, keys, problems } = await new Progress().during((progress) =>
-      verifyHistory(store, history, readingProgress(progress, 'verifying')),
+      verifyTimeline(store, timeline, readingProgress(progress, 'verifying')),
     )
     const state = `revision ${revision} with ${keysText(keys)}`
-    const time = instantText(history.end.timeMs, Date.now())
+    const time = instantText(timeline.end.timeMs, Date.now())
     const results = problems.length > 0 ? problems : [`restores ${state}, as of ${time}`]
-    print(results.map((text) => `history ${history.number}: ${text}`))
+    print(results.map((text) => `history ${timeline.number}: ${text}`))
     failures += problems.length
   }
   for (const text of disagreementsIn(catalog)) {
@@ -89,7 +89,7 @@ function disagreementsIn(catalog: Catalog): string[] {
   return [...clusterByFamily.values()].flatMap((family) => {
     const outcome = planRestore(catalog, { family })
     if (outcome.kind !== 'disagreement') return []
-    const numbers = outcome.candidates.map(({ history }) => `${history}`)
+    const numbers = outcome.candidates.map(({ timeline }) => `${timeline}`)
     return (
       `histories ${new Intl.ListFormat('en-GB').format(numbers)} disagree on the newest state, so a ` +
       'restore needs --history; remove the unwanted one with "quorate backup FOLDER --drop-history N"'
@@ -103,21 +103,21 @@ async function catalogOf(store: BackupStore): Promise<Catalog> {
   return catalog
 }
 
-function historiesOf({ lineages }: Catalog): History[] {
-  return lineages.flatMap(({ histories }) => histories).toSorted((a, b) => a.number - b.number)
+function timelinesOf({ lineages }: Catalog): Timeline[] {
+  return lineages.flatMap(({ timelines }) => timelines).toSorted((a, b) => a.number - b.number)
 }
 
 /** Returns undefined once the parent has expired. */
 function parentOf(
   { records }: Catalog,
-  { parent }: History,
+  { parent }: Timeline,
 ): { number: number; revision: number } | undefined {
   const found = parent && records.find((record) => keyOf(record) === keyOf(parent))
   return parent && found && { number: found.number, revision: parent.revision }
 }
 
-async function jsonOf(store: BackupStore, catalog: Catalog, history: History): Promise<object> {
-  const { number, clusterId, reason, bytes, spans } = history
+async function jsonOf(store: BackupStore, catalog: Catalog, timeline: Timeline): Promise<object> {
+  const { number, clusterId, reason, bytes, spans } = timeline
   const restorable: object[] = []
   for (const span of spans.filter(({ kind }) => kind !== 'orphaned')) {
     const { from, to } = span
@@ -128,7 +128,7 @@ async function jsonOf(store: BackupStore, catalog: Catalog, history: History): P
       to: { revision: last, time: new Date(to.timeMs) },
     })
   }
-  const parent = parentOf(catalog, history)
+  const parent = parentOf(catalog, timeline)
   return { number, cluster_id: clusterId, reason, parent, bytes, restorable }
 }
 

@@ -17,7 +17,7 @@ import { print, warn } from '../output.ts'
 import { Progress } from '../progress.ts'
 import { claim, ownedBy } from './backup-owner.ts'
 import { list, verify } from './backup-reports.ts'
-import { dropHistory } from './history-drop.ts'
+import { dropTimeline } from './timeline-drop.ts'
 import { withInterruption } from './interruption.ts'
 
 interface Flags extends StoreOptions {
@@ -56,7 +56,7 @@ export async function backup(invocation: Invocation<[folder: string], Flags>): P
   if (flags.list === true) return list(store, isJson)
   if (flags.verify === true) return verify(store)
   if (flags.claim === true) return claim(store, client)
-  if (flags.dropHistory !== undefined) return dropHistory(invocation, store, flags.dropHistory)
+  if (flags.dropHistory !== undefined) return dropTimeline(invocation, store, flags.dropHistory)
   const retention = {
     hourly: flags.keepHourly,
     daily: flags.keepDaily,

@@ -68,14 +68,14 @@ export async function* changesInBackup(
 }
 
 function reading<Result>(
-  { rev = 0, at: timeMs, history, clusterId, s3Endpoint }: PointFlags,
+  { rev = 0, at: timeMs, history: timeline, clusterId, s3Endpoint }: PointFlags,
   read: (options: BackupKeysOptions) => Promise<Result>,
 ): Promise<Result> {
   return new Progress().during((progress) =>
     read({
       revision: rev > 0 ? rev : undefined,
       timeMs,
-      history,
+      timeline,
       clusterId,
       s3Endpoint,
       onRead: readingProgress(progress, 'reading'),

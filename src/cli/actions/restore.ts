@@ -9,7 +9,7 @@ import type { Logger } from '../../base/ports.ts'
 import { readingProgress } from '../../base/progress.ts'
 import { instantText } from '../../client/local-time.ts'
 import { parseChainName } from '../../backup/chain/chain-names.ts'
-import { parsePlainName } from '../../backup/chain/history-names.ts'
+import { parsePlainName } from '../../backup/chain/timeline-names.ts'
 import { founding } from '../../server/bootstrap/origin.ts'
 import { resolveToSameAddresses, lookUpHost } from '../../server/bootstrap/peer-places.ts'
 import { firstMember } from '../../server/bootstrap/seed.ts'
@@ -117,9 +117,10 @@ async function restoreFile(
 }
 
 async function restorePoint(location: string, flags: Flags): Promise<number> {
-  const { rev: revision, at: timeMs, clusterId, history, bumpRevision, copy: isCopy } = flags
+  const { rev: revision, at: timeMs, history: timeline, copy: isCopy } = flags
+  const { clusterId, bumpRevision } = flags
   // The three together are the exact point that a restore prints for the other members.
-  if (revision !== undefined && timeMs !== undefined && history === undefined)
+  if (revision !== undefined && timeMs !== undefined && timeline === undefined)
     return fail('use --rev or --at, not both', 2)
   if (bumpRevision === 0 && flags.markCompacted === true) return fail(MARK_MISMATCH, 2)
   if (flags.skipHashCheck === true) return fail('--skip-hash-check needs a single file', 2)
@@ -127,7 +128,7 @@ async function restorePoint(location: string, flags: Flags): Promise<number> {
   if (typeof destination === 'string') return fail(destination, 2)
   const { restoreFolder } = await import('../../backup/folder-restore.ts')
   const store = await openBackupStore(location, flags)
-  const options = { ...destination, revision, timeMs, clusterId, history, bumpRevision, isCopy }
+  const options = { ...destination, revision, timeMs, clusterId, timeline, bumpRevision, isCopy }
   if (timeMs !== undefined && revision === undefined) showTime('--at', timeMs)
   const restored = await new Progress().during((progress) =>
     restoreFolder(store, { ...options, onRead: readingProgress(progress, 'restoring') }, LOGGER),
@@ -150,12 +151,12 @@ async function restorePoint(location: string, flags: Flags): Promise<number> {
   print(lines)
   const { exact } = restored
   warn(
-    `this is the state of ${instantText(restored.timeMs, Date.now())}, in history ${exact.history}`,
+    `this is the state of ${instantText(restored.timeMs, Date.now())}, in history ${exact.timeline}`,
   )
   if (timeMs !== undefined) warnIfBeforeFirstWrite(exact.revision)
   const point = Object.entries({
     '--cluster-id': clusterId,
-    '--history': exact.history,
+    '--history': exact.timeline,
     '--rev': exact.revision,
     '--at': new Date(exact.timeMs).toISOString(),
     '--bump-revision': exact.bumpRevision,

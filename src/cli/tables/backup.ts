@@ -22,12 +22,12 @@ export const BACKUP: CommandSpec = {
     },
     {
       syntax: '--list',
-      help: 'show the times that can be restored, and the histories',
+      help: 'show the times that can be restored, and the timelines',
       conflicts: ['continuous', 'every'],
     },
     {
       syntax: '--verify',
-      help: 'read every file, and check that each history restores',
+      help: 'read every file, and check that each timeline restores',
       conflicts: ['continuous', 'every', 'list'],
     },
     {
@@ -37,7 +37,7 @@ export const BACKUP: CommandSpec = {
     },
     {
       syntax: '--drop-history <number>',
-      help: 'remove a history, such as that of a rehearsal, so that a restore has one choice again',
+      help: 'remove a timeline, such as that of a rehearsal, so that a restore has one choice again',
       parse: parseWholeNumber,
       conflicts: ['continuous', 'every', 'list', 'verify', 'claim'],
     },

@@ -16,7 +16,7 @@ export const SNAPSHOT_FILE: ValueSpec = {
 export const PLACE_FLAGS: readonly FlagSpec[] = [
   {
     syntax: '--history <number>',
-    help: 'the history, if the folder has several that differ',
+    help: 'the timeline, if the folder has several that differ',
     parse: parseWholeNumber,
   },
   {

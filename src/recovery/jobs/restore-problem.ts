@@ -35,9 +35,9 @@ export function restoreProblem(outlook: Outlook): RestoreProblem | undefined {
     return { reason: `${survey.damagedNote} is damaged; remove it` }
   if (newest.kind !== 'saved') return { reason: unusableText(place, survey, newest, remedies) }
   if (newest.damage !== undefined) return { reason: newest.damage }
-  const { clusterId, revision, history } = newest.plan
+  const { clusterId, revision, timeline } = newest.plan
   if (clusterId !== facts.clusterId || revision > facts.revision) {
-    const state = `revision ${revision} of history ${history}, which this cluster did not write`
+    const state = `revision ${revision} of history ${timeline}, which this cluster did not write`
     return { reason: `it would get ${state}` }
   }
 
@@ -57,7 +57,7 @@ export function restoreProblem(outlook: Outlook): RestoreProblem | undefined {
     return { reason, isUncertain: true }
   }
   const doubt = doubtAbout(facts.name, survey, newest, offers)
-  if (doubt !== undefined) return { reason: doubtText(place, doubt, { history }, remedies) }
+  if (doubt !== undefined) return { reason: doubtText(place, doubt, { timeline }, remedies) }
   return settingsProblem(outlook)
 }
 

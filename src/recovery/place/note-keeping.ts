@@ -16,7 +16,7 @@ export function leaveNote(store: BackupStore, facts: OwnFacts, placeId: string):
 
 /**
  * Leaves the note of a restore where the restore itself did not, such as on another member's disk.
- * This cluster's first history there then closes those of its predecessor.
+ * This cluster's first timeline there then closes those of its predecessor.
  */
 export async function linkToPredecessor(
   store: BackupStore,

@@ -147,12 +147,12 @@ function hasGoneBack(
   if (owner.number < position.number) return true
   if (position.savedRevision === 0) return false
   const saved = { revision: position.savedRevision, timeMs: position.savedTimeMs }
-  const histories = catalog.lineages
-    .flatMap((lineage) => lineage.histories)
+  const timelines = catalog.lineages
+    .flatMap((lineage) => lineage.timelines)
     .filter(({ clusterId }) => clusterId === facts.clusterId)
   // A later owner may have pruned them all.
-  if (histories.length === 0) return owner.owner === facts.clusterId
-  return histories.every(
+  if (timelines.length === 0) return owner.owner === facts.clusterId
+  return timelines.every(
     ({ log, snapshots }) =>
       log.every(({ to }) => isBeyond(saved, to)) &&
       snapshots.every(({ at }) => isBeyond(saved, at)),

@@ -1,7 +1,7 @@
 /** Reads everything that the choice of a restore needs to know about one place. */
 
 import type { BackupStore } from '../../backup/backup-store.ts'
-import { headOf, historyIn, readCatalog, type Catalog } from '../../backup/chain/catalog.ts'
+import { headOf, timelineIn, readCatalog, type Catalog } from '../../backup/chain/catalog.ts'
 import { decodeLog, LogFormatError } from '../../backup/chain/log-format.ts'
 import type { BrokenPlan, Refusal, RestorePlan } from '../../backup/chain/restore-plan.ts'
 import { planRestore } from '../../backup/chain/restore-planner.ts'
@@ -26,12 +26,12 @@ export type NewestState =
   | SavedState
   /** Only the operator can choose a state. */
   | { readonly kind: 'refused'; readonly refusal: Exclude<Refusal, BrokenPlan> }
-  /** The newest history is that of a cluster from which the owner has claimed the place. */
+  /** The newest timeline is that of a cluster from which the owner has claimed the place. */
   | { readonly kind: 'overtaken'; readonly plan: RestorePlan }
 
 export interface SavedState {
   readonly kind: 'saved'
-  /** Leads to the end of the history. */
+  /** Leads to the end of the timeline. */
   readonly plan: RestorePlan
   /** The operator has restored this state of it, and that cluster has saved nothing since. */
   readonly chosen: ChosenState | undefined
@@ -64,7 +64,7 @@ async function newestState(
     chosen ??= await chosenStateOf(store, catalog, clusterId)
   }
   const latest = { family: saver ?? owners[0], clusterId: followedCluster(ownership, catalog) }
-  const outcome = planRestore(catalog, chosen ? { history: chosen.history } : latest)
+  const outcome = planRestore(catalog, chosen ? { timeline: chosen.timeline } : latest)
   if (outcome.kind === 'no-backups' || outcome.kind === 'unknown-cluster') return { kind: 'none' }
   if (outcome.kind !== 'plan' && outcome.kind !== 'broken')
     return { kind: 'refused', refusal: outcome }
@@ -85,7 +85,7 @@ async function withUsers(
   state: SavedState,
 ): Promise<SavedState> {
   const { plan } = state
-  const name = plan.log?.at(-1) ?? historyIn(catalog, plan).log.at(-1)?.name
+  const name = plan.log?.at(-1) ?? timelineIn(catalog, plan).log.at(-1)?.name
   if (name === undefined) return state
   try {
     const { usersVersion } = decodeLog(name, await store.read(name))

@@ -54,9 +54,9 @@ export function placeRefusalText(
 }
 
 /** An advised restore names its state, because one that must choose by itself may refuse. */
-export function flagsFor({ history, revision, timeMs }: ChosenState): string[] {
+export function flagsFor({ timeline, revision, timeMs }: ChosenState): string[] {
   return [
-    ...['--history', `${history}`],
+    ...['--history', `${timeline}`],
     ...(revision === undefined ? [] : ['--rev', `${revision}`]),
     ...(timeMs === undefined ? [] : ['--at', new Date(timeMs).toISOString()]),
   ]

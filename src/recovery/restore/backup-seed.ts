@@ -3,7 +3,7 @@
 import { randomUUID } from 'node:crypto'
 import { isUnwritable, type BackupStore } from '../../backup/backup-store.ts'
 import { listWithRecords, readCatalog } from '../../backup/chain/catalog.ts'
-import type { RestoreNote } from '../../backup/chain/history-names.ts'
+import type { RestoreNote } from '../../backup/chain/timeline-names.ts'
 import { restoreFolder } from '../../backup/folder-restore.ts'
 import type { Signature } from '../../backup/member-notes.ts'
 import { endMsOf, nextOwner, randomToken, takePlace } from '../../backup/ownership.ts'
@@ -129,7 +129,7 @@ export class BackupSeed implements Seed {
         allowsOtherFiles: true,
         ...(state.chosen ?? {
           clusterId: state.plan.clusterId || undefined,
-          history: state.plan.history,
+          timeline: state.plan.timeline,
         }),
         bumpRevision: undefined,
         unattended: {

@@ -20,7 +20,7 @@ export interface UsedPlace {
   readonly formerOwners?: readonly string[] | undefined
   /** A member of this name has written there before. */
   readonly hasOwnNote: boolean
-  /** The highest revision that the place knows of, in any history or restore. */
+  /** The highest revision that the place knows of, in any timeline or restore. */
   readonly highestRevision: number
 }
 

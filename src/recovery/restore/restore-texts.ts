@@ -2,7 +2,7 @@
 
 import { unreachable } from '../../base/assert.ts'
 import { shellWord } from '../../base/shell-word.ts'
-import { REASONS } from '../../backup/chain/history-names.ts'
+import { REASONS } from '../../backup/chain/timeline-names.ts'
 import type { DamagedPlan } from '../../backup/chain/plan-reader.ts'
 import { timeText } from '../../backup/chain/position.ts'
 import type { Disagreement } from '../../backup/chain/restore-plan.ts'
@@ -14,8 +14,8 @@ import type { Doubt } from './restore-choice.ts'
 
 /** The remedies differ between a cluster that is gone and one that still runs. */
 export interface Remedies {
-  /** Advises how to get this history, or how to be rid of it. */
-  readonly forHistory: (history: number) => string
+  /** Advises how to get this timeline, or how to be rid of it. */
+  readonly forTimeline: (timeline: number) => string
   /** Advises how to get the chosen place's newest state, whatever the doubt. */
   readonly forDoubt: (state: ChosenState) => string
   /** The same, if the members that the backup names no longer exist. */
@@ -35,20 +35,20 @@ export function restoreRemedies(place: PlaceName, flags: readonly string[]): Res
   const toRestore = (state: ChosenState): string => run(...flagsFor(state))
   return {
     toRestore,
-    forHistory: (history) => `to restore it, ${toRestore({ history })}`,
+    forTimeline: (timeline) => `to restore it, ${toRestore({ timeline })}`,
     forDoubt: (state) => `if you want this state, ${toRestore(state)}`,
     forGoneMembers: (state) => `only if they are gone for good, ${toRestore(state)}`,
     forNothing: `to start again without data, ${run('--empty')}`,
   }
 }
 
-/** `own` is the history that the cluster continues. */
+/** `own` is the timeline that the cluster continues. */
 export function runningRemedies(place: PlaceName, own: number | undefined): Remedies {
   return {
-    forHistory: (history) =>
-      history === own
+    forTimeline: (timeline) =>
+      timeline === own
         ? 'this cluster continues it'
-        : `if you do not need it, run ${commandText('backup', place, '--drop-history', `${history}`)}`,
+        : `if you do not need it, run ${commandText('backup', place, '--drop-history', `${timeline}`)}`,
     forDoubt: () => 'give all members one shared place, or move the leadership to each in turn',
     forGoneMembers: () => 'the notes of removed members go within a minute',
     forNothing: 'the leader saves a new one',
@@ -56,7 +56,7 @@ export function runningRemedies(place: PlaceName, own: number | undefined): Reme
 }
 
 export function targetOf({ chosen, plan }: SavedState): ChosenState {
-  return chosen ?? { history: plan.history }
+  return chosen ?? { timeline: plan.timeline }
 }
 
 /** Names the owner's token, because the same cluster may come back under another release name. */
@@ -109,17 +109,17 @@ export function unusableText(
   if (state.kind === 'none')
     return `${location} was used by a cluster, but no member has its backup: check the mounts; ${remedies.forNothing}`
   if (state.kind === 'overtaken') {
-    const { history, clusterId } = state.plan
+    const { timeline, clusterId } = state.plan
     return (
-      `the newest history in ${location} is ${history}, of cluster ${clusterId}, which does not ` +
-      `own the place; ${remedies.forHistory(history)}; ${list} shows the others`
+      `the newest history in ${location} is ${timeline}, of cluster ${clusterId}, which does not ` +
+      `own the place; ${remedies.forTimeline(timeline)}; ${list} shows the others`
     )
   }
   const { refusal } = state
   if (refusal.kind === 'disagreement') return disagreementText(location, refusal, remedies)
   const choices = catalog.lineages
     .filter(({ closedBy }) => closedBy === undefined)
-    .map(({ last }) => `Cluster ${last.clusterId}: ${remedies.forHistory(last.number)}`)
+    .map(({ last }) => `Cluster ${last.clusterId}: ${remedies.forTimeline(last.number)}`)
   const problem =
     refusal.kind === 'several-clusters'
       ? 'has the backups of several clusters'
@@ -165,10 +165,10 @@ function disagreementText(
   { candidates }: Disagreement,
   remedies: Remedies,
 ): string {
-  const choices = candidates.map(({ history, revision, timeMs, reason }) => {
+  const choices = candidates.map(({ timeline, revision, timeMs, reason }) => {
     const since = reason === undefined ? '' : `, and began because ${REASONS[reason]}`
     const state = `ends at revision ${revision} on ${timeText(timeMs)}${since}`
-    return `History ${history} ${state}; ${remedies.forHistory(history)}`
+    return `History ${timeline} ${state}; ${remedies.forTimeline(timeline)}`
   })
   return `the histories in ${location} disagree on the newest state. ${choices.join('. ')}`
 }

@@ -71,10 +71,10 @@ async function unstartedChoice(
 ): Promise<ChosenState | undefined> {
   const bid = standingBid(survey, survey.catalog)
   if (bid?.kind !== 'restored') return undefined
-  const end: ChosenState = { history: state.plan.history }
+  const end: ChosenState = { timeline: state.plan.timeline }
   const chosen = (await chosenStateOf(store, survey.catalog, bid.clusterId)) ?? end
-  const { history, revision, timeMs } = targetOf(state)
+  const { timeline, revision, timeMs } = targetOf(state)
   const isSame =
-    chosen.history === history && chosen.revision === revision && chosen.timeMs === timeMs
+    chosen.timeline === timeline && chosen.revision === revision && chosen.timeMs === timeMs
   return isSame ? undefined : chosen
 }

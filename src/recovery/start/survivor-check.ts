@@ -5,7 +5,7 @@
 
 import { join } from 'node:path'
 import type { BackupStore } from '../../backup/backup-store.ts'
-import { headOf, readCatalog, type History } from '../../backup/chain/catalog.ts'
+import { headOf, readCatalog, type Timeline } from '../../backup/chain/catalog.ts'
 import { readOwnership } from '../../backup/ownership.ts'
 import { openBackupStore } from '../../backup/store-opening.ts'
 import { reasonOf } from '../../base/reason.ts'
@@ -49,7 +49,7 @@ export async function refusalToForce(
 ): Promise<string | undefined> {
   const { revision } = survivor
   const insist = `start once without --backup-to${place.restoresIfEmpty ? ' and --restore-if-empty' : ''}`
-  const newest = await newestHistory(survivor, place, ports).catch(reasonOf)
+  const newest = await newestTimeline(survivor, place, ports).catch(reasonOf)
   if (typeof newest === 'string') {
     return (
       `--force-new-cluster cannot tell whether the backup in ${place.location} is newer than this ` +
@@ -68,11 +68,11 @@ export async function refusalToForce(
 }
 
 /** Returns undefined if the cluster has saved nothing in the place. Rejects if that is not certain. */
-async function newestHistory(
+async function newestTimeline(
   { clusterId, places }: Survivor,
   place: PlaceSettings,
   { openStore, readMemory }: SurvivorPorts,
-): Promise<History | undefined> {
+): Promise<Timeline | undefined> {
   const store = await openStore()
   const head = headOf(await readCatalog(store), clusterId)
   if (head !== undefined) return head.last
@@ -87,11 +87,15 @@ async function newestHistory(
 }
 
 /** Like the forced start, the restore gives a cluster of this member alone. */
-function restoreCommand(history: History, member: SurvivorSettings, place: PlaceSettings): string {
+function restoreCommand(
+  timeline: Timeline,
+  member: SurvivorSettings,
+  place: PlaceSettings,
+): string {
   const { name, dataDirectory, walDirectory, initialClusterToken } = member
   const urls = member.initialAdvertisePeerUrls.map(({ href }) => href)
   const flags = [
-    ...['--cluster-id', history.clusterId, '--history', String(history.number)],
+    ...['--cluster-id', timeline.clusterId, '--history', String(timeline.number)],
     ...['--name', name, '--data-dir', dataDirectory],
     ...(walDirectory === undefined ? [] : ['--wal-dir', walDirectory]),
     ...['--initial-advertise-peer-urls', urls.join()],

@@ -11,7 +11,7 @@ const clusterId = '00000000000000c1'
 /** Member `a` leads, and all `members` without a report share a place that has its newest state. */
 async function problemOf(members: string[], listed: string[], reports = new Map()) {
   const notes = members.map((name) => ({ clusterId, name, members, appliedIndex: 1 }))
-  const newest = { kind: 'saved', plan: { clusterId, revision: 5, history: 1 } }
+  const newest = { kind: 'saved', plan: { clusterId, revision: 5, timeline: 1 } }
   return restoreProblem({
     place: { location: 'place', s3Endpoint: '' },
     facts: { clusterId, name: 'a', members, revision: 5, restart: { listed, foundingId: '' } },

@@ -2,7 +2,7 @@
 
 import { expect, test } from 'vitest'
 import { readCatalog } from '../../../src/backup/chain/catalog.ts'
-import { noteName } from '../../../src/backup/chain/history-names.ts'
+import { noteName } from '../../../src/backup/chain/timeline-names.ts'
 import type { MemberNote } from '../../../src/backup/member-notes.ts'
 import { CLAIM_TAG, NO_TAG, type PlaceOwner } from '../../../src/backup/ownership.ts'
 import { decodeBackupReport, type BackupReport } from '../../../src/codec/quoratepb.ts'

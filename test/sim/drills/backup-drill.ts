@@ -214,8 +214,8 @@ class BackupDrill implements Site {
     if (typeof first === 'string') {
       const choices = [...first.matchAll(/--history (\d+)/g)].map(([, number]) => Number(number))
       // The one before the last is the one before the disaster.
-      const history = choices.at(random.oneIn(4) ? 0 : -2)
-      if (history !== undefined) first = await laws.restore({ history }, true)
+      const timeline = choices.at(random.oneIn(4) ? 0 : -2)
+      if (timeline !== undefined) first = await laws.restore({ timeline }, true)
     }
     this.log(typeof first === 'string' ? first : `restored ${JSON.stringify(first.exact)}`)
     if (typeof first === 'string') this.cluster.condition = condition === 'down' ? 'up' : condition

@@ -136,7 +136,7 @@ export class BackupLaws {
     }
   }
 
-  /** Holds after enough calm weeks for every earlier history to expire. */
+  /** Holds after enough calm weeks for every earlier timeline to expire. */
   checkSpace(): void {
     const { place, retention, isPlain } = this.#site
     const { hourly, daily, weekly, revisionsMs } = retention
@@ -187,14 +187,14 @@ export class BackupLaws {
     return isPlain && state.revision > lost.revision && isOld
   }
 
-  /** Tries each history that has passed the revision, which also puts law 3 to the test. */
+  /** Tries each timeline that has passed the revision, which also puts law 3 to the test. */
   async #hasState(state: State): Promise<boolean> {
     const { lineages } = await readCatalog(this.#site.place)
     const { revision } = state
     let isFound = false
-    for (const { number, end, spans } of lineages.flatMap(({ histories }) => histories)) {
+    for (const { number, end, spans } of lineages.flatMap(({ timelines }) => timelines)) {
       if (end.revision < revision || spans.every(({ from }) => from.revision > revision)) continue
-      const restored = await this.restore({ history: number, revision })
+      const restored = await this.restore({ timeline: number, revision })
       isFound ||= typeof restored !== 'string' && restored.data === dataOf(state)
     }
     return isFound

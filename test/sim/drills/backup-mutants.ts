@@ -7,15 +7,15 @@ export const BACKUP_MUTANTS: readonly (Mutant & { readonly seed: number })[] = [
   {
     name: 'stale-survivor',
     seed: 8,
-    bug: 'the older snapshot of a member without a leader starts a new history',
-    file: 'backup/history-start.ts',
+    bug: 'the older snapshot of a member without a leader starts a new timeline',
+    file: 'backup/timeline-start.ts',
     was: 'if (current >= tip.revision) throw laggingMember(revision, tip)',
     is: '',
   },
   {
     name: 'empty-wins',
     seed: 1,
-    bug: 'a restore takes the last history, even that of a cluster that has lost its data',
+    bug: 'a restore takes the last timeline, even that of a cluster that has lost its data',
     file: 'backup/chain/restore-planner.ts',
     was: 'return open.length > 0 ? open : lineages',
     is: 'return lineages.slice(-1)',
@@ -23,10 +23,10 @@ export const BACKUP_MUTANTS: readonly (Mutant & { readonly seed: number })[] = [
   {
     name: 'last-good-pruned',
     seed: 1,
-    bug: 'the files of a new history displace the end of the one before it',
+    bug: 'the files of a new timeline displace the end of the one before it',
     file: 'backup/retention.ts',
-    was: 'histories.slice(0, countOutlived(histories, retention))',
-    is: 'histories.slice(0, -1)',
+    was: 'timelines.slice(0, countOutlived(timelines, retention))',
+    is: 'timelines.slice(0, -1)',
   },
   {
     name: 'silence-counts',
@@ -39,7 +39,7 @@ export const BACKUP_MUTANTS: readonly (Mutant & { readonly seed: number })[] = [
   {
     name: 'same-id-other-data',
     seed: 1,
-    bug: 'two histories give the same cluster id at the same revision',
+    bug: 'two timelines give the same cluster id at the same revision',
     file: 'backup/folder-restore.ts',
     was: '[sourceId, revision, history, digest]',
     is: '[sourceId, revision, history]',

@@ -2,7 +2,7 @@
 
 import { readCatalog } from '../../../../src/backup/chain/catalog.ts'
 import { restoreFolder } from '../../../../src/backup/folder-restore.ts'
-import { dropHistories, planDrop } from '../../../../src/backup/history-drop.ts'
+import { dropTimelines, planDrop } from '../../../../src/backup/timeline-drop.ts'
 import { claimPlace } from '../../../../src/backup/ownership.ts'
 import type { BackupTarget } from '../../../../src/backup/chain/restore-plan.ts'
 import { firstMember } from '../../../../src/server/bootstrap/seed.ts'
@@ -59,10 +59,10 @@ export class Operator {
     await claimPlace(mount.place, generation.clusterId, this.#stage.hex(16))
   }
 
-  async #drop(place: Place, history: number): Promise<void> {
-    this.#note('dropped histories', `drops history ${history}`)
+  async #drop(place: Place, timeline: number): Promise<void> {
+    this.#note('dropped timelines', `drops timeline ${timeline}`)
     const catalog = await readCatalog(place)
-    await dropHistories(place, catalog, planDrop(catalog, history), () => undefined)
+    await dropTimelines(place, catalog, planDrop(catalog, timeline), () => undefined)
   }
 
   /** Gives up the data of a cluster that was replaced, and runs the restore that its leader advises. */
@@ -139,7 +139,7 @@ function restoresIn(text: string): BackupTarget[] {
       return word === undefined ? undefined : parse(word)
     }
     return {
-      history: valueOf('--history'),
+      timeline: valueOf('--history'),
       revision: valueOf('--rev'),
       timeMs: valueOf('--at', Date.parse),
     }

@@ -1,7 +1,7 @@
-/** Decides whether a new snapshot continues what is saved, and records the history that it begins. */
+/** Decides whether a new snapshot continues what is saved, and records the timeline that it begins. */
 
 import type { BackupStore } from './backup-store.ts'
-import { headOf, type Catalog, type History } from './chain/catalog.ts'
+import { headOf, type Catalog, type Timeline } from './chain/catalog.ts'
 import { checksumOf, summarize, type SnapshotSummary } from './chain/chain-check.ts'
 import { closingName, type ChainId } from './chain/chain-names.ts'
 import { decodeLog } from './chain/log-format.ts'
@@ -9,9 +9,9 @@ import {
   positionName,
   REASONS,
   recordName,
-  type HistoryRecord,
+  type TimelineRecord,
   type Reason,
-} from './chain/history-names.ts'
+} from './chain/timeline-names.ts'
 import type { Span } from './chain/spans.ts'
 import type { BackupSource } from './ports.ts'
 
@@ -22,18 +22,18 @@ export interface Tip {
   readonly checksum: number | undefined
 }
 
-/** Says why a history cannot go on. */
+/** Says why a timeline cannot go on. */
 export interface Break {
   readonly reason: Reason
   readonly detail: string
 }
 
-export async function tipOf(store: BackupStore, history: History): Promise<Tip> {
-  const { revision } = history.newest.to
-  const recorded = history.plain.findLast((one) => one.revision === revision)?.checksum
+export async function tipOf(store: BackupStore, timeline: Timeline): Promise<Tip> {
+  const { revision } = timeline.newest.to
+  const recorded = timeline.plain.findLast((one) => one.revision === revision)?.checksum
   // A damaged file must not stop the next backup.
   const checksum =
-    recorded ?? checksumOf(await lastRecordsIn(store, history.newest).catch(() => []))
+    recorded ?? checksumOf(await lastRecordsIn(store, timeline.newest).catch(() => []))
   return { revision, checksum }
 }
 
@@ -98,16 +98,16 @@ export async function adoptOldFiles(store: BackupStore, catalog: Catalog): Promi
 }
 
 /**
- * Records a history before its first snapshot, at `revision`, is stored. `cause` applies only if
- * the cluster has an earlier history.
+ * Records a timeline before its first snapshot, at `revision`, is stored. `cause` applies only if
+ * the cluster has an earlier timeline.
  */
-export async function beginHistory(
+export async function beginTimeline(
   store: BackupStore,
   catalog: Catalog,
   { clusterId, chainId }: ChainId,
   revision: number,
   cause: Break | undefined,
-): Promise<HistoryRecord> {
+): Promise<TimelineRecord> {
   const { reason, parent, detail } = beginningOf(catalog, clusterId, revision, cause)
   const newest = catalog.records.at(-1)
   // An attempt that failed after this step has left a record that serves again.
@@ -127,7 +127,7 @@ function beginningOf(
   clusterId: string,
   revision: number,
   cause: Break | undefined,
-): Break & Pick<HistoryRecord, 'parent'> {
+): Break & Pick<TimelineRecord, 'parent'> {
   const last = headOf(catalog, clusterId)?.last
   if (last === undefined) {
     const parent = catalog.notes.find((note) => note.clusterId === clusterId)?.parent
@@ -147,7 +147,7 @@ function beginningOf(
 async function closeFamily(
   store: BackupStore,
   { lineages }: Catalog,
-  { number, parent }: HistoryRecord,
+  { number, parent }: TimelineRecord,
 ): Promise<void> {
   const own = lineages.find(({ root }) => root.clusterId === parent?.clusterId)?.family
   for (const { last, family, closedBy } of lineages) {

@@ -1,9 +1,9 @@
 /** `quorate backup FOLDER --drop-history N`. */
 
 import type { BackupStore } from '../../backup/backup-store.ts'
-import { readCatalog, type History } from '../../backup/chain/catalog.ts'
-import { REASONS } from '../../backup/chain/history-names.ts'
-import { dropHistories, planDrop, type DroppedHistory } from '../../backup/history-drop.ts'
+import { readCatalog, type Timeline } from '../../backup/chain/catalog.ts'
+import { REASONS } from '../../backup/chain/timeline-names.ts'
+import { dropTimelines, planDrop, type DroppedTimeline } from '../../backup/timeline-drop.ts'
 import { counted, sizeText } from '../../base/amounts.ts'
 import { reasonOf } from '../../base/reason.ts'
 import { instantText } from '../../client/local-time.ts'
@@ -11,7 +11,7 @@ import type { Invocation } from '../command-spec.ts'
 import { print, warn } from '../output.ts'
 import { confirm } from '../revert/reviewed-write.ts'
 
-export async function dropHistory(
+export async function dropTimeline(
   invocation: Invocation<unknown, { readonly yes?: boolean }>,
   store: BackupStore,
   number: number,
@@ -26,24 +26,24 @@ export async function dropHistory(
   }
   const catalog = await readCatalog(store)
   const plan = await explained(() => planDrop(catalog, number))
-  const saved = plan.histories.flatMap((history) => history.saved ?? [])
+  const saved = plan.timelines.flatMap((timeline) => timeline.saved ?? [])
   if (saved.length > 0) {
     const others = saved.length > 1 ? ', and the histories that it continues' : ''
     warn(`this removes history ${number}${others}; stop any backup that still writes to it first`)
-    for (const history of saved) warn(descriptionOf(history))
+    for (const timeline of saved) warn(descriptionOf(timeline))
     const count = saved.length === 1 ? '1 history' : `${saved.length} histories`
     if (invocation.flags.yes !== true) await confirm(invocation, `Remove ${count} for good?`)
   }
-  await explained(() => dropHistories(store, catalog, plan, (one) => print([resultOf(one)])))
+  await explained(() => dropTimelines(store, catalog, plan, (one) => print([resultOf(one)])))
 }
 
-function descriptionOf({ number, clusterId, reason, spans, end }: History): string {
+function descriptionOf({ number, clusterId, reason, spans, end }: Timeline): string {
   const since = instantText((spans[0]?.from ?? end).timeMs, Date.now())
   const state = `from ${since} up to revision ${end.revision} of ${instantText(end.timeMs, Date.now())}`
   return `history ${number}, cluster ${clusterId || 'unknown'}, ${state}: ${REASONS[reason]}`
 }
 
-function resultOf({ number, saved, files }: DroppedHistory): string {
+function resultOf({ number, saved, files }: DroppedTimeline): string {
   if (saved === undefined) return `history ${number} has no files left`
   return `removed history ${number}: ${counted(files.length, 'file')}, ${sizeText(saved.bytes)}`
 }

@@ -1,4 +1,4 @@
-/** Drops histories from places that a rehearsal or a rollback has left with two choices. */
+/** Drops timelines from places that a rehearsal or a rollback has left with two choices. */
 
 import { readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -6,11 +6,11 @@ import { describe, expect, test } from 'vitest'
 import type { BackupStore } from '../../src/backup/backup-store.ts'
 import { readCatalog } from '../../src/backup/chain/catalog.ts'
 import type { ChainId } from '../../src/backup/chain/chain-names.ts'
-import { noteName, type Reason } from '../../src/backup/chain/history-names.ts'
+import { noteName, type Reason } from '../../src/backup/chain/timeline-names.ts'
 import { planRestore } from '../../src/backup/chain/restore-planner.ts'
 import { FolderStore } from '../../src/backup/folder-store.ts'
-import { dropHistories, planDrop } from '../../src/backup/history-drop.ts'
-import { beginHistory } from '../../src/backup/history-start.ts'
+import { dropTimelines, planDrop } from '../../src/backup/timeline-drop.ts'
+import { beginTimeline } from '../../src/backup/timeline-start.ts'
 import { temporaryDirectory } from '../support/storage/storage.ts'
 import { CHAIN, ChainFiles, NINE } from './chain-files.ts'
 import { MemoryStore } from './memory-store.ts'
@@ -28,8 +28,8 @@ async function snapshotBytes(): Promise<Buffer> {
   return emptySnapshot
 }
 
-/** Adds a history that starts empty, and has one revision for each key. */
-async function addHistory(store: BackupStore, clusterId: string, reason: Reason, keys: string) {
+/** Adds a timeline that starts empty, and has one revision for each key. */
+async function addTimeline(store: BackupStore, clusterId: string, reason: Reason, keys: string) {
   const count = (await readCatalog(store)).records.length
   const chain: ChainId = { clusterId, chainId: `0000000${count + 1}` }
   const timeMs = NINE + 60 * MINUTE * count
@@ -37,7 +37,7 @@ async function addHistory(store: BackupStore, clusterId: string, reason: Reason,
     const parent = { clusterId: CHAIN.clusterId, chainId: '00000001', revision: 1, bump: 0 }
     await store.write(noteName({ clusterId, timeMs, parent }), Buffer.alloc(0))
   }
-  await beginHistory(store, await readCatalog(store), chain, 1, { reason, detail: '' })
+  await beginTimeline(store, await readCatalog(store), chain, 1, { reason, detail: '' })
   const files = new ChainFiles(store, { chain, timeMs })
   await files.snapshot(await snapshotBytes())
   for (const key of keys) await files.put(MINUTE, key)
@@ -47,7 +47,7 @@ async function addHistory(store: BackupStore, clusterId: string, reason: Reason,
 async function newFolder() {
   const folder = await temporaryDirectory()
   const store = new FolderStore(folder)
-  const production = await addHistory(store, CHAIN.clusterId, 'first', 'abc')
+  const production = await addTimeline(store, CHAIN.clusterId, 'first', 'abc')
   const drop = (number: number) => quorate('backup', folder, '--drop-history', `${number}`, '--yes')
   const newest = async (): Promise<string> => {
     const { stdout, stderr } = await tryRestore(folder)
@@ -59,7 +59,7 @@ async function newFolder() {
 describe('backup --drop-history', () => {
   test('settles the disagreement that --verify reports after a rehearsal', async () => {
     const { folder, store, production, drop, newest } = await newFolder()
-    await addHistory(store, REHEARSAL, 'restored', 'x')
+    await addTimeline(store, REHEARSAL, 'restored', 'x')
     await production.put(MINUTE, 'd')
     expect(await quorate('backup', folder, '--verify')).toMatchObject({
       code: 1,
@@ -75,29 +75,29 @@ describe('backup --drop-history', () => {
     expect((await readCatalog(store)).notes.map(({ clusterId }) => clusterId)).toContain(REHEARSAL)
   })
 
-  test('reopens the history that the dropped one had closed, for good', async () => {
+  test('reopens the timeline that the dropped one had closed, for good', async () => {
     const { folder, store, drop, newest } = await newFolder()
-    await addHistory(store, REHEARSAL, 'restored', 'x')
+    await addTimeline(store, REHEARSAL, 'restored', 'x')
     expect(await newest()).toBe('revision 2')
     await drop(2)
     expect(await newest()).toBe('revision 4')
-    await addHistory(store, CHAIN.clusterId, 'rolled-back', '')
+    await addTimeline(store, CHAIN.clusterId, 'rolled-back', '')
     expect(await newest()).toMatch(/choose --history 1 .* or --history 3 /)
     expect(readdirSync(folder).filter((name) => name.endsWith('.closed'))).toEqual([])
   })
 
-  test('keeps a history closed that a later restore has replaced too', async () => {
+  test('keeps a timeline closed that a later restore has replaced too', async () => {
     const { store, drop, newest } = await newFolder()
-    await addHistory(store, REHEARSAL, 'restored', 'x')
-    await addHistory(store, '00000000000000c3', 'restored', 'yz')
+    await addTimeline(store, REHEARSAL, 'restored', 'x')
+    await addTimeline(store, '00000000000000c3', 'restored', 'yz')
     await drop(2)
     expect(await newest()).toBe('revision 3')
   })
 
-  test('takes the histories that lead to a competing one along, and no others', async () => {
+  test('takes the timelines that lead to a competing one along, and no others', async () => {
     const { store, drop, newest } = await newFolder()
-    await addHistory(store, CHAIN.clusterId, 'rolled-back', '')
-    for (const keys of ['x', 'xy']) await addHistory(store, CHAIN.clusterId, 'damaged', keys)
+    await addTimeline(store, CHAIN.clusterId, 'rolled-back', '')
+    for (const keys of ['x', 'xy']) await addTimeline(store, CHAIN.clusterId, 'damaged', keys)
     expect((await drop(2)).stdout).toMatch(/^removed history 2: .*\n$/)
     const { stdout, stderr } = await drop(4)
     expect(stderr).toMatch(/^history 3, .*\nhistory 4, /m)
@@ -105,23 +105,23 @@ describe('backup --drop-history', () => {
     expect(await newest()).toBe('revision 4')
   })
 
-  test('can be repeated, and never reaches a later history', async () => {
+  test('can be repeated, and never reaches a later timeline', async () => {
     const { store, drop, newest } = await newFolder()
-    await addHistory(store, REHEARSAL, 'restored', 'x')
+    await addTimeline(store, REHEARSAL, 'restored', 'x')
     await drop(2)
-    await addHistory(store, CHAIN.clusterId, 'damaged', 'abcd')
+    await addTimeline(store, CHAIN.clusterId, 'damaged', 'abcd')
     expect(await drop(2)).toMatchObject({ code: 0, stdout: 'history 2 has no files left\n' })
     expect(await newest()).toBe('revision 5')
   })
 
-  test('refuses an unknown number, the only history, and to act without confirmation', async () => {
+  test('refuses an unknown number, the only timeline, and to act without confirmation', async () => {
     const { folder, store, drop } = await newFolder()
     expect(await drop(7)).toMatchObject({
       code: 1,
       stderr: expect.stringContaining('no history 7'),
     })
     expect(await drop(1)).toMatchObject({ code: 1, stderr: expect.stringContaining('only') })
-    await addHistory(store, REHEARSAL, 'restored', 'x')
+    await addTimeline(store, REHEARSAL, 'restored', 'x')
     const before = readdirSync(folder)
     expect(await quorate('backup', folder, '--drop-history', '2')).toMatchObject({
       code: 2,
@@ -132,19 +132,19 @@ describe('backup --drop-history', () => {
   })
 })
 
-describe('dropping a history', () => {
+describe('dropping a timeline', () => {
   async function newPlace(): Promise<MemoryStore> {
     const store = new MemoryStore()
-    await addHistory(store, CHAIN.clusterId, 'first', 'abc')
-    await addHistory(store, REHEARSAL, 'restored', 'x')
-    await addHistory(store, REHEARSAL, 'damaged', 'xy')
+    await addTimeline(store, CHAIN.clusterId, 'first', 'abc')
+    await addTimeline(store, REHEARSAL, 'restored', 'x')
+    await addTimeline(store, REHEARSAL, 'damaged', 'xy')
     await store.write('quorate-place.json', Buffer.from('{}'))
     return store
   }
 
   async function drop(store: BackupStore): Promise<void> {
     const catalog = await readCatalog(store)
-    await dropHistories(store, catalog, planDrop(catalog, 3), () => undefined)
+    await dropTimelines(store, catalog, planDrop(catalog, 3), () => undefined)
   }
 
   test('offers no part of it when interrupted, and ends the same when repeated', async () => {
@@ -161,7 +161,7 @@ describe('dropping a history', () => {
       }
       await expect(drop(failing)).rejects.toThrow('interrupted')
       const outcome = planRestore(await readCatalog(store), {})
-      expect(outcome.kind === 'plan' ? outcome.history : 1).toBe(1)
+      expect(outcome.kind === 'plan' ? outcome.timeline : 1).toBe(1)
       await drop(store)
       expect([...store.files.keys()]).toEqual([...whole.files.keys()])
     }

@@ -1,17 +1,17 @@
 /**
- * The names that record how histories relate, and those of plain snapshots. The record is the name
+ * The names that record how timelines relate, and those of plain snapshots. The record is the name
  * itself, so a listing shows it all. It is hidden, because scripts pick a snapshot from `ls`.
  * ORIGIN is `CLUSTER-CHAIN-rREVISION-plusBUMP`.
  *
- *     .quorate-CLUSTER-NUMBER-CHAIN-REASON[-ORIGIN].history    the start of a history
+ *     .quorate-CLUSTER-NUMBER-CHAIN-REASON[-ORIGIN].history    the start of a timeline
  *     .quorate-CLUSTER-TIME-ORIGIN.restored                    a restore has created this cluster
  *     quorate-CLUSTER-TIME.db                                  a plain snapshot
- *     .quorate-CLUSTER-TIME-CHAIN-rREVISION-CHECKSUM.position  its place in a history
+ *     .quorate-CLUSTER-TIME-CHAIN-rREVISION-CHECKSUM.position  its position in a timeline
  */
 
 import type { ChainId } from './chain-names.ts'
 
-/** The reasons for which a history begins. */
+/** The reasons for which a timeline begins. */
 export const REASONS = {
   first: 'the first backup of the cluster',
   restored: 'the cluster was restored from this backup',
@@ -26,26 +26,26 @@ export const REASONS = {
 
 export type Reason = keyof typeof REASONS
 
-/** The point of an earlier history at which a history branched. */
-export interface HistoryOrigin extends ChainId {
+/** The point of an earlier timeline at which a timeline branched. */
+export interface TimelineOrigin extends ChainId {
   /** After a rollback, this is only an upper bound. */
   readonly revision: number
   /** A restore raised the revision by this much. */
   readonly bump: number
 }
 
-export interface HistoryRecord extends ChainId {
-  /** Higher than that of every history that the place had when this one began. */
+export interface TimelineRecord extends ChainId {
+  /** Higher than that of every timeline that the place had when this one began. */
   readonly number: number
   readonly reason: Reason
-  readonly parent: HistoryOrigin | undefined
+  readonly parent: TimelineOrigin | undefined
 }
 
 export interface RestoreNote {
   readonly clusterId: string
   /** The time of the restored state, in whole seconds. */
   readonly timeMs: number
-  readonly parent: HistoryOrigin
+  readonly parent: TimelineOrigin
 }
 
 export interface PlainName {
@@ -72,7 +72,7 @@ const NOTE = hidden(String.raw`${CLUSTER}-${TIME}-${ORIGIN}\.restored`)
 const PLAIN = new RegExp(String.raw`^quorate-(?:${CLUSTER}-)?${TIME}\.db$`)
 const POSITION = hidden(String.raw`${CLUSTER}-${TIME}-${CHAIN}-r(\d{1,16})-(\d{1,10})\.position`)
 
-export function recordName({ clusterId, number, chainId, reason, parent }: HistoryRecord): string {
+export function recordName({ clusterId, number, chainId, reason, parent }: TimelineRecord): string {
   const origin = parent === undefined ? '' : `-${originText(parent)}`
   return `.quorate-${clusterId}-${String(number).padStart(6, '0')}-${chainId}-${reason}${origin}.history`
 }
@@ -92,7 +92,7 @@ export function positionName(position: PlainPosition): string {
 }
 
 /** A reason of a later release counts as a rollback, which makes a restore ask. */
-export function parseRecord(name: string): HistoryRecord | undefined {
+export function parseRecord(name: string): TimelineRecord | undefined {
   const [, clusterId, number, chainId = '', text = '', ...origin] = RECORD.exec(name) ?? []
   if (clusterId === undefined) return undefined
   const reason = Object.hasOwn(REASONS, text) ? (text as Reason) : 'rolled-back'
@@ -117,7 +117,7 @@ export function parsePosition(name: string): PlainPosition | undefined {
   return withTime(time, { clusterId, chainId, revision, checksum })
 }
 
-function originText({ clusterId, chainId, revision, bump }: HistoryOrigin): string {
+function originText({ clusterId, chainId, revision, bump }: TimelineOrigin): string {
   return `${clusterId}-${chainId}-r${revision}-plus${bump}`
 }
 
@@ -126,7 +126,7 @@ function originOf([
   chainId = '',
   revision,
   bump,
-]: readonly string[]): HistoryOrigin {
+]: readonly string[]): TimelineOrigin {
   return { clusterId, chainId, revision: Number(revision), bump: Number(bump) }
 }
 
