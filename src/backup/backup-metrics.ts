@@ -97,7 +97,7 @@ export function registerRestorable(
 /** Shows the settings of a member that put a restore at risk. */
 export function registerBackupRisks(
   registry: Registry,
-  risks: () => { readonly hasOwnPlace: boolean; readonly needsSameUrls: boolean },
+  risks: () => { readonly hasOwnRepository: boolean; readonly needsSameUrls: boolean },
 ): void {
   const gauge = (name: string, help: string, isSet: () => boolean): void => {
     const collect = (): void => metric.set(Number(isSet()))
@@ -106,7 +106,7 @@ export function registerBackupRisks(
   gauge(
     'quorate_backup_own_place',
     'Whether this member backs up to a place that the other members do not use.',
-    () => risks().hasOwnPlace,
+    () => risks().hasOwnRepository,
   )
   gauge(
     'quorate_backup_needs_same_urls',

@@ -1,6 +1,6 @@
 /**
- * A place that holds backup files. Names are flat (no "/"). A file appears whole or not at all, and
- * is never changed in place.
+ * A repository that holds backup files. Names are flat (no "/"). A file appears whole or not at
+ * all, and is never changed in place.
  */
 
 export interface StoredFile {
@@ -31,7 +31,7 @@ export interface BackupStore {
   store(name: string, scratchPath: string): Promise<void>
   /** Lends `use` a local path of a large file, for reading. A missing file rejects like `read`. */
   withFile<Result>(name: string, use: FileUser<Result>): Promise<Result>
-  /** Removes a file, if it exists. Resolves with false if the place forbids removals. */
+  /** Removes a file, if it exists. Resolves with false if the repository forbids removals. */
   remove(name: string): Promise<boolean>
   /** Removes the remains of writes that were interrupted long ago, for the names that `isOwn` accepts. */
   removeAbandoned(isOwn: (name: string) => boolean): Promise<void>
@@ -47,7 +47,7 @@ export interface StoreOptions {
   readonly scratchFolder?: string | undefined
 }
 
-/** Whether a write has failed because the place is read-only or full, as opposed to out of reach. */
+/** Whether a write has failed because the repository is read-only or full, as opposed to out of reach. */
 export function isUnwritable(error: unknown): boolean {
   const { code = '' } = error as NodeJS.ErrnoException
   return ['EROFS', 'EACCES', 'EPERM', 'ENOSPC', 'EDQUOT'].includes(code)

@@ -1,4 +1,4 @@
-/** `quorate restore --empty`: a successor without data, for a place that has nothing left to restore. */
+/** `quorate restore --empty`: a successor without data, for a repository that has nothing left to restore. */
 
 import { INITIAL_AUTH_STATE } from '../auth/auth-state.ts'
 import type { Logger } from '../base/ports.ts'
@@ -11,14 +11,14 @@ import {
 import type { EtcdState } from '../server/etcd-files/etcd-state.ts'
 import type { BackupStore } from './backup-store.ts'
 import { readCatalog } from './chain/catalog.ts'
-import { claimPlace, readOwnership } from './ownership.ts'
+import { claimRepository, readOwnership } from './ownership.ts'
 import { bumpBeyond, highestRevision } from './restore-bump.ts'
 
 export interface EmptyRestoreOptions extends Pick<
   HistoryOptions,
   'dataDirectory' | 'walDirectory' | 'isDryRun'
 > {
-  /** By default, the revision is raised beyond all that the place knows of. */
+  /** By default, the revision is raised beyond all that the repository knows of. */
   readonly bumpRevision: number | undefined
   /** Derives the new cluster's ids from its token with this suffix. */
   readonly identityOf: (tokenSuffix: string) => RestoredIdentity
@@ -34,7 +34,7 @@ const NO_DATA: EtcdState = {
   consistentIndex: 0,
 }
 
-/** Claims the place for the new cluster. The files that are left there stay. */
+/** Claims the repository for the new cluster. The files that are left there stay. */
 export async function restoreEmpty(
   store: BackupStore,
   options: EmptyRestoreOptions,
@@ -48,6 +48,6 @@ export async function restoreEmpty(
   if (!restored.ok || options.isDryRun === true) return restored
   // Another member's restore may have claimed it already.
   const { owner } = await readOwnership(store)
-  if (owner?.owner !== identity.clusterId) await claimPlace(store, identity.clusterId)
+  if (owner?.owner !== identity.clusterId) await claimRepository(store, identity.clusterId)
   return restored
 }

@@ -23,7 +23,7 @@ import type { PointState } from './chain/point-reader.ts'
 import type { BackupTarget } from './chain/restore-plan.ts'
 import { latestNote, membersSince, readNotes, type MemberNote } from './member-notes.ts'
 import { followedCluster, ownershipOf, placeBid } from './ownership.ts'
-import { ownersOf, PLACE_RECORD, readIntactRecord } from './place-record.ts'
+import { ownersOf, REPOSITORY_RECORD, readIntactRecord } from './repository-record.ts'
 import { chooseBump, type BumpEvidence } from './restore-bump.ts'
 import { leaveRestoreNote } from './restore-note.ts'
 
@@ -31,16 +31,16 @@ export interface FolderRestoreOptions
   extends BackupTarget, Omit<HistoryOptions, 'file' | 'bumpRevision' | 'identityOf'> {
   /** By default, the revision is raised beyond any that clients can have seen. */
   readonly bumpRevision: number | undefined
-  /** Set if members restore by themselves, and have compared their places. */
+  /** Set if members restore by themselves, and have compared their repositories. */
   readonly unattended?: {
-    /** The highest that any of those places knows of. */
+    /** The highest that any of those repositories knows of. */
     readonly highestRevision: number
     /** Runs before the new cluster exists, with the state that was read. A rejection stops the restore. */
     readonly onRestored: (note: RestoreNote | undefined, clusterId: string) => Promise<void>
   }
   /** No other member is restored, so the revision can be raised beyond every earlier restore. */
   readonly isFirstMember?: boolean | undefined
-  /** The new cluster will run beside the original, so the place is only read. */
+  /** The new cluster will run beside the original, so the repository is only read. */
   readonly isCopy?: boolean | undefined
   /** Derives the new cluster's ids from its token with this suffix. */
   readonly identityOf: (tokenSuffix: string) => RestoredIdentity
@@ -52,7 +52,7 @@ export interface RestoredState {
   readonly timeMs: number
   /** The new cluster's id. */
   readonly clusterId: string
-  /** Selects the same state again, whatever the place gains in the meantime. */
+  /** Selects the same state again, whatever the repository gains in the meantime. */
   readonly exact: { timeline: number; revision: number; timeMs: number; bumpRevision: number }
 }
 
@@ -132,7 +132,7 @@ function warningsAbout(
   return warnings
 }
 
-/** Without a target, it follows the place's owner. A damaged note or record does not stop it. */
+/** Without a target, it follows the repository's owner. A damaged note or record does not stop it. */
 async function chooseRestorePoint(
   store: BackupStore,
   options: FolderRestoreOptions,
@@ -145,7 +145,7 @@ async function chooseRestorePoint(
     return undefined
   }
   const catalog = await readCatalog(store)
-  const hasRecord = catalog.names.has(PLACE_RECORD)
+  const hasRecord = catalog.names.has(REPOSITORY_RECORD)
   const record = hasRecord ? await readIntactRecord(store).catch(unlessChosen) : undefined
   const ownership = ownershipOf(record, catalog.names)
   const { owner } = ownership
@@ -177,7 +177,7 @@ function planOf(
   options: FolderRestoreOptions,
 ): RestoredState & { readonly identity: RestoredIdentity; readonly saferBump: number | undefined } {
   const { revision, readUntilMs, revisionMs } = state
-  // A copy must not get the id of a real restore, whose note would let it take the place over.
+  // A copy must not get the id of a real restore, whose note would let it take the repository over.
   const copySuffix = options.isCopy === true ? ' copy' : ''
   const identityWith = (by: number): RestoredIdentity =>
     options.identityOf(fingerprintOf(timeline.clusterId, state, digest, by) + copySuffix)

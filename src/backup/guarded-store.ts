@@ -1,10 +1,10 @@
-/** A store that checks before each change that the place is still the right one. */
+/** A store that checks before each change that the repository is still the right one. */
 
 import type { BackupStore } from './backup-store.ts'
 
 /**
  * `admit` rejects with the reason if nothing may be written or removed. It gets the name of the last
- * file that was saved, which an old copy of the place lacks. Reads are not checked.
+ * file that was saved, which an old copy of the repository lacks. Reads are not checked.
  */
 export function guardedStore(
   store: BackupStore,
@@ -29,7 +29,7 @@ export function guardedStore(
     read: (name) => store.read(name),
     withFile: (name, use) => store.withFile(name, use),
     write: (name, bytes) => confirmed(name, () => store.write(name, bytes)),
-    // A folder's scratch file is in the place itself.
+    // A folder's scratch file is in the repository itself.
     withScratch: (name, use) => guarded(() => store.withScratch(name, use)),
     store: (name, path) => confirmed(name, () => store.store(name, path)),
     remove: (name) =>

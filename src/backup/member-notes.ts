@@ -1,5 +1,5 @@
 /**
- * Every member with --backup-to leaves a note in its place. The notes tell a restore which members
+ * Every member with --backup-to leaves a note in its repository. The notes tell a restore which members
  * the cluster had, whether they all wrote here, and whether the cluster may accept writes at all.
  *
  *     quorate-CLUSTER-MEMBER.member
@@ -29,8 +29,11 @@ export interface MemberNote {
   /** The notes of release 0.4.0 lack these three. */
   readonly signature?: Signature
   readonly role?: ClusterRole
-  readonly placeId?: string
+  readonly repositoryId?: string
 }
+
+/** A note's JSON, in which the repository has its earlier name. */
+type StoredNote = Omit<MemberNote, 'repositoryId'> & { readonly placeId?: string | undefined }
 
 export interface MemberNotes {
   readonly notes: readonly MemberNote[]
@@ -45,7 +48,9 @@ export function memberNoteName(note: Pick<MemberNote, 'clusterId' | 'memberId'>)
 }
 
 export function writeNote(store: SmallFiles, note: MemberNote): Promise<void> {
-  return store.write(memberNoteName(note), Buffer.from(`${JSON.stringify(note)}\n`))
+  const { repositoryId, ...fields } = note
+  const stored: StoredNote = { ...fields, placeId: repositoryId }
+  return store.write(memberNoteName(note), Buffer.from(`${JSON.stringify(stored)}\n`))
 }
 
 /** Takes the names of a listing. */
@@ -79,8 +84,8 @@ export function latestNote(
 }
 
 /**
- * Returns a cluster's last known members, and those of them that do not write to this place. Only the
- * leader writes revisions, so the place of such a member may have newer ones.
+ * Returns a cluster's last known members, and those of them that do not write to this repository.
+ * Only the leader writes revisions, so the repository of such a member may have newer ones.
  */
 export function membersOf(
   notes: readonly MemberNote[],
@@ -92,8 +97,8 @@ export function membersOf(
 }
 
 /**
- * Like `membersOf`, for the cluster that saved a state and the place's current owner together. An owner
- * that has replaced that cluster may have saved only in other places.
+ * Like `membersOf`, for the cluster that saved a state and the repository's current owner together.
+ * An owner that has replaced that cluster may have saved only in other repositories.
  */
 export function membersSince(
   notes: readonly MemberNote[],
@@ -110,8 +115,9 @@ export function membersSince(
 
 function parseNote(text: string): MemberNote | undefined {
   try {
-    const note = JSON.parse(text) as MemberNote
-    return Array.isArray(note.members) ? note : undefined
+    const { placeId, ...note } = JSON.parse(text) as StoredNote
+    if (!Array.isArray(note.members)) return undefined
+    return placeId === undefined ? note : { ...note, repositoryId: placeId }
   } catch {
     return undefined
   }

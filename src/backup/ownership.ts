@@ -1,5 +1,5 @@
 /**
- * The owners of a place are numbered, and the highest number owns it. Each is an empty file:
+ * The owners of a repository are numbered, and the highest number owns it. Each is an empty file:
  *
  *     .quorate-owner-NUMBER-CLUSTER-PLACE-TAG       a writer, a restore by itself, or a claim
  *     .quorate-owner-NUMBER-CLUSTER-END.restored    a restore by hand; its cluster has not started
@@ -20,11 +20,11 @@ import {
   ownersOf,
   predecessorsOf,
   readIntactRecord,
-  writePlaceRecord,
-  type PlaceRecord,
-} from './place-record.ts'
+  writeRepositoryRecord,
+  type RepositoryRecord,
+} from './repository-record.ts'
 
-export interface PlaceOwner extends PlaceRecord {
+export interface RepositoryOwner extends RepositoryRecord {
   readonly number: number
   /** Random, or one of the two constants. */
   readonly tag: string
@@ -43,8 +43,8 @@ export interface Bid {
 }
 
 export interface Ownership {
-  /** Undefined if the place is empty, or only commands and release 0.4.0 have written there. */
-  readonly owner: PlaceOwner | undefined
+  /** Undefined if the repository is empty, or only commands and release 0.4.0 have written there. */
+  readonly owner: RepositoryOwner | undefined
   /** Only a bid that is later than the owner. */
   readonly bid: Bid | undefined
   readonly nextNumber: number
@@ -52,7 +52,7 @@ export interface Ownership {
   readonly names: readonly string[]
 }
 
-type OwnerFile = Pick<PlaceOwner, 'number' | 'owner' | 'id' | 'tag'>
+type OwnerFile = Pick<RepositoryOwner, 'number' | 'owner' | 'id' | 'tag'>
 
 export const OWNER_PREFIX = '.quorate-owner-'
 const START = String.raw`^\.quorate-owner-(\d{9,15})-([0-9a-f]{16})`
@@ -60,7 +60,7 @@ const OWNER_NAME = new RegExp(String.raw`${START}-([0-9a-f]{16})-(\w+)$`)
 const BID_NAME = new RegExp(String.raw`${START}-(\d{1,15})\.(restored|waiting)$`)
 const EMPTY = Buffer.alloc(0)
 
-/** Returns an id for a place, or a tag. */
+/** Returns an id for a repository, or a tag. */
 export function randomToken(): string {
   return randomBytes(8).toString('hex')
 }
@@ -71,7 +71,10 @@ export async function readOwnership(store: SmallFiles): Promise<Ownership> {
 }
 
 /** Read the record before the names: a listing may miss a file that is being replaced. */
-export function ownershipOf(record: PlaceRecord | undefined, listed: Iterable<string>): Ownership {
+export function ownershipOf(
+  record: RepositoryRecord | undefined,
+  listed: Iterable<string>,
+): Ownership {
   const names = [...listed].filter((name) => name.startsWith(OWNER_PREFIX)).toSorted()
   const files = names.flatMap((name) => parseOwnerFile(name) ?? [])
   const owner = ownerAmong(record, files)
@@ -83,9 +86,9 @@ export function ownershipOf(record: PlaceRecord | undefined, listed: Iterable<st
 }
 
 function ownerAmong(
-  record: PlaceRecord | undefined,
+  record: RepositoryRecord | undefined,
   files: readonly OwnerFile[],
-): PlaceOwner | undefined {
+): RepositoryOwner | undefined {
   const top = files.at(-1)
   if (record !== undefined) {
     // Every later release numbers the record, so one without a number is later than all files.
@@ -102,10 +105,10 @@ function ownerAmong(
 }
 
 /** Resolves with false if somebody else has taken a number since `seen`. */
-export async function takePlace(
+export async function takeRepository(
   store: SmallFiles,
   seen: Ownership,
-  next: PlaceOwner,
+  next: RepositoryOwner,
 ): Promise<boolean> {
   assert(next.number === seen.nextNumber, 'an owner takes the next number')
   const own = ownerFileName(next)
@@ -118,7 +121,7 @@ export async function takePlace(
     await store.remove(own)
     return false
   }
-  await writePlaceRecord(store, next)
+  await writeRepositoryRecord(store, next)
   await removeAll(
     store,
     seen.names.filter((name) => name !== own),
@@ -126,13 +129,13 @@ export async function takePlace(
   return true
 }
 
-/** Returns the owner that follows the one in `seen`. A vacant place gets `newId`. */
+/** Returns the owner that follows the one in `seen`. A vacant repository gets `newId`. */
 export function nextOwner(
   seen: Ownership,
   clusterId: string,
   tag: string,
   newId: string,
-): PlaceOwner {
+): RepositoryOwner {
   const { owner, nextNumber: number } = seen
   const isClaim = tag === CLAIM_TAG
   return {
@@ -145,15 +148,16 @@ export function nextOwner(
   }
 }
 
-/** Gives the place to a running cluster, whatever it holds. Resolves with the former owner. */
-export async function claimPlace(
+/** Gives the repository to a running cluster, whatever it holds. Resolves with the former owner. */
+export async function claimRepository(
   store: SmallFiles,
   clusterId: string,
   id = randomToken(),
-): Promise<PlaceOwner | undefined> {
+): Promise<RepositoryOwner | undefined> {
   for (let attempt = 0; attempt < 3; attempt++) {
     const seen = await readOwnership(store)
-    if (await takePlace(store, seen, nextOwner(seen, clusterId, CLAIM_TAG, id))) return seen.owner
+    if (await takeRepository(store, seen, nextOwner(seen, clusterId, CLAIM_TAG, id)))
+      return seen.owner
   }
   throw new Error(`other writers keep changing the owner of ${store.locationOf('')}; stop them`)
 }
@@ -214,7 +218,7 @@ async function listNames(store: SmallFiles): Promise<string[]> {
   return (await store.list(OWNER_PREFIX)).map(({ name }) => name)
 }
 
-/** Outdated files do no harm, so a place that refuses or fails a removal may keep them. */
+/** Outdated files do no harm, so a repository that refuses or fails a removal may keep them. */
 async function removeAll(store: SmallFiles, names: readonly string[]): Promise<void> {
   for (const name of names) {
     if (!(await store.remove(name).catch(() => false))) return

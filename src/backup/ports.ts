@@ -115,7 +115,7 @@ export interface RecorderStatus {
   readonly chainId: string
   /** The end of its last durable file. */
   readonly stored: Position
-  /** The place has the users that the source had at the last poll. */
+  /** The repository has the users that the source had at the last poll. */
   readonly areUsersSaved: boolean
   /** False until the first poll of the leases is durable. */
   readonly areLeasesSaved: boolean

@@ -12,7 +12,7 @@ export interface PrunerParts {
 }
 
 export class Pruner {
-  /** The place has refused a removal. */
+  /** The repository has refused a removal. */
   isForbidden = false
   readonly #parts: PrunerParts
 

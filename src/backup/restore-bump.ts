@@ -11,15 +11,15 @@ import type { MemberNote } from './member-notes.ts'
 export interface BumpEvidence {
   readonly catalog: Catalog
   readonly memberNotes: readonly MemberNote[]
-  /** The clusters that own the place, or have owned it. */
+  /** The clusters that own the repository, or have owned it. */
   readonly owners: readonly string[]
-  /** Set if only one member is restored: the highest revision that the others' places know of. */
+  /** Set if only one member is restored: the highest revision that the others' repositories know of. */
   readonly highestElsewhere: number | undefined
 }
 
 export interface Bump {
   readonly by: number
-  /** A larger bump, if an earlier restore may have run without leaving a trace in the place. */
+  /** A larger bump, if an earlier restore may have run without leaving a trace in the repository. */
   readonly safer: number | undefined
 }
 
@@ -60,7 +60,7 @@ export function bumpBeyond(highest: number, revision: number): number {
   return BUMP * (1 + Math.round((Math.max(highest, revision) - revision) / BUMP))
 }
 
-/** Returns the highest revision that a place shows to have been used. A note outlasts a lost cluster. */
+/** Returns the highest revision that a repository shows to have been used. A note outlasts a lost cluster. */
 export function highestRevision({ lineages, notes }: Catalog): number {
   const saved = lineages.map(({ last }) => last.end.revision)
   const raised = notes.map(({ parent }) => parent.revision + parent.bump)

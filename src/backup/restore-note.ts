@@ -1,5 +1,5 @@
 /**
- * The note that a restore leaves in its place. Its name links the new cluster to its origin. It
+ * The note that a restore leaves in its repository. Its name links the new cluster to its origin. It
  * contains the operator's choice of a state, if there was one, for the case that the new cluster is
  * lost before it has saved anything.
  */

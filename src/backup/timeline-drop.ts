@@ -1,5 +1,5 @@
 /**
- * Removes timelines from a place at the operator's request. Their records stay: they hold a
+ * Removes timelines from a repository at the operator's request. Their records stay: they hold a
  * family together, and keep a later timeline from getting the same number. So do the notes of
  * restores, from which a later restore learns which revisions have been used.
  */
@@ -25,7 +25,7 @@ export interface DroppedTimeline {
   readonly files: readonly string[]
 }
 
-/** Throws one sentence if the place has no such timeline, or would be left without a snapshot. */
+/** Throws one sentence if the repository has no such timeline, or would be left without a snapshot. */
 export function planDrop(catalog: Catalog, number: number): DropPlan {
   const records = catalog.records.filter((record) => record.number === number)
   if (records.length === 0) {
@@ -61,8 +61,8 @@ export function planDrop(catalog: Catalog, number: number): DropPlan {
 }
 
 /**
- * At no point does the place offer an earlier state of a dropped timeline as its newest, so this may
- * be interrupted, and then planned again.
+ * At no point does the repository offer an earlier state of a dropped timeline as its newest, so
+ * this may be interrupted, and then planned again.
  */
 export async function dropTimelines(
   store: BackupStore,

@@ -13,7 +13,7 @@ import { backupJobs, type RunningBackup } from '../recovery/jobs/backup-jobs.ts'
 import { localPort } from '../recovery/local-port.ts'
 import type { MemberBackup } from '../recovery/jobs/member-backup.ts'
 import { identitySettingsOf } from '../recovery/jobs/member-calls.ts'
-import { MEMORY_FILE } from '../recovery/place/old-memory.ts'
+import { MEMORY_FILE } from '../recovery/repository/old-memory.ts'
 import type { MemberCalls } from '../recovery/ports.ts'
 import type { MemberServer } from '../server/server.ts'
 import type { SupervisedJob } from '../server/supervisor.ts'
@@ -103,7 +103,7 @@ function startThread(
 
 function hasPulse(worker: Worker, pulse: Int32Array): boolean {
   const before = Atomics.load(pulse, 0)
-  // A thread that is still loading has not touched the place.
+  // A thread that is still loading has not touched the repository.
   if (before === 0) return true
   worker.postMessage(undefined, [])
   return Atomics.wait(pulse, 0, before, PULSE_MS) !== 'timed-out'

@@ -1,6 +1,6 @@
 /**
- * The thread in which a member checks its place, and keeps the backup while it leads. Here, checksums,
- * encoding and S3 never delay a request, and a bug ends only the thread.
+ * The thread in which a member checks its repository, and keeps the backup while it leads. Here,
+ * checksums, encoding and S3 never delay a request, and a bug ends only the thread.
  */
 
 import { rm } from 'node:fs/promises'
@@ -56,7 +56,7 @@ async function serve(data: ThreadData): Promise<void> {
   const client = new EtcdClient(localClientOptions((port) => parentPort?.postMessage(port, [port])))
   const backup = new MemberBackup({
     settings: { ...settings, fileBytes: data.memory.backupFileBytes },
-    place: settings,
+    repository: settings,
     store,
     clock: SYSTEM_CLOCK,
     source: remoteSource(client, NO_PROGRESS, BLOCKING_CALLS),

@@ -5,14 +5,14 @@ import type { MemberPolls } from '../backup/member-polls.ts'
 import type { Remote } from '../backup/port-calls.ts'
 import type { TailCalls } from '../backup/revision-tail.ts'
 import type { BackupReport, PlaceUse } from '../codec/quoratepb.ts'
-import type { KnownPlace } from '../server/apply/known-places.ts'
+import type { KnownRepository } from '../server/apply/known-repositories.ts'
 
 export interface MemberCalls extends MemberPolls, TailCalls {
   facts(): OwnFacts
   /** Like `facts`, after a linearizable read. Undefined without a quorum. */
   confirmedFacts(): Promise<OwnFacts | undefined>
-  /** Records the member's place in the cluster. This and the next resolve with whether they could. */
-  usePlace(use: Partial<PlaceUse>): Promise<boolean>
+  /** Records the member's repository in the cluster. This and the next resolve with whether they could. */
+  useRepository(use: Partial<PlaceUse>): Promise<boolean>
   /** Raises or lifts the fence of a superseded cluster. */
   setSuperseded(isSuperseded: boolean): Promise<boolean>
   /** Asks the other members that have started. */
@@ -31,7 +31,7 @@ export interface OwnFacts {
   readonly restoreFlags: readonly string[]
   /** See `locationKeyOf`. */
   readonly location: string
-  readonly places: readonly KnownPlace[]
+  readonly repositories: readonly KnownRepository[]
   /** The cluster has fenced itself. */
   readonly isSuperseded: boolean
   readonly signature: Signature

@@ -30,7 +30,7 @@ export type AppliedState = Pick<
   | 'membership'
   | 'auth'
   | 'standby'
-  | 'places'
+  | 'repositories'
   | 'stamps'
   | 'appliedIndex'
   | 'isLearner'

@@ -95,7 +95,7 @@ describe('a running backup', () => {
     expect(filesIn(folder, '.db')).toHaveLength(2)
   })
 
-  test('finds at its next snapshot that a log file in the place has been cut', async () => {
+  test('finds at its next snapshot that a log file in the repository has been cut', async () => {
     const { source, folder, recording } = await newBackup(20)
     const cut = filesIn(folder, '.revisions').find((name) => /-r1-.*-r2-/.test(name)) ?? ''
     truncateSync(join(folder, cut), 40)

@@ -11,7 +11,7 @@ import { decodeLog, encodeLog } from '../../src/backup/chain/log-format.ts'
 import { restoreFolder, type FolderRestoreOptions } from '../../src/backup/folder-restore.ts'
 import { FolderStore } from '../../src/backup/folder-store.ts'
 import { writeNote } from '../../src/backup/member-notes.ts'
-import { PLACE_RECORD, writePlaceRecord } from '../../src/backup/place-record.ts'
+import { REPOSITORY_RECORD, writeRepositoryRecord } from '../../src/backup/repository-record.ts'
 import { instantText } from '../../src/client/local-time.ts'
 import { keyOf } from '../../src/mvcc/kv.ts'
 import { recordingLogger } from '../server/support/doubles.ts'
@@ -93,7 +93,12 @@ describe('restore FOLDER', () => {
     const { folder, store } = await newFolder()
     const id = '00000000000000aa'
     const owner = '00000000000000c2'
-    await writePlaceRecord(store, { id, owner, formerOwners: [CHAIN.clusterId], isClaimed: false })
+    await writeRepositoryRecord(store, {
+      id,
+      owner,
+      formerOwners: [CHAIN.clusterId],
+      isClaimed: false,
+    })
     const note = { clusterId: owner, memberId: id, name: 'a', appliedIndex: 1 }
     await writeNote(store, { ...note, members: ['a', 'b'] })
     expect((await tryRestore(folder)).stderr).toMatch(/b did not write here.* add --history 1/)
@@ -103,11 +108,11 @@ describe('restore FOLDER', () => {
 
   test('restores despite a damaged record, and fails if the record cannot be read', async () => {
     const { folder, store } = await newFolder()
-    writeFileSync(join(folder, PLACE_RECORD), '{')
+    writeFileSync(join(folder, REPOSITORY_RECORD), '{')
     expect((await tryRestore(folder)).stdout).toContain('restored revision 4 ')
     const read = store.read.bind(store)
     store.read = (name) =>
-      name === PLACE_RECORD ? Promise.reject(new Error('input/output error')) : read(name)
+      name === REPOSITORY_RECORD ? Promise.reject(new Error('input/output error')) : read(name)
     const build = async () => ({ ok: false, message: 'the restore has begun' }) as const
     const restored = await restoreFolder(
       store,

@@ -6,25 +6,25 @@ import type { SmallFiles } from '../../src/backup/backup-store.ts'
 import { readCatalog } from '../../src/backup/chain/catalog.ts'
 import {
   CLAIM_TAG,
-  claimPlace,
+  claimRepository,
   followedCluster,
   nextOwner,
   NO_TAG,
   placeBid,
   readOwnership,
   standingBid,
-  takePlace,
+  takeRepository,
 } from '../../src/backup/ownership.ts'
-import { PLACE_RECORD, writePlaceRecord } from '../../src/backup/place-record.ts'
+import { REPOSITORY_RECORD, writeRepositoryRecord } from '../../src/backup/repository-record.ts'
 import { ChainFiles } from './chain-files.ts'
 import { MemoryStore } from './memory-store.ts'
 
 const [A, B, C] = ['00000000000000a1', '00000000000000b1', '00000000000000c1'] as const
-const PLACE = '00000000000000f1'
+const REPOSITORY = '00000000000000f1'
 
 async function take(store: SmallFiles, clusterId: string): Promise<boolean> {
   const seen = await readOwnership(store)
-  return takePlace(store, seen, nextOwner(seen, clusterId, `of${clusterId}`, PLACE))
+  return takeRepository(store, seen, nextOwner(seen, clusterId, `of${clusterId}`, REPOSITORY))
 }
 
 async function ownerOf(store: SmallFiles) {
@@ -34,7 +34,12 @@ async function ownerOf(store: SmallFiles) {
 test('each owner takes the next number, and removes the earlier files', async () => {
   const store = new MemoryStore()
   for (const clusterId of [A, A, B]) expect(await take(store, clusterId)).toBe(true)
-  expect(await ownerOf(store)).toMatchObject({ id: PLACE, number: 3, owner: B, formerOwners: [A] })
+  expect(await ownerOf(store)).toMatchObject({
+    id: REPOSITORY,
+    number: 3,
+    owner: B,
+    formerOwners: [A],
+  })
   expect((await readOwnership(store)).names).toHaveLength(1)
 })
 
@@ -54,7 +59,9 @@ test('at most one writer goes on if several take one number, and it is the owner
       remove: (name) => later(async () => mayRemove && store.remove(name)),
     }
     const rivals = [A, B, C]
-    const takes = rivals.map((id) => takePlace(slow, seen, nextOwner(seen, id, 'new', PLACE)))
+    const takes = rivals.map((id) =>
+      takeRepository(slow, seen, nextOwner(seen, id, 'new', REPOSITORY)),
+    )
     const results = await scheduler.waitFor(Promise.all(takes))
     const winners = rivals.filter((_, index) => results[index])
     winnerCounts.add(winners.length)
@@ -70,27 +77,32 @@ test('the owner file and the record each stand in for the other', async () => {
   const owner = await ownerOf(store)
   const withOnly = (isKept: (name: string) => boolean) =>
     new MemoryStore('', new Map([...store.files].filter(([name]) => isKept(name))))
-  expect(await ownerOf(withOnly((name) => name === PLACE_RECORD))).toEqual(owner)
-  expect(await ownerOf(withOnly((name) => name !== PLACE_RECORD))).toEqual(owner)
-  await store.write(PLACE_RECORD, Buffer.from('{"id":"00'))
+  expect(await ownerOf(withOnly((name) => name === REPOSITORY_RECORD))).toEqual(owner)
+  expect(await ownerOf(withOnly((name) => name !== REPOSITORY_RECORD))).toEqual(owner)
+  await store.write(REPOSITORY_RECORD, Buffer.from('{"id":"00'))
   expect(await ownerOf(store)).toEqual(owner)
 })
 
 test("a paused owner's late record does not win, but one of release 0.5.0 does", async () => {
   const store = new MemoryStore()
   await take(store, A)
-  const late = await store.read(PLACE_RECORD)
+  const late = await store.read(REPOSITORY_RECORD)
   await take(store, B)
-  await store.write(PLACE_RECORD, late)
+  await store.write(REPOSITORY_RECORD, late)
   expect(await ownerOf(store)).toMatchObject({ number: 2, owner: B, formerOwners: [A] })
-  await writePlaceRecord(store, { id: PLACE, owner: C, formerOwners: [B, A], isClaimed: false })
+  await writeRepositoryRecord(store, {
+    id: REPOSITORY,
+    owner: C,
+    formerOwners: [B, A],
+    isClaimed: false,
+  })
   expect(await ownerOf(store)).toMatchObject({ number: 2, owner: C, tag: NO_TAG })
 })
 
-test('a claim takes the next number, and gives the place a new id', async () => {
+test('a claim takes the next number, and gives the repository a new id', async () => {
   const store = new MemoryStore()
   await take(store, A)
-  expect(await claimPlace(store, B, C)).toMatchObject({ owner: A })
+  expect(await claimRepository(store, B, C)).toMatchObject({ owner: A })
   expect(await ownerOf(store)).toMatchObject({ id: C, number: 2, owner: B, tag: CLAIM_TAG })
 })
 

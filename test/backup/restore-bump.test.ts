@@ -11,7 +11,7 @@ const BILLION = 1_000_000_000
 const idWith = (by: number): string => String(by).padStart(16, '0')
 const FIRST = idWith(BILLION)
 
-/** The place has revision 1, and the note of one restore, of which `started` members have run. */
+/** The repository has revision 1, and the note of one restore, of which `started` members have run. */
 async function bumpOf(
   size: number,
   started: number,
@@ -38,13 +38,13 @@ test('a restore that has left no trace keeps the bump, and is warned of', async 
   expect(await bumpOf(1, 0)).toEqual({ by: BILLION, safer: 2 * BILLION })
 })
 
-test('a restore that has run, or has taken the place, raises the next one further', async () => {
+test('a restore that has run, or has taken the repository, raises the next one further', async () => {
   const further = { by: 2 * BILLION, safer: undefined }
   expect(await bumpOf(1, 1)).toEqual(further)
   expect(await bumpOf(1, 0, { owners: [FIRST] })).toEqual(further)
 })
 
-test('members that restore by themselves count every note, and the places of the others', async () => {
+test('members that restore by themselves count every note, and the repositories of the others', async () => {
   expect((await bumpOf(1, 0, { highestElsewhere: 0 })).by).toBe(2 * BILLION)
   expect((await bumpOf(1, 0, { highestElsewhere: 2 * BILLION })).by).toBe(3 * BILLION)
 })

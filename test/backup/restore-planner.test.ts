@@ -1,4 +1,4 @@
-/** Compares the plans for places whose files are written by hand. A plan never opens a file. */
+/** Compares the plans for repositories whose files are written by hand. A plan never opens a file. */
 
 import { describe, expect, test } from 'vitest'
 import { readCatalog } from '../../src/backup/chain/catalog.ts'
@@ -15,7 +15,7 @@ const MINUTE = 60_000
 const EMPTY = Buffer.alloc(0)
 
 /** Has snapshots at revisions 1 and 2, and one revision a minute from 9:01 to 9:04. */
-async function newPlace() {
+async function newRepository() {
   const store = new MemoryStore()
   await beginTimeline(store, await readCatalog(store), CHAIN, 1, undefined)
   const files = new ChainFiles(store)
@@ -29,7 +29,7 @@ async function newPlace() {
 
 describe('a plan', () => {
   test('for the newest state starts from the last snapshot, and is plain data', async () => {
-    const { first, second, log, plan } = await newPlace()
+    const { first, second, log, plan } = await newRepository()
     expect(JSON.parse(JSON.stringify(await plan()))).toEqual({
       kind: 'plan',
       ...CHAIN,
@@ -44,20 +44,20 @@ describe('a plan', () => {
   })
 
   test('for a revision or a time has only the files up to it', async () => {
-    const { first, second, log, plan } = await newPlace()
+    const { first, second, log, plan } = await newRepository()
     expect(await plan({ revision: 3 })).toMatchObject({ snapshots: [second, first], log: [log[1]] })
     expect(await plan({ timeMs: NINE + 1 })).toMatchObject({ snapshots: [first], log: [log[0]] })
   })
 
   test('lists a merged file instead of its parts', async () => {
-    const { store, plan } = await newPlace()
+    const { store, plan } = await newRepository()
     const { log } = (await readCatalog(store)).lineages[0]!.last
     await mergeLog(store, log, NINE + 120 * MINUTE, () => undefined)
     expect(await plan()).toMatchObject({ log: [expect.stringMatching(/-r1-.*-r5-/)] })
   })
 
   test('lists the later snapshots that may hold a revision whose log has expired', async () => {
-    const { store, first, second, log, plan } = await newPlace()
+    const { store, first, second, log, plan } = await newRepository()
     for (const name of [first.name, log[0]!]) await store.remove(name)
     expect(await plan({ revision: 1 })).toMatchObject({
       kind: 'search',
@@ -67,7 +67,7 @@ describe('a plan', () => {
   })
 
   test("for a family follows restores, even to a cluster that hasn't saved anything", async () => {
-    const { store, plan } = await newPlace()
+    const { store, plan } = await newRepository()
     const restored = { clusterId: '00000000000000c2', chainId: '000000bb' }
     const stranger = { clusterId: '00000000000000c3', chainId: '000000cc' }
     await new ChainFiles(store, { chain: stranger }).snapshot()
@@ -88,8 +88,8 @@ describe('a plan', () => {
 })
 
 describe('a refusal', () => {
-  test('says which part of the target the place lacks', async () => {
-    const { plan } = await newPlace()
+  test('says which part of the target the repository lacks', async () => {
+    const { plan } = await newRepository()
     expect(planRestore(await readCatalog(new MemoryStore()), {})).toEqual({ kind: 'no-backups' })
     expect(await plan({ timeline: 2 })).toEqual({ kind: 'unknown-timeline', timeline: 2 })
     expect(await plan({ timeMs: 5 })).toEqual({ kind: 'too-early', targetMs: 5, firstMs: NINE })
@@ -101,7 +101,7 @@ describe('a refusal', () => {
   })
 
   test('lists the timelines that disagree', async () => {
-    const { store, plan } = await newPlace()
+    const { store, plan } = await newRepository()
     const chain = { ...CHAIN, chainId: '000000bb' }
     const cause = { reason: 'rolled-back', detail: '' } as const
     await beginTimeline(store, await readCatalog(store), chain, 1, cause)
@@ -118,7 +118,7 @@ describe('a refusal', () => {
   })
 
   test('names a missing log file only if the target needs it', async () => {
-    const { store, log, plan } = await newPlace()
+    const { store, log, plan } = await newRepository()
     await store.remove(log[2]!)
     expect(await plan()).toMatchObject({
       kind: 'broken',
@@ -128,13 +128,13 @@ describe('a refusal', () => {
   })
 
   test('names the missing snapshot of a log', async () => {
-    const { store, first, second, plan } = await newPlace()
+    const { store, first, second, plan } = await newRepository()
     for (const { name } of [first, second]) await store.remove(name)
     expect(await plan()).toMatchObject({ obstacle: { kind: 'missing', name: first.name } })
   })
 
   test('names the file that rejects the later log', async () => {
-    const { store, second, plan } = await newPlace()
+    const { store, second, plan } = await newRepository()
     const { name } = pointFile(CHAIN, 'rejected', second.at)
     await store.write(name, EMPTY)
     expect(await plan()).toMatchObject({

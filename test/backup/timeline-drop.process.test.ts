@@ -1,4 +1,4 @@
-/** Drops timelines from places that a rehearsal or a rollback has left with two choices. */
+/** Drops timelines from repositories that a rehearsal or a rollback has left with two choices. */
 
 import { readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -133,7 +133,7 @@ describe('backup --drop-history', () => {
 })
 
 describe('dropping a timeline', () => {
-  async function newPlace(): Promise<MemoryStore> {
+  async function newRepository(): Promise<MemoryStore> {
     const store = new MemoryStore()
     await addTimeline(store, CHAIN.clusterId, 'first', 'abc')
     await addTimeline(store, REHEARSAL, 'restored', 'x')
@@ -148,12 +148,12 @@ describe('dropping a timeline', () => {
   }
 
   test('offers no part of it when interrupted, and ends the same when repeated', async () => {
-    const whole = await newPlace()
+    const whole = await newRepository()
     const count = whole.files.size
     await drop(whole)
     expect(whole.files.has('quorate-place.json')).toBe(true)
     for (let limit = 1; limit < count - whole.files.size; limit++) {
-      const store = await newPlace()
+      const store = await newRepository()
       const failing = new MemoryStore('', store.files)
       failing.remove = async (name) => {
         if (store.files.size === count - limit) throw new Error('interrupted')
@@ -167,8 +167,8 @@ describe('dropping a timeline', () => {
     }
   })
 
-  test('fails in a place that forbids removals', async () => {
-    const store = await newPlace()
+  test('fails in a repository that forbids removals', async () => {
+    const store = await newRepository()
     store.remove = async () => false
     await expect(drop(store)).rejects.toThrow('forbids removals')
   })

@@ -20,7 +20,7 @@ function digest(bytes: Uint8Array): string {
   return createHash('sha256').update(bytes).digest('hex')
 }
 
-/** `newLocation` returns a place that does not exist yet. */
+/** `newLocation` returns a repository that does not exist yet. */
 function contract(
   newLocation: () => Promise<string>,
   open = (location: string): Promise<BackupStore> => openBackupStore(location),

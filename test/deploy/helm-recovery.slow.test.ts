@@ -105,8 +105,12 @@ describe.skipIf(missing !== undefined)(`the chart${missing ?? ''}`, () => {
     async () => {
       const s3 = await SeaweedFs.start()
       onTestFinished(() => s3.stop())
-      const place = { to: `s3://${BUCKET}/shop`, s3Endpoint: s3.endpoint, credentialsSecret: 's3' }
-      const values = { members: 1, backup: { ...place, restoreIfEmpty: true } }
+      const repository = {
+        to: `s3://${BUCKET}/shop`,
+        s3Endpoint: s3.endpoint,
+        credentialsSecret: 's3',
+      }
+      const values = { members: 1, backup: { ...repository, restoreIfEmpty: true } }
       const { AWS_ENDPOINT_URL: _endpoint, ...variables } = s3Environment(s3.endpoint)
       const secrets = { s3: variables }
       const pod = 'quorate-0'
@@ -141,7 +145,7 @@ describe.skipIf(missing !== undefined)(`the chart${missing ?? ''}`, () => {
     await backupOf(cluster, [pod], 2)
     const now = new Date()
     await inMaintenance(cluster, values, () => undo(cluster, [pod], now))
-    // The restored cluster owns the place once it has saved to it.
+    // The restored cluster owns the repository once it has saved to it.
     await backupOf(cluster, [pod], 1_000_000_002)
     await cluster.member(pod).stop()
     await cluster.shell(pod, 'rm -r $ETCD_DATA_DIR && mv $ETCD_DATA_DIR.old $ETCD_DATA_DIR')

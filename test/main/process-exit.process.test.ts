@@ -85,12 +85,12 @@ describe.runIf(process.platform === 'linux').concurrent('while a thread of the p
 
 describe.runIf(hasNamespaces).concurrent(suiteName('as process 1', ...missing), () => {
   test('SIGTERM ends a server whose backup folder hangs', async () => {
-    const place = join(bed.temporaryDirectory(), 'backups')
+    const repository = join(bed.temporaryDirectory(), 'backups')
     const { args, clientUrl } = await serverArguments(bed.temporaryDirectory())
-    const child = spawnFirst([...args, '--backup-to', place])
+    const child = spawnFirst([...args, '--backup-to', repository])
     await child.waitForOutput(READY)
     await saved({ name: 'default', clientUrl }, 1)
-    const record = join(place, 'quorate-place.json')
+    const record = join(repository, 'quorate-place.json')
     renameSync(newFifo(), record)
     await fetch(`${clientUrl}/v3/kv/put`, { method: 'POST', body: '{"key":"YQ=="}' })
     // This waits for the backup to open the record, which then waits for data.

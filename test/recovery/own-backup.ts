@@ -28,7 +28,7 @@ export async function saved(
   })
 }
 
-/** Resolves once each member has left its note in its place. */
+/** Resolves once each member has left its note in its repository. */
 export async function noted(members: readonly ClusterMember[]): Promise<void> {
   for (const member of members) {
     await until(`the note of ${member.name}`, async () => {

@@ -1,5 +1,5 @@
 /**
- * Arranges the files in a place by their records. No clock takes part.
+ * Arranges the files in a repository by their records. No clock takes part.
  *
  *     lineage    1 ────────── 2 ──────────✗        2: compacted, so it continues 1
  *     lineage                    │         3 ──✗   3: rolled back, so it competes with 2

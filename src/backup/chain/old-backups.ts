@@ -1,8 +1,8 @@
 /**
- * Works out the records that a place lacks: releases up to 0.3.0 wrote none, and a bucket's lifecycle
- * rule removes a record before the files that it describes. Such files have no order but the times
- * in their names, so every step back in revisions counts as a rollback, and a restore asks. The next
- * writer stores the results, which fixes them.
+ * Works out the records that a repository lacks: releases up to 0.3.0 wrote none, and a bucket's
+ * lifecycle rule removes a record before the files that it describes. Such files have no order but
+ * the times in their names, so every step back in revisions counts as a rollback, and a restore
+ * asks. The next writer stores the results, which fixes them.
  */
 
 import { checkSnapshot } from '../../server/etcd-files/snapshot-check.ts'
@@ -81,7 +81,7 @@ function positionsOf(
       reached = recorded.revision
       continue
     }
-    // A damaged file keeps its place, so that a restore names it instead of skipping it.
+    // A damaged file stays in the order, so that a restore names it instead of skipping it.
     const revision = revisions.has(file) ? (revisions.get(file) ?? reached) : undefined
     if (revision !== undefined && reached !== undefined && revision < reached) {
       // Every reader must arrive at the same id.

@@ -1,4 +1,4 @@
-/** Words the warnings and refusals of a plan for the commands. "It" is the place. */
+/** Words the warnings and refusals of a plan for the commands. "It" is the repository. */
 
 import { unreachable } from '../../base/assert.ts'
 import type { Catalog } from './catalog.ts'

@@ -1,4 +1,4 @@
-/** Lists a place and plans a restore from it, for the callers that want a refusal as an error. */
+/** Lists a repository and plans a restore from it, for the callers that want a refusal as an error. */
 
 import { keysText } from '../../base/amounts.ts'
 import type { BackupStore } from '../backup-store.ts'

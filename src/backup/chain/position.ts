@@ -1,4 +1,4 @@
-/** A place in a continuous backup. */
+/** A point in a continuous backup. */
 
 /** The backup had received everything up to `revision` at this time, in Unix milliseconds. */
 export interface Position {

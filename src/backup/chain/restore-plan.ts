@@ -77,7 +77,7 @@ export interface SnapshotSearch {
 
 export type Refusal =
   | { readonly kind: 'no-backups' }
-  /** The place has backups, but none of the target's cluster or family. */
+  /** The repository has backups, but none of the target's cluster or family. */
   | { readonly kind: 'unknown-cluster'; readonly clusterId: string }
   | { readonly kind: 'unknown-timeline'; readonly timeline: number }
   /** The clusters belong to more than one family. Their ids are sorted. */

@@ -1,6 +1,6 @@
 /**
  * Chooses the state that a restore gets, and the files that it reads. The choice is a pure function
- * of the names in a place:
+ * of the names in a repository:
  *
  *     one family ─► one lineage ─► one span ─► a snapshot, and the log after it
  */
@@ -288,7 +288,7 @@ function atRevision(until: Target & { readonly revision: number }): Goal {
   return { until, revision: until.revision, timeMs: undefined, warnings: [] }
 }
 
-/** Lists the files that lead to the goal, and checks that the place has them all. */
+/** Lists the files that lead to the goal, and checks that the repository has them all. */
 function planInSpan(
   timelines: readonly Timeline[],
   span: Span,

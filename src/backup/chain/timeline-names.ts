@@ -35,7 +35,7 @@ export interface TimelineOrigin extends ChainId {
 }
 
 export interface TimelineRecord extends ChainId {
-  /** Higher than that of every timeline that the place had when this one began. */
+  /** Higher than that of every timeline that the repository had when this one began. */
   readonly number: number
   readonly reason: Reason
   readonly parent: TimelineOrigin | undefined

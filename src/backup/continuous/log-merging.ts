@@ -30,7 +30,7 @@ export async function mergeLog(
   let lastPeriod: number | undefined
   for (const file of files) {
     if (file.to.timeMs <= untilMs) {
-      // Merging only adds files in a place that keeps the parts.
+      // Merging only adds files in a repository that keeps the parts.
       if (!(await store.remove(file.name))) return
       continue
     }

@@ -1,9 +1,9 @@
-/** `quorate backup --claim`, and the check that keeps the command out of another cluster's place. */
+/** `quorate backup --claim`, and the check that keeps the command out of another cluster's repository. */
 
 import type { BackupStore } from '../../backup/backup-store.ts'
 import { guardedStore } from '../../backup/guarded-store.ts'
-import { claimPlace } from '../../backup/ownership.ts'
-import { readPlaceRecord } from '../../backup/place-record.ts'
+import { claimRepository } from '../../backup/ownership.ts'
+import { readRepositoryRecord } from '../../backup/repository-record.ts'
 import type { BackupSource } from '../../backup/ports.ts'
 import type { EtcdClient } from '../../client/etcd-client.ts'
 import { visible } from '../../config/texts.ts'
@@ -11,7 +11,7 @@ import { print } from '../output.ts'
 
 export async function claim(store: BackupStore, client: EtcdClient): Promise<void> {
   const { clusterId = '' } = (await client.maintenance.status({})).header ?? {}
-  const earlier = await claimPlace(store, clusterId)
+  const earlier = await claimRepository(store, clusterId)
   const isTaken = earlier !== undefined && earlier.owner !== clusterId
   const former = isTaken ? `, and no longer to ${earlier.owner}` : ''
   print([
@@ -20,7 +20,7 @@ export async function claim(store: BackupStore, client: EtcdClient): Promise<voi
   ])
 }
 
-/** Returns ports whose store refuses every change while the place belongs to another cluster. */
+/** Returns ports whose store refuses every change while the repository belongs to another cluster. */
 export function ownedBy(
   source: BackupSource,
   store: BackupStore,
@@ -33,7 +33,7 @@ export function ownedBy(
     return found
   }
   const admit = async (): Promise<void> => {
-    const { owner = clusterId } = (await readPlaceRecord(store)) ?? {}
+    const { owner = clusterId } = (await readRepositoryRecord(store)) ?? {}
     if (owner === clusterId) return
     throw new Error(
       `${store.location} belongs to cluster ${owner}, and the source is ${clusterId}: name another ` +

@@ -32,7 +32,7 @@ export const BACKUP: CommandSpec = {
     },
     {
       syntax: '--claim',
-      help: "give the place to the cluster at --endpoints, for its members' --backup-to",
+      help: "give the repository to the cluster at --endpoints, for its members' --backup-to",
       conflicts: ['continuous', 'every', 'list', 'verify'],
     },
     {

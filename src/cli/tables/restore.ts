@@ -13,7 +13,7 @@ export const SNAPSHOT_FILE: ValueSpec = {
   kind: 'file',
 }
 /** These say where in a backup folder to look. */
-export const PLACE_FLAGS: readonly FlagSpec[] = [
+export const REPOSITORY_FLAGS: readonly FlagSpec[] = [
   {
     syntax: '--history <number>',
     help: 'the timeline, if the folder has several that differ',
@@ -30,7 +30,10 @@ export const PLACE_FLAGS: readonly FlagSpec[] = [
 /** For the commands that read from a backup instead of the cluster. */
 export function fromFlags(what: string): readonly FlagSpec[] {
   const help = `read ${what} from a backup folder, s3://bucket/prefix or a snapshot file`
-  return [{ syntax: '--from <backup>', help, kind: 'file', parse: parseNonEmpty }, ...PLACE_FLAGS]
+  return [
+    { syntax: '--from <backup>', help, kind: 'file', parse: parseNonEmpty },
+    ...REPOSITORY_FLAGS,
+  ]
 }
 
 const PEER_URL = 'http://localhost:2380'
@@ -105,7 +108,7 @@ export const RESTORE: CommandSpec = {
       help: `restore a folder to this time: ${TIME_FORMS}`,
       parse: parseTimeFlag,
     },
-    ...PLACE_FLAGS,
+    ...REPOSITORY_FLAGS,
     { syntax: '--dry-run', help: 'read the backup and show the state, but create nothing' },
     {
       syntax: '--copy',
@@ -117,7 +120,7 @@ export const RESTORE: CommandSpec = {
     },
     {
       syntax: '--empty',
-      help: 'create a cluster without data that takes the place over, if nothing there can be restored',
+      help: 'create a cluster without data that takes over the repository, if nothing there can be restored',
       conflicts: ['rev', 'at', 'history', 'clusterId', 'copy'],
     },
     ...MEMBER_FLAGS,

@@ -89,8 +89,8 @@ export interface MetricFacts {
   readonly jobs?: readonly JobFacts[]
   /** Only the leader has it, with --backup-to. */
   readonly backup?: BackupFacts | undefined
-  /** The member backs up to a place that the others do not use. */
-  readonly hasOwnPlace?: boolean
+  /** The member backs up to a repository that the others do not use. */
+  readonly hasOwnRepository?: boolean
   /** It has --restore-if-empty and the default token. */
   readonly needsSameUrls?: boolean
 }

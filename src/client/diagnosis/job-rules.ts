@@ -15,7 +15,7 @@ export function jobs(facts: ClusterFacts): Verdict[] {
   })
   const failures = members.flatMap(({ name, jobs: reported, backup }) => {
     const failing = reported.filter(({ failingMs }) => failingMs > 0)
-    // The leader's backup fails with its check of the place, and for the same reason.
+    // The leader's backup fails with its check of the repository, and for the same reason.
     const isBackupFailing = failing.some((job) => job.name === 'backup')
     return failing
       .filter((job) => job.name !== 'backup-check' || !isBackupFailing)

@@ -52,7 +52,7 @@ function compaction({ servers }: ClusterFacts): Progress {
 
 function backup(facts: ClusterFacts): Progress {
   const seen = facts.servers.flatMap(({ metrics }) => (metrics.ok ? [metrics.value] : []))
-  if (seen.some(({ hasOwnPlace }) => hasOwnPlace))
+  if (seen.some(({ hasOwnRepository }) => hasOwnRepository))
     return missing('the members do not share one folder or bucket')
   if (seen.some(({ needsSameUrls }) => needsSameUrls))
     return missing('with the default cluster token, --restore-if-empty needs the same peer URLs')

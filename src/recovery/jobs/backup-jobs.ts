@@ -1,6 +1,6 @@
 /**
- * The two supervised jobs of --backup-to: every member's check of its place, and the leader's backup.
- * They run on the main thread, and only start, watch and stop a `MemberBackup`.
+ * The two supervised jobs of --backup-to: every member's check of its repository, and the leader's
+ * backup. They run on the main thread, and only start, watch and stop a `MemberBackup`.
  */
 
 import {
@@ -23,9 +23,9 @@ import { delay } from '../../server/turn.ts'
 import type { LeaderStatus } from './leader-backup.ts'
 import type { MemberBackup } from './member-backup.ts'
 import { memberCalls, type IdentitySettings } from './member-calls.ts'
-import type { PlaceCheck } from '../place/place-keeper.ts'
-import { locationKeyOf } from '../place/place-texts.ts'
-import { DEFAULT_TOKEN } from '../place/signature.ts'
+import type { RepositoryCheck } from '../repository/repository-keeper.ts'
+import { locationKeyOf } from '../repository/repository-texts.ts'
+import { DEFAULT_TOKEN } from '../repository/signature.ts'
 import { versionOf, type MemberCalls } from '../ports.ts'
 
 /** Starts a `MemberBackup` that asks these calls about its member. */
@@ -76,7 +76,7 @@ class BackupJobs {
   readonly check: SupervisedJob = {
     name: 'backup-check',
     isDue: () => this.#isCheckDue(),
-    run: (signal, setProblem) => this.#checkPlace(signal, setProblem),
+    run: (signal, setProblem) => this.#checkRepository(signal, setProblem),
     holdsStart: () => this.#holdsStart(),
   }
 
@@ -86,7 +86,7 @@ class BackupJobs {
   #running: RunningBackup | undefined
   /** A member that leads while it stops becomes `finishing`, and saves what it has acknowledged. */
   #phase: 'serving' | 'stopping' | 'finishing' | 'stopped' = 'serving'
-  #checked: PlaceCheck | undefined
+  #checked: RepositoryCheck | undefined
   /** The first check has ended, even if with a crash. */
   #hasChecked = false
   /** The facts at the last good check, and the time of the next. */
@@ -128,7 +128,7 @@ class BackupJobs {
     return this.#nowMs() >= atMs || version !== versionOf(this.#member.facts())
   }
 
-  async #checkPlace(signal: AbortSignal, setProblem: SetProblem): Promise<void> {
+  async #checkRepository(signal: AbortSignal, setProblem: SetProblem): Promise<void> {
     const { location } = this.#parts.settings
     const aborted = new Promise<undefined>((resolve) => {
       signal.addEventListener('abort', () => resolve(undefined))
@@ -215,7 +215,7 @@ class BackupJobs {
     void running.ended.then(() => {
       this.#running = undefined
       this.#tails.clear()
-      // The next one knows nothing about the place.
+      // The next one knows nothing about the repository.
       this.#nextCheck = { version: '', atMs: 0 }
     })
     return running
@@ -243,7 +243,7 @@ class BackupJobs {
     return this.#leader?.problem ?? (isLate ? 'it is more than a minute behind' : undefined)
   }
 
-  /** A place that the leader cannot use counts against a restore, whatever the last answer was. */
+  /** A repository that the leader cannot use counts against a restore, whatever the last answer was. */
   #restorability(): Restorability {
     if (!this.#isWriter()) return Restorability.UNKNOWN
     const { kind } = this.#leader?.verdict ?? CHECKING
@@ -255,11 +255,11 @@ class BackupJobs {
   #report(): BackupReport {
     const { settings, restart } = this.#parts
     const state = this.#checked?.state
-    const { placeId = '', sharers = [], offer = '' } = state?.kind === 'ready' ? state : {}
+    const { repositoryId = '', sharers = [], offer = '' } = state?.kind === 'ready' ? state : {}
     return {
       location: locationKeyOf(settings),
-      placeId,
-      isSoleWriter: placeId !== '',
+      placeId: repositoryId,
+      isSoleWriter: repositoryId !== '',
       sharers: [...sharers],
       offer,
       listed: [...(restart?.listed ?? [])],
@@ -269,10 +269,10 @@ class BackupJobs {
     }
   }
 
-  #hasOwnPlace(): boolean {
+  #hasOwnRepository(): boolean {
     const { view, identity } = this.#parts.server
-    const { places, membership } = view.applier
-    const users = places.list.map(({ members }) => members.filter((id) => membership.get(id)))
+    const { repositories, membership } = view.applier
+    const users = repositories.list.map(({ members }) => members.filter((id) => membership.get(id)))
     const isAlone = users.some((ids) => ids.length === 1 && ids[0] === identity.memberId)
     return isAlone && users.flat().length > 1
   }
@@ -288,7 +288,7 @@ class BackupJobs {
     })
     const { restart, signature } = this.#parts
     registerBackupRisks(metrics.registry, () => ({
-      hasOwnPlace: this.#hasOwnPlace(),
+      hasOwnRepository: this.#hasOwnRepository(),
       needsSameUrls: restart !== undefined && signature.token === DEFAULT_TOKEN,
     }))
   }

@@ -7,7 +7,7 @@ import { guardedStore } from '../../backup/guarded-store.ts'
 import { ownFeed } from '../../backup/own-feed.ts'
 import type { BackupSource, BackupStatus } from '../../backup/ports.ts'
 import type { BackupSettings } from '../../config/backup-settings.ts'
-import type { KeeperParts, PlaceKeeper } from '../place/place-keeper.ts'
+import type { KeeperParts, RepositoryKeeper } from '../repository/repository-keeper.ts'
 import { RestoreCheck, type RestoreVerdict } from './restore-check.ts'
 
 export interface BackupParts extends KeeperParts {
@@ -19,7 +19,7 @@ export interface BackupParts extends KeeperParts {
 }
 
 export interface LeaderStatus {
-  /** Undefined until the place has been checked. */
+  /** Undefined until the repository has been checked. */
   readonly backup: BackupStatus | undefined
   readonly verdict: RestoreVerdict
   /** The first reason why the backup is failing. */
@@ -39,13 +39,13 @@ const CHECKING = { kind: 'checking' } as const
 
 export class LeaderBackup {
   readonly #parts: BackupParts
-  readonly #keeper: PlaceKeeper
+  readonly #keeper: RepositoryKeeper
   readonly #stopping = new AbortController()
   #recording: Recording | undefined
   /** The time at which a stop gives up. */
   #deadlineMs = Infinity
 
-  constructor(parts: BackupParts, keeper: PlaceKeeper) {
+  constructor(parts: BackupParts, keeper: RepositoryKeeper) {
     this.#parts = parts
     this.#keeper = keeper
   }
@@ -57,7 +57,7 @@ export class LeaderBackup {
     const recorder = backup?.log?.recorder
     const isWhole = recorder !== undefined && recorder.areUsersSaved && recorder.areLeasesSaved
     const failure = this.#keeper.problem ?? backup?.log?.problems[0]
-    // The last check may be a minute old, and a place that fails now may be gone.
+    // The last check may be a minute old, and a repository that fails now may be gone.
     const isDoubtful = checked.kind === 'restorable' && (!isWhole || failure !== undefined)
     const verdict = isDoubtful ? CHECKING : checked
     const refusal = verdict.kind === 'refused' ? verdict.reason : undefined
@@ -74,26 +74,27 @@ export class LeaderBackup {
   async run(): Promise<string | undefined> {
     const { clock } = this.#parts
     for (;;) {
-      const placeId = this.#keeper.writableId(this.#stopping.signal.aborted)
-      if (placeId === undefined) {
+      const repositoryId = this.#keeper.writableId(this.#stopping.signal.aborted)
+      if (repositoryId === undefined) {
         const { problem } = this.#keeper
         if (this.#stopping.signal.aborted && problem !== undefined) return problem
         if (clock.nowMs() >= this.#deadlineMs) return 'it had not begun'
         await clock.sleep(POLL_MS)
-      } else if ((await this.#record(placeId)) === 'stopped') {
+      } else if ((await this.#record(repositoryId)) === 'stopped') {
         return this.#recording?.backup.status.log?.unsaved
       }
     }
   }
 
-  /** Ends at a stop, or when the place has been replaced on purpose. */
-  async #record(placeId: string): Promise<'stopped' | 'moved'> {
+  /** Ends at a stop, or when the repository has been replaced on purpose. */
+  async #record(repositoryId: string): Promise<'stopped' | 'moved'> {
     const { clock } = this.#parts
     const stopping = this.#stopping.signal
-    this.#recording = this.#newRecording(placeId)
+    this.#recording = this.#newRecording(repositoryId)
     const { backup, check } = this.#recording
     const end = new AbortController()
-    const hasMoved = (): boolean => (this.#keeper.writableId(false) ?? placeId) !== placeId
+    const hasMoved = (): boolean =>
+      (this.#keeper.writableId(false) ?? repositoryId) !== repositoryId
     const awaitEnd = async (): Promise<'stopped' | 'moved'> => {
       while (!stopping.aborted && !hasMoved()) await clock.sleep(POLL_MS, stopping)
       if (hasMoved()) return 'moved'
@@ -101,9 +102,9 @@ export class LeaderBackup {
       await Promise.race([backup.finish(), timeUp])
       return 'stopped'
     }
-    // A look at the place may take long, and a stop does not need its result.
+    // A look at the repository may take long, and a stop does not need its result.
     void check.run(end.signal)
-    void this.#keepPosition(placeId, backup, end.signal)
+    void this.#keepPosition(repositoryId, backup, end.signal)
     const [, outcome] = await Promise.all([
       backup.run(end.signal),
       awaitEnd().finally(() => end.abort()),
@@ -111,26 +112,30 @@ export class LeaderBackup {
     const stored = backup.status.log?.recorder?.stored
     // The last member of a cluster that stops has no quorum, and must not wait for one.
     if (stored !== undefined && outcome === 'stopped')
-      await Promise.race([this.#keeper.recordSaved(placeId, stored), clock.sleep(POLL_MS)])
+      await Promise.race([this.#keeper.recordSaved(repositoryId, stored), clock.sleep(POLL_MS)])
     return outcome
   }
 
   /** Records in the cluster how far the backup has got. */
-  async #keepPosition(placeId: string, backup: ContinuousBackup, end: AbortSignal): Promise<void> {
+  async #keepPosition(
+    repositoryId: string,
+    backup: ContinuousBackup,
+    end: AbortSignal,
+  ): Promise<void> {
     const { clock } = this.#parts
     for (let recorded: Position | undefined; !end.aborted; await clock.sleep(POSITION_MS, end)) {
       const stored = backup.status.log?.recorder?.stored
       if (stored === undefined || stored === recorded) continue
-      if (await this.#keeper.recordSaved(placeId, stored)) recorded = stored
+      if (await this.#keeper.recordSaved(repositoryId, stored)) recorded = stored
     }
   }
 
-  #newRecording(placeId: string): Recording {
+  #newRecording(repositoryId: string): Recording {
     const { settings, clock, member, source, newId = randomId } = this.#parts
     const backup = new ContinuousBackup({
       ...settings,
       clock,
-      store: guardedStore(this.#parts.store, (last) => this.#keeper.admit(placeId, last)),
+      store: guardedStore(this.#parts.store, (last) => this.#keeper.admit(repositoryId, last)),
       source: {
         ...source,
         follow: ownFeed(source.follow.bind(source), member, clock),
@@ -143,7 +148,7 @@ export class LeaderBackup {
       newId,
     })
     // A snapshot checks the log before it.
-    if (this.#keeper.hasTakenClaim(placeId)) backup.requestSnapshot()
+    if (this.#keeper.hasTakenClaim(repositoryId)) backup.requestSnapshot()
     const chainId = (): string | undefined => backup.status.log?.recorder?.chainId
     return { backup, check: new RestoreCheck({ ...this.#parts, chainId }) }
   }

@@ -1,20 +1,20 @@
-/** All of a member's work on its place. A server runs it in a thread, and the drills run it directly. */
+/** All of a member's work on its repository. A server runs it in a thread, and the drills run it directly. */
 
 import { assert } from '../../base/assert.ts'
 import { LeaderBackup, type BackupParts, type LeaderStatus } from './leader-backup.ts'
-import { PlaceKeeper, type PlaceCheck } from '../place/place-keeper.ts'
+import { RepositoryKeeper, type RepositoryCheck } from '../repository/repository-keeper.ts'
 
 export class MemberBackup {
   readonly #parts: BackupParts
-  readonly #keeper: PlaceKeeper
+  readonly #keeper: RepositoryKeeper
   #leader: LeaderBackup | undefined
 
   constructor(parts: BackupParts) {
     this.#parts = parts
-    this.#keeper = new PlaceKeeper(parts)
+    this.#keeper = new RepositoryKeeper(parts)
   }
 
-  check(): Promise<PlaceCheck> {
+  check(): Promise<RepositoryCheck> {
     return this.#keeper.check()
   }
 

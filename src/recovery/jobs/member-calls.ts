@@ -12,7 +12,7 @@ import type { ClusterMember } from '../../server/apply/membership.ts'
 import { founding } from '../../server/bootstrap/origin.ts'
 import type { AppliedState } from '../../server/member-view.ts'
 import type { MemberServer } from '../../server/server.ts'
-import { signatureOf } from '../place/signature.ts'
+import { signatureOf } from '../repository/signature.ts'
 import type { MemberCalls, OwnFacts, OtherMember, RestartSettings } from '../ports.ts'
 import { restoreFlagsOf } from '../restore/restore-flags.ts'
 
@@ -51,7 +51,7 @@ export function memberCalls(parts: MemberCallParts): MemberCalls {
     facts: () => factsOf(parts),
     confirmedFacts: async () =>
       (await server.view.readIndex.wait()) === 'ready' ? factsOf(parts) : undefined,
-    usePlace: (use) => usePlace(parts, use),
+    useRepository: (use) => useRepository(parts, use),
     setSuperseded: (isSuperseded) => setSuperseded(parts, isSuperseded),
     peers: () => peersOf(server),
     log: (level, text) => logger[level](text),
@@ -85,7 +85,7 @@ function factsOf(parts: MemberCallParts): OwnFacts {
     clientUrl: clientUrls[0] ?? '',
     restoreFlags,
     location,
-    places: applier.places.list,
+    repositories: applier.repositories.list,
     isSuperseded: fencesOf(applier).includes(SUPERSEDED_FENCE),
     signature,
     members: startedMembers(applier)
@@ -99,7 +99,10 @@ function factsOf(parts: MemberCallParts): OwnFacts {
   }
 }
 
-function usePlace({ server, location }: MemberCallParts, use: Partial<PlaceUse>): Promise<boolean> {
+function useRepository(
+  { server, location }: MemberCallParts,
+  use: Partial<PlaceUse>,
+): Promise<boolean> {
   const { memberId } = server.identity
   const { name = '', clientUrls = [] } = server.view.applier.membership.get(memberId) ?? {}
   const place = { ...NO_USE, ...use, location }

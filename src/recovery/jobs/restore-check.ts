@@ -4,8 +4,8 @@ import type { BackupStore } from '../../backup/backup-store.ts'
 import type { BackupClock } from '../../backup/ports.ts'
 import { reasonOf } from '../../base/reason.ts'
 import type { BackupReport } from '../../codec/quoratepb.ts'
-import { surveyPlace } from '../place/place-survey.ts'
-import type { PlaceName } from '../place/place-texts.ts'
+import { surveyRepository } from '../repository/repository-survey.ts'
+import type { RepositoryName } from '../repository/repository-texts.ts'
 import type { MemberPort } from '../ports.ts'
 import { restoreProblem, type RestoreProblem } from './restore-problem.ts'
 
@@ -16,7 +16,7 @@ export type RestoreVerdict =
   | { readonly kind: 'refused'; readonly reason: string }
 
 export interface RestoreCheckParts {
-  readonly place: PlaceName
+  readonly repository: RepositoryName
   readonly store: BackupStore
   readonly clock: BackupClock
   readonly member: MemberPort
@@ -65,15 +65,15 @@ export class RestoreCheck {
   }
 
   async #look(): Promise<RestoreProblem | undefined> {
-    const { place, store, member } = this.#parts
+    const { repository, store, member } = this.#parts
     const peers = await member.peers()
-    const survey = await surveyPlace(store)
+    const survey = await surveyRepository(store)
     const facts = await member.facts()
     for (const name of this.#reports.keys()) {
       if (!facts.members.includes(name)) this.#reports.delete(name)
     }
     for (const { name, backup } of peers) if (backup?.placeId) this.#reports.set(name, backup)
-    return restoreProblem({ place, facts, survey, reports: this.#reports })
+    return restoreProblem({ repository, facts, survey, reports: this.#reports })
   }
 
   #conclude(problem: RestoreProblem | undefined): void {

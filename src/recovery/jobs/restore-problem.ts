@@ -6,8 +6,8 @@
 import { headOf } from '../../backup/chain/catalog.ts'
 import type { BackupReport } from '../../codec/quoratepb.ts'
 import { decodeOffer, offerOf, type Offer } from '../restore/offer.ts'
-import type { Survey } from '../place/place-survey.ts'
-import { commandText, type PlaceName } from '../place/place-texts.ts'
+import type { Survey } from '../repository/repository-survey.ts'
+import { commandText, type RepositoryName } from '../repository/repository-texts.ts'
 import type { OwnFacts } from '../ports.ts'
 import { chosenInsteadOf, doubtAbout } from '../restore/restore-choice.ts'
 import { doubtText, runningRemedies, unusableText } from '../restore/restore-texts.ts'
@@ -19,21 +19,21 @@ export interface RestoreProblem {
 }
 
 export interface Outlook {
-  readonly place: PlaceName
-  /** Read after the survey, so that the place cannot have a later revision of this cluster. */
+  readonly repository: RepositoryName
+  /** Read after the survey, so that the repository cannot have a later revision of this cluster. */
   readonly facts: OwnFacts
   readonly survey: Survey
-  /** The last report of each other member that has checked its place. */
+  /** The last report of each other member that has checked its repository. */
   readonly reports: ReadonlyMap<string, BackupReport>
 }
 
 export function restoreProblem(outlook: Outlook): RestoreProblem | undefined {
-  const { place, facts, survey } = outlook
+  const { repository, facts, survey } = outlook
   const { newest } = survey
-  const remedies = runningRemedies(place, headOf(survey.catalog, facts.clusterId)?.last.number)
+  const remedies = runningRemedies(repository, headOf(survey.catalog, facts.clusterId)?.last.number)
   if (survey.damagedNote !== undefined)
     return { reason: `${survey.damagedNote} is damaged; remove it` }
-  if (newest.kind !== 'saved') return { reason: unusableText(place, survey, newest, remedies) }
+  if (newest.kind !== 'saved') return { reason: unusableText(repository, survey, newest, remedies) }
   if (newest.damage !== undefined) return { reason: newest.damage }
   const { clusterId, revision, timeline } = newest.plan
   if (clusterId !== facts.clusterId || revision > facts.revision) {
@@ -50,25 +50,25 @@ export function restoreProblem(outlook: Outlook): RestoreProblem | undefined {
   }
   const chosen = chosenInsteadOf(facts.name, offers)
   if (chosen !== undefined) {
-    const list = commandText('backup', place, '--list')
+    const list = commandText('backup', repository, '--list')
     const reason =
       `it would use the place of ${chosen}, which lacks the newest state; run ${list} there, ` +
       `and move the leadership to ${chosen} to bring it up to date`
     return { reason, isUncertain: true }
   }
   const doubt = doubtAbout(facts.name, survey, newest, offers)
-  if (doubt !== undefined) return { reason: doubtText(place, doubt, { timeline }, remedies) }
+  if (doubt !== undefined) return { reason: doubtText(repository, doubt, { timeline }, remedies) }
   return settingsProblem(outlook)
 }
 
-/** The leader's own survey is more recent than the report of a member that shares its place. */
+/** The leader's own survey is more recent than the report of a member that shares its repository. */
 function offerOfMember(name: string, { facts, survey, reports }: Outlook): Offer | undefined {
   const report = reports.get(name)
   const hasNote = survey.notes.some(
     (note) => note.clusterId === facts.clusterId && note.name === name,
   )
-  const sharesPlace = report === undefined ? hasNote : report.placeId === survey.owner?.id
-  if (name === facts.name || sharesPlace) return offerOf(survey, name)
+  const sharesRepository = report === undefined ? hasNote : report.placeId === survey.owner?.id
+  if (name === facts.name || sharesRepository) return offerOf(survey, name)
   return report && decodeOffer(report.offer)
 }
 

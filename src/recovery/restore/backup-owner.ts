@@ -6,8 +6,8 @@ import type { Signature } from '../../backup/member-notes.ts'
 import { peerUrlsIn } from '../../backup/snapshot-members.ts'
 import type { Config } from '../../config/config.ts'
 import { founding } from '../../server/bootstrap/origin.ts'
-import type { Survey } from '../place/place-survey.ts'
-import { hasSigned } from '../place/signature.ts'
+import type { Survey } from '../repository/repository-survey.ts'
+import { hasSigned } from '../repository/signature.ts'
 
 export interface Claimant {
   readonly config: Pick<Config, 'name' | 'initialCluster' | 'initialClusterToken'>

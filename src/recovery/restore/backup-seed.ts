@@ -6,17 +6,17 @@ import { listWithRecords, readCatalog } from '../../backup/chain/catalog.ts'
 import type { RestoreNote } from '../../backup/chain/timeline-names.ts'
 import { restoreFolder } from '../../backup/folder-restore.ts'
 import type { Signature } from '../../backup/member-notes.ts'
-import { endMsOf, nextOwner, randomToken, takePlace } from '../../backup/ownership.ts'
-import { ownersOf, predecessorsOf } from '../../backup/place-record.ts'
+import { endMsOf, nextOwner, randomToken, takeRepository } from '../../backup/ownership.ts'
+import { ownersOf, predecessorsOf } from '../../backup/repository-record.ts'
 import type { BackupClock } from '../../backup/ports.ts'
 import { leaveRestoreNote } from '../../backup/restore-note.ts'
 import type { Logger } from '../../base/ports.ts'
 import { reasonOf } from '../../base/reason.ts'
 import type { OfferTexts, Seed } from '../../server/bootstrap/seed.ts'
 import type { restoreHistory } from '../../server/etcd-files/etcd-restore.ts'
-import { surveyPlace, type SavedState, type Survey } from '../place/place-survey.ts'
-import type { PlaceName } from '../place/place-texts.ts'
-import { LOOK_MS, WriterWatch } from '../place/writer-watch.ts'
+import { surveyRepository, type SavedState, type Survey } from '../repository/repository-survey.ts'
+import type { RepositoryName } from '../repository/repository-texts.ts'
+import { LOOK_MS, WriterWatch } from '../repository/writer-watch.ts'
 import { decodeOffer, encodeOffer, offerOf, type Offer } from './offer.ts'
 import { chooseMember, type Offers } from './restore-choice.ts'
 import { restoreFlagsOf, type StartSettings } from './restore-flags.ts'
@@ -31,7 +31,7 @@ import { stateToRestore } from './state-check.ts'
 export interface StartParts {
   readonly config: StartSettings
   readonly signature: Signature
-  readonly place: PlaceName
+  readonly repository: RepositoryName
   readonly openStore: () => Promise<BackupStore>
   readonly clock: BackupClock
   readonly logger: Logger
@@ -45,7 +45,7 @@ export interface StartParts {
   readonly newToken?: () => string
 }
 
-/** A mount may come late, so a member that waits looks at its place again and again. */
+/** A mount may come late, so a member that waits looks at its repository again and again. */
 const LOOK_AGAIN_MS = 5000
 
 export class BackupSeed implements Seed {
@@ -67,20 +67,20 @@ export class BackupSeed implements Seed {
   }
 
   get awaited(): string {
-    const { location } = this.#parts.place
+    const { location } = this.#parts.repository
     if (this.#offer === undefined) return `${location} to respond`
     if (this.#offer.kind !== 'empty') return 'all members to have --restore-if-empty'
     return `a backup in ${location}, which is empty or not mounted; to found an empty cluster instead, start all members without --initial-cluster-state existing`
   }
 
-  /** A problem with the place stops only a restore, and never a member that can rejoin its cluster. */
+  /** A problem with the repository stops only a restore, and never a member that can rejoin its cluster. */
   look(): void {
     const { config, clock } = this.#parts
     if (this.#isLooking || clock.nowMs() < this.#nextLookMs) return
     this.#isLooking = true
     void this.#parts
       .openStore()
-      .then(surveyPlace)
+      .then(surveyRepository)
       .then(
         (survey) => offerOf(survey, config.name),
         (): Offer => ({ kind: 'unusable' }),
@@ -109,13 +109,13 @@ export class BackupSeed implements Seed {
     identityOf: Parameters<Seed['fill']>[0],
     offers: Offers,
   ): Promise<string | undefined> {
-    const { config, place, logger, build, newNonce = randomUUID } = this.#parts
+    const { config, repository, logger, build, newNonce = randomUUID } = this.#parts
     const store = await this.#parts.openStore()
     await this.#outlastOwner(store, ...(await this.#choose(store, offers)))
     // The owner may have added its last files during the watch.
     const [survey, state] = await this.#choose(store, offers)
 
-    logger.warn('no member has data; restoring the backup', { place: place.location })
+    logger.warn('no member has data; restoring the backup', { place: repository.location })
     // A second restore of the same state must not be taken for the first one's cluster.
     const nonce = newNonce()
     const highest = [...offers.values()].map((one) =>
@@ -143,7 +143,7 @@ export class BackupSeed implements Seed {
     )
     if (!restored.ok) {
       if (restored.damage === undefined) return restored.message
-      throw new Error(damageText(place, restored.damage, this.#remedies()))
+      throw new Error(damageText(repository, restored.damage, this.#remedies()))
     }
     logger.warn('restored the backup; later writes are lost', {
       'backup-revision': restored.sourceRevision,
@@ -155,7 +155,7 @@ export class BackupSeed implements Seed {
   }
 
   async #choose(store: BackupStore, offers: Offers): Promise<[Survey, SavedState]> {
-    const survey = await surveyPlace(store)
+    const survey = await surveyRepository(store)
     const state = await stateToRestore(store, survey, offers, this.#parts, this.#remedies())
     if (typeof state === 'string') throw new Error(state)
     return [survey, state]
@@ -163,7 +163,7 @@ export class BackupSeed implements Seed {
 
   /** A cluster with copied flags must not restore, and then replace, one that is running. */
   async #outlastOwner(store: BackupStore, survey: Survey, state: SavedState): Promise<void> {
-    const { place, clock, logger, signal } = this.#parts
+    const { repository, clock, logger, signal } = this.#parts
     const clusterIds = [state.plan.clusterId, ...ownersOf(survey.owner)]
     const watch = new WriterWatch(store, clusterIds, clock.nowMs())
     for (let looks = 0; ; looks++, await clock.sleep(LOOK_MS)) {
@@ -172,9 +172,9 @@ export class BackupSeed implements Seed {
       const names = (await listWithRecords(store, 'quorate-')).map(({ name }) => name)
       const result = watch.onListing(names, beganMs, clock.nowMs())
       if (result === 'quiet') return
-      if (result === 'live') throw new Error(liveWriterText(place, state, this.#remedies()))
+      if (result === 'live') throw new Error(liveWriterText(repository, state, this.#remedies()))
       if (looks > 0) continue
-      const fields = { place: place.location, seconds: watch.seconds }
+      const fields = { place: repository.location, seconds: watch.seconds }
       logger.warn('no member has data; waiting to see that no cluster writes the backup', fields)
     }
   }
@@ -190,8 +190,8 @@ export class BackupSeed implements Seed {
     note: RestoreNote | undefined,
     clusterId: string,
   ): Promise<void> {
-    const { place, logger, newToken = randomToken } = this.#parts
-    const live = new Error(liveWriterText(place, state, this.#remedies()))
+    const { repository, logger, newToken = randomToken } = this.#parts
+    const live = new Error(liveWriterText(repository, state, this.#remedies()))
     // The owner may have come back while a large backup was read.
     if (endMsOf(await readCatalog(store)) !== endMsOf(survey.catalog)) throw live
     const next = nextOwner(survey, clusterId, newToken(), newToken())
@@ -201,10 +201,10 @@ export class BackupSeed implements Seed {
     )
     try {
       if (note !== undefined) await leaveRestoreNote(store, note, state.chosen)
-      if (!(await takePlace(store, survey, { ...next, formerOwners }))) throw live
+      if (!(await takeRepository(store, survey, { ...next, formerOwners }))) throw live
     } catch (error) {
       if (!isUnwritable(error)) throw error
-      const fields = { place: place.location, reason: reasonOf(error) }
+      const fields = { place: repository.location, reason: reasonOf(error) }
       logger.warn(
         'cannot record the restore; the new cluster has no backup until the place is writable',
         fields,
@@ -213,7 +213,7 @@ export class BackupSeed implements Seed {
   }
 
   #remedies(): RestoreRemedies {
-    return restoreRemedies(this.#parts.place, restoreFlagsOf(this.#parts.config))
+    return restoreRemedies(this.#parts.repository, restoreFlagsOf(this.#parts.config))
   }
 }
 

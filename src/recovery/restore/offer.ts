@@ -1,8 +1,8 @@
-/** The summary of its place that a member gives to the others, so that one of them can restore. */
+/** The summary of its repository that a member gives to the others, so that one of them can restore. */
 
 import { orderOfUsers } from '../../auth/auth-state.ts'
 import { highestRevision } from '../../backup/restore-bump.ts'
-import type { Survey } from '../place/place-survey.ts'
+import type { Survey } from '../repository/repository-survey.ts'
 
 export type Offer =
   /** Nothing was ever written there, or it is not mounted. */
@@ -10,21 +10,21 @@ export type Offer =
   /** It cannot be read, or only the operator can choose a state in it. */
   | { readonly kind: 'unusable' }
   /** A cluster has used it, and saved nothing. */
-  | (UsedPlace & { readonly kind: 'used' })
+  | (UsedRepository & { readonly kind: 'used' })
   | BackupOffer
 
-export interface UsedPlace {
-  /** The place has these three, unless release 0.4.0 or a command wrote it. */
-  readonly placeId?: string | undefined
+export interface UsedRepository {
+  /** The repository has these three, unless release 0.4.0 or a command wrote it. */
+  readonly repositoryId?: string | undefined
   readonly owner?: string | undefined
   readonly formerOwners?: readonly string[] | undefined
   /** A member of this name has written there before. */
   readonly hasOwnNote: boolean
-  /** The highest revision that the place knows of, in any timeline or restore. */
+  /** The highest revision that the repository knows of, in any timeline or restore. */
   readonly highestRevision: number
 }
 
-export interface BackupOffer extends UsedPlace {
+export interface BackupOffer extends UsedRepository {
   readonly kind: 'backup'
   readonly clusterId: string
   readonly revision: number
@@ -37,8 +37,8 @@ export function offerOf(survey: Survey, name: string): Offer {
   const { owner, notes, damagedNote, catalog, newest } = survey
   const needsOperator = newest.kind === 'refused' || newest.kind === 'overtaken'
   if (needsOperator || damagedNote !== undefined) return { kind: 'unusable' }
-  const place: UsedPlace = {
-    placeId: owner?.id,
+  const repository: UsedRepository = {
+    repositoryId: owner?.id,
     owner: owner?.owner,
     formerOwners: owner?.formerOwners,
     hasOwnNote: notes.some((note) => note.name === name),
@@ -47,11 +47,11 @@ export function offerOf(survey: Survey, name: string): Offer {
   if (newest.kind === 'none') {
     return owner === undefined && notes.length === 0
       ? { kind: 'empty' }
-      : { ...place, kind: 'used' }
+      : { ...repository, kind: 'used' }
   }
   const { clusterId, revision, timeMs = 0 } = newest.plan
   const usersOrder = usersOrderOf(newest.usersVersion)
-  return { ...place, kind: 'backup', clusterId, revision, timeMs, usersOrder }
+  return { ...repository, kind: 'backup', clusterId, revision, timeMs, usersOrder }
 }
 
 function usersOrderOf(version: string | undefined): number | undefined {
@@ -67,7 +67,9 @@ export function encodeOffer(offer: Offer): string {
     offer.kind === 'backup'
       ? [offer.revision, offer.timeMs, offer.clusterId]
       : [OLD_RANKS[offer.kind], 0, '']
-  return [...words, hasOwnNote, JSON.stringify(offer)].join(' ')
+  // On the wire, the repository has its earlier name.
+  const { repositoryId: placeId, ...fields } = { repositoryId: undefined, ...offer }
+  return [...words, hasOwnNote, JSON.stringify({ placeId, ...fields })].join(' ')
 }
 
 const OLD_RANKS = { empty: '-1', used: '0', unusable: 'Infinity' } as const
@@ -81,14 +83,15 @@ export function decodeOffer(text: string): Offer | undefined {
   if (rank === OLD_RANKS.empty) return { kind: 'empty' }
   if (rank === OLD_RANKS.unusable) return { kind: 'unusable' }
   const revision = Number(rank)
-  const place = { hasOwnNote: hasNote === 'true', highestRevision: revision }
-  if (rank === OLD_RANKS.used) return { ...place, kind: 'used' }
-  return { ...place, kind: 'backup', clusterId, revision, timeMs: Number(timeMs) }
+  const repository = { hasOwnNote: hasNote === 'true', highestRevision: revision }
+  if (rank === OLD_RANKS.used) return { ...repository, kind: 'used' }
+  return { ...repository, kind: 'backup', clusterId, revision, timeMs: Number(timeMs) }
 }
 
 function parseOffer(json: string): Offer | undefined {
   try {
-    return JSON.parse(json) as Offer
+    const { placeId, ...offer } = JSON.parse(json) as Offer & { readonly placeId?: string }
+    return { ...offer, ...(placeId !== undefined && { repositoryId: placeId }) }
   } catch {
     return undefined
   }

@@ -1,34 +1,37 @@
 /**
- * Chooses among the places of all members. Empty members restore by it, and the leader asks it
+ * Chooses among the repositories of all members. Empty members restore by it, and the leader asks it
  * whether they could. It is pure, so every member comes to the same result.
  */
 
 import { membersOf, membersSince, type MemberNote } from '../../backup/member-notes.ts'
 import type { BackupOffer, Offer } from './offer.ts'
-import type { SavedState, Survey } from '../place/place-survey.ts'
+import type { SavedState, Survey } from '../repository/repository-survey.ts'
 
 /** By the members' names, in the order of those. */
 export type Offers = ReadonlyMap<string, Offer>
 
-/** A reason why the chosen place may not have the newest state of a cluster that is gone. */
+/** A reason why the chosen repository may not have the newest state of a cluster that is gone. */
 export type Doubt =
   /** These members are not in --initial-cluster, and may still be running. */
   | { readonly kind: 'unlisted'; readonly names: readonly string[] }
-  /** These members wrote to another place, which is empty now. */
+  /** These members wrote to another repository, which is empty now. */
   | { readonly kind: 'lost'; readonly names: readonly string[] }
-  /** This member's place has passed from the chosen place's owner to a later cluster. */
+  /** This member's repository has passed from the chosen repository's owner to a later cluster. */
   | { readonly kind: 'succeeded'; readonly name: string }
-  /** This member was in the cluster that owns the chosen place, and shows another cluster's place. */
+  /**
+   * This member was in the cluster that owns the chosen repository, and shows another cluster's
+   * repository.
+   */
   | { readonly kind: 'foreign'; readonly name: string }
-  /** This member's place has a lower revision, but a later state or newer users. */
+  /** This member's repository has a lower revision, but a later state or newer users. */
   | { readonly kind: 'later' | 'newer-users'; readonly name: string }
-  /** This member's place has the same revision, and one of the two does not state its users. */
+  /** This member's repository has the same revision, and one of the two does not state its users. */
   | { readonly kind: 'tie'; readonly name: string }
 
 /** The members' clocks may differ by this much before a later time counts against a revision. */
 const CLOCK_SKEW_MS = 60_000
 
-/** Returns the member that restores, or that says why not. Undefined if all places are empty. */
+/** Returns the member that restores, or that says why not. Undefined if all repositories are empty. */
 export function chooseMember(offers: Offers): string | undefined {
   const withKind = (kind: Offer['kind']): string | undefined =>
     [...offers].find(([, offer]) => offer.kind === kind)?.[0]
@@ -36,7 +39,10 @@ export function chooseMember(offers: Offers): string | undefined {
   return withKind('unusable') ?? best?.[0] ?? withKind('used')
 }
 
-/** Returns the chosen member, unless the place of `name` is as good: two places may have one state. */
+/**
+ * Returns the chosen member, unless the repository of `name` is as good: two repositories may have
+ * one state.
+ */
 export function chosenInsteadOf(name: string, offers: Offers): string | undefined {
   const chosen = chooseMember(offers) ?? name
   const [theirs, own] = [offers.get(chosen), offers.get(name)]
@@ -48,7 +54,7 @@ export function chosenInsteadOf(name: string, offers: Offers): string | undefine
   return isSame ? undefined : chosen
 }
 
-/** `name` is the chosen member, and `survey` and `state` describe its place. */
+/** `name` is the chosen member, and `survey` and `state` describe its repository. */
 export function doubtAbout(
   name: string,
   { notes }: Survey,
@@ -69,11 +75,11 @@ export function doubtAbout(
     const kind = conflictBetween(own, offer)
     if (kind !== undefined) return { kind, name: other }
   }
-  const foreign = memberWithForeignPlace(own, notes, offers)
+  const foreign = memberWithForeignRepository(own, notes, offers)
   return foreign === undefined ? undefined : { kind: 'foreign', name: foreign }
 }
 
-/** Leaves out a predecessor's backup, once any place has one of the cluster that replaced it. */
+/** Leaves out a predecessor's backup, once any repository has one of the cluster that replaced it. */
 function currentBackups(offers: Offers): [string, BackupOffer][] {
   const backups = [...offers].flatMap(([name, offer]): [string, BackupOffer][] =>
     offer.kind === 'backup' ? [[name, offer]] : [],
@@ -84,30 +90,33 @@ function currentBackups(offers: Offers): [string, BackupOffer][] {
   )
 }
 
-/** Equal states leave the choice to the order of the names. Members may list one place moments apart. */
+/** Equal states leave the choice to the order of the names. Members may list one repository moments apart. */
 function compareStates(a: BackupOffer, b: BackupOffer): number {
   const areUsersKnown = a.usersOrder !== undefined && b.usersOrder !== undefined
   const users = areUsersKnown ? a.usersOrder - b.usersOrder : 0
   return a.revision - b.revision || users || (areUsersKnown ? a.timeMs - b.timeMs : 0)
 }
 
-/** Whether the place that a member offers is the chosen one, or the one that it wrote to. */
+/** Whether the repository that a member offers is the chosen one, or the one that it wrote to. */
 function isAccountedFor(offer: Offer | undefined, chosen: BackupOffer): boolean {
   if (offer?.kind !== 'used' && offer?.kind !== 'backup') return false
-  return offer.hasOwnNote || (offer.placeId !== undefined && offer.placeId === chosen.placeId)
+  return (
+    offer.hasOwnNote ||
+    (offer.repositoryId !== undefined && offer.repositoryId === chosen.repositoryId)
+  )
 }
 
-/** A member that has never led has no revisions in its place, but it has the record of owners. */
+/** A member that has never led has no revisions in its repository, but it has the record of owners. */
 function showsSuccessor(offer: Offer, { owner, clusterId }: BackupOffer): boolean {
   return 'formerOwners' in offer && offer.formerOwners?.includes(owner ?? clusterId) === true
 }
 
 /**
  * A missing mount need not look empty: the mount point may hold the backup of an earlier cluster, with
- * a note of the same member. The real place may then have later revisions than the chosen one.
+ * a note of the same member. The real repository may then have later revisions than the chosen one.
  */
-function memberWithForeignPlace(
-  { owner, placeId }: BackupOffer,
+function memberWithForeignRepository(
+  { owner, repositoryId }: BackupOffer,
   notes: readonly MemberNote[],
   offers: Offers,
 ): string | undefined {
@@ -116,7 +125,7 @@ function memberWithForeignPlace(
     const offer = offers.get(member)
     if (offer?.kind !== 'used' && offer?.kind !== 'backup') return false
     // Release 0.4.0 records no owner.
-    return offer.owner !== undefined && offer.owner !== owner && offer.placeId !== placeId
+    return offer.owner !== undefined && offer.owner !== owner && offer.repositoryId !== repositoryId
   })
 }
 

@@ -1,7 +1,7 @@
 /** The settings of a member, as flags of the `quorate restore` that a refusal advises. */
 
 import type { Config } from '../../config/config.ts'
-import { DEFAULT_TOKEN } from '../place/signature.ts'
+import { DEFAULT_TOKEN } from '../repository/signature.ts'
 
 /** The settings of a member without data. */
 export type StartSettings = Pick<

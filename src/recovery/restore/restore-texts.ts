@@ -1,4 +1,4 @@
-/** Words the reasons for which a place does not restore by itself, each with the command that helps. */
+/** Words the reasons for which a repository does not restore by itself, each with the command that helps. */
 
 import { unreachable } from '../../base/assert.ts'
 import { shellWord } from '../../base/shell-word.ts'
@@ -8,19 +8,19 @@ import { timeText } from '../../backup/chain/position.ts'
 import type { Disagreement } from '../../backup/chain/restore-plan.ts'
 import { latestNote } from '../../backup/member-notes.ts'
 import type { ChosenState } from '../../backup/restore-note.ts'
-import type { NewestState, SavedState, Survey } from '../place/place-survey.ts'
-import { commandText, flagsFor, type PlaceName } from '../place/place-texts.ts'
+import type { NewestState, SavedState, Survey } from '../repository/repository-survey.ts'
+import { commandText, flagsFor, type RepositoryName } from '../repository/repository-texts.ts'
 import type { Doubt } from './restore-choice.ts'
 
 /** The remedies differ between a cluster that is gone and one that still runs. */
 export interface Remedies {
   /** Advises how to get this timeline, or how to be rid of it. */
   readonly forTimeline: (timeline: number) => string
-  /** Advises how to get the chosen place's newest state, whatever the doubt. */
+  /** Advises how to get the chosen repository's newest state, whatever the doubt. */
   readonly forDoubt: (state: ChosenState) => string
   /** The same, if the members that the backup names no longer exist. */
   readonly forGoneMembers: (state: ChosenState) => string
-  /** Advises what to do if the place has nothing that can be restored. */
+  /** Advises what to do if the repository has nothing that can be restored. */
   readonly forNothing: string
 }
 
@@ -29,9 +29,12 @@ export interface RestoreRemedies extends Remedies {
 }
 
 /** `flags` are those that `quorate restore` needs for this member. */
-export function restoreRemedies(place: PlaceName, flags: readonly string[]): RestoreRemedies {
+export function restoreRemedies(
+  repository: RepositoryName,
+  flags: readonly string[],
+): RestoreRemedies {
   const run = (...words: string[]): string =>
-    `run ${commandText('restore', place, ...words, ...flags)}`
+    `run ${commandText('restore', repository, ...words, ...flags)}`
   const toRestore = (state: ChosenState): string => run(...flagsFor(state))
   return {
     toRestore,
@@ -43,12 +46,12 @@ export function restoreRemedies(place: PlaceName, flags: readonly string[]): Res
 }
 
 /** `own` is the timeline that the cluster continues. */
-export function runningRemedies(place: PlaceName, own: number | undefined): Remedies {
+export function runningRemedies(repository: RepositoryName, own: number | undefined): Remedies {
   return {
     forTimeline: (timeline) =>
       timeline === own
         ? 'this cluster continues it'
-        : `if you do not need it, run ${commandText('backup', place, '--drop-history', `${timeline}`)}`,
+        : `if you do not need it, run ${commandText('backup', repository, '--drop-history', `${timeline}`)}`,
     forDoubt: () => 'give all members one shared place, or move the leadership to each in turn',
     forGoneMembers: () => 'the notes of removed members go within a minute',
     forNothing: 'the leader saves a new one',
@@ -61,7 +64,7 @@ export function targetOf({ chosen, plan }: SavedState): ChosenState {
 
 /** Names the owner's token, because the same cluster may come back under another release name. */
 export function foreignText(
-  { location }: PlaceName,
+  { location }: RepositoryName,
   { notes }: Survey,
   state: SavedState,
   remedies: RestoreRemedies,
@@ -77,7 +80,7 @@ export function foreignText(
 }
 
 export function liveWriterText(
-  { location }: PlaceName,
+  { location }: RepositoryName,
   state: SavedState,
   remedies: RestoreRemedies,
 ): string {
@@ -89,23 +92,23 @@ export function liveWriterText(
 }
 
 export function damageText(
-  place: PlaceName,
+  repository: RepositoryName,
   { problem, before }: DamagedPlan,
   remedies: RestoreRemedies,
 ): string {
   if (before !== undefined)
     return `${problem}; to restore revision ${before.revision}, the last before that, ${remedies.toRestore(before)}`
-  return `${problem}; ${commandText('backup', place, '--list')} shows what is left; ${remedies.forNothing}`
+  return `${problem}; ${commandText('backup', repository, '--list')} shows what is left; ${remedies.forNothing}`
 }
 
 export function unusableText(
-  place: PlaceName,
+  repository: RepositoryName,
   { catalog }: Survey,
   state: Exclude<NewestState, SavedState>,
   remedies: Remedies,
 ): string {
-  const { location } = place
-  const list = commandText('backup', place, '--list')
+  const { location } = repository
+  const list = commandText('backup', repository, '--list')
   if (state.kind === 'none')
     return `${location} was used by a cluster, but no member has its backup: check the mounts; ${remedies.forNothing}`
   if (state.kind === 'overtaken') {
@@ -128,16 +131,16 @@ export function unusableText(
 }
 
 export function doubtText(
-  place: PlaceName,
+  repository: RepositoryName,
   doubt: Doubt,
   state: ChosenState,
   remedies: Remedies,
 ): string {
-  const { location } = place
+  const { location } = repository
   const advice = remedies.forDoubt(state)
   switch (doubt.kind) {
     case 'unlisted':
-      return `${unlistedText(place, doubt.names)}; ${remedies.forGoneMembers(state)}`
+      return `${unlistedText(repository, doubt.names)}; ${remedies.forGoneMembers(state)}`
     case 'lost':
       return `${location} may be stale, because the backups of ${doubt.names.join(', ')} went to a place that is empty now: check its mount; ${advice}`
     case 'succeeded':
@@ -155,7 +158,7 @@ export function doubtText(
   }
 }
 
-export function unlistedText({ location }: PlaceName, names: readonly string[]): string {
+export function unlistedText({ location }: RepositoryName, names: readonly string[]): string {
   const others = names.join(', ')
   return `${location} is the backup of a cluster that may still run on ${others}: add the others to --initial-cluster`
 }

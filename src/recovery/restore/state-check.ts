@@ -1,11 +1,11 @@
-/** Decides whether the member that was chosen may restore the state in its place by itself. */
+/** Decides whether the member that was chosen may restore the state in its repository by itself. */
 
 import type { BackupStore } from '../../backup/backup-store.ts'
 import { latestNote } from '../../backup/member-notes.ts'
 import { standingBid } from '../../backup/ownership.ts'
 import { chosenStateOf, type ChosenState } from '../../backup/restore-note.ts'
-import type { SavedState, Survey } from '../place/place-survey.ts'
-import type { PlaceName } from '../place/place-texts.ts'
+import type { SavedState, Survey } from '../repository/repository-survey.ts'
+import type { RepositoryName } from '../repository/repository-texts.ts'
 import { isOwnBackup, type Claimant } from './backup-owner.ts'
 import { offerOf } from './offer.ts'
 import { chosenInsteadOf, doubtAbout, type Offers } from './restore-choice.ts'
@@ -22,18 +22,18 @@ export async function stateToRestore(
   store: BackupStore,
   survey: Survey,
   offers: Offers,
-  member: Claimant & { readonly place: PlaceName },
+  member: Claimant & { readonly repository: RepositoryName },
   remedies: RestoreRemedies,
 ): Promise<SavedState | string> {
-  const { place, config } = member
-  const { location } = place
+  const { repository, config } = member
+  const { location } = repository
   const state = survey.newest
-  if (state.kind !== 'saved') return unusableText(place, survey, state, remedies)
+  if (state.kind !== 'saved') return unusableText(repository, survey, state, remedies)
   const restore = remedies.toRestore(targetOf(state))
   if (survey.damagedNote !== undefined)
     return `${survey.damagedNote} is damaged; if no member of its cluster runs, ${restore}`
   if (!(await isOwnBackup(store, survey, state.plan, member)))
-    return foreignText(place, survey, state, remedies)
+    return foreignText(repository, survey, state, remedies)
   const role = latestNote(survey.notes, state.plan.clusterId)?.role
   if (role === 'fenced') {
     return (
@@ -55,12 +55,12 @@ export async function stateToRestore(
     )
   }
   const own = new Map(offers).set(config.name, offerOf(survey, config.name))
-  // This member may have been chosen only to report a place that it could not read.
+  // This member may have been chosen only to report a repository that it could not read.
   const other = chosenInsteadOf(config.name, own)
   if (other !== undefined)
     return `${location} has changed since the members compared their places, and ${other} now goes first; start this member again`
   const doubt = doubtAbout(config.name, survey, state, own)
-  return doubt === undefined ? state : doubtText(place, doubt, targetOf(state), remedies)
+  return doubt === undefined ? state : doubtText(repository, doubt, targetOf(state), remedies)
 }
 
 /** The last restore by hand may have been an undo, or only a look at the past. */

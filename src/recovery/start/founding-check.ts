@@ -6,7 +6,7 @@ import type { Origin, QueryCluster } from '../../server/bootstrap/origin.ts'
 import { isOwnBackup } from '../restore/backup-owner.ts'
 import type { StartParts } from '../restore/backup-seed.ts'
 import { offerOf } from '../restore/offer.ts'
-import { surveyPlace, type Survey } from '../place/place-survey.ts'
+import { surveyRepository, type Survey } from '../repository/repository-survey.ts'
 import { restoreFlagsOf } from '../restore/restore-flags.ts'
 import {
   foreignText,
@@ -21,37 +21,37 @@ type Founded = Extract<Origin, { type: 'founded' }>
 
 const QUERY_TIMEOUT_MS = 1000
 
-/** Returns a sentence unless the place is empty, or its cluster is the one that this member founds. */
+/** Returns a sentence unless the repository is empty, or its cluster is the one that this member founds. */
 export async function refusalToFound(
   parts: StartParts,
   { clusterId, memberId, members }: Founded,
   query: QueryCluster,
 ): Promise<string | undefined> {
-  const place = await inspect(parts)
-  if (place.kind === 'empty') {
+  const repository = await inspect(parts)
+  if (repository.kind === 'empty') {
     warnOfFounding(parts)
     return undefined
   }
-  if (place.kind === 'unreadable') return place.message
+  if (repository.kind === 'unreadable') return repository.message
   // A founder may start for the first time after the others have begun the backup.
-  if (!place.survey.notes.some((note) => note.memberId === memberId)) {
+  if (!repository.survey.notes.some((note) => note.memberId === memberId)) {
     const urls = members.flatMap(({ id, peerUrls }) => (id === memberId ? [] : peerUrls))
     const answers = await Promise.all(urls.map((url) => query(url, QUERY_TIMEOUT_MS)))
     if (answers.some((one) => one.ok && one.cluster.clusterId === clusterId)) return undefined
   }
-  if (place.kind === 'foreign') return place.message
-  const used = `this member has no data, but a cluster has used ${parts.place.location} for its backup`
-  const { survey } = place
+  if (repository.kind === 'foreign') return repository.message
+  const used = `this member has no data, but a cluster has used ${parts.repository.location} for its backup`
+  const { survey } = repository
   const remedies = remediesOf(parts)
   if (survey.newest.kind !== 'saved')
-    return `${used}: check --data-dir; ${unusableText(parts.place, survey, survey.newest, remedies)}`
+    return `${used}: check --data-dir; ${unusableText(parts.repository, survey, survey.newest, remedies)}`
   const state = targetOf(survey.newest)
   const { initialCluster } = parts.config
   const listed = new Set(initialCluster.ok ? initialCluster.members.map(({ name }) => name) : [])
-  const unlisted = place.note?.members.filter((name) => !listed.has(name)) ?? []
+  const unlisted = repository.note?.members.filter((name) => !listed.has(name)) ?? []
   if (unlisted.length > 0 && parts.config.discovery === undefined)
-    return `this member has no data, and ${unlistedText(parts.place, unlisted)}, and add --restore-if-empty; ${remedies.forGoneMembers(state)}`
-  if (place.note?.role === 'standby')
+    return `this member has no data, and ${unlistedText(parts.repository, unlisted)}, and add --restore-if-empty; ${remedies.forGoneMembers(state)}`
+  if (repository.note?.role === 'standby')
     return `${used}, and was a standby: check --data-dir, or add --standby-of; if its source is gone for good, ${remedies.toRestore(state)}`
   return (
     `${used}: check --data-dir, add --restore-if-empty to rejoin that cluster or restore it, ` +
@@ -59,26 +59,26 @@ export async function refusalToFound(
   )
 }
 
-/** Returns a sentence if the place may hold writes that the source lacks. */
+/** Returns a sentence if the repository may hold writes that the source lacks. */
 export async function refusalToFollow(parts: StartParts): Promise<string | undefined> {
-  const place = await inspect(parts)
-  if (place.kind === 'empty') return undefined
-  if (place.kind === 'unreadable') return place.message
-  if (place.kind === 'foreign') return place.message
+  const repository = await inspect(parts)
+  if (repository.kind === 'empty') return undefined
+  if (repository.kind === 'unreadable') return repository.message
+  if (repository.kind === 'foreign') return repository.message
   // A fenced source that follows its promoted standby has no write that the other lacks.
-  const role = place.note?.role
+  const role = repository.note?.role
   if (role === 'standby' || role === 'fenced') return undefined
   return (
-    `this member has no data, but a cluster has used ${parts.place.location} for its backup, and ` +
+    `this member has no data, but a cluster has used ${parts.repository.location} for its backup, and ` +
     'may have accepted writes: to become a standby, give it an empty --backup-to; only if this ' +
     'cluster was promoted and no other has taken over since, replace --standby-of with --restore-if-empty'
   )
 }
 
-export function warnOfFounding({ place, logger }: StartParts): void {
+export function warnOfFounding({ repository, logger }: StartParts): void {
   const text =
     'founding an empty cluster, because the backup place is empty; if it had a backup, stop now, mount it, and remove the new data'
-  logger.warn(text, { place: place.location })
+  logger.warn(text, { place: repository.location })
 }
 
 type Inspected =
@@ -90,12 +90,12 @@ type Inspected =
 async function inspect(parts: StartParts): Promise<Inspected> {
   try {
     const store = await parts.openStore()
-    const survey = await surveyPlace(store)
+    const survey = await surveyRepository(store)
     const { owner, notes, newest } = survey
     if (offerOf(survey, parts.config.name).kind === 'empty') return { kind: 'empty' }
     const plan = newest.kind === 'saved' ? newest.plan : undefined
     if (newest.kind === 'saved' && !(await isOwnBackup(store, survey, newest.plan, parts))) {
-      const text = foreignText(parts.place, survey, newest, remediesOf(parts))
+      const text = foreignText(parts.repository, survey, newest, remediesOf(parts))
       return { kind: 'foreign', survey, message: `this member has no data, and ${text}` }
     }
     const note = latestNote(notes, owner?.owner ?? '') ?? latestNote(notes, plan?.clusterId ?? '')
@@ -106,6 +106,6 @@ async function inspect(parts: StartParts): Promise<Inspected> {
   }
 }
 
-function remediesOf({ place, config }: StartParts): RestoreRemedies {
-  return restoreRemedies(place, restoreFlagsOf(config))
+function remediesOf({ repository, config }: StartParts): RestoreRemedies {
+  return restoreRemedies(repository, restoreFlagsOf(config))
 }

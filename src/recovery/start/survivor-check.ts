@@ -13,8 +13,8 @@ import type { BackupSettings } from '../../config/backup-settings.ts'
 import type { Config } from '../../config/config.ts'
 import type { Survivor } from '../../server/bootstrap/forced-cluster.ts'
 import { textOf } from '../../storage/paths.ts'
-import { MEMORY_FILE, rememberedPlaceId } from '../place/old-memory.ts'
-import { commandText, locationKeyOf } from '../place/place-texts.ts'
+import { MEMORY_FILE, rememberedRepositoryId } from '../repository/old-memory.ts'
+import { commandText, locationKeyOf } from '../repository/repository-texts.ts'
 
 export type SurvivorSettings = Pick<
   Config,
@@ -27,15 +27,15 @@ export interface SurvivorPorts {
   readonly readMemory: () => Promise<string | undefined>
 }
 
-type PlaceSettings = Pick<BackupSettings, 'location' | 's3Endpoint' | 'restoresIfEmpty'>
+type RepositorySettings = Pick<BackupSettings, 'location' | 's3Endpoint' | 'restoresIfEmpty'>
 
 /** `memberFolder` is undefined for a member in memory. */
 export function survivorPorts(
-  place: PlaceSettings,
+  repository: RepositorySettings,
   memberFolder: string | undefined,
 ): SurvivorPorts {
   return {
-    openStore: () => openBackupStore(place.location, place),
+    openStore: () => openBackupStore(repository.location, repository),
     readMemory: async () => memberFolder && textOf(join(memberFolder, MEMORY_FILE)),
   }
 }
@@ -44,15 +44,15 @@ export function survivorPorts(
 export async function refusalToForce(
   survivor: Survivor,
   member: SurvivorSettings,
-  place: PlaceSettings,
+  repository: RepositorySettings,
   ports: SurvivorPorts,
 ): Promise<string | undefined> {
   const { revision } = survivor
-  const insist = `start once without --backup-to${place.restoresIfEmpty ? ' and --restore-if-empty' : ''}`
-  const newest = await newestTimeline(survivor, place, ports).catch(reasonOf)
+  const insist = `start once without --backup-to${repository.restoresIfEmpty ? ' and --restore-if-empty' : ''}`
+  const newest = await newestTimeline(survivor, repository, ports).catch(reasonOf)
   if (typeof newest === 'string') {
     return (
-      `--force-new-cluster cannot tell whether the backup in ${place.location} is newer than this ` +
+      `--force-new-cluster cannot tell whether the backup in ${repository.location} is newer than this ` +
       `member: ${newest}; to go on without the comparison, ${insist}`
     )
   }
@@ -60,17 +60,17 @@ export async function refusalToForce(
   const folders = [member.dataDirectory, member.walDirectory].filter(Boolean).join(' and ')
   return (
     `--force-new-cluster would lose writes: this member ends at revision ${revision}, but its backup ` +
-    `in ${place.location} has revision ${newest.end.revision}. To keep them, use a more current ` +
-    `survivor, or move ${folders} aside and run ${restoreCommand(newest, member, place)}. To give ` +
+    `in ${repository.location} has revision ${newest.end.revision}. To keep them, use a more current ` +
+    `survivor, or move ${folders} aside and run ${restoreCommand(newest, member, repository)}. To give ` +
     `them up, ${insist}; the backup then has two histories, which ` +
-    `${commandText('backup', place, '--drop-history', 'N')} settles`
+    `${commandText('backup', repository, '--drop-history', 'N')} settles`
   )
 }
 
-/** Returns undefined if the cluster has saved nothing in the place. Rejects if that is not certain. */
+/** Returns undefined if the cluster has saved nothing in the repository. Rejects if that is not certain. */
 async function newestTimeline(
-  { clusterId, places }: Survivor,
-  place: PlaceSettings,
+  { clusterId, repositories }: Survivor,
+  repository: RepositorySettings,
   { openStore, readMemory }: SurvivorPorts,
 ): Promise<Timeline | undefined> {
   const store = await openStore()
@@ -78,10 +78,10 @@ async function newestTimeline(
   if (head !== undefined) return head.last
   // The folder of a member that has never led may have only the record.
   if ((await readOwnership(store)).owner?.owner === clusterId) return undefined
-  const location = locationKeyOf(place)
+  const location = locationKeyOf(repository)
   const hasUsedIt =
-    places.some((known) => known.location === location) ||
-    rememberedPlaceId(await readMemory(), location) !== undefined
+    repositories.some((known) => known.location === location) ||
+    rememberedRepositoryId(await readMemory(), location) !== undefined
   if (!hasUsedIt) return undefined
   throw new Error('it is not the place that this member has used, so check its mount')
 }
@@ -90,7 +90,7 @@ async function newestTimeline(
 function restoreCommand(
   timeline: Timeline,
   member: SurvivorSettings,
-  place: PlaceSettings,
+  repository: RepositorySettings,
 ): string {
   const { name, dataDirectory, walDirectory, initialClusterToken } = member
   const urls = member.initialAdvertisePeerUrls.map(({ href }) => href)
@@ -102,5 +102,5 @@ function restoreCommand(
     ...['--initial-cluster', urls.map((url) => `${name}=${url}`).join()],
     ...['--initial-cluster-token', initialClusterToken],
   ]
-  return commandText('restore', place, ...flags)
+  return commandText('restore', repository, ...flags)
 }

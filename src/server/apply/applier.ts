@@ -16,7 +16,7 @@ import { Alarms } from './alarms.ts'
 import { applyRequest, standbyStatusOf, type ReplicatedState } from './apply-request.ts'
 import { AUTH_FORMAT, CHECKPOINT_FORMAT, withStandby, type Checkpoint } from './checkpoint.ts'
 import { HashQueue } from './hash-queue.ts'
-import { KnownPlaces } from './known-places.ts'
+import { KnownRepositories } from './known-repositories.ts'
 import { MANY_KEYS } from './many-keys.ts'
 import { confChangeOf, membershipChange, requestOf } from './log-entry.ts'
 import { Membership, type ClusterMember, type MembershipChange } from './membership.ts'
@@ -48,7 +48,7 @@ export class Applier {
   readonly alarms: Alarms
   readonly auth: AuthStore
   readonly standby: Standby
-  readonly places: KnownPlaces
+  readonly repositories: KnownRepositories
   readonly stamps = new RevisionStamps()
   /**
    * The rolling hash of everything applied, with recent values kept for comparison. It lags while a
@@ -76,7 +76,7 @@ export class Applier {
     this.alarms = new Alarms(checkpoint.alarms)
     this.auth = new AuthStore(checkpoint.auth)
     this.standby = new Standby(checkpoint.standby, checkpoint.wasStandby)
-    this.places = new KnownPlaces(checkpoint.places)
+    this.repositories = new KnownRepositories(checkpoint.places)
     this.stamps.adopt(checkpoint.stamps ?? [], checkpoint.revision)
     this.#memberId = checkpoint.memberId
     this.#appliedIndex = checkpoint.appliedIndex
@@ -95,7 +95,7 @@ export class Applier {
       alarms: this.alarms,
       auth: this.auth,
       standby: this.standby,
-      places: this.places,
+      repositories: this.repositories,
       sweptKeysMin,
       onCommit: (commit) => {
         this.#hashes.change(commit)
@@ -156,7 +156,7 @@ export class Applier {
     this.#advance(entry)
     const encoded = confChangeOf(entry)
     const outcome = this.#applyMembershipChange(membershipChange(encoded, entry), applyToRaft)
-    if (encoded.isForced) this.places.release()
+    if (encoded.isForced) this.repositories.release()
     const operation = 'confChange'
     this.#end(entry, operation, outcome)
     const { proposer, requestId } = encoded
@@ -188,7 +188,7 @@ export class Applier {
     this.auth.adopt(checkpoint.auth)
     this.standby.state = checkpoint.standby
     this.standby.hasEnded = checkpoint.wasStandby === true
-    this.places.list = checkpoint.places ?? []
+    this.repositories.list = checkpoint.places ?? []
     this.stamps.adopt(checkpoint.stamps ?? [], checkpoint.revision)
   }
 
@@ -242,7 +242,7 @@ export class Applier {
       auth: this.auth.state(),
       installed: false,
       ...(this.standby.hasEnded && { wasStandby: true }),
-      ...(this.places.list.length > 0 && { places: this.places.list }),
+      ...(this.repositories.list.length > 0 && { places: this.repositories.list }),
     } as const
     const { state: standby } = this.standby
     let stateHash: number | undefined

@@ -30,7 +30,7 @@ import { MEMBER_ZERO, type Alarm, type Alarms } from './alarms.ts'
 import { applyAuthRequest, type AuthRequest } from './apply-auth.ts'
 import { applyStandbyChange, type StandbyParts } from './apply-standby.ts'
 import { applyDeleteRange, applyPut, applyRevoke, applyTxn } from './apply-txn.ts'
-import type { KnownPlaces } from './known-places.ts'
+import type { KnownRepositories } from './known-repositories.ts'
 import { identityOf } from './log-entry.ts'
 import type { Membership } from './membership.ts'
 import { problemWithRequest } from './permission-check.ts'
@@ -40,7 +40,7 @@ import { appendCost, requestCost, type GrowingRequest } from './quota.ts'
 export interface ReplicatedState extends StandbyParts {
   readonly membership: Membership
   readonly alarms: Alarms
-  readonly places: KnownPlaces
+  readonly repositories: KnownRepositories
 }
 
 /** Checks permissions as of this entry, not as of the time when it was proposed. */
@@ -101,11 +101,11 @@ function refuse(state: ReplicatedState, growing?: GrowingRequest): Outcome<never
 
 function publish(
   state: ReplicatedState,
-  { memberId, name, clientUrls, place }: MemberAttributes,
+  { memberId, name, clientUrls, place: repository }: MemberAttributes,
 ): Outcome<object> {
-  const { membership, places } = state
-  if (place === undefined) membership.publish(memberId, name, clientUrls)
-  else places.use(memberId, place, (id) => membership.get(id) !== undefined)
+  const { membership, repositories } = state
+  if (repository === undefined) membership.publish(memberId, name, clientUrls)
+  else repositories.use(memberId, repository, (id) => membership.get(id) !== undefined)
   return done(state, {})
 }
 

@@ -21,7 +21,7 @@ import {
 import type { Peer } from '../../peer/ports.ts'
 import type { ConfState, MemberId } from '../../raft/types.ts'
 import type { Alarm } from './alarms.ts'
-import { isKnownPlace, type KnownPlace } from './known-places.ts'
+import { isKnownRepository, type KnownRepository } from './known-repositories.ts'
 import type { ClusterMember, MembershipState } from './membership.ts'
 import type { StandbyState } from './standby.ts'
 import { isStampBlock, type StampBlock } from './stamp-block.ts'
@@ -55,7 +55,7 @@ export interface Checkpoint {
   /** Set in a promoted standby, which may keep its --standby-of. */
   readonly wasStandby?: boolean
   /** Absent without --backup-to. */
-  readonly places?: readonly KnownPlace[]
+  readonly places?: readonly KnownRepository[]
   /** The times of the revisions. Only a snapshot carries them; a member saves its own in files. */
   readonly stamps?: readonly StampBlock[]
 }
@@ -166,7 +166,7 @@ function isCheckpoint(value: Fields<Checkpoint>): boolean {
     isListOf<LeaseState>(value.leases, isLease) &&
     isAuthState(value.auth) &&
     [value.installed, value.wasStandby ?? false, value.leaving ?? false].every(isFlag) &&
-    isListOf(value.places ?? [], isKnownPlace) &&
+    isListOf(value.places ?? [], isKnownRepository) &&
     (value.stamps === undefined || isListOf(value.stamps, isStampBlock)) &&
     (value.joinedPeers === undefined ||
       isListOf<Peer>(value.joinedPeers, ({ id, urls }) => isId(id) && isTexts(urls)))

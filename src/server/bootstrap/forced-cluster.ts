@@ -8,7 +8,7 @@ import { ConfChange_Type as ConfChangeType, encodeConfChange } from '../../codec
 import type { RaftLogStore, RecoveredLog } from '../../storage/ports.ts'
 import type { Checkpoint } from '../apply/checkpoint.ts'
 import { findRunning, type QueryCluster } from './origin.ts'
-import type { KnownPlace } from '../apply/known-places.ts'
+import type { KnownRepository } from '../apply/known-repositories.ts'
 import { membershipAtEnd } from '../apply/log-membership.ts'
 import type { ClusterMember, Membership } from '../apply/membership.ts'
 
@@ -22,8 +22,8 @@ export interface Survivor {
   readonly clusterId: string
   /** The revision after its whole log. */
   readonly revision: number
-  /** The backup places after its whole log. */
-  readonly places: readonly KnownPlace[]
+  /** The backup repositories after its whole log. */
+  readonly repositories: readonly KnownRepository[]
 }
 
 /** The checks before other members are removed. */

@@ -32,7 +32,7 @@ export async function survivorAtEnd(
     else applier.applyConfChange(entry, () => checkpoint.confState)
   }
   const { clusterId } = checkpoint
-  return { clusterId, revision: store.currentRevision, places: applier.places.list }
+  return { clusterId, revision: store.currentRevision, repositories: applier.repositories.list }
 }
 
 /** Keeps its changes in memory. Scans skip them: only the restore scans, before any put. */

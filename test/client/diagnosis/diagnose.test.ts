@@ -247,7 +247,12 @@ test.for<[string, string, string, facts.ClusterFacts]>([
   ['compaction', 'unknown', 'etcd', cluster({})],
   ['backup', 'done', 'a restorable one', cluster(saved(true))],
   ['backup', 'missing', 'a refused one', cluster(saved(false))],
-  ['backup', 'missing', 'a folder each', cluster(saved(true), { metrics: { hasOwnPlace: true } })],
+  [
+    'backup',
+    'missing',
+    'a folder each',
+    cluster(saved(true), { metrics: { hasOwnRepository: true } }),
+  ],
   ['backup', 'missing', 'no token', cluster(saved(true), { metrics: { needsSameUrls: true } })],
   ['backup', 'missing', 'none', cluster(UPGRADED)],
   ['backup', 'unknown', 'an unchecked one', cluster(saved())],

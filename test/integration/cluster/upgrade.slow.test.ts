@@ -56,10 +56,10 @@ describe.skipIf(isMissing(release, beforeKeptRecords, beforeSchemas))(
     }
 
     it('keeps one history in the backup, which restores after the step back', async (test) => {
-      const place = bed.temporaryDirectory()
+      const repository = bed.temporaryDirectory()
       const { cluster, steps } = await startRelease(test, [
         '--backup-to',
-        place,
+        repository,
         '--restore-if-empty',
       ])
       await saved(await cluster.leader(), 1)
@@ -71,8 +71,8 @@ describe.skipIf(isMissing(release, beforeKeptRecords, beforeSchemas))(
       }
       await restorable(await cluster.leader())
       expect(cluster.log).not.toMatch(/stopped serving|--claim/)
-      expect(filesIn(place, '.history')).toHaveLength(1)
-      const restore = [programOf(release).path, 'restore', place, '--dry-run']
+      expect(filesIn(repository, '.history')).toHaveLength(1)
+      const restore = [programOf(release).path, 'restore', repository, '--dry-run']
       expect(
         execFileSync(process.execPath, restore, { encoding: 'utf8', stdio: 'pipe' }),
       ).toContain('with 6 keys')

@@ -95,24 +95,24 @@ describe('the commands of docs/backup.md', () => {
     client.close()
   })
 
-  it("rehearse a restore without touching the cluster's place, and claim an emptied one", async () => {
-    const place = join(shell.folder, 'backups')
+  it("rehearse a restore without touching the cluster's repository, and claim an emptied one", async () => {
+    const repository = join(shell.folder, 'backups')
     const server = await shell.startServer('quorate --data-dir old.etcd --backup-to backups')
     const client = shell.client()
     await fill(client)
     const contents = await contentsOf(client)
     await server.waitForOutput(/saved /)
-    renameSync(place, `${place}.lost`)
+    renameSync(repository, `${repository}.lost`)
     await shell.run(commandsOf('Move to a new repository'))
     await server.waitForOutput(/saved [^]*saved /)
     await server.stop()
 
-    const before = readdirSync(place)
+    const before = readdirSync(repository)
     const [restore = '', start = ''] = commandsOf('Rehearse a restore, or seed staging')
     await shell.run([restore])
     await shell.startServer(start)
     expect(await contentsOf(client)).toEqual(contents)
-    expect(readdirSync(place)).toEqual(before)
+    expect(readdirSync(repository)).toEqual(before)
     client.close()
   })
 

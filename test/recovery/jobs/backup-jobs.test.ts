@@ -21,7 +21,7 @@ async function restorableBackup() {
     server: {
       isLeading: true,
       view: {
-        applier: { places: { list: [] } },
+        applier: { repositories: { list: [] } },
         onCommit: () => undefined,
         wallMs: () => 0,
         clock: { nowMs: () => 0 },

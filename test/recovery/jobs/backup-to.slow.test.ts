@@ -17,7 +17,7 @@ import { keysOf, loseVolumes, metricOf, noted, put, saved } from '../own-backup.
 const bed = new TestBed()
 afterAll(() => bed.cleanUp())
 
-const newPlace = (): string => join(bed.temporaryDirectory(), 'backups')
+const newRepository = (): string => join(bed.temporaryDirectory(), 'backups')
 const FAILING = 'quorate_job_failing_seconds{name="backup"}'
 
 async function run(...args: string[]): Promise<[code: number | null, output: string]> {
@@ -26,8 +26,10 @@ async function run(...args: string[]): Promise<[code: number | null, output: str
 }
 
 test('a member needs no login for its backup, and never starts over it', async (test) => {
-  const place = newPlace()
-  const member = (await bed.startCluster({ test, size: 1, args: ['--backup-to', place] })).member(0)
+  const repository = newRepository()
+  const member = (
+    await bed.startCluster({ test, size: 1, args: ['--backup-to', repository] })
+  ).member(0)
   await member.ok('Auth.UserAdd', { name: 'root', password: 'secret' })
   await member.ok('Auth.UserGrantRole', { user: 'root', role: 'root' })
   await member.ok('Auth.AuthEnable', {})
@@ -47,18 +49,18 @@ test('a member needs no login for its backup, and never starts over it', async (
   member.relaunch()
   expect(await member.exited()).toMatchObject({ code: 1 })
   expect(member.output).toMatch(/has no data, but a cluster has used .* add --restore-if-empty/)
-  expect(await run('restore', place, '--data-dir', member.dataDirectory)).toEqual([
+  expect(await run('restore', repository, '--data-dir', member.dataDirectory)).toEqual([
     0,
     expect.stringContaining('revision 3 with 2 keys'),
   ])
-  expect(await run('history', 'last', '--from', place)).toEqual([
+  expect(await run('history', 'last', '--from', repository)).toEqual([
     0,
     expect.stringContaining('root'),
   ])
 })
 
 test('the backup has the leases and the users that came after its first snapshot', async (test) => {
-  const args = ['--backup-to', newPlace(), '--restore-if-empty']
+  const args = ['--backup-to', newRepository(), '--restore-if-empty']
   const member = (await bed.startCluster({ test, size: 1, args })).member(0)
   await saved(member, 1)
   await member.ok('Auth.UserAdd', { name: 'ann', password: 'secret' })
@@ -82,15 +84,17 @@ test('the backup has the leases and the users that came after its first snapshot
 })
 
 test('a failing backup shows in the metrics, the doctor and the console, and recovers', async (test) => {
-  const place = newPlace()
-  const member = (await bed.startCluster({ test, size: 1, args: ['--backup-to', place] })).member(0)
+  const repository = newRepository()
+  const member = (
+    await bed.startCluster({ test, size: 1, args: ['--backup-to', repository] })
+  ).member(0)
   await saved(member, await put(member, 'before'))
   expect(await metricOf(member, FAILING)).toBe(0)
   const page = new JsonClient(member.clientUrl)
   const statusBar = () => page.call('ui/api/member', {})
   await expect.poll(statusBar).toMatchObject({ isBackupFailing: false })
-  rmSync(place, { recursive: true })
-  writeFileSync(place, 'a file in the way')
+  rmSync(repository, { recursive: true })
+  writeFileSync(repository, 'a file in the way')
   const revision = await put(member, 'during')
   await until('a failure', async () => ((await metricOf(member, FAILING)) ?? 0) > 0)
   const [, doctor] = await run('doctor', '--endpoints', member.endpoint)
@@ -100,9 +104,9 @@ test('a failing backup shows in the metrics, the doctor and the console, and rec
   expect(diagnosis).toMatch(/has been failing for \d+ s: cannot .*backups/)
   expect(member.output).toMatch(/"warn".*cannot .*; retrying/)
   expect(await keysOf(member)).toEqual(['before', 'during'])
-  rmSync(place)
-  mkdirSync(place)
-  expect(await run('backup', place, '--claim', '--endpoints', member.endpoint)).toEqual([
+  rmSync(repository)
+  mkdirSync(repository)
+  expect(await run('backup', repository, '--claim', '--endpoints', member.endpoint)).toEqual([
     0,
     expect.stringContaining('now belongs to cluster'),
   ])
@@ -112,7 +116,7 @@ test('a failing backup shows in the metrics, the doctor and the console, and rec
 
 test('a backup thread that keeps crashing shows in the metrics, and the server serves on', async () => {
   // Only the build has the thread's file, so it crashes in a server from the sources.
-  const server = await start({ dataDir: bed.temporaryDirectory(), backupTo: newPlace() })
+  const server = await start({ dataDir: bed.temporaryDirectory(), backupTo: newRepository() })
   const [clientUrl = ''] = server.endpoints
   await until('a second crash', async () => ((await metricOf({ clientUrl }, FAILING)) ?? 0) > 1)
   expect(await run('put', 'key', 'value', '--endpoints', clientUrl)).toEqual([0, 'OK\n'])
@@ -128,7 +132,7 @@ test('a backup continues after a crash of its thread, but does not look healthy 
   }
   process.on('worker', onWorker)
   onTestFinished(() => void process.off('worker', onWorker))
-  const options = { dataDir: bed.temporaryDirectory(), backupTo: newPlace() }
+  const options = { dataDir: bed.temporaryDirectory(), backupTo: newRepository() }
   const [clientUrl = ''] = (await stoppedWithTest(builtEmbed().startServer(options))).endpoints
   await saved({ name: 'the server', clientUrl }, 1)
   await (await until("the backup's thread", () => thread)).terminate()
@@ -141,8 +145,8 @@ test('a backup continues after a crash of its thread, but does not look healthy 
 })
 
 test('a new leader continues the backup without a new snapshot', async (test) => {
-  const place = newPlace()
-  const cluster = await bed.startCluster({ test, args: ['--backup-to', place] })
+  const repository = newRepository()
+  const cluster = await bed.startCluster({ test, args: ['--backup-to', repository] })
   const first = await cluster.leader()
   await saved(first, 1)
   await saved(first, await put(first, 'a'))
@@ -153,19 +157,19 @@ test('a new leader continues the backup without a new snapshot', async (test) =>
   await first.kill9()
   const second = await cluster.leader()
   await saved(second, await put(second, 'c'))
-  expect(readdirSync(place).filter((name) => name.endsWith('.db'))).toHaveLength(1)
-  expect(await run('restore', place, '--data-dir', join(place, '../restored'))).toEqual([
+  expect(readdirSync(repository).filter((name) => name.endsWith('.db'))).toHaveLength(1)
+  expect(await run('restore', repository, '--data-dir', join(repository, '../restored'))).toEqual([
     0,
     expect.stringContaining('revision 4 with 3 keys'),
   ])
 })
 
 test('a founder may start for the first time after the others have begun the backup', async (test) => {
-  const place = newPlace()
+  const repository = newRepository()
   const cluster = await bed.startCluster({ test })
   await loseVolumes(cluster.members)
   const late = cluster.member(2)
-  const args = [...late.arguments, '--backup-to', place]
+  const args = [...late.arguments, '--backup-to', repository]
   for (const member of cluster.members) if (member !== late) member.launch(args)
   const leader = await cluster.leader()
   await saved(leader, await put(leader, 'a'))
@@ -176,7 +180,7 @@ test('a founder may start for the first time after the others have begun the bac
 
 test('an embedded server backs itself up, and restores into an empty folder', async () => {
   const { startServer } = builtEmbed()
-  const options = { backupTo: newPlace(), restoreIfEmpty: true }
+  const options = { backupTo: newRepository(), restoreIfEmpty: true }
   await expect(startServer(options)).rejects.toMatchObject({ code: 'ERR_OPTION' })
   const startEmpty = () =>
     stoppedWithTest(startServer({ ...options, dataDir: bed.temporaryDirectory() }))
@@ -195,7 +199,7 @@ test('an embedded server backs itself up, and restores into an empty folder', as
 test('a standby backs itself up across its promotion, and is then never created again', async () => {
   const { startServer } = builtEmbed()
   const source = await stoppedWithTest(startServer())
-  const [dataDir, backupTo] = [bed.temporaryDirectory(), newPlace()]
+  const [dataDir, backupTo] = [bed.temporaryDirectory(), newRepository()]
   const options = { standbyOf: source.endpoints, dataDir, backupTo }
   const standby = await stoppedWithTest(startServer(options))
   const [clientUrl = ''] = standby.endpoints
@@ -212,10 +216,10 @@ test('a standby backs itself up across its promotion, and is then never created 
   await expect(startServer(options)).rejects.toThrow(/may have accepted writes/)
 })
 
-test('a standby that has lost its volume becomes a standby again, and keeps its place', async () => {
+test('a standby that has lost its volume becomes a standby again, and keeps its repository', async () => {
   const { startServer } = builtEmbed()
   const source = await stoppedWithTest(startServer())
-  const backupTo = newPlace()
+  const backupTo = newRepository()
   const startEmpty = async (options: object) => {
     const dataDir = bed.temporaryDirectory()
     const server = await stoppedWithTest(startServer({ dataDir, backupTo, ...options }))
@@ -245,7 +249,7 @@ test('a standby that has lost its volume becomes a standby again, and keeps its 
 
 test('a fenced source does not restore itself, and can follow its successor', async () => {
   const { startServer } = builtEmbed()
-  const backupTo = newPlace()
+  const backupTo = newRepository()
   const startEmpty = (options: object) =>
     stoppedWithTest(startServer({ dataDir: bed.temporaryDirectory(), backupTo, ...options }))
   const source = await startEmpty({ restoreIfEmpty: true })
@@ -277,8 +281,8 @@ test('a fenced source does not restore itself, and can follow its successor', as
 test.for([1, 3])(
   'a clean stop of %i saves every acknowledged write, and the users',
   async (size, test) => {
-    const place = newPlace()
-    const cluster = await bed.startCluster({ test, size, args: ['--backup-to', place] })
+    const repository = newRepository()
+    const cluster = await bed.startCluster({ test, size, args: ['--backup-to', repository] })
     const leader = await cluster.leader()
     await saved(leader, 1)
     await noted(cluster.members)
@@ -290,7 +294,7 @@ test.for([1, 3])(
     expect(cluster.log).not.toContain('incomplete')
 
     const dataDir = join(bed.temporaryDirectory(), 'restored')
-    expect(await run('restore', place, '--data-dir', dataDir)).toEqual([0, expect.any(String)])
+    expect(await run('restore', repository, '--data-dir', dataDir)).toEqual([0, expect.any(String)])
     const restored = await stoppedWithTest(builtEmbed().startServer({ dataDir }))
     const { client } = new Source(restored.endpoints)
     expect(await lostWrites(client, load.acknowledged)).toEqual([])
@@ -299,15 +303,17 @@ test.for([1, 3])(
 )
 
 test('a stop that cannot save says so, and a restart continues at once', async (test) => {
-  const place = newPlace()
-  const member = (await bed.startCluster({ test, size: 1, args: ['--backup-to', place] })).member(0)
+  const repository = newRepository()
+  const member = (
+    await bed.startCluster({ test, size: 1, args: ['--backup-to', repository] })
+  ).member(0)
   await saved(member, await put(member, 'saved'))
   await member.kill9()
   member.relaunch()
   await readyToServe(member)
   await saved(member, await put(member, 'after the restart'))
   expect(member.output).not.toContain('watching')
-  renameSync(place, `${place}.unmounted`)
+  renameSync(repository, `${repository}.unmounted`)
   await put(member, 'unsaved')
   expect(await member.terminate()).toMatchObject({ code: 0 })
   expect(member.output).toMatch(

@@ -14,9 +14,13 @@ const bed = new TestBed()
 afterAll(() => bed.cleanUp())
 const test = base.runIf(canBlockPool)
 
-/** Returns once the member hangs in a read of its place's record. The result frees it. */
-async function hang(member: ClusterMember, place: string): Promise<() => void> {
-  const [record, kept, fifo] = [join(place, 'quorate-place.json'), `${place}.kept`, `${place}.fifo`]
+/** Returns once the member hangs in a read of its repository's record. The result frees it. */
+async function hang(member: ClusterMember, repository: string): Promise<() => void> {
+  const [record, kept, fifo] = [
+    join(repository, 'quorate-place.json'),
+    `${repository}.kept`,
+    `${repository}.fifo`,
+  ]
   await saved(member, await put(member, 'before'))
   execFileSync('mkfifo', [fifo])
   execFileSync('ln', [record, kept])
@@ -33,15 +37,15 @@ async function hang(member: ClusterMember, place: string): Promise<() => void> {
 }
 
 test('a hung folder holds no thread of the pool, shows as failing, and may return', async (test) => {
-  const place = join(bed.temporaryDirectory(), 'backups')
+  const repository = join(bed.temporaryDirectory(), 'backups')
   const cluster = await bed.startCluster({
     test,
     size: 1,
-    args: ['--backup-to', place],
+    args: ['--backup-to', repository],
     commandOf: (_name, command) => ['env', 'UV_THREADPOOL_SIZE=1', ...command],
   })
   const member = cluster.member(0)
-  const free = await hang(member, place)
+  const free = await hang(member, repository)
   // A physical compaction needs a checkpoint, and so the pool's only thread.
   await member.ok('KV.Compact', { revision: await put(member, 'more'), physical: true })
   await failing(member, 'backup')
@@ -51,9 +55,11 @@ test('a hung folder holds no thread of the pool, shows as failing, and may retur
 })
 
 test('SIGTERM stops a member whose folder hangs, after its usual steps', async (test) => {
-  const place = join(bed.temporaryDirectory(), 'backups')
-  const member = (await bed.startCluster({ test, size: 1, args: ['--backup-to', place] })).member(0)
-  const free = await hang(member, place)
+  const repository = join(bed.temporaryDirectory(), 'backups')
+  const member = (
+    await bed.startCluster({ test, size: 1, args: ['--backup-to', repository] })
+  ).member(0)
+  const free = await hang(member, repository)
   expect(await member.terminate()).toMatchObject(
     'execve' in process ? { code: 0 } : { signal: 'SIGTERM' },
   )

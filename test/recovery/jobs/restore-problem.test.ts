@@ -1,4 +1,4 @@
-/** The leader's check of the members' places and --initial-cluster. */
+/** The leader's check of the members' repositories and --initial-cluster. */
 
 import { expect, test } from 'vitest'
 import { readCatalog } from '../../../src/backup/chain/catalog.ts'
@@ -8,12 +8,12 @@ import { MemoryStore } from '../../backup/memory-store.ts'
 
 const clusterId = '00000000000000c1'
 
-/** Member `a` leads, and all `members` without a report share a place that has its newest state. */
+/** Member `a` leads, and all `members` without a report share a repository that has its newest state. */
 async function problemOf(members: string[], listed: string[], reports = new Map()) {
   const notes = members.map((name) => ({ clusterId, name, members, appliedIndex: 1 }))
   const newest = { kind: 'saved', plan: { clusterId, revision: 5, timeline: 1 } }
   return restoreProblem({
-    place: { location: 'place', s3Endpoint: '' },
+    repository: { location: 'place', s3Endpoint: '' },
     facts: { clusterId, name: 'a', members, revision: 5, restart: { listed, foundingId: '' } },
     survey: { notes, newest, catalog: await readCatalog(new MemoryStore()) },
     reports,
@@ -33,7 +33,7 @@ test('gives a listed member time to rejoin after a restore', async () => {
   expect(await problemOf(['a', 'b'], ['a', 'b', 'c'])).toMatchObject({ isUncertain: true })
 })
 
-test('advises moving the leadership to a member whose own place would stop a restore', async () => {
+test('advises moving the leadership to a member whose own repository would stop a restore', async () => {
   const reports = new Map([['b', { placeId: 'b', offer: encodeOffer({ kind: 'unusable' }) }]])
   const problem = await problemOf(['a', 'b'], ['a', 'b'], reports)
   expect(problem?.reason).toContain('move the leadership to b')

@@ -1,4 +1,4 @@
-/** The choices of empty members, from what their places hold. */
+/** The choices of empty members, from what their repositories hold. */
 
 import { existsSync, readdirSync, rmSync, truncateSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -6,7 +6,7 @@ import { expect, onTestFinished, test, vi } from 'vitest'
 import { FolderStore } from '../../../src/backup/folder-store.ts'
 import { writeNote, type MemberNote } from '../../../src/backup/member-notes.ts'
 import { readOwnership } from '../../../src/backup/ownership.ts'
-import { PLACE_RECORD } from '../../../src/backup/place-record.ts'
+import { REPOSITORY_RECORD } from '../../../src/backup/repository-record.ts'
 import { EtcdClient } from '../../../src/client/etcd-client.ts'
 import { localClientOptions } from '../../../src/client/local-client.ts'
 import { parseCommandLine } from '../../../src/config/config.ts'
@@ -35,8 +35,8 @@ interface Contents {
   readonly note?: Partial<MemberNote>
 }
 
-/** Returns a place with the notes of `writers`, and a snapshot. */
-async function placeOf(writers: string[], contents: Contents = {}): Promise<string> {
+/** Returns a repository with the notes of `writers`, and a snapshot. */
+async function repositoryOf(writers: string[], contents: Contents = {}): Promise<string> {
   const { members = writers, hasBackup = true, note } = contents
   const store = new FolderStore(await temporaryDirectory())
   for (const name of writers) {
@@ -68,11 +68,11 @@ async function emptySnapshot(): Promise<Buffer> {
   return Buffer.concat(blobs)
 }
 
-async function partsOf(name: string, place: string, names: string[], token = 'token') {
+async function partsOf(name: string, repository: string, names: string[], token = 'token') {
   const words = Object.entries({
     '--name': name,
     '--data-dir': await temporaryDirectory(),
-    '--backup-to': place,
+    '--backup-to': repository,
     '--initial-advertise-peer-urls': urlOf(name),
     '--initial-cluster': names.map((one) => `${one}=${urlOf(one)}`).join(),
     '--initial-cluster-token': token,
@@ -93,11 +93,11 @@ async function partsOf(name: string, place: string, names: string[], token = 'to
 }
 
 /** Returns the name of the member that acts, and its refusal. */
-async function outcome(places: Record<string, string>, token?: string): Promise<unknown[]> {
+async function outcome(repositories: Record<string, string>, token?: string): Promise<unknown[]> {
   const seeds = new Map<string, BackupSeed>()
   const offers = new Map<string, string>()
-  for (const [name, place] of Object.entries(places)) {
-    const seed = new BackupSeed(await partsOf(name, place, Object.keys(places), token))
+  for (const [name, repository] of Object.entries(repositories)) {
+    const seed = new BackupSeed(await partsOf(name, repository, Object.keys(repositories), token))
     seeds.set(name, seed)
     seed.look()
     offers.set(name, await until('an offer', () => seed.offer))
@@ -109,95 +109,102 @@ async function outcome(places: Record<string, string>, token?: string): Promise<
 
 const refusal = (text: string): unknown => expect.stringContaining(text)
 
-test('members with empty places found an empty cluster', async () => {
-  const place = join(await temporaryDirectory(), 'not yet there')
-  expect(await outcome({ a: place, b: place })).toEqual([true, true])
+test('members with empty repositories found an empty cluster', async () => {
+  const repository = join(await temporaryDirectory(), 'not yet there')
+  expect(await outcome({ a: repository, b: repository })).toEqual([true, true])
 })
 
 test("the member with a backup restores it, also a command's that has no notes", async () => {
-  const places = { a: await placeOf([], { hasBackup: false }), b: await placeOf([]) }
-  expect(await outcome(places)).toEqual(['b', undefined])
+  const repositories = {
+    a: await repositoryOf([], { hasBackup: false }),
+    b: await repositoryOf([]),
+  }
+  expect(await outcome(repositories)).toEqual(['b', undefined])
 })
 
 test('a member does not restore a cluster that has members beyond --initial-cluster', async () => {
-  const place = await placeOf(['a', 'b', 'c'])
-  expect(await outcome({ a: place })).toEqual([
+  const repository = await repositoryOf(['a', 'b', 'c'])
+  expect(await outcome({ a: repository })).toEqual([
     'a',
     refusal('may still run on b, c: add the others'),
   ])
-  expect(await outcome({ a: place, b: place, c: place })).toEqual(['a', undefined])
+  expect(await outcome({ a: repository, b: repository, c: repository })).toEqual(['a', undefined])
 })
 
-test('members refuse if a place was used and has no backup, or cannot be read', async () => {
-  const used = await placeOf(['a'], { hasBackup: false })
+test('members refuse if a repository was used and has no backup, or cannot be read', async () => {
+  const used = await repositoryOf(['a'], { hasBackup: false })
   expect(await outcome({ a: used })).toEqual(['a', refusal('no member has its backup')])
   const file = join(await temporaryDirectory(), 'file')
   writeFileSync(file, '')
-  expect(await outcome({ a: await placeOf([]), b: file })).toEqual(['b', refusal('ENOTDIR')])
+  expect(await outcome({ a: await repositoryOf([]), b: file })).toEqual(['b', refusal('ENOTDIR')])
 })
 
 test('a member refuses the backup of another token, and prints the whole command', async () => {
-  const place = await placeOf(['a'])
+  const repository = await repositoryOf(['a'])
   const flags =
     '--first-member --name a --data-dir \\S+ --initial-advertise-peer-urls http://a:2380'
   const cluster = '--initial-cluster a=http://a:2380 --initial-cluster-token staging'
-  const command = new RegExp(`"quorate restore ${place} --history 1 ${flags} ${cluster}"`)
-  const [, text] = await outcome({ a: place }, 'staging')
+  const command = new RegExp(`"quorate restore ${repository} --history 1 ${flags} ${cluster}"`)
+  const [, text] = await outcome({ a: repository }, 'staging')
   expect(text).toMatch(command)
   expect(text).toContain('its token was token')
 })
 
 test('with the default token, only the same address shows that a backup is its own', async () => {
-  const placeAt = (url: string) =>
-    placeOf(['a'], { note: { signature: { token: 'etcd-cluster', peerUrls: [url] } } })
+  const repositoryAt = (url: string) =>
+    repositoryOf(['a'], { note: { signature: { token: 'etcd-cluster', peerUrls: [url] } } })
   const token = 'etcd-cluster'
-  expect(await outcome({ a: await placeAt(urlOf('a')) }, token)).toEqual(['a', undefined])
-  expect(await outcome({ a: await placeAt(urlOf('z')) }, token)).toEqual([
+  expect(await outcome({ a: await repositoryAt(urlOf('a')) }, token)).toEqual(['a', undefined])
+  expect(await outcome({ a: await repositoryAt(urlOf('z')) }, token)).toEqual([
     'a',
     refusal('belongs to'),
   ])
 })
 
 test('a member refuses an unsigned backup whose snapshot has other addresses', async () => {
-  const place = await placeOf(['a'], { note: { signature: undefined as never } })
-  expect(await outcome({ a: place })).toEqual(['a', refusal('belongs to')])
+  const repository = await repositoryOf(['a'], { note: { signature: undefined as never } })
+  expect(await outcome({ a: repository })).toEqual(['a', refusal('belongs to')])
 })
 
 test('a founder may start over a backup only as a newcomer to a running cluster', async () => {
   const silent: QueryCluster = async () => ({ ok: false, reason: 'refused' })
   const running: QueryCluster = async () => ({ ok: true, cluster: { ...FOUNDED, members: [] } })
-  const refusalAt = async (place: string, query: QueryCluster) =>
-    refusalToFound(await partsOf('a', place, ['a', 'b']), FOUNDED, query)
-  const ofOther = await placeOf(['b'])
-  expect(await refusalAt(await placeOf([], { hasBackup: false }), silent)).toBeUndefined()
+  const refusalAt = async (repository: string, query: QueryCluster) =>
+    refusalToFound(await partsOf('a', repository, ['a', 'b']), FOUNDED, query)
+  const ofOther = await repositoryOf(['b'])
+  expect(await refusalAt(await repositoryOf([], { hasBackup: false }), silent)).toBeUndefined()
   expect(await refusalAt(ofOther, running)).toBeUndefined()
   expect(await refusalAt(ofOther, silent)).toContain('add --restore-if-empty')
-  expect(await refusalAt(await placeOf(['a', 'b']), running)).toContain('add --restore-if-empty')
+  expect(await refusalAt(await repositoryOf(['a', 'b']), running)).toContain(
+    'add --restore-if-empty',
+  )
 })
 
 test('a new standby may follow over the backup of a standby or a fenced source, and no other', async () => {
   const refusalOver = async (note: Partial<MemberNote>) =>
-    refusalToFollow(await partsOf('a', await placeOf(['a'], { note }), ['a']))
+    refusalToFollow(await partsOf('a', await repositoryOf(['a'], { note }), ['a']))
   expect(await refusalOver({ role: 'standby' })).toBeUndefined()
   expect(await refusalOver({ role: 'fenced' })).toBeUndefined()
   expect(await refusalOver({ role: 'primary' })).toContain('may have accepted writes')
   expect(await refusalOver({})).toContain('may have accepted writes')
 })
 
-/** Returns a place of member a with a snapshot, and a log file for each of the revisions 2 to 4. */
-async function loggedPlace(contents: Contents = {}): Promise<[place: string, files: string[]]> {
-  const place = await placeOf(['a'], { ...contents, hasBackup: false })
-  const chain = new ChainFiles(new FolderStore(place), {
+/** Returns a repository of member a with a snapshot, and a log file for each of the revisions 2 to 4. */
+async function loggedRepository(
+  contents: Contents = {},
+): Promise<[repository: string, files: string[]]> {
+  const repository = await repositoryOf(['a'], { ...contents, hasBackup: false })
+  const chain = new ChainFiles(new FolderStore(repository), {
     chain: { clusterId, chainId: '000000aa' },
   })
   const names = [await chain.snapshot(await emptySnapshot())]
   for (const key of ['x', 'y', 'z']) names.push(await chain.put(1000, key))
-  return [place, names.map((name) => join(place, name))]
+  return [repository, names.map((name) => join(repository, name))]
 }
 
 /** Runs each restore that member a advises into an empty directory, and returns its first line. */
-async function followAdvice(place: string, token?: string): Promise<string[]> {
-  const [, text] = await outcome({ a: place }, token)
+async function followAdvice(repository: string, token?: string): Promise<string[]> {
+  const [, text] = await outcome({ a: repository }, token)
   const results: string[] = []
   for (const [, command = ''] of String(text).matchAll(/"quorate (restore [^"]+)"/g)) {
     const words = command.split(' ')
@@ -211,11 +218,11 @@ async function followAdvice(place: string, token?: string): Promise<string[]> {
   return results
 }
 
-type Damage = (place: string, files: string[]) => void
-const notePath = (place: string): string =>
+type Damage = (repository: string, files: string[]) => void
+const notePath = (repository: string): string =>
   join(
-    place,
-    readdirSync(place).find((name) => name.endsWith('.member'))!,
+    repository,
+    readdirSync(repository).find((name) => name.endsWith('.member'))!,
   )
 
 test.for<[string, Contents, Damage | undefined, string]>([
@@ -223,79 +230,86 @@ test.for<[string, Contents, Damage | undefined, string]>([
   ['another token', { note: { signature: { token: 'old', peerUrls: [] } } }, undefined, '3 keys'],
   ['the backup of a standby', { note: { role: 'standby' } }, undefined, '3 keys'],
   ['the backup of a fenced source', { note: { role: 'fenced' } }, undefined, '3 keys'],
-  ['a cut note', {}, (place) => truncateSync(notePath(place), 9), '3 keys'],
+  ['a cut note', {}, (repository) => truncateSync(notePath(repository), 9), '3 keys'],
   ['a cut log file', {}, (_, files) => truncateSync(files[3]!, 30), '2 keys'],
   ['a missing log file', {}, (_, files) => rmSync(files[2]!), '1 key'],
   ['a log without its snapshot', {}, (_, files) => rmSync(files[0]!), '0 keys'],
   ['notes without a backup', {}, (_, files) => files.forEach((one) => rmSync(one)), '0 keys'],
 ])('the refusal of %s prints one command, which works', async ([, contents, damage, keys]) => {
-  const [place, files] = await loggedPlace(contents)
-  damage?.(place, files)
-  expect(await followAdvice(place)).toEqual([keys])
+  const [repository, files] = await loggedRepository(contents)
+  damage?.(repository, files)
+  expect(await followAdvice(repository)).toEqual([keys])
 })
 
 test('a member asks which state is meant, if an undo has been restored but not started', async () => {
-  const [place] = await loggedPlace()
+  const [repository] = await loggedRepository()
   const restore = async (...flags: string[]) =>
-    runInProcess(['restore', place, '--data-dir', await temporaryDirectory(), ...flags])
+    runInProcess(['restore', repository, '--data-dir', await temporaryDirectory(), ...flags])
   await restore('--rev', '2')
-  expect(await followAdvice(place)).toEqual(['1 key', '3 keys'])
+  expect(await followAdvice(repository)).toEqual(['1 key', '3 keys'])
   await restore('--rev', '2', '--copy')
-  expect(await outcome({ a: place })).toEqual(['a', undefined])
+  expect(await outcome({ a: repository })).toEqual(['a', undefined])
 })
 
-test('a member restores from a place whose record is cut', async () => {
-  const [place] = await loggedPlace()
-  writeFileSync(join(place, PLACE_RECORD), '{"id":"00')
-  expect(await outcome({ a: place })).toEqual(['a', undefined])
+test('a member restores from a repository whose record is cut', async () => {
+  const [repository] = await loggedRepository()
+  writeFileSync(join(repository, REPOSITORY_RECORD), '{"id":"00')
+  expect(await outcome({ a: repository })).toEqual(['a', undefined])
 })
 
-test('a member restores from a read-only place, but not from one that fails', async () => {
-  const [place] = await loggedPlace()
+test('a member restores from a read-only repository, but not from one that fails', async () => {
+  const [repository] = await loggedRepository()
   const write = vi.spyOn(FolderStore.prototype, 'write')
   onTestFinished(() => write.mockRestore())
   write.mockRejectedValue(Object.assign(new Error('input/output error'), { code: 'EIO' }))
-  expect(await outcome({ a: place })).toEqual(['a', refusal('input/output error')])
+  expect(await outcome({ a: repository })).toEqual(['a', refusal('input/output error')])
   write.mockRejectedValue(Object.assign(new Error('read-only file system'), { code: 'EROFS' }))
-  expect(await outcome({ a: place })).toEqual(['a', undefined])
+  expect(await outcome({ a: repository })).toEqual(['a', undefined])
 })
 
 test('the commands for the other members name their own folders, and give one cluster', async () => {
-  const [[place], parent] = [await loggedPlace(), await temporaryDirectory()]
+  const [[repository], parent] = [await loggedRepository(), await temporaryDirectory()]
   const cluster = ['--initial-cluster', `a=${urlOf('a')},b=${urlOf('b')}`]
   const own = ['--name', 'a', '--initial-advertise-peer-urls', urlOf('a'), ...cluster]
   const first = await runInProcess([
     'restore',
-    place,
+    repository,
     '--empty',
     '--data-dir',
     join(parent, 'data-a'),
     ...own,
   ])
-  const { owner } = await readOwnership(new FolderStore(place))
+  const { owner } = await readOwnership(new FolderStore(repository))
   const [, command = ''] = /^for b, run:\n {2}quorate (.*)$/m.exec(first.stderr) ?? []
   expect(await runInProcess(command.replaceAll("'", '').split(' '))).toMatchObject({ code: 0 })
   expect(readdirSync(parent)).toEqual(['data-a', 'data-b'])
-  expect((await readOwnership(new FolderStore(place))).owner).toEqual(owner)
+  expect((await readOwnership(new FolderStore(repository))).owner).toEqual(owner)
 })
 
 test('the revision of an undo outlasts damage to its note', async () => {
-  const [place] = await loggedPlace()
-  await runInProcess(['restore', place, '--data-dir', await temporaryDirectory(), '--rev', '2'])
+  const [repository] = await loggedRepository()
+  await runInProcess([
+    'restore',
+    repository,
+    '--data-dir',
+    await temporaryDirectory(),
+    '--rev',
+    '2',
+  ])
   truncateSync(
     join(
-      place,
-      readdirSync(place).find((name) => name.endsWith('.restored'))!,
+      repository,
+      readdirSync(repository).find((name) => name.endsWith('.restored'))!,
     ),
     5,
   )
-  expect(await followAdvice(place)).toEqual(['1 key', '3 keys'])
+  expect(await followAdvice(repository)).toEqual(['1 key', '3 keys'])
 })
 
-test('a member that was chosen for its unreadable place does not restore it over a newer one', async () => {
-  const [[newer], older] = [await loggedPlace(), await placeOf(['b'])]
-  const seedOf = async (name: string, place: string) =>
-    new BackupSeed(await partsOf(name, place, ['a', 'b']))
+test('a member that was chosen for its unreadable repository does not restore it over a newer one', async () => {
+  const [[newer], older] = [await loggedRepository(), await repositoryOf(['b'])]
+  const seedOf = async (name: string, repository: string) =>
+    new BackupSeed(await partsOf(name, repository, ['a', 'b']))
   const [a, b] = [await seedOf('a', newer), await seedOf('b', older)]
   a.look()
   const offers = new Map([

@@ -1,4 +1,4 @@
-/** The choice among the places of all members, and its wire form. */
+/** The choice among the repositories of all members, and its wire form. */
 
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
@@ -9,7 +9,7 @@ import {
   type BackupOffer,
   type Offer,
 } from '../../../src/recovery/restore/offer.ts'
-import type { SavedState, Survey } from '../../../src/recovery/place/place-survey.ts'
+import type { SavedState, Survey } from '../../../src/recovery/repository/repository-survey.ts'
 import { chooseMember, doubtAbout } from '../../../src/recovery/restore/restore-choice.ts'
 
 const OLD = '00000000000000c1'
@@ -17,9 +17,9 @@ const NEW = '00000000000000c2'
 const MINUTE_MS = 60_000
 
 function backup(revision: number, more: Partial<BackupOffer> = {}): BackupOffer {
-  const place = { hasOwnNote: true, highestRevision: revision }
+  const repository = { hasOwnNote: true, highestRevision: revision }
   return {
-    ...place,
+    ...repository,
     kind: 'backup',
     clusterId: OLD,
     revision,
@@ -29,7 +29,7 @@ function backup(revision: number, more: Partial<BackupOffer> = {}): BackupOffer 
   }
 }
 
-/** Each member has a folder of its own. Returns the chosen member, or the doubt about its place. */
+/** Each member has a folder of its own. Returns the chosen member, or the doubt about its repository. */
 function outcome(byName: Record<string, Offer>, moreNotes: MemberNote[] = []): unknown {
   const offers = new Map(Object.entries(byName))
   const name = chooseMember(offers)
@@ -74,7 +74,7 @@ test("a predecessor's backup counts only until its successor has one", () => {
   expect(outcome({ a: replaced, b: backup(3, { clusterId: NEW, owner: NEW }) })).toBe('b')
 })
 
-test('a place is refused if another one has passed from its owner to a later cluster', () => {
+test('a repository is refused if another one has passed from its owner to a later cluster', () => {
   const passed = { owner: NEW, formerOwners: [OLD] }
   const used = { kind: 'used', hasOwnNote: true, highestRevision: 0, ...passed } as const
   expect(outcome({ a: backup(9, { owner: OLD }), b: used })).toEqual({
@@ -84,19 +84,19 @@ test('a place is refused if another one has passed from its owner to a later clu
   expect(outcome({ a: backup(9, passed), b: used })).toBe('a')
 })
 
-test("a place is refused if another member shows one that is not its cluster's", () => {
-  const a = backup(9, { clusterId: NEW, owner: NEW, placeId: 'a' })
-  const b = backup(3, { owner: OLD, placeId: 'b' })
+test("a repository is refused if another member shows one that is not its cluster's", () => {
+  const a = backup(9, { clusterId: NEW, owner: NEW, repositoryId: 'a' })
+  const b = backup(3, { owner: OLD, repositoryId: 'b' })
   expect(outcome({ a, b })).toEqual({ kind: 'foreign', name: 'b' })
   expect(outcome({ a, b: { ...b, owner: NEW } })).toBe('a')
-  expect(outcome({ a, b: { ...b, placeId: 'a' } })).toBe('a')
+  expect(outcome({ a, b: { ...b, repositoryId: 'a' } })).toBe('a')
   expect(outcome({ a, b: backup(3) })).toBe('a')
 })
 
-test("a member's place may still be the predecessor's only if that member had not rejoined", () => {
+test("a member's repository may still be the predecessor's only if that member had not rejoined", () => {
   const offers = {
-    a: backup(9, { owner: NEW, placeId: 'a' }),
-    b: backup(3, { owner: OLD, placeId: 'b' }),
+    a: backup(9, { owner: NEW, repositoryId: 'a' }),
+    b: backup(3, { owner: OLD, repositoryId: 'b' }),
   }
   const note = { clusterId: NEW, memberId: '', name: 'a', appliedIndex: 1 }
   expect(outcome(offers, [{ ...note, members: ['a'] }])).toBe('a')
@@ -106,11 +106,11 @@ test("a member's place may still be the predecessor's only if that member had no
   })
 })
 
-test('an empty place of a member that wrote elsewhere is refused', () => {
+test('an empty repository of a member that wrote elsewhere is refused', () => {
   expect(outcome({ a: backup(9), b: { kind: 'empty' } })).toEqual({ kind: 'lost', names: ['b'] })
 })
 
-test("the members of a place's owner count too, although it has saved nothing there", () => {
+test("the members of a repository's owner count too, although it has saved nothing there", () => {
   const a = backup(9, { owner: NEW })
   const note = { memberId: '', name: 'a', appliedIndex: 2 }
   const saver = { ...note, clusterId: OLD, members: ['a'] }
@@ -121,7 +121,7 @@ test("the members of a place's owner count too, although it has saved nothing th
   expect(outcome({ a }, [saver, owner])).toEqual({ kind: 'unlisted', names: ['b'] })
 })
 
-test('an unusable place stops the restore, and empty ones choose nobody', () => {
+test('an unusable repository stops the restore, and empty ones choose nobody', () => {
   expect(outcome({ a: backup(9), b: { kind: 'unusable' } })).toBe('b')
   expect(outcome({ a: { kind: 'empty' }, b: { kind: 'empty' } })).toBeUndefined()
 })
@@ -129,7 +129,7 @@ test('an unusable place stops the restore, and empty ones choose nobody', () => 
 test('an offer survives its encoding, and begins with the words of release 0.4.0', () => {
   const offer = fc
     .record({ revision: fc.integer({ min: 1 }), usersOrder: fc.nat(), hasOwnNote: fc.boolean() })
-    .map(({ revision, ...more }) => backup(revision, { ...more, placeId: NEW, owner: NEW }))
+    .map(({ revision, ...more }) => backup(revision, { ...more, repositoryId: NEW, owner: NEW }))
   fc.assert(
     fc.property(offer, (one) => {
       const text = encodeOffer(one)

@@ -6,7 +6,7 @@ import { createServer, type AddressInfo, type Socket } from 'node:net'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, test, type TestContext } from 'vitest'
 import { FolderStore } from '../../../src/backup/folder-store.ts'
-import { surveyPlace } from '../../../src/recovery/place/place-survey.ts'
+import { surveyRepository } from '../../../src/recovery/repository/repository-survey.ts'
 import type { ClusterMember } from '../../support/processes/cluster-member.ts'
 import { readyToServe, type ProcessCluster } from '../../support/processes/cluster.ts'
 import { isMissing, suiteName } from '../../support/programs/programs.ts'
@@ -31,11 +31,15 @@ afterAll(() => bed.cleanUp())
 const WAITS = /waiting for all other members/
 const RESTORES = /restoring the backup/
 
-function startCluster(test: TestContext, placeOf: (name: string) => string, ...more: string[]) {
+function startCluster(
+  test: TestContext,
+  repositoryOf: (name: string) => string,
+  ...more: string[]
+) {
   return bed.startCluster({
     test,
     args: ['--restore-if-empty', ...more],
-    commandOf: (name, command) => [...command, '--backup-to', placeOf(name)],
+    commandOf: (name, command) => [...command, '--backup-to', repositoryOf(name)],
   })
 }
 
@@ -92,8 +96,8 @@ async function survivesTheLossOfAll(cluster: ProcessCluster, test: TestContext):
 }
 
 test('three members come back from a shared folder, again and again', async (test) => {
-  const place = bed.temporaryDirectory()
-  const cluster = await startCluster(test, () => place)
+  const repository = bed.temporaryDirectory()
+  const cluster = await startCluster(test, () => repository)
   await survivesTheLossOfAll(cluster, test)
 
   const keys = await keysOf(cluster.member(0))
@@ -123,15 +127,15 @@ describe.skipIf(isMissing(WEED))(suiteName('with SeaweedFS', WEED), () => {
 
   test('three members come back from a bucket', async (test) => {
     stubS3Environment(s3.endpoint)
-    const place = `s3://${BUCKET}/cluster`
-    const cluster = await startCluster(test, () => place, '--backup-s3-endpoint', s3.endpoint)
+    const repository = `s3://${BUCKET}/cluster`
+    const cluster = await startCluster(test, () => repository, '--backup-s3-endpoint', s3.endpoint)
     await survivesTheLossOfAll(cluster, test)
   })
 })
 
 test('one empty member waits for its silent peers, and then rejoins them', async (test) => {
-  const place = bed.temporaryDirectory()
-  const cluster = await startCluster(test, () => place)
+  const repository = bed.temporaryDirectory()
+  const cluster = await startCluster(test, () => repository)
   const id = await whole(cluster)
   await saved(await cluster.leader(), await put(cluster.member(0), 'a'))
   const [empty, ...others] = cluster.members as [ClusterMember, ...ClusterMember[]]
@@ -190,7 +194,7 @@ test.concurrent('members with their own folders come back with logins on', async
   await restorable(last)
   await last.ok('Auth.AuthEnable', {})
   await until('a backup with logins', async () => {
-    const { newest } = await surveyPlace(new FolderStore(join(disks, last.name)))
+    const { newest } = await surveyRepository(new FolderStore(join(disks, last.name)))
     return newest.kind === 'saved' && newest.usersVersion?.endsWith(' on')
   })
   await loseVolumes(cluster.members)
@@ -204,8 +208,8 @@ test.concurrent('members with their own folders come back with logins on', async
 test.concurrent(
   'a second restore has higher revisions, even if the first saved nothing',
   async (test) => {
-    const place = bed.temporaryDirectory()
-    const args = ['--backup-to', place, '--restore-if-empty']
+    const repository = bed.temporaryDirectory()
+    const args = ['--backup-to', repository, '--restore-if-empty']
     const member = (await bed.startCluster({ test, size: 1, args })).member(0)
     await saved(member, await put(member, 'key'))
     const restoreAndWrite = async (): Promise<number> => {
@@ -217,9 +221,9 @@ test.concurrent(
     const first = await restoreAndWrite()
     const { clusterId } = await member.status()
     await member.kill9()
-    for (const name of readdirSync(place)) {
+    for (const name of readdirSync(repository)) {
       if (name.includes(`quorate-${clusterId}-`) && !name.endsWith('.restored'))
-        rmSync(join(place, name))
+        rmSync(join(repository, name))
     }
     expect(await restoreAndWrite()).toBeGreaterThan(first)
   },
@@ -228,29 +232,29 @@ test.concurrent(
 test.concurrent(
   'members that were told to join restore, and wait for a late mount',
   async (test) => {
-    const place = join(bed.temporaryDirectory(), 'backups')
-    const cluster = await startCluster(test, () => place)
+    const repository = join(bed.temporaryDirectory(), 'backups')
+    const cluster = await startCluster(test, () => repository)
     expect(cluster.log).toContain('founding an empty cluster, because the backup place is empty')
     const leader = await cluster.leader()
     await saved(leader, await put(leader, 'key'))
     await restorable(leader)
     await loseVolumes(cluster.members)
-    renameSync(place, `${place}.unmounted`)
+    renameSync(repository, `${repository}.unmounted`)
     for (const member of cluster.members)
       member.launch([...member.arguments, '--initial-cluster-state', 'existing'])
     await leader.waitForOutput(/waiting for a backup in .*, which is empty or not mounted/)
-    renameSync(`${place}.unmounted`, place)
+    renameSync(`${repository}.unmounted`, repository)
     await readyToServe(leader)
     expect(await keysOf(leader)).toEqual(['key'])
   },
 )
 
 test.concurrent('a member that lists only itself is told to list the others', async (test) => {
-  const place = bed.temporaryDirectory()
+  const repository = bed.temporaryDirectory()
   const cluster = await bed.startCluster({
     test,
     size: 1,
-    args: ['--backup-to', place, '--restore-if-empty'],
+    args: ['--backup-to', repository, '--restore-if-empty'],
   })
   const founder = cluster.member(0)
   await saved(founder, 1)
@@ -270,8 +274,8 @@ test.concurrent('a member that lists only itself is told to list the others', as
 })
 
 test.concurrent('empty members join the one that the operator has restored', async (test) => {
-  const place = bed.temporaryDirectory()
-  const cluster = await startCluster(test, () => place)
+  const repository = bed.temporaryDirectory()
+  const cluster = await startCluster(test, () => repository)
   const leader = await cluster.leader()
   await saved(leader, await put(leader, 'key'))
   await noted(cluster.members)
@@ -286,7 +290,7 @@ test.concurrent('empty members join the one that the operator has restored', asy
   for (const member of cluster.members) expect(await keysOf(member)).toEqual(['key'])
 })
 
-test('an empty member rejoins its cluster without waiting for its place', async (test) => {
+test('an empty member rejoins its cluster without waiting for its repository', async (test) => {
   const connections: Socket[] = []
   const silent = createServer((socket) => connections.push(socket)).listen(0, '127.0.0.1')
   await once(silent, 'listening')
@@ -303,6 +307,6 @@ test('an empty member rejoins its cluster without waiting for its place', async 
   await member.waitForOutput(/starting local member/)
   const joinedAfter = connections.length
   await readyToServe(member)
-  // Its check of the place may begin at once, but no request has timed out before it joined.
+  // Its check of the repository may begin at once, but no request has timed out before it joined.
   expect(joinedAfter).toBeLessThanOrEqual(1)
 })

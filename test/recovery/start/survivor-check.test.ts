@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import type { BackupStore } from '../../../src/backup/backup-store.ts'
-import { writePlaceRecord } from '../../../src/backup/place-record.ts'
-import type { KnownPlace } from '../../../src/server/apply/known-places.ts'
+import { writeRepositoryRecord } from '../../../src/backup/repository-record.ts'
+import type { KnownRepository } from '../../../src/server/apply/known-repositories.ts'
 import { refusalToForce } from '../../../src/recovery/start/survivor-check.ts'
 import { CHAIN, ChainFiles } from '../../backup/chain-files.ts'
 import { MemoryStore } from '../../backup/memory-store.ts'
@@ -10,9 +10,13 @@ const MEMBER = {
   ...{ name: 'n1', dataDirectory: 'n1.etcd', walDirectory: 'n1.wal', initialClusterToken: 'shop' },
   initialAdvertisePeerUrls: [{ href: 'http://a:2380' }, { href: 'http://b:2380' }],
 }
-const PLACE = { location: 's3://bucket/shop', s3Endpoint: 'http://s3:9000', restoresIfEmpty: true }
+const REPOSITORY = {
+  location: 's3://bucket/shop',
+  s3Endpoint: 'http://s3:9000',
+  restoresIfEmpty: true,
+}
 
-const PLACE_ID = '00000000000000aa'
+const REPOSITORY_ID = '00000000000000aa'
 
 /** The snapshot has revision 1, and the log after it goes on to 3. */
 async function backup(): Promise<BackupStore> {
@@ -26,11 +30,11 @@ async function backup(): Promise<BackupStore> {
 function refusalAt(
   revision: number,
   openStore = backup,
-  { clusterId = CHAIN.clusterId, remembered = '', places = [] as KnownPlace[] } = {},
+  { clusterId = CHAIN.clusterId, remembered = '', repositories = [] as KnownRepository[] } = {},
 ) {
-  const memory = { location: remembered, placeId: PLACE_ID, formerIds: [] }
+  const memory = { location: remembered, placeId: REPOSITORY_ID, formerIds: [] }
   const ports = { openStore, readMemory: async () => JSON.stringify(memory) }
-  return refusalToForce({ clusterId, revision, places }, MEMBER, PLACE, ports)
+  return refusalToForce({ clusterId, revision, repositories }, MEMBER, REPOSITORY, ports)
 }
 
 test('refuses a survivor one revision behind, with both ways to go on', async () => {
@@ -49,21 +53,21 @@ test.each([3, 4])('admits a survivor at revision %i, which is not behind', async
   expect(await refusalAt(revision)).toBeUndefined()
 })
 
-test('admits a survivor that has not used the place, which has no backup of its cluster', async () => {
+test('admits a survivor that has not used the repository, which has no backup of its cluster', async () => {
   expect(await refusalAt(2, async () => new MemoryStore())).toBeUndefined()
   expect(await refusalAt(2, backup, { clusterId: '00000000000000c2' })).toBeUndefined()
 })
 
-test('refuses a survivor whose place has turned empty, unless its cluster still owns it', async () => {
+test('refuses a survivor whose repository has turned empty, unless its cluster still owns it', async () => {
   const store = new MemoryStore()
-  const refusal = () => refusalAt(99, async () => store, { remembered: PLACE.location })
+  const refusal = () => refusalAt(99, async () => store, { remembered: REPOSITORY.location })
   expect(await refusal()).toMatch(/cannot tell .* check its mount/)
-  const record = { id: PLACE_ID, owner: CHAIN.clusterId, formerOwners: [], isClaimed: false }
-  await writePlaceRecord(store, record)
+  const record = { id: REPOSITORY_ID, owner: CHAIN.clusterId, formerOwners: [], isClaimed: false }
+  await writeRepositoryRecord(store, record)
   expect(await refusal()).toBeUndefined()
 })
 
-test('refuses any survivor if the place cannot be opened or listed', async () => {
+test('refuses any survivor if the repository cannot be opened or listed', async () => {
   const denied = () => Promise.reject(new Error('access denied'))
   for (const open of [denied, async () => Object.assign(new MemoryStore(), { list: denied })]) {
     expect(await refusalAt(99, open)).toMatch(

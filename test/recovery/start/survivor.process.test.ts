@@ -19,8 +19,8 @@ afterAll(() => bed.cleanUp())
 
 /** All members have revision 3, the backup and `current` have 6, and then all are killed. */
 async function lostCluster(context: TestContext) {
-  const place = join(bed.temporaryDirectory(), "the shop's backup")
-  const cluster = await bed.startCluster({ test: context, args: ['--backup-to', place] })
+  const repository = join(bed.temporaryDirectory(), "the shop's backup")
+  const cluster = await bed.startCluster({ test: context, args: ['--backup-to', repository] })
   const current = await cluster.leader()
   const stale = cluster.other(current)
   const put = (value: string) => current.ok('KV.Put', { key: KEY, value: Buffer.from(value) })
@@ -29,10 +29,12 @@ async function lostCluster(context: TestContext) {
   await stale.kill9()
   for (const value of ['3', '4', '5']) await put(value)
   await until('the backup', async () => {
-    return String((await runInProcess(['get', 'count', '--from', place])).stdout) === 'count\n5\n'
+    return (
+      String((await runInProcess(['get', 'count', '--from', repository])).stdout) === 'count\n5\n'
+    )
   })
   for (const member of cluster.members) await member.kill9()
-  return { place, current, stale }
+  return { repository, current, stale }
 }
 
 async function refusalOf(member: ClusterMember, flags: readonly string[]): Promise<string> {
@@ -65,18 +67,18 @@ test('a stale survivor refuses, and the command that it prints restores the newe
 })
 
 test('a stale survivor starts without --backup-to, and then with both flags', async (context) => {
-  const { place, stale } = await lostCluster(context)
+  const { repository, stale } = await lostCluster(context)
   const forced = [...stale.arguments, FORCE]
-  const insisting = forced.filter((word) => word !== '--backup-to' && word !== place)
+  const insisting = forced.filter((word) => word !== '--backup-to' && word !== repository)
   expect(await countAfter(stale, insisting)).toBe('2')
   expect(await countAfter(stale, forced)).toBe('2')
 })
 
-test('a current survivor refuses while its place is not mounted, and then starts', async (context) => {
-  const { place, current } = await lostCluster(context)
+test('a current survivor refuses while its repository is not mounted, and then starts', async (context) => {
+  const { repository, current } = await lostCluster(context)
   const forced = [...current.arguments, FORCE]
-  renameSync(place, `${place}.unmounted`)
+  renameSync(repository, `${repository}.unmounted`)
   expect(await refusalOf(current, forced)).toContain('check its mount')
-  renameSync(`${place}.unmounted`, place)
+  renameSync(`${repository}.unmounted`, repository)
   expect(await countAfter(current, forced)).toBe('5')
 })

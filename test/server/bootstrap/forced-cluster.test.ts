@@ -223,7 +223,7 @@ describe('the check of a survivor', () => {
     const before = await disks.readLog()
     const { result, asked, writes } = await force(disks, 'too old')
     expect(result).toEqual({ ok: false, message: 'too old' })
-    expect(asked).toEqual([{ clusterId: CLUSTER_ID, revision: 4, places: [] }])
+    expect(asked).toEqual([{ clusterId: CLUSTER_ID, revision: 4, repositories: [] }])
     expect(await disks.readLog()).toEqual(before)
     for (const write of writes) expect(write).not.toHaveBeenCalled()
   })
@@ -248,7 +248,7 @@ describe('the check of a survivor', () => {
         const { result, asked } = await force(await history(tail, applied, applied))
         if (!result.ok) throw new Error(result.message)
         const revision = settle(result.member).store.currentRevision
-        expect(asked).toEqual([{ clusterId: CLUSTER_ID, revision, places: [] }])
+        expect(asked).toEqual([{ clusterId: CLUSTER_ID, revision, repositories: [] }])
       }),
     )
   })

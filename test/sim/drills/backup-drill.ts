@@ -63,7 +63,7 @@ export async function runBackupDrill(seed: number): Promise<DrillResult> {
     rmSync(scratch, { recursive: true, force: true })
   }
   const days = Math.floor(world.nowMs / DAY_MS)
-  if (problem !== undefined) lines.push(...[...drill.place.files.keys()].sort())
+  if (problem !== undefined) lines.push(...[...drill.repository.files.keys()].sort())
   return { problem, days, counts: { ...counts, ...laws.counts }, log: lines }
 }
 
@@ -71,7 +71,7 @@ class BackupDrill implements Site {
   readonly world: World
   readonly random: SeededRandom
   readonly scratch = mkdtempSync(join(tmpdir(), 'quorate-drill-'))
-  readonly place = new MemoryStore(this.scratch)
+  readonly repository = new MemoryStore(this.scratch)
   readonly retention: Site['retention']
   readonly isPlain: boolean
   readonly laws = new BackupLaws(this)

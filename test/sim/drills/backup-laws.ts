@@ -103,7 +103,7 @@ export class BackupLaws {
     }
     const options = { bumpRevision: undefined, ...target, dataDirectory: '', identityOf }
     const restored = await restoreFolder(
-      this.#site.place,
+      this.#site.repository,
       { ...options, isDryRun: !leavesNote },
       SILENT,
       build,
@@ -138,9 +138,9 @@ export class BackupLaws {
 
   /** Holds after enough calm weeks for every earlier timeline to expire. */
   checkSpace(): void {
-    const { place, retention, isPlain } = this.#site
+    const { repository, retention, isPlain } = this.#site
     const { hourly, daily, weekly, revisionsMs } = retention
-    const names = [...place.files.keys()]
+    const names = [...repository.files.keys()]
     const snapshots = names.filter((name) => name.endsWith('.db')).length
     const logs = names.filter((name) => /\.(revisions|silence)$/.test(name)).length
     const others = names.length - snapshots - logs
@@ -189,7 +189,7 @@ export class BackupLaws {
 
   /** Tries each timeline that has passed the revision, which also puts law 3 to the test. */
   async #hasState(state: State): Promise<boolean> {
-    const { lineages } = await readCatalog(this.#site.place)
+    const { lineages } = await readCatalog(this.#site.repository)
     const { revision } = state
     let isFound = false
     for (const { number, end, spans } of lineages.flatMap(({ timelines }) => timelines)) {

@@ -23,7 +23,7 @@ export const START_MS = Date.UTC(2025, 0, 1)
 export interface Site {
   readonly world: World
   readonly random: SeededRandom
-  readonly place: MemoryStore
+  readonly repository: MemoryStore
   readonly scratch: string
   readonly retention: Required<Retention>
   readonly isPlain: boolean
@@ -101,18 +101,18 @@ export class BackupProcess {
   /** Changes take minutes, so that disasters strike between two of them. */
   #store(): MemoryStore {
     const site = this.#site
-    const store = new MemoryStore(site.scratch, site.place.files)
+    const store = new MemoryStore(site.scratch, site.repository.files)
     const delay = () => this.#clock.sleep(site.random.between(1, POLL_MS / 4))
     store.writeIntervalMs = POLL_MS
     store.write = async (name, bytes) => {
       await delay()
       if (site.isDiskFull) throw new Error('the disk is full')
-      await site.place.write(name, bytes)
+      await site.repository.write(name, bytes)
       site.onStored(name, Buffer.from(bytes), this.#served)
     }
     store.remove = async (name) => {
       if (name.endsWith('.db')) await delay()
-      return site.place.remove(name)
+      return site.repository.remove(name)
     }
     return store
   }

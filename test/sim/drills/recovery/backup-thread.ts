@@ -29,7 +29,7 @@ export function startBackupThread(parts: ThreadParts, member: MemberCalls): Runn
   const client = new MemberClient({ client: thread, server: process, methods, timeoutMs: 30_000 })
   const backup = new MemberBackup({
     settings,
-    place: settings,
+    repository: settings,
     store: parts.storeFor(thread),
     clock: thread,
     source: { ...remoteSource(client), saveSnapshot: (path) => saveSnapshot(client, path) },

@@ -1,11 +1,11 @@
 /** The disasters of a recovery drill. Each ends its own cause, and leaves the rest to the operator. */
 
-import { PLACE_RECORD } from '../../../../src/backup/place-record.ts'
+import { REPOSITORY_RECORD } from '../../../../src/backup/repository-record.ts'
 import { FLAGS } from '../../../../src/config/flags.ts'
 import type { LossProbe } from './loss-probe.ts'
 import type { Machine } from './machine.ts'
 import type { Operator } from './operator.ts'
-import { Mount, Place } from './place.ts'
+import { Mount, Repository } from './repository.ts'
 import type { RecoveryLaws } from './recovery-laws.ts'
 import { Site, type Flags } from './site.ts'
 import type { Stage } from './stage.ts'
@@ -40,7 +40,7 @@ export const DISASTERS = {
   newLocation,
   expiry,
   outage,
-  replacedPlace,
+  replacedRepository,
   rehearsal,
   pausedOriginal,
 }
@@ -101,7 +101,8 @@ async function missingMount(scene: Scene): Promise<void> {
   const { random } = stage
   const machines = random.oneIn(3) ? site.machines : [victimOf(stage, site)]
   // With a folder on each disk, a member without data takes an empty folder for a new disk.
-  const mayLoseVolume = machines.length < site.machines.length && new Set(site.places).size === 1
+  const mayLoseVolume =
+    machines.length < site.machines.length && new Set(site.repositories).size === 1
   probe.onDamage()
   for (const machine of machines) {
     if (mayLoseVolume && random.oneIn(3)) machine.loseVolume()
@@ -210,7 +211,7 @@ async function oldCopy(scene: Scene): Promise<void> {
   })
 }
 
-/** A copy that starts at once cannot be told from the original, so either may keep the place. */
+/** A copy that starts at once cannot be told from the original, so either may keep the repository. */
 async function freshCopy(scene: Scene): Promise<void> {
   const { stage, laws, probe } = scene
   const staging = copyOfVolumes(scene)
@@ -262,9 +263,9 @@ async function movedFolder(scene: Scene): Promise<void> {
   const { stage, site } = scene
   const isStopped = stage.random.oneIn(2)
   if (isStopped) await Promise.all(site.machines.map((machine) => machine.stop()))
-  const old = site.places[0]!
-  const disk = new Place(stage, old.kind, new Map(old.files))
-  for (const { mount } of site.machines) Object.assign(mount, { place: disk, point: old })
+  const old = site.repositories[0]!
+  const disk = new Repository(stage, old.kind, new Map(old.files))
+  for (const { mount } of site.machines) Object.assign(mount, { repository: disk, point: old })
   site.start()
   await stage.pass(10, 30)
   await missingMount(scene)
@@ -272,13 +273,13 @@ async function movedFolder(scene: Scene): Promise<void> {
 
 /** The members get another --backup-to, one after the other. */
 async function newLocation({ stage, site, probe }: Scene): Promise<void> {
-  const place = new Place(stage, site.places[0]!.kind)
+  const repository = new Repository(stage, site.repositories[0]!.kind)
   site.flags = { ...site.flags, location: `${site.flags.location}-next` }
   probe.onDamage()
   for (const machine of site.machines) {
     if (stage.random.oneIn(2)) await machine.stop()
     else machine.kill()
-    machine.mount = new Mount(stage, place)
+    machine.mount = new Mount(stage, repository)
     machine.start()
     await stage.pass(2, 8)
   }
@@ -288,7 +289,7 @@ async function newLocation({ stage, site, probe }: Scene): Promise<void> {
 async function expiry(scene: Scene): Promise<void> {
   const { stage, site, probe } = scene
   const { random } = stage
-  const { files } = victimOf(stage, site).mount.place
+  const { files } = victimOf(stage, site).mount.repository
   const clusterId = site.generation?.clusterId ?? ''
   const fate = random.pick(['running', 'stopped', 'lost'] as const)
   if (fate !== 'running') site.kill()
@@ -297,7 +298,7 @@ async function expiry(scene: Scene): Promise<void> {
   // A lost cluster needs a snapshot, and the log file that was being written at that time.
   const limit = fate === 'lost' ? Math.max(0, names.indexOf(snapshots.at(-2) ?? '')) : names.length
   const isYoung = (name: string): boolean =>
-    name === PLACE_RECORD || (name.endsWith('.member') && name.includes(clusterId))
+    name === REPOSITORY_RECORD || (name.endsWith('.member') && name.includes(clusterId))
   const expired = names.slice(0, random.between(0, limit))
   for (const name of expired) if (fate !== 'running' || !isYoung(name)) files.delete(name)
   stage.log(`${expired.length} of ${names.length} objects expire, and the cluster is ${fate}`)
@@ -305,7 +306,7 @@ async function expiry(scene: Scene): Promise<void> {
   await (fate === 'lost' ? loseAll(scene) : startInTurn(stage, site))
 }
 
-/** Some or all members cannot reach their place, perhaps while they start without data. */
+/** Some or all members cannot reach their repository, perhaps while they start without data. */
 async function outage(scene: Scene): Promise<void> {
   const { stage, site, probe } = scene
   const machines = stage.random.oneIn(2) ? site.machines : [victimOf(stage, site)]
@@ -317,15 +318,18 @@ async function outage(scene: Scene): Promise<void> {
   for (const { mount } of machines) mount.isFailing = false
 }
 
-/** A new disk or a new bucket replaces a place under the running cluster. */
-async function replacedPlace(scene: Scene): Promise<void> {
+/** A new disk or a new bucket replaces a repository under the running cluster. */
+async function replacedRepository(scene: Scene): Promise<void> {
   const { stage, site, probe } = scene
-  victimOf(stage, site).mount.place.files.clear()
+  victimOf(stage, site).mount.repository.files.clear()
   probe.onDamage()
   if (stage.random.oneIn(2)) await upsets(scene)
 }
 
-/** A cluster with all the flags starts while the original is down, so it restores and takes the place. */
+/**
+ * A cluster with all the flags starts while the original is down, so it restores and takes the
+ * repository.
+ */
 async function rehearsal(scene: Scene): Promise<void> {
   const { stage, site, laws, probe } = scene
   const staging = secondSite(scene, {})
@@ -382,7 +386,13 @@ function mountAll({ stage, site }: Scene): void {
 }
 
 function secondSite({ stage, laws, site }: Scene, changes: Partial<Flags>): Site {
-  return new Site(stage, laws, 'staging', { ...site.flags, state: 'new', ...changes }, site.places)
+  return new Site(
+    stage,
+    laws,
+    'staging',
+    { ...site.flags, state: 'new', ...changes },
+    site.repositories,
+  )
 }
 
 function copyOfVolumes(scene: Scene): Site {
@@ -405,13 +415,13 @@ async function beside({ stage }: Scene, staging: Site, work: () => Promise<void>
   staging.kill()
 }
 
-/** Runs the cluster with a place of its own, and leaves it stopped with its former flags. */
+/** Runs the cluster with a repository of its own, and leaves it stopped with its former flags. */
 async function foundElsewhere(stage: Stage, site: Site): Promise<void> {
   const { flags } = site
   const mounts = new Map(site.machines.map((machine) => [machine, machine.mount]))
-  const place = new Place(stage, 'folder')
+  const repository = new Repository(stage, 'folder')
   site.flags = { ...flags, location: '/staging' }
-  for (const machine of site.machines) machine.mount = new Mount(stage, place)
+  for (const machine of site.machines) machine.mount = new Mount(stage, repository)
   site.start()
   await stage.pass(5, 10)
   site.kill()

@@ -1,4 +1,4 @@
-/** The drill's own record of the data that its clusters have had, and that their places have stored. */
+/** The drill's own record of the data that its clusters have had, and that their repositories have stored. */
 
 import { createHash } from 'node:crypto'
 import type { AuthState } from '../../../../src/auth/auth-state.ts'
@@ -12,7 +12,7 @@ export type Keys = ReadonlyMap<string, Uint8Array>
 export class Line {
   readonly name: string
   readonly generations: Generation[] = []
-  /** The newest state that any place has stored, or the one that the operator has chosen since. */
+  /** The newest state that any repository has stored, or the one that the operator has chosen since. */
   saved: SavedPoint | undefined
   /** The operator has undone everything that this point's generation wrote after it. */
   undoneAfter: SavedPoint | undefined
@@ -46,7 +46,7 @@ export class Generation {
   readonly states = new Map<number, { readonly digest: string; readonly atMs: number }>()
   readonly moments: Moment[] = []
   revision: number
-  /** The newest of its states that a place has stored. */
+  /** The newest of its states that a repository has stored. */
   saved: SavedPoint | undefined
   readonly #keys: Map<string, Uint8Array>
 

@@ -1,12 +1,12 @@
 /**
- * Checks law 7 while the drill goes on. When every check is green, it copies the places, and starts
- * empty machines with the cluster's flags on the copies.
+ * Checks law 7 while the drill goes on. When every check is green, it copies the repositories, and
+ * starts empty machines with the cluster's flags on the copies.
  */
 
 import { isDeepStrictEqual } from 'node:util'
 import type { AuthState } from '../../../../src/auth/auth-state.ts'
 import { Generation, Line, usersRankOf, type Moment } from './generation.ts'
-import { Place } from './place.ts'
+import { Repository } from './repository.ts'
 import { lacksPartOf, textOf, type RecoveryLaws } from './recovery-laws.ts'
 import { Site, type SiteEvents } from './site.ts'
 import type { Stage } from './stage.ts'
@@ -36,7 +36,7 @@ export class LossProbe {
     return isOwn && this.#stage.nowMs >= this.#trustedFromMs && this.#site.greenReport !== undefined
   }
 
-  /** Something outside the cluster has changed a place or a mount. */
+  /** Something outside the cluster has changed a repository or a mount. */
   onDamage(): void {
     this.#trustedFromMs = this.#stage.nowMs + NOTICE_MS
   }
@@ -52,10 +52,10 @@ export class LossProbe {
 
   async probe(): Promise<void> {
     const stage = this.#stage
-    const { leader, generation, greenReport, places } = this.#site
+    const { leader, generation, greenReport, repositories } = this.#site
     if (!leader?.run || !leader.serving || !generation || !greenReport) return
     const now = generation.observe(leader.serving.server.view.applier, stage.nowMs)
-    const writeMs = 2 * (places[0]?.writeIntervalMs ?? 0)
+    const writeMs = 2 * (repositories[0]?.writeIntervalMs ?? 0)
     const safeMs = leader.run.process.timeBefore(now.atMs - greenReport.lagMs, writeMs + POLLING_MS)
     stage.log(`a probe copies the places at revision ${now.revision}`)
     stage.count('probes')
@@ -69,9 +69,9 @@ export class LossProbe {
   /** Resolves with a phrase if nothing is restored. */
   async #restoreCopies(): Promise<RestoredData | string> {
     const stage = this.#stage
-    const { places, flags } = this.#site
+    const { repositories, flags } = this.#site
     const copies = new Map(
-      places.map((one) => [one, new Place(stage, one.kind, new Map(one.files))]),
+      repositories.map((one) => [one, new Repository(stage, one.kind, new Map(one.files))]),
     )
     const line = new Line('probe')
     let outcome: RestoredData | string | undefined
@@ -92,7 +92,7 @@ export class LossProbe {
       events,
       'probe',
       flags,
-      places.flatMap((one) => copies.get(one) ?? []),
+      repositories.flatMap((one) => copies.get(one) ?? []),
     )
     const refusal = (): string | undefined => twin.machines.find((one) => one.refusal)?.refusal
     twin.start()

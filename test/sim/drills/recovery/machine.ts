@@ -2,7 +2,7 @@
 
 import type { Config } from '../../../../src/config/config.ts'
 import { MemberRun, type RunParts, type Serving } from './member-run.ts'
-import type { Mount } from './place.ts'
+import type { Mount } from './repository.ts'
 import { DrillProcess } from './process.ts'
 import { Volume } from './volume.ts'
 

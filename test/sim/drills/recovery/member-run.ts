@@ -13,7 +13,7 @@ import {
   OriginSearch,
   type OriginSearchPorts,
 } from '../../../../src/recovery/start/origin-search.ts'
-import { signatureOf } from '../../../../src/recovery/place/signature.ts'
+import { signatureOf } from '../../../../src/recovery/repository/signature.ts'
 import { bootstrap, type Bootstrapped } from '../../../../src/server/bootstrap/bootstrap.ts'
 import { isStillNew, restoredHashOf } from '../../../../src/server/bootstrap/founding-witness.ts'
 import { identityBySettings } from '../../../../src/server/bootstrap/origin.ts'
@@ -25,7 +25,7 @@ import { startBackupThread } from './backup-thread.ts'
 import type { Generation } from './generation.ts'
 import { MemberClient } from './member-client.ts'
 import type { PeerNetwork } from './peer-network.ts'
-import { MountedStore, type Mount, type PlaceChange } from './place.ts'
+import { MountedStore, type Mount, type RepositoryChange } from './repository.ts'
 import type { DrillProcess } from './process.ts'
 import type { Stage } from './stage.ts'
 import { buildInMemory, type RestoredData, type Volume } from './volume.ts'
@@ -42,7 +42,7 @@ export interface RunParts {
   readonly onRestored: (data: RestoredData) => Generation
   /** Returns the generation that a member without data has founded or joined. */
   readonly onAdmitted: (clusterId: string) => Generation
-  readonly onChange: (change: PlaceChange) => void
+  readonly onChange: (change: RepositoryChange) => void
   /** The process exits with this message. */
   readonly onExit: (message: string) => void
 }
@@ -126,7 +126,7 @@ export class MemberRun {
     const store = this.#storeFor(process)
     return {
       signature: signatureOf(config),
-      place: this.#settings,
+      repository: this.#settings,
       openStore: async () => store,
       clock: process,
       newNonce: () => stage.hex(16),

@@ -3,11 +3,11 @@
 import { readCatalog } from '../../../../src/backup/chain/catalog.ts'
 import { restoreFolder } from '../../../../src/backup/folder-restore.ts'
 import { dropTimelines, planDrop } from '../../../../src/backup/timeline-drop.ts'
-import { claimPlace } from '../../../../src/backup/ownership.ts'
+import { claimRepository } from '../../../../src/backup/ownership.ts'
 import type { BackupTarget } from '../../../../src/backup/chain/restore-plan.ts'
 import { firstMember } from '../../../../src/server/bootstrap/seed.ts'
 import type { Machine } from './machine.ts'
-import type { Place } from './place.ts'
+import type { Repository } from './repository.ts'
 import type { RecoveryLaws } from './recovery-laws.ts'
 import { problemsOf, type Site } from './site.ts'
 import type { Stage } from './stage.ts'
@@ -28,14 +28,14 @@ export class Operator {
   async attend(): Promise<void> {
     const { machines, generation } = this.#site
     for (const machine of machines) {
-      const { place } = machine.mount
+      const { repository } = machine.mount
       const problems = problemsOf(machine).join()
       const offered = restoresIn(machine.refusal ?? '')
       const [, unwanted] = /--drop-history (\d+)/.exec(problems) ?? []
       if (generation === undefined && offered.length > 0)
         return this.#restoreAsAdvised(machine, offered)
       if (problems.includes('--claim')) return this.#claim(machine)
-      if (unwanted !== undefined) return this.#drop(place, Number(unwanted))
+      if (unwanted !== undefined) return this.#drop(repository, Number(unwanted))
       if (problems.includes('move the leadership')) return this.moveLeadership()
     }
     return undefined
@@ -52,17 +52,17 @@ export class Operator {
   }
 
   async #claim({ name, mount, volume }: Machine): Promise<void> {
-    this.#note('claims', `claims the place of ${name}`)
+    this.#note('claims', `claims the repository of ${name}`)
     const { generation } = volume
     if (generation === undefined) return
     this.#laws.onClaimed(generation)
-    await claimPlace(mount.place, generation.clusterId, this.#stage.hex(16))
+    await claimRepository(mount.repository, generation.clusterId, this.#stage.hex(16))
   }
 
-  async #drop(place: Place, timeline: number): Promise<void> {
+  async #drop(repository: Repository, timeline: number): Promise<void> {
     this.#note('dropped timelines', `drops timeline ${timeline}`)
-    const catalog = await readCatalog(place)
-    await dropTimelines(place, catalog, planDrop(catalog, timeline), () => undefined)
+    const catalog = await readCatalog(repository)
+    await dropTimelines(repository, catalog, planDrop(catalog, timeline), () => undefined)
   }
 
   /** Gives up the data of a cluster that was replaced, and runs the restore that its leader advises. */
@@ -73,7 +73,7 @@ export class Operator {
     if (offered.length > 0) await this.#restoreAsAdvised(leader, offered)
   }
 
-  /** Stops the cluster, and restores one member. Resolves with false if the place lacks the state. */
+  /** Stops the cluster, and restores one member. Resolves with false if the repository lacks the state. */
   async restore(machine: Machine, target: BackupTarget): Promise<boolean> {
     const site = this.#site
     site.kill()
@@ -86,10 +86,10 @@ export class Operator {
     return true
   }
 
-  /** With a folder on each disk, no single place needs to have both the newest keys and users. */
+  /** With a folder on each disk, no single repository needs to have both the newest keys and users. */
   async #restoreAsAdvised(machine: Machine, offered: readonly BackupTarget[]): Promise<void> {
     const site = this.#site
-    const isShared = new Set(site.places).size === 1
+    const isShared = new Set(site.repositories).size === 1
     site.kill()
     for (const target of offered) {
       const data = await this.#restore(machine, target, true)
@@ -116,7 +116,7 @@ export class Operator {
     const build = buildInMemory(async (built) => void (data = built))
     const logger = this.#stage.logger('restore')
     const restored = await restoreFolder(
-      mount.place,
+      mount.repository,
       { ...options, ...target, isDryRun },
       logger,
       build,

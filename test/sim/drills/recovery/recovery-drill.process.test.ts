@@ -3,7 +3,7 @@ import { runRecoveryDrill } from './recovery-drill.ts'
 
 const SEED = 23
 
-test('the laws of places and restores hold in a drill, which repeats exactly', async () => {
+test('the laws of repositories and restores hold in a drill, which repeats exactly', async () => {
   const { problem, counts, traceHash } = await runRecoveryDrill(SEED)
   expect(problem, `npm run sim -- drills --recovery --seed ${SEED}`).toBeUndefined()
   expect(counts['restores']).toBeGreaterThan(1)

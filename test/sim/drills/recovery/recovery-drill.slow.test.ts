@@ -9,13 +9,13 @@ function drills(...flags: string[]): { status: number | null; stdout: string } {
   return { status, stdout }
 }
 
-test('the laws of places and restores hold in further drills', () => {
+test('the laws of repositories and restores hold in further drills', () => {
   const count = 2 * TEST_FACTOR
   const stdout = expect.stringMatching(`^drills ${count}, failed 0, `)
   expect(drills('--from', '2', '--count', `${count}`)).toEqual({ status: 0, stdout })
 })
 
-test.runIf(IS_THOROUGH)('the drills find each known fault of places and restores', () => {
+test.runIf(IS_THOROUGH)('the drills find each known fault of repositories and restores', () => {
   const { status, stdout } = drills('--mutants', '--count', '10')
   for (const { name } of RECOVERY_MUTANTS) expect(stdout).toContain(`${name}: caught by seed`)
   expect(status).toBe(0)

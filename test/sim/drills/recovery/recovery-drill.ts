@@ -1,5 +1,5 @@
 /**
- * A drill of places and restores: real members start, back up and restore themselves through some
+ * A drill of repositories and restores: real members start, back up and restore themselves through some
  * minutes of disasters in virtual time. The seed decides everything.
  */
 
@@ -9,7 +9,7 @@ import { LawBreach } from '../backup-laws.ts'
 import { DEFAULT_TOKEN, DISASTERS, type Scene } from './disasters.ts'
 import { LossProbe } from './loss-probe.ts'
 import { Operator } from './operator.ts'
-import { Place } from './place.ts'
+import { Repository } from './repository.ts'
 import { RecoveryLaws } from './recovery-laws.ts'
 import { problemsOf, Site } from './site.ts'
 import { Stage } from './stage.ts'
@@ -32,7 +32,7 @@ const ANYWHERE = {
   totalLoss: 2,
   lossDuringRecovery: 3,
   outage: 2,
-  replacedPlace: 1,
+  replacedRepository: 1,
 }
 const MOUNTED = { missingMount: 3, lateMount: 3 }
 const TWINS = {
@@ -44,7 +44,7 @@ const TWINS = {
   pausedOriginal: 2,
 }
 const SHARED = { ...TWINS, returningDisks: 3, undo: 3, newLocation: 1 }
-/** The weights of the disasters that each kind of place can meet. */
+/** The weights of the disasters that each kind of repository can meet. */
 const LAYOUTS = {
   'one folder': { ...ANYWHERE, ...MOUNTED, ...SHARED, movedFolder: 4 },
   'one bucket': { ...ANYWHERE, ...SHARED, expiry: 4 },
@@ -103,9 +103,11 @@ async function drill(stage: Stage): Promise<void> {
 function sceneOf(stage: Stage, layout: Layout): Scene {
   const { random } = stage
   const isShared = layout !== 'a folder on each disk'
-  const shared = new Place(stage, layout === 'one bucket' ? 'bucket' : 'folder')
+  const shared = new Repository(stage, layout === 'one bucket' ? 'bucket' : 'folder')
   const length = isShared ? random.pick([1, 3]) : 3
-  const places = Array.from({ length }, () => (isShared ? shared : new Place(stage, 'folder')))
+  const repositories = Array.from({ length }, () =>
+    isShared ? shared : new Repository(stage, 'folder'),
+  )
   const flags = {
     subnet: '10.0.1',
     token: random.pick([DEFAULT_TOKEN, 'production']),
@@ -114,7 +116,7 @@ function sceneOf(stage: Stage, layout: Layout): Scene {
     restoresIfEmpty: true,
   } as const
   const laws = new RecoveryLaws(stage)
-  const site = new Site(stage, laws, 'production', flags, places)
+  const site = new Site(stage, laws, 'production', flags, repositories)
   const workload = new Workload(stage, site)
   const operator = new Operator(stage, laws, site)
   return { stage, laws, site, workload, operator, probe: new LossProbe(stage, laws, site) }

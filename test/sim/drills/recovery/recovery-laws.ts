@@ -1,12 +1,12 @@
 /**
- * The laws of places and restores. They compare each start of a cluster with the states that the drill
- * saw it commit, and its places store. `loss-probe.ts` checks law 7.
+ * The laws of repositories and restores. They compare each start of a cluster with the states that
+ * the drill saw it commit, and its repositories store. `loss-probe.ts` checks law 7.
  *
  * 6. A restore by itself serves the newest saved state that the operator has not undone, or refuses. A
  *    cluster never changes an unrelated cluster's backup.
  * 7. If every check is green, a total loss at that moment restores.
  * 8. No revision is used twice for different data.
- * 9. No two clusters both serve as a place's owner, once each can read the place. `owner-law.ts` checks it.
+ * 9. No two clusters both serve as a repository's owner, once each can read the repository. `owner-law.ts` checks it.
  */
 
 import { parseChainName } from '../../../../src/backup/chain/chain-names.ts'
@@ -15,7 +15,7 @@ import { usersIn } from '../../../../src/server/etcd-files/snapshot-users.ts'
 import { digestOf, Generation, Line, usersRankOf, type SavedPoint } from './generation.ts'
 import type { Machine } from './machine.ts'
 import { OwnerLaw } from './owner-law.ts'
-import type { Place, PlaceChange } from './place.ts'
+import type { Repository, RepositoryChange } from './repository.ts'
 import { START_WALL_MS } from './process.ts'
 import type { Site, SiteEvents } from './site.ts'
 import type { Stage } from './stage.ts'
@@ -29,8 +29,8 @@ export class RecoveryLaws implements SiteEvents {
   readonly owners: OwnerLaw
   readonly #stage: Stage
   readonly #lines = new Map<Site, Line>()
-  /** The first site that has written to each place. */
-  readonly #owners = new Map<Place, Site>()
+  /** The first site that has written to each repository. */
+  readonly #owners = new Map<Repository, Site>()
   readonly #rehearsals = new Set<Site>()
 
   constructor(stage: Stage) {
@@ -44,7 +44,7 @@ export class RecoveryLaws implements SiteEvents {
     return line
   }
 
-  /** The site cannot be told from the original, so it may restore that one's data and use its place. */
+  /** The site cannot be told from the original, so it may restore that one's data and use its repository. */
   onRehearsal(site: Site): void {
     this.#rehearsals.add(site)
   }
@@ -52,7 +52,7 @@ export class RecoveryLaws implements SiteEvents {
   onFounded(site: Site, clusterId: string): Generation {
     const line = this.lineOf(site)
     if (line.saved === undefined) return new Generation(line, clusterId)
-    // The docs allow this if no member can see its place.
+    // The docs allow this if no member can see its repository.
     const isBlind = site.machines.every(({ mount }) => !mount.isMounted)
     const hasWarned = site.machines.some(({ hasWarnedOfFounding }) => hasWarnedOfFounding)
     if (!isBlind || !hasWarned || site.flags.state !== 'new')
@@ -80,7 +80,7 @@ export class RecoveryLaws implements SiteEvents {
     return undefined
   }
 
-  /** The operator has claimed the place for this generation, and so given up any later one. */
+  /** The operator has claimed the repository for this generation, and so given up any later one. */
   onClaimed(generation: Generation): void {
     const { line } = generation
     if (line.saved?.generation !== generation) line.saved = generation.saved ?? line.saved
@@ -98,16 +98,19 @@ export class RecoveryLaws implements SiteEvents {
     return this.#beginWith(site, data)
   }
 
-  onChange(site: Site, machine: Machine, change: PlaceChange): void {
-    const { place, name, bytes, path } = change
+  onChange(site: Site, machine: Machine, change: RepositoryChange): void {
+    const { repository, name, bytes, path } = change
     const { generation } = machine.volume
     const file = parseChainName(name)
-    if (generation && file && bytes) this.owners.onSaved(generation, place, name)
+    if (generation && file && bytes) this.owners.onSaved(generation, repository, name)
     if (this.#rehearsals.has(site)) return undefined
-    const owner = this.#owners.get(place) ?? site
-    this.#owners.set(place, owner)
+    const owner = this.#owners.get(repository) ?? site
+    this.#owners.set(repository, owner)
     if (owner !== site)
-      return this.#stage.breach(6, `${site.name} has changed ${name} in the place of ${owner.name}`)
+      return this.#stage.breach(
+        6,
+        `${site.name} has changed ${name} in the repository of ${owner.name}`,
+      )
     if (generation === undefined || bytes === undefined) return undefined
     if (file?.kind === 'db' && path !== undefined) {
       const usersRank = usersRankOf(usersIn(path))

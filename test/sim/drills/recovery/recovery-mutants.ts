@@ -1,4 +1,4 @@
-/** Faults of places and restores that the drills must find. */
+/** Faults of repositories and restores that the drills must find. */
 
 import type { Mutant } from '../../mutants/mutant.ts'
 
@@ -8,7 +8,7 @@ export const RECOVERY_MUTANTS: readonly (Mutant & { readonly seed: number })[] =
     name: 'any-place',
     seed: 7,
     bug: 'a member without its mount backs up below the mount point, and every check is green',
-    file: 'recovery/place/place-standing.ts',
+    file: 'recovery/repository/repository-standing.ts',
     was: "if (expectedId !== undefined) return { kind: 'behind', sign: 'empty' }",
     is: '',
   },
@@ -16,8 +16,8 @@ export const RECOVERY_MUTANTS: readonly (Mutant & { readonly seed: number })[] =
     name: 'place-without-position',
     seed: 18,
     bug: 'the backup goes on in an old copy of its folder',
-    file: 'recovery/place/place-standing.ts',
-    was: 'const position = placeAmong(reached, evidence)',
+    file: 'recovery/repository/repository-standing.ts',
+    was: 'const position = repositoryAmong(reached, evidence)',
     is: 'const position = undefined',
   },
   {
@@ -31,24 +31,24 @@ export const RECOVERY_MUTANTS: readonly (Mutant & { readonly seed: number })[] =
   {
     name: 'writer-without-owner',
     seed: 105,
-    bug: "a cluster with copied backup flags takes another cluster's place",
-    file: 'recovery/place/place-standing.ts',
+    bug: "a cluster with copied backup flags takes another cluster's repository",
+    file: 'recovery/repository/repository-standing.ts',
     was: 'return !hasHadItsTurn && isSuccessor(evidence, owner.owner)',
     is: 'return !hasHadItsTurn',
   },
   {
     name: 'unseen-writer',
     seed: 11,
-    bug: 'an empty twin restores, and takes the place of the running original',
-    file: 'recovery/place/writer-watch.ts',
+    bug: 'an empty twin restores, and takes the repository of the running original',
+    file: 'recovery/repository/writer-watch.ts',
     was: "if (isFirst && !watched.some((name) => parseChainName(name))) return 'quiet'",
     is: "return 'quiet'",
   },
   {
     name: 'any-number',
     seed: 3,
-    bug: 'an old copy of the volumes takes the place of the running original',
-    file: 'recovery/place/place-standing.ts',
+    bug: 'an old copy of the volumes takes the repository of the running original',
+    file: 'recovery/repository/repository-standing.ts',
     was: 'return !isOwnNumber(owner, known) || (',
     is: 'return (',
   },
@@ -56,7 +56,7 @@ export const RECOVERY_MUTANTS: readonly (Mutant & { readonly seed: number })[] =
     name: 'superseded-serves',
     seed: 3,
     bug: 'old disks come back after a restore, and their data is served',
-    file: 'recovery/place/place-keeper.ts',
+    file: 'recovery/repository/repository-keeper.ts',
     was: 'await member.setSuperseded(true)',
     is: 'await member.facts()',
   },
@@ -71,7 +71,7 @@ export const RECOVERY_MUTANTS: readonly (Mutant & { readonly seed: number })[] =
   {
     name: 'older-users-win',
     seed: 1,
-    bug: 'among places with the same revision, one with older users is restored',
+    bug: 'among repositories with the same revision, one with older users is restored',
     file: 'recovery/restore/offer.ts',
     was: 'usersOrderOf(newest.usersVersion)',
     is: '0',

@@ -9,7 +9,7 @@ import type { MemberReports } from '../../../../src/server/cluster/member-report
 import type { Generation } from './generation.ts'
 import { Machine } from './machine.ts'
 import { PeerNetwork } from './peer-network.ts'
-import { Mount, type Place, type PlaceChange } from './place.ts'
+import { Mount, type Repository, type RepositoryChange } from './repository.ts'
 import type { Stage } from './stage.ts'
 import type { RestoredData } from './volume.ts'
 
@@ -25,7 +25,7 @@ export interface Flags {
 export interface SiteEvents {
   onFounded(site: Site, clusterId: string): Generation
   onRestored(site: Site, data: RestoredData): Generation
-  onChange(site: Site, machine: Machine, change: PlaceChange): void
+  onChange(site: Site, machine: Machine, change: RepositoryChange): void
   /** A client's write has succeeded. */
   onServed(site: Site): void
 }
@@ -37,19 +37,19 @@ export class Site {
   /** They apply from each member's next start. */
   flags: Flags
 
-  /** `places` has the place of each member. */
+  /** `repositories` has the repository of each member. */
   constructor(
     stage: Stage,
     events: SiteEvents,
     name: string,
     flags: Flags,
-    places: readonly Place[],
+    repositories: readonly Repository[],
   ) {
     this.name = name
     this.events = events
     this.flags = flags
     const network = new PeerNetwork(stage)
-    this.machines = places.map((place, index) => {
+    this.machines = repositories.map((repository, index) => {
       const parts = {
         stage,
         network,
@@ -60,9 +60,10 @@ export class Site {
           this.generation?.clusterId === clusterId
             ? this.generation
             : events.onFounded(this, clusterId),
-        onChange: (machine: Machine, change: PlaceChange) => events.onChange(this, machine, change),
+        onChange: (machine: Machine, change: RepositoryChange) =>
+          events.onChange(this, machine, change),
       }
-      return new Machine(parts, `n${index + 1}`, new Mount(stage, place))
+      return new Machine(parts, `n${index + 1}`, new Mount(stage, repository))
     })
   }
 
@@ -71,8 +72,8 @@ export class Site {
     return this.machines.find(({ volume }) => volume.generation)?.volume.generation
   }
 
-  get places(): Place[] {
-    return this.machines.map(({ mount }) => mount.place)
+  get repositories(): Repository[] {
+    return this.machines.map(({ mount }) => mount.repository)
   }
 
   get leader(): Machine | undefined {

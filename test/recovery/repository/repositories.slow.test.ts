@@ -1,4 +1,4 @@
-/** A place's id and owner, with real processes. The tests mostly wait, so they run side by side. */
+/** A repository's id and owner, with real processes. The tests mostly wait, so they run side by side. */
 
 import { cpSync, mkdirSync, readdirSync, renameSync, rmSync, symlinkSync } from 'node:fs'
 import { join } from 'node:path'
@@ -29,12 +29,12 @@ async function run(...args: string[]): Promise<[code: number | null, output: str
   return [result.code, child.output]
 }
 
-async function startProduction(test: TestContext): Promise<[ClusterMember, place: string]> {
-  const place = bed.temporaryDirectory()
-  const args = ['--backup-to', place, '--restore-if-empty']
+async function startProduction(test: TestContext): Promise<[ClusterMember, repository: string]> {
+  const repository = bed.temporaryDirectory()
+  const args = ['--backup-to', repository, '--restore-if-empty']
   const member = (await bed.startCluster({ test, size: 1, token: 'production', args })).member(0)
   await saved(member, await put(member, 'production'))
-  return [member, place]
+  return [member, repository]
 }
 
 /** Returns a stopped member without data, with production's name and other addresses. */
@@ -44,22 +44,26 @@ async function emptyMember(test: TestContext): Promise<ClusterMember> {
   return member
 }
 
-function flagsOf(member: ClusterMember, token: string, place: string): string[] {
+function flagsOf(member: ClusterMember, token: string, repository: string): string[] {
   const cluster = ['--initial-cluster', `m1=${member.peerUrl}`, '--initial-cluster-token', token]
-  return [...cluster, '--backup-to', place, '--restore-if-empty']
+  return [...cluster, '--backup-to', repository, '--restore-if-empty']
 }
 
-async function restoreInto(member: ClusterMember, place: string, ...more: string[]): Promise<void> {
+async function restoreInto(
+  member: ClusterMember,
+  repository: string,
+  ...more: string[]
+): Promise<void> {
   const own = ['--name', 'm1', '--data-dir', member.dataDirectory]
   const urls = ['--initial-advertise-peer-urls', member.peerUrl]
   const cluster = ['--initial-cluster', `m1=${member.peerUrl}`]
-  const [code, output] = await run('restore', place, ...own, ...urls, ...cluster, ...more)
+  const [code, output] = await run('restore', repository, ...own, ...urls, ...cluster, ...more)
   expect(code, output).toBe(0)
 }
 
-/** Returns the ids of the clusters that have written to the place. */
-function clustersIn(place: string): Set<string | undefined> {
-  const names = readdirSync(place).filter((name) => /\.(db|revisions|member)$/.test(name))
+/** Returns the ids of the clusters that have written to the repository. */
+function clustersIn(repository: string): Set<string | undefined> {
+  const names = readdirSync(repository).filter((name) => /\.(db|revisions|member)$/.test(name))
   return new Set(names.map((name) => name.split('-')[1]))
 }
 
@@ -123,42 +127,45 @@ test.concurrent('a member without its mount writes nothing, also on a new volume
   ])
 })
 
-test.concurrent('the backup moves to a new place when the operator claims it', async (test) => {
-  const [member, place] = await startProduction(test)
-  for (const name of readdirSync(place)) rmSync(join(place, name))
-  const revision = await put(member, 'later')
-  await member.waitForOutput(/--claim/)
-  expect(readdirSync(place)).toEqual([])
-  expect(await run(...advisedCommand(member, /--claim/))).toEqual([0, expect.any(String)])
-  await saved(member, revision)
-  await restorable(member)
-  await comesBackWith(member, ['later', 'production'])
-})
+test.concurrent(
+  'the backup moves to a new repository when the operator claims it',
+  async (test) => {
+    const [member, repository] = await startProduction(test)
+    for (const name of readdirSync(repository)) rmSync(join(repository, name))
+    const revision = await put(member, 'later')
+    await member.waitForOutput(/--claim/)
+    expect(readdirSync(repository)).toEqual([])
+    expect(await run(...advisedCommand(member, /--claim/))).toEqual([0, expect.any(String)])
+    await saved(member, revision)
+    await restorable(member)
+    await comesBackWith(member, ['later', 'production'])
+  },
+)
 
 test.concurrent(
-  'staging neither restores from, nor writes to, the place of production',
+  'staging neither restores from, nor writes to, the repository of production',
   async (test) => {
-    const [production, place] = await startProduction(test)
+    const [production, repository] = await startProduction(test)
     await production.kill9()
-    const before = readdirSync(place)
+    const before = readdirSync(repository)
     const staging = await emptyMember(test)
-    staging.launch(flagsOf(staging, 'staging', place))
+    staging.launch(flagsOf(staging, 'staging', repository))
     expect(await staging.exited()).toMatchObject({ code: 1 })
     expect(staging.output).toMatch(
       /belongs to cluster \w+, which had another --initial-cluster-token/,
     )
 
-    await restoreInto(staging, place, '--copy')
+    await restoreInto(staging, repository, '--copy')
     staging.relaunch()
     await readyToServe(staging)
     expect(await keysOf(staging)).toEqual(['production'])
     await put(staging, 'staging')
     await staging.waitForOutput(/belongs to cluster \w+: give this cluster its own --backup-to/)
-    expect(await run('backup', place, '--endpoints', staging.endpoint)).toEqual([
+    expect(await run('backup', repository, '--endpoints', staging.endpoint)).toEqual([
       1,
       expect.stringContaining('belongs to cluster'),
     ])
-    expect(readdirSync(place)).toEqual(before)
+    expect(readdirSync(repository)).toEqual(before)
     await comesBackWith(production, ['production'])
   },
 )
@@ -166,9 +173,9 @@ test.concurrent(
 test.concurrent(
   'a twin with the same token restores at new addresses, but not while the owner restarts',
   async (test) => {
-    const [production, place] = await startProduction(test)
+    const [production, repository] = await startProduction(test)
     const twin = await emptyMember(test)
-    twin.launch(flagsOf(twin, 'production', place))
+    twin.launch(flagsOf(twin, 'production', repository))
     await twin.waitForOutput(/waiting to see that no cluster writes/)
     await production.kill9()
     production.relaunch()
@@ -184,14 +191,14 @@ test.concurrent(
 test.concurrent(
   'a cluster from an old copy of the volume neither serves nor writes',
   async (test) => {
-    const [production, place] = await startProduction(test)
+    const [production, repository] = await startProduction(test)
     const copy = await emptyMember(test)
     await production.terminate()
     cpSync(production.dataDirectory, copy.dataDirectory, { recursive: true })
     production.relaunch()
     await readyToServe(production)
     await saved(production, await put(production, 'after the copy'))
-    copy.launch(flagsOf(copy, 'production', place))
+    copy.launch(flagsOf(copy, 'production', repository))
     await until('the fence', () => isFenced(copy))
     await copy.waitForOutput(/another copy of this cluster owns/)
     await failing(copy, 'backup')
@@ -202,24 +209,27 @@ test.concurrent(
   },
 )
 
-test.concurrent("a rehearsal with production's flags does not take its place", async (test) => {
-  const [production, place] = await startProduction(test)
-  const rehearsal = await emptyMember(test)
-  await restoreInto(rehearsal, place)
-  rehearsal.launch(flagsOf(rehearsal, 'production', place))
-  await until('the fence', () => isFenced(rehearsal))
-  expect(clustersIn(place)).toEqual(new Set([(await production.status()).clusterId]))
-  await restorable(production)
-})
+test.concurrent(
+  "a rehearsal with production's flags does not take its repository",
+  async (test) => {
+    const [production, repository] = await startProduction(test)
+    const rehearsal = await emptyMember(test)
+    await restoreInto(rehearsal, repository)
+    rehearsal.launch(flagsOf(rehearsal, 'production', repository))
+    await until('the fence', () => isFenced(rehearsal))
+    expect(clustersIn(repository)).toEqual(new Set([(await production.status()).clusterId]))
+    await restorable(production)
+  },
+)
 
 test.concurrent(
-  'production gets its place back from a rehearsal that ran while it was down',
+  'production gets its repository back from a rehearsal that ran while it was down',
   async (test) => {
-    const [production, place] = await startProduction(test)
+    const [production, repository] = await startProduction(test)
     await production.terminate()
     const rehearsal = await emptyMember(test)
-    await restoreInto(rehearsal, place)
-    rehearsal.launch(flagsOf(rehearsal, 'production', place))
+    await restoreInto(rehearsal, repository)
+    rehearsal.launch(flagsOf(rehearsal, 'production', repository))
     await readyToServe(rehearsal)
     await saved(rehearsal, await put(rehearsal, 'rehearsal'))
     await rehearsal.kill9()
@@ -239,19 +249,22 @@ test.concurrent(
 test.concurrent.for(['at a start', 'under a running member'])(
   'a backup does not go on in an old copy of its folder that appears %s',
   async (when, test) => {
-    const [member, place] = await startProduction(test)
+    const [member, repository] = await startProduction(test)
     await member.terminate()
     member.relaunch()
     await readyToServe(member)
     await saved(member, await put(member, 'copied'))
     member.pause()
-    cpSync(place, `${place}.old`, { recursive: true, filter: (path) => !path.endsWith('.part') })
+    cpSync(repository, `${repository}.old`, {
+      recursive: true,
+      filter: (path) => !path.endsWith('.part'),
+    })
     member.resume()
     await saved(member, await put(member, 'later'))
     if (when === 'at a start') await member.terminate()
     else member.pause()
-    renameSync(place, `${place}.unmounted`)
-    renameSync(`${place}.old`, place)
+    renameSync(repository, `${repository}.unmounted`)
+    renameSync(`${repository}.old`, repository)
     if (when === 'at a start') member.relaunch()
     else member.resume()
     await readyToServe(member)
@@ -259,8 +272,8 @@ test.concurrent.for(['at a start', 'under a running member'])(
     await member.waitForOutput(/has gone back, and lacks files/)
     await failing(member, 'backup')
 
-    rmSync(place, { recursive: true })
-    renameSync(`${place}.unmounted`, place)
+    rmSync(repository, { recursive: true })
+    renameSync(`${repository}.unmounted`, repository)
     await saved(member, revision)
     await restorable(member)
   },
@@ -293,11 +306,11 @@ test.concurrent(
 )
 
 test.concurrent('an undo outlasts the loss of its cluster right after the start', async (test) => {
-  const [member, place] = await startProduction(test)
+  const [member, repository] = await startProduction(test)
   const bad = await put(member, 'bad')
   await saved(member, bad)
   await loseVolumes([member])
-  await restoreInto(member, place, '--rev', `${bad - 1}`)
+  await restoreInto(member, repository, '--rev', `${bad - 1}`)
   member.relaunch()
   await member.waitForOutput(/watching .* to see that no other cluster writes there/)
   await comesBackWith(member, ['production'])

@@ -1,16 +1,20 @@
-/** The notes that a running member writes to its place, and those that the leader removes. */
+/** The notes that a running member writes to its repository, and those that the leader removes. */
 
 import type { BackupStore } from '../../backup/backup-store.ts'
 import { headOf, type Catalog } from '../../backup/chain/catalog.ts'
 import { memberNoteName, writeNote, type MemberNote } from '../../backup/member-notes.ts'
-import type { PlaceOwner } from '../../backup/ownership.ts'
+import type { RepositoryOwner } from '../../backup/ownership.ts'
 import { leaveRestoreNote } from '../../backup/restore-note.ts'
 import type { OwnFacts } from '../ports.ts'
-import type { Survey } from './place-survey.ts'
+import type { Survey } from './repository-survey.ts'
 
-export function leaveNote(store: BackupStore, facts: OwnFacts, placeId: string): Promise<void> {
+export function leaveNote(
+  store: BackupStore,
+  facts: OwnFacts,
+  repositoryId: string,
+): Promise<void> {
   const { clusterId, memberId, name, members, appliedIndex, signature, role } = facts
-  const note = { clusterId, memberId, name, members, appliedIndex, signature, role, placeId }
+  const note = { clusterId, memberId, name, members, appliedIndex, signature, role, repositoryId }
   return writeNote(store, note)
 }
 
@@ -39,7 +43,7 @@ export async function pruneNotes(
   store: BackupStore,
   { notes, catalog }: Survey,
   facts: OwnFacts,
-  { formerOwners }: PlaceOwner,
+  { formerOwners }: RepositoryOwner,
 ): Promise<void> {
   const isOutdated = ({ clusterId, name, appliedIndex }: MemberNote): boolean => {
     if (clusterId !== facts.clusterId)
@@ -50,7 +54,7 @@ export async function pruneNotes(
         other.clusterId === clusterId && other.name === name && other.appliedIndex > appliedIndex,
     )
   }
-  // Until the cluster has a backup, older notes show which members share the place.
+  // Until the cluster has a backup, older notes show which members share the repository.
   if (headOf(catalog, facts.clusterId) === undefined) return
   for (const note of notes) {
     if (note.memberId !== facts.memberId && isOutdated(note))

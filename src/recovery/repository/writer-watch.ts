@@ -1,6 +1,7 @@
 /**
- * Finds out whether a cluster still writes to a place. No file can tell a dead cluster from a paused
- * one, so whoever takes a place without holding its number first watches it for some time.
+ * Finds out whether a cluster still writes to a repository. No file can tell a dead cluster from a
+ * paused one, so whoever takes a repository without holding its number first watches it for some
+ * time.
  */
 
 import type { BackupStore } from '../../backup/backup-store.ts'

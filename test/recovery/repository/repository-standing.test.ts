@@ -1,14 +1,17 @@
-/** Whether a running member may write to a place, from what its cluster has recorded and what it finds. */
+/**
+ * Whether a running member may write to a repository, from what its cluster has recorded and what
+ * it finds.
+ */
 
 import { expect, test } from 'vitest'
 import { readCatalog } from '../../../src/backup/chain/catalog.ts'
 import { noteName } from '../../../src/backup/chain/timeline-names.ts'
 import type { MemberNote } from '../../../src/backup/member-notes.ts'
-import { CLAIM_TAG, NO_TAG, type PlaceOwner } from '../../../src/backup/ownership.ts'
+import { CLAIM_TAG, NO_TAG, type RepositoryOwner } from '../../../src/backup/ownership.ts'
 import { decodeBackupReport, type BackupReport } from '../../../src/codec/quoratepb.ts'
-import { standingIn, type Evidence } from '../../../src/recovery/place/place-standing.ts'
+import { standingIn, type Evidence } from '../../../src/recovery/repository/repository-standing.ts'
 import type { OtherMember, OwnFacts } from '../../../src/recovery/ports.ts'
-import type { KnownPlace } from '../../../src/server/apply/known-places.ts'
+import type { KnownRepository } from '../../../src/server/apply/known-repositories.ts'
 import { CHAIN, ChainFiles } from '../../backup/chain-files.ts'
 import { MemoryStore } from '../../backup/memory-store.ts'
 
@@ -17,12 +20,12 @@ const OTHER = '00000000000000c2'
 const SIGNATURE = { token: 'production', peerUrls: ['http://a:2380'] }
 const NO_NUMBER = { number: 0, tags: [] }
 
-function owner(more: Partial<PlaceOwner> = {}): PlaceOwner {
+function owner(more: Partial<RepositoryOwner> = {}): RepositoryOwner {
   const usual = { id: 'known', owner: OWN, formerOwners: [], isClaimed: false }
   return { ...usual, number: 5, tag: 'five', ...more }
 }
 
-function known(more: Partial<KnownPlace> = {}): KnownPlace {
+function known(more: Partial<KnownRepository> = {}): KnownRepository {
   const tags = [
     { number: 5, text: 'five' },
     { number: 6, text: 'six' },
@@ -41,16 +44,16 @@ function peer(report: Partial<BackupReport>): OtherMember {
 }
 
 interface Case extends Partial<Evidence> {
-  readonly places?: readonly KnownPlace[]
+  readonly repositories?: readonly KnownRepository[]
   readonly revision?: number
-  /** The place has the note that the first cluster was restored from the second. */
+  /** The repository has the note that the first cluster was restored from the second. */
   readonly restored?: readonly [string, string]
-  /** The place has the cluster's backup up to revision 2. */
+  /** The repository has the cluster's backup up to revision 2. */
   readonly hasBackup?: boolean
 }
 
 async function standing(found: Case): Promise<string> {
-  const { places = [], revision = 2, restored, hasBackup, ...evidence } = found
+  const { repositories = [], revision = 2, restored, hasBackup, ...evidence } = found
   const store = new MemoryStore()
   if (restored !== undefined) {
     const parent = { clusterId: restored[1], chainId: CHAIN.chainId, revision: 1, bump: 1 }
@@ -63,9 +66,9 @@ async function standing(found: Case): Promise<string> {
   }
   const member = { clusterId: OWN, memberId: 'a', name: 'a', location: 'place' }
   const result = standingIn({
-    facts: { ...member, signature: SIGNATURE, places, revision } as unknown as OwnFacts,
-    reached: places,
-    expectedId: places.find(({ members }) => members.includes('a'))?.id,
+    facts: { ...member, signature: SIGNATURE, repositories, revision } as unknown as OwnFacts,
+    reached: repositories,
+    expectedId: repositories.find(({ members }) => members.includes('a'))?.id,
     peers: [],
     owner: undefined,
     notes: [],
@@ -76,49 +79,63 @@ async function standing(found: Case): Promise<string> {
   return 'sign' in result ? `${result.kind}: ${result.sign}` : result.kind
 }
 
-test('a member accepts the place that its cluster has left, and no empty or other one', async () => {
-  const places = [known()]
-  expect(await standing({ places, owner: owner() })).toBe('own')
-  expect(await standing({ places })).toBe('behind: empty')
-  expect(await standing({ places, owner: owner({ id: 'new', number: 1 }) })).toBe('behind: other')
+test('a member accepts the repository that its cluster has left, and no empty or other one', async () => {
+  const repositories = [known()]
+  expect(await standing({ repositories, owner: owner() })).toBe('own')
+  expect(await standing({ repositories })).toBe('behind: empty')
+  expect(await standing({ repositories, owner: owner({ id: 'new', number: 1 }) })).toBe(
+    'behind: other',
+  )
 })
 
-test('a place has gone back if its number is lower, or it lacks the last saved file', async () => {
+test('a repository has gone back if its number is lower, or it lacks the last saved file', async () => {
   const savedAt = (savedRevision: number) =>
-    standing({ places: [known({ savedRevision })], owner: owner(), hasBackup: true, revision: 3 })
-  expect(await standing({ places: [known()], owner: owner({ number: 4 }) })).toBe('behind: older')
+    standing({
+      repositories: [known({ savedRevision })],
+      owner: owner(),
+      hasBackup: true,
+      revision: 3,
+    })
+  expect(await standing({ repositories: [known()], owner: owner({ number: 4 }) })).toBe(
+    'behind: older',
+  )
   expect(await savedAt(2)).toBe('own')
   expect(await savedAt(3)).toBe('behind: older')
 })
 
-test('a number that the cluster takes while the place is being read changes nothing', async () => {
-  const places = [known({ number: 7, tags: [{ number: 7, text: 'seven' }] })]
-  expect(await standing({ reached: [known()], places, owner: owner() })).toBe('own')
+test('a number that the cluster takes while the repository is being read changes nothing', async () => {
+  const repositories = [known({ number: 7, tags: [{ number: 7, text: 'seven' }] })]
+  expect(await standing({ reached: [known()], repositories, owner: owner() })).toBe('own')
 })
 
 test("an owner file with the cluster's id is a copy's, unless the cluster has planned it", async () => {
   const withFile = (number: number, tag: string) =>
-    standing({ places: [known()], owner: owner({ number, tag }) })
+    standing({ repositories: [known()], owner: owner({ number, tag }) })
   expect(await withFile(6, 'six')).toBe('own')
   expect(await withFile(6, 'other')).toBe('superseded')
   expect(await withFile(5, 'other')).toBe('superseded')
   expect(await withFile(5, NO_TAG)).toBe('own')
 })
 
-test('data that is older than its own backup is superseded, unless it has just claimed the place', async () => {
+test('data that is older than its own backup is superseded, unless it has just claimed the repository', async () => {
   const atRevisionOne = (savedRevision: number) =>
-    standing({ places: [known({ savedRevision })], owner: owner(), hasBackup: true, revision: 1 })
+    standing({
+      repositories: [known({ savedRevision })],
+      owner: owner(),
+      hasBackup: true,
+      revision: 1,
+    })
   expect(await atRevisionOne(1)).toBe('superseded')
   expect(await atRevisionOne(0)).toBe('own')
 })
 
 test('a cluster is superseded by one that was restored from it, but not by a stranger', async () => {
-  const taken = { places: [known()], owner: owner({ owner: OTHER, number: 6, tag: 'other' }) }
+  const taken = { repositories: [known()], owner: owner({ owner: OTHER, number: 6, tag: 'other' }) }
   expect(await standing({ ...taken, restored: [OTHER, OWN] })).toBe('superseded')
   expect(await standing(taken)).toBe('foreign: owner')
 })
 
-test('a cluster is not superseded in an old copy of its place, or in one that it has left', async () => {
+test('a cluster is not superseded in an old copy of its repository, or in one that it has left', async () => {
   const taken = {
     owner: owner({ owner: OTHER, number: 9, tag: 'other' }),
     restored: [OTHER, OWN],
@@ -126,21 +143,25 @@ test('a cluster is not superseded in an old copy of its place, or in one that it
   } as const
   const left = known({ members: [], savedRevision: 2 })
   const current = known({ id: 'new', savedRevision: 3 })
-  expect(await standing({ ...taken, places: [known({ savedRevision: 2 })] })).toBe('superseded')
-  expect(await standing({ ...taken, places: [known({ savedRevision: 3 })] })).toBe('behind: older')
-  expect(await standing({ ...taken, places: [current, left] })).toBe('behind: other')
+  expect(await standing({ ...taken, repositories: [known({ savedRevision: 2 })] })).toBe(
+    'superseded',
+  )
+  expect(await standing({ ...taken, repositories: [known({ savedRevision: 3 })] })).toBe(
+    'behind: older',
+  )
+  expect(await standing({ ...taken, repositories: [current, left] })).toBe('behind: other')
 })
 
-test('a claim moves the backup once, and the place that it replaced does not come back', async () => {
+test('a claim moves the backup once, and the repository that it replaced does not come back', async () => {
   const claimed = { id: 'new', isClaimed: true, number: 1 }
   const claim = owner({ ...claimed, tag: CLAIM_TAG })
-  expect(await standing({ places: [known()], owner: claim })).toBe('free')
+  expect(await standing({ repositories: [known()], owner: claim })).toBe('free')
   const moved = known({ id: 'new', number: 2, tags: [{ number: 2, text: 'two' }] })
   const taken = owner({ ...claimed, number: 2, tag: 'two' })
   const follower = [{ ...moved, members: ['b'] }, known()]
-  expect(await standing({ places: follower, owner: taken })).toBe('own')
-  const places = [moved, known({ members: [] })]
-  expect(await standing({ places, owner: owner({ isClaimed: true }) })).toBe('behind: other')
+  expect(await standing({ repositories: follower, owner: taken })).toBe('own')
+  const repositories = [moved, known({ members: [] })]
+  expect(await standing({ repositories, owner: owner({ isClaimed: true }) })).toBe('behind: other')
 })
 
 test("a claim for another cluster does not move this cluster's backup there", async () => {
@@ -149,30 +170,32 @@ test("a claim for another cluster does not move this cluster's backup there", as
     notes: [note(OTHER, { signature: SIGNATURE })],
   }
   const peers = [peer({ placeId: 'known', sharers: ['b', 'c'] })]
-  expect(await standing({ ...claimed, places: [known()] })).toBe('behind: other')
+  expect(await standing({ ...claimed, repositories: [known()] })).toBe('behind: other')
   expect(await standing({ ...claimed, peers })).toBe('behind: unshared')
   expect(await standing(claimed)).toBe('free after a watch')
 })
 
-test('a new member follows the place that others share, but not their own disks', async () => {
+test('a new member follows the repository that others share, but not their own disks', async () => {
   const shared = peer({ placeId: 'known', sharers: ['b', 'c'] })
-  const places = [known({ members: ['b', 'c'] })]
-  const beside = (other: OtherMember) => standing({ places, peers: [other] })
+  const repositories = [known({ members: ['b', 'c'] })]
+  const beside = (other: OtherMember) => standing({ repositories, peers: [other] })
   expect(await beside(shared)).toBe('behind: unshared')
-  expect(await standing({ places, peers: [shared], owner: owner() })).toBe('own')
+  expect(await standing({ repositories, peers: [shared], owner: owner() })).toBe('own')
   expect(await beside(peer({ placeId: 'known', sharers: ['b'] }))).toBe('free after a watch')
   expect(await beside(peer({ ...shared.backup, location: 'old' }))).toBe('free after a watch')
 })
 
-test('a cluster without a number watches first, and never takes a place where it has seen a writer', async () => {
-  const places = [known({ ...NO_NUMBER, isContested: true })]
-  expect(await standing({ places: [known(NO_NUMBER)], owner: owner() })).toBe('free after a watch')
-  expect(await standing({ places, owner: owner() })).toBe('foreign: writer')
+test('a cluster without a number watches first, and never takes a repository where it has seen a writer', async () => {
+  const repositories = [known({ ...NO_NUMBER, isContested: true })]
+  expect(await standing({ repositories: [known(NO_NUMBER)], owner: owner() })).toBe(
+    'free after a watch',
+  )
+  expect(await standing({ repositories, owner: owner() })).toBe('foreign: writer')
   const parents = { owner: owner({ owner: OTHER }), restored: [OWN, OTHER] } as const
-  expect(await standing({ places, ...parents })).toBe('superseded')
+  expect(await standing({ repositories, ...parents })).toBe('superseded')
 })
 
-test('only a cluster that was restored there, or has the same settings, inherits a place', async () => {
+test('only a cluster that was restored there, or has the same settings, inherits a repository', async () => {
   const others = owner({ owner: OTHER })
   const staging = [note(OTHER, { signature: { ...SIGNATURE, token: 'staging' } })]
   const restored = [OWN, OTHER] as const
@@ -183,7 +206,7 @@ test('only a cluster that was restored there, or has the same settings, inherits
   expect(await standing({ owner: { ...others, formerOwners: [OWN] }, restored })).toBe('superseded')
 })
 
-test('a place of release 0.4.0 goes to a cluster that has written there, and to no stranger', async () => {
+test('a repository of release 0.4.0 goes to a cluster that has written there, and to no stranger', async () => {
   const notes = [note(OTHER)]
   expect(await standing({ notes: [...notes, note(OWN)] })).toBe('free after a watch')
   expect(await standing({ notes })).toBe('foreign: owner')
@@ -192,8 +215,8 @@ test('a place of release 0.4.0 goes to a cluster that has written there, and to 
 
 test('a copy of a volume with another token and other addresses needs a claim', async () => {
   const after = (signature: typeof SIGNATURE, peers: OtherMember[] = []) => {
-    const notes = [note(OWN, { placeId: 'known', signature })]
-    return standing({ places: [known()], owner: owner(), notes, peers })
+    const notes = [note(OWN, { repositoryId: 'known', signature })]
+    return standing({ repositories: [known()], owner: owner(), notes, peers })
   }
   const other = { token: 'original', peerUrls: ['http://b:2380'] }
   expect(await after(other)).toBe('foreign: copy')

@@ -1,4 +1,4 @@
-/** Reads everything that the choice of a restore needs to know about one place. */
+/** Reads everything that the choice of a restore needs to know about one repository. */
 
 import type { BackupStore } from '../../backup/backup-store.ts'
 import { headOf, timelineIn, readCatalog, type Catalog } from '../../backup/chain/catalog.ts'
@@ -12,7 +12,7 @@ import {
   standingBid,
   type Ownership,
 } from '../../backup/ownership.ts'
-import { ownersOf, readIntactRecord } from '../../backup/place-record.ts'
+import { ownersOf, readIntactRecord } from '../../backup/repository-record.ts'
 import { chosenStateOf, type ChosenState } from '../../backup/restore-note.ts'
 import { isNotFound } from '../../storage/failure.ts'
 
@@ -26,7 +26,7 @@ export type NewestState =
   | SavedState
   /** Only the operator can choose a state. */
   | { readonly kind: 'refused'; readonly refusal: Exclude<Refusal, BrokenPlan> }
-  /** The newest timeline is that of a cluster from which the owner has claimed the place. */
+  /** The newest timeline is that of a cluster from which the owner has claimed the repository. */
   | { readonly kind: 'overtaken'; readonly plan: RestorePlan }
 
 export interface SavedState {
@@ -41,7 +41,7 @@ export interface SavedState {
   readonly usersVersion: string | undefined
 }
 
-export async function surveyPlace(store: BackupStore): Promise<Survey> {
+export async function surveyRepository(store: BackupStore): Promise<Survey> {
   const record = await readIntactRecord(store)
   const catalog = await readCatalog(store)
   const ownership = ownershipOf(record, catalog.names)

@@ -1,17 +1,17 @@
-/** A backup place, and the mount through which one machine sees it. */
+/** A backup repository, and the mount through which one machine sees it. */
 
 import { readFileSync } from 'node:fs'
-import { PLACE_RECORD } from '../../../../src/backup/place-record.ts'
+import { REPOSITORY_RECORD } from '../../../../src/backup/repository-record.ts'
 import { MemoryStore } from '../../../backup/memory-store.ts'
 import type { DrillProcess } from './process.ts'
 import type { Stage } from './stage.ts'
 
-export type PlaceKind = 'folder' | 'bucket'
+export type RepositoryKind = 'folder' | 'bucket'
 
-export class Place extends MemoryStore {
-  readonly kind: PlaceKind
+export class Repository extends MemoryStore {
+  readonly kind: RepositoryKind
 
-  constructor(stage: Stage, kind: PlaceKind, files = new Map<string, Buffer>()) {
+  constructor(stage: Stage, kind: RepositoryKind, files = new Map<string, Buffer>()) {
     super(stage.scratch, files)
     this.kind = kind
     this.writeIntervalMs = kind === 'bucket' ? 5000 : 500
@@ -25,25 +25,25 @@ export class Place extends MemoryStore {
 }
 
 export class Mount {
-  place: Place
-  /** The folder on which the place is mounted. It is empty, unless the backup has moved from there. */
-  point: Place
+  repository: Repository
+  /** The folder on which the repository is mounted. It is empty, unless the backup has moved from there. */
+  point: Repository
   isMounted = true
   /** Every call fails. */
   isFailing = false
 
-  constructor(stage: Stage, place: Place) {
-    this.place = place
-    this.point = new Place(stage, place.kind)
+  constructor(stage: Stage, repository: Repository) {
+    this.repository = repository
+    this.point = new Repository(stage, repository.kind)
   }
 
-  get visible(): Place {
-    return this.isMounted ? this.place : this.point
+  get visible(): Repository {
+    return this.isMounted ? this.repository : this.point
   }
 }
 
-export interface PlaceChange {
-  readonly place: Place
+export interface RepositoryChange {
+  readonly repository: Repository
   readonly name: string
   /** Undefined for a removal. */
   readonly bytes: Buffer | undefined
@@ -56,25 +56,25 @@ export class MountedStore extends MemoryStore {
   readonly #stage: Stage
   readonly #mount: Mount
   readonly #process: DrillProcess
-  readonly #onChange: (change: PlaceChange) => void
-  /** The place in which the process has last looked for the record. */
-  #checked: Place | undefined
+  readonly #onChange: (change: RepositoryChange) => void
+  /** The repository in which the process has last looked for the record. */
+  #checked: Repository | undefined
 
   constructor(
     stage: Stage,
     mount: Mount,
     process: DrillProcess,
-    onChange: (change: PlaceChange) => void,
+    onChange: (change: RepositoryChange) => void,
   ) {
     super(stage.scratch)
     this.#stage = stage
     this.#mount = mount
     this.#process = process
     this.#onChange = onChange
-    this.writeIntervalMs = mount.place.writeIntervalMs
+    this.writeIntervalMs = mount.repository.writeIntervalMs
   }
 
-  override async list(prefix?: string): ReturnType<Place['list']> {
+  override async list(prefix?: string): ReturnType<Repository['list']> {
     return (await this.#reach()).list(prefix)
   }
 
@@ -83,9 +83,9 @@ export class MountedStore extends MemoryStore {
   }
 
   override async read(name: string): Promise<Buffer> {
-    const place = await this.#reach()
-    if (name === PLACE_RECORD) this.#checked = place
-    return place.read(name)
+    const repository = await this.#reach()
+    if (name === REPOSITORY_RECORD) this.#checked = repository
+    return repository.read(name)
   }
 
   override write(name: string, bytes: Uint8Array): Promise<void> {
@@ -97,23 +97,25 @@ export class MountedStore extends MemoryStore {
   }
 
   override async remove(name: string): Promise<boolean> {
-    const place = await this.#reach()
-    this.#onChange({ place, name, bytes: undefined })
-    return place.remove(name)
+    const repository = await this.#reach()
+    this.#onChange({ repository, name, bytes: undefined })
+    return repository.remove(name)
   }
 
-  async #put(file: Omit<PlaceChange, 'place'> & { readonly bytes: Buffer }): Promise<void> {
-    const wasMounted = this.#checked === this.#mount.place
-    const place = await this.#reach()
+  async #put(
+    file: Omit<RepositoryChange, 'repository'> & { readonly bytes: Buffer },
+  ): Promise<void> {
+    const wasMounted = this.#checked === this.#mount.repository
+    const repository = await this.#reach()
     // No check can stop a file whose mount goes away while it is written. It is not part of the backup.
-    const isStray = wasMounted && place === this.#mount.point
+    const isStray = wasMounted && repository === this.#mount.point
     if (isStray) this.#checked = undefined
-    else this.#onChange({ ...file, place })
-    await place.write(file.name, file.bytes)
+    else this.#onChange({ ...file, repository })
+    await repository.write(file.name, file.bytes)
   }
 
-  async #reach(): Promise<Place> {
-    const meanMs = this.#mount.place.kind === 'bucket' ? 30 : 3
+  async #reach(): Promise<Repository> {
+    const meanMs = this.#mount.repository.kind === 'bucket' ? 30 : 3
     await this.#process.sleep(this.#stage.noise.exponential(meanMs))
     if (this.#mount.isFailing) throw new Error('input/output error')
     return this.#mount.visible

@@ -1,8 +1,8 @@
 /**
- * Every member's regular check of its place. The leader goes first:
+ * Every member's regular check of its repository. The leader goes first:
  *
  *     leader     standing ─► watch, if it holds no number ─► next number ─► note ─► its backup starts
- *     follower   standing ─► the leader has reported its place ─► note
+ *     follower   standing ─► the leader has reported its repository ─► note
  *
  * The leader takes another number every minute, so that an older copy of its data is seen to be one.
  *
@@ -18,35 +18,35 @@ import {
   ownershipOf,
   placeBid,
   randomToken,
-  takePlace,
-  type PlaceOwner,
+  takeRepository,
+  type RepositoryOwner,
   type Ownership,
 } from '../../backup/ownership.ts'
-import { predecessorsOf, readIntactRecord } from '../../backup/place-record.ts'
+import { predecessorsOf, readIntactRecord } from '../../backup/repository-record.ts'
 import type { BackupClock } from '../../backup/ports.ts'
 import { assert } from '../../base/assert.ts'
 import { reasonOf } from '../../base/reason.ts'
 import type { PlaceUse } from '../../codec/quoratepb.ts'
-import type { KnownPlace } from '../../server/apply/known-places.ts'
+import type { KnownRepository } from '../../server/apply/known-repositories.ts'
 import { versionOf, type MemberPort, type OtherMember, type OwnFacts } from '../ports.ts'
 import { encodeOffer, offerOf } from '../restore/offer.ts'
 import { targetOf } from '../restore/restore-texts.ts'
 import { leaveNote, linkToPredecessor, pruneNotes } from './note-keeping.ts'
-import { rememberedPlaceId } from './old-memory.ts'
+import { rememberedRepositoryId } from './old-memory.ts'
 import {
   isOwnNumber,
-  NO_PLACE_ID,
+  NO_REPOSITORY_ID,
   relativesOf,
   sharingRefusal,
   standingIn,
-  type PlaceRefusal,
-} from './place-standing.ts'
-import { surveyPlace, type Survey } from './place-survey.ts'
-import { placeRefusalText, type PlaceName } from './place-texts.ts'
+  type RepositoryRefusal,
+} from './repository-standing.ts'
+import { surveyRepository, type Survey } from './repository-survey.ts'
+import { repositoryRefusalText, type RepositoryName } from './repository-texts.ts'
 import { LOOK_MS, WriterWatch } from './writer-watch.ts'
 
 export interface KeeperParts {
-  readonly place: PlaceName
+  readonly repository: RepositoryName
   readonly store: BackupStore
   readonly clock: BackupClock
   readonly member: MemberPort
@@ -56,21 +56,21 @@ export interface KeeperParts {
   readonly newToken?: () => string
 }
 
-export type PlaceState =
+export type RepositoryState =
   /** The member waits for the leader, or for the end of a watch. */
   | { readonly kind: 'pending' }
   | { readonly kind: 'failing'; readonly reason: string; readonly isSuperseded: boolean }
-  | ReadyPlace
+  | ReadyRepository
 
-export interface ReadyPlace {
+export interface ReadyRepository {
   readonly kind: 'ready'
-  readonly placeId: string
+  readonly repositoryId: string
   readonly sharers: readonly string[]
   readonly offer: string
 }
 
-export interface PlaceCheck {
-  readonly state: PlaceState
+export interface RepositoryCheck {
+  readonly state: RepositoryState
   /** The time until the next check, unless the facts change. */
   readonly pauseMs: number
 }
@@ -90,16 +90,16 @@ const SURVEY_MS = 60_000
 /** Writing its note again shows a follower's expired credentials, and keeps a bucket from expiring it. */
 const SHARED_SURVEY_MS = 3_600_000
 
-export class PlaceKeeper {
+export class RepositoryKeeper {
   readonly #parts: KeeperParts
-  #state: PlaceState = PENDING
-  #checking: Promise<PlaceCheck> | undefined
-  /** The owner when the place was last found to be this cluster's. */
-  #owner: PlaceOwner | undefined
+  #state: RepositoryState = PENDING
+  #checking: Promise<RepositoryCheck> | undefined
+  /** The owner when the repository was last found to be this cluster's. */
+  #owner: RepositoryOwner | undefined
   #watch: WriterWatch | undefined
-  /** The last survey that led to a ready place. An empty version asks for another. */
+  /** The last survey that led to a ready repository. An empty version asks for another. */
   #surveyed = { version: '', atMs: 0, isWriter: false }
-  /** The place is free, and the leader takes it first. */
+  /** The repository is free, and the leader takes it first. */
   #awaitsLeader = false
   #claimedId: string | undefined
 
@@ -112,49 +112,49 @@ export class PlaceKeeper {
   }
 
   /**
-   * Returns the id of the place, if a backup may start there. A member that becomes the leader while
-   * it stops may find no quorum for a new number, and writes under that of its cluster.
+   * Returns the id of the repository, if a backup may start there. A member that becomes the leader
+   * while it stops may find no quorum for a new number, and writes under that of its cluster.
    */
   writableId(isStopping: boolean): string | undefined {
     if (this.#state.kind !== 'ready') return undefined
-    return this.#surveyed.isWriter || isStopping ? this.#state.placeId : undefined
+    return this.#surveyed.isWriter || isStopping ? this.#state.repositoryId : undefined
   }
 
   /** Whether this member has followed a claim there. Another writer may have left files in its log. */
-  hasTakenClaim(placeId: string): boolean {
-    return this.#claimedId === placeId
+  hasTakenClaim(repositoryId: string): boolean {
+    return this.#claimedId === repositoryId
   }
 
   /** Joins a check that is still running. */
-  check(): Promise<PlaceCheck> {
+  check(): Promise<RepositoryCheck> {
     return (this.#checking ??= this.#check().finally(() => (this.#checking = undefined)))
   }
 
-  /** Rejects unless the place is still this cluster's, and has that file. It runs before each change. */
-  async admit(placeId: string, lastSaved: string | undefined): Promise<void> {
-    const { store, member, place } = this.#parts
+  /** Rejects unless the repository is still this cluster's, and has that file. It runs before each change. */
+  async admit(repositoryId: string, lastSaved: string | undefined): Promise<void> {
+    const { store, member, repository } = this.#parts
     const held = this.#owner
     const { owner } = ownershipOf(await readIntactRecord(store), [])
     const facts = await member.facts()
-    if (held?.id === placeId && isStillOwn(owner, held, facts)) {
+    if (held?.id === repositoryId && isStillOwn(owner, held, facts)) {
       if (lastSaved === undefined || (await store.has(lastSaved))) return
       this.#surveyed.version = ''
-      throw new Error(placeRefusalText({ kind: 'behind', sign: 'older' }, place, facts))
+      throw new Error(repositoryRefusalText({ kind: 'behind', sign: 'older' }, repository, facts))
     }
     // A superseded cluster stops serving now, and not at its next check.
     if (this.#state.kind === 'ready') await this.check()
-    throw new Error(this.problem ?? `the owner of ${place.location} has changed`)
+    throw new Error(this.problem ?? `the owner of ${repository.location} has changed`)
   }
 
   /** Records in the cluster how far its backup has got. Resolves with false if it could not. */
-  async recordSaved(placeId: string, { revision, timeMs }: Position): Promise<boolean> {
+  async recordSaved(repositoryId: string, { revision, timeMs }: Position): Promise<boolean> {
     const owner = this.#owner
-    if (owner?.id !== placeId) return false
+    if (owner?.id !== repositoryId) return false
     const saved = { savedRevision: revision, savedTimeMs: timeMs }
-    return this.#parts.member.usePlace({ ...holding(owner), ...saved })
+    return this.#parts.member.useRepository({ ...holding(owner), ...saved })
   }
 
-  async #check(): Promise<PlaceCheck> {
+  async #check(): Promise<RepositoryCheck> {
     const { member } = this.#parts
     const facts = await member.facts()
     const peers = await member.peers()
@@ -184,7 +184,7 @@ export class PlaceKeeper {
   async #isUnchanged(facts: OwnFacts, peers: readonly OtherMember[]): Promise<boolean> {
     const { store, clock, member } = this.#parts
     const held = this.#owner
-    const known = knownPlace(facts, held?.id)
+    const known = knownRepository(facts, held?.id)
     if (held === undefined || known?.members.includes(facts.memberId) !== true) return false
     // Until the first snapshot is saved, only new numbers show a watcher that this cluster runs.
     if (facts.isWriter && known.savedRevision === 0) return false
@@ -199,18 +199,24 @@ export class PlaceKeeper {
     return sharingRefusal({ facts, peers, owner }) === undefined
   }
 
-  async #examine(before: OwnFacts, peers: readonly OtherMember[]): Promise<PlaceState> {
+  async #examine(before: OwnFacts, peers: readonly OtherMember[]): Promise<RepositoryState> {
     const { store, clock, member } = this.#parts
     const beganMs = clock.nowMs()
-    const survey = await surveyPlace(store)
+    const survey = await surveyRepository(store)
     const facts = await member.confirmedFacts()
     if (facts === undefined) throw new Unsettled()
     const expectedId = await this.#expectedId(facts)
-    const standing = standingIn({ ...survey, reached: before.places, facts, expectedId, peers })
+    const standing = standingIn({
+      ...survey,
+      reached: before.repositories,
+      facts,
+      expectedId,
+      peers,
+    })
     if (standing.kind !== 'own' && standing.kind !== 'free')
       return this.#refuse(standing, facts, survey)
 
-    // Members that share a place must not each give it an id or an owner.
+    // Members that share a repository must not each give it an id or an owner.
     this.#awaitsLeader = standing.kind === 'free' && !facts.isWriter && !isLeaderDone(peers)
     if (this.#awaitsLeader) return PENDING
     let { owner } = survey
@@ -226,21 +232,29 @@ export class PlaceKeeper {
     await leaveNote(store, facts, owner.id)
     if (facts.isWriter) await this.#resume(facts, survey, owner)
     this.#surveyed = { version: versionOf(facts), atMs: clock.nowMs(), isWriter: facts.isWriter }
-    return readyPlace(facts, { ...survey, owner })
+    return readyRepository(facts, { ...survey, owner })
   }
 
-  async #expectedId({ places, memberId, location }: OwnFacts): Promise<string | undefined> {
-    const used = places.find(({ members }) => members.includes(memberId))
-    if (used === undefined) return rememberedPlaceId(await this.#parts.readMemory(), location)
+  async #expectedId({ repositories, memberId, location }: OwnFacts): Promise<string | undefined> {
+    const used = repositories.find(({ members }) => members.includes(memberId))
+    if (used === undefined) return rememberedRepositoryId(await this.#parts.readMemory(), location)
     return used.location === location ? used.id : undefined
   }
 
-  async #refuse(refusal: PlaceRefusal, facts: OwnFacts, { newest }: Survey): Promise<PlaceState> {
-    const { place, member } = this.#parts
+  async #refuse(
+    refusal: RepositoryRefusal,
+    facts: OwnFacts,
+    { newest }: Survey,
+  ): Promise<RepositoryState> {
+    const { repository, member } = this.#parts
     const isSuperseded = refusal.kind === 'superseded'
     if (isSuperseded && facts.isWriter && !facts.isSuperseded) await member.setSuperseded(true)
     const state = newest.kind === 'saved' ? targetOf(newest) : undefined
-    return { kind: 'failing', reason: placeRefusalText(refusal, place, facts, state), isSuperseded }
+    return {
+      kind: 'failing',
+      reason: repositoryRefusalText(refusal, repository, facts, state),
+      isSuperseded,
+    }
   }
 
   /** Resolves with true once none of the rivals has written for long enough. */
@@ -257,7 +271,7 @@ export class PlaceKeeper {
     const watch = (this.#watch ??= new WriterWatch(store, rivals, beganMs))
     const result = watch.onListing(catalog.names, beganMs, clock.nowMs())
     if (result === 'live') {
-      await this.#record({ placeId: owner?.id ?? NO_PLACE_ID, isContested: true })
+      await this.#record({ placeId: owner?.id ?? NO_REPOSITORY_ID, isContested: true })
       // The next check finds the standing that follows from this.
       throw new Unsettled()
     }
@@ -270,27 +284,27 @@ export class PlaceKeeper {
     return result === 'quiet'
   }
 
-  /** `formerOwners` applies to a place that has had no owner. */
+  /** `formerOwners` applies to a repository that has had no owner. */
   async #take(
     seen: Ownership,
     facts: OwnFacts,
     formerOwners: readonly string[],
-  ): Promise<PlaceOwner> {
+  ): Promise<RepositoryOwner> {
     const { store, member, newToken = randomToken } = this.#parts
     const { clusterId } = facts
-    const known = knownPlace(facts, seen.owner?.id)
+    const known = knownRepository(facts, seen.owner?.id)
     const planned = known?.tags.find(({ number }) => number === seen.nextNumber)?.text
     const next = {
       ...nextOwner(seen, clusterId, planned ?? newToken(), newToken()),
       ...(seen.owner === undefined && { formerOwners }),
     }
-    // A cluster recognizes its first file in a place by its id alone.
+    // A cluster recognizes its first file in a repository by its id alone.
     if (seen.owner?.owner === clusterId) {
       const { placeId, tags } = holding(next)
       const held = (known?.number ?? 0) > 0 ? holding(seen.owner) : { placeId, tags: [] }
       await this.#record({ ...held, tags: [...held.tags, ...tags] })
     }
-    if (!(await takePlace(store, seen, next))) throw new Unsettled()
+    if (!(await takeRepository(store, seen, next))) throw new Unsettled()
     this.#owner = next
     if (seen.owner?.tag === CLAIM_TAG) this.#claimedId = next.id
     await this.#record(holding(next))
@@ -301,23 +315,23 @@ export class PlaceKeeper {
     return next
   }
 
-  async #join(owner: PlaceOwner, facts: OwnFacts): Promise<void> {
-    const known = knownPlace(facts, owner.id)
+  async #join(owner: RepositoryOwner, facts: OwnFacts): Promise<void> {
+    const known = knownRepository(facts, owner.id)
     const isRecorded = known?.members.includes(facts.memberId) && known.location === facts.location
     if (isRecorded !== true) await this.#record({ placeId: owner.id })
     this.#owner = owner
   }
 
-  /** The leader owns its place, so the cluster may serve. */
-  async #resume(facts: OwnFacts, survey: Survey, owner: PlaceOwner): Promise<void> {
+  /** The leader owns its repository, so the cluster may serve. */
+  async #resume(facts: OwnFacts, survey: Survey, owner: RepositoryOwner): Promise<void> {
     const { store, member } = this.#parts
-    assert(owner.owner === facts.clusterId, 'only the owner of a place prunes there')
+    assert(owner.owner === facts.clusterId, 'only the owner of a repository prunes there')
     if (facts.isSuperseded && !(await member.setSuperseded(false))) throw new Unsettled()
     await pruneNotes(store, survey, facts, owner)
   }
 
   async #record(use: Partial<PlaceUse>): Promise<void> {
-    if (!(await this.#parts.member.usePlace(use))) throw new Unsettled()
+    if (!(await this.#parts.member.useRepository(use))) throw new Unsettled()
   }
 }
 
@@ -325,26 +339,36 @@ function isLeaderDone(peers: readonly OtherMember[]): boolean {
   return peers.some(({ isLeader, backup }) => isLeader && Boolean(backup?.placeId))
 }
 
-function knownPlace({ places }: OwnFacts, id: string | undefined): KnownPlace | undefined {
-  return places.find((place) => place.id === id)
+function knownRepository(
+  { repositories }: OwnFacts,
+  id: string | undefined,
+): KnownRepository | undefined {
+  return repositories.find((repository) => repository.id === id)
 }
 
-function holding({ id, number, tag }: PlaceOwner) {
+function holding({ id, number, tag }: RepositoryOwner) {
   return { placeId: id, number, tags: [{ number, text: tag }] }
 }
 
 /** `held` is older than `owner`, and `facts` are newer. */
-function isStillOwn(owner: PlaceOwner | undefined, held: PlaceOwner, facts: OwnFacts): boolean {
+function isStillOwn(
+  owner: RepositoryOwner | undefined,
+  held: RepositoryOwner,
+  facts: OwnFacts,
+): boolean {
   if (owner?.id !== held.id || owner.owner !== held.owner || owner.number < held.number)
     return false
-  const known = knownPlace(facts, held.id)
+  const known = knownRepository(facts, held.id)
   return owner.tag === held.tag || (known !== undefined && isOwnNumber(owner, known))
 }
 
 /** `survey` was made before the member wrote its note. */
-function readyPlace(facts: OwnFacts, survey: Survey & { readonly owner: PlaceOwner }): ReadyPlace {
+function readyRepository(
+  facts: OwnFacts,
+  survey: Survey & { readonly owner: RepositoryOwner },
+): ReadyRepository {
   const notes = [...survey.notes, facts]
   const sharers = [...new Set(notes.map(({ name }) => name))].toSorted()
   const offer = encodeOffer(offerOf({ ...survey, notes }, facts.name))
-  return { kind: 'ready', placeId: survey.owner.id, sharers, offer }
+  return { kind: 'ready', repositoryId: survey.owner.id, sharers, offer }
 }

@@ -1,58 +1,63 @@
 /**
- * The record that gives a server's backup place its id, and names its owner. It repeats the highest
- * owner file, so that a writer can check it with one read. Release 0.5.0 knows only the record. A
- * place that only the `backup` command writes has none.
+ * The record that gives a server's backup repository its id, and names its owner. It repeats the
+ * highest owner file, so that a writer can check it with one read. Release 0.5.0 knows only the
+ * record. A repository that only the `backup` command writes has none.
  */
 
 import { isCount, isFlag, isId, isTexts, type Fields } from '../base/field.ts'
 import { isNotFound } from '../storage/failure.ts'
 import type { SmallFiles } from './backup-store.ts'
 
-export interface PlaceRecord {
-  /** Each claim gives the place a new one. */
+export interface RepositoryRecord {
+  /** Each claim gives the repository a new one. */
   readonly id: string
   /** The only cluster that may write and prune here. */
   readonly owner: string
-  /** The clusters that the owner has replaced, newest first. None of them takes the place back. */
+  /** The clusters that the owner has replaced, newest first. None of them takes the repository back. */
   readonly formerOwners: readonly string[]
-  /** The operator has named this place, so the owner's members accept it instead of the one they know. */
+  /**
+   * The operator has named this repository, so the owner's members accept it instead of the one
+   * they know.
+   */
   readonly isClaimed: boolean
   /** These two name the owner file. Release 0.5.0 writes neither. */
   readonly number?: number
   readonly tag?: string
 }
 
-export const PLACE_RECORD = 'quorate-place.json'
+export const REPOSITORY_RECORD = 'quorate-place.json'
 const FORMER_OWNERS_MAX = 16
 
 class DamagedRecord extends Error {
   override readonly name = 'DamagedRecord'
 }
 
-export async function readPlaceRecord(store: SmallFiles): Promise<PlaceRecord | undefined> {
-  const text = await readIfPresent(store, PLACE_RECORD)
+export async function readRepositoryRecord(
+  store: SmallFiles,
+): Promise<RepositoryRecord | undefined> {
+  const text = await readIfPresent(store, REPOSITORY_RECORD)
   if (text === undefined) return undefined
   const record = parseRecord(text)
   if (record !== undefined) return record
   throw new DamagedRecord(
-    `${store.locationOf(PLACE_RECORD)} is damaged; run this command once with --claim to write it again`,
+    `${store.locationOf(REPOSITORY_RECORD)} is damaged; run this command once with --claim to write it again`,
   )
 }
 
-/** Like `readPlaceRecord`, but a damaged record counts as none. Rejects if the read fails. */
-export function readIntactRecord(store: SmallFiles): Promise<PlaceRecord | undefined> {
-  return readPlaceRecord(store).catch((error: unknown) => {
+/** Like `readRepositoryRecord`, but a damaged record counts as none. Rejects if the read fails. */
+export function readIntactRecord(store: SmallFiles): Promise<RepositoryRecord | undefined> {
+  return readRepositoryRecord(store).catch((error: unknown) => {
     if (!(error instanceof DamagedRecord)) throw error
     return undefined
   })
 }
 
-export function writePlaceRecord(store: SmallFiles, record: PlaceRecord): Promise<void> {
-  return store.write(PLACE_RECORD, Buffer.from(`${JSON.stringify(record)}\n`))
+export function writeRepositoryRecord(store: SmallFiles, record: RepositoryRecord): Promise<void> {
+  return store.write(REPOSITORY_RECORD, Buffer.from(`${JSON.stringify(record)}\n`))
 }
 
 /** Returns the owner and its predecessors, newest first. */
-export function ownersOf(record: PlaceRecord | undefined): string[] {
+export function ownersOf(record: RepositoryRecord | undefined): string[] {
   return record === undefined ? [] : [record.owner, ...record.formerOwners]
 }
 
@@ -71,12 +76,12 @@ async function readIfPresent(store: SmallFiles, name: string): Promise<string | 
   }
 }
 
-function parseRecord(text: string): PlaceRecord | undefined {
+function parseRecord(text: string): RepositoryRecord | undefined {
   try {
-    const fields = JSON.parse(text) as Fields<PlaceRecord>
+    const fields = JSON.parse(text) as Fields<RepositoryRecord>
     const { id, owner, formerOwners, isClaimed, number = 0, tag = '' } = fields
     const isRecord = isId(id) && isId(owner) && isTexts(formerOwners) && isFlag(isClaimed)
-    return isRecord && isCount(number) && isTexts([tag]) ? (fields as PlaceRecord) : undefined
+    return isRecord && isCount(number) && isTexts([tag]) ? (fields as RepositoryRecord) : undefined
   } catch {
     return undefined
   }

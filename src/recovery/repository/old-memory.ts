@@ -1,4 +1,7 @@
-/** Release 0.5.0 kept the id of a member's place in a file. It counts until the cluster has recorded one. */
+/**
+ * Release 0.5.0 kept the id of a member's repository in a file. It counts until the cluster has
+ * recorded one.
+ */
 
 import type { Fields } from '../../base/field.ts'
 
@@ -6,7 +9,10 @@ import type { Fields } from '../../base/field.ts'
 export const MEMORY_FILE = 'backup-place.json'
 
 /** Returns undefined for another location, which is a move on purpose. */
-export function rememberedPlaceId(text: string | undefined, location: string): string | undefined {
+export function rememberedRepositoryId(
+  text: string | undefined,
+  location: string,
+): string | undefined {
   if (text === undefined) return undefined
   try {
     const memory = JSON.parse(text) as Fields<{ location: string; placeId: string }>
