@@ -103,8 +103,8 @@ export class BackupJob {
   async #lastTimeMs(): Promise<number> {
     const { source, store } = this.#parts
     const head = headOf(await readCatalog(store), (await source.position()).clusterId)
-    const spans = head?.timelines.flatMap((timeline) => timeline.spans)
-    return spans?.findLast(({ kind }) => kind === 'plain')?.to.timeMs ?? 0
+    const ranges = head?.timelines.flatMap((timeline) => timeline.ranges)
+    return ranges?.findLast(({ kind }) => kind === 'plain')?.to.timeMs ?? 0
   }
 
   async #save(clusterId: string): Promise<void> {

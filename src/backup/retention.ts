@@ -9,7 +9,7 @@ import { headOf, keyOf, type Catalog, type Timeline, type Lineage } from './chai
 import { noteName, plainName, positionName, recordName } from './chain/timeline-names.ts'
 import { isBeyond } from './chain/position.ts'
 import { planNewest } from './chain/restore-planner.ts'
-import type { Snapshot, Span } from './chain/spans.ts'
+import type { Snapshot, RestorableRange } from './chain/restorable-ranges.ts'
 
 export interface Retention {
   readonly hourly: number
@@ -126,9 +126,9 @@ function thinned({ timelines }: Lineage, outlived: Timeline[], retention: Retent
 }
 
 /** Returns the snapshots of the kind of backup that the retention is for. */
-function snapshotsOf({ spans }: Timeline, { revisionsMs }: Retention): Snapshot[] {
+function snapshotsOf({ ranges }: Timeline, { revisionsMs }: Retention): Snapshot[] {
   const isForPlain = revisionsMs === undefined
-  const own = spans.filter(({ kind }) => (isForPlain ? kind === 'plain' : kind !== 'plain'))
+  const own = ranges.filter(({ kind }) => (isForPlain ? kind === 'plain' : kind !== 'plain'))
   return own.flatMap(({ snapshots }) => snapshots)
 }
 
@@ -154,7 +154,7 @@ function unneeded(
   const { revisionsMs } = retention
   const surplus = snapshotsOf(timeline, retention).filter((snapshot) => !kept.has(snapshot))
   if (revisionsMs === undefined) return surplus.toReversed().map(({ name }) => name)
-  const bases = timeline.spans.flatMap((span) => basesOf(span, startMs, revisionsMs))
+  const bases = timeline.ranges.flatMap((range) => basesOf(range, startMs, revisionsMs))
   const log = timeline.log.filter(
     ({ to }) => to.timeMs <= startMs && !bases.some(({ at }) => isBeyond(to, at)),
   )
@@ -166,13 +166,13 @@ function unneeded(
 }
 
 /**
- * Returns the snapshots from which a span's log is read from `startMs` on: the last one before that
- * time, and one for each later step, so that the log can expire in steps too.
+ * Returns the snapshots from which a restorable range's log is read from `startMs` on: the last one
+ * before that time, and one for each later step, so that the log can expire in steps too.
  */
-function basesOf(span: Span, startMs: number, revisionsMs: number): Snapshot[] {
-  if (span.kind === 'plain' || span.extent.timeMs < startMs) return []
-  const before = span.snapshots.findLastIndex(({ at }) => at.timeMs <= startMs)
-  const needed = span.snapshots.slice(Math.max(0, before))
+function basesOf(range: RestorableRange, startMs: number, revisionsMs: number): Snapshot[] {
+  if (range.kind === 'plain' || range.extent.timeMs < startMs) return []
+  const before = range.snapshots.findLastIndex(({ at }) => at.timeMs <= startMs)
+  const needed = range.snapshots.slice(Math.max(0, before))
   const stepOf = (timeMs: number): number => Math.floor((timeMs * LOG_STEPS) / revisionsMs)
   return [...needed.slice(0, 1), ...lastOfEach(needed, stepOf)]
 }
@@ -196,7 +196,7 @@ function leftovers(catalog: Catalog, own: Lineage): string[] {
   const oldRecords = gone.filter(({ reason }) => reason !== 'restored')
 
   // A note has the time of the restored state, rounded down to a second.
-  const times = timelines.flatMap(({ spans }) => spans.map(({ from }) => from.timeMs))
+  const times = timelines.flatMap(({ ranges }) => ranges.map(({ from }) => from.timeMs))
   const firstMs = Math.min(...times) - 1000
   const oldNotes = notes.filter((one) => clusters.has(one.parent.clusterId) && one.timeMs < firstMs)
 

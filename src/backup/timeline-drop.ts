@@ -47,7 +47,7 @@ export function planDrop(catalog: Catalog, number: number): DropPlan {
   const kept = catalog.lineages
     .flatMap(({ timelines }) => timelines)
     .filter((timeline) => !dropped.includes(timeline))
-  if (!kept.some(({ spans }) => spans.some(({ kind }) => kind !== 'orphaned'))) {
+  if (!kept.some(({ ranges }) => ranges.some(({ kind }) => kind !== 'orphaned'))) {
     throw new Error(`history ${number} is the only one that can be restored`)
   }
   return {
@@ -99,7 +99,7 @@ function closingsBy({ root }: Lineage, others: readonly Lineage[]): string[] {
 function filesOf(catalog: Catalog, chain: ChainId, saved?: Timeline): string[] {
   const isOwn = (id: ChainId | undefined): boolean => id !== undefined && keyOf(id) === keyOf(chain)
   const data = [
-    ...(saved?.spans ?? []).flatMap(({ snapshots }) => snapshots),
+    ...(saved?.ranges ?? []).flatMap(({ snapshots }) => snapshots),
     ...(saved?.log ?? []),
   ]
   const names = [

@@ -12,7 +12,7 @@ import {
   type TimelineRecord,
   type Reason,
 } from './chain/timeline-names.ts'
-import type { Span } from './chain/spans.ts'
+import type { RestorableRange } from './chain/restorable-ranges.ts'
 import type { BackupSource } from './ports.ts'
 
 /** The last revision that the backup has. */
@@ -39,17 +39,17 @@ export async function tipOf(store: BackupStore, timeline: Timeline): Promise<Tip
 
 async function lastRecordsIn(
   store: BackupStore,
-  span: Span,
+  range: RestorableRange,
 ): Promise<readonly Uint8Array[] | undefined> {
-  const [snapshot] = span.snapshots
-  if (span.kind !== 'plain' || snapshot === undefined) return lastLogged(store, span)
+  const [snapshot] = range.snapshots
+  if (range.kind !== 'plain' || snapshot === undefined) return lastLogged(store, range)
   return (await store.withFile(snapshot.name, summarize)).lastRecords
 }
 
-/** Returns the records of a span's last revision, if its log has them. */
+/** Returns the records of a restorable range's last revision, if its log has them. */
 export async function lastLogged(
   store: BackupStore,
-  { chain, to: { revision } }: Span,
+  { chain, to: { revision } }: RestorableRange,
 ): Promise<readonly Uint8Array[] | undefined> {
   const file = chain.log.findLast(
     ({ from, to }) => from.revision < revision && to.revision === revision,

@@ -8,7 +8,7 @@ import type { BackupStore } from './backup-store.ts'
 import type { Timeline } from './chain/catalog.ts'
 import { checkLog, summarize } from './chain/chain-check.ts'
 import { readLog } from './chain/point-reader.ts'
-import { hasLog, type Span } from './chain/spans.ts'
+import { hasLog, type RestorableRange } from './chain/restorable-ranges.ts'
 
 export interface Verified {
   /** The newest state, unless there are problems. */
@@ -24,17 +24,23 @@ export async function verifyTimeline(
   onRead?: OnRead,
 ): Promise<Verified> {
   let verified: Verified = { revision: 0, keys: 0, problems: [] }
-  for (const span of timeline.spans) {
-    const next = await verifySpan(store, span, onRead)
+  for (const range of timeline.ranges) {
+    const next = await verifyRange(store, range, onRead)
     verified = { ...next, problems: [...verified.problems, ...next.problems] }
   }
   return verified
 }
 
-async function verifySpan(store: BackupStore, span: Span, onRead?: OnRead): Promise<Verified> {
-  const { chain, snapshots } = span
+async function verifyRange(
+  store: BackupStore,
+  range: RestorableRange,
+  onRead?: OnRead,
+): Promise<Verified> {
+  const { chain, snapshots } = range
   const problems =
-    span.kind === 'orphaned' ? [`the log from revision ${span.from.revision} has no snapshot`] : []
+    range.kind === 'orphaned'
+      ? [`the log from revision ${range.from.revision} has no snapshot`]
+      : []
   const failed = (error: unknown): undefined => void problems.push(reasonOf(error))
   let check = new HistoryCheck()
   const add: AddHistory = async (records, compactedRevision) => {
@@ -57,9 +63,9 @@ async function verifySpan(store: BackupStore, span: Span, onRead?: OnRead): Prom
     }
   }
   let revision = base?.at.revision ?? 0
-  if (base !== undefined && hasLog(span)) {
-    const log = chain.log.filter(({ to }) => to.timeMs <= span.extent.timeMs)
-    const last = span.kind === 'rejected' ? span.to.revision : Infinity
+  if (base !== undefined && hasLog(range)) {
+    const log = chain.log.filter(({ to }) => to.timeMs <= range.extent.timeMs)
+    const last = range.kind === 'rejected' ? range.to.revision : Infinity
     revision = (await readLog(store, { ...chain, log }, base.at, last, add).catch(failed)) ?? 0
   }
   return { revision, keys: check.liveCount, problems }

@@ -8,7 +8,7 @@ import { closingName, logFile, pointFile } from '../../src/backup/chain/chain-na
 import { plainName, positionName, recordName } from '../../src/backup/chain/timeline-names.ts'
 import { LogReader } from '../../src/backup/chain/log-reader.ts'
 import { planRestore } from '../../src/backup/chain/restore-planner.ts'
-import { holesOf } from '../../src/backup/chain/spans.ts'
+import { holesOf } from '../../src/backup/chain/restorable-ranges.ts'
 import { mergeLog } from '../../src/backup/continuous/log-merging.ts'
 import { expiredFiles, type Retention } from '../../src/backup/retention.ts'
 import { TEST_FACTOR } from '../support/test-factor.ts'
@@ -18,12 +18,12 @@ import { MemoryStore } from './memory-store.ts'
 const MINUTE = 60_000
 const HOUR = 60 * MINUTE
 
-/** Returns the spans that remain. */
+/** Returns the restorable ranges that remain. */
 async function prune(store: BackupStore, retention: Retention) {
   const catalog = await readCatalog(store)
   for (const name of expiredFiles(catalog, catalog.lineages.at(-1)!, retention))
     await store.remove(name)
-  return (await readCatalog(store)).lineages.at(-1)!.last.spans
+  return (await readCatalog(store)).lineages.at(-1)!.last.ranges
 }
 
 async function mergeAll(store: BackupStore, nowMs: number): Promise<string[]> {
@@ -87,13 +87,13 @@ test('a log of 60 days expires, although its snapshots are thinned after 4 weeks
   for (let day = 0; day < 130; day++) {
     await files.snapshot()
     await files.put(24 * HOUR, 'k')
-    const spans = await prune(store, {
+    const ranges = await prune(store, {
       hourly: 24,
       daily: 7,
       weekly: 4,
       revisionsMs: 60 * 24 * HOUR,
     })
-    const days = (files.position.timeMs - spans.at(-1)!.from.timeMs) / (24 * HOUR)
+    const days = (files.position.timeMs - ranges.at(-1)!.from.timeMs) / (24 * HOUR)
     expect(days).toBeGreaterThanOrEqual(Math.min(day + 1, 60))
     expect(days).toBeLessThanOrEqual(68)
   }
@@ -118,13 +118,13 @@ test('pruning keeps the whole period restorable, makes no hole, and removes olde
       await files.snapshot()
       for (const ms of pauses) await files.put(ms, 'k')
       const end = files.position
-      const spans = await prune(store, retention)
-      const span = spans.at(-1)!
+      const ranges = await prune(store, retention)
+      const range = ranges.at(-1)!
       const startMs = Math.max(NINE, end.timeMs - retention.revisionsMs)
-      expect({ to: span.to, holes: holesOf(spans) }).toEqual({ to: end, holes: [] })
-      expect(span.from.timeMs).toBeLessThanOrEqual(startMs)
-      const anchor = span.snapshots.findLast(({ at }) => at.timeMs <= startMs)!
-      expect(span.chain.log[0]!.to.timeMs).toBeGreaterThanOrEqual(anchor.at.timeMs)
+      expect({ to: range.to, holes: holesOf(ranges) }).toEqual({ to: end, holes: [] })
+      expect(range.from.timeMs).toBeLessThanOrEqual(startMs)
+      const anchor = range.snapshots.findLast(({ at }) => at.timeMs <= startMs)!
+      expect(range.chain.log[0]!.to.timeMs).toBeGreaterThanOrEqual(anchor.at.timeMs)
     }
   })
   await fc.assert(law)

@@ -21,7 +21,13 @@ import {
 } from './timeline-names.ts'
 import { inferPositions, withInferredRecords, type PlainFile } from './old-backups.ts'
 import { isBeyond } from './position.ts'
-import { endOf, spansOf, type Chain, type SavedChain, type Span } from './spans.ts'
+import {
+  endOf,
+  restorableRangesOf,
+  type Chain,
+  type SavedChain,
+  type RestorableRange,
+} from './restorable-ranges.ts'
 
 export interface Timeline extends TimelineRecord, SavedChain {}
 
@@ -80,9 +86,9 @@ export async function readCatalog(
     chain.bytes += file.bytes
   }
   const saved = [...chains.values()].flatMap((chain) => {
-    const spans = spansOf(chain)
-    const newest = spans.at(-1)
-    return newest === undefined ? [] : [{ ...chain, spans, newest, end: endOf(newest) }]
+    const ranges = restorableRangesOf(chain)
+    const newest = ranges.at(-1)
+    return newest === undefined ? [] : [{ ...chain, ranges, newest, end: endOf(newest) }]
   })
   const records = withInferredRecords(saved, stored)
   const verdicts = [...chains.values()].flatMap((chain) => chain.verdicts)
@@ -140,9 +146,9 @@ export function familyOf({ lineages, records, notes }: Catalog, clusterId: strin
   return id
 }
 
-export function spansOfCluster({ lineages }: Catalog, clusterId: string): Span[] {
+export function rangesOfCluster({ lineages }: Catalog, clusterId: string): RestorableRange[] {
   const timelines = lineages.flatMap((lineage) => lineage.timelines)
-  return timelines.flatMap((timeline) => (timeline.clusterId === clusterId ? timeline.spans : []))
+  return timelines.flatMap((timeline) => (timeline.clusterId === clusterId ? timeline.ranges : []))
 }
 
 export function keyOf({ clusterId, chainId }: ChainId): string {

@@ -13,7 +13,7 @@ import { HistoryDigest } from './history-digest.ts'
 import { ChainDamage } from './log-reader.ts'
 import { readLog, readSnapshot, type PointSink, type SnapshotState } from './point-reader.ts'
 import type { Position } from './position.ts'
-import type { Chain } from './spans.ts'
+import type { Chain } from './restorable-ranges.ts'
 
 export interface SnapshotSummary {
   readonly state: SnapshotState

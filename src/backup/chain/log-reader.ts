@@ -8,7 +8,7 @@ import type { LogFile } from './chain-names.ts'
 import { decodeLog, LogFormatError, type LogEntry, type RevisionsEntry } from './log-format.ts'
 import { missingLogName } from './log-walk.ts'
 import { furthest, isBeyond, type Position } from './position.ts'
-import { rejectionAfter, type Chain } from './spans.ts'
+import { rejectionAfter, type Chain } from './restorable-ranges.ts'
 
 /** A file is damaged, missing or contradicts another. The message names it. */
 export class ChainDamage extends Error {

@@ -2,7 +2,7 @@
 
 import { logFile, nameStart } from './chain-names.ts'
 import { furthest, isBeyond, type Position } from './position.ts'
-import { rejectionAfter, type Chain } from './spans.ts'
+import { rejectionAfter, type Chain } from './restorable-ranges.ts'
 
 export interface LogWalk {
   /** The names of the files that are needed, in order. A merged file replaces its parts. */

@@ -15,7 +15,7 @@ import {
   type PlainName,
   type PlainPosition,
 } from './timeline-names.ts'
-import { hasKnownRevision, type SavedChain } from './spans.ts'
+import { hasKnownRevision, type SavedChain } from './restorable-ranges.ts'
 
 export interface PlainFile extends StoredFile, PlainName {}
 
@@ -166,7 +166,7 @@ function follows(
   if (parent.chainId === chain.chainId) return true
   // The last log files of an earlier ancestor may outlast its child's record. A release that writes no
   // records may also have run later, which only the times show.
-  const isRemnant = chain.spans.every(({ kind }) => kind === 'orphaned')
+  const isRemnant = chain.ranges.every(({ kind }) => kind === 'orphaned')
   const own = chains.find((one) => isSame(one, record))
   return isRemnant && own !== undefined && chain.newest.to.timeMs < own.end.timeMs
 }
@@ -201,8 +201,8 @@ function isPlain({ newest }: SavedChain): boolean {
   return newest.kind === 'plain'
 }
 
-function firstRevision({ spans }: SavedChain): number | undefined {
-  return spans.find(hasKnownRevision)?.from.revision
+function firstRevision({ ranges }: SavedChain): number | undefined {
+  return ranges.find(hasKnownRevision)?.from.revision
 }
 
 function lastRevision({ newest, end }: SavedChain): number | undefined {

@@ -18,7 +18,7 @@ import { stampsOf, type LogEntry } from './log-format.ts'
 import { ChainDamage, LogReader } from './log-reader.ts'
 import type { Position } from './position.ts'
 import type { Target } from './restore-plan.ts'
-import type { Chain, Snapshot } from './spans.ts'
+import type { Chain, Snapshot } from './restorable-ranges.ts'
 
 /** Without a revision or a time, it is the end of the chain. */
 export interface Point extends Target {

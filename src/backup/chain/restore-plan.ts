@@ -6,7 +6,7 @@
 import type { ChainId } from './chain-names.ts'
 import type { Reason } from './timeline-names.ts'
 import type { Position } from './position.ts'
-import type { Snapshot } from './spans.ts'
+import type { Snapshot } from './restorable-ranges.ts'
 
 /** Without a revision or a time, a target means the newest state. */
 export interface Target {

@@ -2,7 +2,7 @@
  * Chooses the state that a restore gets, and the files that it reads. The choice is a pure function
  * of the names in a repository:
  *
- *     one family ─► one lineage ─► one span ─► a snapshot, and the log after it
+ *     one family ─► one lineage ─► one restorable range ─► a snapshot, and the log after it
  */
 
 import { assert } from '../../base/assert.ts'
@@ -22,7 +22,14 @@ import type {
   SnapshotSearch,
   Target,
 } from './restore-plan.ts'
-import { endOf, hasKnownRevision, holesOf, silencesOf, type Snapshot, type Span } from './spans.ts'
+import {
+  endOf,
+  hasKnownRevision,
+  holesOf,
+  silencesOf,
+  type Snapshot,
+  type RestorableRange,
+} from './restorable-ranges.ts'
 
 /** An idle backup logs its progress every 10 seconds, so a shorter distance is no news. */
 const STALE_MS = 15_000
@@ -103,7 +110,7 @@ function lineagesWith(lineages: Lineage[], { revision, timeMs }: Target): Lineag
 function isSettled(lineage: Lineage, later: readonly Lineage[]): boolean {
   if (lineage.closedBy !== undefined) return true
   // A lifecycle rule removes the snapshots of a lineage before its last log files.
-  const hasExpired = spansIn(lineage.timelines).every(({ kind }) => kind === 'orphaned')
+  const hasExpired = rangesIn(lineage.timelines).every(({ kind }) => kind === 'orphaned')
   if (hasExpired && later.length > 0) return true
   return later.some((one) => hasOvertaken(one, lineage))
 }
@@ -147,13 +154,15 @@ function lineagesAt(lineages: Lineage[], timeMs: number): Lineage[] {
 }
 
 function startMsOf({ timelines }: Lineage): number {
-  return Math.min(...spansIn(timelines).map(({ from }) => from.timeMs))
+  return Math.min(...rangesIn(timelines).map(({ from }) => from.timeMs))
 }
 
 function disagreement(lineages: readonly Lineage[], target: Target): Disagreement {
   const limit = limitOf(target)
   const candidates = lineages.map(({ root, timelines, last }): RivalTimeline => {
-    const begun = timelines.filter(({ spans }) => spans.some(({ from }) => !isBeyond(from, limit)))
+    const begun = timelines.filter(({ ranges }) =>
+      ranges.some(({ from }) => !isBeyond(from, limit)),
+    )
     const { clusterId, chainId, number, end } = begun.at(-1) ?? last
     const reason = root.parent === undefined ? undefined : root.reason
     return { clusterId, chainId, timeline: number, ...end, reason }
@@ -167,7 +176,7 @@ export function planNewest(
   timelines: readonly Timeline[],
   last: Timeline,
 ): RestorePlan | BrokenPlan {
-  return planInSpan(timelines, last.newest, {
+  return planInRange(timelines, last.newest, {
     until: {},
     revision: endOf(last.newest).revision,
     timeMs: last.end.timeMs,
@@ -181,22 +190,22 @@ function planRevision(
   revision: number,
   timeMs: number | undefined,
 ): RestorePlan | SnapshotSearch | Refusal {
-  const spans = spansIn(timelines)
-  const exact = spans.find(({ kind, from }) => kind === 'plain' && from.timeMs === timeMs)
-  const logged = spans.findLast(
-    (span) =>
-      span.kind !== 'plain' &&
-      span.kind !== 'orphaned' &&
-      span.from.revision <= revision &&
-      revision <= span.to.revision,
+  const ranges = rangesIn(timelines)
+  const exact = ranges.find(({ kind, from }) => kind === 'plain' && from.timeMs === timeMs)
+  const logged = ranges.findLast(
+    (range) =>
+      range.kind !== 'plain' &&
+      range.kind !== 'orphaned' &&
+      range.from.revision <= revision &&
+      revision <= range.to.revision,
   )
   if (logged !== undefined && exact === undefined) {
-    return planInSpan(timelines, logged, atRevision({ revision, timeMs }))
+    return planInRange(timelines, logged, atRevision({ revision, timeMs }))
   }
-  const candidates = (exact === undefined ? spans : [exact]).flatMap((span) =>
-    span.snapshots
-      .filter(({ at }) => !hasKnownRevision(span) || at.revision >= revision)
-      .map((snapshot) => planOf(timelines, span, atRevision({ revision }), [snapshot], undefined)),
+  const candidates = (exact === undefined ? ranges : [exact]).flatMap((range) =>
+    range.snapshots
+      .filter(({ at }) => !hasKnownRevision(range) || at.revision >= revision)
+      .map((snapshot) => planOf(timelines, range, atRevision({ revision }), [snapshot], undefined)),
   )
   const otherwise = lackingRevision(timelines, revision)
   return candidates.length === 0 ? otherwise : { kind: 'search', revision, candidates, otherwise }
@@ -204,73 +213,75 @@ function planRevision(
 
 /** Names the missing file if the log should have the revision. */
 function lackingRevision(timelines: readonly Timeline[], revision: number): RestorePlan | Refusal {
-  const spans = spansIn(timelines)
-  const broken = spans.findLast(
+  const ranges = rangesIn(timelines)
+  const broken = ranges.findLast(
     ({ kind, from, extent }) =>
       kind !== 'plain' && from.revision <= revision && revision <= extent.revision,
   )
-  if (broken !== undefined) return planInSpan(timelines, broken, atRevision({ revision }))
-  const before = spans.findLast((span) => hasKnownRevision(span) && span.to.revision < revision)
+  if (broken !== undefined) return planInRange(timelines, broken, atRevision({ revision }))
+  const before = ranges.findLast((range) => hasKnownRevision(range) && range.to.revision < revision)
   return { kind: 'no-revision', revision, before: before && lastRevisionOf(timelines, before) }
 }
 
 function planTime({ timelines }: Lineage, targetMs: number): RestorePlan | Refusal {
-  const spans = spansIn(timelines)
-  const started = spans.filter(({ from }) => from.timeMs <= targetMs)
-  const span = started.findLast(({ kind }) => kind !== 'plain')
+  const ranges = rangesIn(timelines)
+  const started = ranges.filter(({ from }) => from.timeMs <= targetMs)
+  const range = started.findLast(({ kind }) => kind !== 'plain')
   const plain = started.findLast(({ kind }) => kind === 'plain')
 
-  if (plain !== undefined && plain.to.timeMs > (span?.to.timeMs ?? 0)) {
+  if (plain !== undefined && plain.to.timeMs > (range?.to.timeMs ?? 0)) {
     const stateMs = plain.to.timeMs
-    return planInSpan(timelines, plain, {
+    return planInRange(timelines, plain, {
       until: {},
       revision: plain.from.revision,
       timeMs: stateMs,
       warnings: [{ kind: 'stale', targetMs, stateMs }],
     })
   }
-  if (span === undefined) {
-    const firstMs = Math.min(...spans.map(({ from }) => from.timeMs))
+  if (range === undefined) {
+    const firstMs = Math.min(...ranges.map(({ from }) => from.timeMs))
     return { kind: 'too-early', targetMs, firstMs }
   }
-  // A span with a missing file claims the later times too, so that the refusal names the file.
-  const isWithin = targetMs <= span.to.timeMs || isBeyond(span.extent, span.to)
-  return isWithin ? planTimeWithin(timelines, span, targetMs) : planAfter(timelines, span, targetMs)
+  // A range with a missing file claims the later times too, so that the refusal names the file.
+  const isWithin = targetMs <= range.to.timeMs || isBeyond(range.extent, range.to)
+  return isWithin
+    ? planTimeWithin(timelines, range, targetMs)
+    : planAfter(timelines, range, targetMs)
 }
 
 function planTimeWithin(
   timelines: readonly Timeline[],
-  span: Span,
+  range: RestorableRange,
   targetMs: number,
 ): RestorePlan | BrokenPlan {
-  const silence = silencesOf(span).find(
+  const silence = silencesOf(range).find(
     ({ from, to }) => from.timeMs < targetMs && targetMs <= to.timeMs,
   )
-  return planInSpan(timelines, span, {
+  return planInRange(timelines, range, {
     until: { timeMs: targetMs },
-    revision: span.from.revision,
+    revision: range.from.revision,
     // The revisions written during a silence may have been logged later, with their own times.
     timeMs: silence === undefined ? targetMs : undefined,
     warnings: silence ? [{ kind: 'silence', targetMs, sinceMs: silence.from.timeMs }] : [],
   })
 }
 
-/** A time after a span gets the span's end, unless revisions in between are lost. */
+/** A time after a range gets the range's end, unless revisions in between are lost. */
 function planAfter(
   timelines: readonly Timeline[],
-  span: Span,
+  range: RestorableRange,
   targetMs: number,
 ): RestorePlan | Refusal {
-  const stateMs = span.to.timeMs
-  const hole = holesOf(spansIn(timelines)).find(({ from }) => from === span.to)
+  const stateMs = range.to.timeMs
+  const hole = holesOf(rangesIn(timelines)).find(({ from }) => from === range.to)
   // `backup --list` rounds times to seconds, and each time that it prints must work.
   if (hole !== undefined && Math.floor(targetMs / 1000) > Math.ceil(stateMs / 1000)) {
-    const before = lastRevisionOf(timelines, span)
+    const before = lastRevisionOf(timelines, range)
     return { kind: 'hole', fromMs: hole.from.timeMs, toMs: hole.to.timeMs, before }
   }
-  return planInSpan(timelines, span, {
+  return planInRange(timelines, range, {
     until: { timeMs: stateMs },
-    revision: span.from.revision,
+    revision: range.from.revision,
     timeMs: stateMs,
     warnings: targetMs - stateMs > STALE_MS ? [{ kind: 'stale', targetMs, stateMs }] : [],
   })
@@ -289,25 +300,25 @@ function atRevision(until: Target & { readonly revision: number }): Goal {
 }
 
 /** Lists the files that lead to the goal, and checks that the repository has them all. */
-function planInSpan(
+function planInRange(
   timelines: readonly Timeline[],
-  span: Span,
+  range: RestorableRange,
   goal: Goal,
 ): RestorePlan | BrokenPlan {
-  if (span.kind === 'plain') return planOf(timelines, span, goal, span.snapshots, undefined)
+  if (range.kind === 'plain') return planOf(timelines, range, goal, range.snapshots, undefined)
 
   const limit = limitOf(goal.until)
-  const snapshots = span.snapshots.filter(({ at }) => !isBeyond(at, limit)).toReversed()
+  const snapshots = range.snapshots.filter(({ at }) => !isBeyond(at, limit)).toReversed()
   const [base] = snapshots
   if (base === undefined) {
-    const { name, at } = pointFile(span.chain, 'db', span.from)
-    const attempt = planOf(timelines, span, goal, isBeyond(at, limit) ? [] : [{ name, at }], [])
+    const { name, at } = pointFile(range.chain, 'db', range.from)
+    const attempt = planOf(timelines, range, goal, isBeyond(at, limit) ? [] : [{ name, at }], [])
     const obstacle = { kind: 'missing', name, before: attempt.fallback } as const
     return { kind: 'broken', obstacle, attempt }
   }
 
-  const { files, stop } = walkLog(span.chain, base.at, limit)
-  const plan = planOf(timelines, span, goal, snapshots, files)
+  const { files, stop } = walkLog(range.chain, base.at, limit)
+  const plan = planOf(timelines, range, goal, snapshots, files)
   if (stop === undefined) return plan
   const before = { timeline: plan.timeline, revision: stop.reached.revision }
   return { kind: 'broken', obstacle: { kind: stop.kind, name: stop.name, before }, attempt: plan }
@@ -315,15 +326,15 @@ function planInSpan(
 
 function planOf(
   timelines: readonly Timeline[],
-  span: Span,
+  range: RestorableRange,
   goal: Goal,
   snapshots: readonly Snapshot[],
   log: readonly string[] | undefined,
 ): RestorePlan {
-  const { clusterId, chainId, number } = timelineOf(timelines, span)
-  const spans = spansIn(timelines)
-  const earlier = spans
-    .slice(0, spans.indexOf(span))
+  const { clusterId, chainId, number } = timelineOf(timelines, range)
+  const ranges = rangesIn(timelines)
+  const earlier = ranges
+    .slice(0, ranges.indexOf(range))
     .findLast((one) => one.kind !== 'orphaned' && hasKnownRevision(one))
   return {
     kind: 'plan',
@@ -341,16 +352,16 @@ function limitOf({ revision = Infinity, timeMs = Infinity }: Target): Position {
   return { revision, timeMs }
 }
 
-function spansIn(timelines: readonly Timeline[]): Span[] {
-  return timelines.flatMap(({ spans }) => spans)
+function rangesIn(timelines: readonly Timeline[]): RestorableRange[] {
+  return timelines.flatMap(({ ranges }) => ranges)
 }
 
-function timelineOf(timelines: readonly Timeline[], span: Span): Timeline {
-  const timeline = timelines.find(({ spans }) => spans.includes(span))
-  assert(timeline !== undefined, 'a span belongs to a timeline of its lineage')
+function timelineOf(timelines: readonly Timeline[], range: RestorableRange): Timeline {
+  const timeline = timelines.find(({ ranges }) => ranges.includes(range))
+  assert(timeline !== undefined, 'a range belongs to a timeline of its lineage')
   return timeline
 }
 
-function lastRevisionOf(timelines: readonly Timeline[], span: Span): SavedRevision {
-  return { timeline: timelineOf(timelines, span).number, revision: span.to.revision }
+function lastRevisionOf(timelines: readonly Timeline[], range: RestorableRange): SavedRevision {
+  return { timeline: timelineOf(timelines, range).number, revision: range.to.revision }
 }

@@ -14,14 +14,14 @@ import {
   keyOf,
   readCatalog,
   readChain,
-  spansOfCluster,
+  rangesOfCluster,
   type Catalog,
 } from '../chain/catalog.ts'
 import { checkLog, summarize, type SnapshotSummary } from '../chain/chain-check.ts'
 import { parseChainName, pointFile, randomId, type ChainId } from '../chain/chain-names.ts'
 import { ChainDamage } from '../chain/log-reader.ts'
 import { timeText, type Position } from '../chain/position.ts'
-import { holesOf, isSound, type Snapshot } from '../chain/spans.ts'
+import { holesOf, isSound, type Snapshot } from '../chain/restorable-ranges.ts'
 import {
   adoptOldFiles,
   beginTimeline,
@@ -37,7 +37,7 @@ import { FailureLog } from './failure-log.ts'
 import { mergeLog } from './log-merging.ts'
 import { withRecentFiles } from './recent-files.ts'
 import { OTHER_CLUSTER, Recorder, type RecorderStart } from './recorder.ts'
-import { findResumption, lastSpanOf } from './resumption.ts'
+import { findResumption, lastRangeOf } from './resumption.ts'
 import { SnapshotSchedule, type LogState } from './snapshot-schedule.ts'
 
 export interface ContinuousParts extends PrunerParts {
@@ -279,12 +279,13 @@ export class ContinuousBackup {
     await old?.log.flush()
     const catalog = await this.#catalog(clusterId)
     const head = headOf(catalog, clusterId)
-    const span = head && lastSpanOf(head)
-    const isOwn = old !== undefined && span !== undefined && keyOf(span.chain) === keyOf(old.chain)
+    const range = head && lastRangeOf(head)
+    const isOwn =
+      old !== undefined && range !== undefined && keyOf(range.chain) === keyOf(old.chain)
     if (isOwn && old.break !== undefined && old.break.reason !== OTHER_CLUSTER.reason)
       return old.break
     if (head === undefined) return OTHER_CLUSTER
-    const start = await findResumption(store, span, clock.wallMs(), signal)
+    const start = await findResumption(store, range, clock.wallMs(), signal)
     if ('reason' in start) return start
     // The feed notices a rollback only behind the log, and a plain snapshot may be ahead of it.
     const saved = head.last.end.revision
@@ -444,10 +445,12 @@ export class ContinuousBackup {
     const { store, report } = this.#parts
     const { clusterId, chainId } = recorder.chain
     await store.removeAbandoned((name) => parseChainName(name)?.clusterId === clusterId)
-    const spans = spansOfCluster(await this.#prune(clusterId), clusterId)
-    const span = spans.findLast(({ chain, kind }) => chain.chainId === chainId && kind !== 'plain')
-    if (span === undefined || !isSound(span)) this.requestSnapshot()
-    if (span === undefined || this.#pruner.isForbidden) return
+    const ranges = rangesOfCluster(await this.#prune(clusterId), clusterId)
+    const range = ranges.findLast(
+      ({ chain, kind }) => chain.chainId === chainId && kind !== 'plain',
+    )
+    if (range === undefined || !isSound(range)) this.requestSnapshot()
+    if (range === undefined || this.#pruner.isForbidden) return
     const files = (await readChain(store, recorder.chain)).log.filter(
       ({ name, writer }) => writer === recorder.writer && !this.#damaged.has(name),
     )
@@ -469,9 +472,9 @@ export class ContinuousBackup {
   async #catalog(clusterId: string): Promise<Catalog> {
     const catalog = await readCatalog(this.#parts.store)
     // The end of a timeline outlasts the period of the log, and then no longer counts as a hole.
-    const spans = spansOfCluster(catalog, clusterId)
-    const sinceMs = (spans.at(-1)?.to.timeMs ?? 0) - this.#parts.retention.revisionsMs
-    this.#holes = holesOf(spans).filter(({ to }) => to.timeMs >= sinceMs).length
+    const ranges = rangesOfCluster(catalog, clusterId)
+    const sinceMs = (ranges.at(-1)?.to.timeMs ?? 0) - this.#parts.retention.revisionsMs
+    this.#holes = holesOf(ranges).filter(({ to }) => to.timeMs >= sinceMs).length
     return catalog
   }
 }

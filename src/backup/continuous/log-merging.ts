@@ -3,7 +3,7 @@
 import type { SmallFiles } from '../backup-store.ts'
 import { logFile } from '../chain/chain-names.ts'
 import { decodeLog, encodeLog, LogFormatError, type LogBody } from '../chain/log-format.ts'
-import type { Chain } from '../chain/spans.ts'
+import type { Chain } from '../chain/restorable-ranges.ts'
 import { FILE_BYTES, SMALL_SHARE } from './log-writer.ts'
 
 const MINUTE_MS = 60_000

@@ -4,7 +4,7 @@ import { schemeOf, type BackupStore } from '../../backup/backup-store.ts'
 import {
   keyOf,
   readCatalog,
-  spansOfCluster,
+  rangesOfCluster,
   type Catalog,
   type Timeline,
 } from '../../backup/chain/catalog.ts'
@@ -12,7 +12,12 @@ import { REASONS } from '../../backup/chain/timeline-names.ts'
 import { revisionOf } from '../../backup/chain/old-backups.ts'
 import { timeText, type Position } from '../../backup/chain/position.ts'
 import { planRestore } from '../../backup/chain/restore-planner.ts'
-import { hasKnownRevision, holesOf, silencesOf, type Span } from '../../backup/chain/spans.ts'
+import {
+  hasKnownRevision,
+  holesOf,
+  silencesOf,
+  type RestorableRange,
+} from '../../backup/chain/restorable-ranges.ts'
 import { verifyTimeline } from '../../backup/verification.ts'
 import { counted, keysText, sizeText } from '../../base/amounts.ts'
 import { readingProgress } from '../../base/progress.ts'
@@ -40,7 +45,7 @@ export async function list(store: BackupStore, isJson: boolean): Promise<void> {
     return print([JSON.stringify({ histories: objects })])
   }
   for (const id of [...new Set(timelines.map(({ clusterId }) => clusterId))].toSorted()) {
-    const rows = rowsOf(spansOfCluster(catalog, id)).map(
+    const rows = rowsOf(rangesOfCluster(catalog, id)).map(
       ({ fromMs, toMs, revisions, restorable }) => {
         // Rounds inwards, so that both times work with --at.
         const from = Math.ceil(fromMs / 1000) * 1000
@@ -117,12 +122,12 @@ function parentOf(
 }
 
 async function jsonOf(store: BackupStore, catalog: Catalog, timeline: Timeline): Promise<object> {
-  const { number, clusterId, reason, bytes, spans } = timeline
+  const { number, clusterId, reason, bytes, ranges } = timeline
   const restorable: object[] = []
-  for (const span of spans.filter(({ kind }) => kind !== 'orphaned')) {
-    const { from, to } = span
-    const first = hasKnownRevision(span) ? from.revision : await revisionIn(store, span)
-    const last = hasKnownRevision(span) ? to.revision : first
+  for (const range of ranges.filter(({ kind }) => kind !== 'orphaned')) {
+    const { from, to } = range
+    const first = hasKnownRevision(range) ? from.revision : await revisionIn(store, range)
+    const last = hasKnownRevision(range) ? to.revision : first
     restorable.push({
       from: { revision: first, time: new Date(from.timeMs) },
       to: { revision: last, time: new Date(to.timeMs) },
@@ -133,28 +138,31 @@ async function jsonOf(store: BackupStore, catalog: Catalog, timeline: Timeline):
 }
 
 /** Reads a plain snapshot that the catalog has not, unless that would take a download. */
-async function revisionIn(store: BackupStore, { snapshots }: Span): Promise<number | undefined> {
+async function revisionIn(
+  store: BackupStore,
+  { snapshots }: RestorableRange,
+): Promise<number | undefined> {
   const [snapshot] = snapshots
   const isFolder = schemeOf(store.location) === undefined
   return snapshot !== undefined && isFolder ? revisionOf(store, snapshot.name) : undefined
 }
 
-function rowsOf(spans: readonly Span[]): Row[] {
-  const holes = holesOf(spans).map(({ from, to }) => {
+function rowsOf(ranges: readonly RestorableRange[]): Row[] {
+  const holes = holesOf(ranges).map(({ from, to }) => {
     const revisions = revisionsText(from.revision + 1, to.revision - 1)
     return { fromMs: from.timeMs, toMs: to.timeMs, revisions, restorable: 'nothing: a hole' }
   })
-  return [...spans.flatMap(spanRows), ...holes].toSorted((a, b) => a.fromMs - b.fromMs)
+  return [...ranges.flatMap(rangeRows), ...holes].toSorted((a, b) => a.fromMs - b.fromMs)
 }
 
-function spanRows(span: Span): Row[] {
-  if (span.kind === 'orphaned') return []
-  if (span.kind === 'plain') return [{ ...stretch(span.from, span.to), revisions: '' }]
+function rangeRows(range: RestorableRange): Row[] {
+  if (range.kind === 'orphaned') return []
+  if (range.kind === 'plain') return [{ ...restorableRow(range.from, range.to), revisions: '' }]
   const rows: Row[] = []
-  let start = span.from
-  for (const { from, to } of silencesOf(span)) {
+  let start = range.from
+  for (const { from, to } of silencesOf(range)) {
     const restorable = 'only by revision'
-    rows.push(stretch(start, from), {
+    rows.push(restorableRow(start, from), {
       fromMs: from.timeMs,
       toMs: to.timeMs,
       revisions: '',
@@ -162,10 +170,10 @@ function spanRows(span: Span): Row[] {
     })
     start = to
   }
-  return [...rows, stretch(start, span.to)]
+  return [...rows, restorableRow(start, range.to)]
 }
 
-function stretch(from: Position, to: Position): Row {
+function restorableRow(from: Position, to: Position): Row {
   return {
     fromMs: from.timeMs,
     toMs: to.timeMs,

@@ -37,8 +37,8 @@ export async function dropTimeline(
   await explained(() => dropTimelines(store, catalog, plan, (one) => print([resultOf(one)])))
 }
 
-function descriptionOf({ number, clusterId, reason, spans, end }: Timeline): string {
-  const since = instantText((spans[0]?.from ?? end).timeMs, Date.now())
+function descriptionOf({ number, clusterId, reason, ranges, end }: Timeline): string {
+  const since = instantText((ranges[0]?.from ?? end).timeMs, Date.now())
   const state = `from ${since} up to revision ${end.revision} of ${instantText(end.timeMs, Date.now())}`
   return `history ${number}, cluster ${clusterId || 'unknown'}, ${state}: ${REASONS[reason]}`
 }

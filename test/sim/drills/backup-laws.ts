@@ -192,8 +192,8 @@ export class BackupLaws {
     const { lineages } = await readCatalog(this.#site.repository)
     const { revision } = state
     let isFound = false
-    for (const { number, end, spans } of lineages.flatMap(({ timelines }) => timelines)) {
-      if (end.revision < revision || spans.every(({ from }) => from.revision > revision)) continue
+    for (const { number, end, ranges } of lineages.flatMap(({ timelines }) => timelines)) {
+      if (end.revision < revision || ranges.every(({ from }) => from.revision > revision)) continue
       const restored = await this.restore({ timeline: number, revision })
       isFound ||= typeof restored !== 'string' && restored.data === dataOf(state)
     }

@@ -17,13 +17,13 @@ export interface Chain extends ChainId {
   bytes: number
 }
 
-/** A chain that has at least one span. */
+/** A chain that has at least one range. */
 export interface SavedChain extends Chain {
   /** In the order of their last revisions. */
-  readonly spans: readonly Span[]
-  /** The last of the spans. */
-  readonly newest: Span
-  /** The `endOf` the newest span. */
+  readonly ranges: readonly RestorableRange[]
+  /** The last of the ranges. */
+  readonly newest: RestorableRange
+  /** The `endOf` the newest range. */
   readonly end: Position
 }
 
@@ -33,18 +33,19 @@ export interface Snapshot {
 }
 
 /**
- * A stretch of a timeline without a missing file.
+ * A part of a timeline without a missing file.
  *
  *     S──────S─────   ─────   S──
- *     from        to  extent  the next span
+ *     from        to  extent  the next range
  */
-export type Span = PlainSpan | SnapshotSpan | LoggedSpan | RejectedSpan | OrphanedSpan
+export type RestorableRange =
+  PlainRange | SnapshotRange | LoggedRange | RejectedRange | OrphanedRange
 
-interface SpanFields {
+interface RangeFields {
   readonly chain: Chain
   /**
    * The snapshots from which a restore can start, oldest first. The first is at `from`, and none is
-   * beyond `to`. Every snapshot of a chain is in exactly one span.
+   * beyond `to`. Every snapshot of a chain is in exactly one range.
    */
   readonly snapshots: readonly Snapshot[]
   /** The first position that can be restored. */
@@ -55,14 +56,14 @@ interface SpanFields {
    */
   readonly to: Position
   /**
-   * The end of the log files that lie between `from` and the chain's next span. It is never before
+   * The end of the log files that lie between `from` and the chain's next range. It is never before
    * `to`. If it is beyond `to`, a file is missing or rejected there.
    */
   readonly extent: Position
 }
 
 /** One snapshot of a plain backup. No log leads to it or from it, so its positions are all equal. */
-export interface PlainSpan extends SpanFields {
+export interface PlainRange extends RangeFields {
   readonly kind: 'plain'
   /**
    * Undefined for a snapshot without a `.position` file that is damaged or has not been read. Its
@@ -72,22 +73,22 @@ export interface PlainSpan extends SpanFields {
 }
 
 /** A snapshot of a continuous backup whose log has expired or not begun. Its positions are all equal. */
-export interface SnapshotSpan extends SpanFields {
+export interface SnapshotRange extends RangeFields {
   readonly kind: 'snapshot'
 }
 
 /** At least one snapshot, and the log after it. */
-export interface LoggedSpan extends SpanFields {
+export interface LoggedRange extends RangeFields {
   readonly kind: 'logged'
 }
 
-/** A logged span that failed a check. `to` is the position of its `.rejected` file. */
-export interface RejectedSpan extends SpanFields {
+/** A logged range that failed a check. `to` is the position of its `.rejected` file. */
+export interface RejectedRange extends RangeFields {
   readonly kind: 'rejected'
 }
 
 /** A log whose snapshot is gone. Nothing can be restored from it, and `to` equals `from`. */
-export interface OrphanedSpan extends SpanFields {
+export interface OrphanedRange extends RangeFields {
   readonly kind: 'orphaned'
   readonly snapshots: readonly []
 }
@@ -98,21 +99,21 @@ export interface Hole {
   readonly to: Position
 }
 
-/** Returns the last position that a span claims to restore. */
-export function endOf(span: Span): Position {
-  return span.kind === 'rejected' ? span.to : span.extent
+/** Returns the last position that a range claims to restore. */
+export function endOf(range: RestorableRange): Position {
+  return range.kind === 'rejected' ? range.to : range.extent
 }
 
-export function hasKnownRevision(span: Span): boolean {
-  return span.kind !== 'plain' || span.revision !== undefined
+export function hasKnownRevision(range: RestorableRange): boolean {
+  return range.kind !== 'plain' || range.revision !== undefined
 }
 
-export function hasLog({ kind }: Span): boolean {
+export function hasLog({ kind }: RestorableRange): boolean {
   return kind !== 'plain' && kind !== 'snapshot'
 }
 
-/** Whether a restore reaches the span's last file, as far as the names show. */
-export function isSound({ kind, to, extent }: Span): boolean {
+/** Whether a restore reaches the range's last file, as far as the names show. */
+export function isSound({ kind, to, extent }: RestorableRange): boolean {
   return kind !== 'orphaned' && kind !== 'rejected' && !isBeyond(extent, to)
 }
 
@@ -121,17 +122,17 @@ export function rejectionAfter({ verdicts }: Chain, base: Position): PointFile |
   return verdicts.find(({ kind, at }) => kind === 'rejected' && at.timeMs >= base.timeMs)
 }
 
-/** Takes the spans of one cluster, oldest first. The time after an expired log is not a hole. */
-export function holesOf(spans: readonly Span[]): Hole[] {
+/** Takes the ranges of one cluster, oldest first. The time after an expired log is not a hole. */
+export function holesOf(ranges: readonly RestorableRange[]): Hole[] {
   const holes: Hole[] = []
-  let last: Span | undefined
-  for (const span of spans.filter(({ kind }) => kind !== 'plain')) {
-    if (last !== undefined && hasLog(last) && isBeyond(span.from, last.to)) {
-      // The next span has an earlier time if the clock was set back.
-      const timeMs = Math.max(span.from.timeMs, last.to.timeMs)
-      holes.push({ from: last.to, to: { revision: span.from.revision, timeMs } })
+  let last: RestorableRange | undefined
+  for (const range of ranges.filter(({ kind }) => kind !== 'plain')) {
+    if (last !== undefined && hasLog(last) && isBeyond(range.from, last.to)) {
+      // The next range has an earlier time if the clock was set back.
+      const timeMs = Math.max(range.from.timeMs, last.to.timeMs)
+      holes.push({ from: last.to, to: { revision: range.from.revision, timeMs } })
     }
-    last = span
+    last = range
   }
   if (last !== undefined && isBeyond(last.extent, last.to)) {
     holes.push({ from: last.to, to: last.extent })
@@ -139,8 +140,8 @@ export function holesOf(spans: readonly Span[]): Hole[] {
   return holes
 }
 
-/** Returns the times within a span at which no writer had contact to the source. */
-export function silencesOf({ chain: { log }, from, to }: Span): Hole[] {
+/** Returns the times within a range at which no writer had contact to the source. */
+export function silencesOf({ chain: { log }, from, to }: RestorableRange): Hole[] {
   const silences: Hole[] = []
   let reached = from
   for (const file of log) {
@@ -151,40 +152,43 @@ export function silencesOf({ chain: { log }, from, to }: Span): Hole[] {
   return silences
 }
 
-/** Returns the spans in the order of their last revisions. */
-export function spansOf(chain: Chain): Span[] {
-  const spans = [...continuousSpansOf(chain), ...chain.plain.map((file) => plainSpan(chain, file))]
-  const snapshots = spans.reduce((count, span) => count + span.snapshots.length, 0)
-  assert(snapshots === chain.snapshots.length + chain.plain.length, 'a snapshot is in one span')
+/** Returns the ranges in the order of their last revisions. */
+export function restorableRangesOf(chain: Chain): RestorableRange[] {
+  const ranges = [
+    ...continuousRangesOf(chain),
+    ...chain.plain.map((file) => plainRange(chain, file)),
+  ]
+  const snapshots = ranges.reduce((count, range) => count + range.snapshots.length, 0)
+  assert(snapshots === chain.snapshots.length + chain.plain.length, 'a snapshot is in one range')
   assert(
-    spans.every(({ to, extent }) => !isBeyond(to, extent)),
-    'a span ends within its files',
+    ranges.every(({ to, extent }) => !isBeyond(to, extent)),
+    'a range ends within its files',
   )
-  return spans.sort((a, b) => endOf(a).revision - endOf(b).revision || a.to.timeMs - b.to.timeMs)
+  return ranges.sort((a, b) => endOf(a).revision - endOf(b).revision || a.to.timeMs - b.to.timeMs)
 }
 
-function plainSpan(chain: Chain, { name, revision, timeMs }: Chain['plain'][number]): PlainSpan {
+function plainRange(chain: Chain, { name, revision, timeMs }: Chain['plain'][number]): PlainRange {
   const at = { revision: revision ?? 0, timeMs }
   return { kind: 'plain', revision, chain, snapshots: [{ name, at }], from: at, to: at, extent: at }
 }
 
-/** A span of a continuous backup, while its files are being collected. */
+/** A range of a continuous backup, while its files are being collected. */
 interface Draft {
-  kind: Exclude<Span['kind'], 'plain'>
+  kind: Exclude<RestorableRange['kind'], 'plain'>
   readonly snapshots: Snapshot[]
   readonly from: Position
   readonly to: Position
   extent: Position
 }
 
-function continuousSpansOf(chain: Chain): Span[] {
+function continuousRangesOf(chain: Chain): RestorableRange[] {
   const drafts: Draft[] = []
   for (const snapshot of chain.snapshots) {
     const last = drafts.at(-1)
     if (last !== undefined && !isBeyond(snapshot.at, last.to)) last.snapshots.push(snapshot)
     else drafts.push(draftFrom(chain, snapshot))
   }
-  // A log file belongs to the last span that begins before the file ends, even across a gap.
+  // A log file belongs to the last range that begins before the file ends, even across a gap.
   for (const file of chain.log) {
     let draft = drafts.findLast(({ from }) => isBeyond(file.to, from))
     if (draft === undefined) {
