@@ -62,7 +62,7 @@ export function registerBackupMetrics(
   gauge(
     'quorate_backup_holes',
     'The number of periods that a continuous backup cannot restore.',
-    ({ log }) => log?.holes,
+    ({ log }) => log?.gaps,
   )
   if (!isContinuous) return
   gauge(

@@ -102,7 +102,7 @@ export interface LogStatus {
   /** The last stored revision. */
   readonly revision: number
   /** The number of periods that cannot be restored. */
-  readonly holes: number
+  readonly gaps: number
   /** One sentence for each activity that is failing now. */
   readonly problems: readonly string[]
   /** Says what a stop would lose now, as far as the backup knows. After `finish`, it knows all. */

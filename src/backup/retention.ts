@@ -132,11 +132,11 @@ function snapshotsOf({ ranges }: Timeline, { revisionsMs }: Retention): Snapshot
   return own.flatMap(({ snapshots }) => snapshots)
 }
 
-/** Goes back from the end of a timeline's log by `leftMs` of recorded time. Silences do not count. */
+/** Goes back from the end of a timeline's log by `leftMs` of recorded time. Outages do not count. */
 function spend({ log }: Timeline, leftMs: number): { startMs: number; leftMs: number } {
   let startMs = Infinity
   for (const { kind, from, to } of log.toSorted((a, b) => b.to.timeMs - a.to.timeMs)) {
-    if (kind === 'silence' || leftMs === 0 || from.timeMs >= startMs) continue
+    if (kind === 'outage' || leftMs === 0 || from.timeMs >= startMs) continue
     const endMs = Math.min(startMs, to.timeMs)
     startMs = Math.max(from.timeMs, endMs - leftMs)
     leftMs -= endMs - startMs

@@ -59,15 +59,15 @@ export class ChainFiles {
     return this.#append(afterMs, 0, (time) => [{ type: 'leases', time, granted, ended }])
   }
 
-  silence(ms: number): Promise<string> {
-    return this.#append(ms, 0, () => [], 'silence')
+  outage(ms: number): Promise<string> {
+    return this.#append(ms, 0, () => [], 'outage')
   }
 
   async #append(
     ms: number,
     revisions: number,
     entriesAt: (time: number) => readonly LogEntry[],
-    kind: 'revisions' | 'silence' = 'revisions',
+    kind: 'revisions' | 'outage' = 'revisions',
   ): Promise<string> {
     const from = this.position
     const to = { revision: from.revision + revisions, timeMs: from.timeMs + ms }

@@ -8,7 +8,7 @@ import { closingName, logFile, pointFile } from '../../src/backup/chain/chain-na
 import { plainName, positionName, recordName } from '../../src/backup/chain/timeline-names.ts'
 import { LogReader } from '../../src/backup/chain/log-reader.ts'
 import { planRestore } from '../../src/backup/chain/restore-planner.ts'
-import { holesOf } from '../../src/backup/chain/restorable-ranges.ts'
+import { gapsOf } from '../../src/backup/chain/restorable-ranges.ts'
 import { mergeLog } from '../../src/backup/continuous/log-merging.ts'
 import { expiredFiles, type Retention } from '../../src/backup/retention.ts'
 import { TEST_FACTOR } from '../support/test-factor.ts'
@@ -68,11 +68,11 @@ describe('merging', () => {
     expect(store.files.size).toBe(2)
   })
 
-  test('keeps a silence visible, and reports a damaged file instead of merging it', async () => {
+  test('keeps an outage visible, and reports a damaged file instead of merging it', async () => {
     const store = new MemoryStore()
     const files = new ChainFiles(store)
     await files.put(1, 'a')
-    await files.silence(5000)
+    await files.outage(5000)
     await files.put(1, 'b')
     const damaged = await files.put(1, 'c')
     await store.write(damaged, Buffer.from('damaged'))
@@ -99,7 +99,7 @@ test('a log of 60 days expires, although its snapshots are thinned after 4 weeks
   }
 })
 
-test('pruning keeps the whole period restorable, makes no hole, and removes older revisions', async () => {
+test('pruning keeps the whole period restorable, makes no gap, and removes older revisions', async () => {
   const count = fc.nat({ max: 3 })
   const retentions = fc.record({
     hourly: count,
@@ -121,7 +121,7 @@ test('pruning keeps the whole period restorable, makes no hole, and removes olde
       const ranges = await prune(store, retention)
       const range = ranges.at(-1)!
       const startMs = Math.max(NINE, end.timeMs - retention.revisionsMs)
-      expect({ to: range.to, holes: holesOf(ranges) }).toEqual({ to: end, holes: [] })
+      expect({ to: range.to, gaps: gapsOf(ranges) }).toEqual({ to: end, gaps: [] })
       expect(range.from.timeMs).toBeLessThanOrEqual(startMs)
       const anchor = range.snapshots.findLast(({ at }) => at.timeMs <= startMs)!
       expect(range.chain.log[0]!.to.timeMs).toBeGreaterThanOrEqual(anchor.at.timeMs)
@@ -146,7 +146,7 @@ test('no mix of file names breaks an invariant of the catalog, a plan or retenti
       .tuple(chain, fc.constantFrom('db', 'db', 'rejected'), at)
       .map((parts) => pointFile(...parts).name),
     fc
-      .tuple(chain, fc.constantFrom('revisions', 'silence'), at, at)
+      .tuple(chain, fc.constantFrom('revisions', 'outage'), at, at)
       .map(([id, kind, from, to]) => logFile({ ...id, kind, from, to, writer: '000000f1' }).name),
     fc.tuple(chain, at, number).map((parts) => closingName(...parts)),
     fc

@@ -170,7 +170,7 @@ describe('a continuous backup', () => {
   })
 })
 
-describe('a continuous backup starts a new chain and shows the hole', () => {
+describe('a continuous backup starts a new chain and shows the gap', () => {
   test('when the source has compacted revisions that the backup lacks', async () => {
     const { source, folder, recording } = await newBackup()
     await recording.stored(await source.put('a'))

@@ -107,7 +107,7 @@ class Writer {
     this.#log = this.#isPlain ? undefined : new ChainFiles(this.bucket, start)
     await this.#save()
     // A writer ends the old log only after it has stored the new timeline's snapshot.
-    if (isSameWriter && reason !== 'restored') await old?.silence(1000)
+    if (isSameWriter && reason !== 'restored') await old?.outage(1000)
   }
 
   async #save(): Promise<void> {

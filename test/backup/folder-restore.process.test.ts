@@ -125,7 +125,7 @@ describe('restore FOLDER', () => {
 
   test('finds the state at a time, and says when the backup does not know it', async () => {
     const { folder, store, chain } = await newFolder()
-    await chain.silence(10 * MINUTE)
+    await chain.outage(10 * MINUTE)
     await chain.put(1, 'd')
     const later = {
       chain: { ...CHAIN, chainId: '000000bb' },
@@ -160,7 +160,7 @@ describe('restore FOLDER', () => {
   test('prints the time of the state that it read for a time in an outage of the backup', async () => {
     const { folder, chain } = await newFolder()
     await chain.leases(MINUTE, [])
-    await chain.silence(10 * MINUTE)
+    await chain.outage(10 * MINUTE)
     await chain.latePut(1, 'd', NINE + 6 * MINUTE)
     await chain.latePut(1, 'e', NINE + 12 * MINUTE)
     for (const [at, revision, state] of [

@@ -57,7 +57,7 @@ test('the files have every revision, although batches reuse their memory', async
   })
   const step = fc.oneof(
     fc.tuple(revisions, fc.boolean()),
-    fc.constantFrom('flush', 'proceed', 'silence'),
+    fc.constantFrom('flush', 'proceed', 'outage'),
   )
   const law = fc.asyncProperty(fc.array(step, { size: 'medium', maxLength: 20 }), async (steps) => {
     const store = new SlowStore()
@@ -66,7 +66,7 @@ test('the files have every revision, although batches reuse their memory', async
     for (const one of steps) {
       if (one === 'flush') void log.flush()
       else if (one === 'proceed') store.proceed()
-      else if (one === 'silence') timeMs += 10_000
+      else if (one === 'outage') timeMs += 10_000
       else {
         const added = one[0].map((records) => records.map(([size, of]) => Buffer.alloc(size, of)))
         const batch = batchOf(all.length + 2, added, one[1])

@@ -43,7 +43,7 @@ registerLoadGauges(
   view.reads,
 )
 new DnsCounts().register(registry)
-const log = { safeUntilMs: 0, revision: 0, holes: 0, problems: [], unsaved: undefined }
+const log = { safeUntilMs: 0, revision: 0, gaps: 0, problems: [], unsaved: undefined }
 const backup = () => ({ everyMs: 0, snapshot: undefined, failures: 0, log })
 const registries = [
   registry,

@@ -25,7 +25,7 @@ export interface PointFile extends ChainId {
 }
 
 export interface LogFile extends ChainId {
-  readonly kind: 'revisions' | 'silence'
+  readonly kind: 'revisions' | 'outage'
   readonly name: string
   readonly from: Position
   readonly to: Position
@@ -58,7 +58,8 @@ export function closingName(chain: ChainId, at: Position, closedBy: number): str
 
 export function logFile(fields: Omit<LogFile, 'name'>): LogFile {
   const { clusterId, chainId, kind, from, to, writer } = fields
-  const name = `${nameStart(fields, from)}-${positionText(to)}-${writer}.${kind}`
+  const extension = kind === 'outage' ? 'silence' : 'revisions'
+  const name = `${nameStart(fields, from)}-${positionText(to)}-${writer}.${extension}`
   return { clusterId, chainId, kind, from, to, writer, name }
 }
 
@@ -75,11 +76,12 @@ export function parseChainName(name: string): PointFile | LogFile | undefined {
 function parseLogName(name: string): LogFile | undefined {
   const match = LOG_NAME.exec(name)
   if (match === null) return undefined
-  const [, clusterId = '', chainId = '', fromText = '', toText = '', writer = '', kind] = match
+  const [, clusterId = '', chainId = '', fromText = '', toText = '', writer = '', extension] = match
   const from = positionOf(fromText)
   const to = positionOf(toText)
   if (from === undefined || to === undefined) return undefined
-  return { clusterId, chainId, name, from, to, writer, kind: kind as LogFile['kind'] }
+  const kind = extension === 'silence' ? 'outage' : 'revisions'
+  return { clusterId, chainId, name, from, to, writer, kind }
 }
 
 function parsePointName(name: string): PointFile | undefined {

@@ -57,9 +57,9 @@ export async function readPlan(
   const chain = plan.log === undefined ? undefined : timelineIn(catalog, plan)
   try {
     const state = await readPoint(store, { ...plan.until, bases, chain }, sink)
-    // The state is known to have lasted until a silence began, unless it was written during it.
-    const silence = plan.warnings.find((warning) => warning.kind === 'silence')
-    const revisionMs = Math.max(state.revisionMs, silence?.sinceMs ?? 0)
+    // The state is known to have lasted until an outage began, unless it was written during it.
+    const outage = plan.warnings.find((warning) => warning.kind === 'outage')
+    const revisionMs = Math.max(state.revisionMs, outage?.sinceMs ?? 0)
     for (const warning of plan.warnings) sink.warn?.(warningText(warning, revisionMs))
     return { ...state, revisionMs }
   } catch (error) {

@@ -39,7 +39,7 @@ export function refusalText(
     case 'too-early':
       // Rounds up, so that the time works with --at.
       return `it begins at ${timeText(refusal.firstMs + 999)}, after ${timeText(refusal.targetMs)}`
-    case 'hole': {
+    case 'gap': {
       const between = `from ${timeText(refusal.fromMs)} to ${timeText(refusal.toMs)}`
       return `it has a hole ${between}; ${adviceText(catalog, refusal.before)}`
     }
@@ -55,7 +55,7 @@ export function warningText(warning: PlanWarning, readMs: number): string {
   switch (warning.kind) {
     case 'stale':
       return staleText(warning.targetMs, warning.stateMs)
-    case 'silence':
+    case 'outage':
       return `the backup had no contact to the source: ${staleText(warning.targetMs, readMs)}`
     case 'later-snapshot':
       return `the users and leases are those of ${timeText(warning.at.timeMs)}, at revision ${warning.at.revision}`

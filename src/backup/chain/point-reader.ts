@@ -33,7 +33,7 @@ export interface SnapshotState extends EtcdState {
 }
 
 export interface PointState extends EtcdState {
-  /** The time of the last revision, or of the snapshot or the target's silence if that is later. */
+  /** The time of the last revision, or of the snapshot or the target's outage if that is later. */
   readonly revisionMs: number
   /** This time and the revision select the same state again, while the log grows. */
   readonly readUntilMs: number

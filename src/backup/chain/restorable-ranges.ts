@@ -51,7 +51,7 @@ interface RangeFields {
   /** The first position that can be restored. */
   readonly from: Position
   /**
-   * The last position that can be restored. It is never the end of a silence, because the source
+   * The last position that can be restored. It is never the end of an outage, because the source
    * may have changed during one.
    */
   readonly to: Position
@@ -94,7 +94,7 @@ export interface OrphanedRange extends RangeFields {
 }
 
 /** A time that the backup should cover, but does not. */
-export interface Hole {
+export interface Gap {
   readonly from: Position
   readonly to: Position
 }
@@ -122,34 +122,34 @@ export function rejectionAfter({ verdicts }: Chain, base: Position): PointFile |
   return verdicts.find(({ kind, at }) => kind === 'rejected' && at.timeMs >= base.timeMs)
 }
 
-/** Takes the ranges of one cluster, oldest first. The time after an expired log is not a hole. */
-export function holesOf(ranges: readonly RestorableRange[]): Hole[] {
-  const holes: Hole[] = []
+/** Takes the ranges of one cluster, oldest first. The time after an expired log is not a gap. */
+export function gapsOf(ranges: readonly RestorableRange[]): Gap[] {
+  const gaps: Gap[] = []
   let last: RestorableRange | undefined
   for (const range of ranges.filter(({ kind }) => kind !== 'plain')) {
     if (last !== undefined && hasLog(last) && isBeyond(range.from, last.to)) {
       // The next range has an earlier time if the clock was set back.
       const timeMs = Math.max(range.from.timeMs, last.to.timeMs)
-      holes.push({ from: last.to, to: { revision: range.from.revision, timeMs } })
+      gaps.push({ from: last.to, to: { revision: range.from.revision, timeMs } })
     }
     last = range
   }
   if (last !== undefined && isBeyond(last.extent, last.to)) {
-    holes.push({ from: last.to, to: last.extent })
+    gaps.push({ from: last.to, to: last.extent })
   }
-  return holes
+  return gaps
 }
 
 /** Returns the times within a range at which no writer had contact to the source. */
-export function silencesOf({ chain: { log }, from, to }: RestorableRange): Hole[] {
-  const silences: Hole[] = []
+export function outagesOf({ chain: { log }, from, to }: RestorableRange): Gap[] {
+  const outages: Gap[] = []
   let reached = from
   for (const file of log) {
-    if (file.kind === 'silence' || file.from.timeMs >= to.timeMs) continue
-    if (file.from.timeMs > reached.timeMs) silences.push({ from: reached, to: file.from })
+    if (file.kind === 'outage' || file.from.timeMs >= to.timeMs) continue
+    if (file.from.timeMs > reached.timeMs) outages.push({ from: reached, to: file.from })
     reached = furthest(reached, file.to)
   }
-  return silences
+  return outages
 }
 
 /** Returns the ranges in the order of their last revisions. */

@@ -54,7 +54,7 @@ export type PlanWarning =
   /** The backup ends before the target, or has only an earlier snapshot. */
   | { readonly kind: 'stale'; readonly targetMs: number; readonly stateMs: number }
   /** The backup had no contact to the source between `sinceMs` and the target. */
-  | { readonly kind: 'silence'; readonly targetMs: number; readonly sinceMs: number }
+  | { readonly kind: 'outage'; readonly targetMs: number; readonly sinceMs: number }
   /** The keys come from the history inside a later snapshot, which has only its own users and leases. */
   | { readonly kind: 'later-snapshot'; readonly at: Position }
 
@@ -90,7 +90,7 @@ export type Refusal =
     }
   | { readonly kind: 'too-early'; readonly targetMs: number; readonly firstMs: number }
   | {
-      readonly kind: 'hole'
+      readonly kind: 'gap'
       readonly fromMs: number
       readonly toMs: number
       readonly before: SavedRevision

@@ -25,8 +25,8 @@ import type {
 import {
   endOf,
   hasKnownRevision,
-  holesOf,
-  silencesOf,
+  gapsOf,
+  outagesOf,
   type Snapshot,
   type RestorableRange,
 } from './restorable-ranges.ts'
@@ -254,15 +254,15 @@ function planTimeWithin(
   range: RestorableRange,
   targetMs: number,
 ): RestorePlan | BrokenPlan {
-  const silence = silencesOf(range).find(
+  const outage = outagesOf(range).find(
     ({ from, to }) => from.timeMs < targetMs && targetMs <= to.timeMs,
   )
   return planInRange(timelines, range, {
     until: { timeMs: targetMs },
     revision: range.from.revision,
-    // The revisions written during a silence may have been logged later, with their own times.
-    timeMs: silence === undefined ? targetMs : undefined,
-    warnings: silence ? [{ kind: 'silence', targetMs, sinceMs: silence.from.timeMs }] : [],
+    // The revisions written during an outage may have been logged later, with their own times.
+    timeMs: outage === undefined ? targetMs : undefined,
+    warnings: outage ? [{ kind: 'outage', targetMs, sinceMs: outage.from.timeMs }] : [],
   })
 }
 
@@ -273,11 +273,11 @@ function planAfter(
   targetMs: number,
 ): RestorePlan | Refusal {
   const stateMs = range.to.timeMs
-  const hole = holesOf(rangesIn(timelines)).find(({ from }) => from === range.to)
+  const gap = gapsOf(rangesIn(timelines)).find(({ from }) => from === range.to)
   // `backup --list` rounds times to seconds, and each time that it prints must work.
-  if (hole !== undefined && Math.floor(targetMs / 1000) > Math.ceil(stateMs / 1000)) {
+  if (gap !== undefined && Math.floor(targetMs / 1000) > Math.ceil(stateMs / 1000)) {
     const before = lastRevisionOf(timelines, range)
-    return { kind: 'hole', fromMs: hole.from.timeMs, toMs: hole.to.timeMs, before }
+    return { kind: 'gap', fromMs: gap.from.timeMs, toMs: gap.to.timeMs, before }
   }
   return planInRange(timelines, range, {
     until: { timeMs: stateMs },

@@ -21,7 +21,7 @@ import { checkLog, summarize, type SnapshotSummary } from '../chain/chain-check.
 import { parseChainName, pointFile, randomId, type ChainId } from '../chain/chain-names.ts'
 import { ChainDamage } from '../chain/log-reader.ts'
 import { timeText, type Position } from '../chain/position.ts'
-import { holesOf, isSound, type Snapshot } from '../chain/restorable-ranges.ts'
+import { gapsOf, isSound, type Snapshot } from '../chain/restorable-ranges.ts'
 import {
   adoptOldFiles,
   beginTimeline,
@@ -79,7 +79,7 @@ export class ContinuousBackup {
   readonly #damaged = new Set<string>()
   #recorder: Recorder | undefined
   #saved: (SavedSnapshot & { readonly name?: string; readonly keys?: number }) | undefined
-  #holes = 0
+  #gaps = 0
   #reportsUsers = true
   /** The source's, at the last poll that it answered. */
   #usersVersion: string | undefined
@@ -110,7 +110,7 @@ export class ContinuousBackup {
     const log = {
       safeUntilMs: recorder?.safeUntilMs ?? this.#startMs,
       revision: recorder?.log.stored.revision ?? 0,
-      holes: this.#holes,
+      gaps: this.#gaps,
       problems: this.#failures.current,
       unsaved: this.#unsaved(),
       recorder: running && {
@@ -183,18 +183,18 @@ export class ContinuousBackup {
     const received = recorder?.log.received.revision ?? 0
     // Revisions that are written after a stop has begun do not count against it.
     const wanted = this.#finalRevision ?? recorder?.sourceRevision ?? 0
-    const gaps: string[] = []
-    if (wanted > received) gaps.push(`the source has revision ${wanted}`)
+    const unsaved: string[] = []
+    if (wanted > received) unsaved.push(`the source has revision ${wanted}`)
     if (recorder !== undefined && this.#differsFromUsers(recorder.log.storedUsersVersion)) {
-      gaps.push('the last change of users is not saved')
+      unsaved.push('the last change of users is not saved')
     }
     const isRecording = recorder !== undefined && recorder.break === undefined
     const isFailing =
       this.#failures.has('write') || (!isRecording && this.#failures.has('snapshot'))
-    if (gaps.length === 0 && received <= stored && !isFailing) return undefined
+    if (unsaved.length === 0 && received <= stored && !isFailing) return undefined
     const last =
       recorder === undefined ? 'nothing was saved' : `the last saved revision is ${stored}`
-    return [...this.#failures.current, ...gaps, last].join('; ')
+    return [...this.#failures.current, ...unsaved, last].join('; ')
   }
 
   async #snapshotLoop(signal: AbortSignal): Promise<void> {
@@ -471,10 +471,10 @@ export class ContinuousBackup {
 
   async #catalog(clusterId: string): Promise<Catalog> {
     const catalog = await readCatalog(this.#parts.store)
-    // The end of a timeline outlasts the period of the log, and then no longer counts as a hole.
+    // The end of a timeline outlasts the period of the log, and then no longer counts as a gap.
     const ranges = rangesOfCluster(catalog, clusterId)
     const sinceMs = (ranges.at(-1)?.to.timeMs ?? 0) - this.#parts.retention.revisionsMs
-    this.#holes = holesOf(ranges).filter(({ to }) => to.timeMs >= sinceMs).length
+    this.#gaps = gapsOf(ranges).filter(({ to }) => to.timeMs >= sinceMs).length
     return catalog
   }
 }

@@ -29,8 +29,8 @@ export interface LogWriterParts {
 export const FILE_BYTES = 8 * 1024 * 1024
 /** Only smaller files are merged and remembered: otherwise a busy log would be written twice. */
 export const SMALL_SHARE = 1 / 8
-/** The source reports its progress twice per poll, so this many polls without it are a silence. */
-const SILENCE_POLLS = 3
+/** The source reports its progress twice per poll, so this many polls without it are an outage. */
+const OUTAGE_POLLS = 3
 /** An idle source gets a file after this many polls, which proves that nothing has happened. */
 const IDLE_POLLS = 10
 
@@ -43,7 +43,7 @@ export class LogWriter {
   stored: Position
   received: Position
   readonly #parts: LogWriterParts
-  /** At least a second, so that a busy event loop does not look like a silence. */
+  /** At least a second, so that a busy event loop does not look like an outage. */
   readonly #paceMs: number
   readonly #fileBytes: number
   /** The start of the file that is being filled. */
@@ -119,24 +119,24 @@ export class LogWriter {
     return this.#writing
   }
 
-  /** Ends the log with a silence, which shows that the chain was meant to go on. */
+  /** Ends the log with an outage, which shows that the chain was meant to go on. */
   abandon(): void {
-    this.#addSilence(Math.max(this.#parts.clock.wallMs(), this.received.timeMs + 1))
+    this.#addOutage(Math.max(this.#parts.clock.wallMs(), this.received.timeMs + 1))
   }
 
   /** Returns the time for a new entry. It never goes back, and no file is without duration. */
   #entryTime(): number {
     const nowMs = this.#parts.clock.wallMs()
-    if (nowMs - this.received.timeMs > SILENCE_POLLS * this.#paceMs) this.#addSilence(nowMs - 1)
+    if (nowMs - this.received.timeMs > OUTAGE_POLLS * this.#paceMs) this.#addOutage(nowMs - 1)
     const timeMs = Math.max(nowMs, this.received.timeMs, this.#from.timeMs + 1)
     this.received = { ...this.received, timeMs }
     return timeMs
   }
 
-  #addSilence(untilMs: number): void {
+  #addOutage(untilMs: number): void {
     this.#seal('revisions')
     this.received = { ...this.received, timeMs: untilMs }
-    this.#seal('silence')
+    this.#seal('outage')
   }
 
   #seal(kind: LogFile['kind']): void {

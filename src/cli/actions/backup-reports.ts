@@ -14,8 +14,8 @@ import { timeText, type Position } from '../../backup/chain/position.ts'
 import { planRestore } from '../../backup/chain/restore-planner.ts'
 import {
   hasKnownRevision,
-  holesOf,
-  silencesOf,
+  gapsOf,
+  outagesOf,
   type RestorableRange,
 } from '../../backup/chain/restorable-ranges.ts'
 import { verifyTimeline } from '../../backup/verification.ts'
@@ -148,11 +148,11 @@ async function revisionIn(
 }
 
 function rowsOf(ranges: readonly RestorableRange[]): Row[] {
-  const holes = holesOf(ranges).map(({ from, to }) => {
+  const gaps = gapsOf(ranges).map(({ from, to }) => {
     const revisions = revisionsText(from.revision + 1, to.revision - 1)
     return { fromMs: from.timeMs, toMs: to.timeMs, revisions, restorable: 'nothing: a hole' }
   })
-  return [...ranges.flatMap(rangeRows), ...holes].toSorted((a, b) => a.fromMs - b.fromMs)
+  return [...ranges.flatMap(rangeRows), ...gaps].toSorted((a, b) => a.fromMs - b.fromMs)
 }
 
 function rangeRows(range: RestorableRange): Row[] {
@@ -160,7 +160,7 @@ function rangeRows(range: RestorableRange): Row[] {
   if (range.kind === 'plain') return [{ ...restorableRow(range.from, range.to), revisions: '' }]
   const rows: Row[] = []
   let start = range.from
-  for (const { from, to } of silencesOf(range)) {
+  for (const { from, to } of outagesOf(range)) {
     const restorable = 'only by revision'
     rows.push(restorableRow(start, from), {
       fromMs: from.timeMs,

@@ -230,7 +230,7 @@ class BackupJobs {
   #status(): BackupStatus {
     const { everyMs } = this.#parts.settings
     const safeUntilMs = this.#leadingSinceMs || this.#parts.server.view.wallMs()
-    const log = { safeUntilMs, revision: 0, holes: 0, problems: [], unsaved: undefined }
+    const log = { safeUntilMs, revision: 0, gaps: 0, problems: [], unsaved: undefined }
     return this.#leader?.backup ?? { everyMs, snapshot: undefined, failures: 0, log }
   }
 

@@ -33,7 +33,7 @@ export const BACKUP_MUTANTS: readonly (Mutant & { readonly seed: number })[] = [
     seed: 5,
     bug: 'an outage or a clock that jumps ahead expires the log',
     file: 'backup/retention.ts',
-    was: "if (kind === 'silence' || leftMs === 0",
+    was: "if (kind === 'outage' || leftMs === 0",
     is: 'if (leftMs === 0',
   },
   {
