@@ -3,8 +3,8 @@
  * reaches a sampled revision, it is at least as recent as that sample.
  */
 
-/** The lag fields in an import's mark. */
-export interface MarkedLag {
+/** The lag fields in an import's position key. */
+export interface RecordedLag {
   /** When the copy was last known to be in sync, in Unix milliseconds. */
   readonly inStepAt?: number
   /** The shortest round trip to the source. */
@@ -64,8 +64,8 @@ export class Lag {
     return (this.#nowMs() - this.#inStepAtMs) / 1000
   }
 
-  /** Returns the lag fields of the mark. `wallMs` is the current time. */
-  pulse(wallMs: number): MarkedLag {
+  /** Returns the lag fields of the position key. `wallMs` is the current time. */
+  pulse(wallMs: number): RecordedLag {
     if (!this.#hasBeenInStep) return {}
     const roundTripMs = Math.round(this.#roundTripMs * 10) / 10
     return { inStepAt: Math.round(wallMs - this.seconds * 1000), roundTripMs }

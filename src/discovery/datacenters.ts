@@ -1,16 +1,16 @@
 /**
  * Other data centres: clusters whose services an import copies to `quorate/services/NAME/`. The
- * imports' marks show which ones exist, how near they are and how far their copies lag.
+ * imports' position keys show which ones exist, how near they are and how far their copies lag.
  */
 
 import { Gauge, type Registry } from 'prom-client'
 import { keyFromText } from '../base/key.ts'
 import { prefixRange } from '../base/key-range.ts'
-import type { MarkedLag } from '../base/lag.ts'
+import type { RecordedLag } from '../base/lag.ts'
 import { decodeKeyValue } from '../mvcc/kv.ts'
 import type { Store } from '../mvcc/store.ts'
 
-export const MARKS = 'quorate/import/'
+export const POSITION_PREFIX = 'quorate/import/'
 /** Selects every data centre, including this one. */
 export const ALL_DATACENTERS = 'all'
 
@@ -21,9 +21,9 @@ export interface Datacenter {
   readonly roundTripMs: number | null
 }
 
-/** An import that is in sync renews its mark every ten seconds. */
+/** An import that is in sync renews its position key every ten seconds. */
 const BEHIND_SECONDS = 30
-const MARKS_MAX = 100
+const POSITION_KEYS_MAX = 100
 /** How long the list is cached. */
 const LIST_MS = 1000
 const COPY = /^quorate\/services\/([a-z0-9](?:[a-z0-9-]{0,61}[a-z0-9])?)\/$/
@@ -38,10 +38,10 @@ export function isBehind({ lagSeconds }: Datacenter): boolean {
   return lagSeconds === null || lagSeconds > BEHIND_SECONDS
 }
 
-/** Sorts nearest first, with lagging data centres last. `marks` are the values of the mark keys. */
-export function datacentersIn(marks: readonly Uint8Array[], nowMs: number): readonly Datacenter[] {
+/** Sorts nearest first, with lagging data centres last. `values` are those of the position keys. */
+export function datacentersIn(values: readonly Uint8Array[], nowMs: number): readonly Datacenter[] {
   const found = new Map<string, Datacenter>()
-  for (const { sections, inStepAt, roundTripMs = null } of marks.flatMap(readMark)) {
+  for (const { sections, inStepAt, roundTripMs = null } of values.flatMap(decodeProgress)) {
     const lagSeconds =
       inStepAt === undefined ? null : Math.max(0, Math.round((nowMs - inStepAt) / 1000))
     for (const { to } of sections) {
@@ -57,15 +57,15 @@ export function datacentersIn(marks: readonly Uint8Array[], nowMs: number): read
   )
 }
 
-interface CopyMark extends MarkedLag {
+interface CopyProgress extends RecordedLag {
   readonly sections: readonly { readonly to: string }[]
 }
 
-/** Returns an empty list if the value is not a mark. */
-function readMark(value: Uint8Array): CopyMark[] {
+/** Returns an empty list if the value is not that of a position key. */
+function decodeProgress(value: Uint8Array): CopyProgress[] {
   try {
-    const mark = JSON.parse(Buffer.from(value).toString()) as CopyMark
-    return mark.sections.every(({ to }) => typeof to === 'string') ? [mark] : []
+    const progress = JSON.parse(Buffer.from(value).toString()) as CopyProgress
+    return progress.sections.every(({ to }) => typeof to === 'string') ? [progress] : []
   } catch {
     return []
   }
@@ -100,7 +100,7 @@ export class Datacenters {
     // The clock may also be set back.
     if (Math.abs(nowMs - this.#listedAtMs) < LIST_MS) return
     this.#listedAtMs = nowMs
-    const list = datacentersIn(this.#marks(), nowMs)
+    const list = datacentersIn(this.#positionValues(), nowMs)
     const isSame =
       list.length === this.#list.length && list.every(({ name }, i) => name === this.#list[i]?.name)
     if (!isSame) this.#version++
@@ -124,11 +124,11 @@ export class Datacenters {
     void gauge
   }
 
-  #marks(): Uint8Array[] {
+  #positionValues(): Uint8Array[] {
     const { currentRevision } = this.#store
-    const marks = this.#store.cursor(prefixRange(keyFromText(MARKS)), currentRevision)
-    return marks
-      .next(MARKS_MAX)
+    const cursor = this.#store.cursor(prefixRange(keyFromText(POSITION_PREFIX)), currentRevision)
+    return cursor
+      .next(POSITION_KEYS_MAX)
       .map(({ modRevision }) => decodeKeyValue(this.#store.record(modRevision)).value)
   }
 }

@@ -6,7 +6,7 @@ import type { RangeRequestInput, RangeResponse } from '../codec/etcdserverpb.ts'
 import { decodeKeyValue } from '../codec/mvccpb.ts'
 import { STATUS } from '../rpc/status.ts'
 import { readCheck, type CheckResult } from './check-results.ts'
-import { ALL_DATACENTERS, datacentersIn, MARKS, type Datacenter } from './datacenters.ts'
+import { ALL_DATACENTERS, datacentersIn, POSITION_PREFIX, type Datacenter } from './datacenters.ts'
 import { joinNames } from './dns-name.ts'
 import {
   instanceOf,
@@ -53,7 +53,7 @@ export async function findScopes(
   const { service, zone, datacenter: wanted } = scope
   const own = { service, zone }
   if (wanted === undefined) return { scopes: [own] }
-  const key = keyFromText(MARKS)
+  const key = keyFromText(POSITION_PREFIX)
   const { kvs } = await read({ key, rangeEnd: endOfPrefix(key) ?? ZERO_KEY })
   const all = datacentersIn(
     kvs.map((record) => decodeKeyValue(record).value),

@@ -3,7 +3,7 @@
 import type { Key } from '../base/key.ts'
 import { keyPages, type KeyPages } from '../client/key-pages.ts'
 import { compareKeys } from './differences.ts'
-import { isMarkKey, type CopyPosition } from './mark.ts'
+import { isPositionKey, type CopyPosition } from './position-key.ts'
 import type { SessionParts } from './options.ts'
 import { rangeUnder, renamed } from './sections.ts'
 import type { TargetWriter } from './target-writer.ts'
@@ -16,7 +16,7 @@ export interface CopiedPage {
   readonly leases: readonly (readonly [Key, bigint])[]
 }
 
-/** Copies the source as of `revision`. Records progress in the mark, but not completion. */
+/** Copies the source as of `revision`. Records progress in the position key, but not completion. */
 export async function* copySections(
   { source, to, sections }: SessionParts,
   writer: TargetWriter,
@@ -27,8 +27,10 @@ export async function* copySections(
     if (i < first) continue
     let last = i === copied?.section ? copied.key : undefined
     const pages = compareKeys(
-      withoutMarks(keyPages(source.kv, rangeUnder(section.from, last), revision)),
-      withoutMarks(keyPages(to.kv, rangeUnder(section.to, last && renamed(section, last)), 0)),
+      withoutPositionKeys(keyPages(source.kv, rangeUnder(section.from, last), revision)),
+      withoutPositionKeys(
+        keyPages(to.kv, rangeUnder(section.to, last && renamed(section, last)), 0),
+      ),
       (key) => renamed(section, key),
     )
     for await (const { page, changes } of pages) {
@@ -44,6 +46,6 @@ export async function* copySections(
   }
 }
 
-async function* withoutMarks(pages: KeyPages): KeyPages {
-  for await (const page of pages) yield page.filter(({ key }) => !isMarkKey(key))
+async function* withoutPositionKeys(pages: KeyPages): KeyPages {
+  for await (const page of pages) yield page.filter(({ key }) => !isPositionKey(key))
 }

@@ -5,19 +5,19 @@
  *            ▲                        │ history is compacted
  *            └────────────────────────┘
  *
- * After any failure, the next session resumes from the mark in the target.
+ * After any failure, the next session resumes from the position key in the target.
  */
 
 import { randomUUID } from 'node:crypto'
 import { reasonOf } from '../base/reason.ts'
 import { isRefusal } from '../client/refusals.ts'
 import { isTemporary } from '../client/retry-policy.ts'
-import { readMark } from './mark.ts'
-import { ImportOverError, type ImportRun, takeMark } from './start-checks.ts'
+import { readPositionKey } from './position-key.ts'
+import { ImportOverError, type ImportRun, takePositionKey } from './start-checks.ts'
 import type { CutoverSummary, ImportOptions, ImportPorts, SessionParts } from './options.ts'
 import { ImportSession } from './session.ts'
 import { CompactedError } from './source-watch.ts'
-import { MarkChangedError } from './target-writer.ts'
+import { PositionKeyChangedError } from './target-writer.ts'
 
 const FIRST_PAUSE_MS = 200
 const LONGEST_PAUSE_MS = 10_000
@@ -38,7 +38,7 @@ export async function runImport(
     const startMs = ports.nowMs()
     try {
       if (summary !== undefined && (await finishCutover(parts, run, summary))) return summary
-      return await new ImportSession(parts, await takeMark(parts, run)).run()
+      return await new ImportSession(parts, await takePositionKey(parts, run)).run()
     } catch (error) {
       if (error instanceof CompactedError || isRefusal(error, 'compacted')) {
         run.mustRecopy = true
@@ -60,15 +60,15 @@ export async function runImport(
 
 /**
  * Completes a cutover that was interrupted after marking the import as over but before enabling
- * authentication. Returns false if the mark does not say that the import is over.
+ * authentication. Returns false if the position key does not say that the import is over.
  */
 async function finishCutover(
   { to, sections }: SessionParts,
   { owner }: ImportRun,
   { isAuthEnabled }: CutoverSummary,
 ): Promise<boolean> {
-  const mark = await readMark(to, sections)
-  if (mark?.isOver !== true || mark.owner !== owner) return false
+  const progress = await readPositionKey(to, sections)
+  if (progress?.isOver !== true || progress.owner !== owner) return false
   if (isAuthEnabled) await to.auth.authEnable({})
   return true
 }
@@ -77,5 +77,7 @@ async function finishCutover(
 function mayResume({ stage }: ImportRun, error: unknown): boolean {
   if (stage !== 'started') return stage === 'checked' && isTemporary(error)
   // An operator can free space on a full target.
-  return isTemporary(error) || error instanceof MarkChangedError || isRefusal(error, 'no-space')
+  return (
+    isTemporary(error) || error instanceof PositionKeyChangedError || isRefusal(error, 'no-space')
+  )
 }

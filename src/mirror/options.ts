@@ -22,7 +22,7 @@ export interface ImportPorts {
   readonly to: EtcdClient
   /** Returns the source's users with their password hashes, which only a snapshot contains. */
   readonly downloadUsers: () => Promise<AuthState>
-  /** Unix milliseconds, for readers of the mark on other machines. */
+  /** Unix milliseconds, for readers of the position key on other machines. */
   readonly wallMs: () => number
   readonly sleep: (ms: number) => Promise<void>
   readonly metrics: ImportMetrics

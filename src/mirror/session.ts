@@ -7,7 +7,7 @@ import { watchOnce } from '../client/watch.ts'
 import { Backlog } from './backlog.ts'
 import { copySections, type CopiedPage } from './copy.ts'
 import { carryUsers, cutOver, type EqualState } from './cut-over.ts'
-import type { CopyPosition } from './mark.ts'
+import type { CopyPosition } from './position-key.ts'
 import type { CarriedUsers, CutoverSummary, SessionParts } from './options.ts'
 import { rangeUnder, readableKey, sourceRange } from './sections.ts'
 import { stepOf } from './source-watch.ts'
@@ -17,7 +17,7 @@ import type { TargetWriter } from './target-writer.ts'
 const POLL_MS = 1000
 /** Shorter, because clients are waiting during a cutover. */
 const CUT_OVER_POLL_MS = 100
-/** How often to renew the mark, even when there is nothing to copy. */
+/** How often to renew the position key, even when there is nothing to copy. */
 const RENEWAL_MS = 10_000
 /** This long after reporting a revision, the source has sent every change up to it. */
 const SETTLING_MS = 60_000
@@ -121,7 +121,7 @@ export class ImportSession {
   /** Applies incoming changes. Cuts over once both sides are equal and no change follows. */
   async #follow(backlog: Backlog): Promise<CutoverSummary> {
     const { lag, metrics, cutsOver, report } = this.#parts
-    const renewal = new IdleMarkRenewal(this.#writer, this.#parts.nowMs)
+    const renewal = new IdleRenewal(this.#writer, this.#parts.nowMs)
     let equal: EqualState | undefined
     let carried: CarriedUsers | string | undefined
     let wasInSync = false
@@ -175,13 +175,13 @@ export class ImportSession {
 }
 
 /**
- * Renews the mark while nothing is being copied. This shows others that the copy is in sync, and
- * keeps an idle import's position ahead of the source's compactions.
+ * Renews the position key while nothing is being copied. This shows others that the copy is in
+ * sync, and keeps an idle import's position ahead of the source's compactions.
  *
  * It records only a revision that was reported a while ago, because an older etcd may report a
  * revision before it has sent all changes up to it.
  */
-class IdleMarkRenewal {
+class IdleRenewal {
   readonly #writer: TargetWriter
   readonly #nowMs: () => number
   #settled = 0

@@ -6,7 +6,7 @@ import { decodeKeyValue, Event_EventType } from '../codec/mvccpb.ts'
 import { STATUS } from '../rpc/status.ts'
 import type { SourceStep } from './backlog.ts'
 import type { TargetChange } from './differences.ts'
-import { isMarkKey } from './mark.ts'
+import { isPositionKey } from './position-key.ts'
 import { targetKey, type Section } from './sections.ts'
 
 /** The source has compacted history that has not been copied yet. */
@@ -26,7 +26,7 @@ export function stepOf(response: WatchResponse, sections: readonly Section[]): S
     if (kv === undefined) continue
     const { key: sourceKey, value, modRevision } = decodeKeyValue(kv)
     revision = Math.max(revision, modRevision)
-    const key = isMarkKey(sourceKey) ? undefined : targetKey(sections, sourceKey)
+    const key = isPositionKey(sourceKey) ? undefined : targetKey(sections, sourceKey)
     if (key === undefined) continue
     changes.push({ key, value: type === Event_EventType.DELETE ? undefined : value })
   }

@@ -5,8 +5,14 @@ import { keyFromText } from '../base/key.ts'
 import { UsageError } from '../base/usage-error.ts'
 import type { EtcdClient } from '../client/etcd-client.ts'
 import { decodeKeyValue } from '../codec/mvccpb.ts'
-import { MARKS } from '../discovery/datacenters.ts'
-import { type CopyPosition, decodeMark, type ImportMark, markKey, readMark } from './mark.ts'
+import { POSITION_PREFIX } from '../discovery/datacenters.ts'
+import {
+  type CopyPosition,
+  decodeProgress,
+  type ImportProgress,
+  positionKeyOf,
+  readPositionKey,
+} from './position-key.ts'
 import type { SessionParts } from './options.ts'
 import {
   feedsItself,
@@ -26,27 +32,27 @@ export class ImportOverError extends Error {
 
 /** The state of an import that lasts from one session to the next. */
 export interface ImportRun {
-  /** This process's id in the mark. */
+  /** This process's id in the position key. */
   readonly owner: string
-  /** `checked`: the first checks have passed. `started`: this process has held the mark. */
+  /** `checked`: the first checks have passed. `started`: this process has held the position key. */
   stage: 'new' | 'checked' | 'started'
-  /** The source has compacted the mark's revision, so all keys must be compared again. */
+  /** The source has compacted the position key's revision, so all keys must be compared again. */
   mustRecopy: boolean
 }
 
-/** Takes over the mark and advances `run`, or rejects with a message for the operator. */
-export async function takeMark(parts: SessionParts, run: ImportRun): Promise<TargetWriter> {
+/** Takes over the position key and advances `run`, or rejects with a message for the operator. */
+export async function takePositionKey(parts: SessionParts, run: ImportRun): Promise<TargetWriter> {
   const { source, to, sections, overwrites, cutsOver } = parts
   const { owner } = run
   const hasStarted = run.stage === 'started'
-  const found = await readMark(to, sections).catch(needsMark('--endpoints'))
-  // Read the source after the mark, because another process may still be advancing the mark.
+  const found = await readPositionKey(to, sections).catch(needsPositionKey('--endpoints'))
+  // Read the source after the position key, because another process may still be advancing the position key.
   const { header } = await source.kv.range({ key: readableKey(sections), countOnly: true })
   const { clusterId = '', revision = 0 } = header ?? {}
   if (found?.isOver === true) throw new ImportOverError(overText(sections))
   if (hasStarted && found?.owner !== owner) {
     // A mirror that yields to the cutover exits with 0. After a failure, its supervisor would
-    // restart it, and it would take the mark back from the cutover.
+    // restart it, and it would take the position key back from the cutover.
     if (found?.cutsOver === true && !cutsOver) throw new ImportOverError('the cutover has begun')
     throw new Error('another process has taken this import over')
   }
@@ -59,7 +65,7 @@ export async function takeMark(parts: SessionParts, run: ImportRun): Promise<Tar
   const startsOver = run.mustRecopy || isOther || found === undefined
   const position: CopyPosition = startsOver ? { revision: 0 } : found.position
   const before = startsOver || found.inStepAt === undefined ? {} : { inStepAt: found.inStepAt }
-  const mark = {
+  const progress = {
     ...before,
     owner,
     source: clusterId,
@@ -68,11 +74,11 @@ export async function takeMark(parts: SessionParts, run: ImportRun): Promise<Tar
     cutsOver,
     isOver: false,
   }
-  // A first write that seemed to fail may have created the mark.
+  // A first write that seemed to fail may have created the position key.
   const isNew = found === undefined || (!hasStarted && found.owner === owner)
   if (!hasStarted) run.stage = 'checked'
-  const writer = await TargetWriter.take(parts, mark)
-  if (isNew && feedsItself(sections)) await refuseItself(source, to, mark)
+  const writer = await TargetWriter.take(parts, progress)
+  if (isNew && feedsItself(sections)) await refuseItself(source, to, progress)
   run.stage = 'started'
   run.mustRecopy = false
   return writer
@@ -81,7 +87,7 @@ export async function takeMark(parts: SessionParts, run: ImportRun): Promise<Tar
 function overText(sections: readonly Section[]): string {
   return (
     'this import is over: clients may have written to the new cluster since. To start over, delete ' +
-    `its key ${markKey(sections)} there`
+    `its key ${positionKeyOf(sections)} there`
   )
 }
 
@@ -90,11 +96,11 @@ const OTHER_SOURCE =
   '--overwrite they are made equal to what --from has now, and keys that it does not have are deleted'
 
 /**
- * Whether the mark belongs to a different history. The revision is checked too, because identically
- * configured clusters have the same id.
+ * Whether the position key belongs to a different history. The revision is checked too, because
+ * identically configured clusters have the same id.
  */
 function isOtherSource(
-  { source, position }: ImportMark,
+  { source, position }: ImportProgress,
   clusterId: string,
   revision: number,
 ): boolean {
@@ -104,11 +110,16 @@ function isOtherSource(
 
 /** Refuses overlapping imports: each would delete the other's keys, which its source lacks. */
 async function refuseOthers(to: EtcdClient, sections: readonly Section[]): Promise<void> {
-  const marks = rangeUnder(keyFromText(MARKS))
-  const { kvs } = await to.kv.range(marks).catch(needsMark('--endpoints'))
+  const positionKeys = rangeUnder(keyFromText(POSITION_PREFIX))
+  const { kvs } = await to.kv.range(positionKeys).catch(needsPositionKey('--endpoints'))
   for (const { key, value } of kvs.map(decodeKeyValue)) {
-    const mark = decodeMark(value)
-    if (mark === undefined || mark.isOver || !haveTargetsInCommon(mark.sections, sections)) continue
+    const progress = decodeProgress(value)
+    if (
+      progress === undefined ||
+      progress.isOver ||
+      !haveTargetsInCommon(progress.sections, sections)
+    )
+      continue
     throw new Error(
       `another import keeps its copies in the same place, by its key "${key}": let it cut over, ` +
         'or delete that key to abandon it',
@@ -127,22 +138,26 @@ async function refuseNonEmpty(to: EtcdClient, sections: readonly Section[]): Pro
   }
 }
 
-/** Refuses an import if the source returns the mark that was just written to the target. */
-async function refuseItself(source: EtcdClient, to: EtcdClient, mark: ImportMark): Promise<void> {
+/** Refuses an import if the source returns the position key that was just written to the target. */
+async function refuseItself(
+  source: EtcdClient,
+  to: EtcdClient,
+  progress: ImportProgress,
+): Promise<void> {
   try {
-    const found = await readMark(source, mark.sections).catch(needsMark('--from'))
-    if (found?.owner !== mark.owner) return
+    const found = await readPositionKey(source, progress.sections).catch(needsPositionKey('--from'))
+    if (found?.owner !== progress.owner) return
     throw new UsageError('--from and --endpoints are the same cluster')
   } catch (error) {
-    await to.kv.deleteRange({ key: markKey(mark.sections) })
+    await to.kv.deleteRange({ key: positionKeyOf(progress.sections) })
     throw error
   }
 }
 
-/** Explains a permission error: the import needs the mark to resume and to tell clusters apart. */
-function needsMark(flag: string): (error: unknown) => never {
+/** Explains a permission error: the import needs the position key to resume and to tell clusters apart. */
+function needsPositionKey(flag: string): (error: unknown) => never {
   return (error) => {
     if (!hasCode(error, STATUS.PERMISSION_DENIED)) throw error
-    throw new Error(`the user of ${flag} needs permission for the keys under ${MARKS}`)
+    throw new Error(`the user of ${flag} needs permission for the keys under ${POSITION_PREFIX}`)
   }
 }

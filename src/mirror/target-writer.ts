@@ -1,5 +1,5 @@
 /**
- * The writing side of an import. Every transaction requires the mark to be unchanged since this
+ * The writing side of an import. Every transaction requires the position key to be unchanged since this
  * process wrote it, so requests still in flight have no effect once another connection or process
  * takes over.
  */
@@ -14,7 +14,13 @@ import {
 } from '../codec/etcdserverpb.ts'
 import { decodeKeyValue } from '../codec/mvccpb.ts'
 import type { TargetChange } from './differences.ts'
-import { decodeMark, encodeMark, markKey, type ImportMark, type CopyPosition } from './mark.ts'
+import {
+  decodeProgress,
+  encodeProgress,
+  positionKeyOf,
+  type ImportProgress,
+  type CopyPosition,
+} from './position-key.ts'
 import type { SessionParts } from './options.ts'
 
 /** Stays below etcd's default request limit of 1.5 MiB. */
@@ -23,42 +29,43 @@ const TXNS_AT_ONCE = 8
 
 const TAKEN = 'another import of the same keys has taken over'
 
-/** The mark has changed: another process took over, or a response from the target was lost. */
-export class MarkChangedError extends Error {
-  override readonly name = 'MarkChangedError'
+/** The position key has changed: another process took over, or a response from the target was lost. */
+export class PositionKeyChangedError extends Error {
+  override readonly name = 'PositionKeyChangedError'
 }
 
 export class TargetWriter {
   readonly #session: SessionParts
   readonly #key: Key
-  #mark: ImportMark
+  #progress: ImportProgress
   #modRevision: number
 
-  private constructor(session: SessionParts, mark: ImportMark, modRevision: number) {
+  private constructor(session: SessionParts, progress: ImportProgress, modRevision: number) {
     this.#session = session
-    this.#key = markKey(mark.sections)
-    this.#mark = mark
+    this.#key = positionKeyOf(progress.sections)
+    this.#progress = progress
     this.#modRevision = modRevision
   }
 
   /** Takes over from the current writer, unless it has cut over in the meantime. */
-  static async take(session: SessionParts, mark: ImportMark): Promise<TargetWriter> {
+  static async take(session: SessionParts, progress: ImportProgress): Promise<TargetWriter> {
     for (;;) {
-      const { kvs } = await session.to.kv.range({ key: markKey(mark.sections) })
+      const { kvs } = await session.to.kv.range({ key: positionKeyOf(progress.sections) })
       const before = kvs[0] && decodeKeyValue(kvs[0])
-      if (before && decodeMark(before.value)?.isOver === true) throw new MarkChangedError(TAKEN)
-      const writer = new TargetWriter(session, mark, before?.modRevision ?? 0)
+      if (before && decodeProgress(before.value)?.isOver === true)
+        throw new PositionKeyChangedError(TAKEN)
+      const writer = new TargetWriter(session, progress, before?.modRevision ?? 0)
       try {
-        await writer.write([], mark.position)
+        await writer.write([], progress.position)
         return writer
       } catch (error) {
-        if (!(error instanceof MarkChangedError)) throw error
+        if (!(error instanceof PositionKeyChangedError)) throw error
       }
     }
   }
 
   get position(): CopyPosition {
-    return this.#mark.position
+    return this.#progress.position
   }
 
   /**
@@ -67,11 +74,11 @@ export class TargetWriter {
    */
   async write(changes: readonly TargetChange[], position: CopyPosition): Promise<void> {
     const parts = this.#split(changes.map(requestOf))
-    const mark = { ...this.#mark, position }
+    const progress = { ...this.#progress, position }
     if (parts.length > 1) {
       await this.#commitAll(parts)
-      await this.#commitMark([], mark)
-    } else await this.#commitMark(parts[0] ?? [], mark)
+      await this.#commitProgress([], progress)
+    } else await this.#commitProgress(parts[0] ?? [], progress)
   }
 
   /** Attaches keys to their leases. */
@@ -84,10 +91,10 @@ export class TargetWriter {
 
   /** Marks the import as over, so that it does not restart. */
   async end(): Promise<void> {
-    await this.#commitMark([], { ...this.#mark, isOver: true })
+    await this.#commitProgress([], { ...this.#progress, isOver: true })
   }
 
-  /** Splits operations into as few transactions as the limits allow, leaving room for the mark. */
+  /** Splits operations into as few transactions as the limits allow, leaving room for the position key. */
   #split(operations: readonly RequestOpInput[]): RequestOpInput[][] {
     const limits = { maxItems: this.#session.maxTxnOps - 1, maxBytes: TXN_BYTES }
     return [...inBatches(operations, limits, sizeOf)]
@@ -99,14 +106,17 @@ export class TargetWriter {
     }
   }
 
-  async #commitMark(operations: readonly RequestOpInput[], next: ImportMark): Promise<void> {
-    const mark = { ...next, ...this.#session.lag.pulse(this.#session.wallMs()) }
-    const value = { key: this.#key, value: encodeMark(mark) }
+  async #commitProgress(
+    operations: readonly RequestOpInput[],
+    next: ImportProgress,
+  ): Promise<void> {
+    const progress = { ...next, ...this.#session.lag.pulse(this.#session.wallMs()) }
+    const value = { key: this.#key, value: encodeProgress(progress) }
     this.#modRevision = await this.#commit([
       ...operations,
       { request: { case: 'requestPut', value } },
     ])
-    this.#mark = mark
+    this.#progress = progress
   }
 
   async #commit(success: readonly RequestOpInput[]): Promise<number> {
@@ -117,7 +127,7 @@ export class TargetWriter {
       const isTooLarge = isRefusal(error, 'request-too-large', 'message-too-large')
       throw isTooLarge ? new Error(tooLargeText(success)) : error
     })
-    if (!succeeded) throw new MarkChangedError(TAKEN)
+    if (!succeeded) throw new PositionKeyChangedError(TAKEN)
     return header?.revision ?? 0
   }
 }

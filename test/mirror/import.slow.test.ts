@@ -81,7 +81,7 @@ function start(
   return { end, lag, messages }
 }
 
-/** Returns all keys and values except import marks. */
+/** Returns all keys and values except import position keys. */
 async function contentsOf({ client }: Side): Promise<Readonly<Record<string, string>>> {
   const { kvs } = await client.ok('KV.Range', { key: Buffer.of(0), range_end: Buffer.of(0) })
   const pairs = kvs.map(({ key, value }: Message) => [String(key), String(value)])
@@ -145,14 +145,14 @@ describe('an import', () => {
     expect(await contentsOf(to!)).toEqual(wanted)
     const lease = await to!.client.ok('Lease.LeaseTimeToLive', { ID: 7, keys: true })
     expect(lease).toMatchObject({ grantedTTL: '1000', keys: [Buffer.from('leased')] })
-    // The first process has lost the mark, and a new one does not start over.
+    // The first process has lost the position key, and a new one does not start over.
     await put(from!, 'late', 'not copied')
     await expect(first.end).resolves.toBeUndefined()
     await expect(start(from!, to!).end).rejects.toThrow('this import is over')
     expect(await contentsOf(to!)).toEqual(wanted)
   })
 
-  test('stops without an error when it loses the mark to a cutover that is still running', async () => {
+  test('stops without an error when it loses the position key to a cutover that is still running', async () => {
     const [from, to] = [await open(startServer()), await open(startServer())]
     await put(from, 'key', 'old')
     const first = start(from, to)
@@ -188,12 +188,15 @@ describe('an import', () => {
     await put(from, 'gone', '')
     const first = start(from, to)
     await until('a copy', () => first.lag.isInStep)
-    // Take the mark over without writing, so that the first import stops where it is.
-    const marks = { key: Buffer.from('quorate/import/'), range_end: Buffer.from('quorate/import0') }
-    const { kvs } = await to.client.ok('KV.Range', marks)
-    const [mark] = kvs
-    const stolen = { ...JSON.parse(String(mark.value)), owner: 'another' }
-    await put(to, String(mark.key), JSON.stringify(stolen))
+    // Take the position key over without writing, so that the first import stops where it is.
+    const positionKeys = {
+      key: Buffer.from('quorate/import/'),
+      range_end: Buffer.from('quorate/import0'),
+    }
+    const { kvs } = await to.client.ok('KV.Range', positionKeys)
+    const [positionKey] = kvs
+    const stolen = { ...JSON.parse(String(positionKey.value)), owner: 'another' }
+    await put(to, String(positionKey.key), JSON.stringify(stolen))
     await put(from, 'k1', 'new')
     await expect(first.end).rejects.toThrow('another process has taken this import over')
     await from.client.ok('KV.DeleteRange', { key: Buffer.from('gone') })
@@ -296,14 +299,18 @@ describe('an import', () => {
     await put(from, 'a', 'old')
     const { lag } = start(from, to)
     await until('a copy', () => lag.isInStep)
-    // At this point the import has read the mark and is about to query the source.
+    // At this point the import has read the position key and is about to query the source.
     beforeCall(KVService.range, 2, async () => {
-      const marks = {
+      const positionKeys = {
         key: Buffer.from('quorate/import/'),
         range_end: Buffer.from('quorate/import0'),
       }
-      const [mark] = (await to.client.ok('KV.Range', marks))['kvs']
-      await put(to, String(mark.key), JSON.stringify({ ...JSON.parse(mark.value), isOver: true }))
+      const [positionKey] = (await to.client.ok('KV.Range', positionKeys))['kvs']
+      await put(
+        to,
+        String(positionKey.key),
+        JSON.stringify({ ...JSON.parse(positionKey.value), isOver: true }),
+      )
       await put(to, 'a', 'new')
     })
     await expect(start(from, to, { cutsOver: true }).end).rejects.toThrow(/over$/)

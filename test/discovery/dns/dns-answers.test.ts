@@ -270,8 +270,12 @@ describe('records', () => {
 })
 
 describe('other data centres', () => {
-  /** The mark of an import, as it is written there. */
-  async function mark(name: string, inStepAt: number, roundTripMs: number): Promise<void> {
+  /** The position key of an import, as it is written there. */
+  async function putPositionKey(
+    name: string,
+    inStepAt: number,
+    roundTripMs: number,
+  ): Promise<void> {
     const sections = [{ from: '/skydns/', to: `quorate/services/${name}/` }]
     const value = JSON.stringify({ sections, position: { revision: 9 }, inStepAt, roundTripMs })
     await call('KV.Put', { key: Buffer.from(`quorate/import/${name}`), value: Buffer.from(value) })
@@ -288,7 +292,7 @@ describe('other data centres', () => {
       ['near', 0, 2],
       ['stale', 60_000, 1],
     ] as const) {
-      await mark(name, wallMs - lagMs, roundTripMs)
+      await putPositionKey(name, wallMs - lagMs, roundTripMs)
       await copy(`${name}/local/skydns/job/one`, `10.9.${roundTripMs}.1`)
     }
     await copy('far/local/skydns/web/1', '10.9.80.2')
