@@ -46,8 +46,8 @@ export interface Files {
   extendLogFile(directory: string, bytes: number): Promise<void>
   /** The size at which the Raft log starts a new segment. */
   readonly logSegmentBytes: number
-  /** The size of a stretch of records; see stretches.ts. */
-  readonly stretchBytes: number
+  /** The size of a revision range; see revision-ranges.ts. */
+  readonly revisionRangeBytes: number
   /** See free-space.ts. Absent if there is no disk. */
   readonly diskSpace?: (directory: string) => Promise<DiskSpace>
   /** See disk-watch.ts. Absent if there is no disk. */
@@ -79,7 +79,7 @@ export interface Files {
 
 const LOG_SEGMENT_BYTES = 16 * 1024 * 1024
 /** Half a table. */
-const STRETCH_BYTES = 4 * 1024 * 1024
+const REVISION_RANGE_BYTES = 4 * 1024 * 1024
 
 export const REAL_FILES: Files = {
   openLevel,
@@ -90,7 +90,7 @@ export const REAL_FILES: Files = {
   renewal: MANIFEST_RENEWAL,
   extendLogFile,
   logSegmentBytes: LOG_SEGMENT_BYTES,
-  stretchBytes: STRETCH_BYTES,
+  revisionRangeBytes: REVISION_RANGE_BYTES,
   diskSpace,
   watchDisk: () => new ProcessDiskWatch(),
   trimInfoLog,

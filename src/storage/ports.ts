@@ -6,7 +6,7 @@
 import type { Backend, BackendRecord, Logger, Prefetcher } from '../base/ports.ts'
 import type { Entry, HardState } from '../raft/types.ts'
 import type { Files } from './files.ts'
-import type { SavedStretch } from './state/stretches.ts'
+import type { SavedRevisionRange } from './state/revision-ranges.ts'
 
 export interface StorageOptions {
   /**
@@ -178,9 +178,9 @@ export interface StateStore extends Omit<Backend, keyof Prefetcher>, Prefetcher 
   /** Adds stored records to the totals. A restore passes all that it reads, in order. */
   count(records: readonly BackendRecord[]): void
   /** Returns all counts, and the discarded records. Later changes do not affect the result. */
-  saveStretches(): readonly SavedStretch[]
+  saveRevisionRanges(): readonly SavedRevisionRange[]
   /** Replaces the counts with saved ones, so that a restore need only count newer records. */
-  loadStretches(saved: readonly SavedStretch[]): void
+  loadRevisionRanges(saved: readonly SavedRevisionRange[]): void
   canReclaim(scope: ReclaimScope): boolean
   /**
    * Frees the space of some discarded records, with a bounded amount of work. It waits for open

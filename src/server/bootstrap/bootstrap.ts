@@ -110,7 +110,7 @@ export async function bootstrap(
   const startMs = options.clock.nowMs()
   const backend = new RecountingBackend(storage.state)
   const image = await findImage(storage.state, checkpoint, options.logger)
-  storage.state.loadStretches(image?.stretches ?? [])
+  storage.state.loadRevisionRanges(image?.revisionRanges ?? [])
   const savedRecords = image && storage.state.recordsInUse
   const { store, leaseOfKey } = await restoreState(backend, checkpoint, image)
   const leases = new LeaseTable(checkpoint.leases, leaseOfKey)

@@ -2,7 +2,7 @@
  * The saved index: an image of the key index on disk, so that startup reads only the records
  * written after it.
  *
- *     heading | stretches … | runs of keys … | leases of keys … | ending
+ *     heading | revision ranges … | runs of keys … | leases of keys … | ending
  *
  * The store keeps changing while the image is written. A key that changes may appear in its old or
  * new state; the records after the heading's revision bring it up to date.
@@ -22,7 +22,7 @@ import { loadRun, saveRun, startOfRun, type SavedRun } from '../../mvcc/saved-in
 import type { SavedIndex, Store } from '../../mvcc/store.ts'
 import { TreeIndex } from '../../mvcc/tree-index.ts'
 import type { StateStore } from '../../storage/ports.ts'
-import type { SavedStretch } from '../../storage/state/stretches.ts'
+import type { SavedRevisionRange } from '../../storage/state/revision-ranges.ts'
 import type { Checkpoint } from '../apply/checkpoint.ts'
 import { nextTurn } from '../turn.ts'
 
@@ -36,7 +36,7 @@ const SLICE_RUNS = 32
 /** A few keys may have most of the history. A version is saved as three numbers. */
 const SLICE_VERSIONS = 10_000
 const SLICE_LEASES = 1000
-const SLICE_STRETCHES = 4
+const SLICE_REVISION_RANGES = 4
 
 interface Heading {
   readonly format: number
@@ -54,7 +54,8 @@ interface Ending {
 
 type Block =
   | { readonly heading: Heading }
-  | { readonly stretches: readonly SavedStretch[] }
+  /** The revision ranges, under their earlier name. */
+  | { readonly stretches: readonly SavedRevisionRange[] }
   | { readonly runs: readonly SavedRun[] }
   | { readonly leases: readonly (readonly [Key, bigint])[] }
   | { readonly ending: Ending }
@@ -66,7 +67,7 @@ export interface IndexImage extends SavedIndex {
    * Counts the records up to `revision`. Some of the dead ones may have been reclaimed since, and
    * deleting those again does no harm.
    */
-  readonly stretches: readonly SavedStretch[]
+  readonly revisionRanges: readonly SavedRevisionRange[]
 }
 
 /** No image was made, because the store had pending work, was cut or was replaced. */
@@ -75,7 +76,7 @@ export class OutdatedImageError extends Error {}
 export async function* imageOf(
   store: Store,
   leases: LeaseTable,
-  state: Pick<StateStore, 'saveStretches'>,
+  state: Pick<StateStore, 'saveRevisionRanges'>,
 ): AsyncGenerator<Uint8Array> {
   const { generation, completeCutRevision: compactedRevision, currentRevision: revision } = store
   const check = (): void => {
@@ -85,13 +86,13 @@ export async function* imageOf(
   if (store.hasPendingSweeps || compactedRevision === undefined) {
     throw new OutdatedImageError('a sweep or compaction is still pending')
   }
-  const stretches = state.saveStretches()
+  const revisionRanges = state.saveRevisionRanges()
   const keys = store.index.size
   yield block({
     heading: { format: FORMAT, revision, compactedRevision, keys, outlastsCompactions: true },
   })
-  for (let at = 0; at < stretches.length; at += SLICE_STRETCHES) {
-    yield block({ stretches: stretches.slice(at, at + SLICE_STRETCHES) })
+  for (let at = 0; at < revisionRanges.length; at += SLICE_REVISION_RANGES) {
+    yield block({ stretches: revisionRanges.slice(at, at + SLICE_REVISION_RANGES) })
     await nextTurn()
   }
   let next: Key | undefined = EMPTY_KEY
@@ -148,7 +149,7 @@ export async function readImage(
 ): Promise<IndexImage | undefined> {
   const index = new TreeIndex()
   const leaseOfKey = new Map<Key, bigint>()
-  const stretches: SavedStretch[] = []
+  const revisionRanges: SavedRevisionRange[] = []
   let heading: Heading | undefined
   for await (const bytes of blocks) {
     const content = unpack(bytes) as Block
@@ -163,7 +164,7 @@ export async function readImage(
     } else if ('stretches' in content) {
       // The next block reuses the memory of this one.
       for (const one of content.stretches)
-        stretches.push({ ...one, dead: new Uint8Array(one.dead) })
+        revisionRanges.push({ ...one, dead: new Uint8Array(one.dead) })
     } else if ('runs' in content) {
       for (const run of content.runs) index.append(loadRun(run), heading.keys)
       await nextTurn()
@@ -172,7 +173,7 @@ export async function readImage(
     } else {
       const { lastRevision } = content.ending
       if (lastRevision > revision) return undefined
-      return { index, revision: heading.revision, lastRevision, leaseOfKey, stretches }
+      return { index, revision: heading.revision, lastRevision, leaseOfKey, revisionRanges }
     }
   }
   return undefined

@@ -8,7 +8,7 @@ import { MemoryTree, type TreeChange } from './memory-tree.ts'
 /** Small, because compacting the Raft log frees memory only in whole segments. */
 const LOG_SEGMENT_BYTES = 256 * 1024
 /** Small, because dead records take memory here, and deleting them rewrites nothing. */
-const STRETCH_BYTES = 256 * 1024
+const REVISION_RANGE_BYTES = 256 * 1024
 
 export type FileChange =
   | { readonly type: TreeChange | 'compact'; readonly path: string }
@@ -59,7 +59,7 @@ export class MemoryFiles {
     return {
       ...tree.operations((type, path, effect) => step({ type, path }, effect)),
       logSegmentBytes: LOG_SEGMENT_BYTES,
-      stretchBytes: STRETCH_BYTES,
+      revisionRangeBytes: REVISION_RANGE_BYTES,
       openLevel: async (path) => ({ ok: true, db: openAt(path) }),
       openAppender: async (path, sync) => {
         const db = openAt(path)

@@ -29,7 +29,7 @@ export class MemoryTree<Database extends MemoryDatabase> {
   /** Returns the operations that do not depend on how databases are written. */
   operations(
     write: TreeWriter,
-  ): Omit<Files, 'openLevel' | 'openAppender' | 'logSegmentBytes' | 'stretchBytes'> {
+  ): Omit<Files, 'openLevel' | 'openAppender' | 'logSegmentBytes' | 'revisionRangeBytes'> {
     const { databases, files } = this
     return {
       findDamage: async () => undefined,

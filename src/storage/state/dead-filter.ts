@@ -3,16 +3,16 @@
 import { keyFromBytes, type Key } from '../../base/key.ts'
 import type { BackendRecord } from '../../base/ports.ts'
 import { DeadRecords } from './dead-records.ts'
-import type { SavedStretch } from './stretches.ts'
+import type { SavedRevisionRange } from './revision-ranges.ts'
 
 export class DeadFilter {
-  /** The stretches with dead records that the read has not reached, the next one last. */
-  readonly #ahead: SavedStretch[]
-  /** The dead records that the read has yet to pass in the current stretch. */
+  /** The revision ranges with dead records that the read has not reached, the next one last. */
+  readonly #ahead: SavedRevisionRange[]
+  /** The dead records that the read has yet to pass in the current revision range. */
   #keys = new Set<Key>()
 
-  constructor(stretches: readonly SavedStretch[]) {
-    this.#ahead = stretches.filter(({ dead }) => dead.length > 0).reverse()
+  constructor(ranges: readonly SavedRevisionRange[]) {
+    this.#ahead = ranges.filter(({ dead }) => dead.length > 0).reverse()
   }
 
   apply(records: readonly BackendRecord[]): readonly BackendRecord[] {
@@ -26,7 +26,7 @@ export class DeadFilter {
   }
 
   #isDead(key: Key): boolean {
-    let reached: SavedStretch | undefined
+    let reached: SavedRevisionRange | undefined
     while (this.#reachesNext(key)) reached = this.#ahead.pop()
     if (reached !== undefined) {
       const dead = new DeadRecords(reached.dead)

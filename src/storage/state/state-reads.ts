@@ -16,7 +16,7 @@ import { LevelRecordView } from './record-view.ts'
 import { BARRIER_BYTES_MAX, RECORDS, type StateDatabase } from './state-database.ts'
 import type { StateDirectory } from './state-directory.ts'
 import { IteratedRecords, ScannedRecords, type StoredRecords } from './stored-records.ts'
-import type { SavedStretch } from './stretches.ts'
+import type { SavedRevisionRange } from './revision-ranges.ts'
 import type { TableScan } from '../leveldb/table-scan.ts'
 import { ViewEndedError } from '../transfer-errors.ts'
 import type { PendingWrite } from './write-buffer.ts'
@@ -30,8 +30,8 @@ export interface ReadSource extends Omit<ViewHost, 'onEnded'> {
   readonly database: StateDatabase
   /** Holds the writes that are not in the database yet. */
   readonly flusher: RecordFlusher
-  /** Returns the current stretches, from the one that contains `start` on. */
-  readonly stretchesFrom: (start: Key) => readonly SavedStretch[]
+  /** Returns the current revision ranges, from the one that contains `start` on. */
+  readonly rangesFrom: (start: Key) => readonly SavedRevisionRange[]
   /** Never rejects. */
   readonly diskSpace: () => Promise<DiskSpace>
   /** Returns the error to throw for a damaged table. */
@@ -215,7 +215,7 @@ export class StateReads {
     pending: readonly PendingWrite[],
     start = EMPTY_KEY,
   ): LevelRecordView {
-    const dead = new DeadFilter(this.#source.stretchesFrom(start))
+    const dead = new DeadFilter(this.#source.rangesFrom(start))
     const view = new LevelRecordView(stored, pending, dead, this.#host)
     this.#open.add(view, kind)
     return view

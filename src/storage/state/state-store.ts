@@ -43,7 +43,7 @@ import { COPY_POSITIONS, INDEX_FILE, openStateDatabase, RECORDS } from './state-
 import type { OpenedStateDatabase, StateDatabase } from './state-database.ts'
 import { StateDirectory } from './state-directory.ts'
 import { StateReads } from './state-reads.ts'
-import { type SavedStretch, Stretches } from './stretches.ts'
+import { type SavedRevisionRange, RevisionRanges } from './revision-ranges.ts'
 import { corrupt, explainFailure, type StorageFailure, unwritable } from '../failure.ts'
 
 export type OpenedStateStore =
@@ -108,7 +108,7 @@ export class LevelStateStore implements StateStore {
   #reads: StateReads
   #checkpointSequence: number
   #checkpointBytes: number
-  #stretches: Stretches
+  #ranges: RevisionRanges
   #reclaimer: Reclaimer
   #discardCount = 0
   /** That count when the saved index was begun. Undefined if the file is absent or was not loaded. */
@@ -138,7 +138,7 @@ export class LevelStateStore implements StateStore {
     this.#reads = this.#newReads()
     this.#checkpointSequence = saved?.sequence ?? 0
     this.#checkpointBytes = saved?.checkpoint.length ?? 0
-    this.#stretches = new Stretches(this.#directory.files.stretchBytes)
+    this.#ranges = new RevisionRanges(this.#directory.files.revisionRangeBytes)
     this.#reclaimer = this.#newReclaimer()
     this.#isSaving = false
     this.#defragmenting = Promise.resolve()
@@ -150,7 +150,7 @@ export class LevelStateStore implements StateStore {
   }
 
   get bytesInUse(): number {
-    return this.#stretches.liveBytes
+    return this.#ranges.liveBytes
   }
 
   get checkpointBytes(): number {
@@ -158,7 +158,7 @@ export class LevelStateStore implements StateStore {
   }
 
   get recordsInUse(): number {
-    return this.#stretches.liveRecords
+    return this.#ranges.liveRecords
   }
 
   get pendingBytes(): number {
@@ -174,19 +174,19 @@ export class LevelStateStore implements StateStore {
   }
 
   get deadBytes(): number {
-    return this.#stretches.deadBytes
+    return this.#ranges.deadBytes
   }
 
   count(records: readonly BackendRecord[]): void {
-    this.#stretches.addAll(records)
+    this.#ranges.addAll(records)
   }
 
-  saveStretches(): readonly SavedStretch[] {
-    return this.#stretches.save()
+  saveRevisionRanges(): readonly SavedRevisionRange[] {
+    return this.#ranges.save()
   }
 
-  loadStretches(saved: readonly SavedStretch[]): void {
-    this.#stretches = new Stretches(this.#directory.files.stretchBytes, saved)
+  loadRevisionRanges(saved: readonly SavedRevisionRange[]): void {
+    this.#ranges = new RevisionRanges(this.#directory.files.revisionRangeBytes, saved)
     this.#indexDiscardCount = saved.length > 0 ? this.#discardCount : undefined
   }
 
@@ -215,8 +215,8 @@ export class LevelStateStore implements StateStore {
     this.#checkLive()
     const name = keyFromBytes(key)
     const replaced = this.#flusher.find(name)?.value
-    if (replaced !== undefined) this.#stretches.remove(name, key.length + replaced.length)
-    this.#stretches.add(name, key.length + value.length)
+    if (replaced !== undefined) this.#ranges.remove(name, key.length + replaced.length)
+    this.#ranges.add(name, key.length + value.length)
     this.#flusher.add(name, value)
   }
 
@@ -224,29 +224,29 @@ export class LevelStateStore implements StateStore {
     const value = this.get(key)
     if (value === undefined) return
     const name = keyFromBytes(key)
-    this.#stretches.remove(name, key.length + value.length)
+    this.#ranges.remove(name, key.length + value.length)
     this.#flusher.add(name, undefined)
   }
 
   discard(key: Uint8Array): void {
     const value = this.get(key)
     if (value === undefined) return
-    this.#stretches.discard(keyFromBytes(key), key.length + value.length, hashOfKey(keyOf(value)))
+    this.#ranges.discard(keyFromBytes(key), key.length + value.length, hashOfKey(keyOf(value)))
     this.#discardCount++
   }
 
   canReclaim(scope: ReclaimScope): boolean {
-    return this.#reclaimer.choose(this.#stretches, scope) !== undefined
+    return this.#reclaimer.choose(this.#ranges, scope) !== undefined
   }
 
   async reclaim(scope: ReclaimScope, isCancelled: () => boolean): Promise<boolean> {
     this.#checkLive()
     const { freeBytes } = await this.#diskSpace()
-    const chosen = this.#reclaimer.choose(this.#stretches, scope)
+    const chosen = this.#reclaimer.choose(this.#ranges, scope)
     if (chosen === undefined) return true
-    const run = partThatFits(this.#stretches, chosen, freeBytes)
+    const run = partThatFits(this.#ranges, chosen, freeBytes)
     if (run.length === 0) return false
-    await this.#database.use(() => this.#reclaimer.reclaim(this.#stretches, run, isCancelled))
+    await this.#database.use(() => this.#reclaimer.reclaim(this.#ranges, run, isCancelled))
     return true
   }
 
@@ -409,7 +409,7 @@ export class LevelStateStore implements StateStore {
     this.#reads = this.#newReads()
     this.#checkpointSequence = opened.saved.sequence
     this.#checkpointBytes = opened.saved.checkpoint.length
-    this.#stretches = new Stretches(this.#directory.files.stretchBytes)
+    this.#ranges = new RevisionRanges(this.#directory.files.revisionRangeBytes)
     this.#reclaimer = this.#newReclaimer()
     this.#installing = undefined
     this.#removing = this.#removeOld()
@@ -445,7 +445,7 @@ export class LevelStateStore implements StateStore {
       directory: this.#directory,
       database: this.#database,
       flusher: this.#flusher,
-      stretchesFrom: (start) => this.#stretches.save(start),
+      rangesFrom: (start) => this.#ranges.save(start),
       diskSpace: () => this.#diskSpace(),
       decode: (storedKey, stored) => this.#decode(storedKey, stored),
       onReadError: (error) => this.#fail('reading', error),

@@ -88,7 +88,7 @@ describe('a saved index', () => {
           const expected = await restoreState(plain, checkpoint)
           expected.store.compaction()?.step(Infinity)
           const { bytesInUse, recordsInUse, deadBytes } = state
-          state.loadStretches(image.stretches)
+          state.loadRevisionRanges(image.revisionRanges)
           const found = await restoreState(new RecountingBackend(state), checkpoint, image)
           while (found.store.compaction()?.step(1000) === 'progress');
           found.store.index.verify()

@@ -79,7 +79,7 @@ class Harness {
     const { disk, state } = this.member
     if (disk.checkpoint === undefined) return undefined
     const image = await readImage(state.readIndex(), decodeCheckpoint(disk.checkpoint)!)
-    return image?.stretches.reduce((sum, { liveRecords }) => sum + liveRecords, 0)
+    return image?.revisionRanges.reduce((sum, { liveRecords }) => sum + liveRecords, 0)
   }
 }
 

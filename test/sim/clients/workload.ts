@@ -37,7 +37,7 @@ const PREVIOUS = { prevKv: true } as const
 
 /**
  * A healthy cluster must respond within this time. A physical compaction can wait for dozens of
- * rewrites, because a simulated stretch may hold a single record.
+ * rewrites, because a simulated revision range may hold a single record.
  */
 function healthyTimeoutMs(request: Request): number {
   return request.type === 'compact' && request.physical === true ? 60_000 : 9000

@@ -71,7 +71,7 @@ export class SimFiles {
   readonly durableLog = new DurableLog()
   readonly #sizes: SeededRandom
   readonly #logSegmentBytes: number
-  readonly #stretchBytes: number
+  readonly #revisionRangeBytes: number
   readonly #tree = new MemoryTree<LevelDisk>()
   /** Recent contents of the log's durable mark, newest last. None of them was synced. */
   #marks: Buffer[] = []
@@ -82,7 +82,9 @@ export class SimFiles {
   constructor(seed: number, name: string) {
     this.#sizes = new SeededRandom(seed, `file sizes ${name}`)
     this.#logSegmentBytes = new SeededRandom(seed, `log segments ${name}`).pick(LOG_SEGMENT_BYTES)
-    this.#stretchBytes = new SeededRandom(seed, `stretches ${name}`).pick(STRETCH_BYTES)
+    this.#revisionRangeBytes = new SeededRandom(seed, `stretches ${name}`).pick(
+      REVISION_RANGE_BYTES,
+    )
   }
 
   /** Returns the files for one run of the member. */
@@ -129,7 +131,7 @@ export class SimFiles {
         }
       },
       logSegmentBytes: this.#logSegmentBytes,
-      stretchBytes: this.#stretchBytes,
+      revisionRangeBytes: this.#revisionRangeBytes,
       syncTree: (path) => {
         const point = partOf(path) === 'log' ? 'segment-sync' : 'staging-sync'
         return this.#step(scheduleOf(path), point, () => {
@@ -307,7 +309,7 @@ export class SimFiles {
 
 /** Small, so that short runs fill some. */
 const LOG_SEGMENT_BYTES = [1000, 10_000, 100_000]
-const STRETCH_BYTES = [50, 200, 4000]
+const REVISION_RANGE_BYTES = [50, 200, 4000]
 
 const NOTHING: CrashEffect = { lost: 0, kept: 0, inFlightLost: 0, inFlightKept: 0, isTorn: false }
 

@@ -25,8 +25,8 @@ export class CompactedStore {
   }
 
   get deadRecords(): number {
-    const stretches = this.state.saveStretches()
-    return stretches.reduce((sum, { dead }) => sum + new DeadRecords(dead).count, 0)
+    const revisionRanges = this.state.saveRevisionRanges()
+    return revisionRanges.reduce((sum, { dead }) => sum + new DeadRecords(dead).count, 0)
   }
 
   put(key: string, length = 500, fill = '.'): void {

@@ -11,7 +11,7 @@ import { CompactedStore } from './compacted-store.ts'
 
 /** Writes ten tables of 100 keys each. The first version of key 555 is a secret. */
 async function filled(directory: string): Promise<CompactedStore> {
-  const subject = await CompactedStore.open(directory, { ...REAL_FILES, stretchBytes: 8192 })
+  const subject = await CompactedStore.open(directory, { ...REAL_FILES, revisionRangeBytes: 8192 })
   onTestFinished(() => subject.state.close())
   for (let i = 0; i < 1000; i++) {
     subject.put(`k${i}`, 500, i === 555 ? 'secret' : '.')

@@ -10,8 +10,8 @@ import { deferred } from '../../support/deferred.ts'
 import { ColdDisk } from '../../support/storage/cold-disk.ts'
 import { CompactedStore, keysOf } from './compacted-store.ts'
 
-function inMemory(stretchBytes = 4096): Promise<CompactedStore> {
-  return CompactedStore.open('/member/state', { ...new MemoryFiles().open(), stretchBytes })
+function inMemory(revisionRangeBytes = 4096): Promise<CompactedStore> {
+  return CompactedStore.open('/member/state', { ...new MemoryFiles().open(), revisionRangeBytes })
 }
 
 /** Returns a store of 400 keys, of which `isReplaced` picks those with a dead first version. */
@@ -99,12 +99,16 @@ test('one old put does not hold the tombstones of its key without a bound', asyn
     await subject.reclaim('due')
     expect(subject.deadRecords).toBeLessThan(700)
   }
-  expect(subject.state.saveStretches().length).toBeLessThan(150)
+  expect(subject.state.saveRevisionRanges().length).toBeLessThan(150)
 })
 
 test('a rewrite is shortened to the free space, and is not begun without any', async () => {
   const space = { freeBytes: 50_000, keptBytes: 1e6 }
-  const files = { ...new MemoryFiles().open(), stretchBytes: 4096, diskSpace: async () => space }
+  const files = {
+    ...new MemoryFiles().open(),
+    revisionRangeBytes: 4096,
+    diskSpace: async () => space,
+  }
   const subject = await CompactedStore.open('/member/state', files)
   for (let i = 0; i < 400; i++) subject.put(i % 8 === 0 ? 'hot' : `k${i}`)
   await subject.compact()
@@ -131,7 +135,7 @@ test('deletions reach no table while an earlier prefetch holds its snapshot', as
   const disk = new ColdDisk()
   const reading = deferred()
   disk.schedule = (finish) => void reading.promise.then(finish)
-  const files = disk.wrap({ ...new MemoryFiles().open(), stretchBytes: 4096 })
+  const files = disk.wrap({ ...new MemoryFiles().open(), revisionRangeBytes: 4096 })
   const subject = await CompactedStore.open('/member/state', files)
   for (let i = 0; i < 100; i++) subject.put('hot')
   await subject.compact()
