@@ -1,7 +1,7 @@
 /**
- * The second half of a compaction, called the cut. It walks the key index in slices, and removes
- * from the index and the backend every revision that reads at or after the target do not need. It
- * may be abandoned at any point, even by a crash; the next start resumes it.
+ * The index compaction, which is the second half of a compaction. It walks the key index in slices,
+ * and removes from the index and the backend every revision that reads at or after the target do not
+ * need. It may be abandoned at any point, even by a crash; the next start resumes it.
  */
 
 import { assert } from '../base/assert.ts'
@@ -13,10 +13,10 @@ import type { TreeIndex } from './tree-index.ts'
 export type CompactionStep = 'progress' | 'done' | 'blocked'
 
 export interface CompactionHost {
-  /** Whether a pin below `revision` blocks the cut. */
+  /** Whether a pin below `revision` blocks the index compaction. */
   isPinnedBelow(revision: number): boolean
-  onCutBegun(revision: number): void
-  onCutFinished(revision: number): void
+  onBegun(revision: number): void
+  onFinished(revision: number): void
 }
 
 export class Compaction {
@@ -43,7 +43,7 @@ export class Compaction {
     this.#deletedCount = 0
   }
 
-  /** Resumes a cut after a restore, which has already cut the index. */
+  /** Resumes after a restore, which has already compacted the index. */
   static rest(
     revision: number,
     leftovers: Leftovers,
@@ -80,23 +80,23 @@ export class Compaction {
   advance(maxWork: number, isLate = (): boolean => false): CompactionStep {
     if (this.#isDone) return 'done'
     if (this.blocked) return 'blocked'
-    this.#host.onCutBegun(this.revision)
+    this.#host.onBegun(this.revision)
     const leftovers = this.#leftovers
     if (!leftovers.isEmpty)
       this.#deletedCount += leftovers.discardFrom(this.#backend, maxWork, isLate)
-    else if (this.#next !== undefined) this.#cutIndex(this.#next, maxWork)
+    else if (this.#next !== undefined) this.#compactIndex(this.#next, maxWork)
     return this.isComplete ? 'done' : 'progress'
   }
 
-  /** Marks a complete cut as finished, which later checkpoints record. */
+  /** Marks a complete index compaction as finished, which later checkpoints record. */
   finish(): void {
     if (this.#isDone) return
-    assert(this.isComplete, 'only a complete cut is finished')
+    assert(this.isComplete, 'only a complete index compaction is finished')
     this.#isDone = true
-    this.#host.onCutFinished(this.revision)
+    this.#host.onFinished(this.revision)
   }
 
-  /** Like `advance`, but finishes the cut as soon as it is complete. */
+  /** Like `advance`, but finishes the index compaction as soon as it is complete. */
   step(maxWork: number, isLate?: () => boolean): CompactionStep {
     const step = this.advance(maxWork, isLate)
     if (step === 'done') this.finish()
@@ -113,8 +113,8 @@ export class Compaction {
     this.#isDone = true
   }
 
-  #cutIndex(start: Key, maxWork: number): void {
-    this.#next = this.#index.cut(start, this.revision, maxWork, (main, sub, tombstone) =>
+  #compactIndex(start: Key, maxWork: number): void {
+    this.#next = this.#index.compact(start, this.revision, maxWork, (main, sub, tombstone) =>
       this.#leftovers.add(main, sub, tombstone),
     )
   }

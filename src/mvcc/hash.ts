@@ -10,7 +10,8 @@
  *
  * A tombstone at exactly the compacted revision is left out, because etcd before 3.5.16 deleted it.
  * If no key is live at the hash revision, etcd hashes whatever its compaction left. We hash the
- * records that are current at the compacted revision: the same set, however far the cut has got.
+ * records that are current at the compacted revision: the same set, however far the index
+ * compaction has got.
  */
 
 import { crc32c } from '../base/crc32c.ts'

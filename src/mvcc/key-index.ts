@@ -32,7 +32,7 @@ export interface KeyVersion {
   readonly version: number
 }
 
-/** Called for each revision that a cut removes. */
+/** Called for each revision that an index compaction removes. */
 export type DropRevision = (main: number, sub: number, tombstone: boolean) => void
 
 const STRIDE = 3
@@ -187,7 +187,7 @@ export function isLiveAt(index: KeyIndex, revision: number): boolean {
  * `revision` stays for watchers that start there (etcd issues 18089 and 19179). Returns undefined
  * if nothing is left.
  */
-export function cutIndex(
+export function compactKeyIndex(
   index: KeyIndex,
   revision: number,
   drop: DropRevision,

@@ -1,5 +1,5 @@
 /**
- * Records that a cut has removed from the key index, but has yet to discard from the backend.
+ * Records that an index compaction has dropped, but has yet to discard from the backend.
  *
  * They are discarded in the order in which they were added, so a key loses its oldest versions
  * first. A snapshot taken in between then has no put without its tombstone, and no gap that would

@@ -47,7 +47,10 @@ export function newestChanges(
   return found
 }
 
-/** Skips entries that are unreadable at the compacted revision: a cut may remove them any time. */
+/**
+ * Skips entries that are unreadable at the compacted revision: an index compaction may remove them
+ * any time.
+ */
 function readableEntries(index: KeyIndex, max: number, compacted: number): readonly KeyEntry[] {
   const entries = entriesOf(index, max)
   const first = entries.findLastIndex(({ main }) => main <= compacted)

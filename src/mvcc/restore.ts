@@ -2,10 +2,10 @@
  * Rebuilds the key index from the backend at startup, and deletes the records that are newer than
  * the checkpoint, which the Raft log replays.
  *
- * Compacted records stay out of the index, so it never sees a history with holes. Any subset of them
- * may remain, because space is reclaimed in no particular order. Records of a finished cut are
- * discarded at once, so that they never count as in use. An unfinished cut discards the others in
- * the background, while the member already serves.
+ * Compacted records stay out of the index, so it never sees a history with holes. Any subset of
+ * them may remain, because space is reclaimed in no particular order. Records of a finished index
+ * compaction are discarded at once, so that they never count as in use. An unfinished index
+ * compaction discards the others in the background, while the member already serves.
  */
 
 import { assert } from '../base/assert.ts'
@@ -29,7 +29,7 @@ export interface StoreMarks {
   readonly revision: number
   /** -1 when never compacted. */
   readonly compactedRevision: number
-  /** The newest compaction whose cut was complete; -1 for none. */
+  /** The target of the newest finished index compaction; -1 for none. */
   readonly finishedCompactRevision: number
 }
 
@@ -51,7 +51,7 @@ export interface SavedIndex {
   readonly lastRevision: number
 }
 
-/** With a `saved` index, reads only the records after it, and leaves any cut to the caller. */
+/** With a `saved` index, reads only the records after it, and leaves any index compaction to the caller. */
 export async function restoreIndex(
   backend: Backend,
   marks: StoreMarks,
@@ -83,8 +83,8 @@ export class IndexRestore {
   /** The saved index may already contain records up to this revision; -1 without one. */
   readonly #savedUntil: number
   /** Later records are all added to the index. */
-  readonly #cutRevision: number
-  #cutFinished: boolean
+  readonly #indexCompactedRevision: number
+  #isIndexCompacted: boolean
 
   constructor(
     backend: Pick<Backend, 'delete' | 'discard'>,
@@ -94,14 +94,14 @@ export class IndexRestore {
   ) {
     this.index = saved?.index ?? new TreeIndex()
     this.#savedUntil = saved?.lastRevision ?? -1
-    this.#cutRevision = saved?.revision ?? marks.compactedRevision
+    this.#indexCompactedRevision = saved?.revision ?? marks.compactedRevision
     this.leftovers = new Leftovers()
     this.#backend = backend
     this.#marks = marks
     this.#onLease = onLease
     this.#deadKeys = new Set()
     this.#kv = new StoredFields()
-    this.#cutFinished = false
+    this.#isIndexCompacted = false
   }
 
   add(record: BackendRecord): void {
@@ -114,12 +114,12 @@ export class IndexRestore {
     const kv = this.#kv
     kv.read(record.value)
     this.#onLease?.(kv.key, kv.lease)
-    const isAfterCut = revision.main > this.#cutRevision
-    if (isAfterCut) this.#finishCut()
+    const isAfterCompaction = revision.main > this.#indexCompactedRevision
+    if (isAfterCompaction) this.#finishIndexCompaction()
     const known = this.index.locate(kv.key)
     if (revision.main <= this.#savedUntil && known !== undefined && hasEntry(known, revision))
       return
-    if (known !== undefined && isAfterCut) {
+    if (known !== undefined && isAfterCompaction) {
       this.#addNext(known, revision, tombstone)
       return
     }
@@ -128,7 +128,7 @@ export class IndexRestore {
   }
 
   finish(): void {
-    this.#finishCut()
+    this.#finishIndexCompaction()
   }
 
   /** Sets a key's first entry: its last at or below the compacted revision, or its first above. */
@@ -159,9 +159,9 @@ export class IndexRestore {
     })
   }
 
-  #finishCut(): void {
-    if (this.#cutFinished) return
-    this.#cutFinished = true
+  #finishIndexCompaction(): void {
+    if (this.#isIndexCompacted) return
+    this.#isIndexCompacted = true
     for (const key of this.#deadKeys) {
       this.#drop(this.index.get(key)!, Infinity)
       this.index.delete(key)
@@ -175,8 +175,8 @@ export class IndexRestore {
     const sub = newestSub(index)
     const tombstone = !isLive(index)
     const finished = this.#marks.finishedCompactRevision
-    const wasCut = nextMain <= finished || (tombstone && main < finished)
-    if (wasCut) this.#backend.discard(encodeRevisionParts(main, sub, tombstone))
+    const wasCompacted = nextMain <= finished || (tombstone && main < finished)
+    if (wasCompacted) this.#backend.discard(encodeRevisionParts(main, sub, tombstone))
     else this.leftovers.add(main, sub, tombstone)
   }
 }

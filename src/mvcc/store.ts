@@ -1,7 +1,7 @@
 /**
  * The multi-version store: every change of every key, stored by revision in a backend and indexed
  * in memory. Everything is synchronous except scans of the backend. Callers slice long reads with a
- * cursor and long cuts with `step`, and pin the history that they need.
+ * cursor and long index compactions with `step`, and pin the history that they need.
  *
  *     finishedCompact ≤ compacted ≤ pins ≤ current
  *
@@ -9,7 +9,7 @@
  * the same, so its users need no rewiring.
  *
  * Invariants: currentRevision grows by exactly 1 with each transaction that writes, and otherwise
- * only by `bump`; nothing is read below a cut that has begun.
+ * only by `bump`; nothing is read below an index compaction that has begun.
  */
 
 import { assert } from '../base/assert.ts'
@@ -64,8 +64,8 @@ export class Store {
   #compactedRevision: number
   #finishedCompactRevision: number
   #physicalRevision = -1
-  /** The target of the newest cut that has begun. History below it is incomplete. */
-  #cutRevision: number
+  /** The target of the newest index compaction that has begun. History below it is incomplete. */
+  #indexCompactedRevision: number
   #isWriting: boolean
   #compaction: Compaction | undefined
   #generation: number
@@ -84,7 +84,7 @@ export class Store {
     this.#currentRevision = marks.revision
     this.#compactedRevision = marks.compactedRevision
     this.#finishedCompactRevision = marks.finishedCompactRevision
-    this.#cutRevision = marks.finishedCompactRevision
+    this.#indexCompactedRevision = marks.finishedCompactRevision
     this.#isWriting = false
     this.#compaction = undefined
     this.#generation = 0
@@ -92,8 +92,9 @@ export class Store {
 
   /**
    * Opens the store at the checkpoint that `marks` describes. Deletes newer records, which the log
-   * replays, and leaves the rest of an interrupted cut to `compaction`. Awaits `onSlice` between
-   * batches. Reports each key's lease to `onLease`; with a `saved` index, only for records after it.
+   * replays, and leaves the rest of an interrupted index compaction to `compaction`. Awaits
+   * `onSlice` between batches. Reports each key's lease to `onLease`; with a `saved` index, only
+   * for records after it.
    */
   static async restore(
     backend: Backend,
@@ -117,7 +118,7 @@ export class Store {
 
   /**
    * Takes over the state of `restored`, which was built from the records that replaced this
-   * store's. `restored` must not be used afterwards. A running cut is cancelled.
+   * store's. `restored` must not be used afterwards. A running index compaction is cancelled.
    *
    * The caller ensures that no pin is held and no multi-step read is running; a cursor, history or
    * hash that continues fails an assertion. It must also read nothing between replacing the records
@@ -145,7 +146,7 @@ export class Store {
     this.#currentRevision = currentRevision
     this.#compactedRevision = compactedRevision
     this.#finishedCompactRevision = restored.#finishedCompactRevision
-    this.#cutRevision = restored.#cutRevision
+    this.#indexCompactedRevision = restored.#indexCompactedRevision
     this.#compaction?.supersede()
     this.#compaction = restored.#compaction
     this.#compaction?.handOver(this.#compactionHost())
@@ -170,11 +171,11 @@ export class Store {
     return this.#finishedCompactRevision
   }
 
-  /** The target of the last complete cut, or undefined in the middle of one. */
-  get completeCutRevision(): number | undefined {
-    const cut = this.#compaction
-    if (cut === undefined) return this.#finishedCompactRevision
-    return cut.isComplete ? cut.revision : undefined
+  /** The target of the last complete index compaction, or undefined in the middle of one. */
+  get completeCompactRevision(): number | undefined {
+    const compaction = this.#compaction
+    if (compaction === undefined) return this.#finishedCompactRevision
+    return compaction.isComplete ? compaction.revision : undefined
   }
 
   /** The newest compaction since the start that was asked to be physical; -1 for none. */
@@ -199,24 +200,24 @@ export class Store {
   }
 
   versionAt(key: Key, revision: number): KeyVersion | undefined {
-    this.#checkNotCut(revision)
+    this.#checkNotCompacted(revision)
     return this.#index.versionAt(key, revision)
   }
 
   /** Returns the exact number of keys in the range that were live at `revision`. */
   count(range: KeyRange, revision: number): number {
-    this.#checkNotCut(revision)
+    this.#checkNotCompacted(revision)
     return this.#index.count(range, revision)
   }
 
   cursor(range: KeyRange, revision: number): RangeCursor {
-    this.#checkNotCut(revision)
+    this.#checkNotCompacted(revision)
     return new RangeCursor(this, range, revision)
   }
 
   /** Returns up to `max` versions at `revision` with start <= key < end. Cursors use this. */
   versionsAt(start: Key, end: Key | undefined, revision: number, max: number): KeyVersion[] {
-    this.#checkNotCut(revision)
+    this.#checkNotCompacted(revision)
     return this.#index.versionsAt(start, end, revision, max)
   }
 
@@ -284,7 +285,7 @@ export class Store {
 
   /** Reads the changes with first <= main <= last, in order. The caller must pin `first`. */
   history(first: number, last: number): AsyncGenerator<readonly HistoricChange[]> {
-    this.#checkNotCut(first)
+    this.#checkNotCompacted(first)
     this.writeSweeps()
     return historyOf(this.#backend, first, last, this.#generationCheck())
   }
@@ -348,8 +349,9 @@ export class Store {
   }
 
   /**
-   * Returns the pending cut, if any. Its target is fixed at creation; a later `markCompacted` needs
-   * another cut. The backend must keep the discarded records until a checkpoint has the compaction.
+   * Returns the pending index compaction, if any. Its target is fixed at creation; a later
+   * `markCompacted` needs another one. The backend must keep the discarded records
+   * until a checkpoint has the compaction.
    */
   compaction(): Compaction | undefined {
     if (this.#compaction !== undefined) return this.#compaction
@@ -370,8 +372,8 @@ export class Store {
     return {
       isPinnedBelow: (revision) =>
         this.#sweeps.readsBelow(revision) || this.#pins.hasBelow(revision),
-      onCutBegun: (revision) => (this.#cutRevision = revision),
-      onCutFinished: (revision) => {
+      onBegun: (revision) => (this.#indexCompactedRevision = revision),
+      onFinished: (revision) => {
         this.#finishedCompactRevision = revision
         this.#compaction = undefined
       },
@@ -386,7 +388,7 @@ export class Store {
     return hashStore(this, this.#backend, this.#hashes, revision, this.#guarded(onSlice))
   }
 
-  /** Hashes all stored records, including compacted ones that the cut has not discarded yet. */
+  /** Hashes all stored records, including compacted ones that the index compaction has not discarded yet. */
   hashAll(onSlice: () => Promise<void>): Promise<number> {
     return hashAllRecords(this, this.#backend, this.#guarded(onSlice))
   }
@@ -418,8 +420,11 @@ export class Store {
     }
   }
 
-  #checkNotCut(revision: number): void {
-    if (revision >= this.#cutRevision) return
-    assert(false, 'no read below a cut', { revision, cutRevision: this.#cutRevision })
+  #checkNotCompacted(revision: number): void {
+    if (revision >= this.#indexCompactedRevision) return
+    assert(false, 'no read below an index compaction', {
+      revision,
+      indexCompactedRevision: this.#indexCompactedRevision,
+    })
   }
 }

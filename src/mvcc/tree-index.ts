@@ -12,7 +12,7 @@ import type { Key } from '../base/key.ts'
 import { OrderedMap, type OwnedRun, type Run } from '../base/ordered-map.ts'
 import {
   countUpTo,
-  cutIndex,
+  compactKeyIndex,
   entriesOf,
   isLive,
   isLiveAt,
@@ -148,11 +148,11 @@ export class TreeIndex {
   }
 
   /**
-   * Cuts keys >= start at `revision`, and calls `drop` for each revision removed. Stops after about
+   * Compacts keys >= start at `revision`, and calls `drop` for each revision removed. Stops after about
    * `max` keys and revisions, but never within a key. Returns the key to resume at, or undefined
    * after the last one.
    */
-  cut(start: Key, revision: number, max: number, drop: DropRevision): Key | undefined {
+  compact(start: Key, revision: number, max: number, drop: DropRevision): Key | undefined {
     const emptied: Key[] = []
     let work = 0
     let next: Key | undefined
@@ -167,8 +167,8 @@ export class TreeIndex {
         return false
       }
       work++
-      // A cut does not change whether a remaining key is live, or its newest revision.
-      if (cutIndex(index, revision, dropAndCount) === undefined) emptied.push(key)
+      // An index compaction does not change whether a remaining key is live, or its newest revision.
+      if (compactKeyIndex(index, revision, dropAndCount) === undefined) emptied.push(key)
       return true
     })
     for (const key of emptied) this.#keys.delete(key)

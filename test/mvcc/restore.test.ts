@@ -21,7 +21,7 @@ function addTombstone(backend: MemoryBackend, main: number): void {
   backend.put(encodeRevision({ main, sub: 0 }, true), encodeTombstone(KEY))
 }
 
-describe('restore of a cut that a crash interrupted', () => {
+describe('restore of an index compaction that a crash interrupted', () => {
   it('discards a put before its tombstone', async () => {
     const backend = new MemoryBackend()
     addPut(backend, 2, 2)
@@ -36,7 +36,7 @@ describe('restore of a cut that a crash interrupted', () => {
     expect([backend.size, store.finishedCompactRevision]).toEqual([0, 4])
   })
 
-  it('discards the records of the last finished cut at once, and leaves the others', async () => {
+  it('discards the records of the last finished index compaction at once, and leaves the others', async () => {
     const backend = new MemoryBackend()
     addPut(backend, 2, 2)
     addTombstone(backend, 3)
@@ -58,13 +58,13 @@ describe('restore of a cut that a crash interrupted', () => {
     ])
   })
 
-  it('finishes the cut of any number of deleted keys', () => {
+  it('finishes the index compaction of any number of deleted keys', () => {
     const leftovers = new Leftovers()
     for (let sub = 0; sub < 200_000; sub++) leftovers.add(2, sub, true)
     const host = {
       isPinnedBelow: () => false,
-      onCutBegun: () => undefined,
-      onCutFinished: () => undefined,
+      onBegun: () => undefined,
+      onFinished: () => undefined,
     }
     const rest = Compaction.rest(3, leftovers, new TreeIndex(), new MemoryBackend(), host)
     expect([rest.step(200_000), rest.deletedCount]).toEqual(['done', 200_000])
@@ -95,8 +95,8 @@ describe('restore of a cut that a crash interrupted', () => {
 })
 
 describe.each([
-  ['a cut', -1],
-  ['a resumed cut', 6],
+  ['an index compaction', -1],
+  ['a resumed index compaction', 6],
 ])('%s', (_, compactedRevision) => {
   it("deletes a key's oldest versions first, so that a snapshot never has a gap", async () => {
     const backend = new MemoryBackend()
@@ -105,8 +105,8 @@ describe.each([
     const marks = { revision: 6, compactedRevision, finishedCompactRevision: -1 }
     const store = await Store.restore(backend, marks)
     if (compactedRevision < 0) store.markCompacted(6)
-    const cut = store.compaction()!
-    while (cut.deletedCount === 0) cut.step(2)
+    const compaction = store.compaction()!
+    while (compaction.deletedCount === 0) compaction.step(2)
     const left = mains.filter((main) => backend.get(encodeRevision({ main, sub: 0 })))
     expect(left).toEqual([4, 5, 6])
   })

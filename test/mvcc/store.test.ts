@@ -30,7 +30,7 @@ type Command =
   | { readonly type: 'txn'; readonly writes: readonly Write[] }
   | { readonly type: 'write-swept'; readonly keys: number }
   | { readonly type: 'mark'; readonly at: number }
-  | { readonly type: 'cut'; readonly steps: number; readonly keys: number }
+  | { readonly type: 'compactIndex'; readonly steps: number; readonly keys: number }
   | { readonly type: 'checkpoint' }
   | { readonly type: 'crash'; readonly lost: readonly number[] }
   | { readonly type: 'adopt'; readonly ahead: readonly Command[] }
@@ -69,8 +69,8 @@ const anyTxn = fc.record({
   writes: fc.array(anyWrite, { maxLength: 4 }),
 })
 const anyMark = fc.record({ type: fc.constant('mark' as const), at: anyShare })
-const anyCut = fc.record({
-  type: fc.constant('cut' as const),
+const anyIndexCompaction = fc.record({
+  type: fc.constant('compactIndex' as const),
   steps: fc.integer({ min: 1, max: 4 }),
   keys: fc.integer({ min: 1, max: 4 }),
 })
@@ -85,13 +85,13 @@ const anyCommand: fc.Arbitrary<Command> = fc.oneof(
     }),
   },
   { weight: 2, arbitrary: anyMark },
-  { weight: 3, arbitrary: anyCut },
+  { weight: 3, arbitrary: anyIndexCompaction },
   { weight: 2, arbitrary: anyCheckpoint },
   {
     weight: 1,
     arbitrary: fc.record({
       type: fc.constant('adopt' as const),
-      ahead: fc.array(fc.oneof(anyTxn, anyTxn, anyMark, anyCut, anyCheckpoint), {
+      ahead: fc.array(fc.oneof(anyTxn, anyTxn, anyMark, anyIndexCompaction, anyCheckpoint), {
         maxLength: 8,
         size: 'max',
       }),
@@ -192,8 +192,8 @@ class Subject {
         return this.store.writeSweeps(command.keys)
       case 'mark':
         return this.#mark(command)
-      case 'cut':
-        return this.cut(command.steps, command.keys)
+      case 'compactIndex':
+        return this.compactIndex(command.steps, command.keys)
       case 'checkpoint':
         return this.checkpoint()
       case 'crash':
@@ -266,8 +266,8 @@ class Subject {
     }
   }
 
-  cut(steps: number, keys: number): void {
-    const compaction = this.#durableCut()
+  compactIndex(steps: number, keys: number): void {
+    const compaction = this.#durableCompaction()
     const revision = compaction?.revision ?? 0
     const isPinned =
       this.cursors.some(({ pin }) => pin.revision < revision) ||
@@ -290,8 +290,11 @@ class Subject {
     this.backend.deleted = []
   }
 
-  /** This backend deletes at once, so a cut begins only when the checkpoint has its compaction. */
-  #durableCut(): Compaction | undefined {
+  /**
+   * This backend deletes at once, so an index compaction begins only when the checkpoint has its
+   * compaction.
+   */
+  #durableCompaction(): Compaction | undefined {
     const isDurable = this.checkpointed.model.compacted === this.store.compactedRevision
     return isDurable ? this.store.compaction() : undefined
   }
@@ -312,8 +315,8 @@ class Subject {
     })
     this.#observeSweeps()
     this.checkContent()
-    while (this.store.compaction() !== undefined) this.cut(1, 2)
-    this.checkAfterCut()
+    while (this.store.compaction() !== undefined) this.compactIndex(1, 2)
+    this.checkAfterIndexCompaction()
     const replayed = this.sinceCheckpoint
     this.sinceCheckpoint = []
     for (const command of replayed) await this.run(command)
@@ -323,7 +326,7 @@ class Subject {
   async #adopt(ahead: readonly Command[]): Promise<void> {
     const sender = await this.#copy()
     for (const command of ahead) await sender.run(command)
-    const old = this.#durableCut()
+    const old = this.#durableCompaction()
     const cursors = this.cursors
     for (const { pin } of cursors) pin.release()
     this.cursors = []
@@ -334,7 +337,9 @@ class Subject {
     expect(this.store.finishedCompactRevision).toBe(rest)
     if (received.model.compacted > 0) {
       const below = received.model.compacted - 1
-      expect(() => this.store.count({ type: 'all' }, below)).toThrow('no read below a cut')
+      expect(() => this.store.count({ type: 'all' }, below)).toThrow(
+        'no read below an index compaction',
+      )
     }
     this.backend = received.backend
     this.model = received.model
@@ -414,10 +419,10 @@ class Subject {
     expect([kv.lease, kv.modRevision]).toEqual([record.lease, record.main])
   }
 
-  /** With no cut pending, the backend and index must hold exactly what the model does. */
-  checkAfterCut(): void {
+  /** With no index compaction pending, the backend and index must hold exactly what the model does. */
+  checkAfterIndexCompaction(): void {
     expect(this.store.compaction()).toBeUndefined()
-    const expected = this.model.recordsAfterCut(this.model.compacted)
+    const expected = this.model.recordsAfterIndexCompaction(this.model.compacted)
     const stored = expected.map((record) => storedForm(record).join('='))
     expect(this.backend.dump()).toEqual(stored)
     const indexed = this.store.index.dump().flatMap(({ key, entries }) =>
@@ -429,11 +434,11 @@ class Subject {
     expect(indexed).toEqual(inKeyOrder.map(shownRecord))
   }
 
-  finishCut(): void {
+  finishIndexCompaction(): void {
     for (const { pin } of this.cursors) pin.release()
     this.cursors = []
     this.checkpoint()
-    while (this.store.compaction() !== undefined) this.cut(1, 2)
+    while (this.store.compaction() !== undefined) this.compactIndex(1, 2)
   }
 
   async hashes(): Promise<number[]> {
@@ -461,15 +466,15 @@ class Subject {
 const anyHistory = fc.array(anyCommand, { maxLength: 40, size: 'max' })
 
 describe('Store', () => {
-  it('matches a full-history model through compactions, cuts, crashes and open cursors', async () => {
+  it('matches a full-history model through compactions, index compactions, crashes and open cursors', async () => {
     await fc.assert(
       fc.asyncProperty(anyHistory, async (commands) => {
         const subject = new Subject()
         for (const command of commands) await subject.run(command)
         subject.checkContent()
-        subject.finishCut()
+        subject.finishIndexCompaction()
         subject.checkContent()
-        subject.checkAfterCut()
+        subject.checkAfterIndexCompaction()
       }),
       { numRuns: 80 * TEST_FACTOR },
     )
@@ -482,7 +487,7 @@ describe('Store', () => {
         for (const command of commands) await subject.run(command)
         const hashes = await subject.hashes()
         expect(hashes).toEqual(subject.expectedHashes())
-        subject.finishCut()
+        subject.finishIndexCompaction()
         expect(await subject.hashes()).toEqual(hashes)
         const index = subject.store.index.dump()
         await subject.crash([])
@@ -494,7 +499,7 @@ describe('Store', () => {
     )
   })
 
-  it('finishes a cut with the same result wherever a crash interrupts it', async () => {
+  it('finishes an index compaction with the same result wherever a crash interrupts it', async () => {
     await fc.assert(
       fc.asyncProperty(
         fc.array(anyTxn, { maxLength: 20, size: 'max' }),
@@ -505,7 +510,7 @@ describe('Store', () => {
             for (const txn of txns) await subject.run(txn)
             await subject.run({ type: 'mark', at })
             subject.checkpoint()
-            subject.cut(steps, 1)
+            subject.compactIndex(steps, 1)
             await subject.crash([0.1, 0.9, 0.4])
           }
         },
@@ -514,7 +519,7 @@ describe('Store', () => {
     )
   })
 
-  it('computes the same hash during concurrent writes, compactions and cuts', async () => {
+  it('computes the same hash during concurrent writes, compactions and index compactions', async () => {
     const subject = new Subject()
     for (let i = 0; i < 40; i++) {
       const key = KEYS[i % KEYS.length]!
@@ -564,7 +569,7 @@ describe('Store', () => {
     deleteOne(store, 'k')
     writeOne(store, 'other', 'v')
     store.markCompacted(3)
-    finishCut(store)
+    finishIndexCompaction(store)
     const marks = { revision: 4, compactedRevision: 3, finishedCompactRevision: 3 }
     const restored = await Store.restore(backend, marks)
     for (const each of [store, restored]) {
@@ -577,7 +582,7 @@ describe('Store', () => {
       expect(decodeKeyValue(changes[0]!.change.record)).toMatchObject({ key: 'k', modRevision: 3 })
     }
     restored.markCompacted(4)
-    finishCut(restored)
+    finishIndexCompaction(restored)
     expect(backend.size).toBe(1)
   })
 
@@ -595,7 +600,7 @@ describe('Store', () => {
     expect(seen).toEqual([5n, 6n, 0n, 9n, 0n])
   })
 
-  it("cuts to the compaction's original target, then to a later one", () => {
+  it("compacts the index to the compaction's original target, then to a later one", () => {
     const store = new Store(new MemoryBackend())
     for (let i = 0; i < 9; i++) for (const key of ['a', 'b', 'c']) writeOne(store, key, String(i))
     store.markCompacted(8)
@@ -625,11 +630,11 @@ describe('Store', () => {
     deleteOne(store, 'k')
     writeOne(store, 'k', 'again')
     store.markCompacted(store.currentRevision)
-    const cut = store.compaction()!
+    const compaction = store.compaction()!
     let steps = 0
     let before = backend.size
-    let step = cut.step(10)
-    for (; step === 'progress'; step = cut.step(10)) {
+    let step = compaction.step(10)
+    for (; step === 'progress'; step = compaction.step(10)) {
       expect(before - backend.size).toBeLessThanOrEqual(10)
       before = backend.size
       steps++
@@ -707,8 +712,8 @@ describe('Store', () => {
     )
     const cursor = store.cursor({ type: 'all' }, 2)
     store.markCompacted(4)
-    finishCut(store)
-    expect(() => cursor.next(1)).toThrow('no read below a cut')
+    finishIndexCompaction(store)
+    expect(() => cursor.next(1)).toThrow('no read below an index compaction')
     expect(() => store.pin(3)).toThrow('cannot be pinned')
     const holed = backend.copy()
     holed.delete(holed.records()[1]!.key)
@@ -729,14 +734,18 @@ function deleteOne(store: Store, key: string): void {
   transaction.end()
 }
 
-function stepToEnd(cut: Compaction): void {
-  for (let step = cut.step(9); step !== 'done'; step = cut.step(9)) {
+function stepToEnd(compaction: Compaction): void {
+  for (let step = compaction.step(9); step !== 'done'; step = compaction.step(9)) {
     expect(step).toBe('progress')
   }
 }
 
-function finishCut(store: Store): void {
-  for (let cut = store.compaction(); cut !== undefined; cut = store.compaction()) {
-    cut.step(2)
+function finishIndexCompaction(store: Store): void {
+  for (
+    let compaction = store.compaction();
+    compaction !== undefined;
+    compaction = store.compaction()
+  ) {
+    compaction.step(2)
   }
 }

@@ -7,9 +7,9 @@
  * The store keeps changing while the image is written. A key that changes may appear in its old or
  * new state; the records after the heading's revision bring it up to date.
  *
- * An image starts only when no sweep or cut is under way, so that its record count is exact.
- * It is valid until a checkpoint records a later cut as finished. That cut's tombstones may then be
- * deleted from disk, so keys deleted since the image would live on in it.
+ * An image starts only when no sweep or index compaction is under way, so that its record count is
+ * exact. It is valid until a checkpoint records a later index compaction as finished. Its
+ * tombstones may then be deleted from disk, so keys deleted since the image would live on in it.
  */
 
 import { pack, unpack } from 'msgpackr'
@@ -43,7 +43,10 @@ interface Heading {
   readonly revision: number
   readonly compactedRevision: number
   readonly keys: number
-  /** Missing up to 0.5.0. Such an image may have been left to 0.4.0, which deletes during a cut. */
+  /**
+   * Missing up to 0.5.0. Such an image may have been left to 0.4.0, which deletes during an index
+   * compaction.
+   */
   readonly outlastsCompactions?: true
 }
 
@@ -70,7 +73,7 @@ export interface IndexImage extends SavedIndex {
   readonly revisionRanges: readonly SavedRevisionRange[]
 }
 
-/** No image was made, because the store had pending work, was cut or was replaced. */
+/** No image was made, because the store had pending work, was compacted or was replaced. */
 export class OutdatedImageError extends Error {}
 
 export async function* imageOf(
@@ -78,9 +81,14 @@ export async function* imageOf(
   leases: LeaseTable,
   state: Pick<StateStore, 'saveRevisionRanges'>,
 ): AsyncGenerator<Uint8Array> {
-  const { generation, completeCutRevision: compactedRevision, currentRevision: revision } = store
+  const {
+    generation,
+    completeCompactRevision: compactedRevision,
+    currentRevision: revision,
+  } = store
   const check = (): void => {
-    if (store.generation === generation && store.completeCutRevision === compactedRevision) return
+    if (store.generation === generation && store.completeCompactRevision === compactedRevision)
+      return
     throw new OutdatedImageError('the history was compacted while its index was saved')
   }
   if (store.hasPendingSweeps || compactedRevision === undefined) {
@@ -155,8 +163,8 @@ export async function readImage(
     const content = unpack(bytes) as Block
     if ('heading' in content) {
       heading = content.heading
-      const oldestCut = heading.outlastsCompactions ? finishedCompactRevision : compactedRevision
-      const isOutdated = heading.compactedRevision < oldestCut
+      const oldestUsable = heading.outlastsCompactions ? finishedCompactRevision : compactedRevision
+      const isOutdated = heading.compactedRevision < oldestUsable
       const isAhead = heading.compactedRevision > compactedRevision
       if (heading.format !== FORMAT || isOutdated || isAhead) return undefined
     } else if (heading === undefined) {

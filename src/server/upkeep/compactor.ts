@@ -1,9 +1,11 @@
 /**
- * Removes compacted history in the background, in two steps. The cut takes it out of the key index
- * and of the bytes in use. Then its space is reclaimed, where enough is dead to pay for a rewrite.
+ * Removes compacted history in the background, in two steps. The index compaction takes it out of
+ * the key index and of the bytes in use. Then its space is reclaimed, where enough is dead to pay
+ * for a rewrite.
  *
- * The cut changes nothing on disk, and ends with a checkpoint. Records may be deleted only after that:
- * replay from an older checkpoint would need them to give keys the same create_revision and version.
+ * The index compaction changes nothing on disk, and ends with a checkpoint. Records may be deleted
+ * only after that: replay from an older checkpoint would need them to give keys the same
+ * create_revision and version.
  */
 
 import type { Clock, Logger, Random } from '../../base/ports.ts'
@@ -25,9 +27,9 @@ const WORK_PER_NEW_RECORD = 3
 const SLICE_WORK_MAX = 5000
 /** Records that are not in the page cache take far longer, so a slice is limited in time too. */
 const MS_PER_WORK_MAX = 0.02
-/** How often a blocked cut, or a rest, checks whether it can continue. */
+/** How often a blocked index compaction, or a rest, checks whether it can continue. */
 const RETRY_MS = 10
-/** All members cut at the same time. Each waits up to this long, so that they write out of step. */
+/** All members compact at the same time. Each waits up to this long, so that they write out of step. */
 const STAGGER_MS = 2000
 /** After reclaiming a run, rest this many times as long as it took. */
 const REST = 3
@@ -54,9 +56,9 @@ export interface CompactorPorts {
   readonly clock: Clock
   readonly random: Random
   readonly logger: Logger
-  /** Runs before a cut is finished, so that no checkpoint outdates the saved index. */
+  /** Runs before an index compaction is finished, so that no checkpoint outdates the saved index. */
   readonly saveIndex: (isCancelled: () => boolean) => Promise<void>
-  readonly onCut: (tookMs: number, records: number) => void
+  readonly onIndexCompacted: (tookMs: number, records: number) => void
 }
 
 export class Compactor {
@@ -64,7 +66,7 @@ export class Compactor {
   readonly #job = new Job(
     'the compaction',
     () => this.#run(),
-    () => this.#isCutDue() || this.#isReclaimDue(),
+    () => this.#isIndexCompactionDue() || this.#isReclaimDue(),
   )
   /** False at first, because a start may find dead records. */
   #isReclaimed = false
@@ -111,10 +113,10 @@ export class Compactor {
     const revision = store.physicalRevision
     const isRewriting = (): boolean =>
       this.#purgedRevision < revision && this.#isPurgeDue() && !this.#lacksRoom
-    // The cut frees the quota before it saves the index and is finished.
-    const isCutting = (): boolean =>
-      (store.completeCutRevision ?? store.finishedCompactRevision) < revision
-    while (isCutting() || (isRewriting() && !isOutOfTime())) {
+    // The index compaction frees the quota before it saves the index and is finished.
+    const isCompactingIndex = (): boolean =>
+      (store.completeCompactRevision ?? store.finishedCompactRevision) < revision
+    while (isCompactingIndex() || (isRewriting() && !isOutOfTime())) {
       if (this.#job.isStopped || this.#job.hasFailed) throw etcdError('stopped')
       await delay(RETRY_MS)
     }
@@ -136,7 +138,7 @@ export class Compactor {
     return this.#job.stop()
   }
 
-  #isCutDue(): boolean {
+  #isIndexCompactionDue(): boolean {
     const { store } = this.#ports
     return store.finishedCompactRevision < store.compactedRevision
   }
@@ -156,13 +158,14 @@ export class Compactor {
   }
 
   /**
-   * A cut usually waits for the reclaiming before it, which then keeps up with any rate of writes.
-   * But a long rewrite must not hold up a physical compaction's caller, or the freeing of a tight quota.
-   * Only `purge` is never interrupted, because it would start over after each cut.
+   * An index compaction usually waits for the reclaiming before it, which then keeps up with any
+   * rate of writes. But a long rewrite must not hold up a physical compaction's caller, or the
+   * freeing of a tight quota. Only `purge` is never interrupted, because it would start over after
+   * each index compaction.
    */
-  #yieldsToCut(): boolean {
+  #yieldsToIndexCompaction(): boolean {
     const { store, state } = this.#ports
-    if (!this.#isCutDue() || this.#purgedRevision < this.#purgeRevision) return false
+    if (!this.#isIndexCompactionDue() || this.#purgedRevision < this.#purgeRevision) return false
     if (store.finishedCompactRevision < store.physicalRevision) return true
     return this.#isNearQuota() && !state.canReclaim('due')
   }
@@ -183,11 +186,11 @@ export class Compactor {
   }
 
   async #run(): Promise<void> {
-    if (this.#isCutDue()) await this.#cut()
+    if (this.#isIndexCompactionDue()) await this.#compactIndex()
     if (!this.#job.isHalted) await this.#reclaim()
   }
 
-  async #cut(): Promise<void> {
+  async #compactIndex(): Promise<void> {
     const { store, state, snapshotter, clock, random, logger } = this.#ports
     const startMs = clock.nowMs()
     // The caller may be in the middle of applying entries.
@@ -208,7 +211,7 @@ export class Compactor {
     if (this.#job.isHalted) return
     compaction.finish()
     const tookMs = clock.nowMs() - startMs
-    this.#ports.onCut(tookMs, compaction.deletedCount)
+    this.#ports.onIndexCompacted(tookMs, compaction.deletedCount)
     logger.info('finished scheduled compaction', {
       'compact-revision': compaction.revision,
       'took-ms': Math.round(tookMs),
@@ -228,7 +231,7 @@ export class Compactor {
       const startMs = clock.nowMs()
       const hadRoom = await state.reclaim(this.#scope(), () => this.#job.isHalted)
       if (!hadRoom) return this.#onNoRoom()
-      if (this.#yieldsToCut()) return
+      if (this.#yieldsToIndexCompaction()) return
       restMs = REST * (clock.nowMs() - startMs)
     }
     this.#isReclaimed = true
@@ -243,10 +246,13 @@ export class Compactor {
     this.#hasWarned = true
   }
 
-  /** Ends early if the next cut is waiting, so that reclaiming keeps up with any rate of writes. */
+  /**
+   * Ends early if the next index compaction is waiting, so that reclaiming keeps up with any rate
+   * of writes.
+   */
   async #rest(ms: number): Promise<void> {
     for (let restedMs = 0; restedMs < ms; restedMs += RETRY_MS) {
-      if (this.#job.isHalted || this.#isCutDue() || this.#scope() !== 'due') return
+      if (this.#job.isHalted || this.#isIndexCompactionDue() || this.#scope() !== 'due') return
       await delay(RETRY_MS)
     }
   }

@@ -73,10 +73,10 @@ export class IndexSaver {
   }
 
   /**
-   * Saves the index after a complete cut, whose finish outdates the last image. It needs no rest,
-   * because the cut has just taken longer for the same keys.
+   * Saves the index after a complete index compaction, whose finish outdates the last image. It
+   * needs no rest, because the compaction has just taken longer for the same keys.
    */
-  async saveAfterCut(isCancelled: () => boolean): Promise<void> {
+  async saveAfterCompaction(isCancelled: () => boolean): Promise<void> {
     const { state, clock } = this.#ports
     await this.idle()
     if (this.#isPaused || clock.nowMs() < this.#failedUntilMs) return
@@ -132,7 +132,7 @@ export class IndexSaver {
   async #save(isCancelled = (): boolean => false): Promise<void> {
     const { store, state, clock, logger } = this.#ports
     const startMs = clock.nowMs()
-    const { currentRevision: revision, completeCutRevision: compactedRevision } = store
+    const { currentRevision: revision, completeCompactRevision: compactedRevision } = store
     const { recordsInUse } = state
     try {
       await state.saveIndex(this.#settled(isCancelled))

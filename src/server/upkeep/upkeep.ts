@@ -74,8 +74,8 @@ export class Upkeep {
       clock,
       random: options.random,
       logger,
-      saveIndex: (isCancelled) => this.#indexSaver.saveAfterCut(isCancelled),
-      onCut: (tookMs, records) => metrics.onCompacted(tookMs, records, options.wallMs()),
+      saveIndex: (isCancelled) => this.#indexSaver.saveAfterCompaction(isCancelled),
+      onIndexCompacted: (tookMs, records) => metrics.onCompacted(tookMs, records, options.wallMs()),
     })
     this.#indexSaver = new IndexSaver(
       { store, leases, state, snapshotter, clock, logger },

@@ -36,7 +36,7 @@ function applyPuts(member: Member): void {
 }
 
 /** Removes all compacted history. */
-async function cut(member: Member): Promise<void> {
+async function compactIndex(member: Member): Promise<void> {
   await member.save()
   const compaction = member.applier.store.compaction()
   while (compaction?.step(1000) === 'progress');
@@ -76,7 +76,7 @@ describe('a saved index', () => {
           const member = await Member.start(undefined, 1)
           applyPuts(member)
           for (const entry of before) applyDraft(member, entry)
-          await cut(member)
+          await compactIndex(member)
           const blocks = await imageMeanwhile(member, meanwhile)
           for (const entry of [...meanwhile, ...after]) applyDraft(member, entry)
           if (isCompacted) compact(member)
@@ -101,7 +101,7 @@ describe('a saved index', () => {
     )
   })
 
-  test('outlasts a compaction until its cut has finished, unless 0.5.0 wrote it', async () => {
+  test('outlasts a compaction until its index compaction has finished, unless 0.5.0 wrote it', async () => {
     const member = await Member.start()
     applyPuts(member)
     const blocks = await imageMeanwhile(member, [])
@@ -117,7 +117,7 @@ describe('a saved index', () => {
     expect(await areUsable()).toEqual([true, true])
     compact(member)
     expect(await areUsable()).toEqual([true, false])
-    await cut(member)
+    await compactIndex(member)
     expect(await areUsable()).toEqual([false, false])
   })
 
@@ -167,7 +167,7 @@ describe('a saved index', () => {
       applier.store.compaction()
       // A put leaves no background work.
       if (i > 0) await expect(begin()).rejects.toThrow(OutdatedImageError)
-      await cut(member)
+      await compactIndex(member)
     }
     await expect(begin()).resolves.toMatchObject({ done: false })
   })

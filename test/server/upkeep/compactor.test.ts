@@ -38,7 +38,7 @@ class Harness {
       random: { below: () => this.staggerMs },
       logger,
       saveIndex: async () => undefined,
-      onCut: () => undefined,
+      onIndexCompacted: () => undefined,
     })
   }
 
@@ -57,8 +57,8 @@ class Harness {
     return this.member.state.recordsInUse
   }
 
-  /** The finished cut that the checkpoint on disk records. */
-  get durablyCut(): number {
+  /** The finished index compaction that the checkpoint on disk records. */
+  get durablyCompacted(): number {
     const { checkpoint } = this.member.disk
     return (checkpoint && decodeCheckpoint(checkpoint)?.finishedCompactRevision) ?? -1
   }
@@ -106,9 +106,13 @@ describe('removing compacted history', () => {
     const { deadBytes } = harness
     await harness.diskStep()
     await turns(20)
-    expect([harness.records, harness.deadBytes, harness.durablyCut]).toEqual([3, deadBytes, -1])
+    expect([harness.records, harness.deadBytes, harness.durablyCompacted]).toEqual([
+      3,
+      deadBytes,
+      -1,
+    ])
     await harness.runUntil(() => harness.deadBytes === 0)
-    expect(harness.durablyCut).toBe(10)
+    expect(harness.durablyCompacted).toBe(10)
   })
 
   test('continues with a compaction that was applied during the previous one', async () => {
@@ -116,7 +120,7 @@ describe('removing compacted history', () => {
     harness.compact(3001)
     await turnsUntil(() => harness.records < 4000)
     harness.compact(4001)
-    await harness.runUntil(() => harness.durablyCut === 4001)
+    await harness.runUntil(() => harness.durablyCompacted === 4001)
     expect(harness.records).toBe(2000)
   })
 
@@ -221,7 +225,7 @@ describe('reclaiming space', () => {
   async function withDeadRecords(): Promise<Harness> {
     const harness = await Harness.filled(3, 3)
     harness.compact(10)
-    await harness.runUntil(() => harness.durablyCut === 10)
+    await harness.runUntil(() => harness.durablyCompacted === 10)
     await turns(20)
     expect(harness.deadBytes).toBeGreaterThan(0)
     return harness
@@ -233,12 +237,12 @@ describe('reclaiming space', () => {
     expect(harness.diskWaits).toBe(false)
   })
 
-  test('a purge waits for the cut before it, but not for a later one', async () => {
+  test('a purge waits for the index compaction before it, but not for a later one', async () => {
     const harness = await Harness.filled(3, 3)
     harness.compact(7)
     const purged = harness.compactor.purge()
     expect(await isSettled(purged)).toBe(false)
-    await harness.runUntil(() => harness.durablyCut === 7)
+    await harness.runUntil(() => harness.durablyCompacted === 7)
     harness.compact(10)
     await purged
     expect([harness.records, harness.deadBytes]).toEqual([6, 0])
@@ -280,7 +284,7 @@ describe('reclaiming space', () => {
     harness.staggerMs = Infinity
     harness.quotaBytes = harness.member.state.bytesInUse
     harness.compact(10)
-    await harness.runUntil(() => harness.durablyCut === 10 && harness.deadBytes === 0)
+    await harness.runUntil(() => harness.durablyCompacted === 10 && harness.deadBytes === 0)
   })
 
   test.for([
@@ -292,7 +296,7 @@ describe('reclaiming space', () => {
     harness.quotaBytes = quotaBytes
     for (const revision of [7, 8]) {
       harness.compact(revision, physical)
-      await harness.runUntil(() => harness.durablyCut === revision)
+      await harness.runUntil(() => harness.durablyCompacted === revision)
     }
     const purged = harness.compactor.purge()
     harness.compact(9, physical)
@@ -301,10 +305,10 @@ describe('reclaiming space', () => {
     expect(harness.store.finishedCompactRevision).toBe(8)
     reclaim.mockRestore()
     await purged
-    await harness.runUntil(() => harness.durablyCut === 9)
+    await harness.runUntil(() => harness.durablyCompacted === 9)
   })
 
-  test('a physical compaction waits for its cut, and for its rewrite while there is time', async () => {
+  test('a physical compaction waits for its index compaction, and for its rewrite while there is time', async () => {
     const harness = await Harness.filled(3, 3)
     const reclaim = withEndlessRewrite(harness)
     const pin = harness.store.pin(5)
@@ -326,7 +330,7 @@ describe('reclaiming space', () => {
     vi.spyOn(harness.member.state, 'reclaim').mockResolvedValue(false)
     harness.compact(10, true)
     const done = harness.compactor.awaitPhysical(() => false)
-    await harness.runUntil(() => harness.durablyCut === 10)
+    await harness.runUntil(() => harness.durablyCompacted === 10)
     await expect(done).resolves.toBeUndefined()
   })
 
@@ -355,7 +359,7 @@ describe('reclaiming space', () => {
     expect([harness.records, harness.diskWaits]).toEqual([4, false])
     harness.staggerMs = 0
     harness.compact(10)
-    await harness.runUntil(() => harness.durablyCut === 10)
+    await harness.runUntil(() => harness.durablyCompacted === 10)
   })
 })
 

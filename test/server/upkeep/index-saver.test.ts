@@ -33,9 +33,9 @@ class Harness {
     this.compactor = new Compactor({
       ...ports,
       random: { below: () => 0 },
-      saveIndex: (isCancelled) => this.saver.saveAfterCut(isCancelled),
+      saveIndex: (isCancelled) => this.saver.saveAfterCompaction(isCancelled),
       quotaBytes: Infinity,
-      onCut: () => undefined,
+      onIndexCompacted: () => undefined,
     })
   }
 
@@ -173,7 +173,7 @@ describe('the index saver', () => {
     expect(found).toEqual([3000, 3000, 1500])
   })
 
-  test('completes the save after a cut although the next compaction has arrived', async () => {
+  test('completes the save after an index compaction although the next compaction has arrived', async () => {
     const harness = await Harness.saved()
     harness.compact()
     harness.beforeSave(() => {
@@ -185,7 +185,7 @@ describe('the index saver', () => {
     expect(await harness.savedRecords()).toBe(1501)
   })
 
-  test('keeps the last index usable if the member stops during the save after a cut', async () => {
+  test('keeps the last index usable if the member stops during the save after an index compaction', async () => {
     const harness = await Harness.saved()
     const { member, compactor } = harness
     harness.compact()

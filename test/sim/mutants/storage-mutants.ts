@@ -149,9 +149,9 @@ export const STORAGE_MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'saved-index-outlives-cut',
-    bug: 'a restart uses a saved index though a later cut has finished',
+    bug: 'a restart uses a saved index though a later index compaction has finished',
     file: 'server/snapshot/index-image.ts',
-    was: 'const isOutdated = heading.compactedRevision < oldestCut',
+    was: 'const isOutdated = heading.compactedRevision < oldestUsable',
     is: 'const isOutdated = heading.compactedRevision < -Infinity',
     profile: 'crash-storm',
   },

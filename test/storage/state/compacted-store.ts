@@ -45,12 +45,12 @@ export class CompactedStore {
     return this.state.saveCheckpoint(bytes('checkpoint'))
   }
 
-  /** Compacts to the current revision, and finishes the cut. */
+  /** Compacts to the current revision, and finishes the index compaction. */
   async compact(): Promise<void> {
     this.store.markCompacted(this.store.currentRevision)
     await this.checkpoint()
-    const cut = this.store.compaction()
-    while (cut?.step(100) === 'progress');
+    const compaction = this.store.compaction()
+    while (compaction?.step(100) === 'progress');
   }
 
   async reclaim(scope: ReclaimScope): Promise<void> {

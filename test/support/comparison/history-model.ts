@@ -74,7 +74,7 @@ export class HistoryModel {
   }
 
   /** Returns the changes that survive a compaction at the revision. */
-  recordsAfterCut(revision: number): ModelRecord[] {
+  recordsAfterIndexCompaction(revision: number): ModelRecord[] {
     return this.records.filter((record, i) => {
       if (record.main > revision) return true
       const isSuperseded = this.records
@@ -87,7 +87,7 @@ export class HistoryModel {
   /** Computes HashKV as etcd does once its compaction has finished. */
   recordsToHash(revision: number): ModelRecord[] {
     const keep = new Set(this.stateAt(revision).values())
-    return this.recordsAfterCut(this.compacted).filter((record) => {
+    return this.recordsAfterIndexCompaction(this.compacted).filter((record) => {
       if (record.main > revision) return false
       if (record.main <= this.compacted && keep.size > 0 && !keep.has(record)) return false
       return record.main !== this.compacted || record.value !== undefined

@@ -35,8 +35,8 @@ class History {
   async compact(revision: number, steps: number): Promise<void> {
     this.#apply({ case: 'compaction', value: { revision, physical: false } })
     await this.member.save()
-    const cut = this.member.applier.store.compaction()
-    for (let i = 0; i < steps; i++) cut?.step(1)
+    const compaction = this.member.applier.store.compaction()
+    for (let i = 0; i < steps; i++) compaction?.step(1)
   }
 
   #apply(request: Parameters<typeof requestEntry>[0]): void {
