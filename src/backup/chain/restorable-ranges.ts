@@ -94,7 +94,7 @@ export interface OrphanedRange extends RangeFields {
 }
 
 /** A time that the backup should cover, but does not. */
-export interface Gap {
+export interface BackupGap {
   readonly from: Position
   readonly to: Position
 }
@@ -123,8 +123,8 @@ export function rejectionAfter({ verdicts }: Chain, base: Position): PointFile |
 }
 
 /** Takes the ranges of one cluster, oldest first. The time after an expired log is not a gap. */
-export function gapsOf(ranges: readonly RestorableRange[]): Gap[] {
-  const gaps: Gap[] = []
+export function gapsOf(ranges: readonly RestorableRange[]): BackupGap[] {
+  const gaps: BackupGap[] = []
   let last: RestorableRange | undefined
   for (const range of ranges.filter(({ kind }) => kind !== 'plain')) {
     if (last !== undefined && hasLog(last) && isBeyond(range.from, last.to)) {
@@ -141,8 +141,8 @@ export function gapsOf(ranges: readonly RestorableRange[]): Gap[] {
 }
 
 /** Returns the times within a range at which no writer had contact to the source. */
-export function outagesOf({ chain: { log }, from, to }: RestorableRange): Gap[] {
-  const outages: Gap[] = []
+export function outagesOf({ chain: { log }, from, to }: RestorableRange): BackupGap[] {
+  const outages: BackupGap[] = []
   let reached = from
   for (const file of log) {
     if (file.kind === 'outage' || file.from.timeMs >= to.timeMs) continue
