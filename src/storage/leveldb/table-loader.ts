@@ -10,7 +10,7 @@
  * Format: LevelDB 1.20, db/version_edit.cc.
  */
 
-import { appendFile, stat, writeFile } from 'node:fs/promises'
+import { appendFile, open, stat, type FileHandle } from 'node:fs/promises'
 import { join } from 'node:path'
 
 import type { BackendRecord } from '../../base/ports.ts'
@@ -83,7 +83,7 @@ export class TableLoader {
     this.#tables.push({ number, size: content.length, ...builder.bounds })
     await this.#writing
     const path = join(this.#directory, fileName(number, 'ldb'))
-    this.#writing = writeFile(path, content)
+    this.#writing = writeAndClose(await open(path, 'w'), content)
     this.#syncing = Promise.all([this.#writing, this.#syncing]).then(() => syncPath(path))
     // `finish` gets the error.
     this.#syncing.catch(() => undefined)
@@ -105,5 +105,14 @@ export class TableLoader {
     })
     const marks = [3, this.#nextNumber, 4, SEQUENCE].map(varint)
     return Buffer.concat([...marks, ...tables])
+  }
+}
+
+/** Writes in one call. `writeFile` needs a turn for each 512 KiB, and gets none while a table is built. */
+async function writeAndClose(file: FileHandle, content: Buffer): Promise<void> {
+  try {
+    for (let at = 0; at < content.length;) at += (await file.write(content, at)).bytesWritten
+  } finally {
+    await file.close()
   }
 }
