@@ -319,6 +319,10 @@ export class Store {
     return this.#sweeps.pending.length > 0
   }
 
+  get unwrittenDeletions(): number {
+    return this.#sweeps.pending.reduce((count, sweep) => count + sweep.unwrittenCount, 0)
+  }
+
   /** Writes the next `max` records of pending sweeps; by default, all of them. */
   writeSweeps(max = Infinity): void {
     this.#sweeps.write(this.#backend, max)

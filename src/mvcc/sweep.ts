@@ -48,8 +48,12 @@ export class Sweep {
     this.#written = 0
   }
 
+  get unwrittenCount(): number {
+    return this.count - this.#written
+  }
+
   get isWritten(): boolean {
-    return this.#written === this.count
+    return this.unwrittenCount === 0
   }
 
   /** Iterates over the versions that the sweep deleted. */

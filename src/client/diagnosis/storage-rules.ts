@@ -47,7 +47,7 @@ export const quota = eachServer(({ status, metrics }, name) => {
   const defrag = metrics.ok && !isEtcd ? '' : ' and then "quorate defrag"'
   return (bytes < limit * QUOTA_CRITICAL ? warning : critical)(
     `${name} uses ${Math.floor((100 * bytes) / limit)}% of its quota of ${sizeText(limit)}.`,
-    `Writes fail at 100%. Run "quorate compaction"${defrag}, or raise --quota-backend-bytes.`,
+    `Writes fail at 100%. Run "quorate compaction REVISION"${defrag}, or raise --quota-backend-bytes.`,
   )
 })
 
@@ -99,7 +99,7 @@ export function compaction({ servers }: ClusterFacts): Verdict[] {
 
 const ALARM_ADVICE: Readonly<Record<string, string>> = {
   NOSPACE:
-    'Writes that need space fail. Run "quorate compaction", "quorate defrag --cluster" and then ' +
+    'Writes that need space fail. Run "quorate compaction REVISION", "quorate defrag --cluster" and then ' +
     '"quorate alarm disarm". You cannot revert to a revision before the compaction.',
   CORRUPT:
     "A member's data differs from the others'. Remove that member, add a new one, and then run " +

@@ -3,7 +3,8 @@
  * limit, the member raises the NOSPACE alarm, as at the quota.
  *
  * The estimate is generous, and the heap also holds garbage and clients' state. Each is an upper bound,
- * so the smaller one counts. Deletions must work in a full member, so their tombstones count in advance.
+ * so the smaller one counts. Deletions take memory too, until they are compacted, and may exceed the
+ * limit by an eighth. Nobody can refuse the expiry of a lease, so the tombstones of its keys count in advance.
  */
 
 import type { HeapUsage } from '../../base/ports.ts'
@@ -22,7 +23,11 @@ export interface KeyMemoryPorts {
 const KEY_BYTES = 80
 /** A version takes 24 bytes in an array, which has spare slots and is copied to grow. */
 const VERSION_BYTES = 60
-const TOMBSTONE_BYTES = 80
+/** A key with one version is a plain number. Its deletion adds an object and an array. */
+const TOMBSTONE_BYTES = 144
+/** The lease's own copy of the key is freed meanwhile. */
+const LEASED_TOMBSTONE_BYTES = 80
+const DELETION_SHARE = 1 / 8
 const LEASE_BYTES = 750
 
 export class KeyMemory {
@@ -39,11 +44,20 @@ export class KeyMemory {
   }
 
   get bytes(): number {
-    return Math.max(0, Math.min(this.#estimate, this.#ports.heap.usedBytes()) + this.#adjustment)
+    return Math.max(0, this.#usedBytes + this.#adjustment)
   }
 
   get isFull(): boolean {
     return this.#estimate + this.#adjustment >= this.limitBytes && this.bytes >= this.limitBytes
+  }
+
+  /** Like `deletableKeys >= keyCount`, by the estimate alone, which is cheap enough for every write. */
+  get canDeleteAll(): boolean {
+    return this.#deletableBeside(this.#estimate) >= this.#ports.applier.store.keyCount
+  }
+
+  get deletableKeys(): number {
+    return this.#deletableBeside(this.#usedBytes)
   }
 
   /** A member with less memory than the others may get all its writes through them. */
@@ -71,8 +85,19 @@ export class KeyMemory {
     this.#kept = { revision, bytes: Math.min(bytes, this.limitBytes / 4) }
   }
 
+  #deletableBeside(usedBytes: number): number {
+    return Math.floor((this.limitBytes * (1 + DELETION_SHARE) - usedBytes) / TOMBSTONE_BYTES)
+  }
+
+  /** The tombstones of a large deletion reach the heap only while its records are written. */
+  get #usedBytes(): number {
+    const { heap, applier } = this.#ports
+    const comingBytes = applier.store.unwrittenDeletions * TOMBSTONE_BYTES
+    return Math.min(this.#estimate, heap.usedBytes() + comingBytes)
+  }
+
   get #adjustment(): number {
-    return this.#ports.applier.store.keyCount * TOMBSTONE_BYTES - this.#kept.bytes
+    return this.#ports.applier.leases.keyCount * LEASED_TOMBSTONE_BYTES - this.#kept.bytes
   }
 
   get #estimate(): number {

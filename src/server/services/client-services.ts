@@ -42,6 +42,7 @@ import { SettingsService } from './settings/settings-service.ts'
 import { StandbyService } from './standby-service.ts'
 import { WatchService } from './watch/watch-service.ts'
 import type { SlicedReads } from '../reads/sliced-reads.ts'
+import type { KeyMemory } from '../cluster/key-memory.ts'
 import type { SpaceGuard } from './space-guard.ts'
 import type { StandbyHealth } from '../monitoring/standby-health.ts'
 import { delay } from '../turn.ts'
@@ -64,6 +65,7 @@ export interface ServiceParts {
   readonly reports: MemberReports
   readonly compactor: Compactor
   readonly spaceGuard: SpaceGuard
+  readonly keyMemory: KeyMemory
   readonly reconfiguration: Reconfiguration
   readonly confirmations: ChangeConfirmations
   readonly state: StateStore

@@ -5,6 +5,7 @@ import { AlarmRequest_AlarmAction, AlarmType } from '../../../src/codec/etcdserv
 import { heapBytesForKeys, memoryBudgetOf } from '../../../src/config/memory-budget.ts'
 import { compact, contents, grant, put, remove } from '../support/client.ts'
 import { recordingLogger } from '../support/doubles.ts'
+import { deleteOp, deleteRequest, k, txnOp, txnRequest } from '../support/requests.ts'
 import { fakeTimers, TestCluster, type TestMember } from '../support/test-cluster.ts'
 
 fakeTimers()
@@ -67,6 +68,53 @@ describe('the memory of keys and leases', () => {
     const disarm = { action, memberId: member.id, alarm: AlarmType.NOSPACE }
     await cluster.run(member.test.call('Maintenance.Alarm', disarm))
     await cluster.run(put(member, 'one more'))
+  })
+
+  describe('with 100 short keys', () => {
+    // The estimate is 14,300 bytes, which leaves room for 56 tombstones.
+    const keyAt = (n: number): string => String(100 + n)
+
+    async function start() {
+      const cluster = await TestCluster.start({ size: 1, options: { memory } })
+      const member = await cluster.leader()
+      for (let n = 0; n < 100; n++) await cluster.run(put(member, keyAt(n), ''))
+      const del = (from: number, to: number) =>
+        member.test.call(
+          'KV.DeleteRange',
+          deleteRequest({ key: k(keyAt(from)), rangeEnd: k(keyAt(to)) }),
+        )
+      return { cluster, member, del }
+    }
+
+    test('refuses a deletion that does not fit, and accepts it in parts', async () => {
+      const { cluster, member, del } = await start()
+      expect(await cluster.refusal(del(0, 100))).toContain('there is room for 56 more')
+      await cluster.run(del(0, 55))
+      await cluster.run(del(55, 56))
+      expect(await cluster.refusal(del(56, 100))).toContain('delete in parts')
+      await cluster.run(compact(member, member.server.view.applier.store.currentRevision))
+      await cluster.advance(1000)
+      await cluster.run(del(56, 100))
+      expect(await cluster.run(contents(member))).toEqual([])
+    })
+
+    test('counts the deletions of a transaction, nested ones too', async () => {
+      const { cluster, member } = await start()
+      const txn = (to: number) => {
+        const nested = txnOp({ success: [deleteOp(keyAt(30), keyAt(to))] })
+        const success = [deleteOp(keyAt(0), keyAt(30)), nested]
+        return member.test.call('KV.Txn', txnRequest({ success }))
+      }
+      expect(await cluster.refusal(txn(57))).toContain('delete in parts')
+      await cluster.run(txn(56))
+      expect(await cluster.run(contents(member))).toHaveLength(44)
+    })
+
+    test('counts deletions that are in flight', async () => {
+      const { cluster, del } = await start()
+      const outcomes = await cluster.run(Promise.allSettled([del(0, 50), del(50, 100)]))
+      expect(outcomes.map(({ status }) => status)).toEqual(['fulfilled', 'rejected'])
+    })
   })
 
   test('counts leases', async () => {

@@ -27,6 +27,7 @@ import type { EncodableRange } from '../../reads/range-encoding.ts'
 import type { Encodable } from '../../reads/record-parts.ts'
 import { encodeDeferred } from '../../reads/deferred-response.ts'
 import { KvReads, runToEnd, type KvReadParts } from '../../reads/kv-reads.ts'
+import { DeletionGuard, type DeletionGuardPorts } from './deletion-guard.ts'
 import { hasLargeCompare, precomputeCompares } from './large-compares.ts'
 import {
   checkDeleteRangeRequest,
@@ -56,17 +57,20 @@ export interface KvParts extends KvReadParts {
   readonly compactor: Compactor
   readonly spaceGuard: SpaceGuard
   readonly schemaGuard: SchemaGuard
+  readonly keyMemory: DeletionGuardPorts['keyMemory']
 }
 
 export class KvService {
   readonly #parts: KvParts
   readonly #options: KvServiceOptions
   readonly #reads: KvReads
+  readonly #deletions: DeletionGuard
 
   constructor(parts: KvParts, options: KvServiceOptions) {
     this.#parts = parts
     this.#options = options
     this.#reads = new KvReads(parts, options.maxRequestBytes)
+    this.#deletions = new DeletionGuard(parts)
   }
 
   methods(): ServiceMethod[] {
@@ -116,7 +120,9 @@ export class KvService {
   deleteRange(request: DeleteRangeRequest, caller: Caller): Soon<DeleteRangeResponseInput> {
     const error = checkDeleteRangeRequest(request)
     if (error !== undefined) throw etcdError(error)
-    return this.#write<DeleteRangeResponseInput>({ case: 'deleteRange', value: request }, caller)
+    const write = (): Soon<DeleteRangeResponseInput> =>
+      this.#write({ case: 'deleteRange', value: request }, caller)
+    return this.#deletions.isNeeded ? this.#deletions.admit(request, write) : write()
   }
 
   txn(request: TxnRequest, caller: Caller): Soon<TxnResponseInput> {
@@ -124,10 +130,8 @@ export class KvService {
     if (error !== undefined) throw etcdError(error)
     if (isReadOnly(request)) return this.#reads.readTxn(request, caller)
     if (!this.#parts.spaceGuard.hasRoom(request)) return this.#parts.spaceGuard.refuse()
-    if (hasLargeCompare(this.#parts.store, request, this.#options.manyKeys)) {
-      return this.#compareFirst(request, caller)
-    }
-    return this.#write<TxnResponseInput>({ case: 'txn', value: request }, caller)
+    if (!this.#deletions.isNeeded) return this.#writeTxn(request, caller)
+    return this.#deletions.admit(request, () => this.#writeTxn(request, caller))
   }
 
   async compact(request: CompactionRequest, caller: Caller): Promise<CompactionResponseInput> {
@@ -135,6 +139,13 @@ export class KvService {
     const response = await this.#propose<CompactionResponseInput>(proposed, caller).promise()
     if (request.physical) await this.#parts.compactor.awaitPhysical(mustRespond(caller))
     return response
+  }
+
+  #writeTxn(request: TxnRequest, caller: Caller): Soon<TxnResponseInput> {
+    if (hasLargeCompare(this.#parts.store, request, this.#options.manyKeys)) {
+      return this.#compareFirst(request, caller)
+    }
+    return this.#write<TxnResponseInput>({ case: 'txn', value: request }, caller)
   }
 
   /** Skips precomputing for callers without permission; the applier rejects them. */
