@@ -13,6 +13,8 @@ export interface DialOptions {
   readonly dialTimeoutMs: number
   /** Limits the lookup of a name. The default outlasts several name servers that are silent. */
   readonly lookupTimeoutMs?: number
+  /** The bytes that a server may send ahead of the reader. */
+  readonly windowBytes?: number
   /** Replaces the socket, for a server in the same process. */
   readonly connection?: () => Duplex
   /** Defaults to the global flags of the commands. A library has options instead of flags. */

@@ -64,11 +64,11 @@ export class Dialler {
   }
 
   async #reach(route: EndpointRoute, signal: AbortSignal) {
-    const { connection, dialTimeoutMs, flagNames } = this.#options
+    const { connection, dialTimeoutMs, flagNames, windowBytes = WINDOW_BYTES } = this.#options
     const { endpoint } = route
     const silence = `no answer from ${endpoint}`
     const greet = (socket: Duplex, url: URL) =>
-      startSession(socket, url, `${endpoint} ${hangUpReason(url, flagNames)}`)
+      startSession(socket, url, windowBytes, `${endpoint} ${hangUpReason(url, flagNames)}`)
     if (connection === undefined) return route.reach({ greet, protocols: ['h2'], silence }, signal)
 
     const stream = connection()
@@ -80,13 +80,18 @@ export class Dialler {
 }
 
 /** The session ends with its socket. */
-function startSession(socket: Duplex, url: URL, hangUp: string): Promise<ClientHttp2Session> {
+function startSession(
+  socket: Duplex,
+  url: URL,
+  windowBytes: number,
+  hangUp: string,
+): Promise<ClientHttp2Session> {
   return new Promise((resolve, reject) => {
     // TLS 1.3 rejects a client after the client's handshake is done, and only the socket reports it.
     socket.once('error', reject)
     const session = connect(url, {
       createConnection: () => socket,
-      settings: { initialWindowSize: WINDOW_BYTES },
+      settings: { initialWindowSize: windowBytes },
       maxSessionMemory: NO_MEMORY_LIMIT,
     })
     // This listener stays, to swallow later errors: the session's streams report them.
@@ -95,7 +100,7 @@ function startSession(socket: Duplex, url: URL, hangUp: string): Promise<ClientH
     // Only the server's first frame proves that it speaks HTTP/2: a TLS port accepts TCP too.
     session.once('remoteSettings', () => {
       if (session.destroyed) return
-      session.setLocalWindowSize(WINDOW_BYTES)
+      session.setLocalWindowSize(windowBytes)
       resolve(session)
     })
   })

@@ -53,7 +53,11 @@ async function serve(data: ThreadData): Promise<void> {
     schemeOf(location) === undefined
       ? new QueuedFolder(location, BLOCKING_CALLS)
       : await openBackupStore(location, { ...settings, scratchFolder })
-  const client = new EtcdClient(localClientOptions((port) => parentPort?.postMessage(port, [port])))
+  const client = new EtcdClient({
+    ...localClientOptions((port) => parentPort?.postMessage(port, [port])),
+    // A backup that is behind reads a watch in place of the tail, so the two have one share.
+    windowBytes: data.memory.backupTailBytes,
+  })
   const backup = new MemberBackup({
     settings: { ...settings, fileBytes: data.memory.backupFileBytes },
     repository: settings,

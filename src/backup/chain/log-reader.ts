@@ -24,7 +24,9 @@ export class ChainDamage extends Error {
 
 /** Limits the files that are fetched ahead, which hides the round trips to S3. */
 const AHEAD_FILES = 16
-const AHEAD_BYTES = 32 * 1024 * 1024
+/** A writer sizes its files by its memory, so their bytes count in multiples of the largest. */
+const AHEAD_LARGEST_FILES = 4
+const AHEAD_BYTES_MIN = 1024 * 1024
 
 type Fetched = { readonly bytes: Buffer } | { readonly error: unknown }
 
@@ -88,6 +90,8 @@ export class LogReader {
   }
 
   #fetchAhead(files: Chain['log'], fetches: Map<LogFile, Promise<Fetched>>): void {
+    const largestBytes = Math.max(...files.map(({ bytes }) => bytes))
+    const maxBytes = Math.max(AHEAD_BYTES_MIN, AHEAD_LARGEST_FILES * largestBytes)
     let bytesAhead = 0
     for (const file of files) {
       if (!fetches.has(file)) {
@@ -98,7 +102,7 @@ export class LogReader {
         )
       }
       bytesAhead += file.bytes
-      if (bytesAhead > AHEAD_BYTES) return
+      if (bytesAhead > maxBytes) return
     }
   }
 

@@ -236,6 +236,8 @@ class Replay {
         }
       }
     }
+    // A record keeps its whole file in memory.
+    await this.flush()
     return []
   }
 
