@@ -9,6 +9,9 @@
  *
  * V8 also counts new buffers against a limit in proportion to the heap, so with large values a small
  * heap would run full GCs back to back. Under heavy load, that limit is raised to the bound.
+ *
+ * A forced collection makes V8 finish any marking in one pause, which takes seconds in a heap of a
+ * gigabyte. So a larger heap gets forced ones only at the bound, and a large heap gets none.
  */
 
 import { getHeapStatistics, setFlagsFromString } from 'node:v8'
@@ -20,8 +23,10 @@ const YOUNG = { bytes: 3 * MIB, intervalMs: 200 }
 const OLD = { bytes: 6 * MIB, intervalMs: 2000 }
 /** A full GC takes time in proportion to the heap, so it waits for this share of it in garbage. */
 const OLD_SHARE = 1 / 2
-/** The bound grows with a larger heap, or filling it would take a full GC for every few keys. */
-const SMALL_HEAP_BYTES = 128 * MIB
+/** Marking takes over a millisecond for each MiB. */
+const SMALL_HEAP_BYTES = 48 * MIB
+const LARGE_HEAP_BYTES = 128 * MIB
+const GROWING_PERCENT_MIN = 12
 /** The pause between two looks while the thread is busy, which is once it has allocated BUSY_BYTES. */
 const LOOK_MS = 8
 const BUSY_BYTES = 64 * 1024
@@ -44,6 +49,11 @@ export class GarbagePacer {
 
   /** `bytes` are those of the heap and of all buffers. Buffers are freed a while after a GC. */
   onLook(bytes: number, heapBytes: number, nowMs: number): Collection {
+    if (heapBytes >= LARGE_HEAP_BYTES) {
+      const percent = Math.floor((100 * this.#halfBytes) / LARGE_HEAP_BYTES)
+      this.growingPercent = Math.max(percent, GROWING_PERCENT_MIN)
+      return undefined
+    }
     const [floor, base] = [this.#floor, this.#base]
     floor.bytes = Math.min(floor.bytes, bytes)
     base.bytes = Math.min(base.bytes, bytes)
@@ -52,13 +62,13 @@ export class GarbagePacer {
     const isOldDue =
       oldBytes >= Math.max(OLD.bytes, heapBytes * OLD_SHARE) && nowMs - floor.atMs >= OLD.intervalMs
     const isYoungDue = youngBytes >= YOUNG.bytes && nowMs - base.atMs >= YOUNG.intervalMs
-    if (!isYoungDue && youngBytes < this.#halfBytes) return undefined
+    const isWanted = isYoungDue && heapBytes < SMALL_HEAP_BYTES
+    if (!isWanted && youngBytes < this.#halfBytes) return undefined
     this.#base = { bytes, atMs: nowMs }
     this.#heavyCount = youngBytes >= HEAVY.bytes ? this.#heavyCount + 1 : 0
     if (this.#heavyCount >= HEAVY.count || this.growingPercent > 0)
       this.growingPercent = 100 * Math.floor((2 * this.#halfBytes) / heapBytes)
-    const allowedBytes = this.#halfBytes * Math.max(1, heapBytes / SMALL_HEAP_BYTES)
-    if (!isOldDue && oldBytes < Math.max(allowedBytes, heapBytes / 8)) return 'scavenge'
+    if (!isOldDue && oldBytes < Math.max(this.#halfBytes, heapBytes / 8)) return 'scavenge'
     this.#floor = { bytes, atMs: nowMs }
     return 'full'
   }
@@ -71,6 +81,7 @@ export function paceGarbageCollection(garbageBytes: number): void {
   let lastBytes = 0
   let isMarking = false
   let percent = 0
+  let countsBuffers = false
   const look = (): void => {
     const { used_heap_size: heapBytes, external_memory: bufferBytes } = getHeapStatistics()
     const bytes = heapBytes + bufferBytes
@@ -79,17 +90,30 @@ export function paceGarbageCollection(garbageBytes: number): void {
     lastBytes = bytes
     setTimeout(look, LOOK_MS).unref()
     const collection = pacer.onLook(bytes, heapBytes, performance.now())
-    if (collection === undefined) return
     if (isMainThread && pacer.growingPercent !== percent) {
       percent = pacer.growingPercent
       setFlagsFromString(`--heap-growing-percent=${percent}`)
     }
+    if (isMainThread && !countsBuffers && heapBytes >= SMALL_HEAP_BYTES) {
+      countsBuffers = true
+      countBuffersWithHeap()
+    }
+    if (collection === undefined) return
     scavenge()
     if (collection === 'scavenge' || isMarking) return
     isMarking = true
     void collectIncrementally().finally(() => (isMarking = false))
   }
   look()
+}
+
+/**
+ * Node 24 starts a full GC for every 64 MiB of buffers, whatever the heap's size, and then marks for
+ * some milliseconds with each new buffer. That stalls a heap of a gigabyte for most of a second.
+ */
+function countBuffersWithHeap(): void {
+  if (process.versions.node.startsWith('24.'))
+    setFlagsFromString('--external-memory-accounted-in-global-limit')
 }
 
 function scavenger(): () => void {

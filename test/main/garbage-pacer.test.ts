@@ -34,14 +34,20 @@ test('a heavy load gets at most five scavenges a second, and no full GC without 
 })
 
 test('only a heavy load lets a small heap grow by the bound', () => {
-  const runs = [run(100), run(5), run(100, { heapMib: 1000 })]
-  expect(runs.map(({ percent }) => percent)).toEqual([600, 0, 0])
+  expect([run(100).percent, run(5).percent]).toEqual([600, 0])
 })
 
 test('a small bound holds under a heavy load', () => {
   expect(run(100, { boundMib: 8, kept: 1 }).peakMib).toBeLessThan(16)
 })
 
-test('a large heap is not collected for a little garbage', () => {
-  expect(run(30, { heapMib: 1000, kept: 1 }).full).toBe(0)
+test('a larger heap is collected only at the bound', () => {
+  expect(run(4, { heapMib: 100 }).scavenge).toBe(0)
+  expect(run(6, { heapMib: 100 }).scavenge).toBe(1)
+})
+
+test('a large heap gets no forced collection, and V8 gets its bound instead', () => {
+  const load = { heapMib: 1000, kept: 1 }
+  expect(run(100, load)).toMatchObject({ scavenge: 0, full: 0, percent: 37 })
+  expect(run(100, { ...load, boundMib: 8 })).toMatchObject({ scavenge: 0, full: 0, percent: 12 })
 })
