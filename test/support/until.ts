@@ -6,7 +6,13 @@
 import { setTimeout as pause } from 'node:timers/promises'
 import { PATIENCE_MS } from './patience.ts'
 
-const ASK_AGAIN_MS = 10
+/**
+ * The pause grows with the time waited. Asking every 10 ms through a long wait, for a page of
+ * metrics for example, takes most of a core from the other tests.
+ */
+const PAUSE_SHARE = 1 / 10
+const PAUSE_MIN_MS = 10
+const PAUSE_MAX_MS = 250
 
 /**
  * Returns the first result of `ask` that is neither undefined nor false. An error means "not yet".
@@ -16,7 +22,7 @@ export async function until<T>(
   ask: () => Promise<T | false | undefined> | T | false | undefined,
   timeoutMs = PATIENCE_MS,
 ): Promise<T> {
-  const endAt = performance.now() + timeoutMs
+  const startMs = performance.now()
   let last = 'no answer'
   for (;;) {
     try {
@@ -26,7 +32,8 @@ export async function until<T>(
     } catch (error) {
       last = error instanceof Error ? error.message : String(error)
     }
-    if (performance.now() >= endAt) throw new Error(`${what}: not in ${timeoutMs} ms (${last})`)
-    await pause(ASK_AGAIN_MS)
+    const waitedMs = performance.now() - startMs
+    if (waitedMs >= timeoutMs) throw new Error(`${what}: not in ${timeoutMs} ms (${last})`)
+    await pause(Math.min(Math.max(waitedMs * PAUSE_SHARE, PAUSE_MIN_MS), PAUSE_MAX_MS))
   }
 }
