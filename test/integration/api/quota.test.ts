@@ -83,7 +83,8 @@ describe('a member whose quota is used up', () => {
 
   it.skipIf(isMissing(etcdctl))(suiteName('etcdctl lists the alarm', etcdctl), async () => {
     const { stdout } = await new Etcdctl(programOf(etcdctl), node.endpoint).run(['alarm', 'list'])
-    expect(stdout.toString().trim()).toBe(`memberID:${MEMBER_ID} alarm:NOSPACE`)
+    // etcdctl 3.7 may print two spaces between the fields.
+    expect(stdout.toString().trim()).toMatch(RegExp(`^memberID:${MEMBER_ID} {1,2}alarm:NOSPACE$`))
   })
 
   it('the alarm is still there after a restart', async () => {
