@@ -36,7 +36,7 @@ export interface LoadResult {
   readonly generatorCpuSeconds: number
 }
 
-export function connectionsFor(clients: number): number {
+function connectionsFor(clients: number): number {
   return Math.min(clients, 32)
 }
 

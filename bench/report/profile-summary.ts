@@ -24,7 +24,7 @@ interface Profile {
 const shownRows = 25
 
 /** Returns self time by function and by origin, excluding idle time. */
-export function summarizeProfile(profile: Profile): string {
+function summarizeProfile(profile: Profile): string {
   const frameOf = new Map(profile.nodes.map((node) => [node.id, node.callFrame]))
   const byFunction = new Map<string, number>()
   const byPlace = new Map<string, number>()

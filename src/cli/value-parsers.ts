@@ -21,7 +21,7 @@ function withoutBrackets(endpoint: string): string {
 }
 
 /** Returns milliseconds. */
-export function parseDuration(text: string): number {
+function parseDuration(text: string): number {
   const value = parseDurationMs(text)
   if (value !== undefined && value > 0) return Math.ceil(value)
   throw new InvalidArgumentError('It is not a duration, such as 5s.')

@@ -29,7 +29,7 @@ export function instantText(timeMs: number, nowMs: number): string {
 }
 
 /** Uses the two largest units: `2d3h`, `10m`, `0s`. */
-export function ageText(ageMs: number): string {
+function ageText(ageMs: number): string {
   let seconds = Math.round(ageMs / 1000)
   const parts = AGE_UNITS.map(([unit, size]) => {
     const count = Math.floor(seconds / size)

@@ -9,7 +9,7 @@ import { StorageFatalError } from '../storage/fail-stop.ts'
 import { nextTurn } from './turn.ts'
 
 /** The message is one sentence for the operator. */
-export class JobError extends Error {
+class JobError extends Error {
   override readonly name = 'JobError'
 }
 

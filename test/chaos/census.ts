@@ -17,7 +17,7 @@ const LOGGED: Readonly<Record<string, string>> = {
 }
 
 /** A full matrix must reach these events, or it has not tested what it claims. */
-export const WANTED: readonly string[] = [
+const WANTED: readonly string[] = [
   'a leader took over',
   'a snapshot was installed',
   'history was cut on a member',

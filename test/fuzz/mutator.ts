@@ -6,7 +6,7 @@ import { edgeVarint, mutateFields } from './protobuf-fields.ts'
 import type { SeededRandom } from '../support/seeded-random.ts'
 
 /** Longer inputs are truncated, because short ones find the same bugs sooner. */
-export const INPUT_BYTES_MAX = 4096
+const INPUT_BYTES_MAX = 4096
 
 const EDGE_BYTES = [0, 1, 0x7f, 0x80, 0xff, 0x0a, 0x12, 0x3f, 0x40, 0xc0, 0xdd, 0xdf]
 /** Big-endian edge values for lengths and counts. */

@@ -3,7 +3,7 @@
 import { getHeapStatistics } from 'node:v8'
 import { Finding, type Decoder } from './decoder.ts'
 
-export const INPUT_MS_MAX = 50
+const INPUT_MS_MAX = 50
 const FREE_BYTES = 1024 * 1024
 const BYTES_PER_INPUT_BYTE = 4
 /** An input must exceed a limit on every repetition, since a pause or GC is not its fault. */
@@ -66,7 +66,7 @@ function excess(text: string): Excess {
   return { finding: new Finding(text), isFinal: false }
 }
 
-export function findingOf(error: unknown): Finding {
+function findingOf(error: unknown): Finding {
   if (error instanceof Finding) return error
   if (!(error instanceof Error)) return new Finding(`threw ${String(error)}`)
   const finding = new Finding(`${error.name}: ${error.message}`)

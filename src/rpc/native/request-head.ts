@@ -16,7 +16,7 @@ export interface HeadLimits {
 /** The request has no grpc-timeout. */
 export const NO_TIMEOUT = -1
 /** The request has no content-length. */
-export const NO_LENGTH = -1
+const NO_LENGTH = -1
 const NO_FIELDS: readonly HeaderField[] = []
 
 export class RequestHead {

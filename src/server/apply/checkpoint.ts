@@ -67,7 +67,7 @@ export const CHECKPOINT_FORMAT = 1
  */
 export const AUTH_FORMAT = 2
 /** Used only while there is a `standby` field. Version 0.2.0 would accept writes and end leases. */
-export const STANDBY_FORMAT = 3
+const STANDBY_FORMAT = 3
 
 export const EMPTY_CONF_STATE: ConfState = { voters: [], learners: [] }
 

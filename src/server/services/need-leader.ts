@@ -52,7 +52,7 @@ export class NeedLeader {
 }
 
 /** A streaming call and its response stream, wrapped so that they can be ended from outside. */
-export class LeaderBoundStream implements ResponseStream<unknown>, ClientCall {
+class LeaderBoundStream implements ResponseStream<unknown>, ClientCall {
   readonly #responses: ResponseStream<unknown>
   readonly #call: ClientCall
   readonly #onOver: () => void

@@ -10,7 +10,7 @@ import { fdatasync, fdatasyncSync, writev, writevSync } from 'node:fs'
 import { promisify } from 'node:util'
 
 /** A longer entry takes several writes. The system maps only the part that has been used. */
-export const PAGES_BYTES = 16 * 1024 * 1024
+const PAGES_BYTES = 16 * 1024 * 1024
 /**
  * Padding after an entry that reaches into unwritten space. Overwriting zeros halves the sync time
  * of a 5 KB entry, because the file system has no new block to record.

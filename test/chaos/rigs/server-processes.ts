@@ -24,7 +24,7 @@ async function isServerIn(folder: string, pid: string): Promise<boolean> {
   return program === process.execPath
 }
 
-export function signalAll(pids: readonly number[], signal: NodeJS.Signals): void {
+function signalAll(pids: readonly number[], signal: NodeJS.Signals): void {
   for (const pid of pids) {
     try {
       process.kill(pid, signal)

@@ -33,7 +33,7 @@ export function needsProgram(name: string): Requirement {
   }
 }
 
-export const needsLoopDevices: Requirement = () =>
+const needsLoopDevices: Requirement = () =>
   existsSync('/dev/loop-control') ? undefined : 'there are no loop devices here'
 
 export const NEEDS_IMAGES: readonly Requirement[] = [

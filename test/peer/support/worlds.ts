@@ -37,7 +37,7 @@ export interface World {
 export const clock: Clock = { nowMs: () => performance.now() }
 export const random: Random = { below: (bound) => Math.floor(Math.random() * bound) }
 
-export const TEST_LIMITS: Partial<PeerLimits> = {
+const TEST_LIMITS: Partial<PeerLimits> = {
   tickMs: 20,
   reconnectMinMs: 2,
   reconnectMaxMs: 20,
@@ -228,7 +228,7 @@ export async function pair<W extends World>(world: W): Promise<[Member, Member]>
   return [a, b]
 }
 
-export async function connectPair(world: World, a: Member, b: Member): Promise<void> {
+async function connectPair(world: World, a: Member, b: Member): Promise<void> {
   world.setPeers(a, [a.id, b.id])
   world.setPeers(b, [a.id, b.id])
   await connected(a, b)

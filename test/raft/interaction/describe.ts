@@ -38,7 +38,7 @@ export function describeEntry(entry: Entry): string {
   return `${entry.index}/${entry.term} ${describeProposed(entry)}`
 }
 
-export function describeEntries(entries: readonly Entry[]): string {
+function describeEntries(entries: readonly Entry[]): string {
   return `[${entries.map(describeEntry).join(', ')}]`
 }
 
@@ -50,7 +50,7 @@ export function describeHardState(state: HardState): string {
   return `term=${state.term} vote=${describeMember(state.vote)} commit=${state.commit}`
 }
 
-export function describeSoftState(state: SoftState): string {
+function describeSoftState(state: SoftState): string {
   return `${state.role} leader=${describeMember(state.leader)}`
 }
 
@@ -61,7 +61,7 @@ export function describeConfState(state: ConfState): string {
   return parts.join(' ')
 }
 
-export function describeSnapshot(snapshot: SnapshotMetadata): string {
+function describeSnapshot(snapshot: SnapshotMetadata): string {
   return `${snapshot.index}/${snapshot.term} ${describeConfState(snapshot.confState)}`
 }
 

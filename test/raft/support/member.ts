@@ -21,7 +21,7 @@ export { confStateOf, encodeConfChange } from './conf-changes.ts'
 export const SILENT: Logger = { debug() {}, info() {}, warn() {}, error() {} }
 
 /** Always the shortest election timeout. */
-export const NO_JITTER: Random = { below: () => 0 }
+const NO_JITTER: Random = { below: () => 0 }
 
 export function text(data: Uint8Array): string {
   return Buffer.from(data).toString('latin1')

@@ -83,7 +83,7 @@ class Agenda implements MemoryScheduler {
 }
 
 /** Lets a disk's writes complete at once, or holds them until the test releases them. */
-export class DiskGate {
+class DiskGate {
   readonly #held: (() => void)[] = []
   #isHeld = false
   /** The number of completed steps. */

@@ -68,7 +68,7 @@ export function encodeLine(line: HistoryLine): string {
 }
 
 /** Throws if the text is not a valid line. */
-export function decodeLine(text: string): HistoryLine {
+function decodeLine(text: string): HistoryLine {
   return lengthened(JSON.parse(text)) as HistoryLine
 }
 

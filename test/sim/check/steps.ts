@@ -229,7 +229,7 @@ export function describeOperation({ client, member, request }: Operation): strin
   return `${client}→${member} ${describeRequest(request)}`
 }
 
-export function describeRequest(request: Request): string {
+function describeRequest(request: Request): string {
   switch (request.type) {
     case 'put': {
       const lease = request.lease === undefined ? '' : ` lease ${request.lease}`

@@ -12,7 +12,7 @@ import { joinedOrigin, peerUrlOf } from '../world/origin.ts'
 import type { Answer } from '../clients/outcome.ts'
 import type { ClientContext } from '../clients/workload.ts'
 
-export const LOSE_ALL: PowerCut = { keeps: 0, keepInFlight: false, loseUnsynced: true }
+const LOSE_ALL: PowerCut = { keeps: 0, keepInFlight: false, loseUnsynced: true }
 
 const MEMBERS_MAX = 7
 const ADMIN_TIMEOUT_MS = 3000

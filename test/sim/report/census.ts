@@ -1,7 +1,7 @@
 /** Counts how often each hard situation occurred. */
 
 /** A run of many seeds must reach each of these, or it has not tested what it claims. */
-export const RARE = [
+const RARE = [
   'two candidates in one term',
   'leader change',
   'leader change with a snapshot in flight',

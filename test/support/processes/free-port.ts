@@ -30,7 +30,7 @@ export async function freeFirstPort(): Promise<number> {
 }
 
 /** Reserves the ports for this process. Returns false if any is reserved or in use. */
-export async function takePorts(ports: readonly number[]): Promise<boolean> {
+async function takePorts(ports: readonly number[]): Promise<boolean> {
   for (const port of ports) {
     if (process.platform === 'linux') {
       const claim = await listen({ path: `\0quorate-test-port-${port}` })
@@ -45,7 +45,7 @@ export async function takePorts(ports: readonly number[]): Promise<boolean> {
 }
 
 /** The upper bound is exclusive. */
-export function randomBetween(first: number, end: number): number {
+function randomBetween(first: number, end: number): number {
   return first + Math.floor(Math.random() * (end - first))
 }
 
