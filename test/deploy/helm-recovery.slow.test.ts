@@ -8,7 +8,7 @@ import { newAuthority, signedBy } from '../support/certificates.ts'
 import { isMissing, suiteName } from '../support/programs/programs.ts'
 import { BUCKET, s3Environment, SeaweedFs, WEED } from '../support/programs/seaweedfs.ts'
 import { IS_THOROUGH } from '../support/test-factor.ts'
-import { until } from '../support/until.ts'
+import { untilEventually } from '../support/until.ts'
 import { EVERYTHING } from './chart-values.ts'
 import { issueCertificates, LocalKubernetes, succeeds } from './local-kubernetes.ts'
 import { only, render, type Secrets } from './manifests.ts'
@@ -20,7 +20,7 @@ const PODS = ['quorate-0', 'quorate-1', 'quorate-2']
 const SHARED = { to: '/backups', existingClaim: 'shared', restoreIfEmpty: true }
 
 async function backupOf(cluster: LocalKubernetes, pods: string[], revision: number): Promise<void> {
-  await until(`the backup of revision ${revision}`, async () => {
+  await untilEventually(`the backup of revision ${revision}`, async () => {
     const urls = pods.map((pod) => cluster.urlOf(pod, 'http://0.0.0.0:2381/metrics'))
     const pages = await Promise.all(urls.map(async (url) => (await fetch(url)).text()))
     return pages.join('\n').includes(`\nquorate_backup_continuous_revision ${revision}\n`)

@@ -6,7 +6,7 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { isMissing, suiteName } from '../support/programs/programs.ts'
 import { builtRelease, findRelease, LAST_RELEASE } from '../support/programs/releases.ts'
 import { temporaryDirectory } from '../support/storage/storage.ts'
-import { until } from '../support/until.ts'
+import { untilEventually } from '../support/until.ts'
 import { LocalKubernetes } from './local-kubernetes.ts'
 import { CHART, render } from './manifests.ts'
 import { missingTool } from './tools.ts'
@@ -59,7 +59,7 @@ describe.skipIf(missing !== undefined)(`an installation${missing ?? ''}`, () => 
   test('refuses an upgrade while a restart would take the majority', async () => {
     const upgrade = render({ podLabels: { team: 'shop' } }, UPGRADE)
     await shop.member('quorate-0').kill9()
-    await until('a leader', () => shop.exec('quorate-1', 'put', 'color', 'blue'))
+    await untilEventually('a leader', () => shop.exec('quorate-1', 'put', 'color', 'blue'))
     const running = PODS.slice(1).map((pod) => shop.member(pod))
     await expect(shop.apply(upgrade)).rejects.toThrow(/not ready: quorate-0;/)
     expect(running.map((child) => child.running)).toEqual([true, true])
@@ -77,7 +77,7 @@ describe.skipIf(missing !== undefined)(`an installation${missing ?? ''}`, () => 
     const { ID: removed } = (await membersIn(shop)).members.find(({ name }) => name === PODS[2])!
     // The cluster refuses changes until its members have been connected for five seconds.
     const change = (...args: string[]) =>
-      until(args.join(' '), () => shop.exec('quorate-0', 'member', ...args))
+      untilEventually(args.join(' '), () => shop.exec('quorate-0', 'member', ...args))
     await change('remove', removed)
     await shop.member('quorate-2').waitForExit()
     // The kubelet restarts the container until the upgrade deletes the pod.

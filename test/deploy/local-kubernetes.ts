@@ -11,7 +11,7 @@ import { onTestFinished } from 'vitest'
 import { newAuthority, signedBy } from '../support/certificates.ts'
 import { Child } from '../support/processes/child-process.ts'
 import { freePort } from '../support/processes/free-port.ts'
-import { until } from '../support/until.ts'
+import { untilEventually } from '../support/until.ts'
 import { ROOT } from './files.ts'
 import { expand, NAMESPACE, only, variablesOf, type Manifest, type Secrets } from './manifests.ts'
 
@@ -115,7 +115,7 @@ export class LocalKubernetes {
     const { path } = this.#set!.spec.template.spec.containers[0].readinessProbe.httpGet
     const url = this.urlOf(pod, `http://0.0.0.0:2381${path}`)
     const isOver = async () => !child.running || (await fetch(url)).ok
-    const isReady = await until(pod, isOver).catch(() => false)
+    const isReady = await untilEventually(pod, isOver).catch(() => false)
     if (!isReady || !child.running) throw new Error(`${pod} is not ready\n${child.tail()}`)
   }
 

@@ -5,6 +5,7 @@ import { readFileSync, symlinkSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { blockIn } from '../docs/pages.ts'
+import { SELDOM } from '../support/patience.ts'
 import { temporaryDirectory } from '../support/storage/storage.ts'
 import { parseDocuments, readDeployed, ROOT } from './files.ts'
 import { issueCertificates, LocalKubernetes, succeeds } from './local-kubernetes.ts'
@@ -43,7 +44,7 @@ test.skipIf(noHelm !== undefined)(`the page's chart lacks no step${noHelm ?? ''}
     await child.waitForExit()
     return child.stderr
   }
-  await expect.poll(doctor).toContain('done: members, tls, compaction, backup, logins\n')
+  await expect.poll(doctor, SELDOM).toContain('done: members, tls, compaction, backup, logins\n')
   expect(manifests.map(({ kind }) => kind)).toContain('PrometheusRule')
 })
 

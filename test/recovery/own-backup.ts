@@ -2,7 +2,7 @@
 
 import { rmSync } from 'node:fs'
 import type { ClusterMember } from '../support/processes/cluster-member.ts'
-import { until } from '../support/until.ts'
+import { untilEventually } from '../support/until.ts'
 
 export async function metricOf(
   { clientUrl }: Pick<ClusterMember, 'clientUrl'>,
@@ -23,7 +23,7 @@ export async function saved(
   leader: Pick<ClusterMember, 'name' | 'clientUrl'>,
   revision: number,
 ): Promise<void> {
-  await until(`${leader.name} saves revision ${revision}`, async () => {
+  await untilEventually(`${leader.name} saves revision ${revision}`, async () => {
     return ((await metricOf(leader, 'quorate_backup_continuous_revision')) ?? 0) >= revision
   })
 }
@@ -31,7 +31,7 @@ export async function saved(
 /** Resolves once each member has left its note in its repository. */
 export async function noted(members: readonly ClusterMember[]): Promise<void> {
   for (const member of members) {
-    await until(`the note of ${member.name}`, async () => {
+    await untilEventually(`the note of ${member.name}`, async () => {
       return (await metricOf(member, 'quorate_job_running{name="backup-check"}')) === 0
     })
   }
@@ -39,16 +39,19 @@ export async function noted(members: readonly ClusterMember[]): Promise<void> {
 
 /** Resolves once the leader has found that a restore would work, or that it would not. */
 export async function restorable(leader: ClusterMember, expected = true): Promise<void> {
-  await until(`the backup is ${expected ? '' : 'not '}restorable`, async () => {
+  await untilEventually(`the backup is ${expected ? '' : 'not '}restorable`, async () => {
     return (await metricOf(leader, 'quorate_backup_restorable')) === Number(expected)
   })
 }
 
 export async function failing(member: ClusterMember, job: string, expected = true): Promise<void> {
-  await until(`the ${job} job of ${member.name} ${expected ? 'fails' : 'recovers'}`, async () => {
-    const seconds = await metricOf(member, `quorate_job_failing_seconds{name="${job}"}`)
-    return seconds !== undefined && seconds > 0 === expected
-  })
+  await untilEventually(
+    `the ${job} job of ${member.name} ${expected ? 'fails' : 'recovers'}`,
+    async () => {
+      const seconds = await metricOf(member, `quorate_job_failing_seconds{name="${job}"}`)
+      return seconds !== undefined && seconds > 0 === expected
+    },
+  )
 }
 
 /** Returns the words of the last command that the member has advised and that matches. */

@@ -7,6 +7,7 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { ROOT } from '../deploy/files.ts'
 import { blockIn, sectionOf } from '../docs/pages.ts'
 import { CertificateFolder } from '../support/certificates.ts'
+import { SELDOM } from '../support/patience.ts'
 import { isMissing, suiteName } from '../support/programs/programs.ts'
 import {
   builtRelease,
@@ -100,7 +101,7 @@ describe.skipIf(missing !== undefined)(`the Debian package${missing ?? ''}`, () 
     const resume = (script: string) => first(`. /run/variables; cd /mnt/shared\n${script}`)
     await first('echo export ETCDCTL_{DIAL,COMMAND}_TIMEOUT=30s > /run/variables')
     const health = 'quorate health --cluster --endpoints https://10.0.0.1:2379 --cacert ca.pem'
-    await expect.poll(() => resume(health)).toBeDefined()
+    await expect.poll(() => resume(health), SELDOM).toBeDefined()
     await resume(`${productionStep('4. Require logins')} export -p > /run/variables`)
     // This step follows at once, in a new shell.
     expect(await first(productionStep('6. Rehearse a restore'))).toMatch(/\nblue\n$/)
@@ -113,7 +114,7 @@ describe.skipIf(missing !== undefined)(`the Debian package${missing ?? ''}`, () 
     // A busy disk may cause a warning, and so another exit code.
     const doctor = `exec 2>&1; set +e; ${productionStep('7. Check the result')} true`
     await expect
-      .poll(() => resume(doctor))
+      .poll(() => resume(doctor), SELDOM)
       .toContain('done: members, tls, compaction, backup, logins\n')
     const targets = blockIn('docs/production.md', '5. Add alerts', 'yaml').match(/[\d.]+:\d+/g)!
     await resume(`unset ETCDCTL_CACERT; quorate health --endpoints ${targets.join()}`)
@@ -123,7 +124,7 @@ describe.skipIf(missing !== undefined)(`the Debian package${missing ?? ''}`, () 
     await first(recipe('Restore a cluster'))
     await Promise.all(machines.map((shell) => shell('systemctl start quorate')))
     const get = 'ETCDCTL_ENDPOINTS=https://10.0.0.3:2379 quorate get /config/color'
-    await expect.poll(() => resume(get)).toContain('blue')
+    await expect.poll(() => resume(get), SELDOM).toContain('blue')
   })
 
   test.runIf(IS_THOROUGH)('starts on a new disk that is mounted at its folder', async () => {

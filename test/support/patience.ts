@@ -4,3 +4,6 @@
  * failure names what was missing. QUORATE_TEST_PATIENCE sets it in seconds.
  */
 export const PATIENCE_MS = 1000 * Number(process.env['QUORATE_TEST_PATIENCE'] ?? 100)
+
+/** For an `expect.poll` that starts a process each time, which would otherwise keep a core busy. */
+export const SELDOM = { interval: 1000 }

@@ -22,7 +22,7 @@ import { freePort } from './free-port.ts'
 import type { Message } from '../clients/grpc-client.ts'
 import { PATIENCE_MS } from '../patience.ts'
 import type { TestBed } from './test-bed.ts'
-import { until } from '../until.ts'
+import { until, untilEventually } from '../until.ts'
 
 export interface ClusterOptions {
   /** The cluster stops with this test. Without one, as in a hook, the caller calls `killAll`. */
@@ -372,7 +372,7 @@ function tlsFlags(certificates: ServerCertificates | undefined): string[] {
 
 /** Resolves when the member answers a linearizable read. */
 export async function readyToServe(member: ClusterMember, timeoutMs = PATIENCE_MS): Promise<void> {
-  const answer = await until(
+  const answer = await untilEventually(
     `${member.name} answers`,
     async () => {
       if (!member.isRunning) return 'it has ended'
