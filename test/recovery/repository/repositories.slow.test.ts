@@ -2,11 +2,11 @@
 
 import { cpSync, mkdirSync, readdirSync, renameSync, rmSync, symlinkSync } from 'node:fs'
 import { join } from 'node:path'
-import { afterAll, expect, test, vi, type TestContext } from 'vitest'
+import { afterAll, expect, test, type TestContext } from 'vitest'
 import type { ClusterMember } from '../../support/processes/cluster-member.ts'
 import { readyToServe } from '../../support/processes/cluster.ts'
 import { TestBed } from '../../support/processes/test-bed.ts'
-import { until } from '../../support/until.ts'
+import { untilEventually } from '../../support/until.ts'
 import {
   advisedCommand,
   failing,
@@ -18,8 +18,6 @@ import {
   restorable,
   saved,
 } from '../own-backup.ts'
-
-vi.setConfig({ maxConcurrency: 6 })
 
 const bed = new TestBed()
 afterAll(() => bed.cleanUp())
@@ -199,7 +197,7 @@ test.concurrent(
     await readyToServe(production)
     await saved(production, await put(production, 'after the copy'))
     copy.launch(flagsOf(copy, 'production', repository))
-    await until('the fence', () => isFenced(copy))
+    await untilEventually('the fence', () => isFenced(copy))
     await copy.waitForOutput(/another copy of this cluster owns/)
     await failing(copy, 'backup')
     await restorable(production)
@@ -216,7 +214,7 @@ test.concurrent(
     const rehearsal = await emptyMember(test)
     await restoreInto(rehearsal, repository)
     rehearsal.launch(flagsOf(rehearsal, 'production', repository))
-    await until('the fence', () => isFenced(rehearsal))
+    await untilEventually('the fence', () => isFenced(rehearsal))
     expect(clustersIn(repository)).toEqual(new Set([(await production.status()).clusterId]))
     await restorable(production)
   },
@@ -236,7 +234,7 @@ test.concurrent(
 
     production.relaunch()
     await production.waitForOutput(/with another version of this data/)
-    await until('the fence', () => isFenced(production))
+    await untilEventually('the fence', () => isFenced(production))
     expect(await run(...advisedCommand(production, /--claim/))).toEqual([0, expect.any(String)])
     await production.waitForOutput(/serving again/)
     await saved(production, await put(production, 'later'))
@@ -293,7 +291,7 @@ test.concurrent(
     renameSync(`${dataDirectory}.missing`, dataDirectory)
     member.relaunch()
     await member.waitForOutput(/with another version of this data/)
-    await until('the fence', () => isFenced(member))
+    await untilEventually('the fence', () => isFenced(member))
     expect(await run('doctor', '--endpoints', member.endpoint)).toEqual([
       4,
       expect.stringContaining('another version of its data owns its backup'),

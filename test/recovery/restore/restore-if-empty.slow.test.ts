@@ -12,7 +12,7 @@ import { readyToServe, type ProcessCluster } from '../../support/processes/clust
 import { isMissing, suiteName } from '../../support/programs/programs.ts'
 import { BUCKET, SeaweedFs, stubS3Environment, WEED } from '../../support/programs/seaweedfs.ts'
 import { TestBed } from '../../support/processes/test-bed.ts'
-import { until } from '../../support/until.ts'
+import { untilEventually } from '../../support/until.ts'
 import { lostWrites, WriteLoad } from '../../support/clients/write-load.ts'
 import {
   advisedCommand,
@@ -95,7 +95,7 @@ async function survivesTheLossOfAll(cluster: ProcessCluster, test: TestContext):
   await saved(await cluster.leader(), revision)
 }
 
-test('three members come back from a shared folder, again and again', async (test) => {
+test.concurrent('three members come back from a shared folder, again and again', async (test) => {
   const repository = bed.temporaryDirectory()
   const cluster = await startCluster(test, () => repository)
   await survivesTheLossOfAll(cluster, test)
@@ -118,66 +118,59 @@ test('three members come back from a shared folder, again and again', async (tes
   expect(await keysOf(late)).toEqual([...keys, 'resumed'])
 })
 
-describe.skipIf(isMissing(WEED))(suiteName('with SeaweedFS', WEED), () => {
-  let s3: SeaweedFs
-  beforeAll(async () => {
-    s3 = await SeaweedFs.start()
-    return () => s3.stop()
-  })
+test.concurrent(
+  'one empty member waits for its silent peers, and then rejoins them',
+  async (test) => {
+    const repository = bed.temporaryDirectory()
+    const cluster = await startCluster(test, () => repository)
+    const id = await whole(cluster)
+    await saved(await cluster.leader(), await put(cluster.member(0), 'a'))
+    const [empty, ...others] = cluster.members as [ClusterMember, ...ClusterMember[]]
+    for (const other of others) other.pause()
+    await loseVolumes([empty])
+    empty.relaunch()
+    await empty.waitForOutput(WAITS)
+    for (const other of others) other.resume()
+    expect(await whole(cluster)).toBe(id)
+    expect(empty.output).not.toMatch(RESTORES)
+  },
+)
 
-  test('three members come back from a bucket', async (test) => {
-    stubS3Environment(s3.endpoint)
-    const repository = `s3://${BUCKET}/cluster`
-    const cluster = await startCluster(test, () => repository, '--backup-s3-endpoint', s3.endpoint)
-    await survivesTheLossOfAll(cluster, test)
-  })
-})
+test.concurrent(
+  'members with their own folders restore the newest copy, and never a stale one',
+  async (test) => {
+    const disks = bed.temporaryDirectory()
+    const cluster = await startCluster(test, (name) => join(disks, name))
+    const [stale, newest] = [cluster.member(0), cluster.member(2)]
+    for (const leader of [stale, newest]) {
+      await cluster.moveLeaderTo(leader)
+      await saved(leader, await put(leader, leader.name))
+    }
+    await untilEventually('the first leader has stopped its backup', async () => {
+      return (await metricOf(stale, 'quorate_job_running{name="backup"}')) === 0
+    })
+    await saved(newest, await put(newest, 'only in the newest'))
+    await noted(cluster.members)
+    const { child: doctor } = await bed.runQuorate(['doctor', '--endpoints', newest.endpoint])
+    expect(doctor.output).toMatch(/the members do not share one folder or bucket/)
+    await loseVolumes(cluster.members)
+    const restore = ['restore', join(disks, stale.name), '--data-dir', join(disks, 'by-hand')]
+    const { result, child } = await bed.runQuorate(restore)
+    expect([result.code, child.stderr]).toEqual([1, expect.stringMatching(/stale.* m2, m3 /)])
 
-test('one empty member waits for its silent peers, and then rejoins them', async (test) => {
-  const repository = bed.temporaryDirectory()
-  const cluster = await startCluster(test, () => repository)
-  const id = await whole(cluster)
-  await saved(await cluster.leader(), await put(cluster.member(0), 'a'))
-  const [empty, ...others] = cluster.members as [ClusterMember, ...ClusterMember[]]
-  for (const other of others) other.pause()
-  await loseVolumes([empty])
-  empty.relaunch()
-  await empty.waitForOutput(WAITS)
-  for (const other of others) other.resume()
-  expect(await whole(cluster)).toBe(id)
-  expect(empty.output).not.toMatch(RESTORES)
-})
+    for (const member of cluster.members) member.relaunch()
+    await readyToServe(newest)
+    expect(await keysOf(newest)).toEqual(['m1', 'm3', 'only in the newest'])
 
-test('members with their own folders restore the newest copy, and never a stale one', async (test) => {
-  const disks = bed.temporaryDirectory()
-  const cluster = await startCluster(test, (name) => join(disks, name))
-  const [stale, newest] = [cluster.member(0), cluster.member(2)]
-  for (const leader of [stale, newest]) {
-    await cluster.moveLeaderTo(leader)
-    await saved(leader, await put(leader, leader.name))
-  }
-  await until('the first leader has stopped its backup', async () => {
-    return (await metricOf(stale, 'quorate_job_running{name="backup"}')) === 0
-  })
-  await saved(newest, await put(newest, 'only in the newest'))
-  await noted(cluster.members)
-  const { child: doctor } = await bed.runQuorate(['doctor', '--endpoints', newest.endpoint])
-  expect(doctor.output).toMatch(/the members do not share one folder or bucket/)
-  await loseVolumes(cluster.members)
-  const restore = ['restore', join(disks, stale.name), '--data-dir', join(disks, 'by-hand')]
-  const { result, child } = await bed.runQuorate(restore)
-  expect([result.code, child.stderr]).toEqual([1, expect.stringMatching(/stale.* m2, m3 /)])
-
-  for (const member of cluster.members) member.relaunch()
-  await readyToServe(newest)
-  expect(await keysOf(newest)).toEqual(['m1', 'm3', 'only in the newest'])
-
-  await loseVolumes(cluster.members)
-  rmSync(join(disks, newest.name), { recursive: true })
-  for (const member of cluster.members) member.relaunch()
-  const refusing = await until('a refusal', () => cluster.members.find((one) => !one.isRunning))
-  expect(refusing.output).toMatch(/may be stale, because the backups of m3 went to a place that/)
-})
+    await loseVolumes(cluster.members)
+    rmSync(join(disks, newest.name), { recursive: true })
+    for (const member of cluster.members) member.relaunch()
+    const refusing = await untilEventually('a refusal', () =>
+      cluster.members.find((one) => !one.isRunning),
+    )
+    expect(refusing.output).toMatch(/may be stale, because the backups of m3 went to a place that/)
+  },
+)
 
 test.concurrent('members with their own folders come back with logins on', async (test) => {
   const disks = bed.temporaryDirectory()
@@ -193,13 +186,13 @@ test.concurrent('members with their own folders come back with logins on', async
   await saved(last, revision)
   await restorable(last)
   await last.ok('Auth.AuthEnable', {})
-  await until('a backup with logins', async () => {
+  await untilEventually('a backup with logins', async () => {
     const { newest } = await surveyRepository(new FolderStore(join(disks, last.name)))
     return newest.kind === 'saved' && newest.usersVersion?.endsWith(' on')
   })
   await loseVolumes(cluster.members)
   for (const member of cluster.members) member.relaunch()
-  await until('a refusal of a read without a login', async () => {
+  await untilEventually('a refusal of a read without a login', async () => {
     const read = await last.call('KV.Range', { key: Buffer.from('key') }, 1000)
     return !read.ok && read.message.includes('user name is empty')
   })
@@ -282,12 +275,29 @@ test.concurrent('empty members join the one that the operator has restored', asy
   await loseVolumes(cluster.members)
   for (const member of cluster.members)
     member.launch([...member.arguments, '--initial-cluster-token', 'renamed'])
-  const refusing = await until('a refusal', () => cluster.members.find((one) => !one.isRunning))
+  const refusing = await untilEventually('a refusal', () =>
+    cluster.members.find((one) => !one.isRunning),
+  )
   const { result, child } = await bed.runQuorate(advisedCommand(refusing, /--first-member/))
   expect([result.code, child.stderr]).toEqual([0, expect.stringContaining('join it')])
   refusing.relaunch()
   await whole(cluster)
   for (const member of cluster.members) expect(await keysOf(member)).toEqual(['key'])
+})
+
+describe.skipIf(isMissing(WEED))(suiteName('with SeaweedFS', WEED), () => {
+  let s3: SeaweedFs
+  beforeAll(async () => {
+    s3 = await SeaweedFs.start()
+    return () => s3.stop()
+  })
+
+  test('three members come back from a bucket', async (test) => {
+    stubS3Environment(s3.endpoint)
+    const repository = `s3://${BUCKET}/cluster`
+    const cluster = await startCluster(test, () => repository, '--backup-s3-endpoint', s3.endpoint)
+    await survivesTheLossOfAll(cluster, test)
+  })
 })
 
 test('an empty member rejoins its cluster without waiting for its repository', async (test) => {
