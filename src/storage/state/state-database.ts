@@ -218,7 +218,7 @@ export class StateDatabase {
   }
 
   /**
-   * Makes every earlier record write durable, or rejects; state-store.ts explains why this is
+   * Makes every earlier record write durable, or rejects; live-state.ts explains why this is
    * needed. `newestKey` is the stored key of the last put, or undefined if nothing was written
    * since opening. No record write may be in flight: LevelDB would group it with the barrier and
    * skip the barrier.

@@ -1,28 +1,15 @@
 /**
- * The state store on LevelDB. Records are written unsynced (record-flusher.ts), and a checkpoint
- * makes all of them durable.
- *
- * The checkpoint needs a barrier because LevelDB closes an old log file without fsync, so unsynced
- * writes can reach the disk out of order. compactRange switches to a new log file, then waits until
- * the old memtable is a synced table in the synced manifest. On an empty key range it does nothing
- * else.
- *
- * Invariant: a checkpoint that open() returns has every record written before it was saved.
+ * The state store on LevelDB. This file opens, replaces and closes it. The records and checkpoints of
+ * the open database are in live-state.ts.
  */
-
-import { join } from 'node:path'
 
 import type { BackendRecord } from '../../base/ports.ts'
 import { assert } from '../../base/assert.ts'
-import { keyFromBytes } from '../../base/key.ts'
 import { reasonOf } from '../../base/reason.ts'
 import { SharedRun } from '../../base/shared-run.ts'
-import { keyOf } from '../../mvcc/kv.ts'
-import { fromPieces, toPieces } from './checked-blocks.ts'
-import { encodeCheckpointCopy } from './checkpoint-record.ts'
-import { hashOfKey } from './dead-records.ts'
 import type { DiskWatch } from '../disk-watch.ts'
 import { FailStop } from '../fail-stop.ts'
+import { corrupt, type StorageFailure, unwritable } from '../failure.ts'
 import { REAL_FILES } from '../files.ts'
 import { type DiskSpace, UNLIMITED_SPACE } from '../free-space.ts'
 import type {
@@ -33,18 +20,14 @@ import type {
   StateStore,
   StorageOptions,
 } from '../ports.ts'
-import { decodeRecord, RecordCodec, storedBound } from '../record-codec.ts'
-import { partThatFits } from './reclaim-choice.ts'
-import { Reclaimer } from './reclaimer.ts'
-import { RecordFlusher } from './record-flusher.ts'
+import { storedBound } from '../record-codec.ts'
+import { IndexFile } from './index-file.ts'
+import { LiveState, type OpenDatabase } from './live-state.ts'
+import type { SavedRevisionRange } from './revision-ranges.ts'
 import { LevelStagedState } from './staged-state.ts'
 import { stampFilesIn } from './stamp-files.ts'
-import { COPY_POSITIONS, INDEX_FILE, openStateDatabase, RECORDS } from './state-database.ts'
-import type { OpenedStateDatabase, StateDatabase } from './state-database.ts'
+import { openStateDatabase, RECORDS, type OpenedStateDatabase } from './state-database.ts'
 import { StateDirectory } from './state-directory.ts'
-import { StateReads } from './state-reads.ts'
-import { type SavedRevisionRange, RevisionRanges } from './revision-ranges.ts'
-import { corrupt, explainFailure, type StorageFailure, unwritable } from '../failure.ts'
 
 export type OpenedStateStore =
   | {
@@ -100,104 +83,72 @@ export class LevelStateStore implements StateStore {
   readonly #directory: StateDirectory
   readonly #options: StorageOptions
   readonly #failStop: FailStop
-  readonly #codec: RecordCodec
   readonly #disk: DiskWatch | undefined
-  readonly #measuring = new SharedRun(() => this.#database.diskBytes())
-  #database: StateDatabase
-  #flusher: RecordFlusher
-  #reads: StateReads
-  #checkpointSequence: number
-  #checkpointBytes: number
-  #ranges: RevisionRanges
-  #reclaimer: Reclaimer
-  #discardCount = 0
-  /** That count when the saved index was begun. Undefined if the file is absent or was not loaded. */
-  #indexDiscardCount: number | undefined
-  #savingIndex: Promise<unknown> | undefined
-  #isSaving: boolean
-  #defragmenting: Promise<void>
+  readonly #indexFile: IndexFile
+  readonly #measuring = new SharedRun(() => this.#live.database.diskBytes())
+  #live: LiveState
+  #isSaving = false
+  #defragmenting = Promise.resolve()
   #staged: LevelStagedState | undefined
   #installing: Promise<void> | undefined
-  #removing: Promise<void>
-  #isClosed: boolean
-  #onWritten: (seconds: number) => void
+  #removing = Promise.resolve()
+  #isClosed = false
+  #onWritten: (seconds: number) => void = () => undefined
 
-  constructor(
-    directory: StateDirectory,
-    { database, saved }: Extract<OpenedStateDatabase, { ok: true }>,
-    options: StorageOptions,
-  ) {
+  constructor(directory: StateDirectory, opened: OpenDatabase, options: StorageOptions) {
     this.stamps = stampFilesIn(directory)
     this.#directory = directory
     this.#options = options
     this.#failStop = new FailStop(options.onFatal)
-    this.#codec = new RecordCodec()
     this.#disk = directory.files.watchDisk?.()
-    this.#database = database
-    this.#flusher = this.#newFlusher()
-    this.#reads = this.#newReads()
-    this.#checkpointSequence = saved?.sequence ?? 0
-    this.#checkpointBytes = saved?.checkpoint.length ?? 0
-    this.#ranges = new RevisionRanges(this.#directory.files.revisionRangeBytes)
-    this.#reclaimer = this.#newReclaimer()
-    this.#isSaving = false
-    this.#defragmenting = Promise.resolve()
-    this.#staged = undefined
-    this.#installing = undefined
-    this.#removing = Promise.resolve()
-    this.#isClosed = false
-    this.#onWritten = () => undefined
+    this.#indexFile = new IndexFile(directory)
+    this.#live = this.#liveStateOf(opened)
   }
 
   get bytesInUse(): number {
-    return this.#ranges.liveBytes
+    return this.#live.ranges.liveBytes
   }
 
   get checkpointBytes(): number {
-    return this.#checkpointBytes
+    return this.#live.checkpointBytes
   }
 
   get recordsInUse(): number {
-    return this.#ranges.liveRecords
+    return this.#live.ranges.liveRecords
   }
 
   get pendingBytes(): number {
-    return this.#flusher.bytes
+    return this.#live.flusher.bytes
   }
 
   get hasOpenReads(): boolean {
-    return !this.#reads.isEmpty
+    return !this.#live.reads.isEmpty
   }
 
   get hasOutdatedReads(): boolean {
-    return this.#reads.hasOutdated
+    return this.#live.reads.hasOutdated
   }
 
   get deadBytes(): number {
-    return this.#ranges.deadBytes
+    return this.#live.ranges.deadBytes
   }
 
   count(records: readonly BackendRecord[]): void {
-    this.#ranges.addAll(records)
+    this.#live.ranges.addAll(records)
   }
 
   saveRevisionRanges(): readonly SavedRevisionRange[] {
-    return this.#ranges.save()
+    return this.#live.ranges.save()
   }
 
   loadRevisionRanges(saved: readonly SavedRevisionRange[]): void {
-    this.#ranges = new RevisionRanges(this.#directory.files.revisionRangeBytes, saved)
-    this.#indexDiscardCount = saved.length > 0 ? this.#discardCount : undefined
+    this.#live.loadRanges(saved)
+    this.#indexFile.onLoaded(saved.length > 0)
   }
 
   get(key: Uint8Array): Uint8Array | undefined {
     this.#checkLive()
-    const name = keyFromBytes(key)
-    const pending = this.#flusher.find(name)
-    if (pending !== undefined) return pending.value
-    const storedKey = this.#codec.key(name)
-    const stored = this.#read(storedKey)
-    return stored === undefined ? undefined : this.#decode(storedKey, stored)
+    return this.#live.get(key)
   }
 
   get isDiskSlow(): boolean {
@@ -206,48 +157,33 @@ export class LevelStateStore implements StateStore {
 
   async prefetch(keys: readonly Uint8Array[]): Promise<number> {
     this.#checkLive()
-    const bytes = await this.#database.prefetch(keys.map(storedBound))
+    const bytes = await this.#live.database.prefetch(keys.map(storedBound))
     this.#disk?.onPrefetched()
     return bytes
   }
 
   put(key: Uint8Array, value: Uint8Array): void {
     this.#checkLive()
-    const name = keyFromBytes(key)
-    const replaced = this.#flusher.find(name)?.value
-    if (replaced !== undefined) this.#ranges.remove(name, key.length + replaced.length)
-    this.#ranges.add(name, key.length + value.length)
-    this.#flusher.add(name, value)
+    this.#live.put(key, value)
   }
 
   delete(key: Uint8Array): void {
-    const value = this.get(key)
-    if (value === undefined) return
-    const name = keyFromBytes(key)
-    this.#ranges.remove(name, key.length + value.length)
-    this.#flusher.add(name, undefined)
+    this.#checkLive()
+    this.#live.delete(key)
   }
 
   discard(key: Uint8Array): void {
-    const value = this.get(key)
-    if (value === undefined) return
-    this.#ranges.discard(keyFromBytes(key), key.length + value.length, hashOfKey(keyOf(value)))
-    this.#discardCount++
+    this.#checkLive()
+    if (this.#live.discard(key)) this.#indexFile.onDiscard()
   }
 
   canReclaim(scope: ReclaimScope): boolean {
-    return this.#reclaimer.choose(this.#ranges, scope) !== undefined
+    return this.#live.canReclaim(scope)
   }
 
   async reclaim(scope: ReclaimScope, isCancelled: () => boolean): Promise<boolean> {
     this.#checkLive()
-    const { freeBytes } = await this.#diskSpace()
-    const chosen = this.#reclaimer.choose(this.#ranges, scope)
-    if (chosen === undefined) return true
-    const run = partThatFits(this.#ranges, chosen, freeBytes)
-    if (run.length === 0) return false
-    await this.#database.use(() => this.#reclaimer.reclaim(this.#ranges, run, isCancelled))
-    return true
+    return this.#live.reclaim(scope, isCancelled)
   }
 
   async isDiskNearlyFull(): Promise<boolean> {
@@ -257,50 +193,32 @@ export class LevelStateStore implements StateStore {
 
   scan(start: Uint8Array, end: Uint8Array): AsyncGenerator<readonly BackendRecord[]> {
     this.#checkLive()
-    return this.#reads.scan(start, end)
+    return this.#live.reads.scan(start, end)
   }
 
   readAll(start?: Uint8Array): AsyncGenerator<readonly BackendRecord[]> {
     this.#checkLive()
-    return this.#reads.readAll(start)
+    return this.#live.reads.readAll(start)
   }
 
   async exportRecords<T>(capture: () => T): Promise<Exported<T>> {
     this.#checkLive()
-    return this.#reads.exportRecords(capture)
+    return this.#live.reads.exportRecords(capture)
   }
 
   flush(): Promise<void> {
-    return this.#flusher.flush()
+    return this.#live.flusher.flush()
   }
 
   flushBatch(): Promise<void> {
-    return this.#flusher.flushBatch()
+    return this.#live.flusher.flushBatch()
   }
 
   async saveCheckpoint(checkpoint: Uint8Array): Promise<void> {
     this.#checkLive()
     assert(!this.#isSaving, 'one checkpoint is saved at a time')
     this.#isSaving = true
-    await this.flush()
-    const sequence = this.#checkpointSequence + 1
-    const bytes = encodeCheckpointCopy({ sequence, checkpoint })
-    try {
-      await this.#flusher.barrier()
-      for (const position of COPY_POSITIONS) {
-        if (this.#failStop.failed) return await this.#failStop.never()
-        await this.#database.writeCopy(position, bytes)
-      }
-      await this.#database.settleCopies()
-      await this.#database.trimInfoLogs()
-      if (await this.#database.needsRenewal())
-        await this.#reads.ifUnused(() => this.#flusher.barrier(() => this.#database.renew()))
-    } catch (error) {
-      this.#fail('saving a checkpoint to', error)
-    }
-    if (this.#failStop.failed) await this.#failStop.never()
-    this.#checkpointSequence = sequence
-    this.#checkpointBytes = checkpoint.length
+    await this.#live.saveCheckpoint(checkpoint)
     this.#isSaving = false
   }
 
@@ -323,12 +241,12 @@ export class LevelStateStore implements StateStore {
     const ready = this.#staged
     assert(ready !== undefined && ready === staged, 'a staged state of this store is installed')
     assert(!this.#isSaving, 'no checkpoint is saved while a state is installed')
-    assert(!this.#reads.has('scan'), 'no scan is under way when a state is installed')
+    assert(!this.#live.reads.has('scan'), 'no scan is under way when a state is installed')
     ready.markInstalled()
-    this.#reads.refuse()
-    this.#flusher.end()
+    this.#live.reads.refuse()
+    this.#live.flusher.end()
     this.#installing = this.#install().catch((error: unknown) => {
-      this.#fail('installing a state in', error)
+      this.#live.fail('installing a state in', error)
       return this.#failStop.never()
     })
     await this.#installing
@@ -336,17 +254,12 @@ export class LevelStateStore implements StateStore {
 
   saveIndex(blocks: AsyncIterable<Uint8Array>): Promise<void> {
     this.#checkLive()
-    const discardCount = this.#discardCount
-    const saving = this.#directory.files
-      .writeAtomically(this.#indexPath, toPieces(blocks))
-      .then(() => void (this.#indexDiscardCount = discardCount))
-    this.#savingIndex = saving.catch(() => undefined)
-    return saving
+    return this.#indexFile.save(blocks)
   }
 
   readIndex(): AsyncIterable<Uint8Array> {
     this.#checkLive()
-    return fromPieces(this.#directory.files.readPieces(this.#indexPath))
+    return this.#indexFile.read()
   }
 
   observeWrites(onWritten: (seconds: number) => void): void {
@@ -360,7 +273,7 @@ export class LevelStateStore implements StateStore {
   async defragment(start?: Uint8Array): Promise<void> {
     await this.#installing
     await this.flush()
-    const defragmenting = this.#database.rewriteRecords(
+    const defragmenting = this.#live.database.rewriteRecords(
       start === undefined ? RECORDS.start : storedBound(start),
     )
     this.#defragmenting = defragmenting.catch(() => undefined)
@@ -371,46 +284,38 @@ export class LevelStateStore implements StateStore {
     const { files, live } = this.#directory
     const damage = await files.audit?.checkReplaced(live)
     if (damage !== undefined) throw await this.#onDamage(damage)
-    const isIndexOutdated = (): boolean => this.#indexDiscardCount !== this.#discardCount
-    if (isIndexOutdated()) await this.#savingIndex
-    if (isIndexOutdated()) await files.remove(this.#indexPath)
+    await this.#indexFile.removeIfOutdated()
     await this.#removing
   }
 
   async close(): Promise<void> {
     this.#isClosed = true
-    this.#reads.refuse()
+    this.#live.reads.refuse()
     if (!this.#failStop.failed) {
       await this.#installing
       await this.flush()
-      await this.#flusher.idle()
+      await this.#live.flusher.idle()
     }
-    this.#flusher.end()
-    await this.#reads.end()
+    this.#live.flusher.end()
+    await this.#live.reads.end()
     await this.#staged?.abort()
     await this.#removing
-    await this.#database.close()
+    await this.#live.database.close()
   }
 
   /** Drops the old state's buffered writes, since the new state supersedes them. */
   async #install(): Promise<void> {
-    await this.#flusher.idle()
+    await this.#live.flusher.idle()
     await this.#defragmenting
-    await this.#reads.end()
+    await this.#live.reads.end()
     await this.#removing
-    await this.#database.close()
+    await this.#live.database.close()
     await this.#directory.switch()
     const { files, live } = this.#directory
     const opened = await openStateDatabase(files, live, { ...this.#options, hasNewTables: false })
     if (!opened.ok) throw new Error(opened.message)
     if (opened.saved === undefined) throw new Error('the installed state has no checkpoint')
-    this.#database = opened.database
-    this.#flusher = this.#newFlusher()
-    this.#reads = this.#newReads()
-    this.#checkpointSequence = opened.saved.sequence
-    this.#checkpointBytes = opened.saved.checkpoint.length
-    this.#ranges = new RevisionRanges(this.#directory.files.revisionRangeBytes)
-    this.#reclaimer = this.#newReclaimer()
+    this.#live = this.#liveStateOf(opened)
     this.#installing = undefined
     this.#removing = this.#removeOld()
   }
@@ -435,70 +340,20 @@ export class LevelStateStore implements StateStore {
     assert(this.#installing === undefined, 'a state store that is being replaced is left alone')
   }
 
-  get #indexPath(): string {
-    return join(this.#directory.live, INDEX_FILE)
-  }
-
-  /** Call this for each newly opened database. */
-  #newReads(): StateReads {
-    return new StateReads({
+  #liveStateOf(opened: OpenDatabase): LiveState {
+    return new LiveState(opened, {
       directory: this.#directory,
-      database: this.#database,
-      flusher: this.#flusher,
-      rangesFrom: (start) => this.#ranges.save(start),
+      failStop: this.#failStop,
+      disk: this.#disk,
       diskSpace: () => this.#diskSpace(),
-      decode: (storedKey, stored) => this.#decode(storedKey, stored),
-      onReadError: (error) => this.#fail('reading', error),
+      onWritten: (seconds) => this.#onWritten(seconds),
       onDamage: (damage) => this.#onDamage(damage),
     })
   }
 
   /** Removes the saved index, so that the next start checks all tables first and refuses to run. */
   async #onDamage(damage: string): Promise<Error> {
-    const { files, live } = this.#directory
-    await files.remove(this.#indexPath).catch(() => undefined)
-    return this.#failStop.fail(corrupt(live, damage).message)
-  }
-
-  #newReclaimer(): Reclaimer {
-    return new Reclaimer({
-      database: this.#database,
-      flusher: this.#flusher,
-      reads: this.#reads,
-      codec: this.#codec,
-      sizeOf: (key) => key.length + (this.get(key)?.length ?? 0),
-    })
-  }
-
-  #newFlusher(): RecordFlusher {
-    return new RecordFlusher(this.#database, this.#codec, {
-      failStop: this.#failStop,
-      onError: (error) => void this.#fail('writing to', error),
-      onWritten: (seconds) => this.#onWritten(seconds),
-    })
-  }
-
-  #read(storedKey: Buffer): Uint8Array | undefined {
-    try {
-      const startMs = performance.now()
-      const stored = this.#database.records.getSync(storedKey)
-      this.#disk?.onRead(performance.now() - startMs)
-      return stored
-    } catch (error) {
-      throw this.#fail('reading', error)
-    }
-  }
-
-  #decode(storedKey: Uint8Array, stored: Uint8Array): Uint8Array {
-    const value = decodeRecord(storedKey, stored)
-    if (value !== undefined) return value
-    const name = Buffer.from(storedKey.subarray(1)).toString('hex')
-    const damage = `the checksum of record ${name} does not match`
-    throw this.#failStop.fail(corrupt(this.#directory.live, damage).message)
-  }
-
-  #fail(doing: string, error: unknown): Error {
-    const message = explainFailure(`${doing} the state store`, this.#directory.live, error)
-    return this.#failStop.fail(message, error)
+    await this.#indexFile.remove().catch(() => undefined)
+    return this.#failStop.fail(corrupt(this.#directory.live, damage).message)
   }
 }

@@ -22,8 +22,8 @@ export const STORAGE_MUTANTS: readonly Mutant[] = [
   {
     name: 'checkpoint-before-records',
     bug: 'the applied index is durable before the applied changes (etcd #13766)',
-    file: 'storage/state/state-store.ts',
-    was: '      await this.#flusher.barrier()\n',
+    file: 'storage/state/live-state.ts',
+    was: '      await flusher.barrier()\n',
     is: '',
     profile: 'crash-storm',
   },
@@ -60,8 +60,8 @@ export const STORAGE_MUTANTS: readonly Mutant[] = [
     // Otherwise the checkpoint would become durable a little later.
     also: [
       {
-        file: 'storage/state/state-store.ts',
-        was: '      await this.#database.settleCopies()\n',
+        file: 'storage/state/live-state.ts',
+        was: '      await database.settleCopies()\n',
         is: '',
       },
     ],
