@@ -35,6 +35,7 @@ export class MemberServer {
   readonly #interceptors: Interceptors
   readonly #pulse: Pulse
   #isCaughtUp = false
+  #onLeading: (() => void) | undefined
   #isStopped = false
 
   constructor(storage: OpenedStorage, member: Bootstrapped, options: MemberOptions) {
@@ -137,6 +138,11 @@ export class MemberServer {
     return this.#parts.consensus.leadingTerm !== undefined
   }
 
+  /** Calls the listener each time that Raft advances while this member leads. */
+  observeLeading(listener: () => void): void {
+    this.#onLeading = listener
+  }
+
   /** Proposes a request for one of the member's own jobs. Resolves with whether it was applied. */
   async propose(request: ProposedRequest): Promise<boolean> {
     return (await this.#parts.consensus.proposer.propose(request, SERVER, 'upkeep')).ok
@@ -212,6 +218,7 @@ export class MemberServer {
         readIndex.onApplied()
         upkeep.onAdvanced()
         startup.onAdvanced()
+        if (this.#onLeading !== undefined && this.isLeading) this.#onLeading()
       },
     })
   }

@@ -11,6 +11,7 @@ import {
 import type { Remote } from '../../backup/port-calls.ts'
 import type { BackupStatus } from '../../backup/ports.ts'
 import { RevisionTails } from '../../backup/revision-tail.ts'
+import { assert } from '../../base/assert.ts'
 import type { Logger } from '../../base/ports.ts'
 import {
   BackupReport_Restorability as Restorability,
@@ -66,10 +67,7 @@ class BackupJobs {
     name: 'backup',
     isDue: () => this.#isWriter(),
     run: (signal, setProblem) => this.#lead(signal, setProblem),
-    onStopping: () => {
-      this.#phase = 'stopping'
-      this.#isWriter()
-    },
+    onStopping: () => this.#onStopping(),
     onStopped: () => this.#close(),
   }
 
@@ -84,13 +82,14 @@ class BackupJobs {
   readonly #tails: RevisionTails
   readonly #member: MemberCalls
   #running: RunningBackup | undefined
-  /** A member that leads while it stops becomes `finishing`, and saves what it has acknowledged. */
-  #phase: 'serving' | 'stopping' | 'finishing' | 'stopped' = 'serving'
+  /** The member has led since it began to stop, so it must save what it has acknowledged. */
+  #hasLedWhileStopping = false
+  #isClosed = false
   #checked: RepositoryCheck | undefined
   /** The first check has ended, even if with a crash. */
   #hasChecked = false
-  /** The facts at the last good check, and the time of the next. */
-  #nextCheck = { version: '', atMs: 0 }
+  /** The facts at the last good check, and the time of the next. Undefined if one is due now. */
+  #nextCheck: { readonly version: string; readonly atMs: number } | undefined
   #leader: LeaderStatus | undefined
   /** The Unix time at which this member's turn as the writer began. */
   #leadingSinceMs = 0
@@ -111,9 +110,14 @@ class BackupJobs {
   }
 
   #isWriter(): boolean {
-    const { isLeading } = this.#parts.server
-    if (isLeading && this.#phase === 'stopping') this.#phase = 'finishing'
-    return isLeading || this.#phase === 'finishing'
+    return this.#parts.server.isLeading || (this.#hasLedWhileStopping && !this.#isClosed)
+  }
+
+  /** Another member that stops may still hand the leadership to this one. */
+  #onStopping(): void {
+    const { server } = this.#parts
+    this.#hasLedWhileStopping = server.isLeading
+    server.observeLeading(() => (this.#hasLedWhileStopping = true))
   }
 
   /** Superseded data is not served, so the start waits for the first check, and then for the fence. */
@@ -124,6 +128,7 @@ class BackupJobs {
   }
 
   #isCheckDue(): boolean {
+    if (this.#nextCheck === undefined) return true
     const { version, atMs } = this.#nextCheck
     return this.#nowMs() >= atMs || version !== versionOf(this.#member.facts())
   }
@@ -134,7 +139,7 @@ class BackupJobs {
       signal.addEventListener('abort', () => resolve(undefined))
     })
     // It stays due until it succeeds.
-    this.#nextCheck = { version: '', atMs: 0 }
+    this.#nextCheck = undefined
     while (!signal.aborted) {
       const version = versionOf(this.#member.facts())
       const hung = setTimeout(() => setProblem(`${location} does not respond`), LONGEST_LAG_MS)
@@ -156,6 +161,7 @@ class BackupJobs {
 
   async #lead(signal: AbortSignal, setProblem: SetProblem): Promise<void> {
     const { server, settings, logger } = this.#parts
+    assert(!this.#isBackingUp, "the member's last turn as the writer has ended")
     const running = this.#backup()
     this.#leader = undefined
     this.#isBackingUp = true
@@ -209,20 +215,20 @@ class BackupJobs {
   /** Starts another if the last one has ended. */
   #backup(): RunningBackup {
     if (this.#running !== undefined) return this.#running
-    if (this.#phase === 'stopped') throw new Error('the member has stopped')
+    if (this.#isClosed) throw new Error('the member has stopped')
     const running = this.#parts.start(this.#member)
     this.#running = running
     void running.ended.then(() => {
       this.#running = undefined
       this.#tails.clear()
       // The next one knows nothing about the repository.
-      this.#nextCheck = { version: '', atMs: 0 }
+      this.#nextCheck = undefined
     })
     return running
   }
 
   async #close(): Promise<void> {
-    this.#phase = 'stopped'
+    this.#isClosed = true
     this.#running?.kill()
     await this.#running?.ended
   }

@@ -8,33 +8,41 @@ import {
 } from '../../../src/codec/quoratepb.ts'
 import { backupJobs, type MemberJobParts } from '../../../src/recovery/jobs/backup-jobs.ts'
 
-/** Starts the job on a member that always leads, and whose thread finds the backup restorable. */
-async function restorableBackup() {
-  let report!: () => BackupReport
+/** Returns the job of a member that leads, and whose thread finds the backup restorable. */
+function leaderJob() {
+  const seen = { report: undefined as unknown as () => BackupReport, onLeading: (): void => {} }
   let crash!: (error: Error) => void
   const calls = {
     lead: () => new Promise((_resolve, reject) => (crash = reject)),
     stopLeading: async () => crash(new Error('stopped')),
     leaderStatus: async () => ({ verdict: { kind: 'restorable' } }),
   }
-  const [job] = backupJobs({
-    server: {
-      isLeading: true,
-      view: {
-        applier: { repositories: { list: [] } },
-        onCommit: () => undefined,
-        wallMs: () => 0,
-        clock: { nowMs: () => 0 },
-      },
-      metrics: { registry: new Registry() },
-      reportBackupWith: (given: typeof report) => (report = given),
+  const server = {
+    isLeading: true,
+    view: {
+      applier: { repositories: { list: [] } },
+      onCommit: () => undefined,
+      wallMs: () => 0,
+      clock: { nowMs: () => 0 },
     },
+    metrics: { registry: new Registry() },
+    reportBackupWith: (given: () => BackupReport) => (seen.report = given),
+    observeLeading: (given: () => void) => (seen.onLeading = given),
+  }
+  const [job] = backupJobs({
+    server,
     settings: { location: 'place' },
     logger: { warn: () => undefined },
     start: () => ({ calls, ended: new Promise(() => undefined) }),
   } as unknown as MemberJobParts)
+  return { job: job!, server, seen, crash: (error: Error) => crash(error) }
+}
+
+async function restorableBackup() {
+  const { job, seen, crash } = leaderJob()
+  const { report } = seen
   const turn = new AbortController()
-  const running = job!.run(turn.signal, () => undefined)
+  const running = job.run(turn.signal, () => undefined)
   await expect.poll(() => report().restorability).toBe(Restorability.RESTORABLE)
   return { report, turn, running, crash }
 }
@@ -51,4 +59,20 @@ test('a backup whose thread has crashed is not reported as restorable', async ()
   crash(new Error('crashed'))
   await expect(running).rejects.toThrow('crashed')
   expect(report().restorability).toBe(Restorability.UNKNOWN)
+})
+
+test('a member that leads when it begins to stop stays the writer', () => {
+  const { job, server } = leaderJob()
+  job.onStopping?.()
+  server.isLeading = false
+  expect(job.isDue()).toBe(true)
+})
+
+test('a follower that leads for a moment while it stops becomes the writer', () => {
+  const { job, server, seen } = leaderJob()
+  server.isLeading = false
+  job.onStopping?.()
+  expect(job.isDue()).toBe(false)
+  seen.onLeading()
+  expect(job.isDue()).toBe(true)
 })
