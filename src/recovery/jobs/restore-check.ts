@@ -2,6 +2,7 @@
 
 import type { BackupStore } from '../../backup/backup-store.ts'
 import type { BackupClock } from '../../backup/ports.ts'
+import { assert } from '../../base/assert.ts'
 import { reasonOf } from '../../base/reason.ts'
 import type { BackupReport } from '../../codec/quoratepb.ts'
 import { surveyRepository } from '../repository/repository-survey.ts'
@@ -37,7 +38,8 @@ export class RestoreCheck {
   #verdict: RestoreVerdict = CHECKING
   /** The verdict is about this chain and these members. */
   #subject = { chainId: '', members: '' }
-  #problemSinceMs: number | undefined
+  /** The problem of the last look, and the time since which there has been any. */
+  #problem: { readonly cause: RestoreProblem['cause']; readonly sinceMs: number } | undefined
 
   constructor(parts: RestoreCheckParts) {
     this.#parts = parts
@@ -58,7 +60,10 @@ export class RestoreCheck {
         if (this.#verdict.kind === 'restorable') this.#verdict = CHECKING
         this.#subject = { chainId, members }
       } else if (clock.nowMs() < dueMs) continue
-      const problem = await this.#look().catch((error: unknown) => ({ reason: reasonOf(error) }))
+      const problem = await this.#look().catch((error: unknown): RestoreProblem => ({
+        cause: 'unreadable',
+        reason: reasonOf(error),
+      }))
       if (!signal.aborted) this.#conclude(problem)
       dueMs = clock.nowMs() + this.#pauseMs()
     }
@@ -78,35 +83,32 @@ export class RestoreCheck {
 
   #conclude(problem: RestoreProblem | undefined): void {
     const { clock, member } = this.#parts
-    const was = this.#verdict
+    const earlier = this.#problem
+    const wasRefused = this.#verdict.kind === 'refused'
+    assert(!wasRefused || earlier !== undefined, 'a refusal has a problem')
     if (problem === undefined) {
-      if (was.kind === 'refused') void member.log('info', 'a restore would work again')
-      this.#problemSinceMs = undefined
+      if (wasRefused) void member.log('info', 'a restore would work again')
+      this.#problem = undefined
       this.#verdict = { kind: 'restorable' }
       return
     }
-    this.#problemSinceMs ??= clock.nowMs()
-    const graceMs = problem.isUncertain === true ? UNCERTAIN_GRACE_MS : GRACE_MS
-    if (was.kind !== 'refused' && clock.nowMs() - this.#problemSinceMs < graceMs) {
+    const { cause, isUncertain = false } = problem
+    const sinceMs = earlier?.sinceMs ?? clock.nowMs()
+    this.#problem = { cause, sinceMs }
+    if (!wasRefused && clock.nowMs() - sinceMs < (isUncertain ? UNCERTAIN_GRACE_MS : GRACE_MS)) {
       this.#verdict = CHECKING
       return
     }
     const reason = `a restore would not work: ${problem.reason}`
-    if (was.kind !== 'refused' || withoutNumbers(was.reason) !== withoutNumbers(reason))
-      void member.log('warn', reason)
+    if (!wasRefused || cause !== earlier?.cause) void member.log('warn', reason)
     this.#verdict = { kind: 'refused', reason }
   }
 
   /** A problem is looked at again soon, and then less and less often. */
   #pauseMs(): number {
     const { store, clock } = this.#parts
-    if (this.#problemSinceMs === undefined) return CHECK_MS
-    const problemMs = clock.nowMs() - this.#problemSinceMs
+    if (this.#problem === undefined) return CHECK_MS
+    const problemMs = clock.nowMs() - this.#problem.sinceMs
     return Math.min(Math.max(store.writeIntervalMs, problemMs / 4), CHECK_MS)
   }
-}
-
-/** Revisions and times differ between two looks at the same problem. */
-function withoutNumbers(text: string): string {
-  return text.replaceAll(/\d+/g, '')
 }

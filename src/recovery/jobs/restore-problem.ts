@@ -6,13 +6,28 @@
 import { headOf } from '../../backup/chain/catalog.ts'
 import type { BackupReport } from '../../codec/quoratepb.ts'
 import { decodeOffer, offerOf, type Offer } from '../restore/offer.ts'
-import type { Survey } from '../repository/repository-survey.ts'
+import type { NewestState, Survey } from '../repository/repository-survey.ts'
 import { commandText, type RepositoryName } from '../repository/repository-texts.ts'
 import type { OwnFacts } from '../ports.ts'
-import { chosenInsteadOf, doubtAbout } from '../restore/restore-choice.ts'
+import { chosenInsteadOf, doubtAbout, type Doubt } from '../restore/restore-choice.ts'
 import { doubtText, runningRemedies, unusableText } from '../restore/restore-texts.ts'
 
+type Cause =
+  | 'unreadable'
+  | 'damaged-note'
+  | Exclude<NewestState['kind'], 'saved'>
+  | 'damaged-file'
+  | 'other-writer'
+  | 'unreported'
+  | 'other-member'
+  | Doubt['kind']
+  | 'not-restoring'
+  | 'other-list'
+  | 'other-founding'
+
 export interface RestoreProblem {
+  /** Stays the same while the problem lasts. The revisions, times and files in `reason` do not. */
+  readonly cause: Cause
   readonly reason: string
   /** It is usual for a while after a member has started, or has become the leader. */
   readonly isUncertain?: boolean
@@ -32,20 +47,23 @@ export function restoreProblem(outlook: Outlook): RestoreProblem | undefined {
   const { newest } = survey
   const remedies = runningRemedies(repository, headOf(survey.catalog, facts.clusterId)?.last.number)
   if (survey.damagedNote !== undefined)
-    return { reason: `${survey.damagedNote} is damaged; remove it` }
-  if (newest.kind !== 'saved') return { reason: unusableText(repository, survey, newest, remedies) }
-  if (newest.damage !== undefined) return { reason: newest.damage }
+    return { cause: 'damaged-note', reason: `${survey.damagedNote} is damaged; remove it` }
+  if (newest.kind !== 'saved')
+    return { cause: newest.kind, reason: unusableText(repository, survey, newest, remedies) }
+  if (newest.damage !== undefined) return { cause: 'damaged-file', reason: newest.damage }
   const { clusterId, revision, timeline } = newest.plan
   if (clusterId !== facts.clusterId || revision > facts.revision) {
     const state = `revision ${revision} of history ${timeline}, which this cluster did not write`
-    return { reason: `it would get ${state}` }
+    return { cause: 'other-writer', reason: `it would get ${state}` }
   }
 
   const offers = new Map<string, Offer>()
   for (const name of facts.members) {
     const offer = offerOfMember(name, outlook)
-    if (offer === undefined)
-      return { reason: `${name} has not reported a place that it can use`, isUncertain: true }
+    if (offer === undefined) {
+      const reason = `${name} has not reported a place that it can use`
+      return { cause: 'unreported', reason, isUncertain: true }
+    }
     offers.set(name, offer)
   }
   const chosen = chosenInsteadOf(facts.name, offers)
@@ -54,10 +72,11 @@ export function restoreProblem(outlook: Outlook): RestoreProblem | undefined {
     const reason =
       `it would use the place of ${chosen}, which lacks the newest state; run ${list} there, ` +
       `and move the leadership to ${chosen} to bring it up to date`
-    return { reason, isUncertain: true }
+    return { cause: 'other-member', reason, isUncertain: true }
   }
   const doubt = doubtAbout(facts.name, survey, newest, offers)
-  if (doubt !== undefined) return { reason: doubtText(repository, doubt, { timeline }, remedies) }
+  if (doubt !== undefined)
+    return { cause: doubt.kind, reason: doubtText(repository, doubt, { timeline }, remedies) }
   return settingsProblem(outlook)
 }
 
@@ -86,12 +105,14 @@ function settingsProblem({ facts, reports }: Outlook): RestoreProblem | undefine
     const { name } = member
     if (member.listed.length === 0) {
       return {
+        cause: 'not-restoring',
         reason: `${restoring.name} has --restore-if-empty, and would wait for ${name}, which lacks it`,
       }
     }
     if (member.listed.join() !== facts.members.join()) {
       const members = facts.members.join(', ')
       return {
+        cause: 'other-list',
         reason: `--initial-cluster of ${name} lists ${member.listed.join(', ')}: restart it with all of ${members}`,
         // After a restore, the others rejoin one at a time.
         isUncertain: facts.members.every((one) => member.listed.includes(one)),
@@ -99,6 +120,7 @@ function settingsProblem({ facts, reports }: Outlook): RestoreProblem | undefine
     }
     if (member.foundingId !== restoring.foundingId) {
       return {
+        cause: 'other-founding',
         reason: `${restoring.name} and ${name} would not find each other: give them the same --initial-cluster and --initial-cluster-token`,
       }
     }

@@ -26,7 +26,11 @@ test('finds no problem if --initial-cluster lists exactly the members', async ()
 
 test('reports a member that --initial-cluster lacks without delay', async () => {
   const reason = '--initial-cluster of a lists a: restart it with all of a, b'
-  expect(await problemOf(['a', 'b'], ['a'])).toEqual({ reason, isUncertain: false })
+  expect(await problemOf(['a', 'b'], ['a'])).toEqual({
+    cause: 'other-list',
+    reason,
+    isUncertain: false,
+  })
 })
 
 test('gives a listed member time to rejoin after a restore', async () => {
