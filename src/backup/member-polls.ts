@@ -2,6 +2,7 @@
 
 import type { AppliedState } from '../server/member-view.ts'
 import type { CurrentUsers } from './ports.ts'
+import { encodeUsersVersion } from './users-version.ts'
 
 export interface MemberPolls {
   leaseIds(): bigint[]
@@ -11,7 +12,7 @@ export interface MemberPolls {
 }
 
 export function memberPolls(state: Pick<AppliedState, 'leases' | 'auth'>): MemberPolls {
-  const usersVersion = (): string => usersVersionOf(state.auth.revision, state.auth.enabled)
+  const usersVersion = (): string => encodeUsersVersion(state.auth)
   return {
     leaseIds: () => Array.from(state.leases.all(), ({ id }) => id),
     grantedTtls: (ids) =>
@@ -22,8 +23,4 @@ export function memberPolls(state: Pick<AppliedState, 'leases' | 'auth'>): Membe
       return version === known ? undefined : { version, auth: state.auth.state() }
     },
   }
-}
-
-export function usersVersionOf(revision: number, isEnabled: boolean): string {
-  return `${revision} ${isEnabled ? 'on' : 'off'}`
 }

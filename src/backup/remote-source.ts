@@ -7,8 +7,8 @@ import { grantedTtls, listLeases } from '../client/lease-queries.ts'
 import { currentRevision, followRevisions } from '../client/revision-feed.ts'
 import { STATUS } from '../rpc/status.ts'
 import { downloadSnapshot, type DownloadCalls } from '../server/etcd-files/snapshot-download.ts'
-import { usersVersionOf } from './member-polls.ts'
 import type { BackupSource } from './ports.ts'
+import { encodeUsersVersion } from './users-version.ts'
 
 /** The caller closes the client. */
 export function remoteSource(
@@ -36,7 +36,7 @@ export function remoteSource(
     async usersVersion() {
       try {
         const { enabled, authRevision } = await client.auth.authStatus({})
-        return usersVersionOf(authRevision, enabled)
+        return encodeUsersVersion({ revision: authRevision, enabled })
       } catch (error) {
         if (hasCode(error, STATUS.UNIMPLEMENTED)) return undefined
         throw error

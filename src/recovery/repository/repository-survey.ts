@@ -1,5 +1,6 @@
 /** Reads everything that the choice of a restore needs to know about one repository. */
 
+import { orderOfUsers } from '../../auth/auth-state.ts'
 import type { BackupStore } from '../../backup/backup-store.ts'
 import { headOf, timelineIn, readCatalog, type Catalog } from '../../backup/chain/catalog.ts'
 import { decodeLog, LogFormatError } from '../../backup/chain/log-format.ts'
@@ -14,6 +15,7 @@ import {
 } from '../../backup/ownership.ts'
 import { ownersOf, readIntactRecord } from '../../backup/repository-record.ts'
 import { chosenStateOf, type ChosenState } from '../../backup/restore-note.ts'
+import { decodeUsersVersion } from '../../backup/users-version.ts'
 import { isNotFound } from '../../storage/failure.ts'
 
 export interface Survey extends Ownership, MemberNotes {
@@ -37,8 +39,8 @@ export interface SavedState {
   readonly chosen: ChosenState | undefined
   /** Names a file that the plan needs, and that is missing or damaged. */
   readonly damage: string | undefined
-  /** See `usersVersionOf`. Undefined if no log file states it. */
-  readonly usersVersion: string | undefined
+  /** See `orderOfUsers`. Undefined if no log file states it. */
+  readonly usersOrder: number | undefined
 }
 
 export async function surveyRepository(store: BackupStore): Promise<Survey> {
@@ -71,7 +73,7 @@ async function newestState(
   const plan = outcome.kind === 'broken' ? outcome.attempt : outcome
   if (chosen === undefined && saver !== undefined && plan.clusterId !== saver)
     return { kind: 'overtaken', plan }
-  const state = { kind: 'saved', plan, chosen, damage: undefined, usersVersion: undefined } as const
+  const state = { kind: 'saved', plan, chosen, damage: undefined, usersOrder: undefined } as const
   if (outcome.kind === 'plan') return withUsers(store, catalog, state)
   const { kind, name } = outcome.obstacle
   const problem = kind === 'missing' ? 'is missing' : 'rejects the log'
@@ -89,7 +91,8 @@ async function withUsers(
   if (name === undefined) return state
   try {
     const { usersVersion } = decodeLog(name, await store.read(name))
-    return { ...state, usersVersion: usersVersion || undefined }
+    const users = decodeUsersVersion(usersVersion)
+    return { ...state, usersOrder: users && orderOfUsers(users) }
   } catch (error) {
     // A writer has merged the file since the listing.
     if (isNotFound(error)) return state

@@ -1,6 +1,5 @@
 /** The summary of its repository that a member gives to the others, so that one of them can restore. */
 
-import { orderOfUsers } from '../../auth/auth-state.ts'
 import { highestRevision } from '../../backup/restore-bump.ts'
 import type { Survey } from '../repository/repository-survey.ts'
 
@@ -50,14 +49,8 @@ export function offerOf(survey: Survey, name: string): Offer {
       : { ...repository, kind: 'used' }
   }
   const { clusterId, revision, timeMs = 0 } = newest.plan
-  const usersOrder = usersOrderOf(newest.usersVersion)
+  const { usersOrder } = newest
   return { ...repository, kind: 'backup', clusterId, revision, timeMs, usersOrder }
-}
-
-function usersOrderOf(version: string | undefined): number | undefined {
-  const [, revision, state] = /^(\d+) (on|off)$/.exec(version ?? '') ?? []
-  if (revision === undefined) return undefined
-  return orderOfUsers({ revision: Number(revision), enabled: state === 'on' })
 }
 
 /** Release 0.4.0 reads the first four words: a rank, a time, a cluster and whether it has a note. */

@@ -188,7 +188,8 @@ test.concurrent('members with their own folders come back with logins on', async
   await last.ok('Auth.AuthEnable', {})
   await untilEventually('a backup with logins', async () => {
     const { newest } = await surveyRepository(new FolderStore(join(disks, last.name)))
-    return newest.kind === 'saved' && newest.usersVersion?.endsWith(' on')
+    // The order is odd while authentication is on.
+    return newest.kind === 'saved' && (newest.usersOrder ?? 0) % 2 === 1
   })
   await loseVolumes(cluster.members)
   for (const member of cluster.members) member.relaunch()

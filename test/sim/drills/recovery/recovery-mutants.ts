@@ -73,8 +73,8 @@ export const RECOVERY_MUTANTS: readonly (Mutant & { readonly seed: number })[] =
     seed: 1,
     bug: 'among repositories with the same revision, one with older users is restored',
     file: 'recovery/restore/offer.ts',
-    was: 'usersOrderOf(newest.usersVersion)',
-    is: '0',
+    was: 'const { usersOrder } = newest',
+    is: 'const usersOrder = 0',
     also: [{ file: 'recovery/restore/restore-choice.ts', was: 'a.timeMs - b.timeMs', is: '0' }],
   },
   {
