@@ -112,7 +112,10 @@ export class LeaderBackup {
     const stored = backup.status.log?.recorder?.stored
     // The last member of a cluster that stops has no quorum, and must not wait for one.
     if (stored !== undefined && outcome === 'stopped')
-      await Promise.race([this.#keeper.recordSaved(repositoryId, stored), clock.sleep(POLL_MS)])
+      await Promise.race([
+        this.#keeper.ownership.recordSaved(repositoryId, stored),
+        clock.sleep(POLL_MS),
+      ])
     return outcome
   }
 
@@ -126,7 +129,7 @@ export class LeaderBackup {
     for (let recorded: Position | undefined; !end.aborted; await clock.sleep(POSITION_MS, end)) {
       const stored = backup.status.log?.recorder?.stored
       if (stored === undefined || stored === recorded) continue
-      if (await this.#keeper.recordSaved(repositoryId, stored)) recorded = stored
+      if (await this.#keeper.ownership.recordSaved(repositoryId, stored)) recorded = stored
     }
   }
 
@@ -148,7 +151,7 @@ export class LeaderBackup {
       newId,
     })
     // A snapshot checks the log before it.
-    if (this.#keeper.hasTakenClaim(repositoryId)) backup.requestSnapshot()
+    if (this.#keeper.ownership.hasTakenClaim(repositoryId)) backup.requestSnapshot()
     const chainId = (): string | undefined => backup.status.log?.recorder?.chainId
     return { backup, check: new RestoreCheck({ ...this.#parts, chainId }) }
   }

@@ -10,6 +10,7 @@ import { endMsOf, nextOwner, randomToken, takeRepository } from '../../backup/ow
 import { ownersOf, predecessorsOf } from '../../backup/repository-record.ts'
 import type { BackupClock } from '../../backup/ports.ts'
 import { leaveRestoreNote } from '../../backup/restore-note.ts'
+import { assert } from '../../base/assert.ts'
 import type { Logger } from '../../base/ports.ts'
 import { reasonOf } from '../../base/reason.ts'
 import type { OfferTexts, Seed } from '../../server/bootstrap/seed.ts'
@@ -191,6 +192,7 @@ export class BackupSeed implements Seed {
     clusterId: string,
   ): Promise<void> {
     const { repository, logger, newToken = randomToken } = this.#parts
+    assert(survey.newest === state, "the restored state is the survey's newest")
     const live = new Error(liveWriterText(repository, state, this.#remedies()))
     // The owner may have come back while a large backup was read.
     if (endMsOf(await readCatalog(store)) !== endMsOf(survey.catalog)) throw live

@@ -1,0 +1,188 @@
+/**
+ * Takes and holds the owner number of a member's cluster in its repository.
+ *
+ * Invariant: the cluster records the tag of an owner file before it creates the file. An owner file
+ * with an unknown tag is therefore somebody else's.
+ */
+
+import type { BackupStore } from '../../backup/backup-store.ts'
+import type { Position } from '../../backup/chain/position.ts'
+import {
+  CLAIM_TAG,
+  nextOwner,
+  ownershipOf,
+  placeBid,
+  randomToken,
+  takeRepository,
+  type Ownership,
+  type RepositoryOwner,
+} from '../../backup/ownership.ts'
+import type { BackupClock } from '../../backup/ports.ts'
+import { predecessorsOf, readIntactRecord } from '../../backup/repository-record.ts'
+import { assert } from '../../base/assert.ts'
+import type { PlaceUse } from '../../codec/quoratepb.ts'
+import type { KnownRepository } from '../../server/apply/known-repositories.ts'
+import type { MemberPort, OwnFacts } from '../ports.ts'
+import { linkToPredecessor } from './note-keeping.ts'
+import { isOwnNumber, NO_REPOSITORY_ID, relativesOf } from './repository-standing.ts'
+import type { Survey } from './repository-survey.ts'
+import { WriterWatch } from './writer-watch.ts'
+
+export interface HolderParts {
+  readonly store: BackupStore
+  readonly clock: BackupClock
+  readonly member: MemberPort
+  /** Returns 16 random hex digits. */
+  readonly newToken?: () => string
+}
+
+/** The cluster has no quorum, or another member has just taken a number. The last state stands. */
+export class Unsettled extends Error {
+  override readonly name = 'Unsettled'
+}
+
+export class OwnershipHolder {
+  readonly #parts: HolderParts
+  #owner: RepositoryOwner | undefined
+  #watch: WriterWatch | undefined
+  #claimedId: string | undefined
+
+  constructor(parts: HolderParts) {
+    this.#parts = parts
+  }
+
+  /** The owner when the repository was last found to be this cluster's. */
+  get owner(): RepositoryOwner | undefined {
+    return this.#owner
+  }
+
+  /** Whether this member has followed a claim there. Another writer may have left files in its log. */
+  hasTakenClaim(repositoryId: string): boolean {
+    return this.#claimedId === repositoryId
+  }
+
+  /** Reads the record. Returns its owner if that is `held`, or a later number of the same cluster. */
+  async confirm(held: RepositoryOwner): Promise<RepositoryOwner | undefined> {
+    const { store, member } = this.#parts
+    const { owner } = ownershipOf(await readIntactRecord(store), [])
+    // These are read after the record, so they know every tag that the cluster has used.
+    const known = knownRepository(await member.facts(), held.id)
+    if (owner?.id !== held.id || owner.owner !== held.owner || owner.number < held.number)
+      return undefined
+    const isOwn = owner.tag === held.tag || (known !== undefined && isOwnNumber(owner, known))
+    return isOwn ? owner : undefined
+  }
+
+  /** Records in the cluster how far its backup has got. Resolves with false if it could not. */
+  async recordSaved(repositoryId: string, { revision, timeMs }: Position): Promise<boolean> {
+    const owner = this.#owner
+    if (owner?.id !== repositoryId) return false
+    const saved = { savedRevision: revision, savedTimeMs: timeMs }
+    return this.#parts.member.useRepository({ ...holding(owner), ...saved })
+  }
+
+  /** Uses the number that another member of the cluster has taken. */
+  async join(owner: RepositoryOwner, facts: OwnFacts): Promise<RepositoryOwner> {
+    assert(owner.owner === facts.clusterId, "a member joins only its own cluster's repository")
+    const known = knownRepository(facts, owner.id)
+    const isRecorded = known?.members.includes(facts.memberId) && known.location === facts.location
+    if (isRecorded !== true) await this.#record({ placeId: owner.id })
+    this.#owner = owner
+    return owner
+  }
+
+  /**
+   * Takes the next number, once none of the rivals has written for long enough. Until then it
+   * resolves with undefined, and needs another survey. This one began at `beganMs`.
+   */
+  async acquire(
+    survey: Survey,
+    facts: OwnFacts,
+    rivals: readonly string[],
+    beganMs: number,
+  ): Promise<RepositoryOwner | undefined> {
+    if (!(await this.#outlast(rivals, survey, facts, beganMs))) return undefined
+    const relatives = survey.owner === undefined ? relativesOf(survey.catalog, facts.clusterId) : []
+    const formerOwners = predecessorsOf(facts.clusterId, [...rivals, ...relatives])
+    await linkToPredecessor(this.#parts.store, survey.catalog, facts, formerOwners)
+    return this.#take(survey, facts, formerOwners)
+  }
+
+  /** The next `acquire` watches its rivals from the start. */
+  endWatch(): void {
+    this.#watch = undefined
+  }
+
+  /** Resolves with true once none of the rivals has written for long enough. */
+  async #outlast(
+    rivals: readonly string[],
+    { catalog, owner }: Survey,
+    { clusterId }: OwnFacts,
+    beganMs: number,
+  ): Promise<boolean> {
+    const { store, clock, member } = this.#parts
+    if (rivals.length === 0) return true
+    if (this.#watch?.clusterIds.join() !== rivals.join()) this.#watch = undefined
+    const isFirst = this.#watch === undefined
+    const watch = (this.#watch ??= new WriterWatch(store, rivals, beganMs))
+    const result = watch.onListing(catalog.names, beganMs, clock.nowMs())
+    if (result === 'live') {
+      await this.#record({ placeId: owner?.id ?? NO_REPOSITORY_ID, isContested: true })
+      // The next check finds the standing that follows from this.
+      throw new Unsettled()
+    }
+    if (result === 'watching' && isFirst) {
+      if (!rivals.includes(clusterId))
+        await placeBid(store, catalog, { clusterId, kind: 'waiting' })
+      const text = `watching ${store.location} for ${watch.seconds} s, to see that no other cluster writes there`
+      await member.log('info', text)
+    }
+    return result === 'quiet'
+  }
+
+  /** `formerOwners` applies to a repository that has had no owner. */
+  async #take(
+    seen: Ownership,
+    facts: OwnFacts,
+    formerOwners: readonly string[],
+  ): Promise<RepositoryOwner> {
+    const { store, member, newToken = randomToken } = this.#parts
+    const { clusterId } = facts
+    const known = knownRepository(facts, seen.owner?.id)
+    const planned = known?.tags.find(({ number }) => number === seen.nextNumber)?.text
+    const next = {
+      ...nextOwner(seen, clusterId, planned ?? newToken(), newToken()),
+      ...(seen.owner === undefined && { formerOwners }),
+    }
+    // A cluster recognizes its first file in a repository by its id alone.
+    if (seen.owner?.owner === clusterId) {
+      const { placeId, tags } = holding(next)
+      const held = (known?.number ?? 0) > 0 ? holding(seen.owner) : { placeId, tags: [] }
+      await this.#record({ ...held, tags: [...held.tags, ...tags] })
+    }
+    if (!(await takeRepository(store, seen, next))) throw new Unsettled()
+    this.#owner = next
+    if (seen.owner?.tag === CLAIM_TAG) this.#claimedId = next.id
+    await this.#record(holding(next))
+    if (seen.owner?.owner !== clusterId) {
+      const former = seen.owner === undefined ? '' : `, in place of cluster ${seen.owner.owner}`
+      await member.log('info', `${store.location} now belongs to this cluster${former}`)
+    }
+    return next
+  }
+
+  async #record(use: Partial<PlaceUse>): Promise<void> {
+    if (!(await this.#parts.member.useRepository(use))) throw new Unsettled()
+  }
+}
+
+export function knownRepository(
+  { repositories }: OwnFacts,
+  id: string | undefined,
+): KnownRepository | undefined {
+  return repositories.find((repository) => repository.id === id)
+}
+
+function holding({ id, number, tag }: RepositoryOwner) {
+  return { placeId: id, number, tags: [{ number, text: tag }] }
+}
