@@ -177,7 +177,7 @@ function planOf(
   options: FolderRestoreOptions,
 ): RestoredState & { readonly identity: RestoredIdentity; readonly saferBump: number | undefined } {
   const { revision, readUntilMs, revisionMs } = state
-  // A copy must not get the id of a real restore, whose note would let it take the repository over.
+  // A copy must not get the id of a real restore, whose note would let it take over the repository.
   const copySuffix = options.isCopy === true ? ' copy' : ''
   const identityWith = (by: number): RestoredIdentity =>
     options.identityOf(fingerprintOf(timeline.clusterId, state, digest, by) + copySuffix)

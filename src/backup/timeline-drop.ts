@@ -1,6 +1,6 @@
 /**
  * Removes timelines from a repository at the operator's request. Their records stay: they hold a
- * family together, and keep a later timeline from getting the same number. So do the notes of
+ * cluster family together, and keep a later timeline from getting the same number. So do the notes of
  * restores, from which a later restore learns which revisions have been used.
  */
 

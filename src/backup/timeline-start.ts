@@ -140,9 +140,9 @@ function beginningOf(
 }
 
 /**
- * A restore is the operator's choice among a family's lineages, so the next restore need not ask
- * again. This writes a `.closed` file with the current end of each open lineage. One that later
- * grows beyond that end belongs to a cluster that still runs, and competes again.
+ * A restore is the operator's choice among a cluster family's lineages, so the next restore need
+ * not ask again. This writes a `.closed` file with the current end of each open lineage. One that
+ * later grows beyond that end belongs to a cluster that still runs, and competes again.
  */
 async function closeFamily(
   store: BackupStore,

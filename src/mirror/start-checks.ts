@@ -46,7 +46,7 @@ export async function takePositionKey(parts: SessionParts, run: ImportRun): Prom
   const { owner } = run
   const hasStarted = run.stage === 'started'
   const found = await readPositionKey(to, sections).catch(needsPositionKey('--endpoints'))
-  // Read the source after the position key, because another process may still be advancing the position key.
+  // Read the source after the position key, because another process may still be advancing it.
   const { header } = await source.kv.range({ key: readableKey(sections), countOnly: true })
   const { clusterId = '', revision = 0 } = header ?? {}
   if (found?.isOver === true) throw new ImportOverError(overText(sections))

@@ -66,7 +66,7 @@ describe('a plan', () => {
     })
   })
 
-  test("for a family follows restores, even to a cluster that hasn't saved anything", async () => {
+  test("for a cluster family, follows restores, even to a cluster that hasn't saved anything", async () => {
     const { store, plan } = await newRepository()
     const restored = { clusterId: '00000000000000c2', chainId: '000000bb' }
     const stranger = { clusterId: '00000000000000c3', chainId: '000000cc' }

@@ -80,7 +80,7 @@ export type Refusal =
   /** The repository has backups, but none of the target's cluster or family. */
   | { readonly kind: 'unknown-cluster'; readonly clusterId: string }
   | { readonly kind: 'unknown-timeline'; readonly timeline: number }
-  /** The clusters belong to more than one family. Their ids are sorted. */
+  /** There is more than one cluster family. The clusters' ids are sorted. */
   | { readonly kind: 'several-clusters'; readonly clusterIds: readonly string[] }
   | Disagreement
   | {
@@ -97,7 +97,7 @@ export type Refusal =
     }
   | BrokenPlan
 
-/** Several lineages of one family have the target, and only the operator can choose. */
+/** Several lineages of one cluster family have the target, and only the operator can choose. */
 export interface Disagreement {
   readonly kind: 'disagreement'
   readonly target: Target

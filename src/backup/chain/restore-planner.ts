@@ -2,7 +2,7 @@
  * Chooses the state that a restore gets, and the files that it reads. The choice is a pure function
  * of the names in a repository:
  *
- *     one family ─► one lineage ─► one restorable range ─► a snapshot, and the log after it
+ *     one cluster family ─► one lineage ─► one restorable range ─► a snapshot, and the log after it
  */
 
 import { assert } from '../../base/assert.ts'
@@ -60,7 +60,7 @@ export function planRestore(
   return planNewest(lineage.timelines, lineage.last)
 }
 
-/** Returns the lineages of one family, cut down to the cluster and timeline that the target names. */
+/** Returns the lineages of one cluster family, limited to the target's cluster and timeline. */
 function oneFamily(catalog: Catalog, target: BackupTarget): Lineage[] | Refusal {
   const { clusterId, family, timeline } = target
   let lineages = [...catalog.lineages]

@@ -402,7 +402,7 @@ export class ContinuousBackup {
       // Only a new writer's first check has to read the earlier snapshot.
       const known = this.#saved?.name === base.name ? this.#saved.keys : undefined
       const keys = known ?? (await store.withFile(base.name, summarize)).keys
-      // The check reads the repository, and not the remembered files: a restore can only read the repository.
+      // The check reads the repository, as a restore would, and not the remembered files.
       await checkLog(store, await readChain(store, recorder.chain), { ...base, keys }, summary)
       return undefined
     } catch (error) {

@@ -1,4 +1,4 @@
-/** Finds the repository at which a new writer continues a lineage. */
+/** Finds the point at which a new writer continues a lineage. */
 
 import { isNotFound } from '../../storage/failure.ts'
 import type { BackupStore } from '../backup-store.ts'

@@ -88,7 +88,7 @@ export async function verify(store: BackupStore): Promise<void> {
   if (failures > 0) throw new Error(`${store.location} has ${counted(failures, 'problem')}`)
 }
 
-/** Returns a sentence for each family whose newest state a restore would refuse to choose. */
+/** Returns a sentence for each cluster family whose newest state a restore would refuse to choose. */
 function disagreementsIn(catalog: Catalog): string[] {
   const clusterByFamily = new Map(catalog.lineages.map((one) => [one.family, one.root.clusterId]))
   return [...clusterByFamily.values()].flatMap((family) => {

@@ -12,7 +12,7 @@ import type { OtherMember, OwnFacts } from '../ports.ts'
 import { hasSigned } from './signature.ts'
 
 export interface Evidence {
-  /** Read before the repository, so the repository must have all that these record. */
+  /** Read before the repository, which must then have all that these record. */
   readonly reached: readonly KnownRepository[]
   /**
    * Read after the repository and confirmed by a quorum, so they cover all that the cluster has
@@ -73,7 +73,7 @@ export function isOwnNumber({ number, tag }: RepositoryOwner, known: KnownReposi
   return tag === NO_TAG || number < known.number || hasTag(known, { number, text: tag })
 }
 
-/** A claim gives a repository a new id, so the repository that this member has used stands in for it. */
+/** A claim gives a repository a new id, so the one that this member has used stands in for it. */
 function repositoryAmong(
   repositories: readonly KnownRepository[],
   { owner, expectedId }: Evidence,
@@ -164,7 +164,7 @@ function hasGoneBack(
   )
 }
 
-/** A cluster takes the repository of another at most once, and only if it has replaced that one. */
+/** A cluster takes over another's repository at most once, and only if it has replaced that one. */
 function mayInherit(
   evidence: Evidence,
   owner: RepositoryOwner,
@@ -196,7 +196,7 @@ function standingByNotes(evidence: Evidence): Standing {
   return { kind: 'free', rivals: [other, ...relativesOf(catalog, clusterId)] }
 }
 
-/** Returns the clusters of one family that have a backup in the repository, the latest first. */
+/** Returns the relatives of a cluster that have a backup in the repository, the latest first. */
 export function relativesOf(catalog: Catalog, clusterId: string): string[] {
   const family = familyOf(catalog, clusterId)
   const relatives = catalog.lineages.filter((lineage) => lineage.family === family)
