@@ -55,7 +55,7 @@ describe.skipIf(isMissing(release, beforeKeptRecords, beforeSchemas))(
       return { cluster, steps }
     }
 
-    it('keeps one history in the backup, which restores after the step back', async (test) => {
+    it('keeps one timeline in the backup, which restores after the step back', async (test) => {
       const repository = bed.temporaryDirectory()
       const { cluster, steps } = await startRelease(test, [
         '--backup-to',
