@@ -37,6 +37,9 @@ const { values, positionals } = parseArgs({
     from: { type: 'string' },
     workers: { type: 'string' },
     'keep-seeds': { type: 'boolean', default: false },
+    // The option's names in earlier releases.
+    'keep-page': { type: 'boolean', default: false },
+    'keep-readme': { type: 'boolean', default: false },
     help: { type: 'boolean', default: false },
   },
 })
@@ -64,7 +67,8 @@ async function tryAll(
 ): Promise<ReadonlyMap<string, Outcome>> {
   const outcomes = new Map<string, Outcome>()
   const waiting = [...mutants]
-  const isWritten = !values.quick && !values['keep-seeds']
+  const isKept = values['keep-seeds'] || values['keep-page'] || values['keep-readme']
+  const isWritten = !values.quick && !isKept
   const schedulesMax = values.quick ? QUICK : Number(values.schedules)
   const seeds = readSeeds()
   const work = async (): Promise<void> => {
