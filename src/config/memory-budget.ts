@@ -3,7 +3,7 @@
  *
  *     | fixed: 96 MiB | the room: shares, and at least an eighth that is left for keys and leases |
  *
- * docs/resources.md lists what happens at each bound.
+ * docs/internals/bounds.md lists what happens at each bound.
  */
 
 import { totalmem } from 'node:os'

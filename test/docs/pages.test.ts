@@ -9,7 +9,7 @@ const COLUMNS = 100
 /** The changelog may name files that no longer exist. */
 const CHANGELOG = 'CHANGELOG.md'
 /** These pages have wide reference tables, meant for a browser. */
-const WIDE_PAGES = ['docs/limits.md', 'docs/resources.md']
+const WIDE_PAGES = ['docs/limits.md', 'docs/internals/bounds.md']
 /** A path from the project root, such as `src/raft` or `test/docs/pages.ts`. */
 const PATH =
   /(?<![\w./~-])(?:src|test|docs|scripts|bench|proto|examples|deploy)\/[\w./-]*\w(?![\w*<{$…])/g
