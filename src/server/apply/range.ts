@@ -106,6 +106,11 @@ export class RangeExecution {
     return this.#fetchedBytes
   }
 
+  /** The memory of the records so far, and of the keys that are chosen. */
+  get heldBytes(): number {
+    return this.#fetchedBytes + this.#chosen.length * VERSION_BYTES
+  }
+
   /** Forecasts the memory of the whole range from the part that has been read. */
   get expectedBytes(): number {
     const bytes = this.#fetchedBytes

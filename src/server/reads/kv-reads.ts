@@ -12,7 +12,6 @@ import type { Clock } from '../../base/ports.ts'
 import { isFence } from '../../client/fence.ts'
 import type { Store } from '../../mvcc/store.ts'
 import type { ResponseStream } from '../../rpc/engine.ts'
-import { COUNTED_RESPONSE_BYTES } from '../../rpc/response-pool.ts'
 import { StatusError } from '../../rpc/status.ts'
 import {
   AlarmType,
@@ -48,6 +47,8 @@ const SLICE_KEYS = 200
  * can trigger 5 ms of GC, for many records in a row.
  */
 const SLICE_MS = 1
+/** Thousands of reads may wait for the disk, so each may hold only about a dozen keys. */
+const UNCOUNTED_BYTES = 2048
 
 /** Called for each completed range, with the time spent waiting and working. */
 export type OnRange = (
@@ -269,7 +270,7 @@ export class KvReads {
 
 /** A short read that only waits for the disk takes no place in the pool. */
 function reserveFor(execution: RangeExecution, caller: Caller): void {
-  if (execution.records.isCold && execution.fetchedBytes < COUNTED_RESPONSE_BYTES) return
+  if (execution.records.isCold && execution.heldBytes <= UNCOUNTED_BYTES) return
   caller.reserve?.(execution.fetchedBytes, execution.expectedBytes)
 }
 

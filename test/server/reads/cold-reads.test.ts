@@ -1,6 +1,6 @@
 /** Reads on a disk that is slow, and whose cache is empty. */
 
-import { afterEach, beforeEach, describe, expect, test } from 'vitest'
+import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest'
 import {
   decodeDeleteRangeResponse,
   decodeRangeResponse,
@@ -161,6 +161,15 @@ test('a cold get of a long value still returns an object', async () => {
     rangeRequest({ key: k('long') }),
   )
   expect(kvs).toHaveLength(1)
+})
+
+test.each([
+  { keys: 5, reserves: false },
+  { keys: 100, reserves: true },
+])('a cold list of $keys keys takes a slot in the pool: $reserves', async ({ keys, reserves }) => {
+  const reserve = vi.fn<() => void>()
+  await range({ ...ALL, rangeEnd: k(keyOf(keys)) }, { ...CONTEXT, reserve })
+  expect(reserve.mock.calls.length > 0).toBe(reserves)
 })
 
 test('writes and cached reads go on while several reads wait for the disk', async () => {
