@@ -19,7 +19,7 @@ const OWN_FILE = /^(anon_inode:|\/dev\/(null|u?random)$)/
 const O_CLOEXEC = 0o2000000
 const HEAP_FLAG = /--max[-_](old[-_]space|heap)[-_]size/
 /** Below this budget, a member gives up some speed for memory. */
-const TIGHT_BYTES = 256 * MIB
+const TIGHT_BYTES = 512 * MIB
 
 type Budget = Pick<MemoryBudget, 'totalBytes' | 'keyBytes'>
 

@@ -117,7 +117,8 @@ function requestTimeoutOf({ electionTimeoutMs }: MemberOptions): number {
 
 function watchLimitsOf({ memory, watchLimits }: MemberOptions): WatchLimits {
   const { watchBytes: totalBytes, deferredWatchBytes: deferredBytes, recentBytes } = memory
-  return watchLimits ?? { ...WATCH_LIMITS, totalBytes, deferredBytes, recentBytes }
+  const gatheringBytes = Math.min(WATCH_LIMITS.gatheringBytes, totalBytes / 4)
+  return watchLimits ?? { ...WATCH_LIMITS, totalBytes, gatheringBytes, deferredBytes, recentBytes }
 }
 
 function buildCore({ storage, member, options, onCommit }: PartsInput): Core {

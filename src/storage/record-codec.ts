@@ -81,7 +81,7 @@ export class RecordCodec {
   #room(length: number): Buffer {
     if (length > KEPT_SCRATCH_BYTES) return Buffer.allocUnsafeSlow(length)
     if (length > this.#scratch.length) {
-      this.#scratch = Buffer.allocUnsafeSlow(Math.min(length * 2, KEPT_SCRATCH_BYTES))
+      this.#scratch = Buffer.allocUnsafeSlow(Math.min(length + (length >>> 3), KEPT_SCRATCH_BYTES))
     }
     return this.#scratch
   }

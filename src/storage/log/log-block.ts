@@ -82,7 +82,7 @@ export class BlockEncoder {
   #room(length: number): Buffer {
     if (length > KEPT_BUFFER_BYTES) return Buffer.allocUnsafeSlow(length)
     if (length > this.#buffer.length) {
-      this.#buffer = Buffer.allocUnsafeSlow(Math.min(length * 2, KEPT_BUFFER_BYTES))
+      this.#buffer = Buffer.allocUnsafeSlow(Math.min(length + (length >>> 3), KEPT_BUFFER_BYTES))
     }
     return this.#buffer.subarray(0, length)
   }
