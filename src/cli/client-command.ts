@@ -41,7 +41,7 @@ function hintFor(reason: string, { options }: Command): string | undefined {
     return 'check "quorate health --cluster", or raise --command-timeout'
   }
   if (reason.endsWith(REFUSAL_TEXTS['no-space'])) {
-    return 'compact the history, then run "quorate alarm disarm"'
+    return 'compact the history, then run "quorate alarm disarm"; "quorate doctor" shows whether that is enough'
   }
   return undefined
 }

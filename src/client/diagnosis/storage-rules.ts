@@ -15,6 +15,9 @@ const QUOTA_CRITICAL = 0.95
 /** The revisions that may be kept before any compaction, and since the last one. */
 const MAX_UNCOMPACTED = 10_000
 const MAX_HISTORY = 1_000_000
+const FREE_KEY_MEMORY =
+  'Give the member more memory, or free some: delete the keys and revoke the leases that you do ' +
+  'not need, and drop old versions with "quorate compaction --physical REVISION".'
 
 export const disk = eachServer(({ metrics }, name) => {
   if (!metrics.ok) return metrics.reason
@@ -58,7 +61,7 @@ function keyMemoryProblem(
   if (bytes < limit * QUOTA_WARNING) return undefined
   return (bytes < limit * QUOTA_CRITICAL ? warning : critical)(
     `${name} uses ${Math.floor((100 * bytes) / limit)}% of its ${sizeText(limit)} of memory for keys and leases.`,
-    'Writes fail at 100%. Delete keys before you run "quorate compaction REVISION", or give the member more memory.',
+    `Writes fail at 100%. ${FREE_KEY_MEMORY}`,
   )
 }
 
@@ -130,10 +133,19 @@ export function alarms(facts: ClusterFacts): Verdict[] {
     const names = active
       .filter(({ name }) => name === alarm)
       .map(({ memberId }) => memberName(facts, memberId) ?? `member ${memberId}`)
-    const advice = ALARM_ADVICE[alarm] ?? "Read the member's log."
-    return critical(`The ${alarm} alarm is active for ${listed(names)}.`, advice)
+    return critical(`The ${alarm} alarm is active for ${listed(names)}.`, adviceFor(alarm, facts))
   })
   return [...fenced, ...others]
+}
+
+/** The quota and the memory for keys raise the same alarm. */
+function adviceFor(alarm: string, { servers }: ClusterFacts): string {
+  const lacksMemory = servers.some(
+    ({ metrics }) => metrics.ok && keyMemoryProblem(metrics.value, '') !== undefined,
+  )
+  if (alarm === 'NOSPACE' && lacksMemory)
+    return `Writes that need space fail. ${FREE_KEY_MEMORY} Then run "quorate alarm disarm".`
+  return ALARM_ADVICE[alarm] ?? "Read the member's log."
 }
 
 export function schemas({ invalidSchemas }: ClusterFacts): Verdict[] {

@@ -177,6 +177,18 @@ test.for<[string, facts.ClusterFacts]>([
 })
 
 test.for([
+  [0.1, 'defrag'],
+  [1, 'more memory'],
+] as const)(
+  'with a share of %d of the key memory in use, NOSPACE advises "%s"',
+  ([share, advice]) => {
+    const facts = cluster({ metrics: { keyMemoryBytes: share * GIB, keyMemoryLimitBytes: GIB } })
+    const { findings } = diagnose({ ...facts, alarms: ok([{ memberId: '01', name: 'NOSPACE' }]) })
+    expect(findings.find(({ check }) => check === 'alarms')?.advice).toContain(advice)
+  },
+)
+
+test.for([
   ['etcd', {}, undefined],
   ['members without the flag', { isQuorate: true }, { state: 'none' }],
   [
