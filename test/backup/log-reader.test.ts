@@ -9,11 +9,11 @@ import { MemoryStore } from './memory-store.ts'
 
 const FILES = 20
 
-async function logWithFilesOf(bytes: number) {
+async function logWithFilesOf(bytes: number, count = FILES) {
   const store = new MemoryStore()
   const files = new ChainFiles(store)
   const base = files.position
-  for (let n = 0; n < FILES; n++) await files.put(1000, String(n).padEnd(bytes, 'k'))
+  for (let n = 0; n < count; n++) await files.put(1000, String(n).padEnd(bytes, 'k'))
   return { store, base, chain: await readChain(store, CHAIN) }
 }
 
@@ -25,6 +25,13 @@ test.each([
   const read = vi.spyOn(store, 'read')
   await new LogReader(store, chain, base).entries().next()
   expect(read).toHaveBeenCalledTimes(reads)
+})
+
+test('fetches at most 32 MiB ahead, however large the files are', async () => {
+  const { store, chain, base } = await logWithFilesOf(17 * 2 ** 20, 3)
+  const read = vi.spyOn(store, 'read')
+  await new LogReader(store, chain, base).entries().next()
+  expect(read).toHaveBeenCalledTimes(2)
 })
 
 test("passes on a file's records before it takes those of the next", async () => {

@@ -27,6 +27,7 @@ const AHEAD_FILES = 16
 /** A writer sizes its files by its memory, so their bytes count in multiples of the largest. */
 const AHEAD_LARGEST_FILES = 4
 const AHEAD_BYTES_MIN = 1024 * 1024
+const AHEAD_BYTES_MAX = 32 * 1024 * 1024
 
 type Fetched = { readonly bytes: Buffer } | { readonly error: unknown }
 
@@ -91,7 +92,8 @@ export class LogReader {
 
   #fetchAhead(files: Chain['log'], fetches: Map<LogFile, Promise<Fetched>>): void {
     const largestBytes = Math.max(...files.map(({ bytes }) => bytes))
-    const maxBytes = Math.max(AHEAD_BYTES_MIN, AHEAD_LARGEST_FILES * largestBytes)
+    const wantedBytes = Math.max(AHEAD_BYTES_MIN, AHEAD_LARGEST_FILES * largestBytes)
+    const maxBytes = Math.min(wantedBytes, AHEAD_BYTES_MAX)
     let bytesAhead = 0
     for (const file of files) {
       if (!fetches.has(file)) {
