@@ -11,7 +11,7 @@
  * heap would run full GCs back to back. Under heavy load, that limit is raised to the bound.
  *
  * A forced collection makes V8 finish any marking in one pause, which takes seconds in a heap of a
- * gigabyte. So a larger heap gets forced ones only at the bound, and a large heap gets none.
+ * gigabyte. So above SMALL_HEAP_BYTES only the bound forces one, and above LARGE_HEAP_BYTES nothing does.
  */
 
 import { getHeapStatistics, setFlagsFromString } from 'node:v8'

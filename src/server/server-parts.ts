@@ -117,6 +117,7 @@ function requestTimeoutOf({ electionTimeoutMs }: MemberOptions): number {
 
 function watchLimitsOf({ memory, watchLimits }: MemberOptions): WatchLimits {
   const { watchBytes: totalBytes, deferredWatchBytes: deferredBytes, recentBytes } = memory
+  // One backup or standby must not take the share of all watches.
   const gatheringBytes = Math.min(WATCH_LIMITS.gatheringBytes, totalBytes / 4)
   return watchLimits ?? { ...WATCH_LIMITS, totalBytes, gatheringBytes, deferredBytes, recentBytes }
 }

@@ -10,6 +10,8 @@ import { rangeCrc32c, viewOf } from './native-crc32c.ts'
 export const RECORD_PREFIX = 2
 export const CHECKSUM_BYTES = 4
 const KEPT_SCRATCH_BYTES = 4 * 1024 * 1024
+/** A new buffer has some room to spare, so that slightly longer contents do not replace it. */
+const GROWTH = 9 / 8
 
 /** Frames are cached for values up to this length, which also bounds the size of the cache. */
 const FRAMED_VALUE_BYTES = 1024
@@ -81,7 +83,9 @@ export class RecordCodec {
   #room(length: number): Buffer {
     if (length > KEPT_SCRATCH_BYTES) return Buffer.allocUnsafeSlow(length)
     if (length > this.#scratch.length) {
-      this.#scratch = Buffer.allocUnsafeSlow(Math.min(length + (length >>> 3), KEPT_SCRATCH_BYTES))
+      this.#scratch = Buffer.allocUnsafeSlow(
+        Math.min(Math.ceil(length * GROWTH), KEPT_SCRATCH_BYTES),
+      )
     }
     return this.#scratch
   }

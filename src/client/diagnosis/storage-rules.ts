@@ -34,8 +34,7 @@ export const disk = eachServer(({ metrics }, name) => {
 })
 
 export const quota = eachServer(({ status, metrics }, name) => {
-  const memory = metrics.ok ? keyMemoryProblem(metrics.value, name) : undefined
-  if (memory !== undefined) return memory
+  if (metrics.ok && isKeyMemoryLow(metrics.value)) return keyMemoryProblem(metrics.value, name)
   if (!status.ok) return status.reason
   const { fileBytes, usedBytes } = status.value
   const limit = status.value.quotaBytes || (metrics.ok ? metrics.value.quotaBytes : undefined)
@@ -54,11 +53,17 @@ export const quota = eachServer(({ status, metrics }, name) => {
   )
 })
 
+function isKeyMemoryLow({
+  keyMemoryBytes = 0,
+  keyMemoryLimitBytes = Infinity,
+}: MetricFacts): boolean {
+  return keyMemoryBytes >= keyMemoryLimitBytes * QUOTA_WARNING
+}
+
 function keyMemoryProblem(
   { keyMemoryBytes: bytes = 0, keyMemoryLimitBytes: limit = Infinity }: MetricFacts,
   name: string,
 ) {
-  if (bytes < limit * QUOTA_WARNING) return undefined
   return (bytes < limit * QUOTA_CRITICAL ? warning : critical)(
     `${name} uses ${Math.floor((100 * bytes) / limit)}% of its ${sizeText(limit)} of memory for keys and leases.`,
     `Writes fail at 100%. ${FREE_KEY_MEMORY}`,
@@ -140,9 +145,7 @@ export function alarms(facts: ClusterFacts): Verdict[] {
 
 /** The quota and the memory for keys raise the same alarm. */
 function adviceFor(alarm: string, { servers }: ClusterFacts): string {
-  const lacksMemory = servers.some(
-    ({ metrics }) => metrics.ok && keyMemoryProblem(metrics.value, '') !== undefined,
-  )
+  const lacksMemory = servers.some(({ metrics }) => metrics.ok && isKeyMemoryLow(metrics.value))
   if (alarm === 'NOSPACE' && lacksMemory)
     return `Writes that need space fail. ${FREE_KEY_MEMORY} Then run "quorate alarm disarm".`
   return ALARM_ADVICE[alarm] ?? "Read the member's log."

@@ -28,6 +28,8 @@ const FLAG_RESET = 1
 const MAX_BLOCK_BYTES = 0x7fff_ffff
 /** Larger buffers are not kept for reuse. */
 const KEPT_BUFFER_BYTES = 4 * 1024 * 1024
+/** A new buffer has some room to spare, so that slightly longer contents do not replace it. */
+const GROWTH = 9 / 8
 
 const TYPE_CODES: Record<EntryType, number> = { EntryNormal: 0, EntryConfChange: 1 }
 const TYPES: readonly (EntryType | undefined)[] = ['EntryNormal', 'EntryConfChange']
@@ -82,7 +84,7 @@ export class BlockEncoder {
   #room(length: number): Buffer {
     if (length > KEPT_BUFFER_BYTES) return Buffer.allocUnsafeSlow(length)
     if (length > this.#buffer.length) {
-      this.#buffer = Buffer.allocUnsafeSlow(Math.min(length + (length >>> 3), KEPT_BUFFER_BYTES))
+      this.#buffer = Buffer.allocUnsafeSlow(Math.min(Math.ceil(length * GROWTH), KEPT_BUFFER_BYTES))
     }
     return this.#buffer.subarray(0, length)
   }
