@@ -20,6 +20,8 @@ import { isMainThread } from 'node:worker_threads'
 
 const MIB = 1024 * 1024
 const YOUNG = { bytes: 3 * MIB, intervalMs: 200 }
+/** A scavenge that the bound does not force waits this many times as long as the last one took. */
+const SCAVENGE_WAIT = 100
 const OLD = { bytes: 6 * MIB, intervalMs: 2000 }
 /** A full GC takes time in proportion to the heap, so it waits for this share of it in garbage. */
 const OLD_SHARE = 1 / 2
@@ -29,7 +31,7 @@ const LARGE_HEAP_BYTES = 128 * MIB
 const GROWING_PERCENT_MIN = 12
 /** The pause between two looks while the thread is busy, which is once it has allocated BUSY_BYTES. */
 const LOOK_MS = 8
-const BUSY_BYTES = 64 * 1024
+const BUSY_BYTES = 16 * 1024
 /** The load is heavy once this much is allocated before several scavenges in a row, unlike at a start. */
 const HEAVY = { bytes: 6 * MIB, count: 5 }
 
@@ -38,6 +40,8 @@ export type Collection = 'scavenge' | 'full' | undefined
 export class GarbagePacer {
   /** For V8's `--heap-growing-percent`. With 0, V8 decides. */
   growingPercent = 0
+  /** The duration of the last scavenge, which grows with the number of requests in flight. */
+  scavengeMs = 0
   readonly #halfBytes: number
   #heavyCount = 0
   #floor = { bytes: Infinity, atMs: 0 }
@@ -61,7 +65,8 @@ export class GarbagePacer {
     const youngBytes = bytes - base.bytes
     const isOldDue =
       oldBytes >= Math.max(OLD.bytes, heapBytes * OLD_SHARE) && nowMs - floor.atMs >= OLD.intervalMs
-    const isYoungDue = youngBytes >= YOUNG.bytes && nowMs - base.atMs >= YOUNG.intervalMs
+    const waitMs = Math.max(YOUNG.intervalMs, SCAVENGE_WAIT * this.scavengeMs)
+    const isYoungDue = youngBytes >= YOUNG.bytes && nowMs - base.atMs >= waitMs
     const isWanted = isYoungDue && heapBytes < SMALL_HEAP_BYTES
     if (!isWanted && youngBytes < this.#halfBytes) return undefined
     this.#base = { bytes, atMs: nowMs }
@@ -89,7 +94,8 @@ export function paceGarbageCollection(garbageBytes: number): void {
     if (Math.abs(bytes - lastBytes) < BUSY_BYTES) return void setImmediate(look).unref()
     lastBytes = bytes
     setTimeout(look, LOOK_MS).unref()
-    const collection = pacer.onLook(bytes, heapBytes, performance.now())
+    const nowMs = performance.now()
+    const collection = pacer.onLook(bytes, heapBytes, nowMs)
     if (isMainThread && pacer.growingPercent !== percent) {
       percent = pacer.growingPercent
       setFlagsFromString(`--heap-growing-percent=${percent}`)
@@ -100,6 +106,7 @@ export function paceGarbageCollection(garbageBytes: number): void {
     }
     if (collection === undefined) return
     scavenge()
+    pacer.scavengeMs = performance.now() - nowMs
     if (collection === 'scavenge' || isMarking) return
     isMarking = true
     void collectIncrementally().finally(() => (isMarking = false))

@@ -4,8 +4,9 @@ import { GarbagePacer } from '../../src/main/garbage-pacer.ts'
 const MIB = 2 ** 20
 
 /** Allocates for ten seconds. `kept` is the share of the garbage that survives a scavenge. */
-function run(mibPerSecond: number, { boundMib = 96, heapMib = 16, kept = 0 } = {}) {
+function run(mibPerSecond: number, { boundMib = 96, heapMib = 16, kept = 0, scavengeMs = 1 } = {}) {
   const pacer = new GarbagePacer(boundMib * MIB)
+  pacer.scavengeMs = scavengeMs
   const seen = { scavenge: 0, full: 0, peakMib: 0 }
   let [young, old] = [0, 0]
   for (let ms = 0; ms < 10_000; ms += 4) {
@@ -31,6 +32,11 @@ test('a light load leaves little garbage, however large the budget is', () => {
 test('a heavy load gets at most five scavenges a second, and no full GC without survivors', () => {
   expect(run(100).scavenge).toBeLessThanOrEqual(50)
   expect(run(100).full).toBe(0)
+})
+
+test('slow scavenges take at most 1% of the time, unless the bound forces them', () => {
+  expect(run(20, { scavengeMs: 10 }).scavenge).toBeLessThanOrEqual(10)
+  expect(run(20, { scavengeMs: 10, boundMib: 8 }).peakMib).toBeLessThan(8)
 })
 
 test('only a heavy load lets a small heap grow by the bound', () => {
