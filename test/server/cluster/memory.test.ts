@@ -3,7 +3,9 @@
 import { describe, expect, test } from 'vitest'
 import { AlarmRequest_AlarmAction, AlarmType } from '../../../src/codec/etcdserverpb.ts'
 import { heapBytesForKeys, memoryBudgetOf } from '../../../src/config/memory-budget.ts'
+import { GuardedServer } from '../services/auth/support/identities.ts'
 import { compact, contents, grant, put, remove } from '../support/client.ts'
+import type { Message } from '../../support/clients/grpc-client.ts'
 import { recordingLogger } from '../support/doubles.ts'
 import { deleteOp, deleteRequest, k, txnOp, txnRequest } from '../support/requests.ts'
 import { fakeTimers, TestCluster, type TestMember } from '../support/test-cluster.ts'
@@ -115,6 +117,20 @@ describe('the memory of keys and leases', () => {
       const outcomes = await cluster.run(Promise.allSettled([del(0, 50), del(50, 100)]))
       expect(outcomes.map(({ status }) => status)).toEqual(['fulfilled', 'rejected'])
     })
+  })
+
+  test('tells only a permitted caller that a deletion does not fit', async () => {
+    const server = await GuardedServer.start('simple', { memory })
+    const call = (name: string, request: Message, who: 'root' | 'reader') =>
+      server.call(`/etcdserverpb.KV/${name}`, request, who)
+    for (let n = 100; n < 200; n++) await call('Put', { key: Buffer.from(`k/${n}`) }, 'root')
+    const range = { key: Buffer.from('k/'), range_end: Buffer.from('k0') }
+    const requests = { DeleteRange: range, Txn: { success: [{ request_delete_range: range }] } }
+    for (const [name, request] of Object.entries(requests)) {
+      await expect(call(name, request, 'root')).rejects.toThrow('delete in parts')
+      await expect(call(name, request, 'reader')).rejects.toThrow('permission denied')
+    }
+    await server.stop()
   })
 
   test('counts leases', async () => {

@@ -8,10 +8,13 @@ import { promiseOf, type Soon } from '../../../base/pending.ts'
 import type { DeleteRangeRequest, RequestOp, TxnRequest } from '../../../codec/etcdserverpb.ts'
 import type { Store } from '../../../mvcc/store.ts'
 import { STATUS, StatusError } from '../../../rpc/status.ts'
+import type { Caller } from '../../caller.ts'
 import type { KeyMemory } from '../../cluster/key-memory.ts'
+import type { KeyAccess } from '../auth/key-access.ts'
 
 export interface DeletionGuardPorts {
   readonly store: Pick<Store, 'index' | 'currentRevision'>
+  readonly access: Pick<KeyAccess, 'check'>
   readonly keyMemory: Pick<KeyMemory, 'canDeleteAll' | 'deletableKeys'>
 }
 
@@ -31,11 +34,21 @@ export class DeletionGuard {
   /** Runs `write` if the request's deletions fit, and otherwise rejects with a StatusError. */
   async admit<Response>(
     request: DeleteRangeRequest | TxnRequest,
+    caller: Caller,
     write: () => Soon<Response>,
   ): Promise<Response> {
     const count = this.#deletedBy(request)
     const allowed = Math.max(0, this.#ports.keyMemory.deletableKeys - this.#keysInFlight)
-    if (count > allowed) throw tooManyKeys(allowed)
+    if (count > allowed) {
+      // The refusal reveals that the range has many keys.
+      this.#ports.access.check(
+        'key' in request
+          ? { case: 'deleteRange', value: request }
+          : { case: 'txn', value: request },
+        caller,
+      )
+      throw tooManyKeys(allowed)
+    }
     this.#keysInFlight += count
     try {
       return await promiseOf(write())

@@ -122,7 +122,7 @@ export class KvService {
     if (error !== undefined) throw etcdError(error)
     const write = (): Soon<DeleteRangeResponseInput> =>
       this.#write({ case: 'deleteRange', value: request }, caller)
-    return this.#deletions.isNeeded ? this.#deletions.admit(request, write) : write()
+    return this.#deletions.isNeeded ? this.#deletions.admit(request, caller, write) : write()
   }
 
   txn(request: TxnRequest, caller: Caller): Soon<TxnResponseInput> {
@@ -131,7 +131,7 @@ export class KvService {
     if (isReadOnly(request)) return this.#reads.readTxn(request, caller)
     if (!this.#parts.spaceGuard.hasRoom(request)) return this.#parts.spaceGuard.refuse()
     if (!this.#deletions.isNeeded) return this.#writeTxn(request, caller)
-    return this.#deletions.admit(request, () => this.#writeTxn(request, caller))
+    return this.#deletions.admit(request, caller, () => this.#writeTxn(request, caller))
   }
 
   async compact(request: CompactionRequest, caller: Caller): Promise<CompactionResponseInput> {
