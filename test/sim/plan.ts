@@ -83,6 +83,8 @@ export interface LimitsPlan {
   readonly manyKeys?: number
   /** The limit on writes that wait for the state disk. Defaults to the production limit. */
   readonly unwrittenBytes?: number | undefined
+  /** The log between two checkpoints. From half of it, members trim their log in memory. */
+  readonly checkpointBytes?: number | undefined
 }
 
 export interface Plan {
@@ -132,7 +134,7 @@ const DURATIONS_MS = [20_000, 60_000, 300_000, 300_000, 420_000, 600_000]
 const SEARCHED = 8
 /** The share of schedules that have users and permissions. */
 const AUTH_SHARE = 0.04
-/** Only later seeds choose a scenario or `lasting`, so that earlier ones keep their schedules. */
+/** Only later seeds choose a scenario, `lasting` or a short log, so that earlier ones keep their schedules. */
 const SCENARIOS_AFTER_SEED = 100_000
 const SCENARIO_SHARE = 0.1
 const LASTING_SHARE = 0.15
@@ -188,7 +190,7 @@ export function planOf(seed: number, options: PlanOptions = {}): Plan {
     loss: draws.pick(profile.losses),
     logMs: draws.pick(profile.diskMs),
     stateMs: draws.pick(profile.diskMs),
-    limits: { ...limitsOf(seed), ...pressureOf(seed, profileName) },
+    limits: { ...limitsOf(seed), ...pressureOf(seed, profileName), ...shortLogOf(seed) },
     quotaBytes,
     keys,
     clients: clientsOf(seed, draws.between(2, 6), quotaBytes, !hasScenario),
@@ -247,6 +249,14 @@ function pressureOf(seed: number, profile: ProfileName): Partial<LimitsPlan> {
   const draws = new SeededRandom(seed, 'pressure')
   const isSmall = profile === 'tight-limits' || draws.chance(SMALL_BACKLOG_SHARE)
   return isSmall && !SCENARIOS.includes(profile) ? { unwrittenBytes: draws.pick([400, 3000]) } : {}
+}
+
+const SHORT_LOG_SHARE = 0.3
+
+function shortLogOf(seed: number): Partial<LimitsPlan> {
+  const draws = new SeededRandom(seed, 'short log')
+  const isShort = seed > SCENARIOS_AFTER_SEED && draws.chance(SHORT_LOG_SHARE)
+  return isShort ? { checkpointBytes: draws.pick([1000, 10_000]) } : {}
 }
 
 const WEIGHTS: Readonly<Record<Action, number>> = {

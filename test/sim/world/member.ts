@@ -410,7 +410,8 @@ export class SimMember {
     if (storage === undefined) return
     invariants.promises.onStart(this.id, owner.name, storage.log, storage.recoveredLog)
     this.#stateStore = storage.state
-    const { unwrittenBytes = MEMORY.unwrittenBytes } = plan.limits
+    const { unwrittenBytes = MEMORY.unwrittenBytes, checkpointBytes = MEMORY.checkpointBytes } =
+      plan.limits
     const boot: BootOptions = {
       origin: this.#origin,
       preVote: plan.preVote,
@@ -440,7 +441,7 @@ export class SimMember {
       watchFragmentBytes: plan.limits.fragmentBytes,
       indexSavedFrom: plan.seed % 3 === 0 ? Infinity : 10,
       leaseCheckpointIntervalMs: plan.limits.leaseCheckpointMs,
-      memory: { ...MEMORY, unwrittenBytes, ...(slow && { recordCacheBytes: 0 }) },
+      memory: { ...MEMORY, unwrittenBytes, checkpointBytes, ...(slow && { recordCacheBytes: 0 }) },
       mayRest: plan.seed % 4 > 0,
       auth: {
         ...DEFAULT_AUTH_SETTINGS,
