@@ -285,7 +285,11 @@ export class MemberServer {
 
   #startPeers(): void {
     const { applier, leaseLoop, services, stateGuard, readmission, startup } = this.#parts
-    applier.membership.onChanged(() => this.peers.updateMembers())
+    applier.membership.onChanged(() => {
+      this.peers.updateMembers()
+      // The applied index does not include the change yet.
+      queueMicrotask(() => this.#parts.removal.tick())
+    })
     this.peers.start(
       {
         renew: (lease) => leaseLoop.renewForMember(lease),

@@ -410,6 +410,18 @@ describe('a membership change', () => {
     await cluster.stop()
   })
 
+  test('stops the removed member although the leader stops just after its response', async () => {
+    const cluster = await TestCluster.start({ size: 2 })
+    await cluster.advance(6000)
+    const leader = await cluster.leader()
+    const [other] = (await cluster.followers()) as [TestMember]
+    const removed = removeMember(leader, other.id)
+    await cluster.run(removed.then(() => setTimeout(() => leader.crash(), 10)))
+    await cluster.advance(2000)
+    expect(other.removedCount).toBe(1)
+    await cluster.stop()
+  })
+
   test('reaches a removed member that was cut off when it reconnects', async () => {
     const cluster = await start()
     await cluster.advance(6000)

@@ -47,7 +47,7 @@ export class Removal {
     this.#releasedMs ??= this.#ports.clock.nowMs()
   }
 
-  /** Runs on every heartbeat. */
+  /** Runs on every heartbeat, and after a membership change: an operator may stop a voter next. */
   tick(): void {
     const { memberId, clock, logger, onRemoved } = this.#ports
     if (this.isLeaving && !this.#hasAsked) this.#askOthers()
