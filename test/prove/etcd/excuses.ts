@@ -11,7 +11,7 @@ const WAITS = /context done before matching log found|\(\*ExpectProcess\)\.Expec
 const ETCD_ONLY: readonly Excuse[] = [
   {
     reason: "it opens etcd's bbolt file",
-    sign: /member\/snap\/db/,
+    sign: /member\/snap\/db|failed to open database|invalid database|db: copy_file_range/,
     tests: [
       'TestBreakConsistentIndexNewerThanSnapshot',
       'TestCompactHashCheckDetectCorruption',
