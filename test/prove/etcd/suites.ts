@@ -19,6 +19,8 @@ const SAMPLE = 'etcd.conf.yml.sample'
 const SAMPLE_MODULE = 'go.etcd.io/etcd/v3@v3.7.3'
 /** The tests mostly wait, but their deadlines are short. */
 const CONCURRENCY = 2
+/** These measure a delay while they saturate the machine. */
+const RUNS_ALONE = /^TestWatchDelay/
 const LIMIT_MS = 10 * 60_000
 /** Several excused tests wait forever for a log line. */
 const EXCUSED_LIMIT_MS = 60_000
@@ -101,10 +103,13 @@ async function* runSuite(suite: Suite, { only, folder }: Options): AsyncIterable
   try {
     layOut(root, built)
     const results: Result[] = []
-    const pool = { concurrency: CONCURRENCY, highWaterMark: tests.length }
-    for await (const result of Readable.from(tests).flatMap(resultsOf, pool)) {
-      results.push(result as Result)
-      yield result as Result
+    for (const isAlone of [false, true]) {
+      const group = tests.filter((test) => RUNS_ALONE.test(test) === isAlone)
+      const pool = { concurrency: isAlone ? 1 : CONCURRENCY, highWaterMark: tests.length }
+      for await (const result of Readable.from(group).flatMap(resultsOf, pool)) {
+        results.push(result as Result)
+        yield result as Result
+      }
     }
     yield* unusedEntries(excuses, results).filter(({ name }) => isChosen(name.split('/')[0] ?? ''))
   } finally {
