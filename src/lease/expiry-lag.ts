@@ -53,6 +53,11 @@ export class ExpiryLag {
     return this.#clock.nowMs() - this.#reachedMs
   }
 
+  /** The time that no tick accounts for. Only differences have a meaning. */
+  get pausedMs(): number {
+    return this.#clock.nowMs() - this.#runMs
+  }
+
   /** Pass the result to `onSettled` once the renewal is confirmed or has failed. */
   onArrived(): PendingRenewal {
     const renewal = { arrivedMs: this.#clock.nowMs() }

@@ -310,8 +310,8 @@ export class LeaseLoop {
 
   /**
    * Resolves with undefined if this member may act as the leader; the lessor knows whether it still
-   * is. A confirmation that took an election timeout or longer, for example because the process was
-   * paused, proves nothing.
+   * is. A confirmation proves nothing if the process was paused for an election timeout in the
+   * meantime. A running leader steps down by itself when it loses its majority.
    */
   async #confirm(deadlineMs: number): Promise<ErrorName | undefined> {
     const { clock, confirmRead } = this.#ports
@@ -322,11 +322,11 @@ export class LeaseLoop {
         if (why !== 'changed') return why
         continue
       }
-      const askedMs = clock.nowMs()
+      const pausedMs = this.#lag.pausedMs
       const outcome = await this.#whileLeading(confirmRead())
       if (outcome === undefined) continue
       if (outcome !== 'ready') return outcome
-      const isFresh = clock.nowMs() - askedMs < this.#options.electionTimeoutMs
+      const isFresh = this.#lag.pausedMs - pausedMs < this.#options.electionTimeoutMs
       if (isFresh && this.#lessor.epoch !== undefined) return undefined
       if (clock.nowMs() >= deadlineMs) return 'timeout'
     }

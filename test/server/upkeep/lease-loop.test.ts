@@ -317,7 +317,17 @@ describe('a renewal', () => {
     expect(subject.proposals).toEqual([])
   })
 
-  test('ignores a confirmation that is an election timeout old', async () => {
+  test('accepts a confirmation from a slow network', async () => {
+    const subject = new Subject()
+    subject.confirmRead = () => {
+      subject.advance(2 * ELECTION_MS)
+      return Promise.resolve('ready')
+    }
+    subject.grant(1n, 10)
+    expect(await subject.loop.renew(1n)).toEqual({ ok: true, ttl: 10 })
+  })
+
+  test('ignores a confirmation from before a pause of an election timeout', async () => {
     const subject = new Subject()
     let asked = 0
     subject.confirmRead = () => {
