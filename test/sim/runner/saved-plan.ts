@@ -2,7 +2,7 @@
 
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
-import { planOf, type Plan } from '../plan.ts'
+import type { Plan } from '../plan.ts'
 
 export interface SavedPlan {
   /** A human-readable description of the failure. */
@@ -18,16 +18,12 @@ export function savePlan(folder: string, name: string, saved: SavedPlan): string
   return file
 }
 
-/**
- * Accepts a saved plan or a bare plan, and throws on anything else. Fields that are newer than the
- * file are drawn from the seed.
- */
+/** Accepts a saved plan or a bare plan, and throws on anything else. */
 export function loadPlan(file: string): SavedPlan {
   const value = JSON.parse(readFileSync(file, 'utf8')) as SavedPlan | Plan
   const saved = 'plan' in value ? value : { what: path.basename(file, '.json'), plan: value }
   const { plan } = saved
   const isPlan = typeof plan.seed === 'number' && Array.isArray(plan.faults)
   if (!isPlan || !Array.isArray(plan.clients)) throw new Error(`${file} holds no schedule`)
-  const { seed, profile, durationMs } = plan
-  return { ...saved, plan: { ...planOf(seed, { profile, durationMs }), ...plan } }
+  return saved
 }
