@@ -8,16 +8,35 @@ import { copyEtcdTests, ETCD_RELEASE } from '../../etcd-sources.ts'
 
 const OURS = 'test/prove/robustness/processes/go'
 /** Paths in both our folder and the suite's. */
-const ADDED = ['report/journal.go', 'failpoint/choice.go', 'control/main.go']
+const ADDED = [
+  'report/journal.go',
+  'failpoint/choice.go',
+  'validate/log_order.go',
+  'control/main.go',
+]
 const EDITS = [
   // Most histories take under a second, and a search that explodes does not end in five minutes.
   ['main_test.go', '5*time.Minute', 'time.Minute'],
-  // These two calls lead to the added files.
+  // These three calls lead to the added files.
   ['report/wal.go', ':= ReadWAL(lg, dir)', ':= readJournalOrWAL(lg, dir)'],
   [
     'failpoint/failpoint.go',
     'availableFailpoints[rand.Int()%len(availableFailpoints)]',
     'leastRun(availableFailpoints, rand.Int())',
+  ],
+  [
+    'validate/validate.go',
+    'validateLinearizableOperationsAndVisualize(lg,',
+    'validateInLogOrder(lg, persistedRequests,',
+  ],
+  // The proxy stops accepting after 16 errors that nobody reads, as while its member starts.
+  [
+    '../framework/e2e/etcd_process.go',
+    'case <-ep.proxy.Ready():',
+    `case <-ep.proxy.Ready():
+      go func(server proxy.Server) {
+        for { select { case <-server.Error(): case <-server.Done(): return } }
+      }(ep.proxy)`,
   ],
 ] as const
 
