@@ -47,7 +47,8 @@ test('a check that gets no CPU time waits for 30 s, and then blames the machine'
 })
 
 test('a check that exhausts the heap is blamed', async () => {
-  const result = runIn('for (const all = []; ; ) all.push(Array(1000).fill({}))', () => 0)
+  // Node 24 cannot stop a thread that loops over Array.fill, and aborts the process instead.
+  const result = runIn('for (let list = null; ; ) globalThis.all = list = { list }', () => 0)
   expect(await result).toMatchObject({ code: STATUS.RESOURCE_EXHAUSTED })
 })
 
