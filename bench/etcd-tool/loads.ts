@@ -98,3 +98,19 @@ export const WATCH_PUTS_PER_SECOND = 500
 export function watchWords(puts: number): readonly string[] {
   return ['watch-latency', `--put-rate=${WATCH_PUTS_PER_SECOND}`, `--put-total=${puts}`]
 }
+
+/** Limits the data of one row, so that all rows together stay within the quota. */
+const WRITTEN_BYTES_MAX = 1e9
+
+export function callsFor(
+  { clients, writtenBytes }: Load,
+  perSecond: number,
+  seconds: number,
+): number {
+  const calls = Math.min(perSecond * seconds, WRITTEN_BYTES_MAX / writtenBytes)
+  return Math.max(clients, Math.round(calls))
+}
+
+export function wordsOf({ words }: Load, calls: number): readonly string[] {
+  return [...words, `--total=${calls}`]
+}

@@ -8,8 +8,16 @@ import type { Options } from '../options.ts'
 import { figureText, MICROS, RATE, type Unit } from '../report/row.ts'
 import { median } from '../report/table.ts'
 import { backAndForth } from '../turns.ts'
-import { WARM_UP, WATCH_PUTS_PER_SECOND, watchWords, type Load } from './loads.ts'
+import {
+  callsFor,
+  WARM_UP,
+  WATCH_PUTS_PER_SECOND,
+  watchWords,
+  wordsOf,
+  type Load,
+} from './loads.ts'
 import { Runs, type Contender } from './runs.ts'
+import { warmUp } from './warm-up.ts'
 
 export interface RowName extends Unit {
   readonly name: string
@@ -38,11 +46,6 @@ export interface Trial {
 type Settings = Pick<Options, 'seconds' | 'warmUpSeconds' | 'rowPattern'>
 
 const TURN_SECONDS = 0.35
-/** Limits the data of one row, so that all rows together stay within the quota. */
-const WRITTEN_BYTES_MAX = 1e9
-/** The first run of a load only estimates its rate. */
-const PROBE_CALLS = 64
-const WARM_RUN_SECONDS_MAX = 1
 /** A fresh server and a single client warm up this many times as long as other rows. */
 const LONG_WARM_UP = 3
 /** The tool sends the first second's puts without a pause, so a turn has two more. */
@@ -65,9 +68,7 @@ export class Measurement {
   /** A failure is not reported here: the rows that follow show it. */
   async warmUp(): Promise<void> {
     const seconds = LONG_WARM_UP * this.#settings.warmUpSeconds
-    for (const load of WARM_UP) {
-      for (const one of this.contenders) await warmRate(one, load, seconds).catch(() => undefined)
-    }
+    for (const load of WARM_UP) await warmUp(this.contenders, load, seconds, () => undefined)
   }
 
   async rates(loads: readonly Load[]): Promise<void> {
@@ -124,15 +125,21 @@ export class Measurement {
   }
 
   async #rate(load: Load): Promise<void> {
-    const { seconds, warmUpSeconds } = this.#settings
+    const { seconds, warmUpSeconds, rowPattern } = this.#settings
+    if (!rowPattern.test(load.name)) return
     const warmSeconds = warmUpSeconds * (load.clients === 1 ? LONG_WARM_UP : 1)
     const turns = Math.ceil(seconds / TURN_SECONDS)
+    const failures = new Map<Contender, unknown>()
+    const rates = await warmUp(this.contenders, load, warmSeconds, (one, error) =>
+      failures.set(one, error),
+    )
     const estimates: number[] = []
     // All servers get the same calls, so that the start and the end of a turn weigh the same.
     const calls = (): number =>
       Math.max(load.clients, Math.round(callsFor(load, median(estimates), seconds) / turns))
     await this.record([{ name: load.name, aim: load.aim, ...RATE }], turns, async (contender) => {
-      const estimate = await warmRate(contender, load, warmSeconds)
+      const estimate = rates.get(contender)
+      if (estimate === undefined) throw failures.get(contender)
       if (estimate > (load.perSecondMax ?? Infinity)) {
         throw new Error(`${Math.round(estimate)} puts/s are too many for a slow disk`)
       }
@@ -144,27 +151,4 @@ export class Measurement {
       }
     })
   }
-}
-
-/**
- * Warms the server up for `seconds` and returns its rate. The tool takes a count, not a duration,
- * and a cold server's rate is a poor estimate, so this takes several runs.
- */
-async function warmRate(contender: Contender, load: Load, seconds: number): Promise<number> {
-  const endMs = performance.now() + seconds * 1000
-  let summary = await contender.run(wordsOf(load, Math.max(PROBE_CALLS, 5 * load.clients)))
-  do {
-    const calls = callsFor(load, summary.perSecond, Math.min(seconds / 2, WARM_RUN_SECONDS_MAX))
-    summary = await contender.run(wordsOf(load, calls))
-  } while (performance.now() < endMs)
-  return summary.perSecond
-}
-
-function callsFor({ clients, writtenBytes }: Load, perSecond: number, seconds: number): number {
-  const calls = Math.min(perSecond * seconds, WRITTEN_BYTES_MAX / writtenBytes)
-  return Math.max(clients, Math.round(calls))
-}
-
-function wordsOf({ words }: Load, calls: number): readonly string[] {
-  return [...words, `--total=${calls}`]
 }

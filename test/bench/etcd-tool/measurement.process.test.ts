@@ -28,6 +28,20 @@ test('equal servers get equal rates on a machine that keeps slowing down', async
   expect(await ratesOf([contender('a', rate), contender('b', rate)])).toEqual([10_000, 10_000])
 })
 
+test('servers warm up in turns, so that none idles through the warm-up of another', async () => {
+  const order: string[] = []
+  await ratesOf(['a', 'b'].map((label) => contender(label, () => order.push(label))))
+  expect(order.slice(0, 4)).toEqual(['a', 'b', 'a', 'b'])
+})
+
+test('a server that fails in its warm-up gets no figure, and the other goes on', async () => {
+  const failing = contender('a', () => {
+    throw new Error('calls failed')
+  })
+  expect(await ratesOf([failing, contender('b', () => 700)])).toEqual([undefined, 700])
+  expect(console.error).toHaveBeenCalledWith('a: calls failed')
+})
+
 test('a server that fails in a later turn gets no figure, and the other goes on', async () => {
   let runs = 0
   const failing = contender('a', () => {
