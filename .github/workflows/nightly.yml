@@ -32,6 +32,11 @@ jobs:
             run: npm run sim -- drills --recovery --count 2000 --from $((1 + GITHUB_RUN_NUMBER * 2000))
           - name: mutants
             run: npm run sim:mutants -- --keep-seeds
+          # Four nights cover the matrix. Faults that need root are reported as skipped.
+          - name: chaos
+            run: >-
+              npm run chaos -- --part $((1 + GITHUB_RUN_NUMBER % 4))/4 --seed $GITHUB_RUN_NUMBER
+              --keep dist-bench/failures
           - name: robustness of schedules
             run: npm run prove -- robustness schedules changed bugs
           - name: robustness of processes
