@@ -64,7 +64,8 @@ export class FilledTraffic {
     let compactTo = this.#revision
     for (let i = 0; i < rate * seconds && errors.length === 0; i++) {
       const dueMs = startMs + (i * 1000) / rate
-      if (dueMs > performance.now()) await sleep(Math.ceil(dueMs - performance.now()))
+      const waitMs = dueMs - performance.now()
+      if (waitMs > 0) await sleep(Math.ceil(waitMs))
       track(this.#nextCall().then(() => latency.record((performance.now() - dueMs) * 1000)))
       // Halfway through each period, so that the last compaction's work is measured too.
       if (i % (rate * compactSeconds) === Math.floor((rate * compactSeconds) / 2)) {

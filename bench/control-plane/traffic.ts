@@ -86,7 +86,8 @@ export class Traffic {
     const startMs = performance.now()
     for (let i = 0; i < rate * seconds && problem === undefined; i++) {
       const dueMs = startMs + (i * 1000) / rate
-      if (dueMs > performance.now()) await sleep(Math.ceil(dueMs - performance.now()))
+      const waitMs = dueMs - performance.now()
+      if (waitMs > 0) await sleep(Math.ceil(waitMs))
       const calls: Promise<void> = Promise.allSettled(this.#startCalls(dueMs)).then((results) => {
         running.delete(calls)
         for (const one of results) if (one.status === 'rejected') problem ??= reasonOf(one.reason)
