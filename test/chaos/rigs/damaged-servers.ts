@@ -90,7 +90,8 @@ async function lookAt(
 function refusal(output: string, code: number | null): Pick<ServerOutcome, 'outcome' | 'sentence'> {
   const errors = output.split('\n').filter((line) => line.includes('"level":"error"'))
   const [last = output.slice(-500)] = errors.slice(-1)
-  const isClear = /"msg":"[^"]*(is|are) (corrupt|missing)/.test(last)
+  // A flipped bit can turn the format's number into that of another version.
+  const isClear = /"msg":"[^"]*((is|are) (corrupt|missing)|another version)/.test(last)
   const isGood = code === 1 && errors.length === 1 && isClear && !last.includes('"stack"')
   return { outcome: isGood ? 'refused' : 'wrong', sentence: `exit ${code}: ${last.slice(0, 600)}` }
 }
