@@ -16,7 +16,7 @@ describe('the law of service', () => {
     ],
     ['nobody if two members are touched', [{ members: ['a'] }, { members: ['b'] }], []],
     ['the third member if a link is cut', [CUT], ['c']],
-    ['the other two if one end of a cut link is touched', [CUT, { members: ['a'] }], ['b', 'c']],
+    ['the third member if one end of a cut link is touched', [CUT, { members: ['a'] }], ['c']],
     ['nobody if the two untouched members cannot reach each other', [CUT, { members: ['c'] }], []],
   ])('covers %s', (_, touches, expected) => {
     expect(membersToServe(THREE, THREE, touches)).toEqual(expected)

@@ -10,7 +10,7 @@ import type { Duty, Touch } from '../ports.ts'
 /**
  * Returns the founders that must be served. A membership change may be under way, so both the
  * founders and everyone who ever joined need a majority. Both ends of a cut link are excused,
- * because either may be the one that cannot reach the leader.
+ * because either may lead, even one that a fault has touched.
  */
 export function membersToServe<Member>(
   founders: readonly Member[],
@@ -19,9 +19,10 @@ export function membersToServe<Member>(
 ): Member[] {
   const touched = touches.flatMap(({ members = [] }) => members)
   const isUntouched = (member: Member): boolean => !touched.includes(member)
-  const cuts = touches.flatMap(({ links = [] }) => links).filter((ends) => ends.every(isUntouched))
+  const cuts = touches.flatMap(({ links = [] }) => links)
+  const cutsOfUntouched = cuts.filter((ends) => ends.every(isUntouched))
   const hasMajority = (voters: readonly Member[]): boolean =>
-    voters.filter(isUntouched).length - cuts.length > voters.length / 2
+    voters.filter(isUntouched).length - cutsOfUntouched.length > voters.length / 2
   if (!hasMajority(founders) || !hasMajority(everyone)) return []
   return founders.filter((member) => isUntouched(member) && !cuts.flat().includes(member))
 }
