@@ -13,7 +13,7 @@ import { freePort } from '../../support/processes/free-port.ts'
 import { GrpcClient, type Message } from '../../support/clients/grpc-client.ts'
 import { serverCommand } from '../../support/programs/programs.ts'
 import { READY } from '../../support/processes/test-bed.ts'
-import { damageOne } from './damaged-files.ts'
+import { DAMAGE_ERROR, damageOne } from './damaged-files.ts'
 
 export interface ServerOutcome {
   readonly outcome: 'whole' | 'refused' | 'wrong'
@@ -63,7 +63,8 @@ export async function startDamaged(from: Original, seed: number): Promise<Server
   }
 }
 
-async function lookAt(
+/** Starts a server on the directory, and judges what it serves or how it exits. */
+export async function lookAt(
   directory: string,
   content: string,
 ): Promise<Pick<ServerOutcome, 'outcome' | 'sentence'>> {
@@ -90,8 +91,7 @@ async function lookAt(
 function refusal(output: string, code: number | null): Pick<ServerOutcome, 'outcome' | 'sentence'> {
   const errors = output.split('\n').filter((line) => line.includes('"level":"error"'))
   const [last = output.slice(-500)] = errors.slice(-1)
-  // A flipped bit can turn the format's number into that of another version.
-  const isClear = /"msg":"[^"]*((is|are) (corrupt|missing)|another version)/.test(last)
+  const isClear = DAMAGE_ERROR.test(/"msg":"([^"]*)/.exec(last)?.[1] ?? '')
   const isGood = code === 1 && errors.length === 1 && isClear && !last.includes('"stack"')
   return { outcome: isGood ? 'refused' : 'wrong', sentence: `exit ${code}: ${last.slice(0, 600)}` }
 }

@@ -6,7 +6,7 @@ import { BALLAST_BYTES } from '../edge/ballast.ts'
 import { addMember, removeMember } from '../members.ts'
 import type { Disturbance, Fault, Rig, Site } from '../ports.ts'
 import { leaderOf } from '../targets.ts'
-import { damageOne, type DamagedFile } from './damaged-files.ts'
+import { DAMAGE_ERROR, damageOne, type DamagedFile } from './damaged-files.ts'
 import { serversIn, stopAll } from './server-processes.ts'
 import { NEEDS_IMAGES, NEEDS_STRACE, NEEDS_TMPFS, needsProgram, shell } from './shell.ts'
 import { FailingCalls, withoutSync, type FailingCall } from './strace.ts'
@@ -24,8 +24,7 @@ const ASK_AGAIN_MS = 20
 const EXIT_DEADLINE_MS = 4000
 const CONTROL_LOAD_MS = 400
 /** The one-line log messages that an operator may see when a disk fails. */
-const SENTENCE =
-  /failed: |is not writable: |is on a failing disk: |is corrupt: |are missing|cannot /
+const DISK_ERROR = /failed: |is not writable: |is on a failing disk: |cannot /
 
 function imageOf(site: Site, member: ClusterMember): Ext4Volume | undefined {
   const volume = volumeOf(site, member)
@@ -123,7 +122,8 @@ function checkEnd(
   if (!member.endedByItself) return // another fault stopped it
   const last = member.output.trimEnd().split('\n').at(-1) ?? ''
   site.note(`${member.name} exited with ${code ?? signal}: ${last.slice(0, 300)}`)
-  if (code === 1 && SENTENCE.test(last) && !/\\n\s+at /.test(last)) return
+  const isExplained = DISK_ERROR.test(last) || DAMAGE_ERROR.test(last)
+  if (code === 1 && isExplained && !/\\n\s+at /.test(last)) return
   throw new Error(
     `${member.name} exited with ${code ?? signal} and without an explanation: ${last}`,
   )
