@@ -2,6 +2,7 @@ import { afterEach, beforeEach, expect, test, vi } from 'vitest'
 import { SLOW_DISK, SMALL_VALUES } from '../../../bench/etcd-tool/loads.ts'
 import { Measurement } from '../../../bench/etcd-tool/measurement.ts'
 import type { Contender } from '../../../bench/etcd-tool/runs.ts'
+import { warmUp } from '../../../bench/etcd-tool/warm-up.ts'
 
 const SETTINGS = { seconds: 1.3, warmUpSeconds: 0, rowPattern: /put 256 B, 4 clients/ }
 
@@ -32,6 +33,19 @@ test('servers warm up in turns, so that none idles through the warm-up of anothe
   const order: string[] = []
   await ratesOf(['a', 'b'].map((label) => contender(label, () => order.push(label))))
   expect(order.slice(0, 4)).toEqual(['a', 'b', 'a', 'b'])
+})
+
+test("the turns of other servers do not count toward a server's warm-up time", async () => {
+  let now = 0
+  vi.spyOn(performance, 'now').mockImplementation(() => now)
+  const order: string[] = []
+  const taking = (label: string, ms: number): Contender =>
+    contender(label, () => {
+      now += ms
+      return order.push(label)
+    })
+  await warmUp([taking('a', 500), taking('b', 1000)], SMALL_VALUES[0]!, 3, () => undefined)
+  expect(order.join('')).toBe('abababaaa')
 })
 
 test('a server that fails in its warm-up gets no figure, and the other goes on', async () => {
