@@ -33,7 +33,7 @@ import { stubOf, type Channel, type ServiceMethods, type Stub } from './stubs.ts
 
 export interface ClientOptions extends DialOptions {
   readonly user: Login | undefined
-  /** Limits a unary call, including its retries. */
+  /** Limits a unary call and its retries, from when it is first sent. */
   readonly callTimeoutMs: number
   /** Defaults to a ping every 10 seconds. */
   readonly keepalive?: Keepalive
@@ -96,29 +96,27 @@ export class EtcdClient implements Channel {
   call(path: string, request: Uint8Array, rule: CallRule = commandRule(path)): Promise<Uint8Array> {
     const { callTimeoutMs } = this.#options
     const { signal } = rule
-    let deadlineMs = performance.now() + callTimeoutMs
-    let [isSent, wasEverSent] = [false, false]
-    // The wait for a first turn does not count for as long as the calls ahead were answered.
-    const excuseWait = (): void => {
-      if (!wasEverSent) deadlineMs = Math.max(deadlineMs, this.#answeredMs + callTimeoutMs)
-    }
+    const calledMs = performance.now()
+    let firstSentMs: number | undefined
+    let isSent = false
+    // The limit restarts with the first send, so a slow lookup takes no time from the retries.
+    // Until then it restarts with each response, so a call may wait in a queue that moves.
+    const leftMs = (): number =>
+      (firstSentMs ?? Math.max(calledMs, this.#answeredMs)) + callTimeoutMs - performance.now()
     const attempt = (failures: number): Promise<Uint8Array> => {
-      const leftMs = wasEverSent ? deadlineMs - performance.now() : Infinity
       const share = this.serverCount > 1 ? (rule.share ?? 1) : 1
-      const timeoutMs = Math.max(1, Math.ceil(Math.min(callTimeoutMs * share, leftMs)))
+      const limitMs = firstSentMs === undefined ? Infinity : leftMs()
+      const timeoutMs = Math.max(1, Math.ceil(Math.min(callTimeoutMs * share, limitMs)))
       isSent = false
       return this.#send(path, request, signal, () => {
         rule.onSend?.()
-        excuseWait()
-        isSent = wasEverSent = true
+        firstSentMs ??= performance.now()
+        isSent = true
         return { timeoutMs, needsLeader: rule.needsLeader(this.#hasChoice(failures)) }
       })
     }
-    const mayRetry = (error: unknown, failures: number, pauseMs: number): boolean => {
-      excuseWait()
-      const hasTime = performance.now() + pauseMs < deadlineMs
-      return rule.mayRetry(error, isSent, this.#hasChoice(failures)) && hasTime
-    }
+    const mayRetry = (error: unknown, failures: number, pauseMs: number): boolean =>
+      rule.mayRetry(error, isSent, this.#hasChoice(failures)) && pauseMs < leftMs()
     return retrying(this, attempt, { signal: signal ?? this.#closing.signal, mayRetry })
   }
 

@@ -15,6 +15,7 @@ import { probe } from '../../src/standby/probe.ts'
 import { newAuthority, signedBy } from '../support/certificates.ts'
 import { clientOptions } from '../support/clients/client-options.ts'
 import { deferred } from '../support/deferred.ts'
+import { PATIENCE_MS } from '../support/patience.ts'
 import { temporaryDirectory } from '../support/storage/storage.ts'
 import { answer, mockMember, refuse } from './library/mock-member.ts'
 import { codeOf, open } from './library/support.ts'
@@ -65,6 +66,15 @@ function healthyMember(host = SECOND, port = 0): Promise<string> {
 
 function blockEventLoop(ms: number): void {
   Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, ms)
+}
+
+/** Returns a function that moves `performance.now()` ahead. */
+function skippingClock(): (ms: number) => void {
+  const now = performance.now.bind(performance)
+  let skippedMs = 0
+  const spy = vi.spyOn(performance, 'now').mockImplementation(() => now() + skippedMs)
+  onTestFinished(() => spy.mockRestore())
+  return (ms) => void (skippedMs += ms)
 }
 
 function portOf(endpoint: string): number {
@@ -138,6 +148,31 @@ test('waits for a lookup that takes longer than the limit for connecting', async
   const silent = newClient([`${FIRST}:${(await silentServer()).port}`], { dialTimeoutMs: 500 })
   resolveTo([SECOND], codeOf(silent.kv.put({})))
   await newClient([`slow-client.test:${port}`], { dialTimeoutMs }).kv.put({})
+})
+
+test('retries a read on the next member after a lookup that outlasted its timeout', async () => {
+  const cutOff = await mockMember((_, stream) => refuse(stream, etcdError('no-leader')), {
+    host: FIRST,
+  })
+  await healthyMember(SECOND, portOf(cutOff))
+  const skip = skippingClock()
+  const answered = deferred<void>()
+  resolveTo([FIRST, SECOND], answered.promise)
+  const read = newClient([`slow-retry.test:${portOf(cutOff)}`]).kv.range({})
+  skip(2 * PATIENCE_MS)
+  answered.resolve()
+  await expect(read).resolves.toBeDefined()
+})
+
+test('stops retrying a read once its timeout has passed since it was first sent', async () => {
+  const skip = skippingClock()
+  let calls = 0
+  const cutOff = await mockMember((_, stream) => {
+    if (++calls < 5) skip(0.6 * PATIENCE_MS)
+    refuse(stream, etcdError(calls < 5 ? 'no-leader' : 'permission-denied'))
+  })
+  await expect(newClient([cutOff]).kv.range({})).rejects.toThrow('no leader')
+  expect(calls).toBe(2)
 })
 
 test('uses the next endpoint while the lookup of the first hangs', async () => {
