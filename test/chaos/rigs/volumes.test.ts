@@ -2,7 +2,7 @@
 
 import { open, readdir, readFile, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
-import { describe, expect, onTestFinished, test } from 'vitest'
+import { describe, expect, onTestFinished, test, vi } from 'vitest'
 import { SeededRandom } from '../../support/seeded-random.ts'
 import { NEEDS_IMAGES, NEEDS_TMPFS, shell } from './shell.ts'
 import { Ext4Volume, TmpfsVolume } from './volumes.ts'
@@ -73,5 +73,14 @@ describe(title('a full disk', noTmpfs), () => {
     await expect(writeFile(more, Buffer.alloc(100_000))).rejects.toThrow(/ENOSPC/)
     await volume.resize('8m')
     await writeFile(more, Buffer.alloc(100_000))
+  })
+
+  test.skipIf(noTmpfs !== '')('shrinks although a file grows after it was measured', async () => {
+    const volume = await TmpfsVolume.make('test', '8m')
+    onTestFinished(() => volume.dispose())
+    await writeFile(join(volume.path, 'growing'), Buffer.alloc(100_000))
+    vi.spyOn(volume, 'usedBytes').mockResolvedValueOnce(4096)
+    await volume.shrinkTo(0)
+    await expect(writeFile(join(volume.path, 'more'), 'x')).rejects.toThrow(/ENOSPC/)
   })
 })

@@ -197,9 +197,12 @@ export class TmpfsVolume implements DataVolume {
     return (blocks - bfree) * bsize
   }
 
-  /** Leaves about this many bytes free. */
+  /** Leaves about this many bytes free. Linux refuses if the files outgrow that in the meantime. */
   async shrinkTo(freeBytes: number): Promise<void> {
-    await this.resize(String((await this.usedBytes()) + freeBytes))
+    await until(`shrink ${this.path}`, async () => {
+      await this.resize(String((await this.usedBytes()) + freeBytes))
+      return true
+    })
   }
 
   async dispose(): Promise<void> {
