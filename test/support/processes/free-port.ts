@@ -9,6 +9,8 @@ import { createServer, type ListenOptions, type Server } from 'node:net'
 
 const FIRST = 10_000
 const COUNT = 10_000
+/** `fetch` and browsers refuse to call these ports of our ranges. */
+const BAD_PORTS = new Set([1719, 1720, 1723, 2049, 10_080])
 /** The distances of the members of `npm run cluster` from its first port. */
 export const CLUSTER_STEPS = [0, 20_000, 30_000]
 
@@ -29,9 +31,10 @@ export async function freeFirstPort(): Promise<number> {
   }
 }
 
-/** Reserves the ports for this process. Returns false if any is reserved or in use. */
+/** Reserves the ports for this process. Returns false if any is bad, reserved or in use. */
 async function takePorts(ports: readonly number[]): Promise<boolean> {
   for (const port of ports) {
+    if (BAD_PORTS.has(port)) return false
     if (process.platform === 'linux') {
       const claim = await listen({ path: `\0quorate-test-port-${port}` })
       if (claim === undefined) return false

@@ -1,0 +1,9 @@
+import { expect, onTestFinished, test, vi } from 'vitest'
+import { freePort } from './free-port.ts'
+
+test('skips a port that fetch refuses to call', async () => {
+  await expect(fetch('http://127.0.0.1:10080')).rejects.toHaveProperty('cause.message', 'bad port')
+  const random = vi.spyOn(Math, 'random').mockReturnValueOnce(0.00805)
+  onTestFinished(() => random.mockRestore())
+  expect(await freePort()).not.toBe(10_080)
+})
