@@ -91,7 +91,8 @@ export async function lookAt(
 function refusal(output: string, code: number | null): Pick<ServerOutcome, 'outcome' | 'sentence'> {
   const errors = output.split('\n').filter((line) => line.includes('"level":"error"'))
   const [last = output.slice(-500)] = errors.slice(-1)
-  const isClear = DAMAGE_ERROR.test(/"msg":"([^"]*)/.exec(last)?.[1] ?? '')
+  const message = /"msg":"([^"]*)/.exec(last)?.[1] ?? ''
+  const isClear = DAMAGE_ERROR.test(message)
   const isGood = code === 1 && errors.length === 1 && isClear && !last.includes('"stack"')
   return { outcome: isGood ? 'refused' : 'wrong', sentence: `exit ${code}: ${last.slice(0, 600)}` }
 }
