@@ -2,12 +2,15 @@
 
 import type { ClusterFacts } from './facts.ts'
 
+/**
+ * `ageSeconds` is the time since the backup last had everything. A leader that has saved nothing
+ * counts from its election instead, so show the age only for a restorable backup.
+ */
 export type BackupSummary =
   /** No member has --backup-to. */
   | { readonly state: 'none' }
   /** The leader has not answered yet, or runs release 0.4.0, which does not ask. */
   | { readonly state: 'unchecked'; readonly ageSeconds?: number }
-  /** `ageSeconds` is the time since the backup last had everything. */
   | { readonly state: 'restorable' | 'refused'; readonly ageSeconds: number }
 
 /** Returns undefined for etcd, and unless the facts show it. */
@@ -29,7 +32,7 @@ export function backupSummary({ servers }: ClusterFacts): BackupSummary | undefi
 
 export function backupSummaryText(summary: BackupSummary): string {
   if (summary.state === 'none') return 'No backup: the members have no --backup-to.'
-  const age = summary.ageSeconds === undefined ? '' : `${summary.ageSeconds} s ago, `
+  const age = summary.state === 'restorable' ? `${summary.ageSeconds} s ago, ` : ''
   return `Backup: ${age}${STATES[summary.state]}.`
 }
 

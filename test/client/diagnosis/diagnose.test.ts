@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest'
+import { backupSummaryText } from '../../../src/client/diagnosis/backup-summary.ts'
 import { diagnose, type Check } from '../../../src/client/diagnosis/diagnose.ts'
 import { TIMED_OUT } from '../../../src/client/diagnosis/facts.ts'
 import type * as facts from '../../../src/client/diagnosis/facts.ts'
@@ -208,6 +209,14 @@ test.for([
   ],
 ] as const)('the summary of the backup fits %s', ([, metrics, summary]) => {
   expect(diagnose(cluster({ metrics })).backup).toEqual(summary)
+})
+
+test.for([
+  ['restorable', 'Backup: 4 s ago, restorable.'],
+  ['refused', 'Backup: NOT restorable.'],
+  ['unchecked', 'Backup: not checked yet.'],
+] as const)('the sentence gives an age only for a restorable backup: %s', ([state, text]) => {
+  expect(backupSummaryText({ state, ageSeconds: 4 })).toBe(text)
 })
 
 test.for<[string, Check[], facts.ClusterFacts]>([

@@ -57,9 +57,10 @@ function Backup({
 }): JSX.Element {
   const { state, ageSeconds } = backup
   if (state === 'none') return <p class="backup quiet">{t('noBackup')}</p>
+  const hasAge = state === 'restorable' && ageSeconds !== undefined
   return (
     <p class="backup">
-      {ageSeconds === undefined ? t('backup') : t('backupAge', { seconds: ageSeconds })}{' '}
+      {hasAge ? t('backupAge', { seconds: ageSeconds }) : t('backup')}{' '}
       <span class={`badge ${BACKUP_BADGES[state]}`}>{t(`${state}Backup`)}</span>
     </p>
   )
