@@ -27,6 +27,8 @@ export type Parsed =
   | { readonly ok: false; readonly message: string }
 
 export const USAGE = `npm run sim -- [options]       run schedules in the simulator
+npm run sim -- drills --help   run the drills of backups and restores
+npm run sim:mutants -- --help  check that the simulator finds planted bugs
 
   --seed N                run one schedule; on failure, shrink it and print a timeline
   --seeds N               run N schedules with consecutive seeds (500)
