@@ -47,10 +47,13 @@ async function victimOf(site: Site, draws: SeededRandom): Promise<ClusterMember>
 async function cutPower(site: Site, victims: readonly ClusterMember[]): Promise<void> {
   const volumes = victims.flatMap((member) => imageOf(site, member) ?? [])
   site.note(`power cut of ${victims.map(({ name }) => name).join(', ')}`)
+  // Another fault may try to restart a victim while its disk is being replaced.
+  for (const victim of victims) victim.switchPower(false)
   await stopAll((await Promise.all(volumes.map(({ path }) => serversIn(path)))).flat())
   await Promise.all(volumes.map(async (volume) => await volume.keep()))
   for (const victim of victims) await victim.kill9()
   for (const volume of volumes) await volume.goBack()
+  for (const victim of victims) victim.switchPower(true)
 }
 
 function restart(site: Site, member: ClusterMember): void {

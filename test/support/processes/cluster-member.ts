@@ -59,6 +59,7 @@ export class ClusterMember {
   #child: Child | undefined
   #isPaused = false
   #isToEnd = false
+  #hasPower = true
 
   constructor(bed: TestBed, command: readonly [string, ...string[]], place: MemberPlace) {
     this.#bed = bed
@@ -160,9 +161,14 @@ export class ClusterMember {
     this.#isToEnd = false
   }
 
-  /** Starts a process with the flags of the last one. */
+  /** Starts a process with the flags of the last one, unless the power is off. */
   relaunch(): void {
-    this.launch(this.#arguments)
+    if (this.#hasPower) this.launch(this.#arguments)
+  }
+
+  /** Does not affect a running process. */
+  switchPower(isOn: boolean): void {
+    this.#hasPower = isOn
   }
 
   async kill9(): Promise<void> {
