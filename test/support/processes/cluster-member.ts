@@ -166,7 +166,7 @@ export class ClusterMember {
     if (this.#hasPower) this.launch(this.#arguments)
   }
 
-  /** Does not affect a running process. */
+  /** While the power is off, `relaunch` does nothing. The caller must end a running process. */
   switchPower(isOn: boolean): void {
     this.#hasPower = isOn
   }
