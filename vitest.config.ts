@@ -10,6 +10,8 @@ const TIMEOUT_MS = 3 * PATIENCE_MS * TEST_FACTOR
 
 /** These tests replace the global timers, so each file needs a process of its own. */
 const SIMULATION = /^test\/sim\/((rules\/|world\/)?[^/]+$|drills\/recovery\/.*\.process\.)/
+/** These files are small but take long, so vitest would start them last among the others. */
+const CHAOS = /^test\/chaos\/(chaos|laws\/laws)\.slow\./
 
 const COMMON = {
   setupFiles: ['test/support/setup.ts'],
@@ -23,13 +25,13 @@ const COMMON = {
   isolate: false,
 }
 
-/** Projects run in name order: simulations first and unit tests last, so long files start early. */
+/** Projects run in name order: isolated files first and unit tests last, so long files start early. */
 function projectsOf(tier: Tier) {
   const files = filesOf(tier)
-  const simulations = files.filter((path) => SIMULATION.test(path))
+  const isolated = files.filter((path) => SIMULATION.test(path) || CHAOS.test(path))
   return [
-    { test: { ...COMMON, name: `isolated-${tier}`, include: simulations, isolate: true } },
-    { test: { ...COMMON, name: tier, include: files, exclude: simulations } },
+    { test: { ...COMMON, name: `isolated-${tier}`, include: isolated, isolate: true } },
+    { test: { ...COMMON, name: tier, include: files, exclude: isolated } },
   ]
 }
 

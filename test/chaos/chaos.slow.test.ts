@@ -4,7 +4,7 @@ import { describe, expect, it } from 'vitest'
 import { IS_THOROUGH, TEST_FACTOR } from '../support/test-factor.ts'
 import { expectCorrectRun, shortRun } from './short-run.ts'
 
-describe.concurrent('real processes under faults', () => {
+describe('real processes under faults', () => {
   it.each([
     'kill-all',
     'stop-leader',

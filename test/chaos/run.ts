@@ -132,22 +132,22 @@ class Run {
     const logs = new Map<string, string>()
     const { mustBeCaught, boundMs = this.#plan.boundMs ?? PATIENCE_MS } = faults[0] ?? {}
     const referee = new Referee(site, this.#watches, { seed, boundMs })
+    const { cluster } = site
+    this.#watches.follow(cluster.members)
+    const load = new Load({
+      seed,
+      clients: CLIENTS,
+      perSecond: PER_SECOND,
+      recorder: this.#recorder,
+      members: () => cluster.members,
+      identity: () => site.worker,
+      watchedRevision: () => site.watchedRevision,
+      isPlain: this.#isPlain,
+    })
     try {
-      const { cluster } = site
-      this.#watches.follow(cluster.members)
+      load.calmDownIn(0)
       // Subjects cannot follow a cluster that has lost writes.
       if (this.#plan.hasSubjects && mustBeCaught !== 'lost-write') await site.subjects.start()
-      const load = new Load({
-        seed,
-        clients: CLIENTS,
-        perSecond: PER_SECOND,
-        recorder: this.#recorder,
-        members: () => cluster.members,
-        identity: () => site.worker,
-        watchedRevision: () => site.watchedRevision,
-        isPlain: this.#isPlain,
-      })
-      load.calmDownIn(0)
       await referee.beforeFaults()
       // The standby's first copy would move the ballast into a table.
       if (faults.some(({ rig }) => rig?.hasBallast)) await writeBallast(site)
@@ -159,7 +159,7 @@ class Run {
       await load.end()
       history = withSubjectWrites(await this.#finish(site, referee))
     } finally {
-      await this.#watches.end()
+      await Promise.all([load.end(), this.#watches.end()])
       for (const member of site.cluster.everyone) logs.set(member.name, member.log)
       for (const { name, output } of site.subjects.all) logs.set(name.replaceAll(' ', '-'), output)
       await site.end()

@@ -12,7 +12,7 @@ import { LAW_CONTROLS } from './controls.ts'
 const EDGE = [...ADDRESS_FAULTS, ...CLIENT_FAULTS].map(({ name }) => name)
 const NAMES = IS_THOROUGH ? [...EDGE, 'disk-nearly-full'] : ['slow-names']
 
-describe.concurrent('the laws', () => {
+describe('the laws', () => {
   it.for(NAMES)('everybody is served and ends when told to under %s', async (name, { skip }) => {
     const faults = FAULTS.filter((fault) => fault.name === name)
     const nodes = Math.min(...faults.flatMap((fault) => fault.nodes))

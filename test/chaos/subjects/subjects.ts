@@ -6,6 +6,7 @@ import { buildSync } from 'esbuild'
 import { Child } from '../../support/processes/child-process.ts'
 import { serverArguments, type TestBed } from '../../support/processes/test-bed.ts'
 import { serverCommand } from '../../support/programs/programs.ts'
+import { until } from '../../support/until.ts'
 import type { Command } from '../ports.ts'
 import type { ProgramOptions, ProgramSettings } from './client-program.ts'
 import { Subject, type SubjectKind } from './subject.ts'
@@ -23,6 +24,7 @@ const POLL_MS = 500
 const METRICS_TIMEOUT_MS = 5000
 /** The load writes this key many times a second. */
 const BUSY_KEY = 'k0'
+const LOCK_PREFIX = `${SUBJECT_PREFIX}lock-`
 /** Longer than any fault, so the holder has no reason to give up. */
 const LOCK_TTL_SECONDS = '600'
 
@@ -50,10 +52,14 @@ export class Subjects {
     return subject
   }
 
-  /** Starts one subject of each kind. */
+  /** Starts one subject of each kind. The load must run, so that the watch has events to print. */
   async start(): Promise<void> {
-    this.#startWatch()
-    await Promise.all([this.#startStandby(), this.#startLock(), this.startProgram('the program')])
+    await Promise.all([
+      this.#startWatch(),
+      this.#startStandby(),
+      this.#startLock(),
+      this.startProgram('the program'),
+    ])
   }
 
   /** Resolves when the program handles SIGTERM. */
@@ -80,25 +86,29 @@ export class Subjects {
     clearInterval(this.#poller)
   }
 
-  #startWatch(): void {
-    const child = this.#command(['watch', BUSY_KEY, '--write-out=json'])
+  async #startWatch(): Promise<void> {
+    const child = await this.#startCommand(
+      () => ['watch', BUSY_KEY, '--write-out=json'],
+      /"mod_revision"/,
+    )
     const revision = (): number => lastNumber(child, /"mod_revision":(\d+)/g)
     this.#add('the watch', child, { revision, isWatching: true, exits: ['SIGTERM'] })
   }
 
   /** A holder shows no progress, so a second, short command stands in for it when it is asked. */
   async #startLock(): Promise<void> {
-    const holder = this.#command(['lock', `${SUBJECT_PREFIX}held`, '--ttl', LOCK_TTL_SECONDS])
     let locks = 0
+    // A command that fails may leave its lock behind, so each takes a new one.
+    const lock = (...rest: string[]): string[] => ['lock', `${LOCK_PREFIX}${locks++}`, ...rest]
+    const isHeld = new RegExp(`^${LOCK_PREFIX}`)
+    const holder = await this.#startCommand(() => lock('--ttl', LOCK_TTL_SECONDS), isHeld)
     const revision = async (): Promise<number> => {
-      const name = `${SUBJECT_PREFIX}brief-${locks++}`
-      const child = this.#command(['lock', name, '--', 'printenv', 'ETCD_LOCK_REV'])
+      const child = this.#command(lock('--', 'printenv', 'ETCD_LOCK_REV'))
       await succeeded(child)
       return lastNumber(child, /^(\d+)$/gm)
     }
     // It exits with 1 if it cannot release the lock.
     this.#add('the lock', holder, { revision, isWatching: false, exits: [0, 1] })
-    await holder.waitForOutput(/held/)
   }
 
   async #startStandby(): Promise<void> {
@@ -118,6 +128,18 @@ export class Subjects {
     const subject = new Subject(name, child, kind)
     this.all.push(subject)
     return subject
+  }
+
+  /**
+   * Runs a command again until it prints `started`. It keeps its default timeouts, because the
+   * faults test them, and a busy machine can exceed them before any fault.
+   */
+  #startCommand(argsOf: () => readonly string[], started: RegExp): Promise<Child> {
+    return until('a command starts', async () => {
+      const child = this.#command(argsOf())
+      await child.waitForOutput(started)
+      return child
+    })
   }
 
   #command(args: readonly string[], endpoints = this.#options.endpoints): Child {
