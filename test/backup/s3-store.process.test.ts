@@ -22,6 +22,7 @@ import { freePort } from '../support/processes/free-port.ts'
 import { s3Environment, stubS3Environment } from '../support/programs/seaweedfs.ts'
 import { temporaryDirectory } from '../support/storage/storage.ts'
 import { until } from '../support/until.ts'
+import { PATIENT_FLAGS } from '../support/patience.ts'
 
 type Script = (response: ServerResponse, request: IncomingMessage, count: number) => unknown
 
@@ -382,7 +383,7 @@ test('the built program backs up to S3, and prints no warnings of the SDK', asyn
   onTestFinished(() => source.stop())
   const [program, entry = ''] = serverCommand()
   const args = ['backup', LOCATION, '--s3-endpoint', url, '--endpoints', source.endpoints.join()]
-  const child = new Child(program, [entry, ...args], { env: s3Environment(url) })
+  const child = new Child(program, [entry, ...args, ...PATIENT_FLAGS], { env: s3Environment(url) })
   const { code } = await child.waitForExit()
   expect([code, child.stderr]).toEqual([0, ''])
   expect(child.output).toMatch(/saved s3:\/\/bucket\/p\/quorate-\S+\.db: revision 1,/)

@@ -8,6 +8,7 @@ import { afterAll, beforeAll, describe, expect, onTestFinished, test, vi } from 
 import { RemoteKeys } from '../../src/client/revert/remote-keys.ts'
 import { startServer, type Server } from '../../src/embed.ts'
 import { GrpcClient, type Message } from '../support/clients/grpc-client.ts'
+import { PATIENT_FLAGS } from '../support/patience.ts'
 import {
   findEtcd,
   findEtcdctl,
@@ -269,7 +270,14 @@ describe('with Quorate', () => {
   test('the process exits only after a pipe has taken its whole output', async () => {
     const value = 'x'.repeat(400_000)
     await put('/piped/a', value)
-    const words = [...serverCommand(), 'export', '/piped/', '--endpoints', endpoint]
+    const words = [
+      ...serverCommand(),
+      'export',
+      '/piped/',
+      '--endpoints',
+      endpoint,
+      ...PATIENT_FLAGS,
+    ]
     // The shell's `read` takes one byte at a time, so the pipe stays full.
     const script = '"$@" | { read -r line; echo ${#line}; }'
     const { stdout } = await promisify(execFile)('sh', ['-c', script, 'sh', ...words])

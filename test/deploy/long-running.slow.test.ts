@@ -18,7 +18,7 @@ import type { ClusterMember } from '../support/processes/cluster-member.ts'
 import type { ProcessCluster } from '../support/processes/cluster.ts'
 import { freePort } from '../support/processes/free-port.ts'
 import type { Message } from '../support/clients/grpc-client.ts'
-import { PATIENCE_MS } from '../support/patience.ts'
+import { PATIENT_FLAGS } from '../support/patience.ts'
 import { serverCommand } from '../support/programs/programs.ts'
 import { TestBed } from '../support/processes/test-bed.ts'
 import { until } from '../support/until.ts'
@@ -29,7 +29,6 @@ type Check = (word: string) => Promise<unknown>
 const LOGIN = { name: 'root', password: 'secret' }
 /** In seconds. The members have to restart within two thirds of it. */
 const LEASE_TTL = 30
-const TIMEOUTS = [`--dial-timeout=${PATIENCE_MS}ms`, `--command-timeout=${PATIENCE_MS}ms`]
 
 const bed = new TestBed()
 const files = new CertificateFolder()
@@ -69,7 +68,7 @@ const fromSource = (): string[] => [`--from=${urlsOf(source.members)}`, ...crede
 
 function run(args: readonly string[], members = source.members): Child {
   const [node, ...entry] = serverCommand()
-  const connection = [`--endpoints=${urlsOf(members)}`, ...credentials(), ...TIMEOUTS]
+  const connection = [`--endpoints=${urlsOf(members)}`, ...credentials(), ...PATIENT_FLAGS]
   return bed.track(
     new Child(node, [...entry, ...connection, ...args], { stdin: '', holdsStdin: true }),
   )

@@ -7,7 +7,7 @@ import { reasonOf } from '../../src/base/reason.ts'
 import { open, take, ttl, untilQueued } from '../client/library/support.ts'
 import { Child } from '../support/processes/child-process.ts'
 import { findGo } from '../support/programs/go.ts'
-import { PATIENCE_MS } from '../support/patience.ts'
+import { PATIENCE_MS, PATIENT_FLAGS } from '../support/patience.ts'
 import {
   findEtcd,
   findEtcdctl,
@@ -49,7 +49,7 @@ describe.skipIf(isMissing(...needs))(suiteName('three kinds of clients', ...need
     const db = await open({ endpoints: endpoint })
     const gate = await take(db, '/lock')
     const { path } = programOf(etcdctl)
-    const flags = ['--endpoints', endpoint, '--dial-timeout=100s', '--command-timeout=100s']
+    const flags = ['--endpoints', endpoint, ...PATIENT_FLAGS]
     const lock = ['lock', '/lock', `--ttl=${ttl}`, '--', path, ...flags, 'put', '/tally', 'e']
     bed.track(new Child(path, [...flags, ...lock]))
     await untilQueued(db, '/lock', 2)

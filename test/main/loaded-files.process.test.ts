@@ -6,6 +6,7 @@ import { fileURLToPath } from 'node:url'
 import { expect, onTestFinished, test } from 'vitest'
 import { Child } from '../support/processes/child-process.ts'
 import { temporaryDirectory } from '../support/storage/storage.ts'
+import { PATIENT_FLAGS } from '../support/patience.ts'
 
 const PROGRAM = fileURLToPath(new URL('../../dist/server/index.js', import.meta.url))
 const REPORTER = `process.on('exit', () => console.log(JSON.stringify(Object.keys(require.cache))))`
@@ -28,14 +29,7 @@ test('a get loads only its own files, and a server loads no commands', async () 
   onTestFinished(async () => void (await server.kill9()))
   await server.waitForOutput(/ready to serve client requests/)
 
-  const get = start(
-    'get',
-    'key',
-    '--endpoints',
-    CLIENT_URL,
-    '--dial-timeout=1m',
-    '--command-timeout=1m',
-  )
+  const get = start('get', 'key', '--endpoints', CLIENT_URL, ...PATIENT_FLAGS)
   expect(await get.waitForExit()).toMatchObject({ code: 0 })
   expect(filesOf(get).toSorted()).toEqual([
     ...['base', 'cli', 'client', 'codec', 'command', 'compiled-code', 'flags', 'index'],

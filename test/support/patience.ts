@@ -5,5 +5,11 @@
  */
 export const PATIENCE_MS = 1000 * Number(process.env['QUORATE_TEST_PATIENCE'] ?? 100)
 
+/** For a command that must succeed. It would give up on a dial after 2 s, and on a call after 5. */
+export const PATIENT_FLAGS = [
+  `--dial-timeout=${PATIENCE_MS}ms`,
+  `--command-timeout=${PATIENCE_MS}ms`,
+] as const
+
 /** For an `expect.poll` that starts a process each time, which would otherwise keep a core busy. */
 export const SELDOM = { interval: 1000 }

@@ -15,6 +15,7 @@ import {
   type Certificate,
 } from '../support/certificates.ts'
 import { clientOptions } from '../support/clients/client-options.ts'
+import { PATIENT_FLAGS } from '../support/patience.ts'
 
 const files = new CertificateFolder()
 afterAll(() => files.remove())
@@ -66,7 +67,7 @@ function isServed(endpoint: string, ca: string, own?: Certificate): Promise<bool
 
 function command(words: string[], endpoint: string, ca: string) {
   const flags = ['--endpoints', endpoint, '--cacert', files.write(`${fileCount++}.pem`, ca)]
-  return runInProcess([...words, ...flags, '--dial-timeout=1m', '--command-timeout=1m'])
+  return runInProcess([...words, ...flags, ...PATIENT_FLAGS])
 }
 
 test('a client with a renewed intermediate gets in, and one with the expired one does not', async () => {

@@ -8,13 +8,12 @@ import { startCluster, startServer } from '../../../src/embed.ts'
 import { CertificateFolder } from '../../support/certificates.ts'
 import { gatherFacts } from '../../../src/cli/doctor/gather.ts'
 import { clientOptions } from '../../../src/cli/client-options.ts'
-import { PATIENCE_MS } from '../../support/patience.ts'
+import { PATIENCE_MS, PATIENT_FLAGS } from '../../support/patience.ts'
 import { readyToServe } from '../../support/processes/cluster.ts'
 import { TestBed } from '../../support/processes/test-bed.ts'
 import { runInProcess } from '../in-process.ts'
 
 const TIMES = { dialTimeout: PATIENCE_MS, commandTimeout: PATIENCE_MS }
-const PATIENT = [`--dial-timeout=${PATIENCE_MS}ms`, `--command-timeout=${PATIENCE_MS}ms`]
 
 async function doctor(endpoint = ''): Promise<[code: number | undefined, ...checks: string[]]> {
   const { code, stdout } = await runInProcess([
@@ -22,7 +21,7 @@ async function doctor(endpoint = ''): Promise<[code: number | undefined, ...chec
     '-wjson',
     '--endpoints',
     endpoint,
-    ...PATIENT,
+    ...PATIENT_FLAGS,
   ])
   const { findings } = JSON.parse(String(stdout)) as Diagnosis
   return [code, ...findings.map(({ check }) => check)]
@@ -56,7 +55,7 @@ test('doctor finds all members from one endpoint, and its exit code follows the 
 test('doctor explains an alarm, and lists the checks that it could not make', async () => {
   const server = await startServer({ quotaBackendBytes: 1000 })
   onTestFinished(() => server.stop())
-  const flags = ['--endpoints', server.endpoints.join(), ...PATIENT]
+  const flags = ['--endpoints', server.endpoints.join(), ...PATIENT_FLAGS]
   await runInProcess(['put', 'key', 'x'.repeat(2000), ...flags])
   const output = async () => String((await runInProcess(['doctor', ...flags])).stdout)
   await expect.poll(output).toMatch(/^CRITICAL: The NOSPACE alarm is active for \w+\.\n  Writes/)
@@ -81,7 +80,7 @@ test('doctor reads the certificates, and sees that one is required', async () =>
 test('doctor names the missing steps to production, and still exits with 0', async () => {
   const server = await startServer()
   onTestFinished(() => server.stop())
-  const command = ['doctor', '--endpoints', server.endpoints.join(), ...PATIENT]
+  const command = ['doctor', '--endpoints', server.endpoints.join(), ...PATIENT_FLAGS]
   const { code, stdout, stderr } = await runInProcess(command)
   expect(code).toBe(0)
   expect(String(stdout)).toMatch(/No problems found in the other checks\.\n$/)
@@ -101,7 +100,7 @@ test("doctor's advice mends a lone member that has added a voter that never star
   onTestFinished(() => bed.cleanUp())
   const cluster = await bed.startCluster({ test, size: 1 })
   const member = cluster.member(0)
-  const flags = ['--endpoints', member.endpoint, ...PATIENT]
+  const flags = ['--endpoints', member.endpoint, ...PATIENT_FLAGS]
   const adviceFor = async (problem: string): Promise<string | undefined> => {
     const { stdout } = await runInProcess(['doctor', '-wjson', ...flags])
     const { findings } = JSON.parse(String(stdout)) as Diagnosis

@@ -14,6 +14,7 @@ import {
 } from '../../../src/embed.ts'
 import { Child } from '../../support/processes/child-process.ts'
 import { clientOptions } from '../../support/clients/client-options.ts'
+import { PATIENCE_MS } from '../../support/patience.ts'
 import { serverCommand } from '../../support/programs/programs.ts'
 import { TcpRelay } from '../../support/processes/tcp-relay.ts'
 import { until } from '../../support/until.ts'
@@ -78,7 +79,8 @@ describe.concurrent('when the first endpoint is', () => {
       ]
       const run = (...words: string[]): Child => {
         const [node, ...script] = serverCommand()
-        const child = new Child(node, [...script, ...words])
+        // A command exits if its first dial times out. The command timeout drives the failover.
+        const child = new Child(node, [...script, ...words, `--dial-timeout=${PATIENCE_MS}ms`])
         onTestFinished(async () => void (await child.kill9()))
         return child
       }

@@ -10,6 +10,7 @@
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { PATIENCE_MS } from '../patience.ts'
 import { Child } from './child-process.ts'
 import type { ExitResult, SpawnOptions } from './child-process.ts'
 import { ProcessCluster, type ClusterOptions } from './cluster.ts'
@@ -18,6 +19,12 @@ import type { Program } from '../programs/programs.ts'
 import { serverCommand } from '../programs/programs.ts'
 
 export const READY = /ready to serve client requests/
+
+/** These are variables, so that a server ignores them and a test's own flags override them. */
+const PATIENT_TIMEOUTS = {
+  ETCDCTL_DIAL_TIMEOUT: `${PATIENCE_MS}ms`,
+  ETCDCTL_COMMAND_TIMEOUT: `${PATIENCE_MS}ms`,
+}
 
 export interface StartOptions {
   /** Added after the default arguments; a flag given here replaces the default of that name. */
@@ -81,12 +88,15 @@ export class TestBed {
     return this.track(new Child(program, [...first, ...args], options))
   }
 
-  /** Runs the server until it exits, for starts that must fail. */
+  /** Runs a command, or a server that must fail to start, until it exits. */
   async runQuorate(
     args: readonly string[],
     env: Readonly<Record<string, string>> = {},
   ): Promise<{ result: ExitResult; child: Child }> {
-    const child = this.spawnQuorate(args, { env, cwd: this.temporaryDirectory() })
+    const child = this.spawnQuorate(args, {
+      env: { ...PATIENT_TIMEOUTS, ...env },
+      cwd: this.temporaryDirectory(),
+    })
     return { result: await child.waitForExit(), child }
   }
 
