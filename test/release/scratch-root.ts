@@ -35,6 +35,7 @@ mount -t tmpfs tmpfs mnt/ssd
 mount --bind -o ro "$2" mnt/inputs
 mount --bind "$4" mnt/shared
 echo 'APT::Get::Assume-Yes true; Dpkg::Use-Pty false; Dpkg::NoTriggers true;' > etc/apt/apt.conf
+rm -f var/lib/man-db/auto-update # Indexing the host's manual takes seconds.
 install -m 755 "$3" usr/bin/systemctl
 printf '#!/bin/sh\n[ "$1" = -u ] || exec "$@"\nu=$2; shift 2\nexec setpriv --reuid=$u --regid=$u --clear-groups "$@"\n' |
   install -m 755 /dev/stdin usr/bin/sudo
