@@ -8,8 +8,9 @@
 import { readFileSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { fileURLToPath } from 'node:url'
-import * as prettier from 'prettier'
+import { format } from 'oxfmt'
 import protobuf from 'protobufjs'
+import formatOptions from '../oxfmt.config.mjs'
 import { jsonSchemaCode } from './json-schema.mjs'
 
 const ROOT = join(dirname(fileURLToPath(import.meta.url)), '..')
@@ -592,7 +593,6 @@ function allTypes(namespace) {
 /** Returns the text of each generated file by its path. */
 export async function generate() {
   const byFile = loadProtos()
-  const options = await prettier.resolveConfig(join(ROOT, 'package.json'))
   const texts = new Map()
   for (const [file, types] of byFile) {
     const text = generateModule(file, types)
@@ -601,7 +601,9 @@ export async function generate() {
   texts.set('src/codec/json-schema.ts', jsonSchemaCode([...byFile.values()].flat()))
   const files = new Map()
   for (const [path, text] of texts) {
-    files.set(path, await prettier.format(text, { ...options, parser: 'typescript' }))
+    const { code, errors } = await format(path, text, formatOptions)
+    if (errors.length > 0) throw new Error(`${path} does not parse: ${errors[0].message}`)
+    files.set(path, code)
   }
   return files
 }

@@ -14,7 +14,8 @@ export interface PendingListener<Value> {
 }
 
 type Settled<Value> =
-  { readonly ok: true; readonly value: Value } | { readonly ok: false; readonly error: unknown }
+  | { readonly ok: true; readonly value: Value }
+  | { readonly ok: false; readonly error: unknown }
 
 export class Pending<Value> {
   #listener: PendingListener<Value> | undefined

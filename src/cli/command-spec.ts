@@ -12,7 +12,15 @@ export type Format = (typeof FORMATS)[number]
 
 /** The sort of thing that an argument or a flag's value names. */
 export type ValueKind =
-  'key' | 'lease' | 'member' | 'user' | 'role' | 'endpoint' | 'file' | 'folder' | 'program'
+  | 'key'
+  | 'lease'
+  | 'member'
+  | 'user'
+  | 'role'
+  | 'endpoint'
+  | 'file'
+  | 'folder'
+  | 'program'
 
 export interface ValueSpec {
   /** In commander's syntax: `<key>`, `[value]`, `[args...]`, `-i, --interactive`, `--rev <n>`. */

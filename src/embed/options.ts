@@ -18,7 +18,9 @@ type OptionName<Flag extends string> = Flag extends `${infer First}-${infer Rest
 
 /** Options take the command-line text where the parsed value has a different form. */
 type TextOf<Flag extends FlagName> = (typeof FLAGS)[Flag]['placeholder'] extends
-  'duration' | 'json' | 'version'
+  | 'duration'
+  | 'json'
+  | 'version'
   ? string
   : (typeof FLAGS)[Flag]['placeholder'] extends 'members'
     ? string | readonly string[]

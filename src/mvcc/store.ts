@@ -43,7 +43,8 @@ export type { Pin } from './pins.ts'
 export type { OnRestoredLease, SavedIndex, StoreMarks } from './restore.ts'
 
 export type MarkCompactedResult =
-  { readonly ok: true } | { readonly ok: false; readonly error: 'compacted' | 'future' }
+  | { readonly ok: true }
+  | { readonly ok: false; readonly error: 'compacted' | 'future' }
 
 /** Until `resizeCache` is called. */
 const RECORD_CACHE_BYTES = 16 * 1024 * 1024

@@ -89,7 +89,8 @@ function dialOnce(
 }
 
 export type Exchanged =
-  { readonly ok: true; readonly connection: PeerConnection; readonly body: Uint8Array } | Failed
+  | { readonly ok: true; readonly connection: PeerConnection; readonly body: Uint8Array }
+  | Failed
 
 /**
  * Like `dial`, but passes on the other side's first frame, of at most `maxBodyBytes`, undecoded.

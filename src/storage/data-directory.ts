@@ -65,7 +65,8 @@ export interface NewMember {
 }
 
 export type OpenedDataDirectory =
-  { readonly ok: true; readonly directory: DataDirectory } | StorageFailure
+  | { readonly ok: true; readonly directory: DataDirectory }
+  | StorageFailure
 
 /** The places that the flags name, as absolute paths. */
 interface Places {

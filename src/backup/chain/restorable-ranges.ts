@@ -39,7 +39,11 @@ export interface Snapshot {
  *     from        to  extent  the next range
  */
 export type RestorableRange =
-  PlainRange | SnapshotRange | LoggedRange | RejectedRange | OrphanedRange
+  | PlainRange
+  | SnapshotRange
+  | LoggedRange
+  | RejectedRange
+  | OrphanedRange
 
 interface RangeFields {
   readonly chain: Chain

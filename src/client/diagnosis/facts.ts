@@ -1,7 +1,8 @@
 /** The facts about a cluster that the rules judge. They are plain data, however they were gathered. */
 
 export type Seen<Value> =
-  { readonly ok: true; readonly value: Value } | { readonly ok: false; readonly reason: string }
+  | { readonly ok: true; readonly value: Value }
+  | { readonly ok: false; readonly reason: string }
 
 /** The reason for a request that was sent, but timed out. */
 export const TIMED_OUT = 'no response in time'

@@ -5,7 +5,8 @@ import { backupSummary } from './backup-summary.ts'
 import type { ClusterFacts } from './facts.ts'
 
 type Progress =
-  { readonly state: 'done' } | { readonly state: 'missing' | 'unknown'; readonly reason: string }
+  | { readonly state: 'done' }
+  | { readonly state: 'missing' | 'unknown'; readonly reason: string }
 
 export type ProductionStep = { readonly step: string } & Progress
 

@@ -124,7 +124,8 @@ export interface ChangeOptions extends AbortOptions {
 }
 
 export type WatchedChange = { readonly revision: number; readonly previous?: StoredKey } & (
-  ({ readonly type: 'put' } & StoredKey) | { readonly type: 'delete'; readonly key: string }
+  | ({ readonly type: 'put' } & StoredKey)
+  | { readonly type: 'delete'; readonly key: string }
 )
 
 export type ResumableChange = WatchedChange & {

@@ -11,7 +11,8 @@ import { exceeds } from './guarded-writer.ts'
 export type CheckPort = (values: readonly CheckedValue[]) => Promise<CheckResponse>
 
 export type ValueRefusal =
-  { readonly outcome: 'bad-value'; readonly problem: string } | { readonly outcome: 'too-large' }
+  | { readonly outcome: 'bad-value'; readonly problem: string }
+  | { readonly outcome: 'too-large' }
 
 const BATCH_KEYS = 500
 const BATCH_BYTES = 256 * 1024

@@ -7,7 +7,8 @@ type Issue = {
   readonly path?: readonly (PropertyKey | { readonly key: PropertyKey })[] | undefined
 }
 type Validated<Value> =
-  { readonly value: Value; readonly issues?: undefined } | { readonly issues: readonly Issue[] }
+  | { readonly value: Value; readonly issues?: undefined }
+  | { readonly issues: readonly Issue[] }
 
 /** A Standard Schema, such as one of zod, valibot or ArkType. */
 export interface ConfigSchema<Value> {

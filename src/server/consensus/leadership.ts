@@ -6,7 +6,8 @@ import type { RaftNode } from './raft-node.ts'
 import type { ErrorName } from '../errors.ts'
 
 export type TransferOutcome =
-  { readonly ok: true } | { readonly ok: false; readonly error: ErrorName }
+  | { readonly ok: true }
+  | { readonly ok: false; readonly error: ErrorName }
 
 export class Leadership {
   readonly #raftNode: RaftNode

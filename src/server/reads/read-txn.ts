@@ -41,7 +41,8 @@ export interface ReadTxn {
 }
 
 export type PreparedReadTxn =
-  { readonly ok: true; readonly txn: ReadTxn } | { readonly ok: false; readonly error: ErrorName }
+  | { readonly ok: true; readonly txn: ReadTxn }
+  | { readonly ok: false; readonly error: ErrorName }
 
 /** Work that runs in slices: call `step` until it returns true. */
 export type Steppable = Pick<RangeExecution, 'step'> & Partial<Pick<RangeExecution, 'records'>>

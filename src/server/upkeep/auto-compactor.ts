@@ -14,7 +14,8 @@ import { inBackground } from '../job.ts'
 
 /** The error 'compacted' means that someone else compacted first, which counts as success. */
 export type CompactionOutcome =
-  { readonly ok: true } | { readonly ok: false; readonly error: string }
+  | { readonly ok: true }
+  | { readonly ok: false; readonly error: string }
 
 export interface AutoCompactorPorts {
   readonly logger: Logger

@@ -57,7 +57,8 @@ export interface LeaseLoopOptions {
 type Refusal = { readonly ok: false; readonly error: ErrorName }
 
 export type LookupOutcome =
-  { readonly ok: true; readonly lease: Lease | undefined; readonly remainingMs: number } | Refusal
+  | { readonly ok: true; readonly lease: Lease | undefined; readonly remainingMs: number }
+  | Refusal
 
 /** Limits the revocations in flight. A lease counts once, and once more for each of its keys. */
 const REVOKE_WINDOW = 256

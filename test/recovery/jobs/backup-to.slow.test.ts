@@ -25,103 +25,94 @@ async function run(...args: string[]): Promise<[code: number | null, output: str
   return [result.code, child.output]
 }
 
-test.concurrent(
-  'a member needs no login for its backup, and never starts over it',
-  async (test) => {
-    const repository = newRepository()
-    const member = (
-      await bed.startCluster({ test, size: 1, args: ['--backup-to', repository] })
-    ).member(0)
-    await member.ok('Auth.UserAdd', { name: 'root', password: 'secret' })
-    await member.ok('Auth.UserGrantRole', { user: 'root', role: 'root' })
-    await member.ok('Auth.AuthEnable', {})
-    await member.terminate()
-    member.relaunch()
-    const { token } = await until('a login', () =>
-      member.ok('Auth.Authenticate', { name: 'root', password: 'secret' }),
-    )
-    const putAsRoot = (key: string) =>
-      member.client.ok('KV.Put', { key: Buffer.from(key) }, { metadata: { token } })
-    await putAsRoot('first')
-    await saved(member, 2)
-    await putAsRoot('last')
-    expect(await member.terminate()).toMatchObject({ code: 0 })
+test.concurrent('a member needs no login for its backup, and never starts over it', async (test) => {
+  const repository = newRepository()
+  const member = (
+    await bed.startCluster({ test, size: 1, args: ['--backup-to', repository] })
+  ).member(0)
+  await member.ok('Auth.UserAdd', { name: 'root', password: 'secret' })
+  await member.ok('Auth.UserGrantRole', { user: 'root', role: 'root' })
+  await member.ok('Auth.AuthEnable', {})
+  await member.terminate()
+  member.relaunch()
+  const { token } = await until('a login', () =>
+    member.ok('Auth.Authenticate', { name: 'root', password: 'secret' }),
+  )
+  const putAsRoot = (key: string) =>
+    member.client.ok('KV.Put', { key: Buffer.from(key) }, { metadata: { token } })
+  await putAsRoot('first')
+  await saved(member, 2)
+  await putAsRoot('last')
+  expect(await member.terminate()).toMatchObject({ code: 0 })
 
-    await loseVolumes([member])
-    member.relaunch()
-    expect(await member.exited()).toMatchObject({ code: 1 })
-    expect(member.output).toMatch(/has no data, but a cluster has used .* add --restore-if-empty/)
-    expect(await run('restore', repository, '--data-dir', member.dataDirectory)).toEqual([
-      0,
-      expect.stringContaining('revision 3 with 2 keys'),
-    ])
-    expect(await run('history', 'last', '--from', repository)).toEqual([
-      0,
-      expect.stringContaining('root'),
-    ])
-  },
-)
+  await loseVolumes([member])
+  member.relaunch()
+  expect(await member.exited()).toMatchObject({ code: 1 })
+  expect(member.output).toMatch(/has no data, but a cluster has used .* add --restore-if-empty/)
+  expect(await run('restore', repository, '--data-dir', member.dataDirectory)).toEqual([
+    0,
+    expect.stringContaining('revision 3 with 2 keys'),
+  ])
+  expect(await run('history', 'last', '--from', repository)).toEqual([
+    0,
+    expect.stringContaining('root'),
+  ])
+})
 
-test.concurrent(
-  'the backup has the leases and the users that came after its first snapshot',
-  async (test) => {
-    const args = ['--backup-to', newRepository(), '--restore-if-empty']
-    const member = (await bed.startCluster({ test, size: 1, args })).member(0)
-    await saved(member, 1)
-    await member.ok('Auth.UserAdd', { name: 'ann', password: 'secret' })
-    const grant = (ID: number) => member.ok('Lease.LeaseGrant', { ID, TTL: 1000 * ID })
-    await Promise.all([1, 2].map(grant))
-    await member.ok('KV.Put', { key: Buffer.from('leased'), lease: 1 })
-    await untilEventually('both leases in the backup', async () => {
-      const [, output] = await run('restore', args[1] ?? '', '--dry-run')
-      return output.includes('1 key and 2 leases')
-    })
+test.concurrent('the backup has the leases and the users that came after its first snapshot', async (test) => {
+  const args = ['--backup-to', newRepository(), '--restore-if-empty']
+  const member = (await bed.startCluster({ test, size: 1, args })).member(0)
+  await saved(member, 1)
+  await member.ok('Auth.UserAdd', { name: 'ann', password: 'secret' })
+  const grant = (ID: number) => member.ok('Lease.LeaseGrant', { ID, TTL: 1000 * ID })
+  await Promise.all([1, 2].map(grant))
+  await member.ok('KV.Put', { key: Buffer.from('leased'), lease: 1 })
+  await untilEventually('both leases in the backup', async () => {
+    const [, output] = await run('restore', args[1] ?? '', '--dry-run')
+    return output.includes('1 key and 2 leases')
+  })
 
-    await loseVolumes([member])
-    member.relaunch()
-    await readyToServe(member)
-    const ttlOf = async (ID: number) =>
-      (await member.ok('Lease.LeaseTimeToLive', { ID }))['grantedTTL']
-    expect(await Promise.all([1, 2].map(ttlOf))).toEqual(['1000', '2000'])
-    expect(await member.ok('Auth.UserList', {})).toMatchObject({ users: ['ann'] })
-    // A snapshot of a large store would come long after the keys that follow the change.
-    expect(member.output).not.toContain('matches the revisions')
-  },
-)
+  await loseVolumes([member])
+  member.relaunch()
+  await readyToServe(member)
+  const ttlOf = async (ID: number) =>
+    (await member.ok('Lease.LeaseTimeToLive', { ID }))['grantedTTL']
+  expect(await Promise.all([1, 2].map(ttlOf))).toEqual(['1000', '2000'])
+  expect(await member.ok('Auth.UserList', {})).toMatchObject({ users: ['ann'] })
+  // A snapshot of a large store would come long after the keys that follow the change.
+  expect(member.output).not.toContain('matches the revisions')
+})
 
-test.concurrent(
-  'a failing backup shows in the metrics, the doctor and the console, and recovers',
-  async (test) => {
-    const repository = newRepository()
-    const member = (
-      await bed.startCluster({ test, size: 1, args: ['--backup-to', repository] })
-    ).member(0)
-    await saved(member, await put(member, 'before'))
-    expect(await metricOf(member, FAILING)).toBe(0)
-    const page = new JsonClient(member.clientUrl)
-    const statusBar = () => page.call('ui/api/member', {})
-    await test.expect.poll(statusBar).toMatchObject({ isBackupFailing: false })
-    rmSync(repository, { recursive: true })
-    writeFileSync(repository, 'a file in the way')
-    const revision = await put(member, 'during')
-    await untilEventually('a failure', async () => ((await metricOf(member, FAILING)) ?? 0) > 0)
-    const [, doctor] = await run('doctor', '--endpoints', member.endpoint)
-    expect(doctor).toMatch(/The backup job of m1 has been failing for \d+ s\./)
-    const diagnosis = JSON.stringify(await page.call('ui/api/diagnosis', {}))
-    await test.expect.poll(statusBar).toMatchObject({ isBackupFailing: true })
-    expect(diagnosis).toMatch(/has been failing for \d+ s: cannot .*backups/)
-    expect(member.output).toMatch(/"warn".*cannot .*; retrying/)
-    expect(await keysOf(member)).toEqual(['before', 'during'])
-    rmSync(repository)
-    mkdirSync(repository)
-    expect(await run('backup', repository, '--claim', '--endpoints', member.endpoint)).toEqual([
-      0,
-      expect.stringContaining('now belongs to cluster'),
-    ])
-    await saved(member, revision)
-    await untilEventually('a recovery', async () => (await metricOf(member, FAILING)) === 0)
-  },
-)
+test.concurrent('a failing backup shows in the metrics, the doctor and the console, and recovers', async (test) => {
+  const repository = newRepository()
+  const member = (
+    await bed.startCluster({ test, size: 1, args: ['--backup-to', repository] })
+  ).member(0)
+  await saved(member, await put(member, 'before'))
+  expect(await metricOf(member, FAILING)).toBe(0)
+  const page = new JsonClient(member.clientUrl)
+  const statusBar = () => page.call('ui/api/member', {})
+  await test.expect.poll(statusBar).toMatchObject({ isBackupFailing: false })
+  rmSync(repository, { recursive: true })
+  writeFileSync(repository, 'a file in the way')
+  const revision = await put(member, 'during')
+  await untilEventually('a failure', async () => ((await metricOf(member, FAILING)) ?? 0) > 0)
+  const [, doctor] = await run('doctor', '--endpoints', member.endpoint)
+  expect(doctor).toMatch(/The backup job of m1 has been failing for \d+ s\./)
+  const diagnosis = JSON.stringify(await page.call('ui/api/diagnosis', {}))
+  await test.expect.poll(statusBar).toMatchObject({ isBackupFailing: true })
+  expect(diagnosis).toMatch(/has been failing for \d+ s: cannot .*backups/)
+  expect(member.output).toMatch(/"warn".*cannot .*; retrying/)
+  expect(await keysOf(member)).toEqual(['before', 'during'])
+  rmSync(repository)
+  mkdirSync(repository)
+  expect(await run('backup', repository, '--claim', '--endpoints', member.endpoint)).toEqual([
+    0,
+    expect.stringContaining('now belongs to cluster'),
+  ])
+  await saved(member, revision)
+  await untilEventually('a recovery', async () => (await metricOf(member, FAILING)) === 0)
+})
 
 test.concurrent('a new leader continues the backup without a new snapshot', async (test) => {
   const repository = newRepository()
@@ -143,44 +134,38 @@ test.concurrent('a new leader continues the backup without a new snapshot', asyn
   ])
 })
 
-test.concurrent(
-  'a founder may start for the first time after the others have begun the backup',
-  async (test) => {
-    const repository = newRepository()
-    const cluster = await bed.startCluster({ test })
-    await loseVolumes(cluster.members)
-    const late = cluster.member(2)
-    const args = [...late.arguments, '--backup-to', repository]
-    for (const member of cluster.members) if (member !== late) member.launch(args)
-    const leader = await cluster.leader()
-    await saved(leader, await put(leader, 'a'))
-    late.launch(args)
-    await readyToServe(late)
-    expect(await keysOf(late)).toEqual(['a'])
-  },
-)
+test.concurrent('a founder may start for the first time after the others have begun the backup', async (test) => {
+  const repository = newRepository()
+  const cluster = await bed.startCluster({ test })
+  await loseVolumes(cluster.members)
+  const late = cluster.member(2)
+  const args = [...late.arguments, '--backup-to', repository]
+  for (const member of cluster.members) if (member !== late) member.launch(args)
+  const leader = await cluster.leader()
+  await saved(leader, await put(leader, 'a'))
+  late.launch(args)
+  await readyToServe(late)
+  expect(await keysOf(late)).toEqual(['a'])
+})
 
-test.concurrent(
-  'a stop that cannot save says so, and a restart continues at once',
-  async (test) => {
-    const repository = newRepository()
-    const member = (
-      await bed.startCluster({ test, size: 1, args: ['--backup-to', repository] })
-    ).member(0)
-    await saved(member, await put(member, 'saved'))
-    await member.kill9()
-    member.relaunch()
-    await readyToServe(member)
-    await saved(member, await put(member, 'after the restart'))
-    expect(member.output).not.toContain('watching')
-    renameSync(repository, `${repository}.unmounted`)
-    await put(member, 'unsaved')
-    expect(await member.terminate()).toMatchObject({ code: 0 })
-    expect(member.output).toMatch(
-      /the backup has stopped, and is incomplete: .*last saved revision is 3/,
-    )
-  },
-)
+test.concurrent('a stop that cannot save says so, and a restart continues at once', async (test) => {
+  const repository = newRepository()
+  const member = (
+    await bed.startCluster({ test, size: 1, args: ['--backup-to', repository] })
+  ).member(0)
+  await saved(member, await put(member, 'saved'))
+  await member.kill9()
+  member.relaunch()
+  await readyToServe(member)
+  await saved(member, await put(member, 'after the restart'))
+  expect(member.output).not.toContain('watching')
+  renameSync(repository, `${repository}.unmounted`)
+  await put(member, 'unsaved')
+  expect(await member.terminate()).toMatchObject({ code: 0 })
+  expect(member.output).toMatch(
+    /the backup has stopped, and is incomplete: .*last saved revision is 3/,
+  )
+})
 
 test('a backup thread that keeps crashing shows in the metrics, and the server serves on', async () => {
   // Only the build has the thread's file, so it crashes in a server from the sources.

@@ -125,124 +125,106 @@ test.concurrent('a member without its mount writes nothing, also on a new volume
   ])
 })
 
-test.concurrent(
-  'the backup moves to a new repository when the operator claims it',
-  async (test) => {
-    const [member, repository] = await startProduction(test)
-    for (const name of readdirSync(repository)) rmSync(join(repository, name))
-    const revision = await put(member, 'later')
-    await member.waitForOutput(/--claim/)
-    expect(readdirSync(repository)).toEqual([])
-    expect(await run(...advisedCommand(member, /--claim/))).toEqual([0, expect.any(String)])
-    await saved(member, revision)
-    await restorable(member)
-    await comesBackWith(member, ['later', 'production'])
-  },
-)
+test.concurrent('the backup moves to a new repository when the operator claims it', async (test) => {
+  const [member, repository] = await startProduction(test)
+  for (const name of readdirSync(repository)) rmSync(join(repository, name))
+  const revision = await put(member, 'later')
+  await member.waitForOutput(/--claim/)
+  expect(readdirSync(repository)).toEqual([])
+  expect(await run(...advisedCommand(member, /--claim/))).toEqual([0, expect.any(String)])
+  await saved(member, revision)
+  await restorable(member)
+  await comesBackWith(member, ['later', 'production'])
+})
 
-test.concurrent(
-  'staging neither restores from, nor writes to, the repository of production',
-  async (test) => {
-    const [production, repository] = await startProduction(test)
-    await production.kill9()
-    const before = readdirSync(repository)
-    const staging = await emptyMember(test)
-    staging.launch(flagsOf(staging, 'staging', repository))
-    expect(await staging.exited()).toMatchObject({ code: 1 })
-    expect(staging.output).toMatch(
-      /belongs to cluster \w+, which had another --initial-cluster-token/,
-    )
+test.concurrent('staging neither restores from, nor writes to, the repository of production', async (test) => {
+  const [production, repository] = await startProduction(test)
+  await production.kill9()
+  const before = readdirSync(repository)
+  const staging = await emptyMember(test)
+  staging.launch(flagsOf(staging, 'staging', repository))
+  expect(await staging.exited()).toMatchObject({ code: 1 })
+  expect(staging.output).toMatch(
+    /belongs to cluster \w+, which had another --initial-cluster-token/,
+  )
 
-    await restoreInto(staging, repository, '--copy')
-    staging.relaunch()
-    await readyToServe(staging)
-    expect(await keysOf(staging)).toEqual(['production'])
-    await put(staging, 'staging')
-    await staging.waitForOutput(/belongs to cluster \w+: give this cluster its own --backup-to/)
-    expect(await run('backup', repository, '--endpoints', staging.endpoint)).toEqual([
-      1,
-      expect.stringContaining('belongs to cluster'),
-    ])
-    expect(readdirSync(repository)).toEqual(before)
-    await comesBackWith(production, ['production'])
-  },
-)
+  await restoreInto(staging, repository, '--copy')
+  staging.relaunch()
+  await readyToServe(staging)
+  expect(await keysOf(staging)).toEqual(['production'])
+  await put(staging, 'staging')
+  await staging.waitForOutput(/belongs to cluster \w+: give this cluster its own --backup-to/)
+  expect(await run('backup', repository, '--endpoints', staging.endpoint)).toEqual([
+    1,
+    expect.stringContaining('belongs to cluster'),
+  ])
+  expect(readdirSync(repository)).toEqual(before)
+  await comesBackWith(production, ['production'])
+})
 
-test.concurrent(
-  'a twin with the same token restores at new addresses, but not while the owner restarts',
-  async (test) => {
-    const [production, repository] = await startProduction(test)
-    const twin = await emptyMember(test)
-    twin.launch(flagsOf(twin, 'production', repository))
-    await twin.waitForOutput(/waiting to see that no cluster writes/)
-    await production.kill9()
-    production.relaunch()
-    await Promise.race([twin.exited(), twin.waitForOutput(/restoring the backup/)])
-    expect(twin.output).toContain('a running cluster writes to')
-    await production.kill9()
-    twin.relaunch()
-    await readyToServe(twin)
-    expect(await keysOf(twin)).toEqual(['production'])
-  },
-)
+test.concurrent('a twin with the same token restores at new addresses, but not while the owner restarts', async (test) => {
+  const [production, repository] = await startProduction(test)
+  const twin = await emptyMember(test)
+  twin.launch(flagsOf(twin, 'production', repository))
+  await twin.waitForOutput(/waiting to see that no cluster writes/)
+  await production.kill9()
+  production.relaunch()
+  await Promise.race([twin.exited(), twin.waitForOutput(/restoring the backup/)])
+  expect(twin.output).toContain('a running cluster writes to')
+  await production.kill9()
+  twin.relaunch()
+  await readyToServe(twin)
+  expect(await keysOf(twin)).toEqual(['production'])
+})
 
-test.concurrent(
-  'a cluster from an old copy of the volume neither serves nor writes',
-  async (test) => {
-    const [production, repository] = await startProduction(test)
-    const copy = await emptyMember(test)
-    await production.terminate()
-    cpSync(production.dataDirectory, copy.dataDirectory, { recursive: true })
-    production.relaunch()
-    await readyToServe(production)
-    await saved(production, await put(production, 'after the copy'))
-    copy.launch(flagsOf(copy, 'production', repository))
-    await untilEventually('the fence', () => isFenced(copy))
-    await copy.waitForOutput(/another copy of this cluster owns/)
-    await failing(copy, 'backup')
-    await restorable(production)
-    // The copy does not take over while production is away either.
-    await comesBackWith(production, ['after the copy', 'production'])
-    expect(await metricOf(copy, 'quorate_backup_continuous_revision')).toBe(0)
-  },
-)
+test.concurrent('a cluster from an old copy of the volume neither serves nor writes', async (test) => {
+  const [production, repository] = await startProduction(test)
+  const copy = await emptyMember(test)
+  await production.terminate()
+  cpSync(production.dataDirectory, copy.dataDirectory, { recursive: true })
+  production.relaunch()
+  await readyToServe(production)
+  await saved(production, await put(production, 'after the copy'))
+  copy.launch(flagsOf(copy, 'production', repository))
+  await untilEventually('the fence', () => isFenced(copy))
+  await copy.waitForOutput(/another copy of this cluster owns/)
+  await failing(copy, 'backup')
+  await restorable(production)
+  // The copy does not take over while production is away either.
+  await comesBackWith(production, ['after the copy', 'production'])
+  expect(await metricOf(copy, 'quorate_backup_continuous_revision')).toBe(0)
+})
 
-test.concurrent(
-  "a rehearsal with production's flags does not take its repository",
-  async (test) => {
-    const [production, repository] = await startProduction(test)
-    const rehearsal = await emptyMember(test)
-    await restoreInto(rehearsal, repository)
-    rehearsal.launch(flagsOf(rehearsal, 'production', repository))
-    await untilEventually('the fence', () => isFenced(rehearsal))
-    expect(clustersIn(repository)).toEqual(new Set([(await production.status()).clusterId]))
-    await restorable(production)
-  },
-)
+test.concurrent("a rehearsal with production's flags does not take its repository", async (test) => {
+  const [production, repository] = await startProduction(test)
+  const rehearsal = await emptyMember(test)
+  await restoreInto(rehearsal, repository)
+  rehearsal.launch(flagsOf(rehearsal, 'production', repository))
+  await untilEventually('the fence', () => isFenced(rehearsal))
+  expect(clustersIn(repository)).toEqual(new Set([(await production.status()).clusterId]))
+  await restorable(production)
+})
 
-test.concurrent(
-  'production gets its repository back from a rehearsal that ran while it was down',
-  async (test) => {
-    const [production, repository] = await startProduction(test)
-    await production.terminate()
-    const rehearsal = await emptyMember(test)
-    await restoreInto(rehearsal, repository)
-    rehearsal.launch(flagsOf(rehearsal, 'production', repository))
-    await readyToServe(rehearsal)
-    await saved(rehearsal, await put(rehearsal, 'rehearsal'))
-    await rehearsal.kill9()
+test.concurrent('production gets its repository back from a rehearsal that ran while it was down', async (test) => {
+  const [production, repository] = await startProduction(test)
+  await production.terminate()
+  const rehearsal = await emptyMember(test)
+  await restoreInto(rehearsal, repository)
+  rehearsal.launch(flagsOf(rehearsal, 'production', repository))
+  await readyToServe(rehearsal)
+  await saved(rehearsal, await put(rehearsal, 'rehearsal'))
+  await rehearsal.kill9()
 
-    production.relaunch()
-    await production.waitForOutput(/with another version of this data/)
-    await untilEventually('the fence', () => isFenced(production))
-    expect(await run(...advisedCommand(production, /--claim/))).toEqual([0, expect.any(String)])
-    await production.waitForOutput(/serving again/)
-    await saved(production, await put(production, 'later'))
-    await restorable(production)
-    await noted([production])
-    await comesBackWith(production, ['later', 'production'])
-  },
-)
+  production.relaunch()
+  await production.waitForOutput(/with another version of this data/)
+  await untilEventually('the fence', () => isFenced(production))
+  expect(await run(...advisedCommand(production, /--claim/))).toEqual([0, expect.any(String)])
+  await production.waitForOutput(/serving again/)
+  await saved(production, await put(production, 'later'))
+  await restorable(production)
+  await noted([production])
+  await comesBackWith(production, ['later', 'production'])
+})
 
 test.concurrent.for(['at a start', 'under a running member'])(
   'a backup does not go on in an old copy of its folder that appears %s',
@@ -277,31 +259,28 @@ test.concurrent.for(['at a start', 'under a running member'])(
   },
 )
 
-test.concurrent(
-  'a disk that returns after a restore is not served, and the advised restore gets the newer data',
-  async (test) => {
-    const [member] = await startProduction(test)
-    const { dataDirectory } = member
-    await member.kill9()
-    renameSync(dataDirectory, `${dataDirectory}.missing`)
-    member.relaunch()
-    await readyToServe(member)
-    await saved(member, await put(member, 'newer'))
-    await loseVolumes([member])
-    renameSync(`${dataDirectory}.missing`, dataDirectory)
-    member.relaunch()
-    await member.waitForOutput(/with another version of this data/)
-    await untilEventually('the fence', () => isFenced(member))
-    expect(await run('doctor', '--endpoints', member.endpoint)).toEqual([
-      4,
-      expect.stringContaining('another version of its data owns its backup'),
-    ])
+test.concurrent('a disk that returns after a restore is not served, and the advised restore gets the newer data', async (test) => {
+  const [member] = await startProduction(test)
+  const { dataDirectory } = member
+  await member.kill9()
+  renameSync(dataDirectory, `${dataDirectory}.missing`)
+  member.relaunch()
+  await readyToServe(member)
+  await saved(member, await put(member, 'newer'))
+  await loseVolumes([member])
+  renameSync(`${dataDirectory}.missing`, dataDirectory)
+  member.relaunch()
+  await member.waitForOutput(/with another version of this data/)
+  await untilEventually('the fence', () => isFenced(member))
+  expect(await run('doctor', '--endpoints', member.endpoint)).toEqual([
+    4,
+    expect.stringContaining('another version of its data owns its backup'),
+  ])
 
-    const restore = advisedCommand(member, /^restore/)
-    await loseVolumes([member])
-    expect(await run(...restore)).toEqual([0, expect.stringContaining('with 2 keys')])
-  },
-)
+  const restore = advisedCommand(member, /^restore/)
+  await loseVolumes([member])
+  expect(await run(...restore)).toEqual([0, expect.stringContaining('with 2 keys')])
+})
 
 test.concurrent('an undo outlasts the loss of its cluster right after the start', async (test) => {
   const [member, repository] = await startProduction(test)

@@ -118,59 +118,53 @@ test.concurrent('three members come back from a shared folder, again and again',
   expect(await keysOf(late)).toEqual([...keys, 'resumed'])
 })
 
-test.concurrent(
-  'one empty member waits for its silent peers, and then rejoins them',
-  async (test) => {
-    const repository = bed.temporaryDirectory()
-    const cluster = await startCluster(test, () => repository)
-    const id = await whole(cluster)
-    await saved(await cluster.leader(), await put(cluster.member(0), 'a'))
-    const [empty, ...others] = cluster.members as [ClusterMember, ...ClusterMember[]]
-    for (const other of others) other.pause()
-    await loseVolumes([empty])
-    empty.relaunch()
-    await empty.waitForOutput(WAITS)
-    for (const other of others) other.resume()
-    expect(await whole(cluster)).toBe(id)
-    expect(empty.output).not.toMatch(RESTORES)
-  },
-)
+test.concurrent('one empty member waits for its silent peers, and then rejoins them', async (test) => {
+  const repository = bed.temporaryDirectory()
+  const cluster = await startCluster(test, () => repository)
+  const id = await whole(cluster)
+  await saved(await cluster.leader(), await put(cluster.member(0), 'a'))
+  const [empty, ...others] = cluster.members as [ClusterMember, ...ClusterMember[]]
+  for (const other of others) other.pause()
+  await loseVolumes([empty])
+  empty.relaunch()
+  await empty.waitForOutput(WAITS)
+  for (const other of others) other.resume()
+  expect(await whole(cluster)).toBe(id)
+  expect(empty.output).not.toMatch(RESTORES)
+})
 
-test.concurrent(
-  'members with their own folders restore the newest copy, and never a stale one',
-  async (test) => {
-    const disks = bed.temporaryDirectory()
-    const cluster = await startCluster(test, (name) => join(disks, name))
-    const [stale, newest] = [cluster.member(0), cluster.member(2)]
-    for (const leader of [stale, newest]) {
-      await cluster.moveLeaderTo(leader)
-      await saved(leader, await put(leader, leader.name))
-    }
-    await untilEventually('the first leader has stopped its backup', async () => {
-      return (await metricOf(stale, 'quorate_job_running{name="backup"}')) === 0
-    })
-    await saved(newest, await put(newest, 'only in the newest'))
-    await noted(cluster.members)
-    const { child: doctor } = await bed.runQuorate(['doctor', '--endpoints', newest.endpoint])
-    expect(doctor.output).toMatch(/the members do not share one folder or bucket/)
-    await loseVolumes(cluster.members)
-    const restore = ['restore', join(disks, stale.name), '--data-dir', join(disks, 'by-hand')]
-    const { result, child } = await bed.runQuorate(restore)
-    expect([result.code, child.stderr]).toEqual([1, expect.stringMatching(/stale.* m2, m3 /)])
+test.concurrent('members with their own folders restore the newest copy, and never a stale one', async (test) => {
+  const disks = bed.temporaryDirectory()
+  const cluster = await startCluster(test, (name) => join(disks, name))
+  const [stale, newest] = [cluster.member(0), cluster.member(2)]
+  for (const leader of [stale, newest]) {
+    await cluster.moveLeaderTo(leader)
+    await saved(leader, await put(leader, leader.name))
+  }
+  await untilEventually('the first leader has stopped its backup', async () => {
+    return (await metricOf(stale, 'quorate_job_running{name="backup"}')) === 0
+  })
+  await saved(newest, await put(newest, 'only in the newest'))
+  await noted(cluster.members)
+  const { child: doctor } = await bed.runQuorate(['doctor', '--endpoints', newest.endpoint])
+  expect(doctor.output).toMatch(/the members do not share one folder or bucket/)
+  await loseVolumes(cluster.members)
+  const restore = ['restore', join(disks, stale.name), '--data-dir', join(disks, 'by-hand')]
+  const { result, child } = await bed.runQuorate(restore)
+  expect([result.code, child.stderr]).toEqual([1, expect.stringMatching(/stale.* m2, m3 /)])
 
-    for (const member of cluster.members) member.relaunch()
-    await readyToServe(newest)
-    expect(await keysOf(newest)).toEqual(['m1', 'm3', 'only in the newest'])
+  for (const member of cluster.members) member.relaunch()
+  await readyToServe(newest)
+  expect(await keysOf(newest)).toEqual(['m1', 'm3', 'only in the newest'])
 
-    await loseVolumes(cluster.members)
-    rmSync(join(disks, newest.name), { recursive: true })
-    for (const member of cluster.members) member.relaunch()
-    const refusing = await untilEventually('a refusal', () =>
-      cluster.members.find((one) => !one.isRunning),
-    )
-    expect(refusing.output).toMatch(/may be stale, because the backups of m3 went to a place that/)
-  },
-)
+  await loseVolumes(cluster.members)
+  rmSync(join(disks, newest.name), { recursive: true })
+  for (const member of cluster.members) member.relaunch()
+  const refusing = await untilEventually('a refusal', () =>
+    cluster.members.find((one) => !one.isRunning),
+  )
+  expect(refusing.output).toMatch(/may be stale, because the backups of m3 went to a place that/)
+})
 
 test.concurrent('members with their own folders come back with logins on', async (test) => {
   const disks = bed.temporaryDirectory()
@@ -199,49 +193,43 @@ test.concurrent('members with their own folders come back with logins on', async
   })
 })
 
-test.concurrent(
-  'a second restore has higher revisions, even if the first saved nothing',
-  async (test) => {
-    const repository = bed.temporaryDirectory()
-    const args = ['--backup-to', repository, '--restore-if-empty']
-    const member = (await bed.startCluster({ test, size: 1, args })).member(0)
-    await saved(member, await put(member, 'key'))
-    const restoreAndWrite = async (): Promise<number> => {
-      await loseVolumes([member])
-      member.relaunch()
-      await readyToServe(member)
-      return put(member, 'key')
-    }
-    const first = await restoreAndWrite()
-    const { clusterId } = await member.status()
-    await member.kill9()
-    for (const name of readdirSync(repository)) {
-      if (name.includes(`quorate-${clusterId}-`) && !name.endsWith('.restored'))
-        rmSync(join(repository, name))
-    }
-    expect(await restoreAndWrite()).toBeGreaterThan(first)
-  },
-)
+test.concurrent('a second restore has higher revisions, even if the first saved nothing', async (test) => {
+  const repository = bed.temporaryDirectory()
+  const args = ['--backup-to', repository, '--restore-if-empty']
+  const member = (await bed.startCluster({ test, size: 1, args })).member(0)
+  await saved(member, await put(member, 'key'))
+  const restoreAndWrite = async (): Promise<number> => {
+    await loseVolumes([member])
+    member.relaunch()
+    await readyToServe(member)
+    return put(member, 'key')
+  }
+  const first = await restoreAndWrite()
+  const { clusterId } = await member.status()
+  await member.kill9()
+  for (const name of readdirSync(repository)) {
+    if (name.includes(`quorate-${clusterId}-`) && !name.endsWith('.restored'))
+      rmSync(join(repository, name))
+  }
+  expect(await restoreAndWrite()).toBeGreaterThan(first)
+})
 
-test.concurrent(
-  'members that were told to join restore, and wait for a late mount',
-  async (test) => {
-    const repository = join(bed.temporaryDirectory(), 'backups')
-    const cluster = await startCluster(test, () => repository)
-    expect(cluster.log).toContain('founding an empty cluster, because the backup place is empty')
-    const leader = await cluster.leader()
-    await saved(leader, await put(leader, 'key'))
-    await restorable(leader)
-    await loseVolumes(cluster.members)
-    renameSync(repository, `${repository}.unmounted`)
-    for (const member of cluster.members)
-      member.launch([...member.arguments, '--initial-cluster-state', 'existing'])
-    await leader.waitForOutput(/waiting for a backup in .*, which is empty or not mounted/)
-    renameSync(`${repository}.unmounted`, repository)
-    await readyToServe(leader)
-    expect(await keysOf(leader)).toEqual(['key'])
-  },
-)
+test.concurrent('members that were told to join restore, and wait for a late mount', async (test) => {
+  const repository = join(bed.temporaryDirectory(), 'backups')
+  const cluster = await startCluster(test, () => repository)
+  expect(cluster.log).toContain('founding an empty cluster, because the backup place is empty')
+  const leader = await cluster.leader()
+  await saved(leader, await put(leader, 'key'))
+  await restorable(leader)
+  await loseVolumes(cluster.members)
+  renameSync(repository, `${repository}.unmounted`)
+  for (const member of cluster.members)
+    member.launch([...member.arguments, '--initial-cluster-state', 'existing'])
+  await leader.waitForOutput(/waiting for a backup in .*, which is empty or not mounted/)
+  renameSync(`${repository}.unmounted`, repository)
+  await readyToServe(leader)
+  expect(await keysOf(leader)).toEqual(['key'])
+})
 
 test.concurrent('a member that lists only itself is told to list the others', async (test) => {
   const repository = bed.temporaryDirectory()

@@ -119,7 +119,10 @@ export const RARE_WITH_SLOW_READS = [
 ] as const
 
 export type Rare = (
-  typeof RARE_WITH_SLOW_READS | typeof RARE | typeof RARE_WITH_LOST_DISKS | typeof RARE_IN_SCENARIOS
+  | typeof RARE_WITH_SLOW_READS
+  | typeof RARE
+  | typeof RARE_WITH_LOST_DISKS
+  | typeof RARE_IN_SCENARIOS
 )[number]
 
 export class Census {

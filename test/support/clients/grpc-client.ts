@@ -20,7 +20,8 @@ import { PATIENCE_MS } from '../patience.ts'
 export type Message = Record<string, any>
 
 export type CallResult =
-  { ok: true; response: Message } | { ok: false; code: number; message: string }
+  | { ok: true; response: Message }
+  | { ok: false; code: number; message: string }
 
 export interface CallOptions {
   readonly deadlineMs?: number

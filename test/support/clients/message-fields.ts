@@ -21,7 +21,8 @@ export function fieldValue(
 ): unknown {
   if (field.partOf === null) return message[memberName(field.name)]
   const union = message[memberName(field.partOf.name)] as
-    { readonly case: string; readonly value: unknown } | undefined
+    | { readonly case: string; readonly value: unknown }
+    | undefined
   return union?.case === memberName(field.name) ? union.value : undefined
 }
 

@@ -33,7 +33,8 @@ export class WatchResponses {
   readonly #fragmentBytes: number
   /** The last response encoded. Streams with identical watches get identical responses. */
   #last:
-    { readonly output: EventsOutput; readonly term: number; readonly bytes: Uint8Array } | undefined
+    | { readonly output: EventsOutput; readonly term: number; readonly bytes: Uint8Array }
+    | undefined
 
   /** If a watch allows fragments, responses are split between events at `fragmentBytes`. */
   constructor(headers: ResponseHeaders, fragmentBytes: number) {
