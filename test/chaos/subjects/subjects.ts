@@ -100,7 +100,7 @@ export class Subjects {
     let locks = 0
     // A command that fails may leave its lock behind, so each takes a new one.
     const lock = (...rest: string[]): string[] => ['lock', `${LOCK_PREFIX}${locks++}`, ...rest]
-    const isHeld = new RegExp(`^${LOCK_PREFIX}`)
+    const isHeld = new RegExp(`^${LOCK_PREFIX}`, 'm')
     const holder = await this.#startCommand(() => lock('--ttl', LOCK_TTL_SECONDS), isHeld)
     const revision = async (): Promise<number> => {
       const child = this.#command(lock('--', 'printenv', 'ETCD_LOCK_REV'))
