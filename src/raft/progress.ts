@@ -11,6 +11,7 @@
 
 import { assert } from '../base/assert.ts'
 import { Inflights, type WindowLimits } from './inflights.ts'
+import type { Entry } from './types.ts'
 
 export type ProgressState = 'StateProbe' | 'StateReplicate' | 'StateSnapshot'
 
@@ -36,6 +37,10 @@ export class ReplicationProgress {
   snapshotSentTick: number | undefined
   /** In StateSnapshot: the member has since acknowledged a MsgApp or the snapshot. */
   snapshotAnswered = false
+  /** A read of its next entries is in flight. That may outlast a state or a term. */
+  isFetching = false
+  /** The result of the last read, until all of it has been sent. */
+  fetched: readonly Entry[] = []
   readonly inflights: Inflights
   #waiting = false
 
@@ -133,6 +138,7 @@ export class ReplicationProgress {
     }
     if (count === 0) return
     this.next += count
+    if (this.next > (this.fetched.at(-1)?.index ?? Infinity)) this.fetched = []
     this.inflights.add(this.next - 1, bytes)
     this.#waiting = this.inflights.full
   }
@@ -151,6 +157,7 @@ export class ReplicationProgress {
     this.#waiting = false
     this.snapshotSentTick = undefined
     this.snapshotAnswered = false
+    this.fetched = []
     this.inflights.reset()
     this.#check()
   }

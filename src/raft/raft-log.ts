@@ -1,11 +1,11 @@
 /**
- * The log: the entries in memory from firstIndex on, and four positions in them.
+ * The log. Memory is a cache of it: old applied entries are evicted, and only their terms stay.
  *
- *      compacted      | entries kept in memory
- *   ... snapshotIndex | first ... applied ... applying ... committed ... last
- *                                             ... durable (on disk) ... last
+ *      compacted      | on disk only      | in memory
+ *   ... snapshotIndex | first ... evicted | ... applied ... applying ... committed ... last
+ *                                                           ... durable (on disk) ... last
  *
- * Invariant: snapshotIndex <= applied <= applying <= committed <= lastIndex.
+ * Invariant: snapshotIndex <= evicted <= applied <= applying <= committed <= lastIndex.
  * Invariant: applying <= durable <= lastIndex. The log up to `durable` matches the disk. Later
  * entries are unstable, and at most one write of them is in flight.
  * Invariant: indexes are contiguous and terms never decrease.
@@ -21,6 +21,7 @@
  */
 
 import { assert } from '../base/assert.ts'
+import { bisect } from '../base/bisect.ts'
 import type { Entry, EntryType, InitialState } from './types.ts'
 
 /** The bytes that each entry counts toward size limits, in addition to its data. */
@@ -28,6 +29,28 @@ const ENTRY_OVERHEAD_BYTES = 24
 
 export function entryBytes(entry: Entry): number {
   return entry.data.length + ENTRY_OVERHEAD_BYTES
+}
+
+/** Returns the entries at [start, end) that fit in maxBytes, but at least one if there is any. */
+export function sliceWithin(
+  entries: readonly Entry[],
+  start: number,
+  end: number,
+  maxBytes: number,
+): Entry[] {
+  let bytes = 0
+  let stop = start
+  while (stop < end) {
+    bytes += entryBytes(entries[stop] as Entry)
+    if (bytes > maxBytes && stop > start) break
+    stop++
+  }
+  return entries.slice(start, stop)
+}
+
+interface TermStart {
+  readonly index: number
+  readonly term: number
 }
 
 interface LogWrite {
@@ -49,13 +72,16 @@ export class RaftLog {
   /** Indexes of the membership changes among the entries, ascending. */
   #confIndexes: number[] = []
   #snapshotIndex: number
-  #snapshotTerm: number
+  #evicted: number
+  /** The terms from snapshotIndex to `evicted`, ascending. Never empty. */
+  #terms: TermStart[]
   #committed: number
   #applying: number
   #applied: number
   #durable: number
   #unappliedBytes = 0
-  #appliedBytes = 0
+  /** The size of the entries in memory up to `applying`. */
+  #cachedBytes = 0
   #write: LogWrite | undefined
   /** The index of the last founding entry, or 0. */
   readonly #lastFoundingIndex: number
@@ -63,7 +89,8 @@ export class RaftLog {
   constructor(initial: Omit<InitialState, 'confState'>) {
     this.#lastFoundingIndex = initial.lastFoundingIndex ?? 0
     this.#snapshotIndex = initial.snapshotIndex
-    this.#snapshotTerm = initial.snapshotTerm
+    this.#evicted = initial.snapshotIndex
+    this.#terms = [{ index: initial.snapshotIndex, term: initial.snapshotTerm }]
     for (const entry of initial.entries) this.#push(entry)
     this.#durable = this.lastIndex
     this.#applied = initial.applied
@@ -72,8 +99,7 @@ export class RaftLog {
     // it.
     this.#committed = Math.max(initial.hardState.commit, initial.applied)
     this.#checkPositions()
-    this.#appliedBytes = this.payloadBytes(this.firstIndex, this.#applying)
-    this.#unappliedBytes -= this.#appliedBytes
+    this.#countApplying(this.slice(this.firstIndex, this.#applying, Infinity))
   }
 
   /** The index before the first entry that is still here. */
@@ -85,12 +111,17 @@ export class RaftLog {
     return this.#snapshotIndex + 1
   }
 
+  /** The last index that is not in memory. */
+  get evicted(): number {
+    return this.#evicted
+  }
+
   get lastIndex(): number {
-    return this.#snapshotIndex + this.#entries.length
+    return this.#evicted + this.#entries.length
   }
 
   get lastTerm(): number {
-    return this.#entries.at(-1)?.term ?? this.#snapshotTerm
+    return this.#entries.at(-1)?.term ?? (this.#terms.at(-1) as TermStart).term
   }
 
   get committed(): number {
@@ -114,23 +145,24 @@ export class RaftLog {
     return this.#unappliedBytes
   }
 
-  /** The payload of the entries up to `applying`. */
-  get appliedBytes(): number {
-    return this.#appliedBytes
-  }
-
   get writing(): boolean {
     return this.#write !== undefined
   }
 
   /** The term of the entry at `index`, or undefined when it is compacted or not there yet. */
   term(index: number): number | undefined {
-    if (index === this.#snapshotIndex) return this.#snapshotTerm
-    return this.entry(index)?.term
+    if (index > this.#evicted) return this.entry(index)?.term
+    return index < this.#snapshotIndex ? undefined : this.#terms[this.#termPosition(index)]?.term
   }
 
+  #termPosition(index: number): number {
+    const terms = this.#terms
+    return bisect(0, terms.length, (at) => (terms[at] as TermStart).index > index) - 1
+  }
+
+  /** Returns undefined unless the entry is in memory. */
   entry(index: number): Entry | undefined {
-    return this.#entries[index - this.#snapshotIndex - 1]
+    return this.#entries[index - this.#evicted - 1]
   }
 
   /** Whether a log that has an entry of `term` at `index` agrees with this one up to there (Raft §5.3). */
@@ -187,36 +219,22 @@ export class RaftLog {
    */
   findConflictByTerm(index: number, term: number): number {
     if (index < this.#snapshotIndex) return index
-    let low = this.#snapshotIndex - 1
-    let high = Math.min(index, this.lastIndex)
-    while (low < high) {
-      const middle = low + Math.ceil((high - low) / 2)
-      if ((this.term(middle) as number) <= term) low = middle
-      else high = middle - 1
-    }
+    const end = Math.min(index, this.lastIndex) + 1
+    const low = bisect(this.#snapshotIndex, end, (at) => (this.term(at) as number) > term) - 1
     return this.#isUnsettled(low) ? 0 : Math.max(low, 0)
   }
 
   /** Returns the entries of [from, to] that fit in maxBytes, but at least one if there is any. */
   slice(from: number, to: number, maxBytes: number): Entry[] {
-    assert(from > this.#snapshotIndex, 'entries are compacted')
-    const start = from - this.#snapshotIndex - 1
-    const end = to - this.#snapshotIndex
-    let bytes = 0
-    let stop = start
-    while (stop < end) {
-      bytes += entryBytes(this.#entries[stop] as Entry)
-      if (bytes > maxBytes && stop > start) break
-      stop++
-    }
-    return this.#entries.slice(start, stop)
+    assert(from > this.#evicted, 'entries are not in memory')
+    return sliceWithin(this.#entries, from - this.#evicted - 1, to - this.#evicted, maxBytes)
   }
 
   /** Payload of the entries [from, to]. */
   payloadBytes(from: number, to: number): number {
     let bytes = 0
-    const end = to - this.#snapshotIndex
-    for (let at = from - this.#snapshotIndex - 1; at < end; at++) {
+    const end = to - this.#evicted
+    for (let at = from - this.#evicted - 1; at < end; at++) {
       bytes += (this.#entries[at] as Entry).data.length
     }
     return bytes
@@ -255,7 +273,7 @@ export class RaftLog {
     assert(this.#write === undefined, 'an append is already in flight')
     const lastIndex = this.lastIndex
     this.#write = { validTo: lastIndex, lastIndex, lastTerm: this.lastTerm }
-    return this.#entries.slice(this.#durable - this.#snapshotIndex)
+    return this.#entries.slice(this.#durable - this.#evicted)
   }
 
   /** Marks the written entries as durable, except those that were replaced during the write. */
@@ -282,11 +300,15 @@ export class RaftLog {
     const last = Math.min(to, this.#applying + APPLY_ENTRIES_MAX)
     const entries = this.slice(this.#applying + 1, last, maxBytes)
     this.#applying += entries.length
-    for (const { data } of entries) {
-      this.#unappliedBytes -= data.length
-      this.#appliedBytes += data.length
-    }
+    this.#countApplying(entries)
     return entries
+  }
+
+  #countApplying(entries: readonly Entry[]): void {
+    for (const entry of entries) {
+      this.#unappliedBytes -= entry.data.length
+      this.#cachedBytes += entryBytes(entry)
+    }
   }
 
   appliedTo(index: number): void {
@@ -294,16 +316,34 @@ export class RaftLog {
     this.#applied = index
   }
 
+  /** Once the applied entries exceed `maxBytes`, evicts down to half of that, to do it rarely. */
+  shrinkCache(maxBytes: number): void {
+    if (this.#cachedBytes > maxBytes) this.#evict(this.#applied, maxBytes / 2)
+  }
+
+  /** Evicts the entries up to `index`, but stops when only `keptBytes` are left. */
+  #evict(index: number, keptBytes: number): void {
+    let count = 0
+    for (const entry of this.#entries) {
+      if (entry.index > index || this.#cachedBytes <= keptBytes) break
+      if (entry.term !== this.#terms.at(-1)?.term) {
+        this.#terms.push({ index: entry.index, term: entry.term })
+      }
+      this.#cachedBytes -= entryBytes(entry)
+      count++
+    }
+    this.#entries = this.#entries.slice(count)
+    this.#evicted += count
+    this.#confIndexes = this.#confIndexes.filter((one) => one > this.#evicted)
+  }
+
   /** Drops entries <= `index`, which must be applied. Does nothing if they are already gone. */
   compact(index: number): void {
     if (index <= this.#snapshotIndex) return
     assert(index <= this.#applied, 'only applied entries may be compacted')
-    const term = this.term(index) as number
-    this.#appliedBytes -= this.payloadBytes(this.firstIndex, index)
-    this.#entries = this.#entries.slice(index - this.#snapshotIndex)
-    this.#confIndexes = this.#confIndexes.filter((one) => one > index)
+    this.#evict(index, 0)
+    this.#terms = this.#terms.slice(this.#termPosition(index))
     this.#snapshotIndex = index
-    this.#snapshotTerm = term
     this.#checkPositions()
   }
 
@@ -318,9 +358,10 @@ export class RaftLog {
     this.#entries = []
     this.#confIndexes = []
     this.#unappliedBytes = 0
-    this.#appliedBytes = 0
+    this.#cachedBytes = 0
     this.#snapshotIndex = index
-    this.#snapshotTerm = term
+    this.#evicted = index
+    this.#terms = [{ index, term }]
     this.#committed = index
     this.#applying = index
     this.#applied = index
@@ -331,7 +372,7 @@ export class RaftLog {
   #truncate(from: number): void {
     assert(from > this.#committed, 'a conflict must not replace a committed entry')
     this.#unappliedBytes -= this.payloadBytes(from, this.lastIndex)
-    this.#entries.length = from - this.#snapshotIndex - 1
+    this.#entries.length = from - this.#evicted - 1
     while ((this.#confIndexes.at(-1) ?? 0) >= from) this.#confIndexes.pop()
     this.#durable = Math.min(this.#durable, from - 1)
     if (this.#write !== undefined) this.#write.validTo = Math.min(this.#write.validTo, from - 1)
@@ -350,7 +391,8 @@ export class RaftLog {
 
   #checkPositions(): void {
     const holds =
-      this.#snapshotIndex <= this.#applied &&
+      this.#snapshotIndex <= this.#evicted &&
+      this.#evicted <= this.#applied &&
       this.#applied <= this.#applying &&
       this.#applying <= this.#committed &&
       this.#committed <= this.lastIndex &&
@@ -359,6 +401,7 @@ export class RaftLog {
     if (holds) return
     assert(false, 'the marks of the log are out of order', {
       snapshotIndex: this.#snapshotIndex,
+      evicted: this.#evicted,
       applied: this.#applied,
       applying: this.#applying,
       committed: this.#committed,

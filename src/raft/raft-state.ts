@@ -14,6 +14,7 @@ import { ForwardedReads, ReadOnly } from './read-only.ts'
 import { Tracker } from './tracker.ts'
 import {
   type HardState,
+  type LogFetch,
   type MemberId,
   type Message,
   type MessageType,
@@ -74,6 +75,7 @@ export abstract class RaftState {
   refusedProposals: number[] = []
   /** Members that need a snapshot; the next Ready lists those that still do. */
   snapshotsToSend: MemberId[] = []
+  fetches: LogFetch[] = []
   openProposal: OpenProposal | undefined
   /** The snapshot that this member has accepted but not installed yet. */
   offer: SnapshotOffer | undefined

@@ -8,6 +8,7 @@
  *   3. Apply `committedEntries` in order (applyConfChange() for membership changes), then call
  *      applied(). Later entries are handed out without waiting for that call.
  *   4. Send a snapshot to each member in `snapshotsToSend`, and call reportSnapshot().
+ *   5. Read each of the `fetches` from the disk, and call fetched().
  *
  * Step a MsgSnap once the leader's snapshot has fully arrived; `pendingSnapshot` then shows whether
  * it was accepted. A later Ready carries it in `snapshot` when no write or apply is in progress. No
@@ -30,6 +31,7 @@
  */
 
 import { assert } from '../base/assert.ts'
+import { onFetched } from './fetches.ts'
 import { forgetLeader } from './lost-leader.ts'
 import { proposalTarget, propose, refuse, type ProposeResult } from './proposals.ts'
 import { Raft } from './raft.ts'
@@ -43,6 +45,7 @@ import {
   type ConfState,
   type Entry,
   type HardState,
+  type LogFetch,
   type MemberId,
   type Message,
   type MsgProp,
@@ -230,6 +233,11 @@ export class RawNode {
     reportSnapshot(this.#raft, id, ok)
   }
 
+  /** Passes the result of a read. If it failed, compact the log beyond it first, and pass nothing. */
+  fetched(request: LogFetch, entries: readonly Entry[]): void {
+    onFetched(this.#raft, request, entries)
+  }
+
   /** The snapshot that is accepted but not installed yet. Others are ignored until it is. */
   get pendingSnapshot(): SnapshotMetadata | undefined {
     return this.#raft.offer?.snapshot
@@ -277,6 +285,7 @@ export class RawNode {
       raft.readStates.length > 0 ||
       raft.refusedProposals.length > 0 ||
       raft.snapshotsToSend.length > 0 ||
+      raft.fetches.length > 0 ||
       this.#hasCommitted() ||
       this.#mayAppend() ||
       this.#maySendPromises() ||
@@ -317,6 +326,7 @@ export class RawNode {
     }
     if (append !== undefined) ready.append = append
     if (snapshot !== undefined) ready.snapshot = snapshot
+    if (raft.fetches.length > 0) ready.fetches = raft.fetches.splice(0)
     if (softState !== undefined) ready.softState = softState
     return ready
   }
@@ -433,6 +443,7 @@ export class RawNode {
   /** Everything up to `index` is in the state machine. */
   applied(index: number): void {
     this.#raft.log.appliedTo(index)
+    this.#raft.log.shrinkCache(this.#raft.config.maxCachedBytes ?? Infinity)
     maybeTakeOver(this.#raft)
   }
 
@@ -448,17 +459,12 @@ export class RawNode {
     return this.#raft.applyConfChange(change)
   }
 
-  /** Drops entries <= index from memory. A durable checkpoint must cover them. */
+  /** Drops the applied entries up to `index`. A member that lacks one of them gets a snapshot. */
   compactLog(index: number): void {
     this.#raft.log.compact(index)
   }
 
-  /** The payload of the entries in memory that have been handed out to be applied. */
-  get appliedBytes(): number {
-    return this.#raft.log.appliedBytes
-  }
-
-  /** The entry as it is in memory, durable or not; undefined when compacted or not there. */
+  /** The entry as it is in memory, durable or not; undefined when evicted or not there. */
   entry(index: number): Entry | undefined {
     return this.#raft.log.entry(index)
   }

@@ -3,6 +3,7 @@
  * (§5.4.2), and confirms reads (thesis §6.4).
  */
 
+import { fetchEntries } from './fetches.ts'
 import type { ReplicationProgress } from './progress.ts'
 import { onProposal, onProposalRefused } from './proposals.ts'
 import type { HandlerTable, RaftState } from './raft-state.ts'
@@ -79,7 +80,7 @@ function maybeSendAppend(
     startSnapshot(raft, to, progress)
     return false
   }
-  const entries = nextEntries(raft, progress)
+  const entries = nextEntries(raft, to, progress)
   if (entries.length === 0 && !sendIfEmpty) return false
   const commit = log.committed
   raft.send({ type: 'MsgApp', from: raft.id, to, term: raft.term, index, logTerm, entries, commit })
@@ -93,16 +94,16 @@ function sizeOf(entries: readonly Entry[]): number {
   return bytes
 }
 
-/** Returns no entries if the window has no room for the next one. */
-function nextEntries(raft: RaftState, progress: ReplicationProgress): Entry[] {
+/** Returns no entries if the window has no room for the next one, or if it must be read first. */
+function nextEntries(raft: RaftState, to: MemberId, progress: ReplicationProgress): Entry[] {
   const { log, config } = raft
   const { next, inflights } = progress
   if (next > log.lastIndex || (progress.state === 'StateReplicate' && inflights.full)) return []
-  const entries = log.slice(
-    next,
-    log.lastIndex,
-    Math.min(config.maxBytesPerMessage, inflights.room),
-  )
+  const maxBytes = Math.min(config.maxBytesPerMessage, inflights.room)
+  const entries =
+    next > log.evicted
+      ? log.slice(next, log.lastIndex, maxBytes)
+      : fetchEntries(raft, to, progress, maxBytes)
   return sizeOf(entries) > inflights.room ? [] : entries
 }
 

@@ -204,6 +204,13 @@ export interface Append {
   readonly hardState?: HardState
 }
 
+/** A request for the entries from `first` on, for the follower `to`. Any number up to `last` will do. */
+export interface LogFetch {
+  readonly to: MemberId
+  readonly first: number
+  readonly last: number
+}
+
 /** The effects of everything stepped since the last Ready. */
 export interface Ready {
   /** Send these now, in order, even while `append` is in flight. */
@@ -220,6 +227,8 @@ export interface Ready {
    * a member is not listed again until then.
    */
   readonly snapshotsToSend: readonly MemberId[]
+  /** Entries to read from the disk. Pass each result to RawNode.fetched(). */
+  readonly fetches?: readonly LogFetch[]
   /**
    * A leader's snapshot to install. It comes only in a Ready without an append or entries, and
    * while no append is in flight. No Ready has either until RawNode.snapshotInstalled().
@@ -259,6 +268,8 @@ export interface RaftConfig {
   readonly maxInflightBytes: number
   /** Limits a leader's uncommitted payload. A proposal is always accepted if there is none. */
   readonly maxUncommittedBytes: number
+  /** Limits the applied entries in memory. Without it, none is evicted. */
+  readonly maxCachedBytes?: number
   /** Entries to apply per Ready; maxBytesPerMessage when not given. */
   readonly maxCommittedBytesPerReady?: number
   readonly random: Random
