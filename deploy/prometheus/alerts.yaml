@@ -55,6 +55,16 @@ groups:
         annotations:
           summary: '{{ $labels.instance }} has seen {{ $value | humanize }} leaders in 15 minutes'
 
+      # The value is the share of the last five minutes in which the member was gaining.
+      - alert: QuorateMemberBehind
+        expr: >-
+          avg by (job, server_id, name) (avg_over_time(quorate_follower_gaining[5m]))
+          and on (job, server_id) quorate_follower_behind_seconds > 10
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: '{{ or $labels.name $labels.server_id }} stays behind its leader, and is {{ if lt $value 0.5 }}not {{ end }}catching up'
+
       - alert: QuorateSlowDisk
         expr: histogram_quantile(0.99, rate(etcd_disk_wal_fsync_duration_seconds_bucket[5m])) > 0.1
         for: 10m

@@ -3344,6 +3344,8 @@ export interface ProgressReport {
   readonly inflightBytes: number
   readonly snapshotSentBytes: number
   readonly snapshotTotalBytes: number
+  readonly behindMs: number
+  readonly isGaining: boolean
 }
 
 export interface ProgressReportInput {
@@ -3356,6 +3358,8 @@ export interface ProgressReportInput {
   inflightBytes?: number | undefined
   snapshotSentBytes?: number | undefined
   snapshotTotalBytes?: number | undefined
+  behindMs?: number | undefined
+  isGaining?: boolean | undefined
 }
 
 export function readProgressReport(reader: Reader): ProgressReport {
@@ -3368,6 +3372,8 @@ export function readProgressReport(reader: Reader): ProgressReport {
   let inflightBytes = 0
   let snapshotSentBytes = 0
   let snapshotTotalBytes = 0
+  let behindMs = 0
+  let isGaining = false
   while (reader.pos < reader.end) {
     const tag = reader.tag()
     switch (tag) {
@@ -3398,6 +3404,12 @@ export function readProgressReport(reader: Reader): ProgressReport {
       case 0x48:
         snapshotTotalBytes = reader.uint64()
         break
+      case 0x50:
+        behindMs = reader.uint64()
+        break
+      case 0x58:
+        isGaining = reader.bool()
+        break
       default:
         reader.skip(tag)
     }
@@ -3412,6 +3424,8 @@ export function readProgressReport(reader: Reader): ProgressReport {
     inflightBytes,
     snapshotSentBytes,
     snapshotTotalBytes,
+    behindMs,
+    isGaining,
   }
 }
 
@@ -3426,6 +3440,8 @@ export function sizeOfProgressReport(message: ProgressReportInput): number {
     inflightBytes,
     snapshotSentBytes,
     snapshotTotalBytes,
+    behindMs,
+    isGaining,
   } = message
   let size = 0
   if (memberId !== undefined && !isNoId(memberId)) {
@@ -3455,6 +3471,12 @@ export function sizeOfProgressReport(message: ProgressReportInput): number {
   if (snapshotTotalBytes !== undefined && snapshotTotalBytes !== 0) {
     size += 1 + sizeOfInt(snapshotTotalBytes)
   }
+  if (behindMs !== undefined && behindMs !== 0) {
+    size += 1 + sizeOfInt(behindMs)
+  }
+  if (isGaining === true) {
+    size += 1 + 1
+  }
   return size
 }
 
@@ -3473,8 +3495,18 @@ export function writeProgressReport(
     inflightBytes,
     snapshotSentBytes,
     snapshotTotalBytes,
+    behindMs,
+    isGaining,
   } = message
   let pos = end
+  if (isGaining === true) {
+    buffer[--pos] = 1
+    buffer[--pos] = 0x58
+  }
+  if (behindMs !== undefined && behindMs !== 0) {
+    pos = writeInt(buffer, pos, behindMs)
+    buffer[--pos] = 0x50
+  }
   if (snapshotTotalBytes !== undefined && snapshotTotalBytes !== 0) {
     pos = writeInt(buffer, pos, snapshotTotalBytes)
     buffer[--pos] = 0x48

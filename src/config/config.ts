@@ -104,8 +104,8 @@ export interface Config {
   readonly electionTimeoutMs: number
   /** Applied log entries between two checkpoints. */
   readonly snapshotCount: number
-  /** Log entries kept from before a checkpoint, for lagging members. */
-  readonly snapshotCatchUpEntries: number
+  /** Log entries kept from before a checkpoint, for lagging members. Undefined goes by size. */
+  readonly snapshotCatchUpEntries: number | undefined
   readonly preVote: boolean
   readonly unsafeNoFsync: boolean
   readonly initialElectionTickAdvance: boolean

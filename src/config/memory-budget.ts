@@ -53,10 +53,10 @@ export interface MemoryBudget {
   readonly recentBytes: number
   /** Large writes of all clients, from their first bytes until their responses. */
   readonly uploadBytes: number
-  /** The log between two checkpoints. As much again is kept for members that are behind. */
+  /** The log between two checkpoints. A start loads that, and as much again before it. */
   readonly checkpointBytes: number
-  /** The log that is kept for a member while it receives a snapshot. */
-  readonly heldLogBytes: number
+  /** Applied entries in memory. Older ones are read from the disk. */
+  readonly logCacheBytes: number
   /** Entries that the leader has accepted and not yet committed. */
   readonly uncommittedBytes: number
   /** Entries that the leader has sent to one follower, and that it has not acknowledged. */
@@ -113,7 +113,6 @@ function divide(totalBytes: number, source: MemoryBudget['source']): MemoryBudge
     recentBytes: share(1, 8 * MIB),
     uploadBytes: share(1, 32 * MIB),
     checkpointBytes: share(2, 64 * MIB, 2),
-    heldLogBytes: share(6, 4 * GIB),
     uncommittedBytes: share(2, GIB),
     unwrittenBytes: share(2, 64 * MIB, 2),
     heldProposalBytes: share(2, 64 * MIB),
@@ -127,7 +126,8 @@ function divide(totalBytes: number, source: MemoryBudget['source']): MemoryBudge
     ...shares,
     totalBytes,
     source,
-    // These entries are part of the log.
+    // After a start, these two use the share of the log.
+    logCacheBytes: Math.min(MIB, shares.checkpointBytes / 2),
     inflightBytes: shares.checkpointBytes,
     // The rest are limits on one thing, which may use the shares that are empty.
     keyBytes: Math.floor(Math.max(freeBytes / 2, (roomBytes * 3) / 4)),

@@ -199,6 +199,8 @@ export interface MemberState {
   readonly absentTime: number | null
   /** The committed entries that it lacks. Null, like `progress`, unless the leader reported. */
   readonly lag: number | null
+  /** Present once it has stayed behind the leader for some seconds. */
+  readonly trend?: 'gaining' | 'notGaining'
   readonly progress: FollowerProgress | null
   /** Set while the leader is sending this member a snapshot. */
   readonly snapshot: ShownSnapshot | null

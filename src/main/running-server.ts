@@ -345,6 +345,7 @@ class StartAttempt {
       electionTicks: Math.ceil(config.electionTimeoutMs / config.heartbeatIntervalMs),
       heartbeatTicks: 1,
       preVote: config.preVote,
+      maxCachedBytes: config.memory.logCacheBytes,
       maxInflightBytes: config.memory.inflightBytes,
       maxUncommittedBytes: config.memory.uncommittedBytes,
       random,

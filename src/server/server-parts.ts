@@ -21,8 +21,8 @@ import { ChangeConfirmations } from './cluster/change-confirmations.ts'
 import { ClusterTime } from './cluster/cluster-time.ts'
 import { CommitWatch } from './cluster/commit-watch.ts'
 import { DiskHandover } from './cluster/disk-handover.ts'
+import { FollowerLags } from './monitoring/follower-lag.ts'
 import { KeyMemory } from './cluster/key-memory.ts'
-import { LogTrimmer } from './cluster/log-trimmer.ts'
 import { MemberReports } from './cluster/member-reports.ts'
 import { OwnPromotion } from './cluster/own-promotion.ts'
 import { PeerCalls } from './cluster/peer-calls.ts'
@@ -35,6 +35,7 @@ import { readThreadsOf } from '../config/thread-pool.ts'
 import { SlicedReads } from './reads/sliced-reads.ts'
 import { Consensus } from './consensus/consensus.ts'
 import { ElectionLog } from './monitoring/election-log.ts'
+import { registerFollowerLags } from './monitoring/lag-metrics.ts'
 import { registerKeyMemory } from './monitoring/load-metrics.ts'
 import { measureSeconds } from './monitoring/measure.ts'
 import { Metrics } from './monitoring/metrics.ts'
@@ -51,6 +52,7 @@ import { raiseSpaceAlarm, SpaceGuard } from './services/space-guard.ts'
 import type { Supervisor } from './supervisor.ts'
 import { AutoCompactor } from './upkeep/auto-compactor.ts'
 import { LeaseLoop } from './upkeep/lease-loop.ts'
+import { LogRetention } from './upkeep/log-retention.ts'
 import { Upkeep } from './upkeep/upkeep.ts'
 
 /** As in etcd, a request may take this long plus two election timeouts. */
@@ -93,7 +95,7 @@ interface Background extends Core {
   readonly peers: Peers
   readonly leaseLoop: LeaseLoop
   readonly reports: MemberReports
-  readonly logTrimmer: LogTrimmer
+  readonly retention: LogRetention
   readonly keyMemory: KeyMemory
   readonly stateGuard: StateGuard
   readonly commitWatch: CommitWatch
@@ -245,8 +247,8 @@ function buildKeyMemory(
   return keyMemory
 }
 
-function buildBackground(core: Core, { member, options, jobs }: PartsInput): Background {
-  const { applier, raftNode, metrics } = core
+function buildBackground(core: Core, { storage, member, options, jobs }: PartsInput): Background {
+  const { applier, metrics } = core
   const { clock, logger, transport } = options
   const { checkpoint, founders, savedRecords } = member
   const { memberId, clusterId, joinedPeers = [] } = checkpoint
@@ -256,14 +258,14 @@ function buildBackground(core: Core, { member, options, jobs }: PartsInput): Bac
   const { membership } = applier
   const removal = new Removal({ ...options, memberId, membership, confirmations })
   const ports = { ...core, clock, logger }
-  // A snapshot in flight holds back the log entries that its receiver needs next.
-  const logHolders: Pick<Peers, 'heldIndex'>[] = []
+  const lags = new FollowerLags(clock, (id) => transport.activeSinceMs(id) !== undefined)
+  registerFollowerLags(metrics.registry, lags, membership)
+  const retention = new LogRetention({ ...core, log: storage.log, lags }, options)
   const upkeep = new Upkeep(
     {
       ...core,
       metrics: metrics.disk,
-      compactLog: (index) => raftNode.compactLog(index),
-      heldIndex: () => Math.min(...logHolders.map(({ heldIndex }) => heldIndex)),
+      retention,
       savedRecords,
       isLeaving: () => removal.isLeaving,
     },
@@ -280,17 +282,13 @@ function buildBackground(core: Core, { member, options, jobs }: PartsInput): Bac
     hub: core.watchHub,
     measureSnapshot: measureSeconds(clock, metrics.disk.snapshot),
     measureReceivedSync: measureSeconds(clock, metrics.disk.receivedSync),
-    appliedBytes: () => upkeep.snapshotter.appliedBytes,
-    heldLogBytes: options.memory.heldLogBytes,
     pauseBackground: () => upkeep.pause(),
     sweepUntil: (isReached) => upkeep.sweeper.until(isReached),
     onRemoved: () => removal.release(),
   })
-  logHolders.push(peers)
   const leaseLoop = buildLeaseLoop(core, peers, options)
   const { holders } = leaseLoop
-  const reports = new MemberReports({ ...options, ...core, peers, holders, jobs })
-  const logTrimmer = new LogTrimmer({ raftNode, reports, clock }, options.memory.checkpointBytes)
+  const reports = new MemberReports({ ...options, ...core, peers, lags, holders, jobs })
   const keyMemory = buildKeyMemory(core, options)
   const stateGuard = new StateGuard({ ...ports, peers, keyMemory })
   const committed = new CommittedEntries({
@@ -310,7 +308,7 @@ function buildBackground(core: Core, { member, options, jobs }: PartsInput): Bac
     snapshotDiskWaitMs: () => peers.snapshotDiskWaitMs,
   })
   const cluster = { reports, removal, peers, stateGuard, commitWatch, diskHandover, startup }
-  const background = { upkeep, logTrimmer, leaseLoop, committed, autoCompactor }
+  const background = { upkeep, retention, leaseLoop, committed, autoCompactor }
   return { ...core, ...cluster, ...background, confirmations, keyMemory }
 }
 

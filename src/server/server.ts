@@ -190,6 +190,7 @@ export class MemberServer {
     await upkeep.stop()
     await consensus.raftNode.stop()
     await upkeep.finish()
+    await this.#parts.retention.idle()
     await this.#storage.log.close()
     await this.#storage.state.close()
   }
@@ -204,7 +205,10 @@ export class MemberServer {
       onCommitted: (entries) => committed.apply(entries),
       onReadStates: (states) => readIndex.onReadStates(states),
       onRefused: (forwardIds) => proposer.onRefused(forwardIds),
-      onSnapshotsDue: (ids) => this.peers.sendSnapshots(ids),
+      onSnapshotsDue: (ids) => {
+        this.#parts.retention.onSnapshots(ids)
+        this.peers.sendSnapshots(ids)
+      },
       onSnapshot: (snapshot) => this.peers.install(snapshot),
       onInstalled: () => this.#onInstalled(),
       onLeader: (leader) => this.#onLeader(leader),
@@ -240,7 +244,7 @@ export class MemberServer {
     parts.autoCompactor?.tick((ageClock ?? clock).nowMs())
     parts.peers.tick()
     parts.reports.tick()
-    parts.logTrimmer.tick()
+    parts.retention.tick(afterMs)
     parts.startup.tick()
     parts.confirmations.tick()
     parts.removal.tick()

@@ -13,6 +13,7 @@ import { diskSpace, type DiskSpace } from './free-space.ts'
 import { syncPath, syncTree } from './fsync.ts'
 import { openAppender, SYNC, type LevelAppender } from './leveldb/level-appender.ts'
 import { extendLogFile, findDamage } from './leveldb/level-files.ts'
+import { readValues, type ValueRange } from './leveldb/level-reader.ts'
 import { directoryBytes, openLevel, trimInfoLog } from './leveldb/level.ts'
 import type { LevelOptions, OpenedLevel } from './leveldb/level.ts'
 import type { PageWriter } from './leveldb/page-writer.ts'
@@ -36,6 +37,8 @@ export interface Files {
   openLevel(directory: string, options: LevelOptions, checkedFrom?: Buffer): Promise<OpenedLevel>
   /** See level-appender.ts. Unless `isSynced`, writes may stay in the page cache. */
   openAppender(directory: string, isSynced: boolean, writer: PageWriter): Promise<LevelAppender>
+  /** See level-reader.ts. */
+  readValues(directory: string, range: ValueRange): Promise<Uint8Array[]>
   /** See level-files.ts. */
   findDamage(directory: string, checkedFrom?: Buffer): Promise<string | undefined>
   /** See table-audit.ts. Absent if the databases have no table files. */
@@ -85,6 +88,7 @@ export const REAL_FILES: Files = {
   openLevel,
   openAppender: (directory, isSynced, writer) =>
     openAppender(directory, isSynced ? SYNC : 'never', writer),
+  readValues,
   findDamage,
   audit: TABLE_AUDIT,
   renewal: MANIFEST_RENEWAL,

@@ -6,6 +6,7 @@
 import type { Backend, BackendRecord, Logger, Prefetcher } from '../base/ports.ts'
 import type { Entry, HardState } from '../raft/types.ts'
 import type { Files } from './files.ts'
+import type { DiskSpace } from './free-space.ts'
 import type { SavedRevisionRange } from './state/revision-ranges.ts'
 
 export interface StorageOptions {
@@ -62,11 +63,24 @@ export interface RaftLogStore {
    */
   append(block: LogBlock, mayBlock?: boolean): Promise<void>
   /**
-   * Drops entries <= index. Recovery never returns them, though the disk is freed in whole blocks.
-   * Call only after a durable checkpoint, with at most the last index. May run concurrently with
-   * append.
+   * Recovery no longer returns the entries <= index. They stay readable, as the log's tail, until
+   * `dropTail` or the next start. Call only after a durable checkpoint, with at most the last index.
+   * May run concurrently with append.
    */
   compact(index: number): Promise<void>
+  /** The highest index that was compacted. */
+  readonly compacted: number
+  /** Entries <= index need no longer be readable. Frees the compacted ones, in whole segments. */
+  dropTail(index: number): Promise<void>
+  /**
+   * Reads durable entries from `first` on, on another thread: at least one, none after `last`, and
+   * at most 1 MiB and a group commit. A failure only rejects, and the store goes on.
+   */
+  read(first: number, last: number): Promise<Entry[]>
+  /** About how much disk space the readable entries after `index` take. */
+  bytesAfter(index: number): number
+  /** Undefined if the log is in memory, or its file system does not say. */
+  diskSpace(): Promise<DiskSpace | undefined>
   /**
    * Drops every entry and continues the log at index + 1. Used after a snapshot is installed, or
    * when recovery finds a log without its checkpoint's entry. The hard state is kept. Durable when

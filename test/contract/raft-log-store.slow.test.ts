@@ -229,16 +229,19 @@ describe.each(Object.entries(places))('the raft log store on %s', (_name, newPla
       fc.asyncProperty(fc.array(operation, { maxLength: 40 }), async (operations) => {
         const place = await newPlace()
         let { store } = await place()
-        const model: Model = { entries: [], compacted: 0, term: 1, hardState: undefined }
+        const model: Model = { entries: [], tail: [], compacted: 0, term: 1, hardState: undefined }
         for (const step of operations) {
           if (step.type !== 'reopen') {
             await runStep(store, model, step)
+            await expectReadable(store, model)
             continue
           }
           await store.close()
           const opened = await place()
           store = opened.store
           expectSame(opened.recovered, model)
+          model.tail = []
+          await expectReadable(store, model)
         }
         await store.close()
         const { store: last, recovered } = await place()
@@ -278,6 +281,8 @@ const operation: fc.Arbitrary<Step> = fc.oneof(
 
 interface Model {
   entries: Entry[]
+  /** Compacted entries that are still readable. */
+  tail: Entry[]
   compacted: number
   term: number
   hardState: HardState | undefined
@@ -295,14 +300,25 @@ async function runStep(store: RaftLogStore, model: Model, step: Step): Promise<v
     await store.append(step.vote ? { entries, hardState: model.hardState ?? voted } : { entries })
   } else if (step.type === 'compact') {
     const index = model.compacted + Math.floor(((last - model.compacted) * step.part) / 100)
-    model.entries.splice(0, index - model.compacted)
+    await store.dropTail(model.compacted)
+    model.tail = model.entries.splice(0, index - model.compacted)
     model.compacted = index
     await store.compact(index)
   } else if (step.type === 'reset') {
     model.compacted = last + step.ahead
     model.entries = []
+    model.tail = []
     await store.reset(model.compacted)
   }
+}
+
+async function expectReadable(store: RaftLogStore, model: Model): Promise<void> {
+  const all = [...model.tail, ...model.entries]
+  const read: Entry[] = []
+  for (let next = all[0]; next !== undefined; next = all[read.length]) {
+    read.push(...(await store.read(next.index, next.index + 4)))
+  }
+  expect(plain(read)).toEqual(plain(all))
 }
 
 function expectSame(recovered: RecoveredLog, model: Model): void {

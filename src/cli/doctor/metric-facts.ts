@@ -1,7 +1,7 @@
 /** Picks the doctor's facts from a page of Prometheus metrics. */
 
 import { SLOW_SYNC_MS, type MetricFacts } from '../../client/diagnosis/facts.ts'
-import { peerFacts } from '../../client/diagnosis/peer-metrics.ts'
+import { followerFacts, peerFacts } from '../../client/diagnosis/peer-metrics.ts'
 
 const SYNCS = 'etcd_disk_wal_fsync_duration_seconds'
 const PEER_URLS = /^quorate_peer_url_info\{url="([^"]+)"\}/gm
@@ -27,6 +27,7 @@ export function metricFacts(page: string): MetricFacts & { readonly memberId: st
     isQuorate: /^quorate_/m.test(page),
     release: /^quorate_build_info\{version="([^"]+)"/m.exec(page)?.[1],
     ...peers,
+    followers: followerFacts(page),
     peerUrls: [...page.matchAll(PEER_URLS)].map(([, url = '']) => url),
     quotaBytes: valueOf('etcd_server_quota_backend_bytes'),
     keyMemoryBytes: valueOf('quorate_key_memory_bytes'),

@@ -71,6 +71,8 @@ export interface MetricFacts {
   readonly hasLeader: boolean | undefined
   /** The members to which the server has no connection. */
   readonly missing?: readonly string[]
+  /** Empty unless it leads, for etcd, and up to 0.6.0. */
+  readonly followers?: readonly FollowerFacts[]
   /** Its peer URLs according to its settings. Empty for etcd, and up to 0.5.0. */
   readonly peerUrls?: readonly string[]
   readonly quotaBytes: number | undefined
@@ -95,6 +97,16 @@ export interface MetricFacts {
   /** It has --restore-if-empty and the default token. */
   readonly needsSameUrls?: boolean
 }
+
+export interface FollowerFacts {
+  readonly memberId: string
+  /** The time since it was last level with the leader. */
+  readonly behindMs: number
+  readonly isGaining: boolean
+}
+
+/** A member that has not been level for this long counts as behind, however few entries it lacks. */
+export const BEHIND_MS = 10_000
 
 export interface BackupFacts {
   readonly lagSeconds: number

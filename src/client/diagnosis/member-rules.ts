@@ -1,11 +1,19 @@
 /** The rules about membership, leadership and replication. */
 
-import { grouped } from '../../base/amounts.ts'
-import { TIMED_OUT, type ClusterFacts, type MemberFacts, type ServerFacts } from './facts.ts'
+import { grouped, roughDurationText } from '../../base/amounts.ts'
+import {
+  BEHIND_MS,
+  TIMED_OUT,
+  type ClusterFacts,
+  type FollowerFacts,
+  type MemberFacts,
+  type ServerFacts,
+} from './facts.ts'
 import {
   critical,
   eachServer,
   listed,
+  memberName,
   serverName,
   warning,
   type Problem,
@@ -157,9 +165,32 @@ export function hasLeader({ status, metrics }: ServerFacts): boolean | undefined
   return metrics.ok ? metrics.value.hasLeader : undefined
 }
 
-export const lag = eachServer(({ status }, name, { committedIndex }) => {
+/** The leader's view comes first: it has the trend, and covers members that do not serve yet. */
+export function lag(facts: ClusterFacts): Verdict[] {
+  return [...followersBehind(facts).map((one) => trendOf(facts, one)), ...applyLag(facts)]
+}
+
+function followersBehind({ servers }: ClusterFacts): FollowerFacts[] {
+  return servers
+    .flatMap(({ metrics }) => (metrics.ok ? (metrics.value.followers ?? []) : []))
+    .filter(({ behindMs }) => behindMs >= BEHIND_MS)
+}
+
+function trendOf(facts: ClusterFacts, { memberId, behindMs, isGaining }: FollowerFacts): Problem {
+  const name = memberName(facts, memberId) ?? `Member ${memberId}`
+  const behind = `${name} has been behind the leader for ${roughDurationText(behindMs)}`
+  return isGaining
+    ? warning(`${behind}, and is catching up.`, 'Wait for it before you stop another member.')
+    : warning(
+        `${behind}, and is not catching up.`,
+        "Check its disk, CPU and network, and the leader's log. It must take data faster than clients write.",
+      )
+}
+
+const applyLag = eachServer(({ status, memberId }, name, facts) => {
+  if (followersBehind(facts).some((one) => one.memberId === memberId)) return undefined
   if (!status.ok) return status.reason
-  const entries = committedIndex - status.value.appliedIndex
+  const entries = facts.committedIndex - status.value.appliedIndex
   if (entries <= MAX_LAG_ENTRIES) return undefined
   return warning(
     `${name} is ${grouped(entries)} entries behind the cluster.`,

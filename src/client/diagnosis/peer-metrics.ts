@@ -3,6 +3,8 @@
  * needs no login, which itself needs a leader. The console's page uses this file too.
  */
 
+import type { FollowerFacts } from './facts.ts'
+
 export interface PeerFacts {
   readonly hasLeader: boolean
   /** The names of the unreachable members. etcd and releases up to 0.3.0 report only their IDs. */
@@ -18,6 +20,17 @@ export function peerFacts(page: string): PeerFacts | undefined {
   const members = samplesOf(page, 'quorate_member_connected')
   const missing = members.length > 0 ? missingByName(members) : missingById(page)
   return { hasLeader: hasLeader === '1', missing: missing.toSorted() }
+}
+
+export function followerFacts(page: string): FollowerFacts[] {
+  const gaining = samplesOf(page, 'quorate_follower_gaining').filter(({ value }) => value === '1')
+  return samplesOf(page, 'quorate_follower_behind_seconds').map(
+    ({ server_id: id = '', value }) => ({
+      memberId: id.padStart(16, '0'),
+      behindMs: 1000 * Number(value),
+      isGaining: gaining.some((one) => one['server_id'] === id),
+    }),
+  )
 }
 
 /** Many members are called "default", and one that has not started has no name. */

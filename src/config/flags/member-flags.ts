@@ -8,6 +8,7 @@ import {
   urlsOr,
   wholeNumber,
   zones,
+  type Parsed,
 } from '../flag-values.ts'
 import { BOOLEAN, CLIENT_URLS, FILE, HTTP_URLS, PEER_URLS, type Flag, choice } from './flag.ts'
 
@@ -109,9 +110,11 @@ export const MEMBER_FLAGS = {
   },
   'snapshot-catchup-entries': {
     placeholder: 'entries',
-    default: '5000',
-    description: 'number of log entries kept from before a checkpoint, for lagging members',
-    parse: wholeNumber(0),
+    default: '',
+    shownDefault: 'as many as fit in the size of the store, from 16 to 256 MiB',
+    description: 'number of log entries kept on disk from before a checkpoint, for lagging members',
+    parse: (text: string): Parsed<number | undefined> =>
+      text === '' ? { ok: true, value: undefined } : wholeNumber(0)(text),
   },
   'initial-election-tick-advance': {
     ...BOOLEAN,

@@ -111,6 +111,7 @@ function reportedFacts(
     metrics: seen({
       ...report,
       isQuorate: true,
+      followers: report.progress,
       syncs,
       standbyLagSeconds: figures && figures.lagMs / 1000,
       backup: backupFacts(report),

@@ -3,6 +3,7 @@
 import type { CallerState, MemberResponse, MemberState } from '../api-types.ts'
 import type { AuthStore } from '../../auth/auth-store.ts'
 import type { Identity } from '../../auth/identity.ts'
+import { BEHIND_MS } from '../../client/diagnosis/facts.ts'
 import { isFence } from '../../client/fence.ts'
 import { AlarmType } from '../../codec/etcdserverpb.ts'
 import type { MemberReport } from '../../codec/quoratepb.ts'
@@ -100,7 +101,7 @@ function absentTimeOf({ reports, peers }: MemberView, id: MemberId, time: number
 function replicationOf(
   report: MemberReport | undefined,
   id: MemberId,
-): Pick<MemberState, 'lag' | 'progress' | 'snapshot'> {
+): Pick<MemberState, 'lag' | 'trend' | 'progress' | 'snapshot'> {
   const found = report?.progress.find(({ memberId }) => memberId === id)
   if (report === undefined || found === undefined)
     return { lag: null, progress: null, snapshot: null }
@@ -109,6 +110,7 @@ function replicationOf(
   return {
     // A new leader does not know a member's position until that member responds.
     lag: match === 0 ? null : Math.max(report.commitIndex - match, 0),
+    ...(found.behindMs >= BEHIND_MS && { trend: found.isGaining ? 'gaining' : 'notGaining' }),
     progress: {
       match,
       next,

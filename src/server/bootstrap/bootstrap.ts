@@ -57,7 +57,8 @@ export interface BootstrapOptions {
   readonly maxBytesPerMessage?: number
   /** The maximum number of append messages in flight to one member. Defaults to 512. */
   readonly maxInflightMessages?: number
-  /** The simulator lowers these two limits of Raft to reach them. */
+  /** These three limits of Raft come from the memory budget. */
+  readonly maxCachedBytes?: number
   readonly maxInflightBytes?: number
   readonly maxUncommittedBytes?: number
   readonly random: Random
@@ -331,6 +332,7 @@ function newRawNode(checkpoint: Checkpoint, log: RecoveredLog, options: Bootstra
     maxInflightMessages: options.maxInflightMessages ?? MAX_INFLIGHT_MESSAGES,
     maxInflightBytes: options.maxInflightBytes ?? MAX_INFLIGHT_BYTES,
     maxUncommittedBytes: options.maxUncommittedBytes ?? MAX_UNCOMMITTED_BYTES,
+    maxCachedBytes: options.maxCachedBytes ?? Infinity,
     random: options.random,
     logger: options.logger,
     initial: {

@@ -1,6 +1,6 @@
 /**
- * Moves the leadership away from a member whose state disk holds up the cluster: it is behind with
- * its writes, or does not deliver a follower's snapshot. Every member writes the same records, so a
+ * Moves the leadership away from a member whose disk holds up the cluster: it is behind with its
+ * writes, or does not deliver a follower's snapshot or entries. Every member writes the same, so a
  * follower that has all entries and little to write has a better disk. Without such a follower the
  * leader stays, and so the leadership does not circle among slow disks.
  */
@@ -15,7 +15,7 @@ import type { PeerCalls } from './peer-calls.ts'
 /** In election timeouts. A transfer that fails holds up writes for one of them. */
 const TRANSFER_INTERVAL = 10
 /** In election timeouts. A snapshot first writes the whole backlog, which may take five. */
-const SNAPSHOT_PATIENCE = 15
+const READ_PATIENCE = 15
 
 export interface DiskHandoverPorts {
   readonly raftNode: RaftNode
@@ -50,8 +50,9 @@ export class DiskHandover {
 
   get #isDue(): boolean {
     const { raftNode, backlog, snapshotDiskWaitMs, electionTimeoutMs } = this.#ports
-    const holdsUpSnapshot = snapshotDiskWaitMs() >= SNAPSHOT_PATIENCE * electionTimeoutMs
-    return (backlog.isBehind || holdsUpSnapshot) && raftNode.isLeader && !raftNode.isHandingOver
+    const waitMs = Math.max(snapshotDiskWaitMs(), raftNode.logReadWaitMs)
+    const holdsUpFollower = waitMs >= READ_PATIENCE * electionTimeoutMs
+    return (backlog.isBehind || holdsUpFollower) && raftNode.isLeader && !raftNode.isHandingOver
   }
 
   async #offer(id: MemberId): Promise<void> {
@@ -61,7 +62,7 @@ export class DiskHandover {
     const isBetter = intake === 'unknown' || intake?.isAtEase === true
     if (!isBetter || !this.#isDue) return
     this.#waitMs = TRANSFER_INTERVAL * electionTimeoutMs
-    const fields = { 'transferee-member-id': id, reason: 'its state disk cannot keep up' }
+    const fields = { 'transferee-member-id': id, reason: 'its disk cannot keep up' }
     logger.info('leadership transfer starting', fields)
     raftNode.transferLeadership(id)
   }

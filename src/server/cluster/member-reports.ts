@@ -22,6 +22,7 @@ import type { Applier } from '../apply/applier.ts'
 import type { RaftNode } from '../consensus/raft-node.ts'
 import type { Metrics } from '../monitoring/metrics.ts'
 import type { Supervisor } from '../supervisor.ts'
+import type { FollowerLags } from '../monitoring/follower-lag.ts'
 import type { Peers } from './peers.ts'
 
 export interface MemberReportsPorts {
@@ -29,6 +30,7 @@ export interface MemberReportsPorts {
   readonly raftNode: RaftNode
   readonly state: Pick<StateStore, 'bytesInUse'>
   readonly peers: Peers
+  readonly lags: FollowerLags
   readonly metrics: Metrics
   readonly holders: LeaseHolders
   readonly jobs: readonly Supervisor[]
@@ -76,7 +78,7 @@ export class MemberReports {
 
   own({ leases, key, keyRevision }: ReportRequest): MemberReport {
     const watches = key === '' ? [] : this.watchesOf(key, keyRevision)
-    const { applier, raftNode, state, peers, metrics, quotaBackendBytes } = this.#ports
+    const { applier, raftNode, state, peers, lags, metrics, quotaBackendBytes } = this.#ports
     const { leader, commit, progress } = raftNode.status()
     const syncs = metrics.disk.walSyncs(SLOW_SYNC_MS / 1000)
     return {
@@ -93,6 +95,8 @@ export class MemberReports {
       progress: [...progress].map(([memberId, follower]) => ({
         memberId,
         ...follower,
+        behindMs: lags.of(memberId).behindMs,
+        isGaining: lags.of(memberId).isGaining,
         snapshotSentBytes: peers.snapshotProgress(memberId)?.sentBytes ?? 0,
         snapshotTotalBytes: peers.snapshotProgress(memberId)?.totalBytes ?? 0,
       })),

@@ -48,8 +48,6 @@ export interface PeersPorts {
   readonly measureSnapshot: Measure
   /** Measures the time to sync a snapshot once it is fully received. */
   readonly measureReceivedSync: Measure
-  readonly appliedBytes: () => number
-  readonly heldLogBytes: number
   readonly pauseBackground: () => Promise<void>
   readonly sweepUntil: (isReached: () => boolean) => Promise<void>
   /** A peer reports that this member was removed. Its own log may never get that entry. */
@@ -99,11 +97,8 @@ export class Peers implements TransportEvents {
       logger,
       measure: ports.measureSnapshot,
       term: () => raftNode.term,
-      appliedBytes: ports.appliedBytes,
-      heldLogBytes: ports.heldLogBytes,
       sweepUntil: ports.sweepUntil,
       report: (to, ok) => raftNode.reportSnapshot(to, ok),
-      hasReached: (id, index) => (raftNode.status().progress.get(id)?.match ?? index) >= index,
     })
     this.#receiver = new SnapshotReceiver({
       memberId,
@@ -130,11 +125,6 @@ export class Peers implements TransportEvents {
   stop(): Promise<void> {
     this.#sender.stop()
     return this.#ports.transport.stop()
-  }
-
-  /** A member that is receiving a snapshot needs the entries after this index. */
-  get heldIndex(): number {
-    return this.#sender.heldIndex
   }
 
   /** The longest time for which a snapshot has been waiting for this member's state disk. */

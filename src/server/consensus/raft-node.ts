@@ -4,6 +4,7 @@
  *   proposals, reads, messages, ticks          (gathered during the turn)
  *        └─► run(): take a Ready ─► send messages
  *                              ├► write the append part, synced
+ *                              ├► read old entries for followers
  *                              └► apply committed entries ─► answer reads
  *
  * At most one write is in flight; entries that arrive during it form the next block. Raft holds
@@ -22,6 +23,7 @@ import {
   type ConfState,
   type Entry,
   type EntryType,
+  type LogFetch,
   type MemberId,
   type Message,
   type ReadState,
@@ -31,6 +33,7 @@ import {
 import type { RaftLogStore } from '../../storage/ports.ts'
 import { inBackground } from '../job.ts'
 import { COMMIT_DELAY_MS, CommitDelay } from './commit-delay.ts'
+import { LogFetcher } from './log-fetcher.ts'
 import { LoneWriter } from './lone-writer.ts'
 import { MessageIntake, type IntakeBacklog } from './message-intake.ts'
 import type { Stages } from '../stages.ts'
@@ -82,6 +85,7 @@ export class RaftNode {
   readonly #log: RaftLogStore
   readonly #ports: RaftNodePorts
   readonly #intake: MessageIntake
+  readonly #fetcher: LogFetcher
   #events: RaftNodeEvents | undefined
   #scheduled = false
   #stopped = false
@@ -108,6 +112,7 @@ export class RaftNode {
     this.#log = log
     this.#ports = ports
     this.#intake = new MessageIntake(raw, ports.backlog, () => this.isStalled)
+    this.#fetcher = new LogFetcher({ raw, log, clock: ports.clock, logger: ports.logger })
   }
 
   /** Call before the first `schedule`. */
@@ -302,20 +307,14 @@ export class RaftNode {
     return this.#raw.applyConfChange(change)
   }
 
-  /** Drops entries <= index, in memory and on disk. Call only after a durable checkpoint. */
-  async compactLog(index: number): Promise<void> {
+  /** From now on, a member that lacks an entry up to `index` gets a snapshot. */
+  compactLog(index: number): void {
     this.#raw.compactLog(index)
-    await this.#log.compact(index)
   }
 
-  /** The payload of the applied entries that are still in memory. */
-  get appliedLogBytes(): number {
-    return this.#raw.appliedBytes
-  }
-
-  /** Drops the applied entries up to `index` from memory, but not from the disk. */
-  trimLog(index: number): void {
-    this.#raw.compactLog(Math.min(index, this.#raw.status().applied))
+  /** For how long a follower has been waiting for entries from this member's disk. */
+  get logReadWaitMs(): number {
+    return this.#fetcher.diskWaitMs
   }
 
   /** Runs the loop once later in this turn, however often it is called. */
@@ -349,6 +348,7 @@ export class RaftNode {
       this.#onSoftState(ready.softState.leader, ready.softState.role)
     if (ready.messages.length > 0) this.#events?.onMessages(ready.messages)
     if (ready.append !== undefined) this.#write(ready.append)
+    if (ready.fetches !== undefined) this.#fetch(ready.fetches)
     if (ready.snapshot !== undefined) this.#install(ready.snapshot)
     if (ready.committedEntries.length > 0) this.#events?.onCommitted(ready.committedEntries)
     const last = ready.committedEntries.at(-1)
@@ -422,6 +422,13 @@ export class RaftNode {
       // Run now, so that entries committed by this write are applied and answered in this turn.
       if (!this.#stopped) this.#run()
     })
+  }
+
+  #fetch(requests: readonly LogFetch[]): void {
+    for (const request of requests) {
+      const fetched = this.#fetcher.fetch(request).then(() => this.schedule())
+      inBackground('reading the raft log', fetched)
+    }
   }
 
   #noteLateTick(afterMs: number): void {

@@ -47,7 +47,7 @@ export interface Sample {
 /** Registers a metric with labels. prom-client's own classes take several times as long. */
 export function registerSamples(
   registry: Registry,
-  type: 'counter' | 'histogram',
+  type: 'counter' | 'gauge' | 'histogram',
   name: string,
   help: string,
   samples: () => Sample[],

@@ -8,6 +8,7 @@ import type { StateStore } from '../../storage/ports.ts'
 import type { Applier } from '../apply/applier.ts'
 import { MANY_KEYS } from '../apply/many-keys.ts'
 import type { Compactor } from '../upkeep/compactor.ts'
+import type { LogRetention } from '../upkeep/log-retention.ts'
 import type { Leadership } from '../consensus/leadership.ts'
 import type { LeaseLoop } from '../upkeep/lease-loop.ts'
 import { measureSeconds } from '../monitoring/measure.ts'
@@ -63,6 +64,7 @@ export interface ServiceParts {
   readonly watchHub: WatchHub
   readonly schemas: SchemaTable
   readonly reports: MemberReports
+  readonly retention: Pick<LogRetention, 'eraseTail'>
   readonly compactor: Compactor
   readonly spaceGuard: SpaceGuard
   readonly keyMemory: KeyMemory

@@ -38,6 +38,7 @@ import { ETCD_VERSION, STORAGE_VERSION } from '../../config/version.ts'
 import type { TransferOutcome } from '../consensus/leadership.ts'
 import { EtcdSnapshot } from '../etcd-files/etcd-snapshot.ts'
 import type { Compactor } from '../upkeep/compactor.ts'
+import type { LogRetention } from '../upkeep/log-retention.ts'
 import { checkDowngrade } from './downgrade.ts'
 import { Slots } from '../reads/slots.ts'
 import { streamSnapshot } from './snapshot-stream.ts'
@@ -53,6 +54,7 @@ export interface MaintenanceParts {
   readonly proposer: Proposer
   readonly readIndex: Pick<ReadIndex, 'wait'>
   readonly state: StateStore
+  readonly retention: Pick<LogRetention, 'eraseTail'>
   readonly compactor: Pick<Compactor, 'purge'>
   /** Resolves once all sweeps have finished. A checkpoint would otherwise do that in one turn. */
   readonly sweepsFinished: () => Promise<void>
@@ -162,7 +164,7 @@ export class MaintenanceService {
   }
 
   async #defragment(): Promise<DefragmentResponseInput> {
-    const { state, compactor, logger, reads, measureDefragment } = this.#parts
+    const { state, compactor, retention, logger, reads, measureDefragment } = this.#parts
     logger.info('starting defragment')
     // Compacted records free no space until they have been deleted.
     await compactor.purge()
@@ -173,6 +175,7 @@ export class MaintenanceService {
         await state.removeOutdatedFiles()
       }),
     )
+    await retention.eraseTail()
     logger.info('finished defragment')
     // Waiting for it would let any slow client hold up the call.
     if (state.hasOutdatedReads)

@@ -2,10 +2,8 @@
  * Sends snapshots to members that are too far behind for the log (Raft §7).
  *
  *     applied index ─► checkpoint + view of all records ─► stream ─► the receiver's state
- *                      log kept from here ............................ until the receiver moves on
  *
- * The log after the checkpoint is kept until the receiver has moved past it; otherwise it would
- * need another snapshot right away.
+ * upkeep/log-retention.ts holds the entries after the checkpoint until the receiver has them.
  *
  * A checkpoint needs earlier sweeps to be finished (src/mvcc/sweep.ts). It does not wait for later
  * ones, which clients could keep starting forever; their records are left out.
@@ -31,20 +29,12 @@ export interface SnapshotSenderPorts {
   readonly logger: Logger
   readonly measure: Measure
   readonly term: () => number
-  /** Bytes of all entries that this process has applied. */
-  readonly appliedBytes: () => number
-  /** The most log that is kept for a receiver: the leader's memory matters more than one member. */
-  readonly heldLogBytes: number
   /** Reports the result to Raft. */
   readonly report: (to: MemberId, ok: boolean) => void
   /** Works on pending sweeps until `isReached` returns true or the sweeper is paused. */
   readonly sweepUntil: (isReached: () => boolean) => Promise<void>
-  /** Whether the given member no longer needs entries before `index`. */
-  readonly hasReached: (id: MemberId, index: number) => boolean
 }
 
-/** How long the log is kept while a receiver installs its snapshot. */
-const HOLD_AFTER_MS = 600_000
 /** Delays reporting a failure, and so Raft's retry: the receiver may be busy with a snapshot. */
 const FAILURE_REPORT_DELAY_MS = 1000
 
@@ -55,18 +45,10 @@ export interface SnapshotProgress {
   readonly totalBytes: number
 }
 
-interface Hold {
-  readonly index: number
-  /** The value of `appliedBytes` at that index. */
-  readonly bytes: number
-  /** Undefined while the snapshot is being sent. */
-  untilMs: number | undefined
-  hasFailed: boolean
-}
-
 export class SnapshotSender {
   readonly #ports: SnapshotSenderPorts
-  readonly #holds = new Map<MemberId, Hold>()
+  /** When to report each failed transfer. */
+  readonly #failures = new Map<MemberId, number>()
   /** Transfers in progress, by receiver. */
   readonly #progress = new Map<MemberId, SnapshotProgress>()
   /** When each transfer that is waiting for this member's state disk began to wait. */
@@ -75,15 +57,6 @@ export class SnapshotSender {
 
   constructor(ports: SnapshotSenderPorts) {
     this.#ports = ports
-  }
-
-  /** Entries after this index must be kept; Infinity if none are needed. */
-  get heldIndex(): number {
-    let held = Infinity
-    for (const hold of this.#holds.values()) {
-      if (this.#isHeld(hold)) held = Math.min(held, hold.index)
-    }
-    return held
   }
 
   /** The longest time for which a transfer has been waiting for its next records. */
@@ -100,14 +73,13 @@ export class SnapshotSender {
     for (const id of ids) inBackground('sending a snapshot', this.#send(id))
   }
 
-  /** Runs on every heartbeat: releases holds that are no longer needed, and reports failures. */
+  /** Runs on every heartbeat: reports the failures that are due. */
   tick(): void {
     const nowMs = this.#ports.clock.nowMs()
-    for (const [id, { index, untilMs, hasFailed }] of this.#holds) {
-      if (untilMs === undefined) continue
-      if (untilMs > nowMs && !this.#ports.hasReached(id, index)) continue
-      this.#holds.delete(id)
-      if (hasFailed) this.#ports.report(id, false)
+    for (const [id, dueMs] of this.#failures) {
+      if (dueMs > nowMs) continue
+      this.#failures.delete(id)
+      this.#ports.report(id, false)
     }
   }
 
@@ -118,13 +90,12 @@ export class SnapshotSender {
   async #send(to: MemberId): Promise<void> {
     const { clock, report } = this.#ports
     if (this.#stopped) return
-    const hold = this.#hold(to)
+    this.#failures.delete(to)
     const ok = await this.#ports.measure(() => this.#stream(to, this.#ports.term()))
     this.#progress.delete(to)
     this.#diskWaits.delete(to)
-    hold.hasFailed = !ok
-    hold.untilMs = clock.nowMs() + (ok ? HOLD_AFTER_MS : FAILURE_REPORT_DELAY_MS)
-    if (ok && !this.#stopped) report(to, true)
+    if (!ok) this.#failures.set(to, clock.nowMs() + FAILURE_REPORT_DELAY_MS)
+    else if (!this.#stopped) report(to, true)
   }
 
   /**
@@ -164,23 +135,6 @@ export class SnapshotSender {
     const checkpoint = pending.finish()
     const isCut = applier.store.compactedRevision !== checkpoint.compactedRevision
     return applier.isSweeping && !isCut ? checkpoint : applier.checkpoint()
-  }
-
-  /** Keeps an earlier hold's index, because the member may still be installing that snapshot. */
-  #hold(to: MemberId): Hold {
-    const { applier } = this.#ports
-    const before = this.#holds.get(to)
-    const { index, bytes } =
-      before !== undefined && this.#isHeld(before)
-        ? before
-        : { index: applier.appliedIndex, bytes: this.#ports.appliedBytes() }
-    const hold: Hold = { index, bytes, untilMs: undefined, hasFailed: false }
-    this.#holds.set(to, hold)
-    return hold
-  }
-
-  #isHeld({ bytes }: Hold): boolean {
-    return this.#ports.appliedBytes() - bytes <= this.#ports.heldLogBytes
   }
 
   #outgoing(

@@ -12,6 +12,7 @@ import type { MemberOptions } from '../../config/server-options.ts'
 import type { DiskMetrics } from '../monitoring/disk-metrics.ts'
 import { WatchFeeder } from './watch-feeder.ts'
 import { IndexSaver } from './index-saver.ts'
+import type { LogRetention } from './log-retention.ts'
 import { Snapshotter } from './snapshotter.ts'
 import { Sweeper } from './sweeper.ts'
 
@@ -20,9 +21,7 @@ export interface UpkeepPorts {
   readonly state: StateStore
   readonly watchHub: WatchHub
   readonly metrics: DiskMetrics
-  readonly compactLog: (index: number) => Promise<void>
-  /** A member that is receiving a snapshot needs the entries after this index. */
-  readonly heldIndex: () => number
+  readonly retention: LogRetention
   /** This member was removed, but the others may still need it. */
   readonly isLeaving: () => boolean
   /** The record count of the saved index found at startup, if any. */
@@ -42,10 +41,9 @@ export class Upkeep {
   #sinceShrinkMs = 0
 
   constructor(ports: UpkeepPorts, options: MemberOptions) {
-    const { applier, state, watchHub, metrics, compactLog, heldIndex, isLeaving, savedRecords } =
-      ports
+    const { applier, state, watchHub, metrics, retention, isLeaving, savedRecords } = ports
     const { store, leases } = applier
-    const { clock, logger, snapshotCount, snapshotCatchUpEntries: catchUpEntries } = options
+    const { clock, logger, snapshotCount } = options
     this.#watchHub = watchHub
     this.#store = store
     this.sweeper = new Sweeper(applier, state, watchHub)
@@ -53,14 +51,8 @@ export class Upkeep {
     const snapshotter = new Snapshotter(
       applier,
       state,
-      compactLog,
-      {
-        snapshotCount,
-        checkpointBytes: options.memory.checkpointBytes,
-        catchUpEntries,
-        heldIndex,
-        isLeaving,
-      },
+      (index) => retention.onCheckpoint(index),
+      { snapshotCount, checkpointBytes: options.memory.checkpointBytes, isLeaving },
       logger,
       metrics.measureCheckpoint(clock),
       this.sweeper,

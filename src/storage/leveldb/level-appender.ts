@@ -2,8 +2,9 @@
  * Appends entries to the log file of a closed LevelDB database, in LevelDB's own format. LevelDB
  * finds them the next time it opens the database.
  *
- * Nothing reads the entries until then, so they need no place in LevelDB's memory, and none in the
- * page cache. Past the cache, a write of 160 kB takes 40 to 75% less CPU time.
+ * Entries are rarely read until then (level-reader.ts), so they need no place in LevelDB's memory,
+ * and none in the page cache.
+ * Past the cache, a write of 160 kB takes 40 to 75% less CPU time.
  */
 
 import { constants } from 'node:fs'
@@ -16,7 +17,15 @@ import { putRecord } from './level-log.ts'
 import { PADDING_BYTES } from './page-write.ts'
 import type { PageWriter } from './page-writer.ts'
 
+export interface AppendedFile {
+  readonly name: string
+  readonly isDirect: boolean
+}
+
 export interface LevelAppender {
+  /** The log file's name, and the end of its last entry. Both are absent if there is no file. */
+  readonly name?: string
+  readonly end?: number
   /** Whether writes bypass the page cache. Absent if there is no file. */
   readonly isDirect?: boolean
   /**
@@ -54,11 +63,11 @@ export async function openAppender(
     throw new Error(`${name} in ${directory} is not empty`)
   }
   const direct = sync === 'with-write' ? await openDirect(path, flags, writer) : undefined
-  if (direct === undefined) return new FileAppender(file, sync, writer)
+  if (direct === undefined) return new FileAppender(name, file, sync, writer)
   await file.close()
   try {
     await direct.datasync()
-    return new FileAppender(direct, sync, writer, (await direct.stat()).size)
+    return new FileAppender(name, direct, sync, writer, (await direct.stat()).size)
   } catch (error) {
     await direct.close()
     throw error
@@ -93,6 +102,7 @@ const EMPTY = Buffer.alloc(7)
 const LONG_BYTES = 64 * 1024
 
 class FileAppender implements LevelAppender {
+  readonly name: string
   readonly isDirect: boolean
   readonly #file: FileHandle
   readonly #sync: Sync
@@ -108,13 +118,24 @@ class FileAppender implements LevelAppender {
   #writing = Promise.resolve()
 
   /** Pass `durableSize` if and only if the file is open for direct writes. */
-  constructor(file: FileHandle, sync: Sync, writer: PageWriter, durableSize?: number) {
+  constructor(
+    name: string,
+    file: FileHandle,
+    sync: Sync,
+    writer: PageWriter,
+    durableSize?: number,
+  ) {
+    this.name = name
     this.isDirect = durableSize !== undefined
     this.#file = file
     this.#sync = sync
     this.#writer = writer
     this.#pages = new LastPages(writer.memory.pages)
     this.#durableSize = durableSize ?? Infinity
+  }
+
+  get end(): number {
+    return this.#pages.end
   }
 
   put(sequence: number, key: Uint8Array, value: Uint8Array, mayBlock = false): Promise<void> {

@@ -11,6 +11,7 @@
 
 import { crc32c, rangeCrc32c, viewOf } from '../native-crc32c.ts'
 import { asBuffer } from '../uint64.ts'
+import { ByteReader } from './byte-reader.ts'
 
 const BLOCK_BYTES = 32 * 1024
 const HEADER_BYTES = 7
@@ -20,6 +21,7 @@ const FIRST = 2
 const MIDDLE = 3
 const LAST = 4
 const PUT = 1
+const KEY_LENGTH_AT = 13
 const VARINT_BYTES_MAX = 10
 /** A fragment's checksum continues from that of its type. */
 const TYPE_CHECKSUMS = Uint32Array.from({ length: LAST + 1 }, (_, type) =>
@@ -33,14 +35,14 @@ export function masked(crc: number): number {
 
 /**
  * Yields the records of a file up to the first bad one. That is a torn tail if it is in the last
- * block, and damage otherwise.
+ * block, and damage otherwise. `content` begins at `start` in the file, between two records.
  */
-export function* logRecords(content: Buffer): Generator<Buffer | 'damaged'> {
+export function* logRecords(content: Buffer, start = 0): Generator<Buffer | 'damaged'> {
   const view = viewOf(content)
   let fragments: Buffer[] = []
   let offset = 0
   while (offset + HEADER_BYTES <= content.length) {
-    const left = BLOCK_BYTES - (offset % BLOCK_BYTES)
+    const left = BLOCK_BYTES - ((start + offset) % BLOCK_BYTES)
     if (left < HEADER_BYTES) {
       offset += left
       continue
@@ -72,6 +74,13 @@ export function putRecord(
   value: Uint8Array,
 ): Buffer[] {
   return recordPieces(offset, [headOf(sequence, key, value.length), asBuffer(value)])
+}
+
+/** Returns the value in a record that `putRecord` has encoded. */
+export function valueOfPut(record: Buffer): Buffer {
+  const reader = new ByteReader(record.subarray(KEY_LENGTH_AT))
+  reader.bytes(reader.varint())
+  return reader.bytes(reader.varint())
 }
 
 /**
@@ -110,12 +119,12 @@ function headerOf(padding: number, type: number, data: Buffer): Buffer {
 
 /** The bytes before the value in a record that puts one entry. */
 function headOf(sequence: number, key: Uint8Array, valueBytes: number): Buffer {
-  const head = Buffer.allocUnsafe(13 + key.length + 2 * VARINT_BYTES_MAX)
+  const head = Buffer.allocUnsafe(KEY_LENGTH_AT + key.length + 2 * VARINT_BYTES_MAX)
   head.writeUInt32LE(sequence % 2 ** 32, 0)
   head.writeUInt32LE(Math.floor(sequence / 2 ** 32), 4)
   head.writeUInt32LE(1, 8)
   head[12] = PUT
-  const keyAt = writeVarint(head, 13, key.length)
+  const keyAt = writeVarint(head, KEY_LENGTH_AT, key.length)
   head.set(key, keyAt)
   return head.subarray(0, writeVarint(head, keyAt + key.length, valueBytes))
 }

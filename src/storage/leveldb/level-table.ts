@@ -105,6 +105,65 @@ function entriesEnd(table: Buffer, offset: number, size: number): number {
   return offset + size - RESTART_BYTES * (restarts + 1)
 }
 
+export interface TableFile {
+  readonly size: number
+  read(start: number, end: number): Promise<Buffer>
+}
+
+/** Returns the values from `firstKey` to `lastKey`. It reads only the index and their blocks. */
+export async function tableValues(
+  file: TableFile,
+  firstKey: Buffer,
+  lastKey: Buffer,
+): Promise<Buffer[]> {
+  const roots = rootsOf(await file.read(file.size - FOOTER_BYTES, file.size))
+  if (typeof roots === 'string') throw new Error(roots)
+  const handles: BlockHandle[] = []
+  // A block's key in the index is at least its last key, and below the next block's first.
+  for (const [key, value] of await readEntries(file, [roots[1]])) {
+    if (key.compare(firstKey) >= 0) handles.push(readHandle(new ByteReader(value)))
+    if (key.compare(lastKey) >= 0) break
+  }
+  return (await readEntries(file, handles))
+    .filter(([key]) => key.compare(firstKey) >= 0 && key.compare(lastKey) <= 0)
+    .map(([, value]) => value)
+}
+
+type TableEntry = readonly [userKey: Buffer, value: Buffer]
+
+/** Reads and verifies adjacent blocks. */
+async function readEntries(
+  file: TableFile,
+  handles: readonly BlockHandle[],
+): Promise<TableEntry[]> {
+  const [first, last] = [handles[0], handles.at(-1)]
+  if (first === undefined || last === undefined) return []
+  const end = Math.min(file.size, last.offset + last.size + BLOCK_TRAILER_BYTES)
+  const bytes = await file.read(first.offset, end)
+  return handles.flatMap(({ offset, size }) => {
+    const handle = { offset: offset - first.offset, size }
+    if (blockDamage(viewOf(bytes), handle) !== undefined) {
+      throw new Error(`a table's block at ${offset} is damaged`)
+    }
+    return entriesIn(bytes, handle)
+  })
+}
+
+function entriesIn(table: Buffer, { offset, size }: BlockHandle): TableEntry[] {
+  const reader = new ByteReader(table.subarray(offset, entriesEnd(table, offset, size)))
+  const entries: TableEntry[] = []
+  let key: Buffer = Buffer.alloc(0)
+  while (reader.hasMore) {
+    const shared = reader.varint()
+    const unshared = reader.varint()
+    const valueBytes = reader.varint()
+    const rest = reader.bytes(unshared)
+    key = shared === 0 ? rest : Buffer.concat([key.subarray(0, shared), rest])
+    entries.push([key.subarray(0, -KEY_TRAILER_BYTES), reader.bytes(valueBytes)])
+  }
+  return entries
+}
+
 /* An entry that passes the end of its block is found there; no typed array is read out of bounds. */
 /* oxlint-disable typescript/no-non-null-assertion */
 

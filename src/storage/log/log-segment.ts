@@ -10,7 +10,7 @@
 
 import { assert } from '../../base/assert.ts'
 import type { Files } from '../files.ts'
-import type { LevelAppender } from '../leveldb/level-appender.ts'
+import type { AppendedFile, LevelAppender } from '../leveldb/level-appender.ts'
 import type { LevelDatabase } from '../leveldb/level.ts'
 import type { PageWriter } from '../leveldb/page-writer.ts'
 import { asBuffer, readUint64, writeUint64 } from '../uint64.ts'
@@ -31,14 +31,26 @@ const LEVEL_OPTIONS = {
 
 export type StoredBlockEntry = readonly [key: Uint8Array, value: Uint8Array]
 
+/** Consecutive blocks of one segment. */
+export interface BlockSpan {
+  /** Recovered blocks are in tables, and appended ones in the log file. */
+  readonly form: 'recovered' | 'appended'
+  readonly firstSequence: number
+  readonly lastSequence: number
+  /** Offsets in the log file. For recovered blocks, only their difference has a meaning. */
+  readonly start: number
+  readonly end: number
+}
+
 export class LogSegment {
   readonly number: number
-  readonly directory: string
+  directory: string
   readonly #files: Files
   /** Set while the segment is being read. */
   #db: LevelDatabase | undefined
   /** Set while blocks are being appended. */
   #appender: LevelAppender | undefined
+  #file: AppendedFile | undefined
   #closing: Promise<void>
   #bytes: number
   #lastSequence: number
@@ -72,6 +84,11 @@ export class LogSegment {
     return this.#lastSequence
   }
 
+  /** The offset at which the next block will be appended. */
+  get end(): number {
+    return this.#appender?.end ?? this.#bytes
+  }
+
   /** See LevelAppender. */
   get isDirect(): boolean {
     return this.#appender?.isDirect === true
@@ -101,6 +118,30 @@ export class LogSegment {
   /** Allows appends. Call it once, after the segment has been opened and closed. */
   async startAppending(isSynced: boolean, writer: PageWriter): Promise<void> {
     this.#appender = await this.#files.openAppender(this.directory, isSynced, writer)
+    const { name } = this.#appender
+    if (name !== undefined) this.#file = { name, isDirect: this.isDirect }
+  }
+
+  /** Reads durable blocks without LevelDB, so appends may go on. */
+  async readSpan({
+    form,
+    firstSequence,
+    lastSequence,
+    start,
+    end,
+  }: BlockSpan): Promise<Uint8Array[]> {
+    const file = form === 'appended' ? this.#file : undefined
+    return this.#files.readValues(this.directory, {
+      firstKey: blockKey(firstSequence),
+      lastKey: blockKey(lastSequence),
+      ...(file && { appended: { ...file, start, end } }),
+    })
+  }
+
+  async moveTo(directory: string): Promise<void> {
+    await this.close()
+    await this.#files.move(this.directory, directory)
+    this.directory = directory
   }
 
   /** Resolves when the block is on disk. */

@@ -6,7 +6,7 @@
  *     segment-000009        prepared: the next one, still empty
  *
  *     segment-000009.new    being created; a start removes it
- *     segment-000006.old    being removed; a start finishes that
+ *     segment-000006.old    in the tail, which only followers need; a start removes it
  *
  * A single LevelDB would write each block twice, to its log file and to a table, and the table's
  * sync would delay the log's. Deleting blocks would then cause table merges. A full segment is
@@ -21,15 +21,20 @@ import { join } from 'node:path'
 import { assert } from '../../base/assert.ts'
 import type { Logger } from '../../base/ports.ts'
 import { reasonOf } from '../../base/reason.ts'
+import { SerialQueue } from '../../base/serial-queue.ts'
+import type { Entry } from '../../raft/types.ts'
 import type { Files } from '../files.ts'
+import type { DiskSpace } from '../free-space.ts'
 import { PageWriter } from '../leveldb/page-writer.ts'
+import { decodeBlock, type StoredBlock } from './log-block.ts'
+import { LogIndex, type BlockRun } from './log-index.ts'
 import { LogSegment } from './log-segment.ts'
 import type { StorageFailure } from '../failure.ts'
 
 const SEGMENT_NAME = /^segment-(\d{6,})$/
 const LEFTOVER_NAME = /^segment-\d{6,}\.(new|old)$/
 const UNFINISHED = '.new'
-const REMOVED = '.old'
+const RETIRED = '.old'
 
 /**
  * Sizes LevelDB's log file for a segment's blocks plus LevelDB's framing, which adds 38 bytes to a
@@ -51,12 +56,19 @@ export interface LogSegmentsOptions {
 }
 
 export class LogSegments {
+  readonly index = new LogIndex()
   readonly #options: LogSegmentsOptions
   readonly #files: Files
   readonly #directory: string
   readonly #writer = new PageWriter()
   /** Oldest first. The last one takes the blocks; the others are closed. */
   #segments: readonly LogSegment[]
+  /** The segments before the anchor, oldest first. */
+  readonly #tail: LogSegment[] = []
+  /** Keeps a segment in place while it is read, and bounds the memory and threads of reads. */
+  readonly #queue = new SerialQueue()
+  /** The offset of the block that was appended last. */
+  #lastStart = 0
   /** The next segment, once it is ready. */
   #next: LogSegment | undefined
   #preparing: Promise<void> | undefined
@@ -98,13 +110,35 @@ export class LogSegments {
     return this.#newest.isDirect
   }
 
+  /** See RaftLogStore.diskSpace. */
+  async diskSpace(): Promise<DiskSpace | undefined> {
+    return this.#files.diskSpace?.(this.#directory).catch(() => undefined)
+  }
+
   /** Resolves when the block is on disk. One call at a time, in order. */
   append(sequence: number, bytes: Buffer, mayBlock = false): Promise<void> {
     const { logSegmentBytes } = this.#files
     if (this.#newest.bytes >= logSegmentBytes) this.#rotate()
+    this.#lastStart = this.#newest.end
     const appended = this.#newest.append(sequence, bytes, mayBlock)
     if (this.#newest.bytes >= logSegmentBytes / 2) this.#prepareNext()
     return appended
+  }
+
+  /** Makes the block of the last `append` readable, once it is on disk. */
+  onDurable(block: StoredBlock): void {
+    this.index.add(block, this.#newest, 'appended', this.#lastStart, this.#newest.end)
+  }
+
+  /** See RaftLogStore.read. */
+  read(first: number, last: number): Promise<Entry[]> {
+    return this.#queue.run(async () => {
+      const run = this.index.find(first)
+      if (run === undefined) throw new Error(`entry ${first} is not in the log`)
+      const entries = entriesOf(run, await run.segment.readSpan(run))
+      const end = Math.min(last, run.lastIndex) + 1
+      return entries.slice(first - run.firstIndex, end - run.firstIndex)
+    })
   }
 
   /** Whether there are segments whose blocks all come before `sequence`. */
@@ -112,15 +146,23 @@ export class LogSegments {
     return this.#segments.some((segment) => this.#isBefore(segment, sequence))
   }
 
-  /** Removes the segments whose blocks all come before `sequence`. */
-  async removeBefore(sequence: number): Promise<void> {
-    const removed = this.#segments.filter((segment) => this.#isBefore(segment, sequence))
-    this.#segments = this.#segments.filter((segment) => !removed.includes(segment))
-    for (const segment of removed) {
-      const { directory } = segment
-      await segment.close()
-      await this.#files.move(directory, directory + REMOVED)
-      await this.#files.remove(directory + REMOVED)
+  /** Moves the segments whose blocks all come before `sequence` to the tail. */
+  async retireBefore(sequence: number): Promise<void> {
+    const retired = this.#segments.filter((segment) => this.#isBefore(segment, sequence))
+    this.#segments = this.#segments.filter((segment) => !retired.includes(segment))
+    for (const segment of retired) {
+      await this.#queue.run(() => segment.moveTo(segment.directory + RETIRED))
+      this.#tail.push(segment)
+    }
+  }
+
+  /** Gives up reading the entries up to `index`, and removes the part of the tail that has no others. */
+  async dropTail(index: number): Promise<void> {
+    this.index.dropUpTo(index)
+    const needed = this.index.firstSegment?.number ?? Infinity
+    const count = this.#tail.filter(({ number }) => number < needed).length
+    for (const { directory } of this.#tail.splice(0, count)) {
+      await this.#queue.run(() => this.#files.remove(directory))
     }
   }
 
@@ -195,7 +237,7 @@ export class LogSegments {
   }
 
   /**
-   * Returns the segment numbers in order, after removing half-created and half-removed segments.
+   * Returns the segment numbers in order, after removing the tail and half-created segments.
    */
   async #find(): Promise<readonly number[]> {
     await this.#files.makeMovable?.(this.#directory, 'segment-')
@@ -210,4 +252,17 @@ export class LogSegments {
   #pathOf(number: number): string {
     return join(this.#directory, `segment-${String(number).padStart(6, '0')}`)
   }
+}
+
+/** Throws unless `values` are exactly the blocks of the run. */
+function entriesOf(run: BlockRun, values: readonly Uint8Array[]): Entry[] {
+  const entries: Entry[] = []
+  for (let sequence = run.firstSequence; sequence <= run.lastSequence; sequence++) {
+    const block = decodeBlock(values[sequence - run.firstSequence] ?? new Uint8Array())
+    if (typeof block === 'string' || block.sequence !== sequence) {
+      throw new Error(`group commit ${sequence} in ${run.segment.directory} is damaged`)
+    }
+    for (const entry of block.entries) entries.push(entry)
+  }
+  return entries
 }

@@ -8,7 +8,7 @@
  * Invariant: open() either returns every entry whose append resolved, or fails. Exception: the
  * marker lags by 10 ms, so damage to the newest writes may go unnoticed.
  *
- * Compaction advances the anchor and removes the segments that lie entirely before it. If there are
+ * Compaction advances the anchor and moves the segments entirely before it to the tail. If there are
  * any, the anchor is synced first, because the old anchor needs their blocks. Otherwise it is not
  * synced: losing it in a crash only makes the log longer.
  */
@@ -22,6 +22,7 @@ import { DurableMarker, MARKER_NAME, readMarker } from './durable-marker.ts'
 import { FailStop } from '../fail-stop.ts'
 import { REAL_FILES } from '../files.ts'
 import type { Files } from '../files.ts'
+import type { DiskSpace } from '../free-space.ts'
 import type { LevelDatabase } from '../leveldb/level.ts'
 import { BlockEncoder, decodeAnchor, decodeBlock, encodeAnchor, FIRST_ANCHOR } from './log-block.ts'
 import type { LogAnchor, StoredBlock } from './log-block.ts'
@@ -79,7 +80,8 @@ export async function openRaftLogStore(
     const problem = await checkMarker(files, markerPath, replay, logger)
     if (problem !== undefined) return await refuse(corrupt(directory, problem))
     // The recovered blocks are durable now: LevelDB has rewritten them as synced tables.
-    await segments.removeBefore(replay.anchor.sequence)
+    await segments.retireBefore(replay.anchor.sequence)
+    await segments.dropTail(replay.compacted)
     const marker = await DurableMarker.open(files, markerPath, (error) =>
       onFailure('writing the durable mark of', error),
     )
@@ -109,11 +111,15 @@ async function readLog(
   for await (const opened of segments.open()) {
     if (!opened.ok) return opened
     const { segment } = opened
+    const onBlock = (block: StoredBlock, length: number): void => {
+      entries.add(block)
+      segments.index.add(block, segment, 'recovered', bytes, bytes + length)
+      bytes += length
+    }
     for await (const blocks of segment.read(anchor.sequence)) {
-      const problem = addBlocks(replay, entries, blocks)
+      const problem = addBlocks(replay, blocks, onBlock)
       if (problem !== undefined) return corrupt(directory, problem)
     }
-    bytes += segment.bytes
   }
   // Compaction leaves the newest block, which has the vote.
   const wasCompacted = anchor.sequence > FIRST_ANCHOR.sequence || anchor.compacted > 0
@@ -133,8 +139,8 @@ async function readAnchor(db: LevelDatabase): Promise<LogAnchor | undefined> {
 /** Adds the blocks to the replay. Returns a description of the first damage, if any. */
 function addBlocks(
   replay: LogReplay,
-  entries: EntryReplay,
   blocks: readonly StoredBlockEntry[],
+  onBlock: (block: StoredBlock, length: number) => void,
 ): string | undefined {
   for (const [key, value] of blocks) {
     const block = decodeBlock(value)
@@ -146,7 +152,7 @@ function addBlocks(
     const problem = replay.problemWith(block)
     if (problem !== undefined) return problem
     replay.add(block, block.checksum)
-    entries.add(block)
+    onBlock(block, value.length)
   }
   return undefined
 }
@@ -210,6 +216,22 @@ class LevelRaftLogStore implements RaftLogStore {
     return this.#segments.isDirect
   }
 
+  get compacted(): number {
+    return this.#replay.compacted
+  }
+
+  bytesAfter(index: number): number {
+    return this.#segments.index.bytesAfter(index)
+  }
+
+  diskSpace(): Promise<DiskSpace | undefined> {
+    return this.#segments.diskSpace()
+  }
+
+  read(first: number, last: number): Promise<Entry[]> {
+    return this.#segments.read(first, last)
+  }
+
   append(block: LogBlock, mayBlock = false): Promise<void> {
     const { entries } = block
     assertContiguous(entries, this.#replay)
@@ -239,14 +261,18 @@ class LevelRaftLogStore implements RaftLogStore {
       entries: [],
     })
     await this.compact(index)
+    await this.dropTail(index)
   }
 
   compact(index: number): Promise<void> {
     const { lastIndex } = this.#replay
     assert(index <= lastIndex, 'a log is compacted up to its last index', { index, lastIndex })
     this.#replay.compactTo(index)
-    this.#compacting = this.#compacting.then(() => this.#dropBlocks())
-    return this.#compacting
+    return this.#shrink(() => this.#advanceAnchor())
+  }
+
+  dropTail(index: number): Promise<void> {
+    return this.#shrink(() => this.#segments.dropTail(index))
   }
 
   async close(): Promise<void> {
@@ -274,20 +300,24 @@ class LevelRaftLogStore implements RaftLogStore {
     this.#appending = undefined
     if (this.#failStop.failed) return this.#failStop.never()
     this.#replay.add(block, checksum)
+    this.#segments.onDurable(block)
     const { lastIndex } = this.#replay
     this.#marker.record({ sequence: block.sequence, lastIndex, checksum })
   }
 
-  async #dropBlocks(): Promise<void> {
-    if (this.#failStop.failed) return this.#failStop.never()
+  /** Runs the step after all earlier ones. */
+  #shrink(step: () => Promise<void>): Promise<void> {
+    this.#compacting = this.#compacting
+      .then(() => (this.#failStop.failed ? this.#failStop.never() : step()))
+      .catch((error: unknown) => this.#fail('compacting', error))
+    return this.#compacting
+  }
+
+  async #advanceAnchor(): Promise<void> {
     const anchor = this.#replay.drop()
-    try {
-      const sync = this.#segments.hasBefore(anchor.sequence)
-      await this.#db.put(ANCHOR_KEY, encodeAnchor(anchor), { sync })
-      await this.#segments.removeBefore(anchor.sequence)
-    } catch (error) {
-      return this.#fail('compacting', error)
-    }
+    const sync = this.#segments.hasBefore(anchor.sequence)
+    await this.#db.put(ANCHOR_KEY, encodeAnchor(anchor), { sync })
+    await this.#segments.retireBefore(anchor.sequence)
   }
 
   #fail(doing: string, error: unknown): Promise<never> {

@@ -2,6 +2,7 @@
 
 import { basename, dirname, sep } from 'node:path'
 
+import { keyFromBytes } from '../../base/key.ts'
 import type { Files } from '../files.ts'
 import type { MemoryDatabase } from './memory-level.ts'
 
@@ -32,6 +33,11 @@ export class MemoryTree<Database extends MemoryDatabase> {
   ): Omit<Files, 'openLevel' | 'openAppender' | 'logSegmentBytes' | 'revisionRangeBytes'> {
     const { databases, files } = this
     return {
+      readValues: async (directory, { firstKey, lastKey }) => {
+        const [first, last] = [keyFromBytes(firstKey), keyFromBytes(lastKey)]
+        const records = [...(databases.get(directory)?.live ?? [])]
+        return records.filter(([key]) => key >= first && key <= last).map(([, value]) => value)
+      },
       findDamage: async () => undefined,
       extendLogFile: async () => undefined,
       syncTree: async () => undefined,

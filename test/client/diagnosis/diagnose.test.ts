@@ -63,6 +63,9 @@ const LOST: Change = { status: { hasLeader: false } }
 const FULL_FILE = { fileBytes: 0.96 * GIB }
 const OPEN: Change = { admitsAnyone: ok(true) }
 const LOCAL: Change = { ...OPEN, endpoint: '127.0.0.1:2379' }
+const leading = (behindMs: number, isGaining: boolean): Change => ({
+  metrics: { followers: [{ memberId: '02', behindMs, isGaining }] },
+})
 const never = (revision: number): Change => ({
   status: { revision },
   metrics: { compactedRevision: -1 },
@@ -96,6 +99,19 @@ test.for<[Check, string, string, facts.ClusterFacts]>([
     cluster({ status: TIMED_OUT, metrics: { hasLeader: false } }),
   ],
   ['leader', 'warning', 'n2 has no leader', cluster({}, LOST, {})],
+  [
+    'lag',
+    'warning',
+    ', and is catching up',
+    cluster(leading(10_000, true), { status: { appliedIndex: 1 } }, {}),
+  ],
+  ['lag', 'warning', ', and is not catching up', cluster(leading(10_000, false), {}, {})],
+  [
+    'lag',
+    'warning',
+    'n2 is 4,999 entries behind',
+    cluster(leading(9000, false), { status: { appliedIndex: 1 } }, {}),
+  ],
   ['lag', 'warning', 'n1 is 1,001 entries behind', cluster({ status: { appliedIndex: 3999 } })],
   [
     'versions',

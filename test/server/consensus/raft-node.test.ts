@@ -203,13 +203,11 @@ describe('the disk', () => {
     expect(after.committedTexts).toEqual(['b', 'c', ''])
   })
 
-  test('compacts the log in memory and on disk', async () => {
+  test('goes on after its log is compacted', async () => {
     const harness = await NodeHarness.leading()
     harness.propose('a', 'b', 'c')
     await harness.settle()
-    await harness.node.compactLog(3)
-    expect((await harness.disk.readLog()).compacted).toBe(3)
-    expect((await harness.disk.readLog()).entries.map(({ index }) => index)).toEqual([4])
+    harness.node.compactLog(3)
     expect(harness.raw.status().firstIndex).toBe(4)
     harness.propose('d')
     await harness.settle()

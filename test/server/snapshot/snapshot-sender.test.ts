@@ -19,7 +19,7 @@ interface Sending {
   readonly appliedIndex: number
   readonly clock: ManualClock
   /** Values that the test changes. */
-  readonly member: { term: number; appliedBytes: number }
+  readonly member: { term: number }
   readonly reports: boolean[]
   readonly sent: string[]
   readonly closes: () => void
@@ -45,7 +45,7 @@ async function sending(meanwhile: () => void = () => undefined): Promise<Sending
   putAndSweep(replica)
   const { applier } = replica
   const clock = new ManualClock()
-  const member = { term: 5, appliedBytes: 0 }
+  const member = { term: 5 }
   const reports: boolean[] = []
   const sent: string[] = []
   const closes = vi.fn<() => void>()
@@ -61,7 +61,6 @@ async function sending(meanwhile: () => void = () => undefined): Promise<Sending
     },
   }
   const sender = new SnapshotSender({
-    heldLogBytes: 512 * 2 ** 20,
     memberId: 'a',
     applier,
     state: state as StateStore,
@@ -76,9 +75,7 @@ async function sending(meanwhile: () => void = () => undefined): Promise<Sending
     measure: unmeasured,
     sweepUntil: (isReached) => new Sweeper(applier, state as StateStore).until(isReached),
     term: () => member.term,
-    appliedBytes: () => member.appliedBytes,
     report: (_to, ok) => void reports.push(ok),
-    hasReached: () => false,
   })
   const { appliedIndex } = applier
   const onSent = async (): Promise<void> => undefined
@@ -140,15 +137,6 @@ test('a member sends no snapshot if its state store was closed or replaced in th
   })
   await send(all)
   expect(all).toMatchObject({ sent: [], reports: [false] })
-})
-
-test('the log is held for a second snapshot, however much it has grown since the first', async () => {
-  const all = await sending()
-  await send(all)
-  all.member.appliedBytes = 600 * 1024 * 1024
-  expect(all.sender.heldIndex).toBe(Infinity)
-  all.sender.send(['b'])
-  expect(all.sender.heldIndex).toBe(all.appliedIndex)
 })
 
 test('reports the progress of a snapshot in flight', async () => {

@@ -6,8 +6,6 @@ export function snapshotterOptions(fields: Partial<SnapshotterOptions> = {}): Sn
   return {
     snapshotCount: 1_000_000,
     checkpointBytes: 64 * 2 ** 20,
-    catchUpEntries: 5000,
-    heldIndex: () => Infinity,
     isLeaving: () => false,
     ...fields,
   }

@@ -142,6 +142,8 @@ export class TestMember {
   hearsOfRemoval = true
   /** Intercepts each incoming message. Returning undefined drops it. */
   onMessage: (message: Message) => Message | undefined = (message) => message
+  /** Delays or fails the reads of old entries. */
+  beforeLogRead = (): Promise<void> => Promise.resolve()
   /** Rejects the capabilities call, as version 0.1.0 does. */
   isOld = false
   isStarted = false
@@ -186,6 +188,8 @@ export class TestMember {
       this.stateDisk.schedule,
       this.recordDisk.schedule,
     )
+    const read = storage.log.read.bind(storage.log)
+    storage.log.read = (first, last) => this.beforeLogRead().then(() => read(first, last))
     const server = await bootServer(
       storage,
       {

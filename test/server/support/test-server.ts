@@ -88,7 +88,14 @@ export async function bootServer(
   const from = origin && { origin: async () => origin }
   const booted = await bootstrap(
     storage,
-    bootstrapOptions({ clock, random, logger, ...from, ...own }),
+    bootstrapOptions({
+      clock,
+      random,
+      logger,
+      maxCachedBytes: options.memory.logCacheBytes,
+      ...from,
+      ...own,
+    }),
   )
   if (!booted.ok) throw new BootError(booted.message)
   const gateway = new PeerGateway()

@@ -11,8 +11,6 @@ import { deleteRequest, k, putRequest } from '../support/requests.ts'
 import { snapshotterOptions } from '../support/snapshotter.ts'
 import { TEST_FACTOR } from '../../support/test-factor.ts'
 
-const CATCH_UP = 5000
-
 /** A member with a snapshotter, whose disk steps only when the test says so. */
 class Harness {
   readonly member: Member
@@ -150,15 +148,12 @@ describe('the durable index', () => {
 })
 
 describe('the log', () => {
-  test('compacts the log after a checkpoint, and keeps entries for slow members', async () => {
-    const harness = await Harness.start(CATCH_UP)
-    harness.apply(CATCH_UP)
-    await harness.finishSave()
-    expect(harness.compactions).toEqual([])
-    harness.apply(CATCH_UP)
+  test('may be compacted once a checkpoint is durable', async () => {
+    const harness = await Harness.start(10)
+    harness.apply(10)
     expect(harness.compactions).toEqual([])
     await harness.finishSave()
-    expect(harness.compactions).toEqual([{ index: CATCH_UP, durable: 2 * CATCH_UP }])
+    expect(harness.compactions).toEqual([{ index: 10, durable: 10 }])
   })
 
   test('never compacts beyond the durable checkpoint, wherever the disk stops', async () => {
@@ -173,7 +168,7 @@ describe('the log', () => {
             for (let step = 0; step < (steps[i] ?? 0); step++) await harness.diskStep()
           }
           for (const { index, durable } of harness.compactions) {
-            expect(index).toBeLessThanOrEqual(durable - CATCH_UP)
+            expect(index).toBeLessThanOrEqual(durable)
           }
         },
       ),
@@ -237,7 +232,7 @@ test('stopping waits for the checkpoint in progress', async () => {
 describe('large entries', () => {
   const MIB = 1024 * 1024
 
-  test('trigger a checkpoint by their size, and few of them are kept', async () => {
+  test('trigger a checkpoint by their size', async () => {
     const harness = await Harness.start(10_000)
     for (let i = 0; i < 6; i++) {
       harness.snapshotter.onEntry(64 * MIB)
@@ -248,7 +243,7 @@ describe('large entries', () => {
     }
     const { appliedIndex } = harness.member.applier
     expect(harness.durableOnDisk).toBe(appliedIndex)
-    expect(harness.compactions.at(-1)?.index).toBe(appliedIndex - 1)
+    expect(harness.compactions.at(-1)?.index).toBe(appliedIndex)
     for (const { index, durable } of harness.compactions) expect(index).toBeLessThanOrEqual(durable)
   })
 
@@ -262,7 +257,6 @@ describe('large entries', () => {
       while (harness.saving) await harness.diskStep()
     }
     expect(checkpoints).toBe(2)
-    expect(harness.compactions.at(-1)?.index).toBe(harness.durableOnDisk - 64)
   })
 
   test('change nothing below the limits', async () => {

@@ -9,14 +9,9 @@ export const STORAGE_MUTANTS: readonly Mutant[] = [
     file: 'server/upkeep/snapshotter.ts',
     was: 'await this.#measure(() => this.#state.saveCheckpoint(encoded))',
     is: `const $saved = this.#measure(() => this.#state.saveCheckpoint(encoded))
-    const $early = mark.index - this.#options.catchUpEntries
-    if ($early > 0) await this.#compactLog(Math.min($early, this.#options.heldIndex()))
+    await this.#onDurable(index)
     await $saved`,
-    uses: [
-      'this.#durableIndex = mark.index',
-      'const { catchUpEntries, checkpointBytes, heldIndex } = this.#options',
-      'if (compactIndex > 0) await this.#compactLog(compactIndex)',
-    ],
+    uses: ['await this.#onDurable(index)'],
     profile: 'crash-storm',
   },
   {

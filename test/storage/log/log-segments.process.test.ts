@@ -135,8 +135,12 @@ describe('the segments of a log', () => {
     await opened.store.compact(7)
     expect(await segmentsIn(directory)).toHaveLength(4)
     await opened.store.compact(8)
+    await opened.store.dropTail(7)
+    expect((await segmentsIn(directory))[0]).toBe('segment-000001.old')
+    await opened.store.dropTail(20)
     expect((await segmentsIn(directory))[0]).toBe('segment-000002')
     await opened.store.compact(20)
+    await opened.store.dropTail(20)
     expect(await segmentsIn(directory)).toEqual(['segment-000003', 'segment-000004'])
     await append(opened, watched, 21, 22)
     await opened.store.close()
@@ -167,7 +171,7 @@ describe('the segments of a log', () => {
     await opened.store.compact(9)
     await opened.store.close()
     for (const name of ['segment-000004.new', 'segment-000001.old']) {
-      await mkdir(join(directory, name))
+      await mkdir(join(directory, name), { recursive: true })
       await writeFile(join(directory, name, 'MANIFEST-000001'), 'half')
     }
     expectEntries(await reopened(directory), 10, 10)
@@ -325,7 +329,11 @@ describe('the segments of a log', () => {
     for (let index = 1; index <= 12 && ends.length === 0; index++) {
       await opened.store.append({ entries: entriesFrom(index, 1, 1, ENTRY_BYTES) })
       acknowledged = index
-      if (index === 10) await Promise.race([opened.store.compact(9), ended.promise])
+      if (index === 10)
+        await Promise.race([
+          opened.store.compact(9).then(() => opened.store.dropTail(9)),
+          ended.promise,
+        ])
       await watched.idle()
     }
     expect(ends).toEqual([`${doing} the raft log in ${directory} failed: EIO`])

@@ -1,6 +1,6 @@
 /** Summarizes the cluster's health in one sentence: the worst known problem and its cause. */
 
-import type { MemberResponse, Second } from '../../api-types.ts'
+import type { MemberResponse, MemberState, Second } from '../../api-types.ts'
 import { durationText } from '../time-text.ts'
 import type { t } from './texts.ts'
 
@@ -15,7 +15,7 @@ const SLOW_SYNC_MS = 1000
 /** Half the election timeout. */
 const STALL_MS = 500
 /** As for `quorate doctor`. */
-export const LAGGING_ENTRIES = 1000
+const LAGGING_ENTRIES = 1000
 const NEARLY_FULL = 0.8
 const MINUTE = 60
 
@@ -70,8 +70,12 @@ function absenceOf(response: MemberResponse): Health | undefined {
   return { level: 'warn', text: isLast ? 'lastOne' : 'unreachable', values: { names } }
 }
 
+export function isBehind({ lag, trend }: MemberState): boolean {
+  return trend !== undefined || (lag ?? 0) > LAGGING_ENTRIES
+}
+
 function lagOf(response: MemberResponse): Health | undefined {
-  const lagging = response.members.filter(({ lag }) => (lag ?? 0) > LAGGING_ENTRIES)
+  const lagging = response.members.filter(isBehind)
   if (lagging.length === 0) return undefined
   const names = lagging.map(({ id }) => nameOf(response, id)).join(', ')
   return { level: 'warn', text: 'lagging', values: { names, count: lagging.length } }

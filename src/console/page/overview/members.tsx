@@ -3,7 +3,7 @@
 import type { JSX } from 'preact'
 import type { MemberResponse, MemberState } from '../../api-types.ts'
 import { member, now } from '../cluster-state.ts'
-import { LAGGING_ENTRIES } from '../frame/health.ts'
+import { isBehind } from '../frame/health.ts'
 import { clockText, durationText } from '../time-text.ts'
 import { ConsoleLink } from '../ui/console-link.tsx'
 import { Time } from '../ui/time.tsx'
@@ -28,7 +28,7 @@ interface MemberProps {
 
 function Member({ state, response: { memberId, leader } }: MemberProps): JSX.Element {
   const { id, name, clientUrls, isLearner, isReachable, absentTime, roundTripMs, lag } = state
-  const isLagging = (lag ?? 0) > LAGGING_ENTRIES
+  const isLagging = isBehind(state)
   const address = clientUrls[0]?.replace(/^https?:\/\//, '') ?? ''
   const role = id === leader ? 'leader' : isLearner ? 'learner' : 'follower'
   return (
@@ -49,6 +49,7 @@ function Member({ state, response: { memberId, leader } }: MemberProps): JSX.Ele
             {lag === 0 ? t('upToDate') : t('behind', { count: lag })}
           </span>
         )}
+        {state.trend !== undefined && <span class="doubt">{t(state.trend)}</span>}
         {isReachable && roundTripMs !== null && (
           <span class="quiet">{t('roundTrip', { duration: durationText(roundTripMs) })}</span>
         )}

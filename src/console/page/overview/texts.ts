@@ -10,6 +10,8 @@ export const t = translator({
   learner: ['learner', '学习者'],
   thisMember: ['serves this page', '提供此页面'],
   behind: ['{count} {count|entry|entries} behind', '落后 {count} 条'],
+  gaining: ['catching up', '正在追赶'],
+  notGaining: ['not catching up', '差距未缩小'],
   upToDate: ['up to date', '已同步'],
   roundTrip: ['{duration} round trip', '往返 {duration}'],
   notReachable: ['unreachable', '无法连接'],
