@@ -4,6 +4,7 @@ import type { Fault } from './ports.ts'
 import { ADDRESS_FAULTS } from './edge/address-faults.ts'
 import { CLIENT_FAULTS } from './edge/client-faults.ts'
 import { LAW_CONTROLS } from './laws/controls.ts'
+import { CATCH_UP } from './catch-up.ts'
 import { NETWORK_FAULTS } from './network-faults.ts'
 import { OPERATOR_FAULTS } from './operator-faults.ts'
 import { PROCESS_FAULTS } from './process-faults.ts'
@@ -15,6 +16,7 @@ export const FAULTS: readonly Fault[] = [
   ...CLIENT_FAULTS,
   ...PROCESS_FAULTS,
   ...NETWORK_FAULTS,
+  CATCH_UP,
   ...OPERATOR_FAULTS,
   ...SECURITY_FAULTS,
   ...DISK_FAULTS,

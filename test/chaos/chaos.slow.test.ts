@@ -9,7 +9,7 @@ describe('real processes under faults', () => {
     'kill-all',
     'stop-leader',
     'lose-lone-leader',
-    ...(IS_THOROUGH ? ['kill-follower', 'stop-follower', 'stop-in-turn'] : []),
+    ...(IS_THOROUGH ? ['kill-follower', 'stop-follower', 'stop-in-turn', 'catch-up'] : []),
   ])('the history stays correct under %s', async (name) => {
     for (let seed = 1; seed <= TEST_FACTOR; seed++) await expectCorrectRun([name], seed)
   })

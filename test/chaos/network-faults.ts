@@ -14,8 +14,7 @@ const REFUSE: LinkRule = { type: 'refuse' }
 const STALL: LinkRule = { type: 'stall-in-frame' }
 const DELAY_MS = { mean: 75, spread: 50 } as const
 const CUT_EVERY_MS = 120
-const SNAPSHOT_COUNT = 200
-const KEPT = 50
+export const SHORT_LOG = ['--snapshot-count', '200', '--snapshot-catchup-entries', '50']
 /** The number of entries that a member must miss to need a snapshot, with a margin. */
 const MISSED = 1200
 const MISSED_TIMEOUT_MS = 15_000
@@ -116,7 +115,7 @@ async function stallInFrames(site: Site, draws: SeededRandom): Promise<Disturban
 }
 
 /** Isolates a follower until the log entries that it needs are gone. */
-async function untilSnapshot(site: Site, draws: SeededRandom): Promise<Disturbance> {
+export async function untilSnapshot(site: Site, draws: SeededRandom): Promise<Disturbance> {
   const victim = await followerOf(site, draws)
   const isolation = isolate(site, victim, HOLD)
   const before = await appliedBy(site, victim)
@@ -208,12 +207,7 @@ export const NETWORK_FAULTS: readonly Fault[] = [
     about: 'one member is cut off until it needs a snapshot',
     nodes: CLUSTER,
     lastsMs: [0, 500],
-    rig: {
-      flags: [
-        ...['--snapshot-count', String(SNAPSHOT_COUNT)],
-        ...['--snapshot-catchup-entries', String(KEPT)],
-      ],
-    },
+    rig: { flags: SHORT_LOG },
     apply: untilSnapshot,
   },
 ]

@@ -83,8 +83,10 @@ export interface LimitsPlan {
   readonly manyKeys?: number
   /** The limit on writes that wait for the state disk. Defaults to the production limit. */
   readonly unwrittenBytes?: number | undefined
-  /** The log between two checkpoints. From half of it, members trim their log in memory. */
+  /** The log between two checkpoints. */
   readonly checkpointBytes?: number | undefined
+  /** The applied entries in memory. Unlimited if absent. */
+  readonly logCacheBytes?: number | undefined
 }
 
 export interface Plan {
@@ -95,7 +97,8 @@ export interface Plan {
   /** The periods with heavy client load and most of the faults. */
   readonly busy: readonly Period[]
   readonly snapshotCount: number
-  readonly catchUpEntries: number
+  /** Undefined keeps the default tail. */
+  readonly catchUpEntries: number | undefined
   readonly preVote: boolean
   /** The size limit of a message of entries. A small one allows one entry per message. */
   readonly messageBytes?: number | undefined
@@ -166,14 +169,15 @@ export function planOf(seed: number, options: PlanOptions = {}): Plan {
   const hasScenario = SCENARIOS.includes(profileName)
   const profile: Profile = PROFILES[profileName]
   const durationMs =
-    options.durationMs ?? draws.pick(hasScenario ? SCENARIO_DURATIONS_MS : DURATIONS_MS)
+    options.durationMs ??
+    draws.pick(hasScenario || profileName === 'catch-up' ? SCENARIO_DURATIONS_MS : DURATIONS_MS)
   const busy = busyTimes(seed, durationMs)
   const members = draws.pick(profile.members)
   const snapshotCount = draws.pick(profile.snapshotCounts)
   const keys = draws.pick([2, 5, 10])
   const hasUsers = profileName === 'rights' || (profileName === 'undo' && seed % 2 === 0)
-  const isOverload = profileName === 'overload'
-  const quotaBytes = hasUsers || hasScenario || isOverload ? 0 : quotaOf(seed, keys)
+  const isScripted = profileName === 'overload' || profileName === 'catch-up'
+  const quotaBytes = hasUsers || hasScenario || isScripted ? 0 : quotaOf(seed, keys)
   const faults = faultsOf(seed, profile, members, durationMs, busy)
   return {
     seed,
@@ -190,16 +194,27 @@ export function planOf(seed: number, options: PlanOptions = {}): Plan {
     loss: draws.pick(profile.losses),
     logMs: draws.pick(profile.diskMs),
     stateMs: draws.pick(profile.diskMs),
-    limits: { ...limitsOf(seed), ...pressureOf(seed, profileName), ...shortLogOf(seed) },
+    limits: {
+      ...limitsOf(seed),
+      ...pressureOf(seed, profileName),
+      ...shortLogOf(seed),
+      ...logCacheOf(seed, profileName),
+    },
     quotaBytes,
     keys,
     clients: clientsOf(seed, draws.between(2, 6), quotaBytes, !hasScenario),
     watchers: watchersOf(seed, draws.between(1, 4), keys),
     faults,
-    lost: isOverload ? undefined : lostOf(seed, members, faults),
+    lost: isScripted ? undefined : lostOf(seed, members, faults),
     hasUsers,
     search: seed % SEARCHED === 0,
     ...messagesOf(draws, profile),
+    // The small window stands for a limited link.
+    ...(profileName === 'catch-up' && {
+      catchUpEntries: draws.pick([0, 5, undefined, undefined]),
+      messageBytes: 1500,
+      inflightMessages: 2,
+    }),
     ...(profileName === 'tight-limits' && {
       tightLimits: {
         maxInflightBytes: draws.pick([40, 300, 1 << 20]),
@@ -257,6 +272,12 @@ function shortLogOf(seed: number): Partial<LimitsPlan> {
   const draws = new SeededRandom(seed, 'short log')
   const isShort = seed > SCENARIOS_AFTER_SEED && draws.chance(SHORT_LOG_SHARE)
   return isShort ? { checkpointBytes: draws.pick([1000, 10_000]) } : {}
+}
+
+function logCacheOf(seed: number, profile: ProfileName): Partial<LimitsPlan> {
+  const draws = new SeededRandom(seed, 'log cache')
+  const isSmall = profile === 'catch-up' || (seed > SCENARIOS_AFTER_SEED && draws.chance(0.5))
+  return isSmall ? { logCacheBytes: draws.pick([0, 0, 1000]) } : {}
 }
 
 const WEIGHTS: Readonly<Record<Action, number>> = {

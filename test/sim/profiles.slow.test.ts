@@ -6,7 +6,7 @@
 
 import { describe, expect, test } from 'vitest'
 import { TEST_FACTOR } from '../support/test-factor.ts'
-import { Census, RARE_WITH_SLOW_READS, type Rare } from './report/census.ts'
+import { Census, RARE_WITH_LOG_READS, RARE_WITH_SLOW_READS, type Rare } from './report/census.ts'
 import { failure } from './report/failure.ts'
 import type { ProfileName } from './faults/fault-profiles.ts'
 import { planOf } from './plan.ts'
@@ -72,6 +72,7 @@ const REACHED: Record<ProfileName, readonly Rare[]> = {
     'restart that replayed the log',
     'write of unknown outcome that took effect',
   ],
+  'catch-up': [...RARE_WITH_LOG_READS, 'snapshot received by a learner'],
   overload: ['leader change'],
   rights: [
     'allowed by a permission',
@@ -118,7 +119,9 @@ describe.each(Object.keys(REACHED) as ProfileName[])(
   'under the faults of profile %s',
   (profile) => {
     const census = new Census()
-    const isShort = ['standby', 'undo', 'overload', 'lasting', 'slow-reads'].includes(profile)
+    const isShort = ['standby', 'undo', 'overload', 'lasting', 'slow-reads', 'catch-up'].includes(
+      profile,
+    )
     const durationMs = isShort ? SCENARIO_MS : DURATION_MS
     // A standby's schedule has one promotion, and only three in ten are forced.
     const seeds = profile === 'standby' && TEST_FACTOR >= FULL_RUN ? 2 * TEST_FACTOR : TEST_FACTOR

@@ -28,6 +28,7 @@ import {
 } from './world/origin.ts'
 import { Overload } from './faults/overload.ts'
 import type { Plan } from './plan.ts'
+import { CatchUpLaw } from './rules/catch-up-law.ts'
 import { ExitLaw } from './rules/exit-law.ts'
 import { Reach } from './rules/reach.ts'
 import { ServiceLaw } from './rules/service-law.ts'
@@ -238,6 +239,7 @@ class Run {
     }
     if (this.#scenario !== undefined) await this.#scenario.finish()
     if (this.#plan.profile === 'overload') await new Overload(this.#context).run()
+    if (this.#plan.profile === 'catch-up') await new CatchUpLaw(this.#context).check()
     this.#healthyFrom = world.nowMs
     this.#context.isHealthy = true
     await world.sleep(HEALTHY_MS)

@@ -387,6 +387,23 @@ export const PROFILES = {
     latenciesMs: [0.5, 5],
     diskMs: [0.1, 2],
   },
+  /** Followers are served from the disk, and rules/catch-up-law.ts follows the faults. By name only. */
+  'catch-up': {
+    share: 0,
+    members: [3],
+    perMinute: {
+      isolate: 20,
+      partition: 6,
+      crash: 6,
+      pause: 4,
+      transfer: 12,
+      'hostile-network': 6,
+    },
+    snapshotCounts: [5, 5, 50],
+    losses: [0, 0.02],
+    latenciesMs: [2, 10],
+    diskMs: [0.1, 2],
+  },
   standby: WITH_SCENARIO,
   undo: WITH_SCENARIO,
 } as const satisfies Readonly<Record<string, Profile>>

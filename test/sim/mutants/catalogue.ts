@@ -1,5 +1,6 @@
 /** All mutants, by area. */
 
+import { CATCH_UP_MUTANTS } from './catch-up-mutants.ts'
 import { KV_MUTANTS } from './kv-mutants.ts'
 import { LEASE_MUTANTS } from './lease-mutants.ts'
 import { LIVENESS_MUTANTS } from './liveness-mutants.ts'
@@ -21,6 +22,7 @@ export const MUTANTS: readonly Mutant[] = [
   ...READ_MUTANTS,
   ...SLOW_READ_MUTANTS,
   ...STORAGE_MUTANTS,
+  ...CATCH_UP_MUTANTS,
   ...FAULT_MUTANTS,
   ...KV_MUTANTS,
   ...WATCH_MUTANTS,

@@ -118,7 +118,14 @@ export const RARE_WITH_SLOW_READS = [
   'stream frozen for good',
 ] as const
 
+/** Only schedules with a small cache of the log reach these. */
+export const RARE_WITH_LOG_READS = [
+  'entries read from the log',
+  'read of the log that failed',
+] as const
+
 export type Rare = (
+  | typeof RARE_WITH_LOG_READS
   | typeof RARE_WITH_SLOW_READS
   | typeof RARE
   | typeof RARE_WITH_LOST_DISKS

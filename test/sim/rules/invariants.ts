@@ -181,13 +181,14 @@ export class Invariants {
     const earlier = [...this.#committedIn].filter(([committedIn]) => committedIn < term)
     const index = Math.max(0, ...earlier.map(([, upTo]) => upTo))
     const committed = this.#committed.get(index)
-    const { firstIndex, lastIndex, voters } = raw.status()
+    const { lastIndex, voters } = raw.status()
     if (!voters.includes(id)) {
       this.#report('leader-without-vote', `${owner.name} leads in term ${term} but is not a voter`)
     }
     this.#electedBy(voters, raw, owner)
     const isMissing = lastIndex < index
-    const found = index >= firstIndex ? raw.entry(index)?.term : committed?.term
+    // An entry that has left its memory was applied, and compared then.
+    const found = raw.entry(index)?.term ?? committed?.term
     if (committed === undefined || (!isMissing && found === committed.term)) return
     this.#report(
       'leader-incomplete',

@@ -25,6 +25,7 @@ import { SeededRandom } from '../../support/seeded-random.ts'
 import { SimDisk } from './disk.ts'
 import { LOG, SimFiles, STATE, type DiskPoint, type Phase } from './files.ts'
 import type { Invariants } from '../rules/invariants.ts'
+import { withLogReads } from './log-reads.ts'
 import type { SimNetwork } from './network.ts'
 import { peerUrlOf } from './origin.ts'
 import { SlowReads } from './slow-reads.ts'
@@ -415,6 +416,7 @@ export class SimMember {
     const boot: BootOptions = {
       origin: this.#origin,
       preVote: plan.preVote,
+      maxCachedBytes: plan.limits.logCacheBytes ?? Infinity,
       ...plan.tightLimits,
       ...(plan.messageBytes !== undefined && { maxBytesPerMessage: plan.messageBytes }),
       ...(plan.inflightMessages !== undefined && { maxInflightMessages: plan.inflightMessages }),
@@ -493,7 +495,7 @@ export class SimMember {
       this.#logDisk.open(owner),
       this.#stateDisk.open(owner),
     )
-    const files = slow?.wrap(own) ?? own
+    const files = withLogReads(slow?.wrap(own) ?? own, this.#env, owner)
     const onFatal = (error: Error): void => this.#onFatal(owner, error)
     const opened = await openStores({ log: LOG, state: STATE }, { onFatal, logger, files })
     if (opened.ok) return this.#withRestored(opened.storage)
