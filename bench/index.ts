@@ -12,6 +12,7 @@ import { benchControlPlane, controlPlaneTable } from './control-plane/scenario.t
 import { benchDns, dnsTable } from './discovery/dns.ts'
 import { benchEmbedded, embeddedTable } from './lifecycle/embedded.ts'
 import { benchEtcdTool } from './etcd-tool/rows.ts'
+import { benchCatchUp, catchUpTable } from './lifecycle/catch-up.ts'
 import { benchFailOver, failOverTable } from './lifecycle/fail-over.ts'
 import { growthTables } from './growth/levels.ts'
 import { benchGrowth } from './growth/scenario.ts'
@@ -156,6 +157,10 @@ const benchmarks: Readonly<
     const samples = await benchJson(targets, options)
     return { samples, text: jsonTable(targets, options, samples) }
   },
+  async 'catch-up'(targets, options) {
+    const samples = await benchCatchUp(targets, options)
+    return { samples, text: catchUpTable(samples) }
+  },
   async 'fail-over'(targets, options) {
     const samples = await benchFailOver(targets, options)
     return { samples, text: failOverTable(targets, samples) }
@@ -194,6 +199,7 @@ const defaults: Readonly<Record<string, readonly string[]>> = {
   soak: ['--only', 'quorate', '--seconds', '1500'],
   client: ['--only', 'quorate', '--clients', '1,32', '--seconds', '2', '--warm-up', '1'],
   embedded: ['--rounds', '5'],
+  'catch-up': ['--fill', '300', '--rate', '100', '--value-bytes', '20000', '--seconds', '20'],
   'fail-over': ['--nodes', '3', '--rounds', '50'],
   'watch-fanout': ['--clients', '1,100,1000'],
   'watch-memory': ['--clients', '1000', '--value-bytes', '1024'],

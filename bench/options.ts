@@ -51,8 +51,10 @@ export interface Options {
   /** The calls a second to such a store, and the time without calls before its last measurement. */
   readonly rate: number
   readonly restSeconds: number
-  /** Each member's memory limit in a storm. */
+  /** Each member's memory limit in a storm or a catch-up. */
   readonly memoryMib: number
+  /** The MB a second that each peer port takes in a catch-up. */
+  readonly linkMegabytes: number
   readonly etcds: readonly string[]
   /** Our server's entry point and extra flags for it. */
   readonly server: string
@@ -78,7 +80,8 @@ npm run bench -- report FILE       draw the report from the output of "all --jso
 npm run bench -- etcd-tool         the rows that etcd's own benchmark tool drives
 npm run bench -- put | range | list | txn | lease | auth | responsive | watch-fanout |
                  watch-memory | size | backup | soak | h2load | kubernetes | json | dns | services |
-                 continuous | control-plane | storm | embedded | client | idle | fail-over [options]
+                 continuous | control-plane | storm | embedded | client | idle | fail-over |
+                 catch-up [options]
 
   --clients 1,32,256     numbers of clients to measure (watch-…: of watchers)
   --rounds 3             runs per server, alternating (fail-over: 50 fail-overs each)
@@ -106,6 +109,8 @@ npm run bench -- put | range | list | txn | lease | auth | responsive | watch-fa
   --rate 1000            (control-plane --fill) calls a second
   --rest 1               (control-plane --fill) seconds without calls before the last memory figure
   --memory 512           (storm) each member's limit in MiB; the loads are scaled to it
+  --link 12              (catch-up) MB a second for each peer port. It also takes --memory 512,
+                         --fill 300, --rate 100, --value-bytes 20000, and --seconds 20 of absence
   --etcd PATH            a real etcd to compare with; may be repeated
   --etcd-tool PATH       etcd's benchmark tool (default: built with Go on first use)
   --baseline PATH        the entry point of another build of Quorate to compare with
@@ -138,6 +143,7 @@ export function parseOptions(args: readonly string[]): Options {
       rate: { type: 'string', default: '1000' },
       rest: { type: 'string', default: '1' },
       memory: { type: 'string', default: '512' },
+      link: { type: 'string', default: '12' },
       etcd: { type: 'string', multiple: true, default: [] },
       server: { type: 'string', default: 'dist/server/index.js' },
       'server-flag': { type: 'string', multiple: true, default: [] },
@@ -172,6 +178,7 @@ export function parseOptions(args: readonly string[]): Options {
     rate: positive('--rate', values.rate),
     restSeconds: positive('--rest', values.rest),
     memoryMib: positive('--memory', values.memory),
+    linkMegabytes: positive('--link', values.link),
     etcds: values.etcd,
     server: values.server,
     serverFlags: values['server-flag'],
