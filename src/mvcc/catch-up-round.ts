@@ -31,6 +31,8 @@ import { WatcherGroup } from './watcher-group.ts'
 
 /** Revisions plus offers per step: a millisecond or two. */
 const STEP_WORK_MAX = 4000
+/** Sending a full queue counts as this much. */
+const FLUSH_WORK = 1000
 
 export class CatchUpRound {
   readonly #store: Store
@@ -147,9 +149,13 @@ export class CatchUpRound {
       if (this.isCold) return true
       const next = this.#next()
       if (next === undefined) return false
-      work += deliverRevision(this.#group, next, this.#store, (watcher) =>
-        this.#refused(watcher, next.revision),
-      )
+      const refused: Watcher[] = []
+      work += deliverRevision(this.#group, next, this.#store, (watcher) => refused.push(watcher))
+      for (const watcher of refused) {
+        if (work < STEP_WORK_MAX) this.#flushAndOffer(watcher, next)
+        else this.#refused(watcher, next.revision)
+        work += FLUSH_WORK
+      }
       this.#position = next.revision
     }
     return true
@@ -187,7 +193,21 @@ export class CatchUpRound {
     return read
   }
 
+  /**
+   * One batch of history can fill a queue. If that ended the round, even the fastest client would get
+   * only one queue for each scan of the store, which steady writes can outrun.
+   */
+  #flushAndOffer(watcher: Watcher, events: RevisionEvents): void {
+    watcher.stream.flush()
+    if (!this.#members.has(watcher)) return
+    const group = new WatcherGroup()
+    group.add(watcher)
+    deliverRevision(group, events, this.#store, () => this.#refused(watcher, events.revision))
+  }
+
   #refused(watcher: Watcher, revision: number): void {
+    // A flush cancels the watches that have lost their permission.
+    if (!this.#members.has(watcher)) return
     this.remove(watcher)
     watcher.next = revision
     watcher.stream.stall(watcher)

@@ -41,6 +41,8 @@ export interface StreamHost {
 }
 
 export class WatchStream {
+  /** The sender sets this. It drains the queue now, as far as the client is reading. */
+  flush: () => void = () => undefined
   readonly #hub: StreamHost
   /** Called when the queue stops being empty. */
   readonly #onOutput: () => void
