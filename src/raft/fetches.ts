@@ -13,6 +13,9 @@ import { sliceWithin } from './raft-log.ts'
 import type { RaftState } from './raft-state.ts'
 import type { Entry, LogFetch, MemberId } from './types.ts'
 
+/** With a single message in a small window, the link would idle while the follower writes it. */
+const MESSAGES_PER_WINDOW = 4
+
 /** Returns the follower's next entries if they have been read. Otherwise it requests them. */
 export function fetchEntries(
   raft: RaftState,
@@ -22,10 +25,14 @@ export function fetchEntries(
 ): Entry[] {
   const { next, fetched } = progress
   const start = next - (fetched[0]?.index ?? 0)
-  if (fetched[start] !== undefined) return sliceWithin(fetched, start, fetched.length, maxBytes)
+  const isProbing = progress.state === 'StateProbe'
+  if (fetched[start] !== undefined) {
+    // A probe may carry the founding entries, which must stay together.
+    const shareBytes = isProbing ? Infinity : raft.config.maxInflightBytes / MESSAGES_PER_WINDOW
+    return sliceWithin(fetched, start, fetched.length, Math.min(maxBytes, shareBytes))
+  }
   // An empty probe finds the match without a read. At index 0, its response would be ignored.
-  const isProbing = progress.state === 'StateProbe' && next > 1
-  if (progress.isFetching || isProbing) return []
+  if (progress.isFetching || (isProbing && next > 1)) return []
   progress.isFetching = true
   const { committed, durable } = raft.log
   raft.fetches.push({ to, first: next, last: Math.min(committed, durable) })
