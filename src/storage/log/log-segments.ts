@@ -241,10 +241,8 @@ export class LogSegments {
    */
   async #find(): Promise<readonly number[]> {
     await this.#files.makeMovable?.(this.#directory, 'segment-')
+    await removeLeftovers(this.#files, this.#directory)
     const names = await this.#files.names(this.#directory)
-    for (const name of names) {
-      if (LEFTOVER_NAME.test(name)) await this.#files.remove(join(this.#directory, name))
-    }
     const numbers = names.flatMap((name) => SEGMENT_NAME.exec(name)?.[1] ?? []).map(Number)
     return numbers.sort((a, b) => a - b)
   }
@@ -252,6 +250,13 @@ export class LogSegments {
   #pathOf(number: number): string {
     return join(this.#directory, `segment-${String(number).padStart(6, '0')}`)
   }
+}
+
+/** Removes the segments that a start does not need. Returns whether there were any. */
+export async function removeLeftovers(files: Files, directory: string): Promise<boolean> {
+  const names = (await files.names(directory)).filter((name) => LEFTOVER_NAME.test(name))
+  for (const name of names) await files.remove(join(directory, name))
+  return names.length > 0
 }
 
 /** Throws unless `values` are exactly the blocks of the run. */

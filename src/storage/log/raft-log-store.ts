@@ -23,12 +23,12 @@ import { FailStop } from '../fail-stop.ts'
 import { REAL_FILES } from '../files.ts'
 import type { Files } from '../files.ts'
 import type { DiskSpace } from '../free-space.ts'
-import type { LevelDatabase } from '../leveldb/level.ts'
+import type { LevelDatabase, OpenedLevel } from '../leveldb/level.ts'
 import { BlockEncoder, decodeAnchor, decodeBlock, encodeAnchor, FIRST_ANCHOR } from './log-block.ts'
 import type { LogAnchor, StoredBlock } from './log-block.ts'
 import { EntryReplay, LogReplay } from './log-replay.ts'
 import { blockKey, type StoredBlockEntry } from './log-segment.ts'
-import { LogSegments, type LogFailure } from './log-segments.ts'
+import { LogSegments, removeLeftovers, type LogFailure } from './log-segments.ts'
 import type { LogBlock, RaftLogStore, RecoveredLog, StorageOptions } from '../ports.ts'
 import { corrupt, explainFailure, explainOpenFailure, type StorageFailure } from '../failure.ts'
 
@@ -55,7 +55,7 @@ export async function openRaftLogStore(
   options: StorageOptions,
 ): Promise<OpenedRaftLog> {
   const { files = REAL_FILES, logger, unsafeNoFsync = false } = options
-  const opened = await files.openLevel(directory, LEVEL_OPTIONS)
+  const opened = await openAnchor(files, directory)
   if (!opened.ok) return opened
   const { db } = opened
   const failStop = new FailStop(options.onFatal)
@@ -92,6 +92,15 @@ export async function openRaftLogStore(
   } catch (error) {
     return refuse(explainOpenFailure(directory, error))
   }
+}
+
+/** The tail must not keep a member from starting on a full disk. */
+async function openAnchor(files: Files, directory: string): Promise<OpenedLevel> {
+  const opened = await files.openLevel(directory, LEVEL_OPTIONS)
+  // LevelDB locks before it writes, so this error also shows that no other process has the log.
+  if (opened.ok || !/No space left|quota exceeded/.test(opened.message)) return opened
+  const hasFreed = await removeLeftovers(files, directory).catch(() => false)
+  return hasFreed ? files.openLevel(directory, LEVEL_OPTIONS) : opened
 }
 
 type ReadLog =

@@ -147,6 +147,29 @@ describe('the segments of a log', () => {
     expectEntries(await reopened(directory), 21, 22)
   })
 
+  test.each([
+    ['No space left on device', true],
+    ['is in use', false],
+  ])('a start that fails with "%s" removes the tail to go on: %s', async (message, ok) => {
+    const directory = await newDirectory()
+    const watched = new WatchedFiles({ logSegmentBytes })
+    const opened = await openSmall(directory, watched)
+    await append(opened, watched, 1, 10)
+    await opened.store.compact(9)
+    await opened.store.close()
+    const hasTail = async () => (await segmentsIn(directory)).includes('segment-000001.old')
+    const openLevel: typeof REAL_FILES.openLevel = async (...given) =>
+      (await hasTail())
+        ? { ok: false, error: 'unwritable', message }
+        : REAL_FILES.openLevel(...given)
+    const again = await openRaftLogStore(directory, {
+      ...quietOptions(),
+      files: { ...REAL_FILES, openLevel },
+    })
+    expect([again.ok, await hasTail()]).toEqual([ok, !ok])
+    if (again.ok) await again.store.close()
+  })
+
   test('appends continue after a restart, even if the newest segment is empty', async () => {
     const directory = await newDirectory()
     for (let from = 1; from <= 26; from += 5) {
