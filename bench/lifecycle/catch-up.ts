@@ -162,6 +162,7 @@ class CatchUpRun {
       await sleep(POLL_MS)
       isLevel = (await metric(member, APPLIED)) >= wanted
     }
+    if (!isLevel) console.error(`a member stays behind; its log ends with:\n${member.log}`)
     this.#snapshots += await metric(member, RECEIVED)
     return isLevel
   }

@@ -114,6 +114,10 @@ const MEMBER_CASES: readonly AlertCase[] = [
   ...limit('LeaderChanges', 1, 0.1, (step) => ({
     [ofPod('etcd_server_leader_changes_seen_total')]: rising(step),
   })),
+  ...limit('MemberBehind', 600, 2, (seconds) => ({
+    [ofPod('quorate_follower_behind_seconds', 0, ', server_id="2", name="n2"')]: steady(seconds),
+    [ofPod('quorate_follower_gaining', 0, ', server_id="2", name="n2"')]: steady(0),
+  })),
   ...limit('SlowDisk', 0.2, 0.02, (s) =>
     histogram('etcd_disk_wal_fsync_duration_seconds', s, 2 * s),
   ),
