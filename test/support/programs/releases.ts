@@ -10,11 +10,12 @@ const RELEASES = {
   '0.3.0': { version: [0, 3, 0], commit: '8615a8ed7b3b23a267ce9d62e91db7555267e7a1' },
   '0.4.0': { version: [0, 4, 0], commit: 'cedd3749d21fe9ad8ccb33b2a59edc775a20c488' },
   '0.5.0': { version: [0, 5, 0], commit: '52962a743e10299b41ff1bfca049d146b651cc9e' },
+  '0.6.0': { version: [0, 6, 0], commit: 'eee99192e07719708974000b87cc942c948f6b9b' },
 } as const
 
 export type ReleaseName = keyof typeof RELEASES
 
-export const LAST_RELEASE: ReleaseName = '0.5.0'
+export const LAST_RELEASE: ReleaseName = '0.6.0'
 
 const ROOT = fileURLToPath(new URL('../../..', import.meta.url))
 const BUILD_TIMEOUT_MS = 600_000
