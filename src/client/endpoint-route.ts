@@ -3,6 +3,7 @@
 import { once } from 'node:events'
 import { connect, isIP, isIPv4, type Socket } from 'node:net'
 import { connect as connectTls, type ConnectionOptions } from 'node:tls'
+import { setTcpOptions } from '../base/tcp-options.ts'
 import { WRONG_NAMESAKE } from '../tls/trust-lists.ts'
 import { SilenceError } from './dial-errors.ts'
 import type { DialOptions } from './dial-options.ts'
@@ -161,5 +162,6 @@ async function connected(socket: Socket, event: string, signal: AbortSignal): Pr
   onAbort(signal, () => socket.destroy())
   await once(socket, event)
   signal.throwIfAborted()
+  setTcpOptions(socket)
   return socket
 }

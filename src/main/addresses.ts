@@ -7,7 +7,7 @@
 
 import { lstat, rm } from 'node:fs/promises'
 import { connect, createServer, type AddressInfo, type Server, type Socket } from 'node:net'
-import { BACKLOG } from '../rpc/listener.ts'
+import { BACKLOG } from '../base/tcp-options.ts'
 import type { Config } from '../config/config.ts'
 import { FLAGS, isFlagName } from '../config/flags.ts'
 import type { InitialCluster } from '../config/initial-cluster.ts'

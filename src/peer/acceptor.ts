@@ -7,6 +7,7 @@
  */
 
 import { createServer, type AddressInfo, type Server, type Socket } from 'node:net'
+import { BACKLOG } from '../base/tcp-options.ts'
 import { CountedWarnings } from '../base/counted-warnings.ts'
 import type { Clock, LogFields, Logger } from '../base/ports.ts'
 import { remoteAddressOf } from '../base/remote-address.ts'
@@ -143,7 +144,7 @@ export class Acceptor {
     const at = path === undefined ? { port, ...(host !== '' && { host }) } : { path }
     return new Promise((resolve) => {
       server.once('error', (error: NodeJS.ErrnoException) => resolve(error.code ?? error.message))
-      server.listen(taken ?? at, () => {
+      server.listen(taken ?? at, BACKLOG, () => {
         server.ref()
         server.removeAllListeners('error')
         server.on('error', (error) =>

@@ -8,6 +8,7 @@
  */
 
 import type { Socket } from 'node:net'
+import { setTcpOptions } from '../base/tcp-options.ts'
 import { assert } from '../base/assert.ts'
 import type { Clock } from '../base/ports.ts'
 import { remoteAddressOf } from '../base/remote-address.ts'
@@ -20,7 +21,6 @@ import { MAX_FRAME_BYTES, MAX_HELLO_BYTES } from './limits.ts'
 const MAX_BUFFERED_BYTES = 2 * MAX_FRAME_BYTES
 /** Pings go unanswered while this much output is unread. */
 const MAX_PONG_BUFFERED_BYTES = 1024 * 1024
-const KEEP_ALIVE_MS = 15_000
 /** Ping numbers run from 1 to just below the limit. */
 const NO_PING = 0
 const PING_NUMBER_LIMIT = 2 ** 32
@@ -75,8 +75,7 @@ export class PeerConnection {
     this.#closed = options.closed
     this.#reader = new PeerFrameReader(options.maxBodyBytes ?? MAX_HELLO_BYTES)
     this.#user = user
-    socket.setNoDelay(true)
-    socket.setKeepAlive(true, KEEP_ALIVE_MS)
+    setTcpOptions(socket)
     socket.on('data', (piece: Buffer) => this.#onData(piece))
     socket.on('drain', () => this.#onDrain())
     socket.on('error', (error) => (this.#error = failureText(error, undefined)))

@@ -19,10 +19,12 @@ import { CountedWarnings } from '../base/counted-warnings.ts'
 import type { Logger } from '../base/ports.ts'
 import { newClosedClients, type ClosedClients } from './connection-limits.ts'
 import { remoteAddressOf } from '../base/remote-address.ts'
+import { BACKLOG, setTcpOptions } from '../base/tcp-options.ts'
 import { sniffProtocol, type Protocol } from './connection-sniffer.ts'
 import type { Engine } from './engine.ts'
 import { sendReply, type HttpHandler } from './http-exchange.ts'
 import { Http1Connections } from './http1/connections.ts'
+import { KeepAlivePacer } from './keep-alive-pacer.ts'
 import { createNodeHttpServer, serveOn } from './node-http-server.ts'
 import { TlsAcceptor } from '../tls/tls-acceptor.ts'
 import type { TlsSettings } from '../tls/tls-settings.ts'
@@ -82,9 +84,6 @@ const WARNING_INTERVAL_MS = 1000
 /** ALPN protocols in order of preference. Proxies that forward gRPC calls offer both. */
 const PROTOCOLS = ['h2', 'http/1.1']
 
-/** The accept backlog. As in Go, the system's limit applies: 4096 on Linux. */
-export const BACKLOG = 65_535
-
 /** A listen error code in addition to the system's. */
 export const BAD_TLS_FILES = 'BAD_TLS_FILES'
 
@@ -119,6 +118,7 @@ export class Listener {
   readonly #onHttp: HttpHandler
   readonly #sockets = new Set<Duplex>()
   readonly #undecided = new Set<Duplex>()
+  readonly #pacer = new KeepAlivePacer()
   readonly #http1: Http1Connections
   /** Connections that arrived before `open`; undefined afterwards. */
   #held: Socket[] | undefined
@@ -148,7 +148,7 @@ export class Listener {
       ...http,
       onOther: (socket) => serveOn(this.#httpServer, socket),
     })
-    this.#server = createServer({ noDelay: true, keepAlive: true }, (socket) => {
+    this.#server = createServer((socket) => {
       this.#accept(socket)
     })
     this.#server.maxConnections = this.#limits.maxConnections
@@ -264,6 +264,8 @@ export class Listener {
   }
 
   #accept(socket: Socket): void {
+    setTcpOptions(socket)
+    this.#pacer.add(socket)
     this.#sockets.add(socket)
     this.#undecided.add(socket)
     // Ignore resets and broken pipes: the engine sees the socket close.
@@ -315,7 +317,8 @@ export class Listener {
     socket.once('close', () => clearInterval(timer))
   }
 
-  #forget(socket: Duplex): void {
+  #forget(socket: Socket): void {
+    this.#pacer.delete(socket)
     this.#sockets.delete(socket)
     this.#undecided.delete(socket)
     if (this.#sockets.size === 0) this.#onLastSocketClosed?.()

@@ -1,0 +1,21 @@
+/** The options of the TCP sockets that we accept and dial. docs/limits.md compares them with etcd's. */
+
+/** The accept backlog. As in Go, the system's limit applies: 4096 on Linux. */
+export const BACKLOG = 65_535
+
+/**
+ * The silence before a keep-alive probe, which stops firewalls from forgetting the connection. Up to
+ * this value, Linux's timers are less than a second late; `KeepAlivePacer` relies on that.
+ */
+export const KEEP_ALIVE_MS = 13_000
+
+export interface TunableSocket {
+  setNoDelay(isOn: boolean): unknown
+  setKeepAlive(isOn: boolean, afterMs?: number): unknown
+}
+
+/** Has no effect on a Unix socket. */
+export function setTcpOptions(socket: TunableSocket): void {
+  socket.setNoDelay(true)
+  socket.setKeepAlive(true, KEEP_ALIVE_MS)
+}

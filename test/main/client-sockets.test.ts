@@ -1,0 +1,27 @@
+/** The options and limits of client connections, on whole servers. */
+
+import { readFileSync } from 'node:fs'
+import { expect, test } from 'vitest'
+import { connect } from '../../src/client.ts'
+import { startServer } from '../../src/embed.ts'
+
+/** Returns the seconds until the next keep-alive probe, for both ends of the connections to `url`. */
+function probeSeconds(url: string): number[] {
+  const port = Number(new URL(url).port).toString(16).toUpperCase().padStart(4, '0')
+  return readFileSync('/proc/net/tcp', 'utf8')
+    .split('\n')
+    .filter((line) => line.includes(`0100007F:${port} `))
+    .flatMap((line) => / 02:(\w{8}) /.exec(line)?.[1] ?? [])
+    .map((ticks) => Number.parseInt(ticks, 16) / 100)
+}
+
+test.runIf(process.platform === 'linux')(
+  'both ends probe a quiet connection within 30 s',
+  async () => {
+    await using server = await startServer()
+    const [url = ''] = server.endpoints
+    await using client = await connect({ endpoints: [url] })
+    await client.put('a', '1')
+    await expect.poll(() => probeSeconds(url).map((seconds) => seconds <= 30)).toEqual([true, true])
+  },
+)

@@ -1,0 +1,23 @@
+import { expect, onTestFinished, test, vi } from 'vitest'
+import { KeepAlivePacer } from '../../src/rpc/keep-alive-pacer.ts'
+
+test.runIf(process.platform === 'linux')(
+  'restarts the timer of each open socket between a probe and its repeat',
+  () => {
+    vi.useFakeTimers()
+    onTestFinished(() => void vi.useRealTimers())
+    const pacer = new KeepAlivePacer()
+    const sockets = Array.from({ length: 30 }, () => ({
+      setNoDelay: vi.fn(),
+      setKeepAlive: vi.fn(),
+    }))
+    for (const socket of sockets) pacer.add(socket)
+    vi.advanceTimersByTime(2 * 14_000)
+    const restart = [[false], [true, 13_000]]
+    for (const socket of sockets) {
+      expect(socket.setKeepAlive.mock.calls).toEqual([...restart, ...restart])
+      pacer.delete(socket)
+    }
+    expect(vi.getTimerCount()).toBe(0)
+  },
+)
