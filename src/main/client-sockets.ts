@@ -26,6 +26,7 @@ export class ClientSockets {
   readonly #options: ClientSocketsOptions
   readonly #listeners: Listener[] = []
   readonly #metricsListeners: Listener[] = []
+  readonly #connections = { count: 0 }
   readonly #clientAddresses: readonly string[]
 
   private constructor(options: ClientSocketsOptions) {
@@ -97,9 +98,8 @@ export class ClientSockets {
     const [url] = urls
     if (url === undefined) return undefined
     const { addresses, wire, keepsAlive } = this.#options
-    const count = this.#clientAddresses.length
     const { maxConnections } = addresses.config
-    const limits = { maxConnections: connectionsMax(openFilesLimit(), count, maxConnections) }
+    const limits = { maxConnections: connectionsMax(openFilesLimit(), maxConnections) }
     const security =
       tls !== undefined && urls.some(isSecure) ? { tls, isTlsOptional: !urls.every(isSecure) } : {}
     if (url.path !== undefined) await addresses.free(url)
@@ -113,7 +113,12 @@ export class ClientSockets {
       isGrpcOnly,
       ...security,
     }
-    const listening = await Listener.listen(at, { ...wire, limits, isHeld: true })
+    const listening = await Listener.listen(at, {
+      ...wire,
+      limits,
+      connections: this.#connections,
+      isHeld: true,
+    })
     if (!listening.ok) {
       const { code, message } = listening
       if (code === BAD_TLS_FILES) return { ok: false, code: 'ERR_TLS', message }

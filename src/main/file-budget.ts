@@ -6,10 +6,10 @@
 /** File descriptors reserved for the two databases, their compactions and the process itself. */
 const RESERVED_FILES = 1200
 
-/** Returns the connection limit for each of `listeners`. */
-export function connectionsMax(openFiles: number, listeners: number, wanted: number): number {
+/** Returns the connection limit for all client URLs together. */
+export function connectionsMax(openFiles: number, wanted: number): number {
   const left = Math.max(openFiles - RESERVED_FILES, Math.floor(openFiles / 4))
-  return Math.max(1, Math.floor(Math.min(left, wanted) / listeners))
+  return Math.max(1, Math.min(left, wanted))
 }
 
 /** Returns how many more tables may stay open. They get only what connections can never take. */

@@ -96,6 +96,8 @@ export interface ListenerOptions {
   /** Counts the connections that were closed for exceeding a limit. */
   readonly closed?: ClosedClients | undefined
   readonly limits?: Partial<ListenerLimits>
+  /** Listeners that share this count also share `maxConnections`. */
+  readonly connections?: { count: number }
   /**
    * Holds connections until `open`, so that the address can be bound before the server is ready.
    */
@@ -113,6 +115,7 @@ export class Listener {
   readonly #warnings: CountedWarnings
   readonly #closed: ClosedClients
   readonly #limits: ListenerLimits
+  readonly #connections: { count: number }
   readonly #server: Server
   readonly #httpServer: HttpServer
   readonly #onHttp: HttpHandler
@@ -135,6 +138,7 @@ export class Listener {
       this.#tickWarnings(),
     )
     this.#limits = { ...LISTENER_DEFAULTS, ...options.limits }
+    this.#connections = options.connections ?? { count: 0 }
     this.#held = options.isHeld === true ? [] : undefined
     this.#closed = options.closed ?? newClosedClients(options.logger)
     const http = {
@@ -150,10 +154,6 @@ export class Listener {
     })
     this.#server = createServer((socket) => {
       this.#accept(socket)
-    })
-    this.#server.maxConnections = this.#limits.maxConnections
-    this.#server.on('drop', () => {
-      this.#closed.record('max-connections', { open: this.#limits.maxConnections })
     })
   }
 
@@ -264,6 +264,11 @@ export class Listener {
   }
 
   #accept(socket: Socket): void {
+    if (this.#connections.count >= this.#limits.maxConnections) {
+      this.#closed.record('max-connections', { open: this.#connections.count })
+      return void socket.destroy()
+    }
+    this.#connections.count++
     setTcpOptions(socket)
     this.#pacer.add(socket)
     this.#sockets.add(socket)
@@ -318,6 +323,7 @@ export class Listener {
   }
 
   #forget(socket: Socket): void {
+    this.#connections.count--
     this.#pacer.delete(socket)
     this.#sockets.delete(socket)
     this.#undecided.delete(socket)

@@ -4,6 +4,7 @@ import { readFileSync } from 'node:fs'
 import { expect, test } from 'vitest'
 import { connect } from '../../src/client.ts'
 import { startServer } from '../../src/embed.ts'
+import { freePort } from '../support/processes/free-port.ts'
 
 /** Returns the seconds until the next keep-alive probe, for both ends of the connections to `url`. */
 function probeSeconds(url: string): number[] {
@@ -25,3 +26,15 @@ test.runIf(process.platform === 'linux')(
     await expect.poll(() => probeSeconds(url).map((seconds) => seconds <= 30)).toEqual([true, true])
   },
 )
+
+test('one client URL may use all connections, and the limit holds for all URLs together', async () => {
+  const other = `http://127.0.0.1:${await freePort()}`
+  await using server = await startServer({ listenClientHttpUrls: [other], maxConnections: 2 })
+  const { endpoints } = server
+  await using first = await connect({ endpoints })
+  await using second = await connect({ endpoints })
+  await Promise.all([first.put('a', '1'), second.put('b', '1')])
+  await expect(fetch(`${other}/version`)).rejects.toThrow('fetch failed')
+  await second.close()
+  await expect.poll(async () => (await fetch(`${other}/version`)).status).toBe(200)
+})

@@ -2,16 +2,11 @@ import { expect, test } from 'vitest'
 import { connectionsMax, extraTablesMax } from '../../src/main/file-budget.ts'
 
 test('the connection limit leaves file descriptors for the databases', () => {
-  expect(connectionsMax(20_000, 1, 10_000)).toBe(10_000)
-  expect(connectionsMax(4096, 1, 10_000)).toBe(4096 - 1200)
-  expect(connectionsMax(1024, 1, 10_000)).toBe(256)
-  expect(connectionsMax(Infinity, 1, 10_000)).toBe(10_000)
-  expect(connectionsMax(20_000, 1, 15_000)).toBe(15_000)
-})
-
-test('listeners share the limit, and each gets at least one connection', () => {
-  expect(connectionsMax(4096, 2, 10_000)).toBe((4096 - 1200) / 2)
-  expect(connectionsMax(4, 3, 10_000)).toBe(1)
+  expect(connectionsMax(20_000, 10_000)).toBe(10_000)
+  expect(connectionsMax(4096, 10_000)).toBe(4096 - 1200)
+  expect(connectionsMax(1024, 10_000)).toBe(256)
+  expect(connectionsMax(Infinity, 10_000)).toBe(10_000)
+  expect(connectionsMax(20_000, 15_000)).toBe(15_000)
 })
 
 test('extra tables get only the descriptors that connections cannot take', () => {
