@@ -34,6 +34,7 @@ const LISTEN_FLAGS = {
 const LISTEN_SETTINGS = Object.keys(LISTEN_FLAGS) as (keyof typeof LISTEN_FLAGS)[]
 
 type OnConnection = (socket: Socket, url: ServerUrl) => void
+type EarlyHandlers = Partial<Record<keyof typeof LISTEN_FLAGS, OnConnection>>
 
 const refuse: OnConnection = (socket) => void socket.destroy()
 
@@ -51,8 +52,8 @@ export class Addresses {
     this.#servers = servers
   }
 
-  /** `onProbe` gets early connections to client and metrics URLs. All others are closed. */
-  static async take(config: Config, onProbe: OnConnection = refuse): Promise<TakenAddresses> {
+  /** Connections that arrive before the handover are closed, unless `early` has a handler for them. */
+  static async take(config: Config, early: EarlyHandlers = {}): Promise<TakenAddresses> {
     const servers = new Map<string, Server>()
     let bound = config
     for (const name of LISTEN_SETTINGS) {
@@ -63,8 +64,10 @@ export class Addresses {
           urls.push(url)
           continue
         }
-        const accept = name === 'listenPeerUrls' || name === 'listenDnsUrls' ? refuse : onProbe
-        const server = createServer((socket) => accept(socket, url)).unref()
+        const accept = early[name] ?? refuse
+        const server: Server = createServer((socket) =>
+          accept(socket, withPort(url, portOf(server))),
+        ).unref()
         const code = await listen(server, url)
         if (code !== undefined) {
           await closeAll(servers)
@@ -88,7 +91,7 @@ export class Addresses {
     return server
   }
 
-  /** Closes the listener of a Unix socket, which cannot be handed over and must be reopened. */
+  /** Closes the listener of a Unix socket for peers, which the acceptor must reopen. */
   async free(url: ServerUrl): Promise<void> {
     const server = this.give(url)
     if (server !== undefined) await closeAll(new Map([[address(url), server]]))

@@ -5,6 +5,7 @@ import { BAD_TLS_FILES, Listener, type ListenerOptions } from '../rpc/listener.t
 import { NativeEngine } from '../rpc/native/native-engine.ts'
 import type { TlsSettings } from '../tls/tls-settings.ts'
 import { address, bindFailure, bindHost, type Addresses, type BindFailure } from './addresses.ts'
+import type { EarlyClients } from './early-clients.ts'
 import { connectionsMax } from './file-budget.ts'
 import type { HttpApi } from '../gateway/http-api.ts'
 import { isSecure, type ServerUrl } from '../config/server-url.ts'
@@ -15,6 +16,7 @@ export type OpenedSockets = { readonly ok: true; readonly sockets: ClientSockets
 export interface ClientSocketsOptions {
   /** The bound addresses, and the settings with their URLs. */
   readonly addresses: Addresses
+  readonly early: EarlyClients
   readonly wire: ListenerOptions
   readonly http: HttpApi
   readonly logger: Logger
@@ -97,12 +99,11 @@ export class ClientSockets {
   ): Promise<BindFailure | undefined> {
     const [url] = urls
     if (url === undefined) return undefined
-    const { addresses, wire, keepsAlive } = this.#options
+    const { addresses, early, wire, keepsAlive } = this.#options
     const { maxConnections } = addresses.config
     const limits = { maxConnections: connectionsMax(openFilesLimit(), maxConnections) }
     const security =
       tls !== undefined && urls.some(isSecure) ? { tls, isTlsOptional: !urls.every(isSecure) } : {}
-    if (url.path !== undefined) await addresses.free(url)
     const taken = addresses.give(url)
     const at = {
       host: bindHost(url),
@@ -125,6 +126,7 @@ export class ClientSockets {
       return bindFailure(url, code, flag)
     }
     this.#listeners.push(listening.listener)
+    for (const socket of early.take(url)) listening.listener.accept(socket)
     return undefined
   }
 

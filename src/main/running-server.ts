@@ -26,6 +26,7 @@ import { PeerGateway } from '../server/cluster/peer-gateway.ts'
 import type { Log } from '../server/monitoring/logger.ts'
 import { PeerMetrics } from '../server/monitoring/peer-metrics.ts'
 import { ProcessMetrics } from '../server/monitoring/process-metrics.ts'
+import { openFilesLimit } from '../server/monitoring/open-files.ts'
 import { registerSharedCaNames } from '../server/monitoring/tls-metrics.ts'
 import { MemberServer } from '../server/server.ts'
 import { JOB_STOP_MS } from '../server/supervisor.ts'
@@ -36,6 +37,8 @@ import { Addresses } from './addresses.ts'
 import { clientApi } from './client-api.ts'
 import { ClientSockets } from './client-sockets.ts'
 import type { DnsSockets } from './dns-sockets.ts'
+import { EarlyClients } from './early-clients.ts'
+import { connectionsMax } from './file-budget.ts'
 import { StartupProbes } from './startup-probes.ts'
 import { realSurroundings, type Surroundings } from './surroundings.ts'
 
@@ -210,12 +213,21 @@ class StartAttempt {
 
   async #open(asked: Config): Promise<StartedServer> {
     const probes = new StartupProbes(asked.clientTls, this.#log.logger('rpc'))
-    const taken = await Addresses.take(asked, (socket, url) => probes.accept(socket, url))
+    const early = new EarlyClients(probes, connectionsMax(openFilesLimit(), asked.maxConnections))
+    const taken = await Addresses.take(asked, {
+      listenClientUrls: early.accept.bind(early),
+      listenClientHttpUrls: early.accept.bind(early),
+      listenMetricsUrls: probes.accept.bind(probes),
+    })
     if (!taken.ok) return taken
     const { addresses } = taken
     const { config } = addresses
-    const release = (): Promise<void> => {
+    const closeEarly = (): void => {
       probes.close()
+      early.end()
+    }
+    const release = (): Promise<void> => {
+      closeEarly()
       return addresses.release()
     }
     const search = this.#searchAt(addresses)
@@ -262,12 +274,12 @@ class StartAttempt {
     observer.register(registry)
     if (peers.transport.closed) server.metrics.closedConnections.add(peers.transport.closed)
     if (this.#surroundings.ownsProcess) server.metrics.process = new ProcessMetrics(registry)
-    probes.close()
-    return this.#serve(addresses, server, storage)
+    return this.#serve(addresses, early, server, storage).finally(closeEarly)
   }
 
   async #serve(
     addresses: Addresses,
+    early: EarlyClients,
     server: MemberServer,
     storage: OpenedStorage,
   ): Promise<StartedServer> {
@@ -276,6 +288,7 @@ class StartAttempt {
     const log = this.#log
     const listening = await ClientSockets.open({
       addresses,
+      early,
       wire: await clientApi(server, config, this.#surroundings, log),
       http: new HttpApi(server.view, log.logger('server')),
       logger: log.logger('rpc'),

@@ -9,6 +9,7 @@ import { CountedWarnings } from '../base/counted-warnings.ts'
 import type { Logger } from '../base/ports.ts'
 import { isSecure, type ServerUrl } from '../config/server-url.ts'
 import { pathOf } from '../gateway/request-target.ts'
+import { serveOn } from '../rpc/node-http-server.ts'
 import { TlsAcceptor } from '../tls/tls-acceptor.ts'
 import type { TlsSettings } from '../tls/tls-settings.ts'
 
@@ -52,7 +53,7 @@ export class StartupProbes {
       clearTimeout(deadline)
       this.#sockets.delete(socket)
     })
-    if (!isSecure(url)) return void this.#http.emit('connection', socket)
+    if (!isSecure(url)) return serveOn(this.#http, socket)
     // Self-signed certificates do not exist until the data directory is open.
     this.#acceptor ??= this.#newAcceptor()
     if (this.#acceptor === undefined) socket.destroy()
@@ -81,6 +82,12 @@ export class StartupProbes {
     })
     return created.ok ? created.acceptor : undefined
   }
+}
+
+/** Whether the first bytes of a connection ask for a page that needs no member. */
+export function isProbe(bytes: Buffer): boolean {
+  const [, target = ''] = bytes.toString('latin1').split(' ', 2)
+  return REPLIES.has(pathOf(target))
 }
 
 function reply(request: IncomingMessage, response: ServerResponse): void {

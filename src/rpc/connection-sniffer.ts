@@ -50,6 +50,7 @@ export function sniffProtocol(
   socket.on('data', onData)
   socket.on('end', onEnd)
   socket.on('close', stop)
+  socket.resume() // the socket may arrive paused
 }
 
 /** Exported for its tests. */

@@ -12,6 +12,7 @@
  * Every socket has an error listener from the start, so one client's errors never affect another.
  */
 
+import { once } from 'node:events'
 import type { Server as HttpServer } from 'node:http'
 import { createServer, type AddressInfo, type Server, type Socket } from 'node:net'
 import type { Duplex } from 'node:stream'
@@ -44,7 +45,7 @@ export interface ListenAddress {
   readonly isGrpcOnly?: boolean
   /** Does not keep the process alive. */
   readonly isUnref?: boolean
-  /** A server that already listens on the address. The listener replaces it without a gap. */
+  /** A server that already listens on the address. The listener takes it over. */
   readonly taken?: Server | undefined
 }
 
@@ -126,11 +127,11 @@ export class Listener {
   /** Connections that arrived before `open`; undefined afterwards. */
   #held: Socket[] | undefined
   #tls: TlsAcceptor | undefined
-  #isTlsOptional = false
+  readonly #address: ListenAddress
   #isClosing = false
   #onLastSocketClosed: (() => void) | undefined
 
-  private constructor(options: ListenerOptions) {
+  private constructor(address: ListenAddress, options: ListenerOptions) {
     this.#engine = options.engine
     this.#logger = options.logger
     this.#onHttp = options.onHttp
@@ -152,39 +153,34 @@ export class Listener {
       ...http,
       onOther: (socket) => serveOn(this.#httpServer, socket),
     })
-    this.#server = createServer((socket) => {
-      this.#accept(socket)
-    })
+    this.#address = address
+    this.#server = address.taken ?? createServer()
   }
 
-  static listen(address: ListenAddress, options: ListenerOptions): Promise<ListenResult> {
+  static async listen(address: ListenAddress, options: ListenerOptions): Promise<ListenResult> {
     const onHttp = address.isGrpcOnly === true ? refuseHttp : options.onHttp
-    const listener = new Listener({ ...options, onHttp })
-    const failure = address.tls === undefined ? undefined : listener.#secure(address.tls)
-    if (failure !== undefined) {
-      listener.#httpServer.close()
-      return Promise.resolve({ ok: false, code: BAD_TLS_FILES, message: failure })
+    const listener = new Listener(address, { ...options, onHttp })
+    const fail = (code: string, message: string): ListenResult => {
+      void listener.close(0)
+      return { ok: false, code, message }
     }
-    listener.#isTlsOptional = address.isTlsOptional === true
-    const server = listener.#server
-    if (address.isUnref === true) server.on('connection', (socket) => socket.unref())
-    return new Promise((resolve) => {
-      server.once('error', (error: NodeJS.ErrnoException) => {
-        listener.#httpServer.close()
-        resolve({ ok: false, code: error.code ?? 'UNKNOWN', message: error.message })
-      })
-      const { path, port, host } = address
-      const at = path === undefined ? { port, ...(host !== '' && { host }) } : { path }
-      server.listen(address.taken ?? at, BACKLOG, () => {
-        if (address.isUnref === true) server.unref()
-        else server.ref()
-        server.removeAllListeners('error')
-        server.on('error', (error) =>
-          listener.#logger.error('failed to accept a connection', { error }),
-        )
-        resolve({ ok: true, listener })
-      })
-    })
+    const failure = address.tls === undefined ? undefined : listener.#secure(address.tls)
+    if (failure !== undefined) return fail(BAD_TLS_FILES, failure)
+    return listener.#listen().then(
+      () => ({ ok: true, listener }),
+      ({ code = 'UNKNOWN', message }: NodeJS.ErrnoException) => fail(code, message),
+    )
+  }
+
+  async #listen(): Promise<void> {
+    const { path, port, host, isUnref } = this.#address
+    const server = this.#server
+    server.removeAllListeners('connection').on('connection', (socket) => this.accept(socket))
+    const at = path === undefined ? { port, ...(host !== '' && { host }) } : { path }
+    if (!server.listening) await once(server.listen(at, BACKLOG), 'listening')
+    if (isUnref === true) server.unref()
+    else server.ref()
+    server.on('error', (error) => this.#logger.error('failed to accept a connection', { error }))
   }
 
   /** Starts serving, beginning with the held connections. */
@@ -263,12 +259,14 @@ export class Listener {
     ticker.unref()
   }
 
-  #accept(socket: Socket): void {
+  /** Also takes the connections that `taken` accepted earlier. */
+  accept(socket: Socket): void {
     if (this.#connections.count >= this.#limits.maxConnections) {
       this.#closed.record('max-connections', { open: this.#connections.count })
       return void socket.destroy()
     }
     this.#connections.count++
+    if (this.#address.isUnref === true) socket.unref()
     setTcpOptions(socket)
     this.#pacer.add(socket)
     this.#sockets.add(socket)
@@ -282,7 +280,7 @@ export class Listener {
 
   #begin(socket: Socket): void {
     if (socket.destroyed) return
-    if (this.#tls === undefined || this.#isTlsOptional) this.#sniff(socket, socket)
+    if (this.#tls === undefined || this.#address.isTlsOptional === true) this.#sniff(socket, socket)
     else this.#tls.accept(socket)
   }
 

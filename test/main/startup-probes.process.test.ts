@@ -65,7 +65,7 @@ test('a waiting member is live over TLS', async () => {
   expect(status).toBe(200)
 })
 
-test('a waiting member disconnects clients, so that they try another member', async () => {
+test('a member that waits for long disconnects clients, so that they try another member', async () => {
   const put = fetch(`${urls.client}/v3/kv/put`, { method: 'POST', body: '{"key":"YQ=="}' })
   await expect(put).rejects.toThrow('fetch failed')
   expect(child.running).toBe(true)
