@@ -83,6 +83,14 @@ export class ClientSockets {
     }
   }
 
+  get traffic(): number {
+    return this.#listeners.reduce((sum, { traffic }) => sum + traffic, 0)
+  }
+
+  disconnect(): void {
+    for (const listener of this.#listeners) listener.disconnect()
+  }
+
   /** Gives calls in flight `graceMs` to finish. */
   async close(graceMs: number): Promise<void> {
     await Promise.all(this.#metricsListeners.map((listener) => listener.close(0)))

@@ -6,10 +6,12 @@
 
 import { setTimeout as elapse } from 'node:timers/promises'
 import { getHeapStatistics } from 'node:v8'
+import { HealthService } from '../codec/health.ts'
 import type { Config } from '../config/config.ts'
 import type { MemberOptions } from '../config/server-options.ts'
 import { HttpApi } from '../gateway/http-api.ts'
 import type { Transport } from '../peer/ports.ts'
+import type { MethodName } from '../rpc/engine.ts'
 import {
   bootstrap,
   type BootstrapOptions,
@@ -37,6 +39,7 @@ import { Addresses } from './addresses.ts'
 import { clientApi } from './client-api.ts'
 import { ClientSockets } from './client-sockets.ts'
 import type { DnsSockets } from './dns-sockets.ts'
+import { Drain, DRAIN_LIMIT_MS, QUIET_MS } from './drain.ts'
 import { EarlyClients } from './early-clients.ts'
 import { connectionsMax } from './file-budget.ts'
 import { StartupProbes } from './startup-probes.ts'
@@ -69,8 +72,6 @@ interface OpenParts {
   readonly dns: DnsSockets | undefined
 }
 
-/** How long calls in flight may take to finish when the server stops. */
-const DRAIN_LIMIT_MS = 700
 /** How long a server may take to stop after its disk has failed. */
 const ABANDON_LIMIT_MS = 200
 
@@ -98,6 +99,7 @@ export class RunningServer {
   readonly config: Config
   readonly server: MemberServer
   readonly #parts: OpenParts
+  readonly #drain = new Drain()
   #stopped: Promise<void> | undefined
 
   constructor(parts: OpenParts) {
@@ -126,9 +128,9 @@ export class RunningServer {
     return isEmpty ? new StartAttempt(log, events, surroundings).run(config) : started
   }
 
-  /** The longest time that a stop waits for the jobs. */
-  get jobStopMs(): number {
-    return this.server.jobs.length > 0 ? JOB_STOP_MS : 0
+  /** The time that a stop has waited for busy clients so far, plus its longest wait for the jobs. */
+  get extraStopMs(): number {
+    return this.#drain.busyMs + (this.server.jobs.length > 0 ? JOB_STOP_MS : 0)
   }
 
   /**
@@ -156,7 +158,13 @@ export class RunningServer {
     for (const job of this.server.jobs) job.onStopping()
     const hasSuccessor = handsOver && (await this.server.handOver())
     this.server.endStreams()
-    await this.#closeSockets(DRAIN_LIMIT_MS)
+    // A call cannot finish if the other members are stopping too.
+    const canCommit = handsOver || this.server.view.applier.membership.members.length === 1
+    await this.#drain.run(this.#closeSockets(canCommit ? DRAIN_LIMIT_MS : QUIET_MS), {
+      hasRunningCalls: () => this.server.metrics.calls.running.some(endsByItself),
+      traffic: () => this.#parts.sockets.traffic,
+      disconnect: () => this.#parts.sockets.disconnect(),
+    })
     // The backup ends after the last write that a client was told of.
     await stopJobs(this.server)
     // Another stopping leader may have chosen this member in the meantime.
@@ -400,6 +408,10 @@ class StartAttempt {
       },
     }
   }
+}
+
+function endsByItself({ kind, path }: MethodName): boolean {
+  return kind !== 'bidi' && path !== HealthService.watch.path
 }
 
 function hasJobs({ backup, standbyOf }: Config): boolean {

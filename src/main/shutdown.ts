@@ -17,7 +17,7 @@ const STDERR = 2
 
 export class Shutdown {
   /** Set once the server has started. Until then it has acknowledged nothing, and can just exit. */
-  server: { readonly jobStopMs: number; stop(): Promise<void> } | undefined
+  server: { readonly extraStopMs: number; stop(): Promise<void> } | undefined
   readonly #log: Log
   readonly #logger: Logger
   #sinceMs: number | undefined
@@ -38,13 +38,20 @@ export class Shutdown {
   begin(): void {
     if (this.#sinceMs !== undefined) return
     this.#sinceMs = performance.now()
-    setTimeout(() => this.#exit(), STOP_LIMIT_MS + (this.server?.jobStopMs ?? 0))
+    this.#exitAtLimit(this.#sinceMs)
     if (this.server === undefined) this.#exit()
     else
       void this.server
         .stop()
         .then(exposedThreadsEnded)
         .then(() => this.#exit())
+  }
+
+  /** The limit grows while calls are in flight. */
+  #exitAtLimit(sinceMs: number): void {
+    const leftMs = sinceMs + STOP_LIMIT_MS + (this.server?.extraStopMs ?? 0) - performance.now()
+    if (leftMs > 0) setTimeout(() => this.#exitAtLimit(sinceMs), leftMs)
+    else this.#exit()
   }
 
   #reopen(signal: NodeJS.Signals): void {

@@ -120,7 +120,7 @@ export class Listener {
   readonly #server: Server
   readonly #httpServer: HttpServer
   readonly #onHttp: HttpHandler
-  readonly #sockets = new Set<Duplex>()
+  readonly #sockets = new Set<Socket>()
   readonly #undecided = new Set<Duplex>()
   readonly #pacer = new KeepAlivePacer()
   readonly #http1: Http1Connections
@@ -195,6 +195,13 @@ export class Listener {
     return (this.#server.address() as AddressInfo).port
   }
 
+  /** The bytes that the open connections have read and written. */
+  get traffic(): number {
+    let bytes = 0
+    for (const { bytesRead, bytesWritten } of this.#sockets) bytes += bytesRead + bytesWritten
+    return bytes
+  }
+
   get connectionCount(): number {
     return this.#sockets.size
   }
@@ -212,6 +219,10 @@ export class Listener {
     this.#http1.close()
     void this.#engine.drain() // its connections are among our sockets
     await this.#socketsClosed(graceMs)
+    this.disconnect()
+  }
+
+  disconnect(): void {
     for (const socket of this.#sockets) socket.destroy()
   }
 

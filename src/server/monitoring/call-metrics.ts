@@ -63,6 +63,13 @@ export class CallMetrics implements CallObserver {
     handled[code] = (handled[code] ?? 0) + 1
   }
 
+  /** The methods that have calls in flight. */
+  get running(): MethodName[] {
+    return [...this.#methods.values()].filter(
+      ({ started, handled }) => started > handled.reduce((sum, count) => sum + count, 0),
+    )
+  }
+
   /**
    * Creates zero counts for every code of these methods, because dashboards show rates and would
    * miss the first increase of a series.
