@@ -4,9 +4,18 @@
  * the caller.
  */
 
-import { closeSync, constants, fstatSync, mkdirSync, openSync, realpathSync } from 'node:fs'
+import {
+  closeSync,
+  constants,
+  existsSync,
+  fstatSync,
+  mkdirSync,
+  openSync,
+  realpathSync,
+} from 'node:fs'
 import { dirname } from 'node:path'
 import type { LogRotation } from '../../config/log-rotation.ts'
+import { copyAccess } from './file-access.ts'
 import { FullLogs } from './full-logs.ts'
 import { LineWriter } from './line-writer.ts'
 
@@ -131,7 +140,10 @@ class LogFile implements LogOutput {
   }
 
   #openAgain(): void {
+    // A file that logrotate has created keeps the mode from its settings.
+    const isNew = !existsSync(this.#name)
     const fd = openFile(this.#name)
+    if (isNew && this.#fd !== undefined) copyAccess(fstatSync(this.#fd), fd)
     this.close()
     this.#fd = fd
     this.#writer = new LineWriter(fd, this.#onDropped)

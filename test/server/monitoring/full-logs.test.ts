@@ -1,6 +1,17 @@
 /** Log rotation loses and repeats no line, and keeps only the configured files. */
 
-import { mkdtempSync, readdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
+import {
+  chmodSync,
+  chownSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  renameSync,
+  rmSync,
+  statSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { gunzipSync } from 'node:zlib'
@@ -141,5 +152,39 @@ describe('rotation', () => {
     for (const _ of [1, 2]) expect(await kept({ isCompressed: true })).toEqual(names)
     const texts = names.map((name) => String(gunzipSync(readFileSync(join(folder, name)))))
     expect(texts).toEqual(FULL.map((time) => `full at ${time}`))
+  })
+})
+
+describe.skipIf(process.platform === 'win32')('a log that a shipper may read', () => {
+  const accessOf = (name: string): number[] => {
+    const { mode, uid, gid } = statSync(join(folder, name))
+    return [mode & 0o777, uid, gid]
+  }
+  let shared: number[]
+  beforeEach(() => {
+    writeFileSync(path(), '')
+    chmodSync(path(), 0o640)
+    if (process.getuid?.() === 0) chownSync(path(), 3, 4)
+    shared = accessOf('n1.log')
+  })
+
+  it('keeps its mode and owners through rotation and compression', async () => {
+    write(40)
+    await new FullLogs(path(), { ...ROTATION, isCompressed: true }).tidied()
+    const names = readdirSync(folder)
+    expect(names.filter((name) => name.endsWith('.gz')).length).toBeGreaterThan(1)
+    for (const name of names) expect(accessOf(name)).toEqual(shared)
+  })
+
+  it('keeps them when it is reopened, unless another program has created the new file', () => {
+    const log = open()
+    renameSync(path(), `${path()}.1`)
+    log.reopen()
+    expect(accessOf('n1.log')).toEqual(shared)
+    renameSync(path(), `${path()}.2`)
+    writeFileSync(path(), '', { mode: 0o600 })
+    log.reopen()
+    log.close()
+    expect(accessOf('n1.log')[0]).toBe(0o600)
   })
 })
