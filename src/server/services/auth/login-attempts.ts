@@ -1,6 +1,9 @@
 /**
  * Counts recent login failures by user and by address, and delays further attempts exponentially. A
  * user whose password is being guessed can still log in, after the delay.
+ *
+ * An address is charged once for each different guess. A repeat reveals nothing, and comes from a client
+ * with an outdated password, which may share a proxy's address with everyone else.
  */
 
 import type { Clock } from '../../../base/ports.ts'
@@ -11,11 +14,15 @@ const WINDOW_MS = 60_000
 const FIRST_DELAY_MS = 100
 /** etcdctl allows 2 s for a login, which must also cover checking the password. */
 const DELAY_MS_MAX = 1000
+/** This many failures already cause the longest delay. */
+const GUESSES_MAX = FREE_FAILURES + Math.ceil(Math.log2(DELAY_MS_MAX / FIRST_DELAY_MS))
 /** Limits the names and addresses tracked, because clients can invent names. */
 const COUNTED_MAX = 10_000
 
 interface Failures {
   count: number
+  /** Only for an address. */
+  readonly guesses: string[]
   readonly untilMs: number
 }
 
@@ -34,17 +41,23 @@ export class LoginAttempts {
     return Math.min(FIRST_DELAY_MS * 2 ** (count - FREE_FAILURES), DELAY_MS_MAX)
   }
 
-  onFailure(user: string, address: string): void {
-    for (const key of keysOf(user, address)) {
-      const known = this.#current(key)
-      if (known !== undefined) known.count++
-      else this.#add(key)
-    }
+  /** `guess` is equal for attempts with the same user, password and stored hash. */
+  onFailure(user: string, address: string, guess: string): void {
+    const [userKey, addressKey] = keysOf(user, address)
+    this.#open(userKey).count++
+    const failures = this.#open(addressKey)
+    if (failures.count >= GUESSES_MAX || failures.guesses.includes(guess)) return
+    failures.guesses.push(guess)
+    failures.count++
   }
 
-  #add(key: string): void {
+  #open(key: string): Failures {
+    const known = this.#current(key)
+    if (known !== undefined) return known
     if (this.#failures.size >= COUNTED_MAX) this.#forgetOldest()
-    this.#failures.set(key, { count: 1, untilMs: this.#clock.nowMs() + WINDOW_MS })
+    const failures = { count: 0, guesses: [], untilMs: this.#clock.nowMs() + WINDOW_MS }
+    this.#failures.set(key, failures)
+    return failures
   }
 
   #count(key: string): number {
@@ -64,6 +77,6 @@ export class LoginAttempts {
   }
 }
 
-function keysOf(user: string, address: string): readonly string[] {
+function keysOf(user: string, address: string): readonly [string, string] {
   return [`user ${user}`, `address ${address}`]
 }

@@ -78,7 +78,7 @@ export class PasswordCheck {
     const delayMs = this.#attempts.delayMs(user, address)
     if (delayMs > 0) await this.#wait(delayMs)
     const isRight = await this.#passwords.matches(password, passwordHash)
-    if (!isRight) this.#attempts.onFailure(user, address)
+    if (!isRight) this.#attempts.onFailure(user, address, this.#hmacOf(fingerprint + user))
     else if (passwordHash !== undefined) this.#remember(passwordHash, fingerprint)
     return isRight
   }
@@ -94,8 +94,10 @@ export class PasswordCheck {
 
   /** Unique for each pair of password and hash. */
   #fingerprintOf({ password, passwordHash = '' }: CheckedLogin): string {
-    return createHmac('sha256', this.#secret)
-      .update(`${passwordHash}\0${password}`)
-      .digest('base64')
+    return this.#hmacOf(`${passwordHash}\0${password}`)
+  }
+
+  #hmacOf(text: string): string {
+    return createHmac('sha256', this.#secret).update(text).digest('base64')
   }
 }

@@ -84,3 +84,18 @@ test("rejects guesses beyond the queue's limit", async () => {
   const outcomes = await Promise.allSettled(guesses)
   expect(outcomes.filter(({ status }) => status === 'rejected')).toHaveLength(1)
 })
+
+test('a client that repeats an outdated password delays no other user at its address', async () => {
+  const { check, waits } = newCheck()
+  for (let i = 0; i < 30; i++) await check.isRight({ ...ann, password: 'outdated' })
+  expect(waits).toHaveLength(20)
+  expect(await check.isRight({ ...ann, user: 'bob' })).toBe(true)
+  expect(waits).toHaveLength(20)
+})
+
+test('one password that is tried on many names delays the address', async () => {
+  const { check, waits } = newCheck()
+  for (let i = 0; i < 16; i++)
+    await check.isRight({ ...ann, user: `u${i}`, passwordHash: undefined })
+  expect(waits).toEqual([100, 200, 400, 800, 1000, 1000])
+})
