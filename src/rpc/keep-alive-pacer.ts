@@ -35,7 +35,8 @@ export class KeepAlivePacer {
   #tick(): void {
     for (const socket of this.#groups[this.#ticks++ % GROUPS] ?? []) {
       socket.setKeepAlive(false)
-      socket.setKeepAlive(true, KEEP_ALIVE_MS)
+      // This keeps the delay. Setting it again would send an overdue probe at once.
+      socket.setKeepAlive(true)
     }
   }
 }

@@ -1,9 +1,13 @@
 /** The options and limits of client connections, on whole servers. */
 
+import { once } from 'node:events'
 import { readFileSync } from 'node:fs'
-import { expect, test } from 'vitest'
+import { createConnection, createServer, type AddressInfo } from 'node:net'
+import { expect, onTestFinished, test, vi } from 'vitest'
+import { setTcpOptions } from '../../src/base/tcp-options.ts'
 import { connect } from '../../src/client.ts'
 import { startServer } from '../../src/embed.ts'
+import { KeepAlivePacer } from '../../src/rpc/keep-alive-pacer.ts'
 import { freePort } from '../support/processes/free-port.ts'
 
 /** Returns the seconds until the next keep-alive probe, for both ends of the connections to `url`. */
@@ -24,6 +28,27 @@ test.runIf(process.platform === 'linux')(
     await using client = await connect({ endpoints: [url] })
     await client.put('a', '1')
     await expect.poll(() => probeSeconds(url).map((seconds) => seconds <= 30)).toEqual([true, true])
+  },
+)
+
+test.runIf(process.platform === 'linux')(
+  'pacing leaves the probes on, with their delay',
+  async () => {
+    const server = createServer().listen(0, '127.0.0.1')
+    await once(server, 'listening')
+    const { port } = server.address() as AddressInfo
+    const socket = createConnection(port, '127.0.0.1')
+    await once(socket, 'connect')
+    vi.useFakeTimers()
+    onTestFinished(() => {
+      vi.useRealTimers()
+      socket.destroy()
+      server.close()
+    })
+    setTcpOptions(socket)
+    new KeepAlivePacer().add(socket)
+    vi.advanceTimersByTime(60_000)
+    expect(probeSeconds(`http://127.0.0.1:${port}`)[0]).toBeLessThanOrEqual(30)
   },
 )
 

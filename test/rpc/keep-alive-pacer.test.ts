@@ -13,7 +13,7 @@ test.runIf(process.platform === 'linux')(
     }))
     for (const socket of sockets) pacer.add(socket)
     vi.advanceTimersByTime(2 * 14_000)
-    const restart = [[false], [true, 13_000]]
+    const restart = [[false], [true]]
     for (const socket of sockets) {
       expect(socket.setKeepAlive.mock.calls).toEqual([...restart, ...restart])
       pacer.delete(socket)
