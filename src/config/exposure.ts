@@ -24,7 +24,7 @@ export function loopbackNames(config: ClientUrls): readonly string[] | undefined
   const { listenClientUrls, listenClientHttpUrls, advertiseClientUrls } = config
   const urls = listenClientHttpUrls.length > 0 ? listenClientHttpUrls : listenClientUrls
   if (!urls.every(isLoopback)) return undefined
-  return [...urls, ...advertiseClientUrls].map(({ host }) => host.toLowerCase())
+  return [...urls, ...advertiseClientUrls].map(({ host }) => host)
 }
 
 function openAmong(urls: readonly ServerUrl[], tls: TlsSettings | undefined): string[] {

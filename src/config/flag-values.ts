@@ -1,5 +1,6 @@
 /** Parsers for flag values. Each returns the value, or the reason why the text is invalid. */
 
+import { parseHostPort } from '../base/address.ts'
 import { opensslCipher, type TlsVersion } from '../tls/tls-settings.ts'
 import { parseDurationMs } from './durations.ts'
 import { parseResolver } from './resolver.ts'
@@ -71,11 +72,14 @@ export function textList(text: string): Parsed<readonly string[]> {
   return { ok: true, value: listItems(text).filter((item) => item !== '') }
 }
 
-const ENDPOINT = /^(?:unixs?:\/\/.+|(?:https?:\/\/)?(?:\[[^[\]]+\]|[^\s:/?#[\]@]+):\d{1,5}\/?)$/
+function isEndpoint(text: string): boolean {
+  const address = parseHostPort(text.replace(/^https?:\/\/|\/$/g, ''))
+  return address === undefined ? /^unixs?:\/\/./.test(text) : address.host !== ''
+}
 
 export function endpoints(text: string): Parsed<readonly string[]> {
   const list = text === '' ? [] : listItems(text)
-  const wrong = list.find((one) => !ENDPOINT.test(one))
+  const wrong = list.find((one) => !isEndpoint(one))
   if (wrong === undefined) return { ok: true, value: [...new Set(list)] }
   return { ok: false, reason: `expected endpoints like 10.0.0.1:2379, not "${wrong}"` }
 }

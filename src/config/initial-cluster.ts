@@ -3,9 +3,10 @@
  * member with a data directory ignores it, so it may be outdated or missing.
  */
 
+import { comparableUrl } from '../base/address.ts'
 import type { Settings } from './flags.ts'
 import { listItems, quoted, visible } from './texts.ts'
-import { comparableUrl, hasName, parseUrls, PEER_SCHEMES, type ServerUrl } from './server-url.ts'
+import { hasName, parseUrls, PEER_SCHEMES, type ServerUrl } from './server-url.ts'
 
 export interface InitialMember {
   readonly name: string
@@ -89,7 +90,7 @@ function checkMembers(
     const hint = names === '' ? '' : `: --name has to be one of ${names}`
     return { ok: false, message: visible(message + hint) }
   }
-  const urls = members.flatMap((member) => member.peerUrls)
+  const urls = members.flatMap((member) => [...new Set(member.peerUrls.map(comparableUrl))])
   if (new Set(urls).size < urls.length) {
     return { ok: false, message: `initial cluster ${showMembers(members)} has duplicate url` }
   }

@@ -1,9 +1,8 @@
 /** The peer URLs at which a member expects the others, for the comparison with its record. */
 
+import { isWildcard } from '../base/address.ts'
 import type { Config } from './config.ts'
 import { DEFAULT_PEER_URL } from './flags/flag.ts'
-
-const WILDCARDS = ['', '0.0.0.0', '::']
 
 /**
  * Returns the advertised URLs. That flag is needed only for the first start, so without it the
@@ -15,6 +14,6 @@ export function ownPeerUrls({
 }: Pick<Config, 'initialAdvertisePeerUrls' | 'listenPeerUrls'>): string[] {
   const isGiven = advertised.some(({ href }) => href !== DEFAULT_PEER_URL)
   return (isGiven ? advertised : listenPeerUrls)
-    .filter(({ host, port, path }) => path !== undefined || (port > 0 && !WILDCARDS.includes(host)))
+    .filter(({ host, port, path }) => path !== undefined || (port > 0 && !isWildcard(host)))
     .map(({ href }) => href)
 }

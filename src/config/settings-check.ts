@@ -3,10 +3,11 @@
  * text where it has one; questionable values get a warning.
  */
 
+import { addressOf } from '../base/address.ts'
 import { opensslCipher } from '../tls/tls-settings.ts'
 import { FLAGS, type Settings } from './flags.ts'
 import { InvalidSetting, type Given } from './given-settings.ts'
-import { listenAddressOf, isBindable, isSecure, type ServerUrl } from './server-url.ts'
+import { isBindable, isSecure, type ServerUrl } from './server-url.ts'
 
 const RECOMMENDED_QUOTA_BYTES = 8 * 1024 ** 3
 const RECOMMENDED_REQUEST_BYTES = 10 * 1024 ** 2
@@ -41,7 +42,7 @@ function checkBindUrls(settings: Settings): void {
             'here, and the name in the advertised URL',
         )
       }
-      const address = listenAddressOf(url)
+      const address = addressOf(url)
       const other = byAddress.get(address)
       // http and https may share an address.
       const isShared = other?.flag === flag && isSecure(other.url) !== isSecure(url)

@@ -7,8 +7,9 @@
  * Names are lower case, without a trailing dot. The root's name is empty.
  */
 
-import { isIPv4, isIPv6, SocketAddress } from 'node:net'
+import { isIPv4, isIPv6 } from 'node:net'
 import { domainToASCII } from 'node:url'
+import { canonicalHost } from '../base/address.ts'
 
 export const SERVICE_PREFIX = '/skydns/'
 const NAME_MAX = 253
@@ -56,8 +57,7 @@ export function readHost(text: string): string | undefined {
   if (isIPv6(text)) {
     // An address with a zone, such as fe80::1%eth0, means nothing on another machine.
     if (text.includes('%')) return undefined
-    const { address } = new SocketAddress({ address: text, family: 'ipv6' })
-    return /^::ffff:([\d.]{7,})$/.exec(address)?.[1] ?? address
+    return canonicalHost(text)
   }
   const name = DNS_SD_INSTANCE.test(text) ? readName(text) : readHostName(text)
   // 10.0.0.256 is a mistyped address, not a name.

@@ -4,6 +4,7 @@
  */
 
 import { isIP } from 'node:net'
+import { canonicalHost, parseHostPort } from '../base/address.ts'
 import {
   sendReply,
   type HttpHandler,
@@ -43,7 +44,7 @@ const VALUE_CORS: HttpHeaders = {
 
 /** Wraps a handler so that it enforces the rules. */
 export function withRules(handler: HttpHandler, rules: AccessRules): HttpHandler {
-  const hosts = new Set(rules.hostWhitelist.map((host) => host.toLowerCase()))
+  const hosts = new Set(rules.hostWhitelist.map(canonicalHost))
   const origins = new Set(rules.cors.map(comparableOrigin))
   const allowsAllHosts = hosts.has(ANY)
   const forAnyOrigin = origins.has(ANY) ? new AddedHeaders(corsHeaders(ANY)) : undefined
@@ -107,8 +108,8 @@ function comparableOrigin(origin: string): string {
 }
 
 function hostOf({ headers }: HttpRequest): string {
-  const host = (headers['host'] ?? '').toLowerCase()
-  return host.replace(/:\d*$/, '').replace(/^\[(.*)\]$/, '$1')
+  const host = (headers['host'] ?? '').replace(/:$/, '')
+  return parseHostPort(host, 0)?.host ?? host
 }
 
 function refuse(response: HttpResponse, status: number, reason: string, flag: string): void {

@@ -7,6 +7,7 @@
 
 import { lstat, rm } from 'node:fs/promises'
 import { connect, createServer, type AddressInfo, type Server, type Socket } from 'node:net'
+import { addressOf, comparableHost, isWildcard } from '../base/address.ts'
 import { BACKLOG } from '../base/tcp-options.ts'
 import type { Config } from '../config/config.ts'
 import { FLAGS, isFlagName } from '../config/flags.ts'
@@ -60,7 +61,7 @@ export class Addresses {
       const urls: ServerUrl[] = []
       for (const url of config[name]) {
         // http and https may share an address.
-        if ((url.port !== 0 || url.path !== undefined) && servers.has(address(url))) {
+        if ((url.port !== 0 || url.path !== undefined) && servers.has(addressOf(url))) {
           urls.push(url)
           continue
         }
@@ -75,7 +76,7 @@ export class Addresses {
         }
         const named = withPort(url, portOf(server))
         urls.push(named)
-        servers.set(address(named), server)
+        servers.set(addressOf(named), server)
       }
       bound = { ...bound, [name]: urls }
     }
@@ -86,15 +87,15 @@ export class Addresses {
    * Hands over the URL's listener, which the caller must close. Undefined if already handed over.
    */
   give(url: ServerUrl): Server | undefined {
-    const server = this.#servers.get(address(url))
-    this.#servers.delete(address(url))
+    const server = this.#servers.get(addressOf(url))
+    this.#servers.delete(addressOf(url))
     return server
   }
 
   /** Closes the listener of a Unix socket for peers, which the acceptor must reopen. */
   async free(url: ServerUrl): Promise<void> {
     const server = this.give(url)
-    if (server !== undefined) await closeAll(new Map([[address(url), server]]))
+    if (server !== undefined) await closeAll(new Map([[addressOf(url), server]]))
   }
 
   /** Closes the listeners that were not handed over. */
@@ -109,22 +110,14 @@ export class Addresses {
  * includes IPv6 where available, which Node does when it is given no host.
  */
 export function bindHost({ host }: ServerUrl): string {
-  if (host === 'localhost') return '127.0.0.1'
-  return host === '0.0.0.0' || host === '::' ? '' : host
-}
-
-/** Formats an address for messages and for use as a map key. */
-export function address({ host, port, path }: ServerUrl): string {
-  if (path !== undefined) return path
-  if (host === 'localhost') return `127.0.0.1:${port}`
-  return host.includes(':') ? `[${host}]:${port}` : `${host}:${port}`
+  return isWildcard(host) ? '' : comparableHost(host)
 }
 
 export function bindFailure(url: ServerUrl, code: string, flag: string): BindFailure {
   const isSecondServer =
     code === 'EADDRINUSE' && isFlagName(flag) && url.href === FLAGS[flag].default
   const hint = isSecondServer ? '; for a second server, add --port 3000 --data-dir second.etcd' : ''
-  const message = `cannot listen on ${address(url)}: ${reason(code, flag)}${hint}`
+  const message = `cannot listen on ${addressOf(url)}: ${reason(code, flag)}${hint}`
   return { ok: false, code, message }
 }
 

@@ -1,10 +1,11 @@
 /** The sockets that clients and monitors connect to: one listener for each URL in the settings. */
 
+import { addressOf } from '../base/address.ts'
 import type { Logger } from '../base/ports.ts'
 import { BAD_TLS_FILES, Listener, type ListenerOptions } from '../rpc/listener.ts'
 import { NativeEngine } from '../rpc/native/native-engine.ts'
 import type { TlsSettings } from '../tls/tls-settings.ts'
-import { address, bindFailure, bindHost, type Addresses, type BindFailure } from './addresses.ts'
+import { bindFailure, bindHost, type Addresses, type BindFailure } from './addresses.ts'
 import type { EarlyClients } from './early-clients.ts'
 import { connectionsMax } from './file-budget.ts'
 import type { HttpApi } from '../gateway/http-api.ts'
@@ -35,7 +36,7 @@ export class ClientSockets {
     this.#options = options
     const { listenClientUrls, listenClientHttpUrls } = options.addresses.config
     this.#clientAddresses = [
-      ...new Set([...listenClientUrls, ...listenClientHttpUrls].map(address)),
+      ...new Set([...listenClientUrls, ...listenClientHttpUrls].map(addressOf)),
     ]
   }
 
@@ -57,13 +58,13 @@ export class ClientSockets {
     for (const url of config.listenMetricsUrls) {
       const failure = await this.#listenForMetrics(url, config.clientTls)
       if (failure !== undefined) return failure
-      logger.info('serving metrics', { address: address(url) })
+      logger.info('serving metrics', { address: addressOf(url) })
     }
     for (const flag of ['listen-client-urls', 'listen-client-http-urls'] as const) {
       const isForHttp = flag === 'listen-client-http-urls'
       const all = isForHttp ? config.listenClientHttpUrls : config.listenClientUrls
-      for (const one of new Set(all.map(address))) {
-        const urls = all.filter((url) => address(url) === one)
+      for (const one of new Set(all.map(addressOf))) {
+        const urls = all.filter((url) => addressOf(url) === one)
         const isGrpcOnly = !isForHttp && config.listenClientHttpUrls.length > 0
         const failure = await this.#listenForClients(urls, config.clientTls, flag, isGrpcOnly)
         if (failure !== undefined) return failure

@@ -1,8 +1,9 @@
 /** Opens a DNS server for each configured URL. All share one responder. */
 
+import { addressOf } from '../base/address.ts'
 import { ClosedConnections } from '../base/closed-connections.ts'
 import type { Logger } from '../base/ports.ts'
-import { address, bindFailure, bindHost, type Addresses, type BindFailure } from './addresses.ts'
+import { bindFailure, bindHost, type Addresses, type BindFailure } from './addresses.ts'
 import { parseResolver } from '../config/resolver.ts'
 import { DNS_LIMITS } from '../discovery/dns/dns-connections.ts'
 import { DnsCounts } from '../discovery/dns/dns-counts.ts'
@@ -46,7 +47,7 @@ export class DnsSockets {
       }
       if (!keepsAlive) listening.server.unref()
       dns.#servers.push(listening.server)
-      logger.info('answering DNS', { address: address(url), zones: dnsZones.join(',') })
+      logger.info('answering DNS', { address: addressOf(url), zones: dnsZones.join(',') })
     }
     forwarder?.findLoops()
     return { ok: true, dns }

@@ -4,8 +4,8 @@
  */
 
 import type { Socket } from 'node:net'
+import { addressOf } from '../base/address.ts'
 import { isSecure, type ServerUrl } from '../config/server-url.ts'
-import { address } from './addresses.ts'
 import { isProbe, type StartupProbes } from './startup-probes.ts'
 
 /** Counts from the start, not for each connection, because probes over TLS have to wait too. */
@@ -42,7 +42,7 @@ export class EarlyClients {
   /** Returns the connections to the URL's address, with all their bytes unread. */
   take(url: ServerUrl): Socket[] {
     return [...this.#held]
-      .filter(([, held]) => address(held.url) === address(url))
+      .filter(([, held]) => addressOf(held.url) === addressOf(url))
       .map(([socket]) => this.#release(socket))
   }
 

@@ -7,6 +7,7 @@
  */
 
 import { createServer, type AddressInfo, type Server, type Socket } from 'node:net'
+import { addressOf } from '../base/address.ts'
 import { BACKLOG } from '../base/tcp-options.ts'
 import { CountedWarnings } from '../base/counted-warnings.ts'
 import type { Clock, LogFields, Logger } from '../base/ports.ts'
@@ -340,10 +341,6 @@ function onFirstByte(socket: Socket, onByte: (byte: number) => void): void {
 
 function isSecure({ href }: ListenUrl): boolean {
   return href.startsWith('https:')
-}
-
-function addressOf({ host, port, path }: ListenUrl): string {
-  return path ?? `${host}:${port}`
 }
 
 function listenFailure({ href }: ListenUrl, code: string): string {

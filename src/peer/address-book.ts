@@ -10,15 +10,13 @@
  * membership. A refusal counts only if it comes from a recorded URL.
  */
 
-import { isIPv6 } from 'node:net'
+import { hostOf, isWildcard, withHost } from '../base/address.ts'
 import type { MemberId } from '../raft/types.ts'
 import { peerAddressOf } from './peer-address.ts'
 import type { Peer } from './ports.ts'
 
 /** The limit on peers that are known only by their hello. It exceeds the size of any real cluster. */
 const STRANGERS_MAX = 16
-
-const WILDCARD = /(?<=:\/\/)(?:0\.0\.0\.0|\[::\]|)(?=:\d+$)/
 
 /** This member's URLs according to its settings. */
 export interface PeerUrlSettings {
@@ -45,10 +43,11 @@ export class AddressBook {
    */
   ownUrls(localAddress = ''): string[] {
     const known = distinct(this.#recorded.get(this.#memberId) ?? [], this.#settings.advertised)
-    const host = isIPv6(localAddress) ? `[${localAddress}]` : localAddress
     const elsewhere = this.#settings.listening
-      .map((url) => url.replace(WILDCARD, host))
-      .filter((url) => hostOf(url) !== '' && !known.some((one) => hostOf(one) === hostOf(url)))
+      .map((url) => (isWildcard(hostOf(url)) ? withHost(url, localAddress) : url))
+      .filter(
+        (url) => peerAddressOf(url)?.host && !known.some((one) => hostOf(one) === hostOf(url)),
+      )
     return distinct(known, elsewhere)
   }
 
@@ -87,12 +86,6 @@ export class AddressBook {
     const requiresTls = recorded.length > 0 && recorded.every(isTls)
     return distinct(recorded, requiresTls ? announced.filter(isTls) : announced)
   }
-}
-
-/** Empty for a Unix socket, and for a URL that cannot be dialed. */
-function hostOf(url: string): string {
-  const host = peerAddressOf(url)?.host ?? ''
-  return host === 'localhost' ? '127.0.0.1' : host
 }
 
 function isTls(url: string): boolean {

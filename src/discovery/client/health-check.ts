@@ -4,6 +4,7 @@ import { spawn } from 'node:child_process'
 import { request as httpRequest } from 'node:http'
 import { request as httpsRequest } from 'node:https'
 import { connect } from 'node:net'
+import { parseUrl } from '../../base/address.ts'
 import {
   HealthCheckResponse_ServingStatus as ServingStatus,
   HealthService,
@@ -16,7 +17,6 @@ export type HealthCheck = (timeoutMs: number) => Promise<string>
 const OUTPUT_CHARACTERS = 500
 /** How long to wait for remaining output after a command exits. */
 const LAST_OUTPUT_MS = 100
-const TCP_URL = /^tcp:\/\/(?:\[([^[\]]+)\]|([^[\]:/]+)):(\d{1,5})$/
 const GRPC_URL = /^grpc(s?):\/\/([^/]+:\d{1,5})(?:\/(.*))?$/
 
 /**
@@ -24,9 +24,10 @@ const GRPC_URL = /^grpc(s?):\/\/([^/]+:\d{1,5})(?:\/(.*))?$/
  * and grpcs need SERVING from the service named in the path (or from the whole server).
  */
 export function checkOfUrl(url: string): HealthCheck {
-  const [, bracketed, plain, port] = TCP_URL.exec(url) ?? []
-  const host = bracketed ?? plain
-  if (host !== undefined) return (timeoutMs) => checkTcp(host, Number(port), timeoutMs)
+  const tcp = parseUrl(url, ['tcp'])
+  if (typeof tcp !== 'string' && tcp.host !== '') {
+    return (timeoutMs) => checkTcp(tcp.host, tcp.port, timeoutMs)
+  }
   if (/^https?:\/\//.test(url) && URL.canParse(url)) {
     return (timeoutMs) => checkHttp(new URL(url), timeoutMs)
   }

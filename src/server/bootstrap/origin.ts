@@ -7,6 +7,7 @@
  * - `--initial-cluster-state existing`: gets ids from the others by matching peer URLs.
  */
 
+import { haveCommonUrl } from '../../base/address.ts'
 import type { Logger } from '../../base/ports.ts'
 import type { MemberId } from '../../raft/types.ts'
 import type { Config } from '../../config/config.ts'
@@ -111,7 +112,7 @@ async function resolveFounding(
     const elsewhere = members.filter(({ peerUrls }) => peerUrls.some((url) => urls.includes(url)))
     if (elsewhere.length * 2 < members.length) return founded
     const namesakes = known.filter(
-      ({ id, peerUrls }) => id !== founded.memberId && own.some((url) => peerUrls.includes(url)),
+      ({ id, peerUrls }) => id !== founded.memberId && haveCommonUrl(own, peerUrls),
     )
     const isAwaited =
       namesakes.length > 0 && namesakes.every(({ clientUrls }) => clientUrls.length === 0)

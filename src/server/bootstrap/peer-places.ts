@@ -4,9 +4,9 @@
  */
 
 import { lookup } from 'node:dns/promises'
-import { isIPv6 } from 'node:net'
+import { canonicalHost, comparableUrl, hostOf, withHost } from '../../base/address.ts'
 import type { Logger } from '../../base/ports.ts'
-import { comparableUrl, hasName, hostOf } from '../../config/server-url.ts'
+import { hasName } from '../../config/server-url.ts'
 import { delay } from '../turn.ts'
 
 /** Returns a host's addresses, or none if it is unknown. Never rejects. */
@@ -64,13 +64,8 @@ function placesOf(
     urls.map(async (url) => {
       const written = comparableUrl(url)
       if (!hasName(url)) return [written]
-      const host = hostOf(url)
-      const addresses = await resolve(host)
-      return [written, ...addresses.map((address) => withHost(written, host, address))]
+      const addresses = await resolve(hostOf(url))
+      return [written, ...addresses.map((address) => withHost(url, canonicalHost(address)))]
     }),
   )
-}
-
-function withHost(url: string, host: string, address: string): string {
-  return url.replace(`//${host}:`, isIPv6(address) ? `//[${address}]:` : `//${address}:`)
 }

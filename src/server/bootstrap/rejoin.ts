@@ -17,7 +17,8 @@
  * data, there is no majority and nothing happens.
  */
 
-import { isIP } from 'node:net'
+import { hostOf } from '../../base/address.ts'
+import { hasName } from '../../config/server-url.ts'
 import type { Config } from '../../config/config.ts'
 import type { NewcomerAnswer, NewcomerQuestion } from '../../peer/newcomer-codec.ts'
 import type { MemberId } from '../../raft/types.ts'
@@ -294,8 +295,7 @@ function reportOf({ peerUrls }: InitialMember, reports: readonly Report[]): Repo
 }
 
 function hostNamesIn(urls: readonly string[]): string[] {
-  const hosts = urls.map((url) => /^https?:\/\/([\w.-]+)/.exec(url)?.[1] ?? '')
-  return hosts.filter((host) => host !== '' && isIP(host) === 0)
+  return urls.filter(hasName).map(hostOf)
 }
 
 /** Returns the nonces of all other members if every one of them is new. */

@@ -1,5 +1,6 @@
 /** etcdserverpb.Cluster: lists and changes the cluster's members. */
 
+import { haveCommonUrl } from '../../base/address.ts'
 import type { Clock, Logger } from '../../base/ports.ts'
 import { isPeerUrlList } from '../../peer/cluster-query.ts'
 import { NO_MEMBER, type MemberId } from '../../raft/types.ts'
@@ -100,6 +101,7 @@ export class ClusterService {
     const id = memberIdOf(urls, '', Math.floor(wallMs() / 1000))
     const member = { id, name: '', peerUrls: urls, clientUrls: [], isLearner }
     this.#refuse(reconfiguration.mayAdd(isLearner ? 'learner' : 'voter'), 'add', id)
+    this.#refuseRespelled(member)
     const type = isLearner ? ConfChangeType.ADD_LEARNER : ConfChangeType.ADD_VOTER
     const { maxLearners } = this.#options
     const change = isLearner ? { type, member, maxLearners } : { type, member }
@@ -120,6 +122,7 @@ export class ClusterService {
     caller: Caller,
   ): Promise<MemberUpdateResponseInput> {
     const member = { id, peerUrls: parsePeerUrls(peerUrls) }
+    this.#refuseRespelled(member)
     return this.#change({ type: ConfChangeType.UPDATE, member }, caller)
   }
 
@@ -200,6 +203,14 @@ export class ClusterService {
     const voters = remainingVoters(change, outcome.response)
     const confirmation = await confirmations.wait(voters, clock.nowMs() + this.#options.timeoutMs)
     return confirmation === 'confirmed' ? outcome : { ok: false, error: confirmation }
+  }
+
+  /** The applier finds only URLs with equal text, and must decide as earlier releases do. */
+  #refuseRespelled({ id, peerUrls }: Pick<ClusterMember, 'id' | 'peerUrls'>): void {
+    const others = this.#parts.membership.members
+      .flatMap((member) => (member.id === id ? [] : member.peerUrls))
+      .filter((url) => !peerUrls.includes(url))
+    if (haveCommonUrl(peerUrls, others)) throw etcdError('peer-url-exists')
   }
 
   #refuse(error: ErrorName | undefined, what: 'add' | 'remove', id: MemberId): void {

@@ -201,8 +201,8 @@ describe('MemberAdd', () => {
     expect(subject.proposals).toEqual([])
   })
 
-  test('rejects a URL that is in use', async () => {
-    expect(await subject.add(['http://p1:1'])).toBe('etcdserver: Peer URLs already exists')
+  test.each(['http://p1:1', 'http://P1:01'])('rejects %s, which is in use', async (url) => {
+    expect(await subject.add([url])).toBe('etcdserver: Peer URLs already exists')
   })
 
   test('rejects the same URL twice in one second as a duplicate id', async () => {
