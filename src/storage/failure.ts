@@ -5,7 +5,7 @@ import { reasonOf } from '../base/reason.ts'
 
 /**
  * The reason why a store did not open. `in-use`: another process holds it. `corrupt`: acknowledged
- * bytes are missing or changed. `unwritable`: a system call failed, because of permissions, a full
+ * bytes are missing or changed. `unwritable`: any other error, such as missing permissions, a full
  * disk or a failing disk. `foreign`: it belongs to another program.
  */
 export interface StorageFailure {
@@ -23,12 +23,15 @@ export function foreign(message: string): StorageFailure {
   return { ok: false, error: 'foreign', message }
 }
 
-/** The system refused to read a file, which may well be intact. LevelDB calls that missing. */
-const READ_REFUSED = /\b(EACCES|EPERM|EMFILE|ENFILE|ENOMEM): |create_if_missing is false/
+/** Thrown by a reader that has seen wrong bytes. */
+export class DamageError extends Error {}
 
-/** Reports damage and the way out. A refused read is not damage: nobody should drop data over it. */
+/** A file that exists but cannot be read may well be intact. */
+const READ_FAILED = /cannot be read: (?!ENOENT)/
+
+/** Reports damage and the way out. A failed read is not damage: nobody should drop data over it. */
 export function corrupt(directory: string, where: string): StorageFailure {
-  if (READ_REFUSED.test(where)) return unwritable(directory, where)
+  if (READ_FAILED.test(where)) return unwritable(directory, where)
   const message = withDamageAdvice(`data in ${directory} is corrupt: ${where}`)
   return { ok: false, error: 'corrupt', message }
 }
@@ -40,6 +43,7 @@ const SYSTEM_ERRORS: readonly (readonly [RegExp, string])[] = [
   [/EXDEV|cross-device link/, 'is on a file system that cannot rename directories'],
   [/EIO|EUCLEAN|Input\/output error|needs cleaning/, 'is on a failing disk'],
   [/EMFILE|ENFILE|Too many open files/, 'needs more open files than the system allows'],
+  [/Permission Model|API has been restricted/, "needs calls that Node's --permission forbids"],
 ]
 
 const CHANGE_OWNER = '; run as its owner, or give it to this user with "chown -R"'
@@ -61,30 +65,31 @@ export function explainOpenFailure(directory: string, error: unknown): StorageFa
   const code = codeOf(cause)
   const reason = reasonOf(cause)
   if (code === 'LEVEL_LOCKED' && !NO_LOCKS.test(reason)) return inUse(directory)
-  return isSystemError(code, reason) ? unwritable(directory, cause) : corrupt(directory, reason)
+  return isDamage(cause) || isMissing(cause)
+    ? corrupt(directory, reason)
+    : unwritable(directory, cause)
 }
 
 /** Describes a failure of an open store. `action` is a phrase such as 'writing to the state store'. */
 export function explainFailure(action: string, directory: string, error: unknown): string {
   const reason = reasonOf(error)
   const message = `${action} in ${directory} failed: ${reason}`
-  // LevelDB reports damage that a background compaction has found at the next write.
-  const isDamage = action.startsWith('reading')
-    ? !isSystemError(codeOf(error), reason) && !READ_REFUSED.test(reason)
-    : codeOf(error) === 'LEVEL_CORRUPTION'
-  return isDamage ? withDamageAdvice(message) : message
+  const isLost = isDamage(error) || (action.startsWith('reading') && isMissing(error))
+  return isLost ? withDamageAdvice(message) : message
 }
 
 function codeOf(error: unknown): string {
   return error instanceof Error && 'code' in error ? String(error.code) : ''
 }
 
-/** A failed system call is not damage, unless it failed because a file is missing. */
-function isSystemError(code: string, reason: string): boolean {
-  if (code === 'LEVEL_IO_ERROR' || code === 'LEVEL_LOCKED') {
-    return !reason.endsWith('No such file or directory')
-  }
-  return /^E[A-Z\d]+$/.test(code) && code !== 'ENOENT'
+/** Damage needs evidence. An unknown error says nothing about the data. */
+export function isDamage(error: unknown): boolean {
+  if (error instanceof DamageError) return !READ_FAILED.test(error.message)
+  return codeOf(error) === 'LEVEL_CORRUPTION'
+}
+
+function isMissing(error: unknown): boolean {
+  return isNotFound(error) || reasonOf(error).endsWith('No such file or directory')
 }
 
 /** Whether a file or directory does not exist. */

@@ -1,8 +1,14 @@
 import { describe, expect, test } from 'vitest'
-import { corrupt, explainFailure, explainOpenFailure } from '../../src/storage/failure.ts'
+import {
+  corrupt,
+  DamageError,
+  explainFailure,
+  explainOpenFailure,
+} from '../../src/storage/failure.ts'
 import { DAMAGE_ADVICE } from '../support/storage/storage.ts'
 
 function failed(code: string, message: string): Error {
+  if (code === 'damage') return new DamageError(message)
   return Object.assign(new Error(message), { code })
 }
 
@@ -14,6 +20,12 @@ describe('a system error is named, and never reported as damage', () => {
     ['LEVEL_LOCKED', 'IO error: lock /d/LOCK: No locks available', 'does not support locks: '],
     ['ENOSPC', 'ENOSPC: no space left on device, write', 'is not writable: '],
     ['LEVEL_IO_ERROR', 'IO error: /d/LOCK: Permission denied', 'is not writable: '],
+    [
+      'ERR_ACCESS_DENIED',
+      'fsync API is disabled when Permission Model is enabled.',
+      '--permission forbids: ',
+    ],
+    ['', 'Array buffer allocation failed', 'is not writable: '],
     ['ESTALE', 'ESTALE: stale file handle, open', 'is not writable: '],
   ])('explains %s "%s"', (code, message, expected) => {
     const failure = explainOpenFailure('/d', failed(code, message))
@@ -35,10 +47,11 @@ test.each([
 test.each([
   ['reading', 'LEVEL_CORRUPTION', 'Corruption: bad entry in block', true],
   ['reading', 'LEVEL_IO_ERROR', 'IO error: /d/000007.ldb: No such file or directory', true],
-  ['reading', '', 'table 000007.ldb has 3 bytes instead of 4096', true],
+  ['reading', 'damage', 'table 000007.ldb has 3 bytes instead of 4096', true],
   ['writing to', 'LEVEL_CORRUPTION', 'Corruption: bad block contents', true],
   ['reading', 'LEVEL_IO_ERROR', 'IO error: /d/000007.ldb: Too many open files', false],
-  ['reading', '', 'table 000007.ldb cannot be read: EMFILE: too many open files', false],
+  ['reading', 'damage', 'table 000007.ldb cannot be read: EMFILE: too many open files', false],
+  ['reading', '', 'Array buffer allocation failed', false],
   ['writing to', 'ENOSPC', 'ENOSPC: no space left on device, write', false],
 ])('advises on damage only: %s fails with %s "%s"', (doing, code, reason, isDamage) => {
   const message = explainFailure(`${doing} the store`, '/d', failed(code, reason))
@@ -49,7 +62,7 @@ test.each([
 test('a missing table is damage, but a table that the system refuses to open is not', () => {
   const missing = corrupt('/d', 'table 000007.ldb cannot be read: ENOENT: no such file')
   expect(missing).toMatchObject({ error: 'corrupt', message: expect.stringMatching(DAMAGE_ADVICE) })
-  for (const code of ['EACCES', 'EMFILE']) {
+  for (const code of ['EACCES', 'EMFILE', 'ESTALE', 'Unknown system error -122']) {
     const refused = corrupt('/d', `table 000007.ldb cannot be read: ${code}: refused`)
     expect(refused.error).toBe('unwritable')
     expect(refused.message).not.toMatch(DAMAGE_ADVICE)

@@ -15,6 +15,7 @@ import { open, readdir, stat, truncate } from 'node:fs/promises'
 import { join } from 'node:path'
 
 import { reasonOf } from '../../base/reason.ts'
+import { unlessAbsent } from '../paths.ts'
 import { fileName, readVersion, type LiveTable } from './level-manifest.ts'
 import { tableDamage } from './level-table.ts'
 
@@ -39,7 +40,7 @@ export async function findDamage(
   const { logNumber, tables } = version
   if (logNumber > 0) {
     const log = fileName(logNumber, 'log')
-    const found = await stat(join(directory, log)).catch(() => undefined)
+    const found = await stat(join(directory, log)).catch(unlessAbsent)
     if (found === undefined) return `its log file ${log} is missing, or the manifest is truncated`
     await readLogs(directory, logNumber)
   }
@@ -50,7 +51,7 @@ export async function findDamage(
       continue
     }
     const name = fileName(table.number, 'ldb')
-    const found = await stat(join(directory, name)).catch(() => undefined)
+    const found = await stat(join(directory, name)).catch(unlessAbsent)
     if (found?.size !== table.size) return `table ${name} is missing or has the wrong size`
   }
   for await (const { name, content } of readTables(directory, checked)) {

@@ -10,6 +10,7 @@
  * uncompressed, because level.ts turns compression off.
  */
 
+import { DamageError } from '../failure.ts'
 import { ByteReader } from './byte-reader.ts'
 import { rangeCrc32c, viewOf } from '../native-crc32c.ts'
 import { masked } from './level-log.ts'
@@ -91,11 +92,12 @@ function handlesIn(table: Buffer, { offset, size }: BlockHandle): readonly Block
  */
 function blocksOf(table: Buffer, view: DataView): readonly BlockHandle[] {
   const roots = rootsOf(table)
-  if (typeof roots === 'string') throw new Error(roots)
+  if (typeof roots === 'string') throw new DamageError(roots)
   const [, index] = roots
   const damage = blockDamage(view, index)
-  if (damage !== undefined) throw new Error(damage)
-  if (table[index.offset + index.size] !== UNCOMPRESSED) throw new Error('its index is compressed')
+  if (damage !== undefined) throw new DamageError(damage)
+  if (table[index.offset + index.size] !== UNCOMPRESSED)
+    throw new DamageError('its index is compressed')
   return handlesIn(table, index)
 }
 
@@ -272,14 +274,15 @@ export class TableCursor {
   }
 
   #enterBlock(): boolean {
-    if (this.#at > this.#blockEnd) throw new Error('an entry extends past the end of its block')
+    if (this.#at > this.#blockEnd)
+      throw new DamageError('an entry extends past the end of its block')
     const block = this.#blocks[this.#nextBlock++]
     if (block === undefined) return false
     const { offset, size } = block
-    if (this.table[offset + size] !== UNCOMPRESSED) throw new Error('a block is compressed')
+    if (this.table[offset + size] !== UNCOMPRESSED) throw new DamageError('a block is compressed')
     this.#at = offset
     this.#blockEnd = entriesEnd(this.table, offset, size)
-    if (this.#blockEnd <= offset) throw new Error(`the block at ${offset} has no entries`)
+    if (this.#blockEnd <= offset) throw new DamageError(`the block at ${offset} has no entries`)
     return true
   }
 

@@ -12,6 +12,7 @@
  * rereads the manifest and continues after the last key. A detached scan reads its own links instead.
  */
 
+import { DamageError } from '../failure.ts'
 import type { BackendRecord } from '../../base/ports.ts'
 import { readVersion, type LiveTable, type Version } from './level-manifest.ts'
 import { TableCursor } from './level-table.ts'
@@ -168,7 +169,7 @@ export class TableScan implements OpenRead {
   async #version(): Promise<Version> {
     const version = this.#pinned?.version ?? (await readVersion(this.#directory))
     if (version === undefined) throw new Error('its manifest cannot be read')
-    if (version === 'damaged') throw new Error('its manifest is damaged')
+    if (version === 'damaged') throw new DamageError('its manifest is damaged')
     return version
   }
 
@@ -193,7 +194,7 @@ export class TableScan implements OpenRead {
     if (typeof content === 'string') {
       const version = this.#pinned?.version ?? (await readVersion(this.#directory))
       const isReplaced = typeof version === 'object' && !version.tables.has(table.number)
-      if (!isReplaced) throw new Error(`table ${name} ${content}`)
+      if (!isReplaced) throw new DamageError(`table ${name} ${content}`)
       await this.#findTables()
       return
     }

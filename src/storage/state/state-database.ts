@@ -26,7 +26,7 @@ import type { LevelDatabase, LevelOptions, OpenedLevel, UsableLevel } from '../l
 import type { WriteBatch } from '../leveldb/reused-batch.ts'
 import type { LevelMemory, StorageOptions } from '../ports.ts'
 import { RECORD_PREFIX } from '../record-codec.ts'
-import { corrupt, type StorageFailure, unwritable } from '../failure.ts'
+import { corrupt, isDamage, type StorageFailure, unwritable } from '../failure.ts'
 import { STAND_IN_NAME } from '../leveldb/stand-in.ts'
 import { isUnfinished } from '../whole-file.ts'
 
@@ -133,23 +133,23 @@ export async function openStateDatabase(
     { files, directory, recordOptions },
     isChecked,
   )
-  const chosen = chooseCheckpoint(COPY_KEYS.map((key) => readCopy(copies.db, key)))
-  if (chosen.kind === 'damaged') {
-    await database.close()
-    return corrupt(directory, 'both copies of its checkpoint are damaged')
-  }
-  if (chosen.kind === 'none') return { ok: true, database, saved: undefined }
   try {
+    const chosen = chooseCheckpoint(COPY_KEYS.map((key) => readCopy(copies.db, key)))
+    if (chosen.kind === 'damaged') {
+      await database.close()
+      return corrupt(directory, 'both copies of its checkpoint are damaged')
+    }
+    if (chosen.kind === 'none') return { ok: true, database, saved: undefined }
     for (const position of chosen.stale) {
       logger.warn('repaired one copy of the checkpoint from the other', { position })
       await database.writeCopy(position, encodeCheckpointCopy(chosen.copy))
     }
     if (chosen.stale.length > 0) await database.settleCopies()
+    return { ok: true, database, saved: chosen.copy }
   } catch (error) {
     await database.close()
     return unwritable(directory, error)
   }
-  return { ok: true, database, saved: chosen.copy }
 }
 
 async function canCheckLater({ audit }: Files, directory: string): Promise<boolean> {
@@ -388,7 +388,8 @@ function readCopy(db: LevelDatabase, key: Buffer): FoundCopy {
   try {
     const value = db.getSync(key)
     return value === undefined ? 'absent' : (decodeCheckpointCopy(value) ?? 'damaged')
-  } catch {
+  } catch (error) {
+    if (!isDamage(error)) throw error
     return 'damaged'
   }
 }
