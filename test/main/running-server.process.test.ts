@@ -2,7 +2,9 @@ import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { existsSync, readdirSync } from 'node:fs'
 import { readFile, writeFile } from 'node:fs/promises'
-import { get } from 'node:http'
+import { get, request, type IncomingMessage } from 'node:http'
+import { connect as connectHttp2 } from 'node:http2'
+import { request as secureRequest } from 'node:https'
 import { createServer, type AddressInfo } from 'node:net'
 import { networkInterfaces } from 'node:os'
 import { join } from 'node:path'
@@ -14,6 +16,8 @@ import { ClientSockets } from '../../src/main/client-sockets.ts'
 import { RunningServer, type StartedServer } from '../../src/main/running-server.ts'
 import { realSurroundings, type Surroundings } from '../../src/main/surroundings.ts'
 import { temporaryDirectory } from '../support/storage/storage.ts'
+import { CertificateFolder } from '../support/certificates.ts'
+import { freePort } from '../support/processes/free-port.ts'
 import { deferred } from '../support/deferred.ts'
 import { Disks } from '../support/storage/disks.ts'
 
@@ -303,5 +307,69 @@ describe('a disk that fails', () => {
     await expect.poll(() => ends.onFatal.mock.calls).toEqual([[new Error('no space is left')]])
     await started.server.abandon()
     await put
+  })
+})
+
+describe('a slow disk', () => {
+  const PUT = { method: 'POST', path: '/v3/kv/put', agent: false }
+  const BODY = '{"key":"YQ=="}'
+  const ENDS = { onFatal: () => undefined, onRemoved: () => undefined }
+
+  test('delays the calls that arrive during the start, but not the probes', async () => {
+    const certificates = new CertificateFolder()
+    onTestFinished(() => certificates.remove())
+    const plain = `http://127.0.0.1:${await freePort()}`
+    const secure = `https://127.0.0.1:${await freePort()}`
+    const socketPath = join(await temporaryDirectory(), 's')
+    const config = configOf('unused', {
+      'listen-client-urls': `${plain},${secure},unix://${socketPath}`,
+      'cert-file': certificates.certFile,
+      'key-file': certificates.keyFile,
+    })
+    // A busy machine must not run into the limit of the wait.
+    vi.useFakeTimers({ toFake: ['setTimeout'] })
+    onTestFinished(() => void vi.useRealTimers())
+    let responses: Promise<unknown[]>[] = []
+    const started = await RunningServer.start(config, silentLog(), ENDS, {
+      ...realSurroundings(config, silentLog()),
+      openStorage: async () => {
+        vi.useRealTimers()
+        const session = connectHttp2(plain)
+        responses = [
+          request(plain, PUT),
+          request({ ...PUT, socketPath }),
+          secureRequest(secure, { ...PUT, ca: certificates.authority.cert }),
+          session.request({ ':method': PUT.method, ':path': PUT.path }).resume(),
+        ].map((call) => once(call.end(BODY), 'response'))
+        expect((await fetch(`${plain}/livez`)).status).toBe(200)
+        return { ok: true, storage: await new Disks().open() }
+      },
+    })
+    if (!started.ok) throw new Error(started.message)
+    onTestFinished(() => started.server.stop())
+    const ok = { statusCode: 200 }
+    const heads = (await Promise.all(responses)).map(([head]) => head)
+    expect(heads).toMatchObject([ok, ok, ok, { ':status': 200 }])
+  })
+
+  test('delays a stop until the put in flight has succeeded', async () => {
+    const config = configOf('unused')
+    const storage = await new Disks().open()
+    const started = await RunningServer.start(config, silentLog(), ENDS, {
+      ...realSurroundings(config, silentLog()),
+      openStorage: async () => ({ ok: true, storage }),
+    })
+    if (!started.ok) throw new Error(started.message)
+    const { server } = started
+    onTestFinished(() => server.stop())
+    const append = storage.log.append.bind(storage.log)
+    storage.log.append = async (block) => {
+      void server.stop()
+      await expect.poll(() => server.extraStopMs).toBeGreaterThan(1000)
+      return append(block)
+    }
+    const put = request(server.config.advertiseClientUrls[0]?.href ?? '', PUT).end(BODY)
+    const [response] = (await once(put, 'response')) as [IncomingMessage]
+    expect(response.resume().statusCode).toBe(200)
   })
 })
