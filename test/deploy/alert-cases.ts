@@ -92,6 +92,10 @@ const gauge = (name: string) => (value: number) => ({ [ofPod(name)]: steady(valu
 
 const MEMBER_CASES: readonly AlertCase[] = [
   when('a healthy cluster', {}),
+  ...limit('ConnectionsRefused', 1, 0, (step) => ({
+    [ofPod('quorate_connections_closed_total', 0, ', limit="max-connections"')]: rising(step, 5),
+    [ofPod('quorate_connections_closed_total', 0, ', limit="idle-timeout"')]: rising(1),
+  })),
   when('a member that is down', down(0), 'MemberDown'),
   when('a member that restarts', { [ofPod('up')]: '1x58 0 0 1' }),
   when('a pod that is gone', gone(0), 'MemberMissing'),

@@ -112,6 +112,12 @@ groups:
         annotations:
           summary: '{{ $labels.instance }} uses {{ $value | humanizePercentage }} of its file descriptors'
 
+      - alert: QuorateConnectionsRefused
+        expr: increase(quorate_connections_closed_total{limit=~"(max|peer)-connections"}[10m]) > 0
+        labels: { severity: warning }
+        annotations:
+          summary: '{{ $labels.instance }} refuses connections at its limit {{ $labels.limit }}'
+
       - alert: QuorateBackupHole
         expr: quorate_backup_holes > 0
         labels: { severity: warning }
