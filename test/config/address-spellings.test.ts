@@ -33,7 +33,7 @@ describe.each([
     expect(clusterOf(one, `a=${one},b=${other}`)).toEqual({ ok: false, message })
   })
 
-  test('are dialed at the same address', () => {
+  test('lead the dialer to the same address', () => {
     for (const url of [one, other]) expect(peerAddressOf(url)).toMatchObject({ host, port: 2380 })
   })
 

@@ -2,6 +2,7 @@
 
 import { once } from 'node:events'
 import { readFileSync } from 'node:fs'
+import { get } from 'node:http'
 import { createConnection, createServer, type AddressInfo } from 'node:net'
 import { expect, onTestFinished, test, vi } from 'vitest'
 import { setTcpOptions } from '../../src/base/tcp-options.ts'
@@ -59,7 +60,11 @@ test('one client URL may use all connections, and the limit holds for all URLs t
   await using first = await connect({ endpoints })
   await using second = await connect({ endpoints })
   await Promise.all([first.put('a', '1'), second.put('b', '1')])
-  await expect(fetch(`${other}/version`)).rejects.toThrow('fetch failed')
+  await expect(once(get(`${other}/version`), 'response')).rejects.toMatchObject({
+    code: 'ECONNRESET',
+  })
   await second.close()
-  await expect.poll(async () => (await fetch(`${other}/version`)).status).toBe(200)
+  await expect
+    .poll(() => once(get(`${other}/version`, { agent: false }), 'response'))
+    .toMatchObject([{ statusCode: 200 }])
 })

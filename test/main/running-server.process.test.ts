@@ -1,6 +1,6 @@
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
-import { existsSync, readdirSync } from 'node:fs'
+import { existsSync, readdirSync, readFileSync } from 'node:fs'
 import { readFile, writeFile } from 'node:fs/promises'
 import { get, request, type IncomingMessage } from 'node:http'
 import { connect as connectHttp2 } from 'node:http2'
@@ -34,7 +34,7 @@ function configOf(dataDirectory: string, flags: Readonly<Record<string, string>>
     ...flags,
   }
   const words = Object.entries(given).map(([flag, value]) => `--${flag}=${value}`)
-  const parsed = parseCommandLine(words, {}, () => Buffer.alloc(0))
+  const parsed = parseCommandLine(words, {}, (path) => readFileSync(path))
   if (parsed.type !== 'run') throw new Error('the settings are wrong')
   return parsed.config
 }
