@@ -84,6 +84,10 @@ export class ClientSockets {
     }
   }
 
+  get hasHttpRequests(): boolean {
+    return this.#listeners.some(({ hasHttpRequests }) => hasHttpRequests)
+  }
+
   get traffic(): number {
     return this.#listeners.reduce((sum, { traffic }) => sum + traffic, 0)
   }

@@ -160,10 +160,12 @@ export class RunningServer {
     this.server.endStreams()
     // A call cannot finish if the other members are stopping too.
     const canCommit = handsOver || this.server.view.applier.membership.members.length === 1
+    const { sockets } = this.#parts
     await this.#drain.run(this.#closeSockets(canCommit ? DRAIN_LIMIT_MS : QUIET_MS), {
-      hasRunningCalls: () => this.server.metrics.calls.running.some(endsByItself),
-      traffic: () => this.#parts.sockets.traffic,
-      disconnect: () => this.#parts.sockets.disconnect(),
+      hasRunningCalls: () =>
+        sockets.hasHttpRequests || this.server.metrics.calls.running.some(endsByItself),
+      traffic: () => sockets.traffic,
+      disconnect: () => sockets.disconnect(),
     })
     // The backup ends after the last write that a client was told of.
     await stopJobs(this.server)

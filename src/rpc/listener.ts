@@ -13,7 +13,7 @@
  */
 
 import { once } from 'node:events'
-import type { Server as HttpServer } from 'node:http'
+import type { IncomingMessage, Server as HttpServer, ServerResponse } from 'node:http'
 import { createServer, type AddressInfo, type Server, type Socket } from 'node:net'
 import type { Duplex } from 'node:stream'
 import { CountedWarnings } from '../base/counted-warnings.ts'
@@ -128,6 +128,8 @@ export class Listener {
   #held: Socket[] | undefined
   #tls: TlsAcceptor | undefined
   readonly #address: ListenAddress
+  /** The connections on which `#httpServer` has begun a request and not finished its response. */
+  readonly #answering = new Set<Socket>()
   #isClosing = false
   #onLastSocketClosed: (() => void) | undefined
 
@@ -149,6 +151,11 @@ export class Listener {
       closed: this.#closed,
     }
     this.#httpServer = createNodeHttpServer(http, () => this.#isClosing)
+    const track = ({ socket }: IncomingMessage, response: ServerResponse): void => {
+      this.#answering.add(socket)
+      response.once('close', () => this.#answering.delete(socket))
+    }
+    this.#httpServer.on('request', track).on('checkContinue', track)
     this.#http1 = new Http1Connections({
       ...http,
       onOther: (socket) => serveOn(this.#httpServer, socket),
@@ -193,6 +200,11 @@ export class Listener {
   /** The bound port, which is useful when port 0 was requested. */
   get port(): number {
     return (this.#server.address() as AddressInfo).port
+  }
+
+  /** Whether an HTTP/1 request is in flight. Valid once `close` has ended the idle connections. */
+  get hasHttpRequests(): boolean {
+    return this.#http1.size + this.#answering.size > 0
   }
 
   /** The bytes that the open connections have read and written. */

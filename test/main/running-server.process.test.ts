@@ -368,8 +368,19 @@ describe('a slow disk', () => {
       await expect.poll(() => server.extraStopMs).toBeGreaterThan(1000)
       return append(block)
     }
-    const put = request(server.config.advertiseClientUrls[0]?.href ?? '', PUT).end(BODY)
-    const [response] = (await once(put, 'response')) as [IncomingMessage]
-    expect(response.resume().statusCode).toBe(200)
+    const client = new Etcd3({ hosts: server.config.advertiseClientUrls[0]?.href ?? '' })
+    onTestFinished(() => client.close())
+    expect((await client.put('a').value('1')).header.revision).toBe('2')
   })
+})
+
+test('a stop waits for the body of a request that has begun', async () => {
+  const server = await mustStart(configOf(await temporaryDirectory()))
+  const url = `${server.config.advertiseClientUrls[0]?.href}/v3/kv/put`
+  const put = request(url, { method: 'POST', headers: { expect: '100-continue' } })
+  await once(put, 'continue')
+  void server.stop()
+  await expect.poll(() => server.extraStopMs).toBeGreaterThan(1000)
+  const [response] = (await once(put.end('{"key":"YQ=="}'), 'response')) as [IncomingMessage]
+  expect(response.resume().statusCode).toBe(200)
 })

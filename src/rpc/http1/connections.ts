@@ -33,6 +33,10 @@ export class Http1Connections {
     this.#tickMs = Math.min(headersTimeoutMs, bodyTimeoutMs, keepAliveTimeoutMs) / TICKS
   }
 
+  get size(): number {
+    return this.#connections.size
+  }
+
   add(socket: Socket): void {
     const connection = new Http1Connection(socket, {
       ...this.#options,
