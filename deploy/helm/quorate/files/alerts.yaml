@@ -113,7 +113,7 @@ groups:
           summary: '{{ $labels.instance }} uses {{ $value | humanizePercentage }} of its file descriptors'
 
       - alert: QuorateConnectionsRefused
-        expr: increase(quorate_connections_closed_total{limit=~"(max|peer)-connections"}[10m]) > 0
+        expr: increase(quorate_connections_closed_total{job=~".*quorate.*", limit=~"(max|peer)-connections"}[10m]) > 0
         labels: { severity: warning }
         annotations:
           summary: '{{ $labels.instance }} refuses connections at its limit {{ $labels.limit }}'
