@@ -29,6 +29,7 @@ export function metricFacts(page: string): MetricFacts & { readonly memberId: st
     ...peers,
     followers: followerFacts(page),
     peerUrls: [...page.matchAll(PEER_URLS)].map(([, url = '']) => url),
+    refusedConnections: valueOf('quorate_connections_closed_total{limit="max-connections"}'),
     quotaBytes: valueOf('etcd_server_quota_backend_bytes'),
     keyMemoryBytes: valueOf('quorate_key_memory_bytes'),
     keyMemoryLimitBytes: valueOf('quorate_key_memory_limit_bytes'),

@@ -75,6 +75,8 @@ export interface MetricFacts {
   readonly followers?: readonly FollowerFacts[]
   /** Its peer URLs according to its settings. Empty for etcd, and up to 0.5.0. */
   readonly peerUrls?: readonly string[]
+  /** Client connections refused at the limit since the server started. */
+  readonly refusedConnections?: number | undefined
   readonly quotaBytes: number | undefined
   /** Undefined for etcd, and up to 0.5.0. */
   readonly keyMemoryBytes?: number | undefined

@@ -63,7 +63,8 @@ export function reachability(facts: ClusterFacts): Verdict[] {
         : 'Check that the server runs, and that --endpoints and the TLS flags are right.',
     )
   })
-  if (!members.ok) return [...silent, { subject: 'other members', reason: members.reason }]
+  const unserved = [...silent, ...servers.flatMap((server) => refusals(facts, server))]
+  if (!members.ok) return [...unserved, { subject: 'other members', reason: members.reason }]
   const unstarted = members.value
     .filter(({ clientUrls }) => clientUrls.length === 0)
     .map(({ id }) =>
@@ -73,9 +74,20 @@ export function reachability(facts: ClusterFacts): Verdict[] {
       ),
     )
   return [
-    ...silent,
+    ...unserved,
     ...unstarted,
     ...servers.flatMap((server) => moved(facts, members.value, server)),
+  ]
+}
+
+function refusals(facts: ClusterFacts, server: ServerFacts): Verdict[] {
+  const count = (server.metrics.ok ? server.metrics.value.refusedConnections : undefined) ?? 0
+  if (count === 0) return []
+  return [
+    warning(
+      `${serverName(facts, server)} has reached its limit of client connections, and has refused ${grouped(count)} since it started.`,
+      'Raise --max-connections or its limit of open files, or find the client that leaks connections.',
+    ),
   ]
 }
 

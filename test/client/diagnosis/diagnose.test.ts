@@ -78,6 +78,7 @@ test.for<[Check, string, string, facts.ClusterFacts]>([
   ['voters', 'warning', 'has 2 voters', cluster({}, {})],
   ['reachability', 'warning', 'n3 (http://n3:2379) cannot be reached', cluster({}, {}, DOWN)],
   ['reachability', 'warning', 'status in time', cluster({}, {}, { status: TIMED_OUT })],
+  ['reachability', 'warning', 'has refused 3', cluster({ metrics: { refusedConnections: 3 } })],
   ['reachability', 'critical', 'from here: refused', cluster(DOWN)],
   [
     'reachability',

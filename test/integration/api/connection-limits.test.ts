@@ -4,6 +4,7 @@ import { writeFileSync } from 'node:fs'
 import { connect } from 'node:net'
 import { join } from 'node:path'
 import { afterAll, beforeAll, expect, test } from 'vitest'
+import { metricFacts } from '../../../src/cli/doctor/metric-facts.ts'
 import { dataFrame } from '../../../src/peer/frame.ts'
 import { MAX_HELLO_BYTES } from '../../../src/peer/limits.ts'
 import { TestBed, type RunningServer } from '../../support/processes/test-bed.ts'
@@ -34,6 +35,7 @@ test('connections above what ulimit -n allows are refused, explained and counted
   await expect.poll(() => server.child.output).toMatch(/--max-connections.*ulimit -n.*open\D+64/)
   for (const socket of sockets) socket.destroy()
   await expect.poll(metrics).toMatch(/connections_closed_total\{limit="max-connections"\} [1-9]/)
+  expect(metricFacts(await metrics()).refusedConnections).toBeGreaterThan(0)
 })
 
 test('a peer connection that sends an oversized frame is counted in /metrics', async () => {
