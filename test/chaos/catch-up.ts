@@ -12,7 +12,7 @@ import { leaderOf } from './targets.ts'
 
 /** The proxy holds 256 KiB, so this allows about 3 MB a second. */
 const DELAY_MS = 100
-/** At most 0.8 MB a second. That fills the leader's window several times during a snapshot. */
+/** 0.8 MB a second. That fills the leader's window several times during a snapshot. */
 const VALUE_BYTES = 80_000
 const WRITE_EVERY_MS = 100
 
@@ -20,10 +20,10 @@ async function returnSlowly(site: Site, draws: SeededRandom): Promise<Disturbanc
   const member = (await untilSnapshot(site, draws)).touches.members![0]!
   const termBefore = (await member.status().catch(() => undefined))?.term ?? 0
   const before = snapshotsOf(member)
-  let count = 0
-  const stopWriting = untilUndone(async () => {
-    const value = `${count++}`.padEnd(VALUE_BYTES, '.')
-    await site.perform({ type: 'put', key: '/ballast/steady', value })
+  const puts: Promise<boolean>[] = []
+  const stopWriting = await untilUndone(site, async () => {
+    const value = `${puts.length}`.padEnd(VALUE_BYTES, '.')
+    puts.push(site.perform({ type: 'put', key: '/ballast/steady', value }))
     await site.elapse(WRITE_EVERY_MS)
   })
   const slowLink = isolate(site, member, { type: 'delay', ms: () => DELAY_MS })
@@ -37,6 +37,7 @@ async function returnSlowly(site: Site, draws: SeededRandom): Promise<Disturbanc
   const undo = async (): Promise<void> => {
     await slowLink.undo()
     await stopWriting()
+    await Promise.all(puts)
   }
   return { touches: slowLink.touches, duty: { party: member.name, member, attempt }, undo }
 }

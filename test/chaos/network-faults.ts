@@ -117,7 +117,8 @@ async function stallInFrames(site: Site, draws: SeededRandom): Promise<Disturban
 /** Isolates a follower until the log entries that it needs are gone. */
 export async function untilSnapshot(site: Site, draws: SeededRandom): Promise<Disturbance> {
   const victim = await followerOf(site, draws)
-  const isolation = isolate(site, victim, HOLD)
+  // The leader keeps its log for a follower that still seems connected.
+  const isolation = isolate(site, victim, REFUSE)
   const before = await appliedBy(site, victim)
   const endAt = performance.now() + MISSED_TIMEOUT_MS
   while ((await appliedBy(site, victim)) < before + MISSED && performance.now() < endAt) {

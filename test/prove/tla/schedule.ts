@@ -82,6 +82,7 @@ function tracedPlan(seed: number): Plan {
     preVote: draws.chance(0.7),
     snapshotCount: draws.pick([2, 2, 4, 1000]),
     catchUpEntries: draws.pick([0, 1]),
+    limits: { ...plan.limits, logCacheBytes: seed % 2 === 0 ? 0 : undefined },
     quotaBytes: 0,
     clients: [client],
     watchers: [],
