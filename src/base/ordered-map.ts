@@ -15,12 +15,12 @@
  * depth; live and newest are exact; only the root may be empty. A node that shrinks merges with a
  * neighbour when both fit into one.
  *
- * In a large map the keys of most leaves are packed into one string, and are unpacked when a
- * key is deleted.
+ * In a large map the keys of most leaves are packed into one string. A deletion unpacks its leaf
+ * until the next deletion in another packed leaf.
  */
 
 import { assert } from './assert.ts'
-import type { Key } from './key.ts'
+import { EMPTY_KEY, type Key } from './key.ts'
 import { PackedKeys } from './packed-keys.ts'
 import { checkNode } from './tree-check.ts'
 import {
@@ -36,12 +36,17 @@ import {
   NODE_KEYS_MAX,
   packed,
   PackedLeaf,
+  pageWasteBytes,
   removeAt,
   removeChild,
+  savedBytes,
   setAggregates,
+  SLOT_BYTES,
   splitBranch,
   splitLeaf,
+  STRING_BYTES,
   unpacked,
+  WASTEFUL_KEY_BYTES,
 } from './tree-nodes.ts'
 import { childAt, sweepNode, sweepNodeKeys } from './tree-sweeps.ts'
 import { countNode, keysOfNode, walkChanged, walkNewest, walkNode } from './tree-walks.ts'
@@ -74,6 +79,10 @@ export class OrderedMap<V> {
   #size: number
   #liveCount: number
   #keyBytes = 0
+  #savedBytes = 0
+  #wastedBytes = 0
+  /** The key whose deletion last unpacked a leaf. */
+  #unpackedAt: Key | undefined
   // Where the last `locate` ended: the branches from the root down with the slot taken in each,
   // the leaf, and the position in it. Kept in fields so that a put allocates nothing.
   readonly #path: Branch<V>[]
@@ -111,6 +120,31 @@ export class OrderedMap<V> {
   /** The total length of the keys. */
   get keyBytes(): number {
     return this.#keyBytes
+  }
+
+  /**
+   * Returns the map's memory, given that of its values. It is at least that of the unpacked keys which
+   * a map holds while it is filled, so that the same keys fit into the same memory again.
+   */
+  heapBytesWith(valueBytes: number): number {
+    const extraBytes = this.#wastedBytes + this.#size * (SLOT_BYTES + STRING_BYTES)
+    const unpackedBytes = valueBytes + this.#keyBytes + extraBytes
+    const unpackedShare = Math.min(1, this.#packedSizeMin / (this.#size || 1))
+    return Math.max(unpackedBytes - this.#savedBytes, unpackedBytes * unpackedShare)
+  }
+
+  /** Returns the map's own string for `key` if it has one, so that the caller need not keep a copy. */
+  shared(key: Key): Key | undefined {
+    this.locate(key)
+    this.#locatedKey = undefined
+    return this.#found && this.#leaf instanceof Leaf ? this.#leaf.at(this.#position) : undefined
+  }
+
+  /** Packs all leaves if the map is large, and returns whether it is. */
+  packIfLarge(): boolean {
+    if (this.#size < this.#packedSizeMin) return false
+    for (let next: Key | undefined = EMPTY_KEY; next !== undefined;) next = this.runFrom(next).next
+    return true
   }
 
   get(key: Key): V | undefined {
@@ -163,7 +197,10 @@ export class OrderedMap<V> {
     }
     this.#size++
     this.#keyBytes += key.length
+    this.#wastedBytes += pageWasteBytes(key.length)
+    this.#savedBytes -= savedBytes(this.#leaf)
     this.#leaf.insert(this.#position, key, value)
+    this.#savedBytes += savedBytes(this.#leaf)
     if (this.#leaf.keys.length > NODE_KEYS_MAX) this.#splitLeaf()
   }
 
@@ -173,14 +210,17 @@ export class OrderedMap<V> {
     this.#locatedKey = undefined
     if (!this.#found) return false
     const lost = this.#measure.live(value as V) ? 1 : 0
+    const wasPacked = this.#leaf instanceof PackedLeaf
     const leaf = this.#unpacked()
     removeAt(leaf.keys, this.#position)
     removeAt(leaf.values, this.#position)
     this.#size--
     this.#keyBytes -= key.length
+    this.#wastedBytes -= pageWasteBytes(key.length)
     this.#liveCount -= lost
     this.#refreshPath(this.#measure.stamp(value as V), lost)
     this.#mergePath()
+    if (wasPacked) this.#packPrevious(key)
     return true
   }
 
@@ -294,6 +334,8 @@ export class OrderedMap<V> {
     else this.#addAfterLeaf(leaf)
     this.#size += keys.length
     this.#keyBytes += keys.keyBytes
+    if (keys.keyBytes < WASTEFUL_KEY_BYTES) return
+    for (let i = 0; i < keys.length; i++) this.#wastedBytes += pageWasteBytes(leaf.at(i).length)
   }
 
   /** Asserts every invariant of the tree, in time linear in its size. For tests. */
@@ -307,6 +349,7 @@ export class OrderedMap<V> {
       return true
     })
     assert(keyBytes === this.#keyBytes, 'the length of the keys is exact')
+    assert(totals.saved === this.#savedBytes, 'the memory that packing saves is exact')
   }
 
   /** In a large map both halves are packed, except a new last leaf, where ascending inserts go. */
@@ -326,13 +369,25 @@ export class OrderedMap<V> {
     return leaf
   }
 
+  /** Otherwise, deleting one key in fifty would unpack the whole map. */
+  #packPrevious(deleted: Key): void {
+    const previous = this.#unpackedAt
+    this.#unpackedAt = deleted
+    if (previous === undefined || this.#size < this.#packedSizeMin) return
+    this.locate(previous)
+    this.#locatedKey = undefined
+    if (this.#leaf instanceof Leaf) this.#replaceLeaf(packed(this.#leaf))
+  }
+
   #replaceLeaf(leaf: Leaf<V> | PackedLeaf<V>): void {
+    this.#savedBytes += savedBytes(leaf) - savedBytes(this.#leaf)
     this.#leaf = leaf
     if (this.#depth === 0) this.#root = leaf
     else this.#path[this.#depth - 1]!.children[this.#slots[this.#depth - 1]!] = leaf
   }
 
   #addAfterLeaf(added: Leaf<V> | PackedLeaf<V>): void {
+    this.#savedBytes += savedBytes(added)
     let right: Node<V> = added
     let left: Node<V> = this.#leaf
     let separator = added.at(0)
@@ -420,6 +475,7 @@ export class OrderedMap<V> {
       append(left.newest, right.newest)
       append(left.keys, right.keys)
     } else if (!(left instanceof Branch) && !(right instanceof Branch)) {
+      this.#savedBytes -= savedBytes(left) + savedBytes(right)
       const merged = unpacked(left)
       append(merged.keys, unpacked(right).keys)
       append(merged.values, right.values)

@@ -9,6 +9,7 @@ import {
   newestOf,
   type Node,
   NODE_KEYS_MAX,
+  savedBytes,
 } from './tree-nodes.ts'
 import { childAt } from './tree-sweeps.ts'
 
@@ -16,6 +17,7 @@ interface Totals {
   readonly size: number
   readonly live: number
   readonly newest: number
+  readonly saved: number
   readonly height: number
 }
 
@@ -39,10 +41,11 @@ export function checkNode<V>(
     })
     assert(node.values.length === node.keys.length, 'a value for each key')
     const live = liveOf(node, measure)
-    return { size: node.keys.length, live, newest: newestOf(node, measure), height: 0 }
+    const saved = savedBytes(node)
+    return { size: node.keys.length, live, saved, newest: newestOf(node, measure), height: 0 }
   }
   assert(!isRoot || node.children.length > 1, 'a root branch has two children')
-  const totals = { size: 0, live: 0, newest: -Infinity, height: -1 }
+  const totals = { size: 0, live: 0, saved: 0, newest: -Infinity, height: -1 }
   node.children.forEach((_, i) => {
     const child = childAt(node, i, measure)
     const childStart = i === 0 ? start : node.keys[i]
@@ -51,6 +54,7 @@ export function checkNode<V>(
     assert(inside.newest === node.newest[i], 'newest of a child is exact')
     assert(totals.height === -1 || totals.height === inside.height, 'leaves have one depth')
     totals.size += inside.size
+    totals.saved += inside.saved
     totals.live += inside.live
     totals.newest = Math.max(totals.newest, inside.newest)
     totals.height = inside.height

@@ -7,6 +7,13 @@ import type { Key } from './key.ts'
 import { PackedKeys } from './packed-keys.ts'
 
 export const NODE_KEYS_MAX = 64
+/** A key's slot for its value, with its share of spare slots and of the nodes. */
+export const SLOT_BYTES = 16
+/** An unpacked key also has a string's header and padding, and a second slot. */
+export const STRING_BYTES = 32
+/** The usable part of a page of V8's heap. An object of over 128 KiB gets a page of its own size. */
+const PAGE_BYTES = 250 * 1024
+export const WASTEFUL_KEY_BYTES = 16 * 1024
 
 export interface ValueMeasure<V> {
   live(value: V): boolean
@@ -197,6 +204,19 @@ export function unpacked<V>(leaf: Leaf<V> | PackedLeaf<V>): Leaf<V> {
 
 export function packed<V>(leaf: Leaf<V>): PackedLeaf<V> {
   return new PackedLeaf(PackedKeys.of(leaf.keys), leaf.values)
+}
+
+/** Returns a key's share of the unusable end of its page, which holds only two keys of 90 kB. */
+export function pageWasteBytes(length: number): number {
+  if (length < WASTEFUL_KEY_BYTES || length > 128 * 1024) return 0
+  return Math.floor(PAGE_BYTES / Math.floor(PAGE_BYTES / length)) - length
+}
+
+/** Returns the memory that a leaf saves by being packed. */
+export function savedBytes<V>(leaf: Leaf<V> | PackedLeaf<V>): number {
+  if (leaf instanceof Leaf) return 0
+  const { length, keyBytes, prefix, text } = leaf.keys
+  return keyBytes + length * STRING_BYTES - prefix.length - text.length
 }
 
 export function splitLeaf<V>(leaf: Leaf<V>, inserted: number): Leaf<V> {

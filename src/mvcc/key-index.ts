@@ -71,6 +71,19 @@ export class KeyHistory {
   }
 }
 
+/** Returns the memory of an index in V8's heap, beside the slot that holds it. */
+export function heapBytesOf(index: KeyIndex | undefined): number {
+  if (index === undefined) return 0
+  // A number above 31 bits is an object of its own.
+  const boxBytes = newestMain(index) < 2 ** 31 ? 0 : 16
+  if (typeof index === 'number') return boxBytes
+  const { older } = index
+  const bytes = 64 + 2 * boxBytes
+  if (typeof older !== 'object') return older === undefined ? bytes : bytes + boxBytes
+  // An array that grows by `push` has a quarter more slots than it uses, on average.
+  return bytes + 48 + 8 * (older.length > EXACT_LENGTH_MAX ? 1.25 * older.length + 8 : older.length)
+}
+
 export function isLive(index: KeyIndex): boolean {
   return typeof index === 'number' || index.version !== TOMBSTONE
 }

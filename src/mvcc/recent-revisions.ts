@@ -16,16 +16,19 @@ export interface RevisionEvents {
   readonly events: readonly WatchEvent[]
 }
 
+/** The objects of one change. They outweigh a short record, and fill the heap that the keys need. */
+const CHANGE_BYTES = 200
+
 /** A committed revision. Its events are built lazily, because most are never read. */
 export class CommittedRevision implements RevisionEvents {
   readonly revision: number
-  /** The size of the records of all its changes. */
+  /** The size of the records of all its changes, and the objects of all but the first. */
   readonly recordBytes: number
   readonly #changes: readonly Change[]
   #events: readonly WatchEvent[] | undefined
 
   constructor({ revision, changes }: Commit) {
-    let recordBytes = 0
+    let recordBytes = CHANGE_BYTES * Math.max(0, changes.length - 1)
     for (const { record } of changes) recordBytes += record.length
     this.revision = revision
     this.recordBytes = recordBytes

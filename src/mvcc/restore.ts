@@ -55,36 +55,37 @@ export interface SavedIndex {
 export async function restoreIndex(
   backend: Backend,
   marks: StoreMarks,
-  onSlice?: () => Promise<void>,
+  onSlice?: (index: TreeIndex, sharedBytes: number) => Promise<void>,
   onLease?: OnRestoredLease,
   saved?: SavedIndex,
+  replaced?: TreeIndex,
 ): Promise<RestoredIndex> {
   const restore = new IndexRestore(backend, marks, onLease, saved)
   const start = saved && encodeRevisionParts(saved.revision + 1, 0, false)
+  let isPacked = false
   for await (const batch of backend.readAll(start)) {
-    for (const record of batch) restore.add(record)
-    await onSlice?.()
+    for (const record of batch) restore.add(record, replaced)
+    isPacked ||= saved === undefined && restore.index.packIfLarge()
+    await onSlice?.(restore.index, restore.sharedBytes)
   }
-  restore.finish()
   return { index: restore.index, leftovers: restore.leftovers }
 }
 
-/** Builds the index: `add` every record in revision order, then call `finish`. */
+/** Builds the index: `add` every record in revision order. */
 export class IndexRestore {
   readonly index: TreeIndex
   readonly leftovers: Leftovers
+  /** The length of the keys that the index shares with the one that it replaces. */
+  sharedBytes = 0
   readonly #backend: Pick<Backend, 'delete' | 'discard'>
   readonly #marks: StoreMarks
   readonly #onLease: OnRestoredLease | undefined
-  /** Keys whose newest entry so far is a tombstone below the compacted revision. */
-  readonly #deadKeys: Set<Key>
   /** The fields of the record that is being added. */
   readonly #kv: StoredFields
   /** The saved index may already contain records up to this revision; -1 without one. */
   readonly #savedUntil: number
   /** Later records are all added to the index. */
   readonly #indexCompactedRevision: number
-  #isIndexCompacted: boolean
 
   constructor(
     backend: Pick<Backend, 'delete' | 'discard'>,
@@ -99,12 +100,11 @@ export class IndexRestore {
     this.#backend = backend
     this.#marks = marks
     this.#onLease = onLease
-    this.#deadKeys = new Set()
     this.#kv = new StoredFields()
-    this.#isIndexCompacted = false
   }
 
-  add(record: BackendRecord): void {
+  /** The new index shares its keys with the `replaced` one, because both are in memory for a while. */
+  add(record: BackendRecord, replaced?: TreeIndex): void {
     const { revision, tombstone } = decodeRevision(record.key)
     if (revision.main > this.#marks.revision) {
       this.#backend.delete(record.key)
@@ -113,10 +113,13 @@ export class IndexRestore {
     if (isRevisionMark(record.value)) return
     const kv = this.#kv
     kv.read(record.value)
+    const shared = replaced?.shared(kv.key)
+    // The table of leases keeps the key too.
+    kv.key = shared ?? (kv.lease === 0n ? undefined : this.index.shared(kv.key)) ?? kv.key
     this.#onLease?.(kv.key, kv.lease)
     const isAfterCompaction = revision.main > this.#indexCompactedRevision
-    if (isAfterCompaction) this.#finishIndexCompaction()
     const known = this.index.locate(kv.key)
+    if (known === undefined && shared !== undefined) this.sharedBytes += shared.length
     if (revision.main <= this.#savedUntil && known !== undefined && hasEntry(known, revision))
       return
     if (known !== undefined && isAfterCompaction) {
@@ -127,18 +130,16 @@ export class IndexRestore {
     this.#setOldest(known, revision, tombstone)
   }
 
-  finish(): void {
-    this.#finishIndexCompaction()
-  }
-
   /** Sets a key's first entry: its last at or below the compacted revision, or its first above. */
   #setOldest(known: KeyIndex | undefined, { main, sub }: Revision, tombstone: boolean): void {
     const { key, version, createRevision } = this.#kv
     const isDead = tombstone && main < this.#marks.compactedRevision
-    if (isDead) this.#deadKeys.add(key)
-    else if (known !== undefined) this.#deadKeys.delete(key)
-    const wasLive = known !== undefined && isLive(known)
-    this.index.place(restoredIndex(main, sub, tombstone ? 0 : version, createRevision), wasLive)
+    const oldest = restoredIndex(main, sub, tombstone ? 0 : version, createRevision)
+    if (isDead && main <= this.#indexCompactedRevision) {
+      // At once, because the backend may hold more compacted keys than fit into memory.
+      this.#drop(oldest, Infinity)
+      this.index.delete(key)
+    } else this.index.place(oldest, known !== undefined && isLive(known))
   }
 
   /** Adds an entry above the compacted revision. It must follow the previous one without a gap. */
@@ -157,16 +158,6 @@ export class IndexRestore {
       version,
       expected: next.version,
     })
-  }
-
-  #finishIndexCompaction(): void {
-    if (this.#isIndexCompacted) return
-    this.#isIndexCompacted = true
-    for (const key of this.#deadKeys) {
-      this.#drop(this.index.get(key)!, Infinity)
-      this.index.delete(key)
-    }
-    this.#deadKeys.clear()
   }
 
   /** `nextMain` is the revision of the key's next record. */

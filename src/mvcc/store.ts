@@ -100,14 +100,22 @@ export class Store {
   static async restore(
     backend: Backend,
     marks: StoreMarks,
-    onSlice?: () => Promise<void>,
+    onSlice?: (index: TreeIndex, sharedBytes: number) => Promise<void>,
     onLease?: OnRestoredLease,
     saved?: SavedIndex,
+    replaced?: TreeIndex,
   ): Promise<Store> {
     const { revision, compactedRevision, finishedCompactRevision } = marks
     assert(finishedCompactRevision <= compactedRevision, 'only a marked compaction is finished')
     assert(compactedRevision <= revision, 'the compacted revision is not in the future')
-    const { index, leftovers } = await restoreIndex(backend, marks, onSlice, onLease, saved)
+    const { index, leftovers } = await restoreIndex(
+      backend,
+      marks,
+      onSlice,
+      onLease,
+      saved,
+      replaced,
+    )
     if (saved !== undefined) return new Store(backend, index, marks)
     const store = new Store(backend, index, {
       ...marks,

@@ -11,9 +11,9 @@ import { rangeEnd, rangeStart } from '../base/key-range.ts'
 import type { Key } from '../base/key.ts'
 import { OrderedMap, type OwnedRun, type Run } from '../base/ordered-map.ts'
 import {
-  countUpTo,
   compactKeyIndex,
   entriesOf,
+  heapBytesOf,
   isLive,
   isLiveAt,
   newestMain,
@@ -26,16 +26,21 @@ import {
   type KeyVersion,
 } from './key-index.ts'
 
-const MEASURE = { live: isLive, stamp: newestMain, swept: withTombstone }
+const SHARED_KEY_BYTES_MIN = 32
 
 export class TreeIndex {
   readonly #keys: OrderedMap<KeyIndex>
-  #versionCount = 0
-  /** The versions that the located key had. */
-  #locatedCount = 0
+  #versionBytes = 0
+  /** The memory of the versions that the located key had. */
+  #locatedBytes = 0
 
   constructor() {
-    this.#keys = new OrderedMap<KeyIndex>(MEASURE)
+    this.#keys = new OrderedMap<KeyIndex>({
+      live: isLive,
+      stamp: newestMain,
+      swept: (index, main, sub) =>
+        this.#counted(heapBytesOf(index), withTombstone(index, main, sub)),
+    })
   }
 
   /** The number of live keys. */
@@ -53,9 +58,18 @@ export class TreeIndex {
     return this.#keys.keyBytes
   }
 
-  /** The number of versions and tombstones of all keys. */
-  get versionCount(): number {
-    return this.#versionCount
+  /** The memory of the index. A sweep's tombstones count once their keys have been visited. */
+  get heapBytes(): number {
+    return this.#keys.heapBytesWith(this.#versionBytes)
+  }
+
+  /** See `OrderedMap.shared`. A short key is not worth the search. */
+  shared(key: Key): Key | undefined {
+    return key.length < SHARED_KEY_BYTES_MIN ? undefined : this.#keys.shared(key)
+  }
+
+  packIfLarge(): boolean {
+    return this.#keys.packIfLarge()
   }
 
   get(key: Key): KeyIndex | undefined {
@@ -65,32 +79,30 @@ export class TreeIndex {
   /** Restore only: returns the key's entries, and remembers its position for `place`. */
   locate(key: Key): KeyIndex | undefined {
     const index = this.#keys.locate(key)
-    this.#locatedCount = countOf(index)
+    this.#locatedBytes = heapBytesOf(index)
     return index
   }
 
   /** Restore only: sets the entries of the key that was just located. */
   place(index: KeyIndex, wasLive: boolean): void {
-    this.#versionCount += countOf(index) - this.#locatedCount
-    this.#keys.place(index, wasLive)
+    this.#keys.place(this.#counted(this.#locatedBytes, index), wasLive)
   }
 
   delete(key: Key): void {
-    this.#versionCount -= countOf(this.#keys.get(key))
+    this.#versionBytes -= heapBytesOf(this.#keys.get(key))
     this.#keys.delete(key)
   }
 
   /** Adds a put and returns the version it replaces. */
   put(key: Key, main: number, sub: number): KeyVersion | undefined {
-    this.#versionCount++
     const index = this.#keys.locate(key)
     if (index === undefined) {
-      this.#keys.place(withPut(undefined, main, sub), false)
+      this.#keys.place(this.#counted(0, withPut(undefined, main, sub)), false)
       return undefined
     }
     const wasLive = isLive(index)
     const previous = versionAt(index, key, Infinity)
-    this.#keys.place(withPut(index, main, sub), wasLive)
+    this.#keys.place(this.#counted(heapBytesOf(index), withPut(index, main, sub)), wasLive)
     return previous
   }
 
@@ -98,8 +110,7 @@ export class TreeIndex {
   tombstone(key: Key, main: number, sub: number): void {
     const index = this.#keys.locate(key)
     assert(index !== undefined, 'a tombstone is put on a known key')
-    this.#versionCount++
-    this.#keys.place(withTombstone(index, main, sub), true)
+    this.#keys.place(this.#counted(heapBytesOf(index), withTombstone(index, main, sub)), true)
   }
 
   /**
@@ -108,14 +119,11 @@ export class TreeIndex {
    */
   sweep(range: KeyRange, main: number, firstSub = 0): number {
     if (range.type === 'half-open' && range.end <= range.start) return 0
-    const count = this.#keys.sweep(rangeStart(range), rangeEnd(range), main, firstSub)
-    this.#versionCount += count
-    return count
+    return this.#keys.sweep(rangeStart(range), rangeEnd(range), main, firstSub)
   }
 
   /** Like `sweep`, for a sorted list of live keys. */
   sweepKeys(keys: readonly Key[], main: number): void {
-    this.#versionCount += keys.length
     this.#keys.sweepKeys(keys, main)
   }
 
@@ -158,7 +166,6 @@ export class TreeIndex {
     let next: Key | undefined
     const dropAndCount: DropRevision = (main, sub, tombstone) => {
       work++
-      this.#versionCount--
       drop(main, sub, tombstone)
     }
     this.#keys.ascend(start, undefined, (key, index) => {
@@ -168,7 +175,8 @@ export class TreeIndex {
       }
       work++
       // An index compaction does not change whether a remaining key is live, or its newest revision.
-      if (compactKeyIndex(index, revision, dropAndCount) === undefined) emptied.push(key)
+      const kept = this.#counted(heapBytesOf(index), compactKeyIndex(index, revision, dropAndCount))
+      if (kept === undefined) emptied.push(key)
       return true
     })
     for (const key of emptied) this.#keys.delete(key)
@@ -182,7 +190,7 @@ export class TreeIndex {
 
   /** Restore only: appends keys that sort after all others. See `OrderedMap.append`. */
   append(run: OwnedRun<KeyIndex>, size: number): void {
-    for (const index of run.values) this.#versionCount += countOf(index)
+    for (const index of run.values) this.#versionBytes += heapBytesOf(index)
     this.#keys.append(run, size)
   }
 
@@ -223,11 +231,17 @@ export class TreeIndex {
   /** Asserts the invariants of the tree. For tests. */
   verify(): void {
     this.#keys.verify()
-    const counted = this.dump().reduce((sum, { entries }) => sum + entries.length, 0)
-    assert(counted === this.#versionCount, 'the count of versions is exact', { counted })
+    let bytes = 0
+    this.#keys.ascend(undefined, undefined, (_key, index) => {
+      bytes += heapBytesOf(index)
+      return true
+    })
+    assert(bytes === this.#versionBytes, 'the memory of versions is exact', { bytes })
   }
-}
 
-function countOf(index: KeyIndex | undefined): number {
-  return index === undefined ? 0 : countUpTo(index, Infinity)
+  /** Counts the memory that an index has gained. Most change in place, so measure them first. */
+  #counted<Index extends KeyIndex | undefined>(bytesBefore: number, index: Index): Index {
+    this.#versionBytes += heapBytesOf(index) - bytesBefore
+    return index
+  }
 }

@@ -297,3 +297,13 @@ describe('OrderedMap', () => {
 function shuffled(keys: readonly Key[]): Key[] {
   return keys.map((_, i) => keys[(i * 2477) % keys.length]!)
 }
+
+it('a large map stays packed when scattered keys are deleted', () => {
+  const map = new OrderedMap<Item>(MEASURE, 100)
+  const keyAt = (n: number): Key => String(10_000 + n).padStart(100, 'k') as Key
+  for (let n = 0; n < 5000; n++) map.set(keyAt(n), { live: true, stamp: 1 })
+  expect(map.packIfLarge()).toBe(true)
+  for (let n = 0; n < 5000; n += 50) map.delete(keyAt(n))
+  map.verify()
+  expect(map.heapBytesWith(0) / map.size).toBeLessThan(30)
+})

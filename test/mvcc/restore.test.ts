@@ -111,3 +111,34 @@ describe.each([
     expect(left).toEqual([4, 5, 6])
   })
 })
+
+it('a restore holds no compacted key in memory after it has read its tombstone', async () => {
+  const backend = new MemoryBackend()
+  addPut(backend, 2, 2)
+  addTombstone(backend, 3)
+  const marks = { revision: 4, compactedRevision: 4, finishedCompactRevision: 4 }
+  const sizes: number[] = []
+  await Store.restore(backend, marks, async (index) => void sizes.push(index.size))
+  expect(sizes.at(-1)).toBe(0)
+})
+
+it('a restore shares a long key with the index that it replaces, and counts it once', async () => {
+  const backend = new MemoryBackend()
+  const key = keyFromText('k'.repeat(100))
+  for (const version of [1, 2]) {
+    const kv = { key, createRevision: 1, modRevision: version, version, value: Buffer.from('v') }
+    backend.put(encodeRevision({ main: version, sub: 0 }), encodeKeyValue({ ...kv, lease: 0n }))
+  }
+  const marks = { revision: 2, compactedRevision: -1, finishedCompactRevision: -1 }
+  const { index } = await Store.restore(backend, marks)
+  let shared = 0
+  await Store.restore(
+    backend,
+    marks,
+    async (_, bytes) => void (shared = bytes),
+    undefined,
+    undefined,
+    index,
+  )
+  expect(shared).toBe(100)
+})
