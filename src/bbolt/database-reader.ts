@@ -207,7 +207,8 @@ export class DatabaseReader {
     const table = this.#elements(leaf, first, count)
     const tableStart = leaf.start + PAGE_HEADER_BYTES + first * ELEMENT_BYTES
     let free = dataStart
-    return Array.from({ length: count }, (_, i) => {
+    const places: Place[] = []
+    for (let i = 0; i < count; i++) {
       const at = i * ELEMENT_BYTES
       const keyStart = tableStart + at + table.getUint32(at + 4, true)
       const keyBytes = table.getUint32(at + 8, true)
@@ -219,8 +220,14 @@ export class DatabaseReader {
         fail(`record ${first + i} of the leaf at byte ${leaf.start} is out of bounds`)
       }
       free = end
-      return { keyStart, valueStart, end, isBucket: table.getUint32(at, true) === BUCKET_FLAG }
-    })
+      places.push({
+        keyStart,
+        valueStart,
+        end,
+        isBucket: table.getUint32(at, true) === BUCKET_FLAG,
+      })
+    }
+    return places
   }
 
   #elements({ start, end, count }: Leaf, first: number, wanted: number): DataView {

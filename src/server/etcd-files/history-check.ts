@@ -1,6 +1,6 @@
 /**
  * Rejects the histories that a start would reject (mvcc/restore.ts), so that a restore fails now
- * instead of then. It builds no ordered index, which would take half of a restore's time.
+ * instead of then. It builds no ordered index, and takes about 30 bytes for a key of any length.
  */
 
 import { assert } from '../../base/assert.ts'
@@ -8,38 +8,52 @@ import { rangeCrc32c } from '../../base/crc32c.ts'
 import type { BackendRecord } from '../../base/ports.ts'
 import { isRevisionMark, StoredFields } from '../../mvcc/kv.ts'
 import { decodeRevision } from '../../mvcc/revision.ts'
+import { Column } from './column.ts'
 import { KeyNumbering } from './key-numbering.ts'
 
-/** The versions of keys that are not live. Compaction forgets a deleted key. */
-const DELETED = 0
-const UNKNOWN = -1
+/** The states of keys that are not live. Compaction forgets a deleted key. */
+const UNKNOWN = 0
+const DELETED = -1
+
+/** Condenses a live key's create revision and version into a positive number. */
+function liveState(createRevision: number, version: number): number {
+  return ((Math.imul(createRevision, 0x9e37_79b1) + version) & 0x3fff_ffff) + 1
+}
 
 export class HistoryCheck {
   readonly #keys = new KeyNumbering()
-  /** The newest version and the create revision of each key, by its number. */
-  readonly #versions: number[] = []
-  readonly #createRevisions: number[] = []
-  /** The lease of each key that has one, by its number. */
-  readonly #leases: (bigint | undefined)[] = []
+  readonly #states = new Column()
+  /** The two halves of each key's lease. */
+  readonly #leases = new Column()
+  readonly #lease = new DataView(new ArrayBuffer(8))
   /** The checksum of each key's newest record, or 0 if it is deleted. */
-  readonly #checksums: number[] = []
+  readonly #checksums = new Column()
+  #liveCount = 0
+  #checksum = 0
   readonly #fields = new StoredFields()
   #view: DataView = new DataView(new ArrayBuffer(0))
   #last = { main: -1, sub: 0 }
 
   /** The number of keys that are not deleted. */
   get liveCount(): number {
-    return this.#versions.reduce((count, version) => (version > DELETED ? count + 1 : count), 0)
+    return this.#liveCount
   }
 
   /** Identifies the keys that are not deleted, with their values and revisions. */
   get checksum(): number {
-    return this.#checksums.reduce((sum, checksum) => (sum + checksum) >>> 0, 0)
+    return this.#checksum >>> 0
   }
 
   /** The leases of the keys that are not deleted. */
   get leasesInUse(): ReadonlySet<bigint> {
-    return new Set(this.#leases.filter((lease) => lease !== undefined))
+    const leases = new Set<bigint>()
+    for (let number = 0; number < this.#keys.size; number++) {
+      this.#lease.setInt32(0, this.#leases.get(2 * number))
+      this.#lease.setInt32(4, this.#leases.get(2 * number + 1))
+      leases.add(this.#lease.getBigInt64(0))
+    }
+    leases.delete(0n)
+    return leases
   }
 
   /** Takes the records in key order. Throws an AssertionError if one is missing. */
@@ -52,19 +66,27 @@ export class HistoryCheck {
     this.#fields.read(value)
     const { version, createRevision, lease } = this.#fields
     const number = this.#keys.numberOf(this.#fields.key)
-    const previous = this.#versions[number] ?? UNKNOWN
+    const previous = this.#states.get(number)
     if (previous !== UNKNOWN && main > compactedRevision) {
-      const created = previous === DELETED ? main : this.#createRevisions[number]
-      const follows = tombstone
-        ? previous !== DELETED
-        : version === previous + 1 && createRevision === created
+      const follows =
+        previous === DELETED
+          ? !tombstone && version === 1 && createRevision === main
+          : tombstone || previous === liveState(createRevision, version - 1)
       if (!follows) assert(false, 'no record is missing in the backend', { main, version })
     }
-    if (!tombstone) this.#versions[number] = version
-    else this.#versions[number] = main < compactedRevision ? UNKNOWN : DELETED
-    this.#createRevisions[number] = createRevision
-    this.#checksums[number] = tombstone ? 0 : this.#checksumOf(value)
-    this.#leases[number] = lease === 0n ? undefined : lease
+    const deadState = main < compactedRevision ? UNKNOWN : DELETED
+    this.#states.set(number, tombstone ? deadState : liveState(createRevision, version))
+    this.#liveCount += (tombstone ? 0 : 1) - (previous > 0 ? 1 : 0)
+    const checksum = tombstone ? 0 : this.#checksumOf(value)
+    this.#checksum = (this.#checksum + checksum - this.#checksums.get(number)) | 0
+    this.#checksums.set(number, checksum)
+    if (lease !== 0n || previous > 0) this.#setLease(number, lease)
+  }
+
+  #setLease(number: number, lease: bigint): void {
+    this.#lease.setBigInt64(0, lease)
+    this.#leases.set(2 * number, this.#lease.getInt32(0))
+    this.#leases.set(2 * number + 1, this.#lease.getInt32(4))
   }
 
   /** Most records share a buffer with the one before, and a view of it saves a third of the time. */

@@ -1,87 +1,81 @@
 /**
- * Numbers keys in order of first appearance. This is a hash table in typed arrays: a Map holds at
- * most 2^24 keys, and its strings would keep the GC busy.
+ * Numbers keys in order of first appearance, in about 20 bytes for a key of any length.
+ *
+ * It keeps only a fingerprint of each key: the XOR of 96 random bits for each byte and its position
+ * (tabulation hashing). Whatever the keys are, the chance that any two of a billion share one is
+ * below 1 in 10^11.
  */
 
+import { createHash, randomFillSync } from 'node:crypto'
 import type { Key } from '../../base/key.ts'
+import { Column } from './column.ts'
 
-const FIRST_SLOTS = 1024
-const FNV_PRIME = 0x0100_0193
+/** A longer key is replaced by its SHA-256. */
+const TABULATED_BYTES = 256
+
+let randomWords: Int32Array | undefined
 
 export class KeyNumbering {
-  /** Random, so that no set of keys is sure to collide. */
-  readonly #seed = Math.floor(Math.random() * 2 ** 32)
-  /** Each slot has a hash and the key's number plus one. At least half of the slots are free. */
-  #slots = new Int32Array(2 * FIRST_SLOTS)
-  /** The bytes of all keys. Key n lies between `#ends[n]` and `#ends[n + 1]`. */
-  #bytes = new Uint8Array(FIRST_SLOTS)
-  readonly #ends = [0]
+  readonly #words = (randomWords ??= randomFillSync(new Int32Array(3 * 256 * TABULATED_BYTES)))
+  /** A hash table with chains. A link is a key's number plus one, and 0 ends a chain. */
+  readonly #buckets = new Column()
+  #bucketCount = 1024
+  /** Four words for each key: its fingerprint, and the link to the next key in its bucket. */
+  readonly #entries = new Column()
+  #size = 0
 
   get size(): number {
-    return this.#ends.length - 1
+    return this.#size
   }
 
   /** A new key gets the number `size`. */
   numberOf(key: Key): number {
-    const slots = this.#slots
-    const hash = this.#hashOf(key)
-    let at = slotOf(slots, hash)
-    for (; slots[at + 1] !== 0; at = nextSlot(slots, at)) {
-      const number = (slots[at + 1] ?? 0) - 1
-      if (slots[at] === hash && this.#equals(number, key)) return number
+    const isLong = key.length > TABULATED_BYTES
+    const text = isLong ? createHash('sha256').update(key, 'latin1').digest('binary') : key
+    const words = this.#words
+    // A long key must differ from a short key that equals its digest.
+    let a = isLong ? 1 : 0
+    let b = 0
+    let c = 0
+    for (let i = 0; i < text.length; i++) {
+      const at = 3 * (256 * i + text.charCodeAt(i))
+      a ^= words[at] ?? 0
+      b ^= words[at + 1] ?? 0
+      c ^= words[at + 2] ?? 0
     }
-    this.#append(key)
-    slots[at] = hash
-    slots[at + 1] = this.size
-    if (4 * this.size > slots.length) this.#slots = doubled(slots)
-    return this.size - 1
+    return this.#find(a, b, c) ?? this.#add(a, b, c)
   }
 
-  #hashOf(key: Key): number {
-    let hash = this.#seed
-    for (let i = 0; i < key.length; i++) hash = Math.imul(hash ^ key.charCodeAt(i), FNV_PRIME)
-    // The low bits choose the slot, and so far depend only on the low bits of each byte.
-    return hash ^ (hash >>> 15)
-  }
-
-  #equals(number: number, key: Key): boolean {
-    const start = this.#ends[number] ?? 0
-    if (this.#ends[number + 1] !== start + key.length) return false
-    for (let i = 0; i < key.length; i++) {
-      if (this.#bytes[start + i] !== key.charCodeAt(i)) return false
+  #find(a: number, b: number, c: number): number | undefined {
+    const entries = this.#entries
+    for (let link = this.#buckets.get(a & (this.#bucketCount - 1)); link !== 0;) {
+      const at = 4 * (link - 1)
+      if (entries.get(at) === a && entries.get(at + 1) === b && entries.get(at + 2) === c)
+        return link - 1
+      link = entries.get(at + 3)
     }
-    return true
+    return undefined
   }
 
-  #append(key: Key): void {
-    const start = this.#ends[this.size] ?? 0
-    const end = start + key.length
-    if (end > this.#bytes.length) {
-      const larger = new Uint8Array(Math.ceil(1.5 * end))
-      larger.set(this.#bytes)
-      this.#bytes = larger
-    }
-    for (let i = 0; i < key.length; i++) this.#bytes[start + i] = key.charCodeAt(i)
-    this.#ends.push(end)
+  #add(a: number, b: number, c: number): number {
+    if (this.#size === this.#bucketCount) this.#doubleBuckets()
+    const number = this.#size++
+    this.#entries.set(4 * number, a)
+    this.#entries.set(4 * number + 1, b)
+    this.#entries.set(4 * number + 2, c)
+    this.#link(number)
+    return number
   }
-}
 
-function slotOf(slots: Int32Array, hash: number): number {
-  return (hash << 1) & (slots.length - 1)
-}
-
-function nextSlot(slots: Int32Array, at: number): number {
-  return (at + 2) & (slots.length - 1)
-}
-
-function doubled(slots: Int32Array): Int32Array<ArrayBuffer> {
-  const larger = new Int32Array(2 * slots.length)
-  for (let from = 0; from < slots.length; from += 2) {
-    if (slots[from + 1] === 0) continue
-    let at = slotOf(larger, slots[from] ?? 0)
-    while (larger[at + 1] !== 0) at = nextSlot(larger, at)
-    larger[at] = slots[from] ?? 0
-    larger[at + 1] = slots[from + 1] ?? 0
+  #link(number: number): void {
+    const bucket = this.#entries.get(4 * number) & (this.#bucketCount - 1)
+    this.#entries.set(4 * number + 3, this.#buckets.get(bucket))
+    this.#buckets.set(bucket, number + 1)
   }
-  return larger
+
+  #doubleBuckets(): void {
+    for (let bucket = 0; bucket < this.#bucketCount; bucket++) this.#buckets.set(bucket, 0)
+    this.#bucketCount *= 2
+    for (let number = 0; number < this.#size; number++) this.#link(number)
+  }
 }

@@ -1,7 +1,9 @@
+import { createHash } from 'node:crypto'
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
 
 import { AssertionError } from '../../../src/base/assert.ts'
+import { crc32c } from '../../../src/base/crc32c.ts'
 import type { Key } from '../../../src/base/key.ts'
 import type { BackendRecord } from '../../../src/base/ports.ts'
 import { EMPTY_VALUE, encodeFields, encodeTombstone } from '../../../src/mvcc/kv.ts'
@@ -58,7 +60,6 @@ test('a restore rejects the same histories as a start, and counts the same keys'
       }
       const restore = new IndexRestore({ delete: () => undefined, discard: () => undefined }, marks)
       for (const record of records) restore.add(record)
-      restore.finish()
       return restore.index.liveCount
     })
     const atRestore = outcomeOf(() => {
@@ -74,11 +75,38 @@ test('a restore rejects the same histories as a start, and counts the same keys'
 })
 
 test('every key keeps its own number, even among keys whose hashes collide', () => {
-  // Among 300,000 keys, about ten pairs share their 32-bit hash.
+  // Among 300,000 keys, about ten pairs share the first word of their fingerprint.
   const keys = Array.from({ length: 300_000 }, (_, i) => `\xff${Math.sqrt(i)}` as Key)
   const numbering = new KeyNumbering()
   const isNumbered = (key: Key, i: number): boolean => numbering.numberOf(key) === i
   expect(keys.every(isNumbered)).toBe(true)
   expect(keys.every(isNumbered)).toBe(true)
   expect(numbering.size).toBe(keys.length)
+})
+
+test('long keys are told apart, and are not kept in memory', () => {
+  const numbering = new KeyNumbering()
+  const keyAt = (n: number): Key => String(n).padStart(20_000, 'k') as Key
+  const before = process.memoryUsage().arrayBuffers
+  for (let n = 0; n < 500; n++) numbering.numberOf(keyAt(n))
+  expect(process.memoryUsage().arrayBuffers - before).toBeLessThan(1_000_000)
+  expect(numbering.numberOf(keyAt(7))).toBe(7)
+  expect(numbering.numberOf(createHash('sha256').update(keyAt(7)).digest('binary') as Key)).toBe(
+    500,
+  )
+})
+
+test('the checksum and the leases are those of the newest records of live keys', () => {
+  const check = new HistoryCheck()
+  let main = 2 ** 40
+  const put = (key: string, lease: bigint): Uint8Array => {
+    const value = encodeFields(key as Key, 2, ++main, 1, EMPTY_VALUE, lease)
+    check.add({ key: encodeRevisionParts(main, 0, false), value }, Infinity)
+    return value
+  }
+  for (const key of ['a', 'b', 'c']) put(key, 1n)
+  const [a, b] = [put('a', 0n), put('b', 5n - 2n ** 62n)]
+  check.add({ key: encodeRevisionParts(++main, 0, true), value: encodeTombstone('c' as Key) }, 0)
+  expect(check.leasesInUse).toEqual(new Set([5n - 2n ** 62n]))
+  expect(check.checksum).toBe((crc32c(a) + crc32c(b)) >>> 0)
 })
