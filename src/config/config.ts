@@ -307,7 +307,7 @@ function toConfig(
     maxRequestBytes: Math.min(settings['max-request-bytes'], MAX_REQUEST_BYTES),
     maxTxnOps: settings['max-txn-ops'],
     maxConnections: settings['max-connections'],
-    memory: memoryBudgetOf(settings['memory-budget']),
+    memory: memoryBudgetOf(settings['memory-budget'], settings['memory-limit']),
     maxConcurrentStreams: settings['max-concurrent-streams'] || UNLIMITED_STREAMS,
     grpcEngine: settings['grpc-engine'],
     rpcThread: settings['rpc-thread'],

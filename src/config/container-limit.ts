@@ -7,6 +7,7 @@ import { readFileSync } from 'node:fs'
 import { posix } from 'node:path'
 
 const ROOT = '/sys/fs/cgroup'
+const INHERITED = /^hierarchical_memory_limit (\d+)$/m
 
 /** Returns the lowest limit of the process's group and those above it, or Infinity. */
 export function containerLimitBytes(read = readOrEmpty): number {
@@ -24,6 +25,9 @@ export function containerLimitBytes(read = readOrEmpty): number {
     for (const file of files) {
       least = Math.min(least, Number(read(posix.join(root, path, file))) || Infinity)
     }
+    // Only version 1 reports the limits of parents that the container cannot see.
+    const [, inherited] = INHERITED.exec(read(posix.join(root, path, 'memory.stat'))) ?? []
+    least = Math.min(least, Number(inherited) || Infinity)
     if (path === '/') return least
   }
 }

@@ -18,7 +18,12 @@ const GIB = 1024 * MIB
 export const BUDGET_BYTES_MIN = 128 * MIB
 /** The program's part of V8's heap. Keys may take a share of the rest, because a GC needs room too. */
 const PROGRAM_HEAP_BYTES = 24 * MIB
-const KEYS_HEAP_SHARE = 0.68
+const KEYS_HEAP_SHARE = { accepted: 0.8, loaded: 0.95 }
+/**
+ * V8 also aborts once a heap is 80% full, if collections then take most of the time. Their time grows
+ * with the number of objects, so each key or lease keeps some of the heap free.
+ */
+const GC_RESERVE = { bytesEach: 64, shareMax: 0.15 }
 /** Node, the compiled program, and the threads of the log and the backup. */
 const PROGRAM_BYTES = 64 * MIB
 /** The program, and a margin for connections, the allocator and the kernel's cache of files. */
@@ -73,6 +78,7 @@ export interface MemoryBudget {
   readonly garbageBytes: number
   /** The key index and the leases. Beyond it, the member raises the NOSPACE alarm. */
   readonly keyBytes: number
+  readonly keySource: MemoryBudget['source']
   /** The heap of the thread that checks values against schemas. */
   readonly schemaHeapBytes: number
 }
@@ -80,15 +86,19 @@ export interface MemoryBudget {
 /** Without a setting, the budget is the container's limit, or else the machine's memory. */
 export function memoryBudgetOf(
   settingBytes: number,
+  limitSettingBytes = 0,
   containerBytes = containerLimitBytes(),
   machineBytes = totalmem(),
 ): MemoryBudget {
-  const real =
+  const seen =
     containerBytes < machineBytes
       ? divide(containerBytes, 'container')
       : divide(machineBytes, 'machine')
-  // A setting sizes caches and queues. Keys may still take the memory that is really there.
-  return settingBytes > 0 ? { ...divide(settingBytes, 'setting'), keyBytes: real.keyBytes } : real
+  const isLower = limitSettingBytes > 0 && limitSettingBytes < seen.totalBytes
+  const real = isLower ? divide(limitSettingBytes, 'setting') : seen
+  // The budget's setting sizes caches and queues. Keys may still take the memory that is really there.
+  const { keyBytes, keySource } = real
+  return settingBytes > 0 ? { ...divide(settingBytes, 'setting'), keyBytes, keySource } : real
 }
 
 function divide(totalBytes: number, source: MemoryBudget['source']): MemoryBudget {
@@ -131,6 +141,7 @@ function divide(totalBytes: number, source: MemoryBudget['source']): MemoryBudge
     inflightBytes: shares.checkpointBytes,
     // The rest are limits on one thing, which may use the shares that are empty.
     keyBytes: Math.floor(Math.max(freeBytes / 2, (roomBytes * 3) / 4)),
+    keySource: source,
     longestResponseBytes: Math.floor(
       Math.max(Math.min(budgetBytes / 2, (freeBytes * 2) / 3), budgetBytes - 256 * MIB),
     ),
@@ -144,12 +155,28 @@ export function writeBufferFor(quotaBytes: number, maxBytes: number): number {
   return Math.min(wanted, maxBytes)
 }
 
-export function keyBytesInHeap(heapLimitBytes: number): number {
-  return Math.floor((heapLimitBytes - PROGRAM_HEAP_BYTES) * KEYS_HEAP_SHARE)
+/** `count` is the number of keys and leases. */
+export function keyBytesInHeap(heapLimitBytes: number, count: number): number {
+  return Math.floor(heapRoomBytes(heapLimitBytes, count) * KEYS_HEAP_SHARE.accepted)
+}
+
+export function loadableBytesInHeap(heapLimitBytes: number, count: number): number {
+  return heapRoomBytes(heapLimitBytes, count) * KEYS_HEAP_SHARE.loaded
+}
+
+function heapRoomBytes(heapLimitBytes: number, count: number): number {
+  // An empty member runs even in a heap that is smaller than the program's part.
+  const bytes = Math.max(heapLimitBytes - PROGRAM_HEAP_BYTES, heapLimitBytes / 8)
+  return bytes - Math.min(count * GC_RESERVE.bytesEach, bytes * GC_RESERVE.shareMax)
 }
 
 export function heapBytesForKeys(keyBytes: number): number {
-  return Math.ceil(keyBytes / KEYS_HEAP_SHARE) + PROGRAM_HEAP_BYTES
+  const share = KEYS_HEAP_SHARE.accepted * (1 - GC_RESERVE.shareMax)
+  return Math.ceil(keyBytes / share) + PROGRAM_HEAP_BYTES
+}
+
+export function heapFlagFor(keyBytes: number): string {
+  return `--max-old-space-size=${Math.ceil(heapBytesForKeys(keyBytes) / MIB)}`
 }
 
 const SIZE = /^(\d+(?:\.\d+)?) ?(?:([kmgt])(i?))?b?$/i

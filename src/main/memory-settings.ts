@@ -7,8 +7,9 @@
 import { existsSync, readdirSync, readFileSync, readlinkSync, realpathSync } from 'node:fs'
 import { dirname } from 'node:path'
 import { fileURLToPath } from 'node:url'
-import { getHeapStatistics, setFlagsFromString } from 'node:v8'
-import { heapBytesForKeys, type MemoryBudget } from '../config/memory-budget.ts'
+import { setFlagsFromString } from 'node:v8'
+import { heapLimitBytes } from '../config/heap-limit.ts'
+import { heapBytesForKeys, heapFlagFor, type MemoryBudget } from '../config/memory-budget.ts'
 
 type Environment = Readonly<Record<string, string | undefined>>
 type Execve = (file: string, words: readonly string[], env: Environment) => never
@@ -28,7 +29,7 @@ export function missingSettings(
   env: Environment,
   nodeFlags: readonly string[],
   { totalBytes, keyBytes }: Budget,
-  heapLimitBytes: number,
+  heapBytes: number,
 ): Record<string, string> {
   // By default each of some twenty threads keeps what it has freed, and so do large buffers.
   const isTight = totalBytes < TIGHT_BYTES
@@ -40,10 +41,9 @@ export function missingSettings(
   const missing = Object.fromEntries(Object.entries(allocator).filter(([name]) => !(name in env)))
   const { NODE_OPTIONS = '' } = env
   const wantedBytes = heapBytesForKeys(keyBytes)
-  if (wantedBytes <= heapLimitBytes || HEAP_FLAG.test([NODE_OPTIONS, ...nodeFlags].join()))
+  if (wantedBytes <= heapBytes || HEAP_FLAG.test([NODE_OPTIONS, ...nodeFlags].join()))
     return missing
-  const flag = `--max-old-space-size=${Math.ceil(wantedBytes / MIB)}`
-  return { ...missing, NODE_OPTIONS: `${NODE_OPTIONS} ${flag}`.trim() }
+  return { ...missing, NODE_OPTIONS: `${NODE_OPTIONS} ${heapFlagFor(keyBytes)}`.trim() }
 }
 
 /** Node 24's TurboFan takes up to 10 MiB for one function. Maglev still optimizes the code. */
@@ -59,8 +59,7 @@ export function relaunchWithSettings(budget: Budget): void {
     return setFlagsFromString('--max-old-space-size=0')
   }
   const { execve } = process as { execve?: Execve }
-  const limitBytes = getHeapStatistics().heap_size_limit
-  const missing = missingSettings(process.env, process.execArgv, budget, limitBytes)
+  const missing = missingSettings(process.env, process.execArgv, budget, heapLimitBytes())
   if (execve === undefined || Object.keys(missing).length === 0) return
   try {
     if (!isOwnProcess() || hasInheritedFiles(filesClosedByExec())) return

@@ -17,7 +17,7 @@ test.each([
   ['the machine, without a limit', 0, Infinity, { totalBytes: MACHINE, source: 'machine' }],
   ['the machine, if the limit is larger', 0, 2 ** 63, { totalBytes: MACHINE, source: 'machine' }],
 ])('the budget comes from %s', (_, setting, container, expected) => {
-  expect(memoryBudgetOf(setting, container, MACHINE)).toMatchObject(expected)
+  expect(memoryBudgetOf(setting, 0, container, MACHINE)).toMatchObject(expected)
 })
 
 test('the shares shrink with the budget, and stop growing on a large machine', () => {
@@ -27,7 +27,7 @@ test('the shares shrink with the budget, and stop growing on a large machine', (
 
 test('the shares and the program fit into every budget', () => {
   // These limit one thing, are counts, or lie within another share.
-  const others = /^(total|key|longestResponse|schemaHeap|inflight)Bytes$|^source$|Tables$|Reads$/
+  const others = /^(total|key|longestResponse|schemaHeap|inflight)Bytes$|[sS]ource$|Tables$|Reads$/
   const law = fc.property(fc.integer({ min: 128, max: 2 ** 20 }), (mib) => {
     const shares = Object.entries(memoryBudgetOf(mib * MIB)).filter(([name]) => !others.test(name))
     const sum = shares.reduce((bytes, [, share]) => bytes + Number(share), 0)
@@ -37,16 +37,25 @@ test('the shares and the program fit into every budget', () => {
 })
 
 test('a container below the lowest budget gets the shares of that budget', () => {
-  expect(memoryBudgetOf(0, 64 * MIB, MACHINE)).toEqual({
-    ...memoryBudgetOf(0, 128 * MIB, MACHINE),
+  expect(memoryBudgetOf(0, 0, 64 * MIB, MACHINE)).toEqual({
+    ...memoryBudgetOf(0, 0, 128 * MIB, MACHINE),
     totalBytes: 64 * MIB,
     source: 'container',
   })
 })
 
 test("keys may take three quarters of a container's room, whatever the budget's setting", () => {
-  const keyMib = (setting: number): number => memoryBudgetOf(setting, 512 * MIB).keyBytes / MIB
+  const keyMib = (setting: number): number => memoryBudgetOf(setting, 0, 512 * MIB).keyBytes / MIB
   expect([0, 128 * MIB, 4096 * MIB].map(keyMib)).toEqual([312, 312, 312])
+})
+
+test("--memory-limit stands in for a container's limit, and cannot raise one", () => {
+  const parsed = parseCommandLine(['--memory-limit=512MiB'], {}, () => Buffer.alloc(0))
+  expect(parsed).toMatchObject({
+    config: { memory: { totalBytes: 512 * MIB, keyBytes: 312 * MIB } },
+  })
+  expect(memoryBudgetOf(128 * MIB, 512 * MIB, Infinity, MACHINE).keyBytes).toBe(312 * MIB)
+  expect(memoryBudgetOf(0, 512 * MIB, 256 * MIB, MACHINE).keyBytes).toBe(120 * MIB)
 })
 
 const V1 = '5:cpu:/other\n4:blkio,memory:/docker/c1\n0::/\n'
@@ -74,6 +83,15 @@ test.each([
       'memory/docker/c1/memory.soft_limit_in_bytes': '64\n',
     },
     4096,
+  ],
+  [
+    'a parent that it cannot see',
+    V1,
+    {
+      'memory/memory.limit_in_bytes': '9223372036854771712\n',
+      'memory/memory.stat': 'rss 1\nhierarchical_memory_limit 512\nhierarchical_memsw_limit 900\n',
+    },
+    512,
   ],
   ['no group', '', {}, Infinity],
 ])('the limit of a container comes from %s', (_, groups, files: Record<string, string>, bytes) => {

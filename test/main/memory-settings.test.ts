@@ -4,7 +4,7 @@ import { hasInheritedFiles, missingSettings } from '../../src/main/memory-settin
 
 const MIB = 2 ** 20
 const missing = (env: Record<string, string>, mib: number, flags: string[] = []) =>
-  missingSettings(env, flags, memoryBudgetOf(0, mib * MIB), 259 * MIB)
+  missingSettings(env, flags, memoryBudgetOf(0, 0, mib * MIB), 259 * MIB)
 
 test("the heap's limit is raised only if the keys may need more", () => {
   expect(missing({}, 128)).toEqual({

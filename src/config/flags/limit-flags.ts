@@ -20,6 +20,13 @@ export const LIMIT_FLAGS = {
       "memory that sizes caches and queues, such as 512MiB; 0 means the container's limit, or else the machine's memory",
     parse: parseMemoryBudget,
   },
+  'memory-limit': {
+    placeholder: 'size',
+    default: '0',
+    description:
+      "the container's memory limit, if the member cannot see it; unlike --memory-budget, it also limits keys and leases",
+    parse: parseMemoryBudget,
+  },
   'max-request-bytes': {
     placeholder: 'bytes',
     default: '1572864',
