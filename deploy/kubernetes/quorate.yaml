@@ -137,6 +137,9 @@ spec:
             httpGet: { path: '/readyz?exclude=standby&exclude=state_disk', port: metrics }
             periodSeconds: 5
             timeoutSeconds: 5
+          # A member reads its memory limit only when it starts.
+          resizePolicy:
+            - { resourceName: memory, restartPolicy: RestartContainer }
           resources:
             requests:
               cpu: 500m
