@@ -73,7 +73,11 @@ export interface Backend extends Partial<Prefetcher> {
 }
 
 export interface HeapUsage {
-  /** V8 aborts the process near this size. */
+  /** The size of the old generation, near which V8 aborts the process. */
   readonly limitBytes: number
   readonly usedBytes: () => number
+  /** A phrase that tells the operator how to make room for more keys. */
+  readonly advice: string
+  /** Stops the member. */
+  readonly onFull: (error: Error) => void
 }

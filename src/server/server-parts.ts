@@ -58,7 +58,12 @@ import { Upkeep } from './upkeep/upkeep.ts'
 /** As in etcd, a request may take this long plus two election timeouts. */
 const REQUEST_BASE_TIMEOUT_MS = 5000
 const LEASE_CHECKPOINT_MS = 300_000
-const UNKNOWN_HEAP = { limitBytes: Infinity, usedBytes: () => Infinity }
+const UNKNOWN_HEAP = {
+  limitBytes: Infinity,
+  usedBytes: () => Infinity,
+  advice: 'give it more memory',
+  onFull: () => undefined,
+}
 
 export interface PartsInput {
   readonly storage: OpenedStorage
@@ -277,6 +282,7 @@ function buildBackground(core: Core, { storage, member, options, jobs }: PartsIn
     clusterId,
     transport,
     calls,
+    heap: options.heap,
     joinedPeers,
     founders,
     hub: core.watchHub,

@@ -218,6 +218,7 @@ export class MemberServer {
         consensus.onAdvanced()
         leaseLoop.onAdvanced()
         stateGuard.onApplied()
+        this.#parts.keyMemory.onApplied()
         this.#parts.standbyHealth.onApplied()
         readIndex.onApplied()
         upkeep.onAdvanced()

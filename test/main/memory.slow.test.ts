@@ -3,7 +3,7 @@
 import { readFileSync, readlinkSync } from 'node:fs'
 import { afterAll, expect, onTestFinished, test } from 'vitest'
 import { Child } from '../support/processes/child-process.ts'
-import { READY, TestBed } from '../support/processes/test-bed.ts'
+import { READY, serverArguments, TestBed } from '../support/processes/test-bed.ts'
 import { serverCommand } from '../support/programs/programs.ts'
 
 const bed = new TestBed()
@@ -48,11 +48,11 @@ test.runIf(canRelaunch)('a server reads its settings from a pipe only once', asy
 })
 
 test.runIf(process.platform === 'linux')(
-  'long keys end in the NOSPACE alarm before they fill the heap',
+  'long keys end in the NOSPACE alarm before they fill the heap, and a smaller heap names its flag',
   async () => {
-    const { child, clientUrl } = await bed.startQuorate({
+    const { child, clientUrl, dataDirectory } = await bed.startQuorate({
       args: ['--memory-budget', '128MiB'],
-      env: { NODE_OPTIONS: '--max-old-space-size=50 --max-semi-space-size=1' },
+      env: { NODE_OPTIONS: '--max-old-space-size=50 --max-semi-space-size=8' },
     })
     let count = 0
     const putMany = async (): Promise<string> => {
@@ -67,5 +67,13 @@ test.runIf(process.platform === 'linux')(
     expect(count).toBeGreaterThan(4000)
     const [, ownKib] = /RssAnon:\s+(\d+)/.exec(procFile(child, 'status')) ?? []
     expect(Number(ownKib) / 1024).toBeLessThan(128)
+
+    await child.kill9()
+    const { args } = await serverArguments(dataDirectory, { args: ['--memory-limit=512MiB'] })
+    const refused = await bed.runQuorate(args, { NODE_OPTIONS: '--max-old-space-size=32' })
+    expect(refused.child.output).toContain(
+      'heap of 32 MiB: start Node with --max-old-space-size=483',
+    )
+    expect(refused.result).toMatchObject({ code: 1 })
   },
 )

@@ -17,7 +17,8 @@ const MAX_UNCOMPACTED = 10_000
 const MAX_HISTORY = 1_000_000
 const FREE_KEY_MEMORY =
   'Give the member more memory, or free some: delete the keys and revoke the leases that you do ' +
-  'not need, and drop old versions with "quorate compaction --physical REVISION".'
+  'not need, and drop old versions with "quorate compaction --physical REVISION". ' +
+  'The first lines of its log say what limits that memory.'
 
 export const disk = eachServer(({ metrics }, name) => {
   if (!metrics.ok) return metrics.reason

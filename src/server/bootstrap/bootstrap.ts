@@ -11,7 +11,7 @@
  * it.
  */
 
-import type { Clock, Logger, Random } from '../../base/ports.ts'
+import type { Clock, HeapUsage, Logger, Random } from '../../base/ports.ts'
 import { LeaseTable } from '../../lease/lease-table.ts'
 import { encodeRevisionParts } from '../../mvcc/revision.ts'
 import type { Store } from '../../mvcc/store.ts'
@@ -32,6 +32,7 @@ import type { ClusterIdentity, Origin, QueryCluster } from './origin.ts'
 import { membershipAtEnd } from '../apply/log-membership.ts'
 import { survivorAtEnd } from './log-revision.ts'
 import { RecountingBackend } from '../snapshot/recounting-backend.ts'
+import { loadCheck } from '../heap-check.ts'
 import { findImage } from '../snapshot/index-image.ts'
 import { restoreState } from '../snapshot/restore-state.ts'
 import { withSavedStamps } from '../snapshot/saved-stamps.ts'
@@ -61,6 +62,7 @@ export interface BootstrapOptions {
   readonly maxCachedBytes?: number
   readonly maxInflightBytes?: number
   readonly maxUncommittedBytes?: number
+  readonly heap?: HeapUsage
   readonly random: Random
   readonly clock: Clock
   readonly logger: Logger
@@ -110,10 +112,11 @@ export async function bootstrap(
   const checkpoint = await withSavedStamps(loaded.checkpoint, storage.state.stamps, options.logger)
   const startMs = options.clock.nowMs()
   const backend = new RecountingBackend(storage.state)
-  const image = await findImage(storage.state, checkpoint, options.logger)
+  const check = loadCheck(options.heap, checkpoint.leases.length)
+  const image = await findImage(storage.state, checkpoint, options.logger, check)
   storage.state.loadRevisionRanges(image?.revisionRanges ?? [])
   const savedRecords = image && storage.state.recordsInUse
-  const { store, leaseOfKey } = await restoreState(backend, checkpoint, image)
+  const { store, leaseOfKey } = await restoreState(backend, checkpoint, image, check)
   const leases = new LeaseTable(checkpoint.leases, leaseOfKey)
   // The replay rewrites the records that were just deleted after the checkpoint. If LevelDB held
   // both when a view opens, the deletion could hide the record; see open-reads.ts.
@@ -211,7 +214,8 @@ async function restart(
   }
   const refusal = async (): Promise<string | undefined> => {
     if (checkSurvivor === undefined) return undefined
-    return checkSurvivor(await survivorAtEnd(state, checkpoint, found.entries, logger))
+    const check = loadCheck(options.heap, checkpoint.leases.length)
+    return checkSurvivor(await survivorAtEnd(state, checkpoint, found.entries, logger, check))
   }
   const alone = await standAlone(log, found, checkpoint, { query, refusal })
   if (!alone.ok) return alone

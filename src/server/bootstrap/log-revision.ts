@@ -10,6 +10,7 @@ import type { Entry } from '../../raft/types.ts'
 import type { StateStore } from '../../storage/ports.ts'
 import { Applier } from '../apply/applier.ts'
 import type { Checkpoint } from '../apply/checkpoint.ts'
+import type { CheckLoad } from '../heap-check.ts'
 import { findImage } from '../snapshot/index-image.ts'
 import { restoreState } from '../snapshot/restore-state.ts'
 import type { Survivor } from './forced-cluster.ts'
@@ -20,9 +21,10 @@ export async function survivorAtEnd(
   checkpoint: Checkpoint,
   entries: readonly Entry[],
   logger: Logger,
+  check?: CheckLoad,
 ): Promise<Survivor> {
-  const image = await findImage(state, checkpoint, logger)
-  const { store, leaseOfKey } = await restoreState(new DryBackend(state), checkpoint, image)
+  const image = await findImage(state, checkpoint, logger, check)
+  const { store, leaseOfKey } = await restoreState(new DryBackend(state), checkpoint, image, check)
   const leases = new LeaseTable(checkpoint.leases, leaseOfKey)
   // No deletion becomes a sweep, because nothing here would finish it.
   const applier = new Applier(store, leases, checkpoint, () => undefined, Infinity)

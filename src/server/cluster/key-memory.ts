@@ -2,15 +2,16 @@
  * Keeps keys and leases from filling the heap, which would abort all members at once. Beyond their
  * limit, the member raises the NOSPACE alarm, as at the quota.
  *
- * The estimate is generous, and the heap also holds garbage and clients' state. Each is an upper bound,
- * so the smaller one counts. Deletions take memory too, until they are compacted, and may exceed the
- * limit by an eighth. Nobody can refuse the expiry of a lease, so the tombstones of its keys count in advance.
+ * The index counts its own memory. Leases count generously, but only up to the size
+ * of the whole heap. Deletions take memory too, until they are compacted, and may exceed the limit by an
+ * eighth. Nobody can refuse the expiry of a lease, so the tombstones of its keys count in advance.
  */
 
 import type { HeapUsage } from '../../base/ports.ts'
 import { AlarmType } from '../../codec/etcdserverpb.ts'
 import { keyBytesInHeap } from '../../config/memory-budget.ts'
 import type { Applier } from '../apply/applier.ts'
+import { fitsInHeap, loadedBytes, reportFullHeap } from '../heap-check.ts'
 import { inBackground } from '../job.ts'
 
 export interface KeyMemoryPorts {
@@ -19,28 +20,37 @@ export interface KeyMemoryPorts {
   readonly raiseAlarm: () => Promise<unknown>
 }
 
-/** A key takes these bytes beside its own, in the index and again if it has a lease. */
-const KEY_BYTES = 80
-/** A version takes 24 bytes in an array, which has spare slots and is copied to grow. */
-const VERSION_BYTES = 60
+/** A lease takes these bytes for each of its keys, and may hold a copy of the key. */
+const LEASED_KEY_BYTES = 80
 /** A key with one version is a plain number. Its deletion adds an object and an array. */
 const TOMBSTONE_BYTES = 144
 /** The lease's own copy of the key is freed meanwhile. */
 const LEASED_TOMBSTONE_BYTES = 80
 const DELETION_SHARE = 1 / 8
+/** A store that is far beyond its limit can still delete this much between two compactions. */
+const DELETION_SHARE_MIN = 1 / 128
 const LEASE_BYTES = 750
 
 export class KeyMemory {
-  readonly limitBytes: number
+  readonly #keyBytes: number
   readonly #ports: KeyMemoryPorts
   #isRaising = false
+  #hasStopped = false
   #lastEstimate = Infinity
   /** The deleted keys that the compaction at this revision had to keep. */
-  #kept = { revision: -1, bytes: 0 }
+  #kept = { revision: -1, keys: 0, bytes: 0 }
 
   constructor(ports: KeyMemoryPorts, keyBytes: number) {
     this.#ports = ports
-    this.limitBytes = Math.min(keyBytes, keyBytesInHeap(ports.heap.limitBytes))
+    this.#keyBytes = keyBytes
+  }
+
+  get limitBytes(): number {
+    return Math.min(this.#keyBytes, keyBytesInHeap(this.#ports.heap.limitBytes, this.#count))
+  }
+
+  get advice(): string {
+    return this.#ports.heap.advice
   }
 
   get bytes(): number {
@@ -57,7 +67,19 @@ export class KeyMemory {
   }
 
   get deletableKeys(): number {
-    return this.#deletableBeside(this.#usedBytes)
+    this.#noteCompaction()
+    const { size, liveCount } = this.#ports.applier.store.index
+    const grantedKeys = Math.floor((this.limitBytes * DELETION_SHARE_MIN) / TOMBSTONE_BYTES)
+    const deletedKeys = Math.max(0, size - liveCount - this.#kept.keys)
+    return Math.max(this.#deletableBeside(this.#usedBytes), grantedKeys - deletedKeys)
+  }
+
+  /** No alarm stops the entries that are already committed, as in a replay. */
+  onApplied(): void {
+    const { heap, applier } = this.#ports
+    if (this.#hasStopped || fitsInHeap(heap, applier.store.index, applier.leases)) return
+    this.#hasStopped = true
+    reportFullHeap(heap)
   }
 
   /** A member with less memory than the others may get all its writes through them. */
@@ -80,9 +102,9 @@ export class KeyMemory {
   #noteCompaction(): void {
     const { index, currentRevision, finishedCompactRevision: revision } = this.#ports.applier.store
     if (revision === this.#kept.revision) return
-    const deadShare = revision === currentRevision ? 1 - index.liveCount / (index.size || 1) : 0
-    const bytes = deadShare * (index.keyBytes + index.size * (KEY_BYTES + VERSION_BYTES))
-    this.#kept = { revision, bytes: Math.min(bytes, this.limitBytes / 4) }
+    const keys = revision === currentRevision ? index.size - index.liveCount : 0
+    const bytes = (keys * index.heapBytes) / (index.size || 1)
+    this.#kept = { revision, keys, bytes: Math.min(bytes, this.limitBytes / 4) }
   }
 
   #deletableBeside(usedBytes: number): number {
@@ -90,10 +112,19 @@ export class KeyMemory {
   }
 
   /** The tombstones of a large deletion reach the heap only while its records are written. */
+  get #comingBytes(): number {
+    return this.#ports.applier.store.unwrittenDeletions * TOMBSTONE_BYTES
+  }
+
   get #usedBytes(): number {
     const { heap, applier } = this.#ports
-    const comingBytes = applier.store.unwrittenDeletions * TOMBSTONE_BYTES
-    return Math.min(this.#estimate, heap.usedBytes() + comingBytes)
+    const heapBytes = Math.max(loadedBytes(applier.store.index, applier.leases), heap.usedBytes())
+    return Math.min(this.#estimate, heapBytes + this.#comingBytes)
+  }
+
+  get #count(): number {
+    const { store, leases } = this.#ports.applier
+    return store.index.size + leases.size
   }
 
   get #adjustment(): number {
@@ -102,9 +133,8 @@ export class KeyMemory {
 
   get #estimate(): number {
     const { store, leases } = this.#ports.applier
-    const { size, keyBytes, versionCount } = store.index
-    const indexBytes = keyBytes + size * KEY_BYTES
-    const leasedShare = Math.min(1, leases.keyCount / Math.max(1, size))
-    return indexBytes * (1 + leasedShare) + versionCount * VERSION_BYTES + leases.size * LEASE_BYTES
+    const { size, keyBytes, heapBytes } = store.index
+    const leasedBytes = leases.keyCount * (LEASED_KEY_BYTES + keyBytes / (size || 1))
+    return heapBytes + this.#comingBytes + leasedBytes + leases.size * LEASE_BYTES
   }
 }

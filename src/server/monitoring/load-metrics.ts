@@ -38,7 +38,7 @@ export function registerKeyMemory(
   registerGauge(
     registry,
     'quorate_key_memory_bytes',
-    'An upper estimate of the memory that keys, their history and leases take.',
+    'An estimate of the memory that keys, their history and leases take.',
     () => Math.round(keys.bytes),
   )
   registerGauge(

@@ -1,8 +1,9 @@
 /** The log in memory, and the memory of keys and leases, in whole clusters. */
 
-import { describe, expect, test } from 'vitest'
+import { describe, expect, test, vi } from 'vitest'
 import { AlarmRequest_AlarmAction, AlarmType } from '../../../src/codec/etcdserverpb.ts'
-import { heapBytesForKeys, memoryBudgetOf } from '../../../src/config/memory-budget.ts'
+import { memoryBudgetOf } from '../../../src/config/memory-budget.ts'
+import type { Applier } from '../../../src/server/apply/applier.ts'
 import { GuardedServer } from '../services/auth/support/identities.ts'
 import { compact, contents, grant, put, remove } from '../support/client.ts'
 import type { Message } from '../../support/clients/grpc-client.ts'
@@ -49,6 +50,14 @@ describe('the memory of keys and leases', () => {
   const memory = { ...MEMORY, keyBytes: 20_000 }
   const longKey = (n: number): string => String(n).padEnd(4000, 'k')
 
+  /** Keys may take about 20,000 bytes of it, and load up to 23,500. */
+  const smallHeap = (usedBytes = Infinity) => ({
+    limitBytes: 200_000,
+    usedBytes: () => usedBytes,
+    advice: 'use this flag',
+    onFull: vi.fn<(error: Error) => void>(),
+  })
+
   async function fill(cluster: TestCluster, member: TestMember): Promise<void> {
     for (let n = 0; n < 5; n++) await cluster.run(put(member, longKey(n), ''))
   }
@@ -72,9 +81,9 @@ describe('the memory of keys and leases', () => {
     await cluster.run(put(member, 'one more'))
   })
 
-  describe('with 100 short keys', () => {
+  describe('with 100 keys', () => {
     // The estimate is 14,300 bytes, which leaves room for 56 tombstones.
-    const keyAt = (n: number): string => String(100 + n)
+    const keyAt = (n: number): string => String(100 + n).padEnd(95, 'k')
 
     async function start() {
       const cluster = await TestCluster.start({ size: 1, options: { memory } })
@@ -112,6 +121,16 @@ describe('the memory of keys and leases', () => {
       expect(await cluster.run(contents(member))).toHaveLength(44)
     })
 
+    test('a store that is far beyond its limit can delete some keys after each compaction', async () => {
+      const { cluster, member, del } = await start()
+      await cluster.run(put(member, 'k'.repeat(20_000), ''))
+      await cluster.run(del(0, 1))
+      expect(await cluster.refusal(del(1, 2))).toContain('delete in parts')
+      await cluster.run(compact(member, member.server.view.applier.store.currentRevision))
+      await cluster.advance(1000)
+      await cluster.run(del(1, 2))
+    })
+
     test('counts deletions that are in flight', async () => {
       const { cluster, del } = await start()
       const outcomes = await cluster.run(Promise.allSettled([del(0, 50), del(50, 100)]))
@@ -123,7 +142,8 @@ describe('the memory of keys and leases', () => {
     const server = await GuardedServer.start('simple', { memory })
     const call = (name: string, request: Message, who: 'root' | 'reader') =>
       server.call(`/etcdserverpb.KV/${name}`, request, who)
-    for (let n = 100; n < 200; n++) await call('Put', { key: Buffer.from(`k/${n}`) }, 'root')
+    for (let n = 100; n < 200; n++)
+      await call('Put', { key: Buffer.from(`k/${n}`.padEnd(95)) }, 'root')
     const range = { key: Buffer.from('k/'), range_end: Buffer.from('k0') }
     const requests = { DeleteRange: range, Txn: { success: [{ request_delete_range: range }] } }
     for (const [name, request] of Object.entries(requests)) {
@@ -140,21 +160,62 @@ describe('the memory of keys and leases', () => {
     expect(await cluster.refusal(grant(member, 28, 60))).toContain(NO_SPACE)
   })
 
-  test('accepts a put while the whole heap is smaller than the estimate', async () => {
-    const heap = { limitBytes: Infinity, usedBytes: () => 18_000 }
-    const cluster = await TestCluster.start({ size: 1, options: { memory, heap } })
+  test('accepts a lease while the whole heap is smaller than the estimate', async () => {
+    const cluster = await TestCluster.start({ size: 1, options: { heap: smallHeap(18_000) } })
+    const member = await cluster.leader()
+    for (let id = 1; id <= 27; id++) await cluster.run(grant(member, id, 60))
+    await expect(cluster.run(grant(member, 28, 60))).resolves.toBeDefined()
+  })
+
+  test('counts keys that Node keeps outside the heap, and says how to make room', async () => {
+    const logger = recordingLogger()
+    const cluster = await TestCluster.start({ size: 1, options: { heap: smallHeap(0), logger } })
     const member = await cluster.leader()
     await fill(cluster, member)
-    await expect(cluster.run(put(member, 'one more'))).resolves.toBeDefined()
+    expect(await cluster.refusal(put(member, 'one more'))).toContain(NO_SPACE)
+    expect(logger.messages.join()).toContain('or use this flag')
+  })
+
+  test('stops a member only when committed keys no longer fit into its heap', async () => {
+    const cluster = await TestCluster.start()
+    const [small] = (await cluster.followers()) as [TestMember]
+    const leader = await cluster.leader()
+    const heap = smallHeap()
+    await fill(cluster, leader)
+    await cluster.advance(1000)
+    await small.stop()
+    Object.assign(small.options, { heap })
+    await cluster.restart(small)
+    expect(heap.onFull).not.toHaveBeenCalled()
+    await cluster.run(put(leader, longKey(5), ''))
+    await cluster.advance(1000)
+    expect(heap.onFull.mock.calls.join()).toMatch(/^Error: keys and leases [^:]*: use this flag$/)
+  })
+
+  test('a stop writes the records of a large deletion in slices', async () => {
+    const cluster = await TestCluster.start({ size: 1 })
+    const member = await cluster.leader()
+    await cluster.run(Promise.all(Array.from({ length: 3000 }, (_, n) => put(member, `k${n}`, ''))))
+    const applier = member.server.view.applier as Applier
+    const finishSweeps = vi.spyOn(applier, 'finishSweeps')
+    const deleted = member.test.call(
+      'KV.DeleteRange',
+      deleteRequest({ key: k('k'), rangeEnd: k('l') }),
+    )
+    await cluster.run(
+      deleted.then(() => {
+        expect(applier.isSweeping).toBe(true)
+        return member.stop()
+      }),
+    )
+    expect(finishSweeps).not.toHaveBeenCalledWith(Infinity)
   })
 
   test('raises the alarm on a small member that gets its writes from the others', async () => {
     const cluster = await TestCluster.start()
     const [small] = (await cluster.followers()) as [TestMember]
     await small.stop()
-    Object.assign(small.options, {
-      heap: { limitBytes: heapBytesForKeys(20_000), usedBytes: () => Infinity },
-    })
+    Object.assign(small.options, { heap: smallHeap() })
     await cluster.restart(small)
     const leader = await cluster.leader()
     await cluster.advance(1000)

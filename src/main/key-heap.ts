@@ -1,0 +1,32 @@
+/** Describes this thread's heap to a member, and logs how much memory its keys may take. */
+
+import { getHeapStatistics } from 'node:v8'
+import type { HeapUsage, Logger } from '../base/ports.ts'
+import { heapLimitBytes } from '../config/heap-limit.ts'
+import { heapFlagFor, keyBytesInHeap, type MemoryBudget } from '../config/memory-budget.ts'
+
+const REASONS = {
+  setting: '--memory-limit',
+  container: "the container's memory",
+  machine: "the machine's memory",
+}
+
+export function keyHeap(
+  { keyBytes, keySource }: MemoryBudget,
+  logger: Logger,
+  onFull: HeapUsage['onFull'],
+  limitBytes = heapLimitBytes(),
+): HeapUsage {
+  const mib = (bytes: number): string => `${Math.round(bytes / 2 ** 20)} MiB`
+  const fittingBytes = keyBytesInHeap(limitBytes, Infinity)
+  const longBytes = Math.min(keyBytesInHeap(limitBytes, 0), keyBytes)
+  const isHeapSmall = fittingBytes < keyBytes
+  const advice = isHeapSmall
+    ? `start Node with ${heapFlagFor(keyBytes)}`
+    : `raise ${REASONS[keySource]}`
+  const limit = isHeapSmall
+    ? `${mib(fittingBytes)} (long keys up to ${mib(longBytes)}), limited by Node's heap: for ${mib(keyBytes)}, ${advice}`
+    : `${mib(keyBytes)}, limited by ${REASONS[keySource]}`
+  logger.info(`keys and leases may take ${limit}`)
+  return { limitBytes, usedBytes: () => getHeapStatistics().used_heap_size, advice, onFull }
+}

@@ -1,0 +1,20 @@
+import { expect, test } from 'vitest'
+import { memoryBudgetOf } from '../../src/config/memory-budget.ts'
+import { keyHeap } from '../../src/main/key-heap.ts'
+import { recordingLogger } from '../server/support/doubles.ts'
+
+const MIB = 2 ** 20
+
+test.each([
+  [
+    "158 MiB (long keys up to 186 MiB), limited by Node's heap: for 312 MiB, start Node with --max-old-space-size=483",
+    256,
+    0,
+  ],
+  ["312 MiB, limited by the container's memory", 483, 0],
+  ['120 MiB, limited by --memory-limit', 256, 256],
+])('logs that keys may take %s', (text, heapMib, settingMib) => {
+  const logger = recordingLogger()
+  keyHeap(memoryBudgetOf(0, settingMib * MIB, 512 * MIB), logger, () => undefined, heapMib * MIB)
+  expect(logger.messages.join()).toContain(text)
+})
