@@ -5,7 +5,7 @@
  */
 
 import { setTimeout as elapse } from 'node:timers/promises'
-import { getHeapStatistics } from 'node:v8'
+import type { HeapUsage } from '../base/ports.ts'
 import { HealthService } from '../codec/health.ts'
 import type { Config } from '../config/config.ts'
 import type { MemberOptions } from '../config/server-options.ts'
@@ -43,6 +43,7 @@ import { Drain, DRAIN_LIMIT_MS, QUIET_MS } from './drain.ts'
 import { EarlyClients } from './early-clients.ts'
 import { connectionsMax } from './file-budget.ts'
 import { StartupProbes } from './startup-probes.ts'
+import { keyHeap } from './key-heap.ts'
 import { realSurroundings, type Surroundings } from './surroundings.ts'
 
 export interface StartFailure {
@@ -240,6 +241,7 @@ class StartAttempt {
       closeEarly()
       return addresses.release()
     }
+    const heap = keyHeap(config.memory, this.#log.logger('server'), (error) => this.#onFatal(error))
     const search = this.#searchAt(addresses)
     this.#closers = [release, () => search.close()]
     // A seed needs a vacant directory, and so does a restore by hand after a refusal.
@@ -253,7 +255,7 @@ class StartAttempt {
     const { storage } = opened
     this.recoveredCheckpoint = storage.recoveredCheckpoint
     this.#closers.push(() => closeStorage(storage))
-    const booted = await this.#bootstrap(config, search, storage)
+    const booted = await this.#bootstrap(config, search, storage, heap)
     if (!booted.ok) return { ...booted, code: 'ERR_CLUSTER' }
     const { checkpoint, raw } = booted.member
     const { clusterId } = checkpoint
@@ -273,7 +275,7 @@ class StartAttempt {
     const server = new MemberServer(
       storage,
       booted.member,
-      this.#serverOptions(addresses, peers.transport, witness),
+      this.#serverOptions(addresses, peers.transport, witness, heap),
     )
     // From here on the member closes its transport and its disk.
     const stop = (): Promise<void> =>
@@ -355,6 +357,7 @@ class StartAttempt {
     config: Config,
     search: OriginSearch,
     storage: OpenedStorage,
+    heap: HeapUsage,
   ): Promise<BootstrapResult> {
     const { query, clock, random } = this.#surroundings
     return bootstrap(storage, {
@@ -371,6 +374,7 @@ class StartAttempt {
       maxCachedBytes: config.memory.logCacheBytes,
       maxInflightBytes: config.memory.inflightBytes,
       maxUncommittedBytes: config.memory.uncommittedBytes,
+      heap,
       random,
       clock,
       logger: this.#log.logger('raft'),
@@ -381,6 +385,7 @@ class StartAttempt {
     { config, asked }: Addresses,
     transport: Transport,
     witness: FoundingWitness,
+    heap: HeapUsage,
   ): MemberOptions {
     const { clock, ageClock, wallMs, random, pause, ownsProcess } = this.#surroundings
     return {
@@ -388,10 +393,7 @@ class StartAttempt {
       ...(pause && { pause }),
       clock,
       ageClock,
-      heap: {
-        limitBytes: getHeapStatistics().heap_size_limit,
-        usedBytes: () => getHeapStatistics().used_heap_size,
-      },
+      heap,
       mayRest: ownsProcess,
       // An embedded member has no peer port.
       ownPeerUrls: ownsProcess ? ownPeerUrls(asked) : [],

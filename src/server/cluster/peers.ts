@@ -7,7 +7,7 @@
  *                                └► snapshots ─► snapshot receiver
  */
 
-import type { Clock, Logger } from '../../base/ports.ts'
+import type { Clock, HeapUsage, Logger } from '../../base/ports.ts'
 import { versionsOf } from '../../config/version.ts'
 import type { WatchHub } from '../../mvcc/watch-hub.ts'
 import type { ClusterDescription } from '../../peer/cluster-query.ts'
@@ -39,6 +39,7 @@ export interface PeersPorts {
   readonly raftNode: RaftNode
   readonly applier: Applier
   readonly state: StateStore
+  readonly heap?: HeapUsage | undefined
   readonly hub: WatchHub
   readonly reads: SlicedReads
   readonly clock: Clock
@@ -109,6 +110,7 @@ export class Peers implements TransportEvents {
       reads,
       clock,
       logger,
+      heap: ports.heap,
       measureSync: ports.measureReceivedSync,
       pauseBackground,
       offer: (message) => raftNode.offerSnapshot(message),

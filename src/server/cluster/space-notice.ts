@@ -3,21 +3,22 @@
 import type { Logger } from '../../base/ports.ts'
 import { AlarmType } from '../../codec/etcdserverpb.ts'
 import type { Alarm } from '../apply/alarms.ts'
+import type { KeyMemory } from './key-memory.ts'
 
 const QUOTA_EXHAUSTED =
   'the space quota is exhausted: all members reject writes that need space. Compact the history or raise ' +
   '--quota-backend-bytes, then run "etcdctl alarm disarm"'
-const MEMORY_FULL =
+const memoryFull = (advice: string): string =>
   'keys and leases fill the memory of this member: all members reject writes that need space. Delete ' +
-  'some and compact, or give it more memory, then run "etcdctl alarm disarm"'
+  `some and compact, or ${advice}, then run "etcdctl alarm disarm"`
 
 export class SpaceNotice {
   readonly #logger: Logger
-  readonly #isMemoryFull: () => boolean
+  readonly #memory: Pick<KeyMemory, 'isFull' | 'advice'> | undefined
   #isFull = false
 
-  constructor(logger: Logger, isMemoryFull = (): boolean => false) {
-    this.#isMemoryFull = isMemoryFull
+  constructor(logger: Logger, memory?: Pick<KeyMemory, 'isFull' | 'advice'>) {
+    this.#memory = memory
     this.#logger = logger
   }
 
@@ -28,7 +29,7 @@ export class SpaceNotice {
     this.#isFull = raised !== undefined
     if (raised === undefined) this.#logger.info('writes that need space are accepted again')
     else {
-      const text = this.#isMemoryFull() ? MEMORY_FULL : QUOTA_EXHAUSTED
+      const text = this.#memory?.isFull ? memoryFull(this.#memory.advice) : QUOTA_EXHAUSTED
       this.#logger.warn(text, { 'raised-by': raised.memberId })
     }
   }

@@ -21,7 +21,7 @@ export interface StateGuardPorts {
   readonly raftNode: RaftNode
   readonly proposer: Proposer
   readonly peers: Peers
-  readonly keyMemory: Pick<KeyMemory, 'isFull'>
+  readonly keyMemory: Pick<KeyMemory, 'isFull' | 'advice'>
   readonly clock: Clock
   readonly logger: Logger
 }
@@ -44,7 +44,7 @@ export class StateGuard {
       isLeader: () => raftNode.isLeader,
       transferLeadership: () => raftNode.handOver('its state is corrupt') === 'started',
     })
-    this.#spaceNotice = new SpaceNotice(logger, () => ports.keyMemory.isFull)
+    this.#spaceNotice = new SpaceNotice(logger, ports.keyMemory)
     this.#check = new CorruptionCheck(stateHash, {
       memberId,
       logger,

@@ -6,7 +6,7 @@
  *                   └─► committed entries (`raftNode.listen`)
  */
 
-import type { Clock, Logger, Random } from '../../base/ports.ts'
+import type { Clock, HeapUsage, Logger, Random } from '../../base/ports.ts'
 import type { MemoryBudget } from '../../config/memory-budget.ts'
 import type { RawNode } from '../../raft/raw-node.ts'
 import { NO_MEMBER, type MemberId } from '../../raft/types.ts'
@@ -38,6 +38,7 @@ export interface ConsensusPorts {
 }
 
 export interface ConsensusOptions {
+  readonly heap?: HeapUsage
   readonly clusterId: string
   readonly memberId: MemberId
   readonly heartbeatIntervalMs: number

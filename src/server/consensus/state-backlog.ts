@@ -9,7 +9,7 @@
  * needs several election timeouts for that backlog.
  */
 
-import type { Logger } from '../../base/ports.ts'
+import type { HeapUsage, Logger } from '../../base/ports.ts'
 import type { MemoryBudget } from '../../config/memory-budget.ts'
 import type { StateStore } from '../../storage/ports.ts'
 import { inBackground } from '../job.ts'
@@ -17,6 +17,8 @@ import { reserveFor } from './small-writes.ts'
 
 /** In election timeouts. With a limit of 64 MiB, a disk that writes under about 10 MB/s is behind. */
 const BEHIND_AFTER = 5
+/** Once the heap is this full, the backlog may take only this share of it, whatever the budget. */
+const TIGHT_HEAP = { used: 2 / 3, backlog: 1 / 64 }
 
 export interface StateBacklogPorts {
   readonly state: Pick<StateStore, 'pendingBytes' | 'flush'>
@@ -27,11 +29,13 @@ export interface StateBacklogPorts {
 
 export interface StateBacklogOptions {
   readonly electionTimeoutMs: number
+  readonly heap?: Pick<HeapUsage, 'limitBytes' | 'usedBytes'>
   readonly memory: Pick<MemoryBudget, 'unwrittenBytes' | 'uncommittedBytes'>
 }
 
 export class StateBacklog {
   readonly #ports: StateBacklogPorts
+  readonly #heap: StateBacklogOptions['heap']
   readonly #limit: number
   readonly #uncommittedBytesMax: number
   readonly #behindAfterMs: number
@@ -41,6 +45,7 @@ export class StateBacklog {
 
   constructor(ports: StateBacklogPorts, options: StateBacklogOptions) {
     this.#ports = ports
+    this.#heap = options.heap
     this.#limit = options.memory.unwrittenBytes
     this.#uncommittedBytesMax = options.memory.uncommittedBytes
     this.#behindAfterMs = BEHIND_AFTER * options.electionTimeoutMs
@@ -77,7 +82,15 @@ export class StateBacklog {
    */
   isOverrun(isLeader: boolean): boolean {
     const acceptedBytes = isLeader ? this.#uncommittedBytesMax : 0
-    return this.#ports.state.pendingBytes > 2 * this.#limit + acceptedBytes
+    return this.#ports.state.pendingBytes > 2 * this.#limit + acceptedBytes || this.#crowdsHeap
+  }
+
+  /** A replay applies short records far faster than they are written, and each is several objects. */
+  get #crowdsHeap(): boolean {
+    const heap = this.#heap
+    if (heap === undefined) return false
+    const isLarge = this.#ports.state.pendingBytes > heap.limitBytes * TIGHT_HEAP.backlog
+    return isLarge && heap.usedBytes() > heap.limitBytes * TIGHT_HEAP.used
   }
 
   get isBehind(): boolean {

@@ -24,6 +24,7 @@ import { TreeIndex } from '../../mvcc/tree-index.ts'
 import type { StateStore } from '../../storage/ports.ts'
 import type { SavedRevisionRange } from '../../storage/state/revision-ranges.ts'
 import type { Checkpoint } from '../apply/checkpoint.ts'
+import { HeapFullError, type CheckLoad } from '../heap-check.ts'
 import { nextTurn } from '../turn.ts'
 
 /**
@@ -140,10 +141,12 @@ export async function findImage(
   state: Pick<StateStore, 'readIndex'>,
   checkpoint: Checkpoint,
   logger: Logger,
+  check?: CheckLoad,
 ): Promise<IndexImage | undefined> {
   try {
-    return await readImage(state.readIndex(), checkpoint)
+    return await readImage(state.readIndex(), checkpoint, check)
   } catch (error) {
+    if (error instanceof HeapFullError) throw error
     const reason = reasonOf(error)
     logger.warn('cannot use the saved index: startup will be slower', { error: reason })
     return undefined
@@ -154,12 +157,14 @@ export async function findImage(
 export async function readImage(
   blocks: AsyncIterable<Uint8Array>,
   { revision, compactedRevision, finishedCompactRevision }: Checkpoint,
+  check?: CheckLoad,
 ): Promise<IndexImage | undefined> {
   const index = new TreeIndex()
   const leaseOfKey = new Map<Key, bigint>()
   const revisionRanges: SavedRevisionRange[] = []
   let heading: Heading | undefined
   for await (const bytes of blocks) {
+    check?.(index, leaseOfKey.size)
     const content = unpack(bytes) as Block
     if ('heading' in content) {
       heading = content.heading
@@ -177,7 +182,7 @@ export async function readImage(
       for (const run of content.runs) index.append(loadRun(run), heading.keys)
       await nextTurn()
     } else if ('leases' in content) {
-      for (const [key, lease] of content.leases) leaseOfKey.set(key, lease)
+      for (const [key, lease] of content.leases) leaseOfKey.set(index.shared(key) ?? key, lease)
     } else {
       const { lastRevision } = content.ending
       if (lastRevision > revision) return undefined

@@ -4,7 +4,9 @@ import { Store } from '../../mvcc/store.ts'
 import type { Key } from '../../base/key.ts'
 import type { Backend } from '../../base/ports.ts'
 import type { LeaseState } from '../../lease/lease-table.ts'
+import type { TreeIndex } from '../../mvcc/tree-index.ts'
 import type { Checkpoint } from '../apply/checkpoint.ts'
+import type { CheckLoad } from '../heap-check.ts'
 import { nextTurn } from '../turn.ts'
 import type { IndexImage } from './index-image.ts'
 
@@ -19,6 +21,8 @@ export async function restoreState(
   backend: Backend,
   checkpoint: Checkpoint,
   image?: IndexImage,
+  check?: CheckLoad,
+  replaced?: TreeIndex,
 ): Promise<InstalledState> {
   const leaseOfKey = image?.leaseOfKey ?? new Map<Key, bigint>()
   const onLease = (key: Key, lease: bigint): void => {
@@ -26,7 +30,11 @@ export async function restoreState(
     // Most keys have no lease, and a lookup costs as much in an empty map as in a full one.
     else if (leaseOfKey.size > 0) leaseOfKey.delete(key)
   }
-  const store = await Store.restore(backend, checkpoint, nextTurn, onLease, image)
+  const onSlice = (index: TreeIndex, sharedBytes: number): Promise<void> => {
+    check?.(index, leaseOfKey.size, sharedBytes)
+    return nextTurn()
+  }
+  const store = await Store.restore(backend, checkpoint, onSlice, onLease, image, replaced)
   dropGoneLeases(leaseOfKey, checkpoint.leases)
   return { store, leaseOfKey }
 }

@@ -9,13 +9,14 @@
  */
 
 import { assert } from '../../base/assert.ts'
-import type { Clock, Logger } from '../../base/ports.ts'
+import type { Clock, HeapUsage, Logger } from '../../base/ports.ts'
 import type { WatchHub } from '../../mvcc/watch-hub.ts'
 import type { SnapshotSink } from '../../peer/ports.ts'
 import type { MemberId, MsgSnap, SnapshotMetadata } from '../../raft/types.ts'
 import type { StagedState, StateStore } from '../../storage/ports.ts'
 import type { Applier } from '../apply/applier.ts'
 import { decodeCheckpoint, encodeCheckpoint, type Checkpoint } from '../apply/checkpoint.ts'
+import { loadCheck } from '../heap-check.ts'
 import type { Measure } from '../monitoring/measure.ts'
 import { RecountingBackend } from './recounting-backend.ts'
 import type { SlicedReads } from '../reads/sliced-reads.ts'
@@ -30,6 +31,7 @@ export interface SnapshotReceiverPorts {
   readonly reads: SlicedReads
   readonly clock: Clock
   readonly logger: Logger
+  readonly heap?: HeapUsage | undefined
   readonly measureSync: Measure
   /** Offers the snapshot to Raft, and returns whether Raft accepted it. */
   readonly offer: (message: MsgSnap) => boolean
@@ -143,8 +145,11 @@ export class SnapshotReceiver {
   }
 
   async #rebuild(checkpoint: Checkpoint): Promise<void> {
-    const { applier, state, hub } = this.#ports
-    const { store, leaseOfKey } = await restoreState(new RecountingBackend(state), checkpoint)
+    const { applier, state, hub, heap } = this.#ports
+    const { index } = applier.store
+    const check = loadCheck(heap, checkpoint.leases.length, index)
+    const backend = new RecountingBackend(state)
+    const { store, leaseOfKey } = await restoreState(backend, checkpoint, undefined, check, index)
     // No await from here on, so nothing can observe a partly replaced state.
     applier.store.adopt(store)
     applier.leases.adopt(checkpoint.leases, leaseOfKey)
