@@ -239,3 +239,24 @@ test('the commands say that a cluster is a standby, or that it is none', async (
     expect(await run(line, source)).toMatch(/^1 .*Error: the cluster at .* is not a standby/s)
   }
 })
+
+test('a standby that is behind catches up while the source writes and compacts without a pause', async () => {
+  const { source, standby, from, ports } = await pair()
+  let revision = 0
+  const write = async () => (revision = Number((await put(from, 'key'))['header'].revision))
+  for (let i = 0; i < 24; i++) await write()
+  let hasCaughtUp = false
+  // The source writes one revision for every request of up to three that the standby takes.
+  const append: StandbyPorts['standby']['append'] = async (request) => {
+    const status = await ports.standby.append(request)
+    hasCaughtUp ||= status.revision === revision
+    if (hasCaughtUp || !request.revisions?.length) return status
+    await write()
+    await from.ok('KV.Compact', { revision: request.afterRevision })
+    return status
+  }
+  const limits = { changes: 4, bytes: 1024 }
+  follow({ ...ports, limits, standby: { ...ports.standby, append } })
+  await until('the standby has caught up', () => hasCaughtUp)
+  await expectEqual(standby, source)
+})

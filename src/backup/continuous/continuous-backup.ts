@@ -80,6 +80,8 @@ export class ContinuousBackup {
   #recorder: Recorder | undefined
   #saved: (SavedSnapshot & { readonly name?: string; readonly keys?: number }) | undefined
   #gaps = 0
+  /** The smallest backlog since the last snapshot. Another snapshot would leave as large a one. */
+  #leastBehind = 0
   #reportsUsers = true
   /** The source's, at the last poll that it answered. */
   #usersVersion: string | undefined
@@ -238,6 +240,7 @@ export class ContinuousBackup {
     const requests = this.#requests
     await this.#snapshot(clusterId, cause, usersVersion ?? '', signal)
     this.#servedRequests = requests
+    this.#leastBehind = Infinity
     this.#schedule.onSaved(log, startMs, clock.nowMs())
     if (!isFinal) await this.#prune(clusterId)
   }
@@ -267,7 +270,9 @@ export class ContinuousBackup {
     if (recorder.break !== undefined) return recorder.hasFollowed ? 'missing' : 'false-start'
     const logsUsers = this.#parts.source.usersUnless !== undefined
     const hasOldUsers = !logsUsers && this.#differsFromUsers(recorder.log.usersVersion)
-    const isFarBehind = recorder.revisionsBehind > FAR_BEHIND_REVISIONS
+    const { revisionsBehind, sourceRevision } = recorder
+    if (sourceRevision > 0) this.#leastBehind = Math.min(this.#leastBehind, revisionsBehind)
+    const isFarBehind = revisionsBehind - this.#leastBehind > FAR_BEHIND_REVISIONS
     const isRequested = this.#requests > this.#servedRequests
     return hasOldUsers || isFarBehind || isRequested ? 'insufficient' : 'sufficient'
   }

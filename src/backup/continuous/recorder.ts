@@ -72,8 +72,10 @@ export class Recorder {
   /** The revision of `#records`. The log is ahead of it while it takes a batch. */
   #recordsAt: number
   #sourceRevision = 0
-  /** The last time at which everything that the source had was received. */
+  /** Everything that the source had at this time has been received. */
   #inStepMs: number
+  /** The next `#inStepMs`, because a source that never pauses may always be a little ahead. */
+  #goal: Position | undefined
   /**
    * The last `#inStepMs` at which nothing was waiting to be written. An idle source gets a file only
    * every ten polls, so the log's end understates how long the backup was complete.
@@ -231,8 +233,14 @@ export class Recorder {
       if (signal.aborted) return
       this.#records = lastRecordsOf(batch) ?? this.#records
       this.#recordsAt = batch.revision
-      if (batch.revision >= batch.sourceRevision) this.#inStepMs = nowMs
+      this.#onReceived({ revision: batch.sourceRevision, timeMs: nowMs })
     }
+  }
+
+  #onReceived(source: Position): void {
+    const reached = [source, this.#goal].find((one) => one && one.revision <= this.#recordsAt)
+    this.#inStepMs = reached?.timeMs ?? this.#inStepMs
+    if (reached !== undefined || this.#goal === undefined) this.#goal = source
   }
 
   async #write(signal: AbortSignal): Promise<void> {
