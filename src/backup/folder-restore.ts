@@ -22,7 +22,7 @@ import { choosePoint, type ChosenPoint } from './chain/point-choice.ts'
 import type { PointState } from './chain/point-reader.ts'
 import type { BackupTarget } from './chain/restore-plan.ts'
 import { latestNote, membersSince, readNotes, type MemberNote } from './member-notes.ts'
-import { followedCluster, ownershipOf, placeBid } from './ownership.ts'
+import { endMsOf, followedCluster, ownershipOf, placeBid } from './ownership.ts'
 import { ownersOf, REPOSITORY_RECORD, readIntactRecord } from './repository-record.ts'
 import { chooseBump, type BumpEvidence } from './restore-bump.ts'
 import { leaveRestoreNote } from './restore-note.ts'
@@ -35,6 +35,7 @@ export interface FolderRestoreOptions
   readonly unattended?: {
     /** The highest that any of those repositories knows of. */
     readonly highestRevision: number
+    readonly wallMs: number
     /** Runs before the new cluster exists, with the state that was read. A rejection stops the restore. */
     readonly onRestored: (note: RestoreNote | undefined, clusterId: string) => Promise<void>
   }
@@ -154,7 +155,8 @@ async function chooseRestorePoint(
     options.clusterId ?? (isChosen ? undefined : followedCluster(ownership, catalog))
   const point = await choosePoint(store, { ...options, clusterId }, catalog)
   const highestElsewhere = unattended?.highestRevision ?? (isFirstMember === true ? 0 : undefined)
-  const evidence = { catalog, memberNotes: notes, owners: ownersOf(owner), highestElsewhere }
+  const ageMs = unattended && unattended.wallMs - endMsOf(catalog)
+  const evidence = { catalog, memberNotes: notes, owners: ownersOf(owner), highestElsewhere, ageMs }
   const successor = owner?.formerOwners.includes(point.clusterId) ? owner.owner : undefined
   const { elsewhere } = membersSince(notes, point.clusterId, successor)
   if (isChosen || elsewhere.length === 0) return { point, evidence }

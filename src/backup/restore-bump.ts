@@ -15,6 +15,8 @@ export interface BumpEvidence {
   readonly owners: readonly string[]
   /** Set if only one member is restored: the highest revision that the others' repositories know of. */
   readonly highestElsewhere: number | undefined
+  /** Set if the members restore by themselves: the time since the end of the backup. */
+  readonly ageMs?: number | undefined
 }
 
 export interface Bump {
@@ -25,6 +27,11 @@ export interface Bump {
 
 /** Covers a week of lost writes at 1,500 a second. */
 const BUMP = 1_000_000_000
+/**
+ * A read-only repository has no trace of an earlier restore. That cluster wrote less than this, so a
+ * bump that grows with the clock stays ahead of it.
+ */
+const REVISIONS_PER_MS = 100
 
 /** `revision` is the restored one, and `identityWith` gives the new cluster for a bump. */
 export function chooseBump(
@@ -32,7 +39,7 @@ export function chooseBump(
   revision: number,
   identityWith: (by: number) => RestoredIdentity,
 ): Bump {
-  const { catalog, memberNotes, owners, highestElsewhere } = evidence
+  const { catalog, memberNotes, owners, highestElsewhere, ageMs = 0 } = evidence
   const startedOf = ({ clusterId }: RestoreNote): number =>
     memberNotes.filter((note) => note.clusterId === clusterId).length
 
@@ -46,7 +53,8 @@ export function chooseBump(
     return { by: Math.max(...shared.map(({ parent }) => parent.bump)), safer: undefined }
 
   const safest = bumpBeyond(Math.max(highestRevision(catalog), highestElsewhere ?? 0), revision)
-  if (highestElsewhere !== undefined) return { by: safest, safer: undefined }
+  const unrecorded = REVISIONS_PER_MS * Math.max(0, Math.round(ageMs))
+  if (highestElsewhere !== undefined) return { by: safest + unrecorded, safer: undefined }
   // Scripts restore a backup again and again without starting it, and expect the same revision.
   const notes = catalog.notes.filter(
     (note) => startedOf(note) > 0 || owners.includes(note.clusterId),

@@ -53,3 +53,9 @@ test('a late member takes the bump of the others, unless all members have alread
   expect(await bumpOf(3, 2)).toEqual({ by: BILLION, safer: undefined })
   expect(await bumpOf(3, 3)).toEqual({ by: 2 * BILLION, safer: undefined })
 })
+
+test('the bump of an automatic restore grows with the clock, and a slow clock does not lower it', async () => {
+  const after = async (ageMs: number) => (await bumpOf(1, 0, { highestElsewhere: 0, ageMs })).by
+  expect((await after(15_000)) - (await after(14_000))).toBe(100_000)
+  expect(await after(-5000)).toBe(2 * BILLION)
+})

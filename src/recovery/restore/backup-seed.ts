@@ -135,6 +135,7 @@ export class BackupSeed implements Seed {
         bumpRevision: undefined,
         unattended: {
           highestRevision: Math.max(...highest),
+          wallMs: this.#parts.clock.wallMs(),
           onRestored: (note, clusterId) => this.#takeOver(store, survey, state, note, clusterId),
         },
         identityOf: (suffix) => identityOf(suffix + nonce),
