@@ -57,3 +57,10 @@ export function isUnwritable(error: unknown): boolean {
 export function schemeOf(location: string): string | undefined {
   return /^([a-z][a-z\d+]+):\/\//i.exec(location)?.[1]?.toLowerCase()
 }
+
+/** Outdated files do no harm, so a repository that refuses or fails a removal may keep them. */
+export async function removeAll(store: SmallFiles, names: readonly string[]): Promise<void> {
+  for (const name of names) {
+    if (!(await store.remove(name).catch(() => false))) return
+  }
+}

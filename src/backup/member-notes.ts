@@ -3,10 +3,11 @@
  * the cluster had, whether they all wrote here, and whether the cluster may accept writes at all.
  *
  *     quorate-CLUSTER-MEMBER.member
+ *     quorate-CLUSTER-MEMBER.member-EDITION    once the bucket has refused to replace it; the highest counts
  */
 
 import { isNotFound } from '../storage/failure.ts'
-import type { SmallFiles, StoredFile } from './backup-store.ts'
+import { removeAll, type SmallFiles, type StoredFile } from './backup-store.ts'
 
 /** The settings by which a member without data recognizes the notes of its own cluster. */
 export interface Signature {
@@ -41,16 +42,39 @@ export interface MemberNotes {
   readonly damagedNote: string | undefined
 }
 
-const NAME = /^quorate-[0-9a-f]{16}-[0-9a-f]{16}\.member$/
+const NAME = /^(quorate-[0-9a-f]{16}-[0-9a-f]{16}\.member)(?:-(\d{9}))?$/
 
 export function memberNoteName(note: Pick<MemberNote, 'clusterId' | 'memberId'>): string {
   return `quorate-${note.clusterId}-${note.memberId}.member`
 }
 
-export function writeNote(store: SmallFiles, note: MemberNote): Promise<void> {
+export async function writeNote(store: SmallFiles, note: MemberNote): Promise<void> {
   const { repositoryId, ...fields } = note
   const stored: StoredNote = { ...fields, placeId: repositoryId }
-  return store.write(memberNoteName(note), Buffer.from(`${JSON.stringify(stored)}\n`))
+  const bytes = Buffer.from(`${JSON.stringify(stored)}\n`)
+  const name = memberNoteName(note)
+  const files = await filesOf(store, note)
+  const editions = files.filter((file) => file !== name)
+  try {
+    // Releases up to 0.6.0 read only this file.
+    await store.write(name, bytes)
+    if (editions.length === 0) return
+  } catch (error) {
+    if (files.length === 0) throw error
+  }
+  const next = Number(NAME.exec(editions.at(-1) ?? '')?.[2] ?? 0) + 1
+  await store.write(`${name}-${String(next).padStart(9, '0')}`, bytes)
+  // The last edition stays for a reader that has just listed it.
+  await removeAll(store, editions.slice(0, -1))
+}
+
+export async function removeNote(store: SmallFiles, note: MemberNote): Promise<void> {
+  await removeAll(store, await filesOf(store, note))
+}
+
+async function filesOf(store: SmallFiles, note: MemberNote): Promise<string[]> {
+  const files = await store.list(memberNoteName(note))
+  return files.map(({ name }) => name).filter((name) => NAME.test(name))
 }
 
 /** Takes the names of a listing. */
@@ -60,8 +84,9 @@ export async function readNotes(
 ): Promise<MemberNotes> {
   const notes: MemberNote[] = []
   let damagedNote: string | undefined
-  for (const name of names) {
-    if (!NAME.test(name)) continue
+  const files = [...names].filter((name) => NAME.test(name)).toSorted()
+  const latest = new Map(files.map((name) => [NAME.exec(name)?.[1], name]))
+  for (const name of latest.values()) {
     const bytes = await store.read(name).catch((error: unknown) => {
       // The leader may have pruned it since the listing.
       if (!isNotFound(error)) throw error

@@ -14,7 +14,7 @@
 
 import { randomBytes } from 'node:crypto'
 import { assert } from '../base/assert.ts'
-import type { SmallFiles } from './backup-store.ts'
+import { removeAll, type SmallFiles } from './backup-store.ts'
 import { headOf, type Catalog } from './chain/catalog.ts'
 import {
   ownersOf,
@@ -98,9 +98,11 @@ function ownerAmong(
   }
   if (top === undefined) return undefined
   const earlier = [...files.map(({ owner }) => owner).toReversed(), ...ownersOf(record)]
-  const wasClaimed =
-    record?.isClaimed === true && record.id === top.id && record.owner === top.owner
-  const isClaimed = wasClaimed || top.tag === CLAIM_TAG
+  const claims = [
+    ...files.filter(({ tag }) => tag === CLAIM_TAG),
+    ...(record?.isClaimed ? [record] : []),
+  ]
+  const isClaimed = claims.some(({ id, owner }) => id === top.id && owner === top.owner)
   return { ...top, formerOwners: predecessorsOf(top.owner, earlier), isClaimed }
 }
 
@@ -121,12 +123,29 @@ export async function takeRepository(
     await store.remove(own)
     return false
   }
-  await writeRepositoryRecord(store, next)
+  const isRecorded = await updateRecord(store, next)
+  // Without the record, only these files show the former owners and a claim.
+  const isNeeded = (file: OwnerFile | undefined): boolean =>
+    !isRecorded && file !== undefined && (file.owner !== next.owner || file.tag === CLAIM_TAG)
   await removeAll(
     store,
-    seen.names.filter((name) => name !== own),
+    seen.names.filter((name) => name !== own && !isNeeded(parseOwnerFile(name))),
   )
   return true
+}
+
+/** A bucket may refuse to replace an object. Resolves with false if the owner file counts anyway. */
+async function updateRecord(store: SmallFiles, next: RepositoryOwner): Promise<boolean> {
+  try {
+    await writeRepositoryRecord(store, next)
+    return true
+  } catch (error) {
+    const record = await readIntactRecord(store)
+    const isOutranked = record?.number !== undefined
+    const isSame = record?.id === next.id && record.owner === next.owner && !record.isClaimed
+    if (!isOutranked && !isSame) throw error
+    return false
+  }
 }
 
 /** Returns the owner that follows the one in `seen`. A vacant repository gets `newId`. */
@@ -216,11 +235,4 @@ function nameStart(number: number, clusterId: string): string {
 
 async function listNames(store: SmallFiles): Promise<string[]> {
   return (await store.list(OWNER_PREFIX)).map(({ name }) => name)
-}
-
-/** Outdated files do no harm, so a repository that refuses or fails a removal may keep them. */
-async function removeAll(store: SmallFiles, names: readonly string[]): Promise<void> {
-  for (const name of names) {
-    if (!(await store.remove(name).catch(() => false))) return
-  }
 }

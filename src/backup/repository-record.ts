@@ -1,7 +1,8 @@
 /**
  * The record that gives a server's backup repository its id, and names its owner. It repeats the
- * highest owner file, so that a writer can check it with one read. Release 0.5.0 knows only the
- * record. A repository that only the `backup` command writes has none.
+ * highest owner file, so that a writer can check it with one read. It is outdated in a bucket that
+ * refuses to replace it. Release 0.5.0 knows only the record.
+ * A repository that only the `backup` command writes has none.
  */
 
 import { isCount, isFlag, isId, isTexts, type Fields } from '../base/field.ts'

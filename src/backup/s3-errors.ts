@@ -23,6 +23,14 @@ const REFUSALS: Readonly<Record<string, string>> = {
   PreconditionFailed: 'the file was replaced during the download',
 }
 
+/** The last two are those of R2's bucket locks and of Google Cloud's retention policies. */
+const DENIALS = [
+  'AccessDenied',
+  'MethodNotAllowed',
+  'ObjectLockedByBucketPolicy',
+  'RetentionPolicyNotMet',
+]
+
 /** Thrown for a successful response that lacks what every S3 server sends. */
 export class NotS3Error extends Error {}
 
@@ -45,7 +53,7 @@ export function refusesKeys(error: unknown): boolean {
 }
 
 export function isDenied(error: unknown): boolean {
-  return error instanceof Error && ['AccessDenied', 'MethodNotAllowed'].includes(error.name)
+  return error instanceof Error && DENIALS.includes(error.name)
 }
 
 /** Whether the server refused only this kind of request, and may well accept others. */

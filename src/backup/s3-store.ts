@@ -105,8 +105,15 @@ export class S3Store implements BackupStore {
     return Buffer.concat(chunks)
   }
 
-  write(name: string, bytes: Uint8Array): Promise<void> {
-    return this.#upload(name, bytes)
+  /** A bucket that forbids overwrites also refuses the retry of a write whose response was lost. */
+  async write(name: string, bytes: Uint8Array): Promise<void> {
+    try {
+      await this.#upload(name, bytes)
+    } catch (error) {
+      if (!isDenied((error as Error).cause)) throw error
+      const stored = await this.read(name).catch(() => undefined)
+      if (stored?.equals(bytes) !== true) throw error
+    }
   }
 
   withScratch<Result>(_name: string, use: FileUser<Result>): Promise<Result> {

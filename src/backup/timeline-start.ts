@@ -117,7 +117,8 @@ export async function beginTimeline(
     newest.parent?.chainId === parent?.chainId
   const number = (newest?.number ?? 0) + 1
   const record = isRepeated ? newest : { clusterId, chainId, number, reason, parent }
-  await store.write(recordName(record), Buffer.from(`${detail}\n`))
+  const name = recordName(record)
+  if (!catalog.names.has(name)) await store.write(name, Buffer.from(`${detail}\n`))
   if (reason === 'restored') await closeFamily(store, catalog, record)
   return record
 }

@@ -68,3 +68,11 @@ export class MemoryStore implements BackupStore {
 
   async removeAbandoned(): Promise<void> {}
 }
+
+/** A bucket that has reached its limit of versions for every object. */
+export class WriteOnceStore extends MemoryStore {
+  override async write(name: string, bytes: Uint8Array): Promise<void> {
+    if (this.files.has(name)) throw new Error('too many versions')
+    return super.write(name, bytes)
+  }
+}

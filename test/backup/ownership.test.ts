@@ -17,7 +17,7 @@ import {
 } from '../../src/backup/ownership.ts'
 import { REPOSITORY_RECORD, writeRepositoryRecord } from '../../src/backup/repository-record.ts'
 import { ChainFiles } from './chain-files.ts'
-import { MemoryStore } from './memory-store.ts'
+import { MemoryStore, WriteOnceStore } from './memory-store.ts'
 
 const [A, B, C] = ['00000000000000a1', '00000000000000b1', '00000000000000c1'] as const
 const REPOSITORY = '00000000000000f1'
@@ -134,4 +134,26 @@ test('a restore follows the latest owner that has saved anything', async () => {
   expect(await followed()).toBe(C)
   await new ChainFiles(store, { chain: { clusterId: A, chainId: '000000bb' } }).snapshot()
   expect(await followed()).toBe(A)
+})
+
+test('owners and claims count although the bucket refuses to replace the record', async () => {
+  const store = new WriteOnceStore()
+  for (const clusterId of [A, A, B]) await take(store, clusterId)
+  await claimRepository(store, C)
+  for (let n = 0; n < 5; n++) await take(store, C)
+  const { owner, names } = await readOwnership(store)
+  expect(owner).toMatchObject({ number: 9, owner: C, formerOwners: [B, A], isClaimed: true })
+  expect(names).toHaveLength(4)
+})
+
+test('only its own cluster goes on under a record of release 0.5.0 that cannot be replaced', async () => {
+  const store = new WriteOnceStore()
+  await writeRepositoryRecord(store, {
+    id: REPOSITORY,
+    owner: A,
+    formerOwners: [],
+    isClaimed: false,
+  })
+  expect(await take(store, A)).toBe(true)
+  await expect(take(store, B)).rejects.toThrow('too many versions')
 })

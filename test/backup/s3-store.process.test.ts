@@ -390,3 +390,13 @@ test('the built program backs up to S3, and prints no warnings of the SDK', asyn
   const uploaded = bodies[requests.findIndex(({ url: path }) => path?.includes('.db?'))] ?? ''
   expect(await checkSnapshot(await newFile(uploaded))).toMatchObject({ revision: 1 })
 })
+
+test('a bucket that forbids overwrites accepts the retry of a write, but no other contents', async () => {
+  await serve((response, { method }) =>
+    method === 'GET' ? response.end(TEXT) : refuse(response, 409, 'ObjectLockedByBucketPolicy'),
+  )
+  const store = await openBackupStore(LOCATION, {})
+  await store.write('f', TEXT)
+  await expect(store.write('f', Buffer.from('other'))).rejects.toThrow('ObjectLocked')
+  expect(await store.remove('f')).toBe(false)
+})

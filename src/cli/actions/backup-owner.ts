@@ -2,7 +2,7 @@
 
 import type { BackupStore } from '../../backup/backup-store.ts'
 import { guardedStore } from '../../backup/guarded-store.ts'
-import { claimRepository } from '../../backup/ownership.ts'
+import { claimRepository, readOwnership } from '../../backup/ownership.ts'
 import { readRepositoryRecord } from '../../backup/repository-record.ts'
 import type { BackupSource } from '../../backup/ports.ts'
 import type { EtcdClient } from '../../client/etcd-client.ts'
@@ -33,7 +33,10 @@ export function ownedBy(
     return found
   }
   const admit = async (): Promise<void> => {
-    const { owner = clusterId } = (await readRepositoryRecord(store)) ?? {}
+    const record = await readRepositoryRecord(store)
+    if (record === undefined) return
+    // The record may be outdated.
+    const { owner } = (await readOwnership(store)).owner ?? record
     if (owner === clusterId) return
     throw new Error(
       `${store.location} belongs to cluster ${owner}, and the source is ${clusterId}: name another ` +

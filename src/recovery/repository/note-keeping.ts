@@ -2,7 +2,7 @@
 
 import type { BackupStore } from '../../backup/backup-store.ts'
 import { headOf, type Catalog } from '../../backup/chain/catalog.ts'
-import { memberNoteName, writeNote, type MemberNote } from '../../backup/member-notes.ts'
+import { removeNote, writeNote, type MemberNote } from '../../backup/member-notes.ts'
 import type { RepositoryOwner } from '../../backup/ownership.ts'
 import { leaveRestoreNote } from '../../backup/restore-note.ts'
 import type { OwnFacts } from '../ports.ts'
@@ -57,7 +57,6 @@ export async function pruneNotes(
   // Until the cluster has a backup, older notes show which members share the repository.
   if (headOf(catalog, facts.clusterId) === undefined) return
   for (const note of notes) {
-    if (note.memberId !== facts.memberId && isOutdated(note))
-      await store.remove(memberNoteName(note))
+    if (note.memberId !== facts.memberId && isOutdated(note)) await removeNote(store, note)
   }
 }
