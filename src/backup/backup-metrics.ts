@@ -94,15 +94,20 @@ export function registerRestorable(
   })
 }
 
-/** Shows the settings of a member that put a restore at risk. */
+/** Shows the conditions that put a restore at risk. */
 export function registerBackupRisks(
   registry: Registry,
-  risks: () => { readonly hasOwnRepository: boolean; readonly needsSameUrls: boolean },
+  risks: () => Record<'hasOwnRepository' | 'needsSameUrls' | 'isContested', boolean>,
 ): void {
   const gauge = (name: string, help: string, isSet: () => boolean): void => {
     const collect = (): void => metric.set(Number(isSet()))
     const metric: Gauge = new Gauge({ name, help, registers: [registry], collect })
   }
+  gauge(
+    'quorate_backup_contested',
+    'Whether another version of this cluster has its backup place, and may be running.',
+    () => risks().isContested,
+  )
   gauge(
     'quorate_backup_own_place',
     'Whether this member backs up to a place that the other members do not use.',

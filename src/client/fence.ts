@@ -9,7 +9,7 @@ import { AlarmType } from '../codec/etcdserverpb.ts'
 /** Attempts are few, so their number starts with four zeros. A real id hardly ever has both marks. */
 const FENCE_ID = /^fe[\da-f]{6}0000/
 
-/** A cluster raises this one by itself, when a later version of its data owns its backup. */
+/** A cluster raises this one by itself, when it finds at its start that it has been replaced. */
 export const SUPERSEDED_FENCE = 'fe0000000000ffff'
 
 export function isFence(memberId: string, alarm: number): boolean {

@@ -3144,6 +3144,8 @@ export interface BackupReport {
   readonly foundingId: string
   readonly lagMs: number
   readonly restorability: BackupReport_Restorability
+  readonly isStarting: boolean
+  readonly isContested: boolean
 }
 
 export interface BackupReportInput {
@@ -3156,6 +3158,8 @@ export interface BackupReportInput {
   foundingId?: string | undefined
   lagMs?: number | undefined
   restorability?: BackupReport_Restorability | undefined
+  isStarting?: boolean | undefined
+  isContested?: boolean | undefined
 }
 
 export function readBackupReport(reader: Reader): BackupReport {
@@ -3168,6 +3172,8 @@ export function readBackupReport(reader: Reader): BackupReport {
   let foundingId = ''
   let lagMs = 0
   let restorability: BackupReport_Restorability = 0
+  let isStarting = false
+  let isContested = false
   while (reader.pos < reader.end) {
     const tag = reader.tag()
     switch (tag) {
@@ -3198,6 +3204,12 @@ export function readBackupReport(reader: Reader): BackupReport {
       case 0x50:
         restorability = reader.int32()
         break
+      case 0x58:
+        isStarting = reader.bool()
+        break
+      case 0x60:
+        isContested = reader.bool()
+        break
       default:
         reader.skip(tag)
     }
@@ -3212,6 +3224,8 @@ export function readBackupReport(reader: Reader): BackupReport {
     foundingId,
     lagMs,
     restorability,
+    isStarting,
+    isContested,
   }
 }
 
@@ -3226,6 +3240,8 @@ export function sizeOfBackupReport(message: BackupReportInput): number {
     foundingId,
     lagMs,
     restorability,
+    isStarting,
+    isContested,
   } = message
   let size = 0
   if (location !== undefined && location.length !== 0) {
@@ -3255,6 +3271,12 @@ export function sizeOfBackupReport(message: BackupReportInput): number {
   if (restorability !== undefined && restorability !== 0) {
     size += 1 + sizeOfInt(restorability)
   }
+  if (isStarting === true) {
+    size += 1 + 1
+  }
+  if (isContested === true) {
+    size += 1 + 1
+  }
   return size
 }
 
@@ -3269,8 +3291,18 @@ export function writeBackupReport(buffer: Buffer, end: number, message: BackupRe
     foundingId,
     lagMs,
     restorability,
+    isStarting,
+    isContested,
   } = message
   let pos = end
+  if (isContested === true) {
+    buffer[--pos] = 1
+    buffer[--pos] = 0x60
+  }
+  if (isStarting === true) {
+    buffer[--pos] = 1
+    buffer[--pos] = 0x58
+  }
   if (restorability !== undefined && restorability !== 0) {
     pos = writeInt(buffer, pos, restorability)
     buffer[--pos] = 0x50

@@ -11,10 +11,11 @@ export interface MemberCalls extends MemberPolls, TailCalls {
   facts(): OwnFacts
   /** Like `facts`, after a linearizable read. Undefined without a quorum. */
   confirmedFacts(): Promise<OwnFacts | undefined>
-  /** Records the member's repository in the cluster. This and the next resolve with whether they could. */
+  /** Records the member's repository in the cluster. This and the next two resolve with whether they could. */
   useRepository(use: Partial<PlaceUse>): Promise<boolean>
-  /** Raises or lifts the fence of a superseded cluster. */
-  setSuperseded(isSuperseded: boolean): Promise<boolean>
+  /** Records the loss of that repository, and fences a cluster that has not begun to serve. */
+  onReplaced(repositoryId: string): Promise<boolean>
+  liftFence(): Promise<boolean>
   /** Asks the other members that have started. */
   peers(): Promise<OtherMember[]>
   log(level: 'info' | 'warn', text: string): void
@@ -32,8 +33,6 @@ export interface OwnFacts {
   /** See `locationKeyOf`. */
   readonly location: string
   readonly repositories: readonly KnownRepository[]
-  /** The cluster has fenced itself. */
-  readonly isSuperseded: boolean
   readonly signature: Signature
   /** The sorted names of the members that have started. */
   readonly members: readonly string[]
@@ -62,7 +61,6 @@ export interface RestartSettings {
 export interface OtherMember {
   readonly name: string
   readonly isLeader: boolean
-  readonly responds: boolean
   /** Undefined if it lacks --backup-to, or runs release 0.4.0 or older. */
   readonly backup: BackupReport | undefined
 }

@@ -27,6 +27,8 @@ export interface SupervisedJob {
   readonly onStopping?: () => void
   /** While this is true, a member that starts serves no clients. See `awaitJobs`. */
   readonly holdsStart?: () => boolean
+  /** Called when the start no longer waits, just before the member serves clients. */
+  readonly onServing?: () => void
   /** Frees the job's resources after its last run. */
   readonly onStopped?: () => Promise<void>
 }
@@ -44,6 +46,7 @@ const HOLD_CHECK_MS = 10
 export async function awaitJobs(jobs: readonly SupervisedJob[], clock: Clock): Promise<void> {
   const endMs = clock.nowMs() + LONGEST_HOLD_MS
   while (jobs.some((job) => job.holdsStart?.()) && clock.nowMs() < endMs) await delay(HOLD_CHECK_MS)
+  for (const job of jobs) job.onServing?.()
 }
 
 export class Supervisor {

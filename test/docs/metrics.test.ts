@@ -34,7 +34,11 @@ new PeerMetrics('8e9e05c52164694d').register(registry)
 new Datacenters(view.applier.store, view.wallMs).register(registry)
 view.metrics.process = new ProcessMetrics(registry)
 registerRestorable(registry, () => true)
-registerBackupRisks(registry, () => ({ hasOwnRepository: false, needsSameUrls: false }))
+registerBackupRisks(registry, () => ({
+  hasOwnRepository: false,
+  needsSameUrls: false,
+  isContested: false,
+}))
 registerSharedCaNames(registry, () => 0)
 registerLoadGauges(
   registry,

@@ -40,6 +40,7 @@ export function metricFacts(page: string): MetricFacts & { readonly memberId: st
     syncs: count === undefined || fast === undefined ? undefined : { count, slow: count - fast },
     backup: lagSeconds === undefined ? undefined : { lagSeconds, isRestorable },
     hasOwnRepository: valueOf('quorate_backup_own_place') === 1,
+    isContested: valueOf('quorate_backup_contested') === 1,
     needsSameUrls: valueOf('quorate_backup_needs_same_urls') === 1,
     jobs: [...page.matchAll(JOBS)].map(([, name = '', seconds]) => {
       return { name, failingMs: 1000 * Number(seconds) }

@@ -96,6 +96,8 @@ export interface MetricFacts {
   readonly backup?: BackupFacts | undefined
   /** The member backs up to a repository that the others do not use. */
   readonly hasOwnRepository?: boolean
+  /** Another version of the cluster has its repository. */
+  readonly isContested?: boolean
   /** It has --restore-if-empty and the default token. */
   readonly needsSameUrls?: boolean
 }

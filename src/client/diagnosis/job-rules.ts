@@ -6,6 +6,12 @@ import { critical, listed, serverName, warning, type Verdict } from './verdict.t
 /** A job that fails for less time may only be waiting for a remote server to restart. */
 const CRITICAL_MS = 60_000
 
+const CONTESTED = critical(
+  'Another version of this cluster may be running: it has the backup repository, so this one has no backup.',
+  'Check that all clients use the same version, and decide which goes on. ' +
+    "The leader's log and the console give the command for each choice.",
+)
+
 export function jobs(facts: ClusterFacts): Verdict[] {
   const members = facts.servers.flatMap((server) => {
     const { metrics } = server
@@ -21,6 +27,8 @@ export function jobs(facts: ClusterFacts): Verdict[] {
       .filter((job) => job.name !== 'backup-check' || !isBackupFailing)
       .map((job) => failureOf(name, job, job.name === 'backup' && backup?.isRestorable === false))
   })
+  if (facts.servers.some(({ metrics }) => metrics.ok && metrics.value.isContested))
+    failures.unshift(CONTESTED)
   const without = members.filter((member) => !member.jobs.some(({ name }) => name === 'backup'))
   if (without.length === 0 || without.length === members.length) return failures
   const uneven = warning(

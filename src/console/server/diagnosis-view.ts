@@ -115,6 +115,7 @@ function reportedFacts(
       syncs,
       standbyLagSeconds: figures && figures.lagMs / 1000,
       backup: backupFacts(report),
+      isContested: report.backup?.isContested ?? false,
     }),
   }
 }

@@ -24,7 +24,7 @@ import { delay } from '../../server/turn.ts'
 import type { LeaderStatus } from './leader-backup.ts'
 import type { MemberBackup } from './member-backup.ts'
 import { memberCalls, type IdentitySettings } from './member-calls.ts'
-import type { RepositoryCheck } from '../repository/repository-keeper.ts'
+import type { RepositoryState } from '../repository/repository-keeper.ts'
 import { locationKeyOf } from '../repository/repository-texts.ts'
 import { DEFAULT_TOKEN } from '../repository/signature.ts'
 import { versionOf, type MemberCalls } from '../ports.ts'
@@ -75,7 +75,8 @@ class BackupJobs {
     name: 'backup-check',
     isDue: () => this.#isCheckDue(),
     run: (signal, setProblem) => this.#checkRepository(signal, setProblem),
-    holdsStart: () => this.#holdsStart(),
+    holdsStart: () => this.#state === undefined,
+    onServing: () => (this.#isStarting = false),
   }
 
   readonly #parts: MemberJobParts
@@ -85,9 +86,8 @@ class BackupJobs {
   /** The member has led since it began to stop, so it must save what it has acknowledged. */
   #hasLedWhileStopping = false
   #isClosed = false
-  #checked: RepositoryCheck | undefined
-  /** The first check has ended, even if with a crash. */
-  #hasChecked = false
+  #isStarting = true
+  #state: RepositoryState | undefined
   /** The facts at the last good check, and the time of the next. Undefined if one is due now. */
   #nextCheck: { readonly version: string; readonly atMs: number } | undefined
   #leader: LeaderStatus | undefined
@@ -102,8 +102,8 @@ class BackupJobs {
     this.#parts = parts
     this.#tails = new RevisionTails(server.view.applier, parts.tailBytes)
     const location = locationKeyOf(parts.settings)
-    const isWriter = (): boolean => this.#isWriter()
-    this.#member = memberCalls({ ...parts, location, tails: this.#tails, isWriter })
+    const phase = { isWriter: () => this.#isWriter(), isStarting: () => this.#isStarting }
+    this.#member = memberCalls({ ...parts, ...phase, location, tails: this.#tails })
     server.view.onCommit((commit) => this.#tails.onCommit(commit))
     server.reportBackupWith(() => this.#report())
     this.#registerMetrics()
@@ -118,13 +118,6 @@ class BackupJobs {
     const { server } = this.#parts
     this.#hasLedWhileStopping = server.isLeading
     server.observeLeading(() => (this.#hasLedWhileStopping = true))
-  }
-
-  /** Superseded data is not served, so the start waits for the first check, and then for the fence. */
-  #holdsStart(): boolean {
-    const state = this.#checked?.state
-    const isSuperseded = state?.kind === 'failing' && state.isSuperseded
-    return !this.#hasChecked || (isSuperseded && !this.#member.facts().isSuperseded)
   }
 
   #isCheckDue(): boolean {
@@ -144,14 +137,11 @@ class BackupJobs {
       const version = versionOf(this.#member.facts())
       const hung = setTimeout(() => setProblem(`${location} does not respond`), LONGEST_LAG_MS)
       const checking = Promise.race([this.#backup().calls.check(), aborted])
-      const result = await checking.finally(() => {
-        clearTimeout(hung)
-        this.#hasChecked = true
-      })
+      const result = await checking.finally(() => clearTimeout(hung))
       if (result === undefined) return
-      this.#checked = result
-      if (result.state.kind === 'failing') throw new Error(result.state.reason)
-      if (result.state.kind !== 'pending') {
+      this.#state = result.state ?? this.#state
+      if (this.#state?.kind === 'failing') throw new Error(this.#state.reason)
+      if (this.#state?.kind === 'ready') {
         this.#nextCheck = { version, atMs: this.#nowMs() + result.pauseMs }
         return
       }
@@ -180,6 +170,7 @@ class BackupJobs {
         .leaderStatus()
         .then((status) => {
           answeredMs = this.#nowMs()
+          if (status?.problem && !this.#leader?.problem) this.#nextCheck = undefined
           this.#leader = status ?? this.#leader
         })
         // `lead` reports a crash.
@@ -253,14 +244,14 @@ class BackupJobs {
   #restorability(): Restorability {
     if (!this.#isWriter()) return Restorability.UNKNOWN
     const { kind } = this.#leader?.verdict ?? CHECKING
-    if (kind === 'refused' || this.#checked?.state.kind === 'failing') return Restorability.REFUSED
+    if (kind === 'refused' || this.#state?.kind === 'failing') return Restorability.REFUSED
     const isRestorable = kind === 'restorable' && this.#isBackingUp
     return isRestorable ? Restorability.RESTORABLE : Restorability.UNKNOWN
   }
 
   #report(): BackupReport {
     const { settings, restart } = this.#parts
-    const state = this.#checked?.state
+    const state = this.#state
     const { repositoryId = '', sharers = [], offer = '' } = state?.kind === 'ready' ? state : {}
     return {
       location: locationKeyOf(settings),
@@ -272,6 +263,8 @@ class BackupJobs {
       foundingId: restart?.foundingId ?? '',
       lagMs: this.#isWriter() ? Math.round(this.#lagMs()) : 0,
       restorability: this.#restorability(),
+      isStarting: this.#isStarting,
+      isContested: state?.kind === 'failing' && state.isContested,
     }
   }
 
@@ -295,6 +288,7 @@ class BackupJobs {
     const { restart, signature } = this.#parts
     registerBackupRisks(metrics.registry, () => ({
       hasOwnRepository: this.#hasOwnRepository(),
+      isContested: this.#report().isContested,
       needsSameUrls: restart !== undefined && signature.token === DEFAULT_TOKEN,
     }))
   }

@@ -6,7 +6,7 @@ import type { RevisionTails } from '../../backup/revision-tail.ts'
 import type { Logger } from '../../base/ports.ts'
 import { isFence, SUPERSEDED_FENCE } from '../../client/fence.ts'
 import { AlarmRequest_AlarmAction as AlarmAction, AlarmType } from '../../codec/etcdserverpb.ts'
-import type { PlaceUse } from '../../codec/quoratepb.ts'
+import { decodePlaceUse, type PlaceUse } from '../../codec/quoratepb.ts'
 import type { Config } from '../../config/config.ts'
 import type { ClusterMember } from '../../server/apply/membership.ts'
 import { founding } from '../../server/bootstrap/origin.ts'
@@ -28,17 +28,11 @@ export interface MemberCallParts extends IdentitySettings {
   readonly location: string
   readonly tails: RevisionTails
   readonly isWriter: () => boolean
+  readonly isStarting: () => boolean
   readonly logger: Logger
 }
 
-const NO_USE = {
-  placeId: '',
-  number: 0,
-  tags: [],
-  savedRevision: 0,
-  savedTimeMs: 0,
-  isContested: false,
-}
+const NO_USE = decodePlaceUse(new Uint8Array())
 
 export function memberCalls(parts: MemberCallParts): MemberCalls {
   const { server, tails, logger } = parts
@@ -52,7 +46,8 @@ export function memberCalls(parts: MemberCallParts): MemberCalls {
     confirmedFacts: async () =>
       (await server.view.readIndex.wait()) === 'ready' ? factsOf(parts) : undefined,
     useRepository: (use) => useRepository(parts, use),
-    setSuperseded: (isSuperseded) => setSuperseded(parts, isSuperseded),
+    onReplaced: (repositoryId) => onReplaced(parts, repositoryId),
+    liftFence: () => setFence(parts, false),
     peers: () => peersOf(server),
     log: (level, text) => logger[level](text),
   }
@@ -86,7 +81,6 @@ function factsOf(parts: MemberCallParts): OwnFacts {
     restoreFlags,
     location,
     repositories: applier.repositories.list,
-    isSuperseded: fencesOf(applier).includes(SUPERSEDED_FENCE),
     signature,
     members: startedMembers(applier)
       .map((member) => member.name)
@@ -109,14 +103,22 @@ function useRepository(
   return server.propose({ case: 'memberAttributes', value: { memberId, name, clientUrls, place } })
 }
 
-async function setSuperseded(
-  { server, logger }: MemberCallParts,
-  isSuperseded: boolean,
-): Promise<boolean> {
-  const action = isSuperseded ? AlarmAction.ACTIVATE : AlarmAction.DEACTIVATE
+/** The leader decides once for each loss. A follower that starts waits for that decision. */
+async function onReplaced(parts: MemberCallParts, placeId: string): Promise<boolean> {
+  const { server, isWriter, isStarting } = parts
+  if (server.view.applier.repositories.isContested) return true
+  if (!isWriter()) return !isStarting()
+  const isPeerServing = (await peersOf(server)).some(({ backup }) => backup?.isStarting === false)
+  if (isStarting() && !isPeerServing && !(await setFence(parts, true))) return false
+  return useRepository(parts, { placeId, isContested: true })
+}
+
+async function setFence({ server, logger }: MemberCallParts, isFenced: boolean): Promise<boolean> {
+  if (fencesOf(server.view.applier).includes(SUPERSEDED_FENCE) === isFenced) return true
+  const action = isFenced ? AlarmAction.ACTIVATE : AlarmAction.DEACTIVATE
   const value = { action, memberId: SUPERSEDED_FENCE, alarm: AlarmType.CORRUPT }
   const isDone = await server.propose({ case: 'alarm', value })
-  if (isDone && isSuperseded) logger.error('stopped serving: another cluster owns the backup')
+  if (isDone && isFenced) logger.error('not serving: this cluster was replaced while it was down')
   else if (isDone) logger.warn('serving again: this cluster owns its backup')
   return isDone
 }
@@ -127,7 +129,7 @@ function peersOf({ view, identity }: MemberServer): Promise<OtherMember[]> {
     others.map(async ({ id, name }) => {
       const report = await view.reports.of(id)
       const isLeader = id === view.raftNode.leader
-      return { name, isLeader, responds: report !== undefined, backup: report?.backup }
+      return { name, isLeader, backup: report?.backup }
     }),
   )
 }

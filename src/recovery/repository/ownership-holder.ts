@@ -13,6 +13,7 @@ import {
   ownershipOf,
   placeBid,
   randomToken,
+  readOwnership,
   takeRepository,
   type Ownership,
   type RepositoryOwner,
@@ -61,14 +62,16 @@ export class OwnershipHolder {
     return this.#claimedId === repositoryId
   }
 
-  /** Reads the record. Returns its owner if that is `held`, or a later number of the same cluster. */
-  async confirm(held: RepositoryOwner): Promise<RepositoryOwner | undefined> {
+  /** Returns the owner if that is `held`, or a later number of the same cluster. */
+  async confirm(held: RepositoryOwner, trustsRecord = true): Promise<RepositoryOwner | undefined> {
     const { store, member } = this.#parts
-    const { owner } = ownershipOf(await readIntactRecord(store), [])
-    // These are read after the record, so they know every tag that the cluster has used.
+    const { owner } = trustsRecord
+      ? ownershipOf(await readIntactRecord(store), [])
+      : await readOwnership(store)
+    // These are read after the owner, so they know every tag that the cluster has used.
     const known = knownRepository(await member.facts(), held.id)
     if (owner?.id !== held.id || owner.owner !== held.owner || owner.number < held.number)
-      return undefined
+      return trustsRecord ? this.confirm(held, false) : undefined
     const isOwn = owner.tag === held.tag || (known !== undefined && isOwnNumber(owner, known))
     return isOwn ? owner : undefined
   }
@@ -81,7 +84,7 @@ export class OwnershipHolder {
     return this.#parts.member.useRepository({ ...holding(owner), ...saved })
   }
 
-  /** Uses the number that another member of the cluster has taken. */
+  /** Uses the number that the cluster already holds. */
   async join(owner: RepositoryOwner, facts: OwnFacts): Promise<RepositoryOwner> {
     assert(owner.owner === facts.clusterId, "a member joins only its own cluster's repository")
     const known = knownRepository(facts, owner.id)

@@ -3,8 +3,6 @@
  *
  *     leader     standing ─► watch, if it holds no number ─► next number ─► note ─► its backup starts
  *     follower   standing ─► the leader has reported its repository ─► note
- *
- * The leader takes another number every minute, so that an older copy of its data is seen to be one.
  */
 
 import type { RepositoryOwner } from '../../backup/ownership.ts'
@@ -35,7 +33,7 @@ export interface KeeperParts extends HolderParts {
 export type RepositoryState =
   /** The member waits for the leader, or for the end of a watch. */
   | { readonly kind: 'pending' }
-  | { readonly kind: 'failing'; readonly reason: string; readonly isSuperseded: boolean }
+  | { readonly kind: 'failing'; readonly reason: string; readonly isContested: boolean }
   | ReadyRepository
 
 export interface ReadyRepository {
@@ -46,7 +44,8 @@ export interface ReadyRepository {
 }
 
 export interface RepositoryCheck {
-  readonly state: RepositoryState
+  /** Undefined if the check has come to no result. */
+  readonly state: RepositoryState | undefined
   /** The time until the next check, unless the facts change. */
   readonly pauseMs: number
 }
@@ -56,10 +55,11 @@ const PENDING = { kind: 'pending' } as const
 const CHECK_MS = 10_000
 const FOLLOWER_WRITE_INTERVALS = 6
 const RETRY_MS = 250
-/** The leader takes a number this often, and a member with its own folder renews its offer. */
+/** The leader lists the repository this often, and so does a member with its own folder. */
 const SURVEY_MS = 60_000
-/** Writing its note again shows a follower's expired credentials, and keeps a bucket from expiring it. */
 const SHARED_SURVEY_MS = 3_600_000
+/** A new number and a new note keep a bucket's lifecycle rule from expiring them. */
+const RENEWAL_MS = 12 * 3_600_000
 
 export class RepositoryKeeper {
   readonly ownership: OwnershipHolder
@@ -68,8 +68,8 @@ export class RepositoryKeeper {
   #checking: Promise<RepositoryCheck> | undefined
   /** The last survey that led to a ready repository. Undefined if another is needed. */
   #surveyed: { readonly version: string; readonly atMs: number } | undefined
-  /** At the last such survey, this member was the writer, and so took a number. */
-  #hasOwnNumber = false
+  /** The member's last note. As the writer, it took a number with it. */
+  #renewed = { subject: '', isWriter: false, atMs: 0 }
   /** The repository is free, and the leader takes it first. */
   #awaitsLeader = false
 
@@ -88,7 +88,7 @@ export class RepositoryKeeper {
    */
   writableId(isStopping: boolean): string | undefined {
     if (this.#state.kind !== 'ready') return undefined
-    return this.#hasOwnNumber || isStopping ? this.#state.repositoryId : undefined
+    return this.#renewed.isWriter || isStopping ? this.#state.repositoryId : undefined
   }
 
   /** Joins a check that is still running. */
@@ -101,13 +101,13 @@ export class RepositoryKeeper {
     const { store, member, repository } = this.#parts
     const held = this.ownership.owner
     assert(held !== undefined, 'a backup starts only in a repository that its cluster has owned')
-    if (held.id === repositoryId && (await this.ownership.confirm(held)) !== undefined) {
+    const isReady = this.#state.kind === 'ready'
+    if (held.id === repositoryId && (await this.ownership.confirm(held, isReady)) !== undefined) {
       if (lastSaved === undefined || (await store.has(lastSaved))) return
       this.#surveyed = undefined
       const facts = await member.facts()
       throw new Error(repositoryRefusalText({ kind: 'behind', sign: 'older' }, repository, facts))
     }
-    // A superseded cluster stops serving now, and not at its next check.
     if (this.#state.kind === 'ready') await this.check()
     throw new Error(this.problem ?? `the owner of ${repository.location} has changed`)
   }
@@ -127,8 +127,8 @@ export class RepositoryKeeper {
       }
     } catch (error) {
       this.#surveyed = undefined
-      if (error instanceof Unsettled) return { state: this.#state, pauseMs: RETRY_MS }
-      this.#state = { kind: 'failing', reason: reasonOf(error), isSuperseded: false }
+      if (error instanceof Unsettled) return { state: undefined, pauseMs: RETRY_MS }
+      this.#state = { kind: 'failing', reason: reasonOf(error), isContested: false }
     }
     if (this.#state.kind !== 'pending' || this.#awaitsLeader) this.ownership.endWatch()
     return { state: this.#state, pauseMs: this.#pauseMs(facts) }
@@ -147,8 +147,6 @@ export class RepositoryKeeper {
     assert(held !== undefined && this.#state.kind === 'ready', 'a good survey has left an owner')
     const known = knownRepository(facts, held.id)
     if (known?.members.includes(facts.memberId) !== true) return false
-    // Until the first snapshot is saved, only new numbers show a watcher that this cluster runs.
-    if (facts.isWriter && known.savedRevision === 0) return false
     const leaderId = peers.find(({ isLeader }) => isLeader)?.backup?.placeId
     const isOwnFolder = Boolean(leaderId) && leaderId !== held.id
     const lastsMs = facts.isWriter || isOwnFolder ? SURVEY_MS : SHARED_SURVEY_MS
@@ -165,15 +163,11 @@ export class RepositoryKeeper {
     const facts = await member.confirmedFacts()
     if (facts === undefined) throw new Unsettled()
     const expectedId = await this.#expectedId(facts)
-    const standing = standingIn({
-      ...survey,
-      reached: before.repositories,
-      facts,
-      expectedId,
-      peers,
-    })
+    const isRenewed = this.#renewed.subject === subjectOf(facts, survey.owner)
+    const own = { reached: before.repositories, isHolder: isRenewed && facts.isWriter }
+    const standing = standingIn({ ...survey, ...own, facts, expectedId, peers })
     if (standing.kind !== 'own' && standing.kind !== 'free')
-      return this.#refuse(standing, facts, survey)
+      return this.#refuse(standing, facts, survey, expectedId)
     const isOwned = survey.owner?.owner === facts.clusterId
     assert(isOwned || standing.kind === 'free', 'an own repository names this cluster as its owner')
 
@@ -181,15 +175,21 @@ export class RepositoryKeeper {
     this.#awaitsLeader = standing.kind === 'free' && !facts.isWriter && !isLeaderDone(peers)
     if (this.#awaitsLeader) return PENDING
     const rivals = standing.kind === 'free' ? standing.rivals : []
+    const isYoung = isRenewed && beganMs - this.#renewed.atMs < RENEWAL_MS
+    const hasNote = survey.notes.some(({ memberId }) => memberId === facts.memberId)
+    const isDue = !isYoung || !hasNote || knownRepository(facts, survey.owner?.id)?.isContested
     const owner =
-      isOwned && !facts.isWriter
+      isOwned && !(facts.isWriter && isDue)
         ? await this.ownership.join(survey.owner, facts)
         : await this.ownership.acquire(survey, facts, rivals, beganMs)
     if (owner === undefined) return PENDING
-    await leaveNote(store, facts, owner.id)
-    if (facts.isWriter) await this.#resume(facts, survey, owner)
+    if (isDue) {
+      await leaveNote(store, facts, owner.id)
+      this.#renewed = { subject: subjectOf(facts, owner), isWriter: facts.isWriter, atMs: beganMs }
+    }
+    if (facts.isWriter && !(await member.liftFence())) throw new Unsettled()
+    if (facts.isWriter) await pruneNotes(store, survey, facts, owner)
     this.#surveyed = { version: versionOf(facts), atMs: clock.nowMs() }
-    this.#hasOwnNumber = facts.isWriter
     return readyRepository(facts, { ...survey, owner })
   }
 
@@ -202,26 +202,22 @@ export class RepositoryKeeper {
   async #refuse(
     refusal: RepositoryRefusal,
     facts: OwnFacts,
-    { newest }: Survey,
+    { newest, owner }: Survey,
+    usedId = owner?.id ?? '',
   ): Promise<RepositoryState> {
     const { repository, member } = this.#parts
-    const isSuperseded = refusal.kind === 'superseded'
-    if (isSuperseded && facts.isWriter && !facts.isSuperseded) await member.setSuperseded(true)
+    const isContested = refusal.kind === 'contested'
+    const isReplaced = isContested && refusal.sign === 'successor'
+    if (isReplaced && !(await member.onReplaced(usedId))) throw new Unsettled()
     const state = newest.kind === 'saved' ? targetOf(newest) : undefined
-    return {
-      kind: 'failing',
-      reason: repositoryRefusalText(refusal, repository, facts, state),
-      isSuperseded,
-    }
+    const reason = repositoryRefusalText(refusal, repository, facts, state)
+    return { kind: 'failing', reason, isContested }
   }
+}
 
-  /** The leader owns its repository, so the cluster may serve. */
-  async #resume(facts: OwnFacts, survey: Survey, owner: RepositoryOwner): Promise<void> {
-    const { store, member } = this.#parts
-    assert(owner.owner === facts.clusterId, 'only the owner of a repository prunes there')
-    if (facts.isSuperseded && !(await member.setSuperseded(false))) throw new Unsettled()
-    await pruneNotes(store, survey, facts, owner)
-  }
+/** Changes when the member needs another note, or the writer another number. */
+function subjectOf(facts: OwnFacts, owner: RepositoryOwner | undefined): string {
+  return [versionOf(facts), owner?.id, facts.isWriter && owner?.number].join()
 }
 
 function isLeaderDone(peers: readonly OtherMember[]): boolean {

@@ -21,6 +21,8 @@ export interface Evidence {
   readonly facts: OwnFacts
   /** The id of the repository that this member has used at its location, if any. */
   readonly expectedId: string | undefined
+  /** This member has taken the owner's number in its present turn as the leader. */
+  readonly isHolder: boolean
   readonly peers: readonly OtherMember[]
   readonly owner: RepositoryOwner | undefined
   readonly notes: readonly MemberNote[]
@@ -37,21 +39,22 @@ export type Standing =
 export type RepositoryRefusal =
   /** It is not the repository that the cluster has left. A mount may be missing. */
   | { readonly kind: 'behind'; readonly sign: 'empty' | 'other' | 'older' | 'unshared' }
-  /** It belongs to an unrelated cluster, to a writer without a number, or to the original of this copy. */
-  | { readonly kind: 'foreign'; readonly sign: 'owner'; readonly owner: string }
-  | { readonly kind: 'foreign'; readonly sign: 'writer' | 'copy' }
-  /** Another version of this cluster's data owns it, so this one must not serve. */
-  | { readonly kind: 'superseded'; readonly owner: string }
+  /** It belongs to an unrelated cluster. */
+  | { readonly kind: 'foreign'; readonly owner: string }
+  /** Another version of this cluster may be running. Only a `successor` is known to have replaced it. */
+  | { readonly kind: 'contested'; readonly sign: 'successor' | 'claim' | 'writer' | 'token' }
 
 /** Stands for the id of a repository without an owner. */
 export const NO_REPOSITORY_ID = 'none'
+/** A leader may crash before it records its last two files, which cover up to 10 seconds each. */
+const UNRECORDED_MS = 22_000
 
 export function standingIn(evidence: Evidence): Standing {
   const { owner, facts, reached, expectedId } = evidence
   const known = repositoryAmong(facts.repositories, evidence)
   if (isFreshClaim(evidence)) return { kind: 'free', rivals: [] }
   if (owner === undefined) {
-    if (known?.isContested === true) return { kind: 'foreign', sign: 'writer' }
+    if (known?.isContested === true) return { kind: 'contested', sign: 'writer' }
     if (expectedId !== undefined) return { kind: 'behind', sign: 'empty' }
     return sharingRefusal(evidence) ?? standingByNotes(evidence)
   }
@@ -60,9 +63,10 @@ export function standingIn(evidence: Evidence): Standing {
     return { kind: 'behind', sign: owner.id === position.id ? 'older' : 'other' }
   const isOther = !isExpected(evidence, owner)
   // An unknown id may be that of a claim. A known one is that of a repository which the cluster has left.
-  const hasLeft = isOther && known?.id === owner.id
-  if (!hasLeft && isSuperseded(evidence, owner, known))
-    return { kind: 'superseded', owner: owner.owner }
+  if (isOther && known?.id === owner.id) return { kind: 'behind', sign: 'other' }
+  if (hasOtherToken(evidence, owner)) return { kind: 'contested', sign: 'token' }
+  const sign = lossOf(evidence, owner, known)
+  if (sign !== undefined) return { kind: 'contested', sign }
   if (isOther) return { kind: 'behind', sign: 'other' }
   return sharingRefusal(evidence) ?? standingByOwner(evidence, owner, known)
 }
@@ -91,20 +95,24 @@ function isFreshClaim({ owner, facts }: Evidence): boolean {
   return !facts.repositories.some(({ id, number }) => id === owner.id && number > 0)
 }
 
-function isSuperseded(
-  evidence: Evidence,
+/** A cluster that was restored by hand has used no repository, and so has lost none, whatever its id. */
+function lossOf(
+  { facts, catalog, expectedId }: Evidence,
   owner: RepositoryOwner,
   known: KnownRepository | undefined,
-): boolean {
-  const { facts, catalog } = evidence
+): 'successor' | 'claim' | undefined {
   if (owner.owner !== facts.clusterId) {
+    const hasHeldIt = known?.id === owner.id && known.number > 0
+    const isFormer = expectedId !== undefined && owner.formerOwners.includes(facts.clusterId)
+    if (!hasHeldIt && !isFormer) return undefined
     const isRelative = familyOf(catalog, owner.owner) === familyOf(catalog, facts.clusterId)
-    return isRelative && !mayInherit(evidence, owner, known)
+    return isRelative ? 'successor' : 'claim'
   }
   // A copy of a volume has the id of the original.
-  if (known === undefined || known.number === 0) return false
+  if (known === undefined || known.number === 0) return undefined
   const savedRevision = headOf(catalog, facts.clusterId)?.last.end.revision ?? 0
-  return !isOwnNumber(owner, known) || (known.savedRevision > 0 && savedRevision > facts.revision)
+  const isOlder = known.savedRevision > 0 && savedRevision > facts.revision
+  return isOlder || !isOwnNumber(owner, known) ? 'successor' : undefined
 }
 
 /** After a claim, the members follow the one that has taken the next number. */
@@ -121,26 +129,26 @@ function standingByOwner(
   owner: RepositoryOwner,
   known: KnownRepository | undefined,
 ): Standing {
-  const { clusterId } = evidence.facts
-  if (owner.owner !== clusterId) {
-    if (!mayInherit(evidence, owner, known))
-      return { kind: 'foreign', sign: 'owner', owner: owner.owner }
-    return { kind: 'free', rivals: [owner.owner, ...owner.formerOwners] }
-  }
-  if (isCopy(evidence, owner)) return { kind: 'foreign', sign: 'copy' }
-  if (known !== undefined && known.number > 0) return { kind: 'own' }
-  // An earlier release has used the repository, or the cluster has just been restored or forced.
-  if (known?.isContested === true) return { kind: 'foreign', sign: 'writer' }
-  return { kind: 'free', rivals: [clusterId] }
+  const { facts, catalog, isHolder } = evidence
+  const { number = 0, savedTimeMs = 0, isContested = false } = known ?? {}
+  const isOwner = owner.owner === facts.clusterId
+  // Files that the cluster has no record of may be those of the original, if this is a copy.
+  const unrecordedMs = (headOf(catalog, facts.clusterId)?.last.end.timeMs ?? 0) - savedTimeMs
+  const isLastWriter = isHolder || unrecordedMs <= (isContested ? 0 : UNRECORDED_MS)
+  if (isOwner && number > 0 && isLastWriter) return { kind: 'own' }
+  if (isContested) return { kind: 'contested', sign: 'writer' }
+  if (isOwner) return { kind: 'free', rivals: [owner.owner] }
+  if (!isSuccessor(evidence, owner.owner)) return { kind: 'foreign', owner: owner.owner }
+  return { kind: 'free', rivals: [owner.owner, ...owner.formerOwners] }
 }
 
-/** A member that moves keeps its token or its address, or else has peers that vouch for the cluster. */
-function isCopy({ facts, peers, notes }: Evidence, { id }: RepositoryOwner): boolean {
+/** Another token marks a copy of the volumes, unless a peer that uses the repository vouches for it. */
+function hasOtherToken({ facts, peers, notes }: Evidence, { id, owner }: RepositoryOwner): boolean {
+  if (owner !== facts.clusterId || peers.some(({ backup }) => backup?.placeId === id)) return false
+  const signed = notes.filter((note) => note.clusterId === owner && note.repositoryId === id)
   const { signature } =
-    notes.find((note) => note.memberId === facts.memberId && note.repositoryId === id) ?? {}
-  if (signature === undefined || signature.token === facts.signature.token) return false
-  if (signature.peerUrls.some((url) => facts.signature.peerUrls.includes(url))) return false
-  return !peers.some(({ backup }) => backup?.placeId === id)
+    signed.find(({ memberId }) => memberId === facts.memberId) ?? signed[0] ?? {}
+  return signature !== undefined && signature.token !== facts.signature.token
 }
 
 /** Whether the repository lacks the cluster's number, or a file that ends at its position or later. */
@@ -164,18 +172,6 @@ function hasGoneBack(
   )
 }
 
-/** A cluster takes over another's repository at most once, and only if it has replaced that one. */
-function mayInherit(
-  evidence: Evidence,
-  owner: RepositoryOwner,
-  known: KnownRepository | undefined,
-): boolean {
-  const hasHadItsTurn =
-    owner.formerOwners.includes(evidence.facts.clusterId) ||
-    (known !== undefined && (known.number > 0 || known.isContested))
-  return !hasHadItsTurn && isSuccessor(evidence, owner.owner)
-}
-
 /** A successor was restored from this repository, or has the settings of the owner. */
 function isSuccessor({ facts, notes, catalog }: Evidence, owner: string): boolean {
   if (catalog.notes.some(({ clusterId }) => clusterId === facts.clusterId)) return true
@@ -192,7 +188,7 @@ function standingByNotes(evidence: Evidence): Standing {
   const hasWritten =
     notes.some((note) => note.clusterId === clusterId) || headOf(catalog, clusterId) !== undefined
   if (other === undefined || hasWritten) return { kind: 'free', rivals: [clusterId] }
-  if (!isSuccessor(evidence, other)) return { kind: 'foreign', sign: 'owner', owner: other }
+  if (!isSuccessor(evidence, other)) return { kind: 'foreign', owner: other }
   return { kind: 'free', rivals: [other, ...relativesOf(catalog, clusterId)] }
 }
 

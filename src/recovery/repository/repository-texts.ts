@@ -1,7 +1,6 @@
 /** Words the reasons for which a running member does not write to its repository. */
 
 import type { ChosenState } from '../../backup/restore-note.ts'
-import { unreachable } from '../../base/assert.ts'
 import { shellWord } from '../../base/shell-word.ts'
 import type { OwnFacts } from '../ports.ts'
 import type { RepositoryRefusal } from './repository-standing.ts'
@@ -17,40 +16,33 @@ const SIGNS = {
   other: 'is not the place that this member has used',
   older: 'has gone back, and lacks files that this cluster has saved there',
   unshared: 'is not the place that this member shares with the others',
+  successor: 'belongs to a cluster with another version of this data',
+  claim: 'has been taken over by another cluster',
+  writer: 'was being written by another cluster or process',
+  token: "was written by this cluster's members under another --initial-cluster-token",
 } as const
 
 export function repositoryRefusalText(
   refusal: RepositoryRefusal,
   repository: RepositoryName,
-  { clusterId, clientUrl, restoreFlags }: OwnFacts,
+  { clientUrl, restoreFlags }: OwnFacts,
   newest?: ChosenState,
 ): string {
   const { location } = repository
   const claim = `run ${commandText('backup', repository, '--claim', '--endpoints', clientUrl)}`
   const ownRepository = 'give this cluster its own --backup-to'
-  switch (refusal.kind) {
-    case 'behind':
-      return `${location} ${SIGNS[refusal.sign]}: check that it is mounted; if you have replaced it on purpose, ${claim}`
-    case 'foreign':
-      if (refusal.sign === 'owner')
-        return `${location} belongs to cluster ${refusal.owner}: ${ownRepository}; if the other cluster is gone for good, ${claim}`
-      return refusal.sign === 'writer'
-        ? `another cluster or process was writing to ${location}: ${ownRepository}; or stop the other writer, and ${claim}`
-        : `this member wrote to ${location} with another token and other addresses, so it may be a copy: ${ownRepository}; if it is the original, ${claim}`
-    case 'superseded': {
-      const other =
-        refusal.owner === clusterId ? 'another copy of this cluster' : `cluster ${refusal.owner}`
-      const flags = [...(newest === undefined ? [] : flagsFor(newest)), ...restoreFlags]
-      return (
-        `${other} owns ${location} with another version of this data, so this one is not served. To go on ` +
-        `with the other's data, stop this cluster; if the other is gone, move the members' data ` +
-        `aside, and run ${commandText('restore', repository, ...flags)}. To go on with this data ` +
-        `instead, stop the other, and ${claim}. To run both, ${ownRepository}`
-      )
-    }
-    default:
-      return unreachable(refusal)
-  }
+  if (refusal.kind === 'foreign')
+    return `${location} belongs to cluster ${refusal.owner}: ${ownRepository}; if the other cluster is gone for good, ${claim}`
+  const problem = `${location} ${SIGNS[refusal.sign]}`
+  if (refusal.kind === 'behind')
+    return `${problem}: check that it is mounted; if you have replaced it on purpose, ${claim}`
+  const flags = [...(newest === undefined ? [] : flagsFor(newest)), ...restoreFlags]
+  return (
+    `${problem}, so another version of this cluster may be running, and this one has no backup. ` +
+    `To keep this version, stop the other, and ${claim}. To run both, ${ownRepository}. To keep ` +
+    'the other, stop this cluster and keep its data directories, which may have writes that no other ' +
+    `copy has; if the other is gone too, move them aside, and run ${commandText('restore', repository, ...flags)}`
+  )
 }
 
 /** An advised restore names its state, because one that must choose by itself may refuse. */

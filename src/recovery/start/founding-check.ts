@@ -77,7 +77,7 @@ export async function refusalToFollow(parts: StartParts): Promise<string | undef
 
 export function warnOfFounding({ repository, logger }: StartParts): void {
   const text =
-    'founding an empty cluster, because the backup place is empty; if it had a backup, stop now, mount it, and remove the new data'
+    'founding an empty cluster, because the backup place is empty; if it had a backup, stop now, mount it, and move the new data aside'
   logger.warn(text, { place: repository.location })
 }
 

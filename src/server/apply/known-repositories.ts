@@ -23,7 +23,7 @@ export interface KnownRepository {
   /** The end of the last file that the cluster has saved there. Both are 0 before the first. */
   readonly savedRevision: number
   readonly savedTimeMs: number
-  /** Another writer was running there, so the cluster never takes it by itself. */
+  /** The cluster has found another writer or owner there since it last took a number. */
   readonly isContested: boolean
 }
 
@@ -40,6 +40,11 @@ export class KnownRepositories {
     this.list = list
   }
 
+  /** Whether any repository in use is contested. */
+  get isContested(): boolean {
+    return this.list.some(({ isContested, members }) => isContested && members.length > 0)
+  }
+
   /** Records that a member uses a repository, and no other. Removed members use none. */
   use(memberId: MemberId, use: PlaceUse, isMember: (id: MemberId) => boolean): void {
     const { placeId: id, location } = use
@@ -53,7 +58,7 @@ export class KnownRepositories {
       ...advanced(known, use),
       location,
       members: [...known.members, memberId],
-      isContested: known.isContested || use.isContested,
+      isContested: use.isContested || (known.isContested && use.number <= known.number),
     }
     const others = repositories.filter((repository) => repository.id !== id)
     const forgotten = others

@@ -160,6 +160,7 @@ test.for<[Check, string, string, facts.ClusterFacts]>([
   ],
   ['jobs', 'warning', 'backup job of n1 has been failing for 59 s.', cluster(backup(59_000))],
   ['jobs', 'critical', '60 s: the disk is full.', cluster(backup(60_000, 'the disk is full'))],
+  ['jobs', 'critical', 'Another version', cluster({ metrics: { isContested: true } })],
   ['jobs', 'warning', '--backup-to, but not n2 and n3', cluster(backup(0), {}, {})],
   ['certificates', 'warning', 'of a:1 and b:1 expires on 1970-01-30', withCertificate(-300, 29)],
   ['certificates', 'critical', 'expired on', withCertificate(-300, -1)],

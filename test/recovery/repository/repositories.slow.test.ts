@@ -6,6 +6,7 @@ import { afterAll, expect, test, type TestContext } from 'vitest'
 import type { ClusterMember } from '../../support/processes/cluster-member.ts'
 import { readyToServe } from '../../support/processes/cluster.ts'
 import { TestBed } from '../../support/processes/test-bed.ts'
+import { IS_THOROUGH } from '../../support/test-factor.ts'
 import { untilEventually } from '../../support/until.ts'
 import {
   advisedCommand,
@@ -177,7 +178,7 @@ test.concurrent('a twin with the same token restores at new addresses, but not w
   expect(await keysOf(twin)).toEqual(['production'])
 })
 
-test.concurrent('a cluster from an old copy of the volume neither serves nor writes', async (test) => {
+test.concurrent('a cluster from an old copy of the volume saves nothing, and serves only once it is disarmed', async (test) => {
   const [production, repository] = await startProduction(test)
   const copy = await emptyMember(test)
   await production.terminate()
@@ -187,20 +188,23 @@ test.concurrent('a cluster from an old copy of the volume neither serves nor wri
   await saved(production, await put(production, 'after the copy'))
   copy.launch(flagsOf(copy, 'production', repository))
   await untilEventually('the fence', () => isFenced(copy))
-  await copy.waitForOutput(/another copy of this cluster owns/)
+  await copy.waitForOutput(/with another version of this data/)
   await failing(copy, 'backup')
+  expect((await run('alarm', 'disarm', '--endpoints', copy.endpoint))[0]).toBe(0)
   await restorable(production)
   // The copy does not take over while production is away either.
   await comesBackWith(production, ['after the copy', 'production'])
   expect(await metricOf(copy, 'quorate_backup_continuous_revision')).toBe(0)
+  expect(await isFenced(copy)).toBe(false)
 })
 
-test.concurrent("a rehearsal with production's flags does not take its repository", async (test) => {
+test.concurrent("a rehearsal with production's flags serves, but does not take its repository", async (test) => {
   const [production, repository] = await startProduction(test)
   const rehearsal = await emptyMember(test)
   await restoreInto(rehearsal, repository)
   rehearsal.launch(flagsOf(rehearsal, 'production', repository))
-  await untilEventually('the fence', () => isFenced(rehearsal))
+  await rehearsal.waitForOutput(/another version of this cluster may be running/)
+  await put(rehearsal, 'rehearsal')
   expect(clustersIn(repository)).toEqual(new Set([(await production.status()).clusterId]))
   await restorable(production)
 })
@@ -292,3 +296,51 @@ test.concurrent('an undo outlasts the loss of its cluster right after the start'
   await member.waitForOutput(/watching .* to see that no other cluster writes there/)
   await comesBackWith(member, ['production'])
 })
+
+test.concurrent('a cluster keeps serving when a fresh copy takes its repository, also after a restart', async (test) => {
+  const [production, repository] = await startProduction(test)
+  const copy = await emptyMember(test)
+  production.pause()
+  cpSync(production.dataDirectory, copy.dataDirectory, { recursive: true })
+  copy.launch(flagsOf(copy, 'production', repository))
+  await readyToServe(copy)
+  await saved(copy, await put(copy, 'copy'))
+  await copy.kill9()
+  production.resume()
+  await put(production, 'first')
+  await production.waitForOutput(
+    /may be running, and this one has no backup\. To keep this version/,
+  )
+  await failing(production, 'backup-check')
+  await put(production, 'second')
+  expect(await run('doctor', '--endpoints', production.endpoint)).toEqual([
+    4,
+    expect.stringContaining('Another version of this cluster may be running'),
+  ])
+  await production.kill9()
+  production.relaunch()
+  await readyToServe(production)
+  await failing(production, 'backup')
+  await put(production, 'third')
+})
+
+const thorough = test.runIf(IS_THOROUGH)
+
+thorough.concurrent(
+  'a cluster that has once restored itself serves and backs up a snapshot file',
+  async (test) => {
+    const [member] = await startProduction(test)
+    await comesBackWith(member, ['production'])
+    const file = join(bed.temporaryDirectory(), 'backup.db')
+    await saved(member, await put(member, 'kept'))
+    expect((await run('snapshot', 'save', file, '--endpoints', member.endpoint))[0]).toBe(0)
+    await saved(member, await put(member, 'undone'))
+    await loseVolumes([member])
+    await restoreInto(member, file, '--initial-cluster-token', 'production')
+    member.relaunch()
+    await readyToServe(member)
+    await saved(member, await put(member, 'later'))
+    await restorable(member)
+    await comesBackWith(member, ['kept', 'later', 'production'])
+  },
+)

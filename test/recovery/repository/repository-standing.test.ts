@@ -12,7 +12,7 @@ import { decodeBackupReport, type BackupReport } from '../../../src/codec/quorat
 import { standingIn, type Evidence } from '../../../src/recovery/repository/repository-standing.ts'
 import type { OtherMember, OwnFacts } from '../../../src/recovery/ports.ts'
 import type { KnownRepository } from '../../../src/server/apply/known-repositories.ts'
-import { CHAIN, ChainFiles } from '../../backup/chain-files.ts'
+import { CHAIN, ChainFiles, NINE } from '../../backup/chain-files.ts'
 import { MemoryStore } from '../../backup/memory-store.ts'
 
 const OWN = CHAIN.clusterId
@@ -30,7 +30,7 @@ function known(more: Partial<KnownRepository> = {}): KnownRepository {
     { number: 5, text: 'five' },
     { number: 6, text: 'six' },
   ]
-  const saved = { savedRevision: 0, savedTimeMs: 0, isContested: false }
+  const saved = { savedRevision: 0, savedTimeMs: NINE, isContested: false }
   return { id: 'known', location: 'place', members: ['a'], number: 5, tags, ...saved, ...more }
 }
 
@@ -40,7 +40,7 @@ function note(clusterId: string, more: Partial<MemberNote> = {}): MemberNote {
 
 function peer(report: Partial<BackupReport>): OtherMember {
   const backup = { ...decodeBackupReport(new Uint8Array()), location: 'place', ...report }
-  return { name: 'b', isLeader: true, responds: true, backup }
+  return { name: 'b', isLeader: true, backup }
 }
 
 interface Case extends Partial<Evidence> {
@@ -69,6 +69,7 @@ async function standing(found: Case): Promise<string> {
     facts: { ...member, signature: SIGNATURE, repositories, revision } as unknown as OwnFacts,
     reached: repositories,
     expectedId: repositories.find(({ members }) => members.includes('a'))?.id,
+    isHolder: false,
     peers: [],
     owner: undefined,
     notes: [],
@@ -112,8 +113,8 @@ test("an owner file with the cluster's id is a copy's, unless the cluster has pl
   const withFile = (number: number, tag: string) =>
     standing({ repositories: [known()], owner: owner({ number, tag }) })
   expect(await withFile(6, 'six')).toBe('own')
-  expect(await withFile(6, 'other')).toBe('superseded')
-  expect(await withFile(5, 'other')).toBe('superseded')
+  expect(await withFile(6, 'other')).toBe('contested: successor')
+  expect(await withFile(5, 'other')).toBe('contested: successor')
   expect(await withFile(5, NO_TAG)).toBe('own')
 })
 
@@ -125,14 +126,14 @@ test('data that is older than its own backup is superseded, unless it has just c
       hasBackup: true,
       revision: 1,
     })
-  expect(await atRevisionOne(1)).toBe('superseded')
+  expect(await atRevisionOne(1)).toBe('contested: successor')
   expect(await atRevisionOne(0)).toBe('own')
 })
 
 test('a cluster is superseded by one that was restored from it, but not by a stranger', async () => {
   const taken = { repositories: [known()], owner: owner({ owner: OTHER, number: 6, tag: 'other' }) }
-  expect(await standing({ ...taken, restored: [OTHER, OWN] })).toBe('superseded')
-  expect(await standing(taken)).toBe('foreign: owner')
+  expect(await standing({ ...taken, restored: [OTHER, OWN] })).toBe('contested: successor')
+  expect(await standing(taken)).toBe('contested: claim')
 })
 
 test('a cluster is not superseded in an old copy of its repository, or in one that it has left', async () => {
@@ -144,7 +145,7 @@ test('a cluster is not superseded in an old copy of its repository, or in one th
   const left = known({ members: [], savedRevision: 2 })
   const current = known({ id: 'new', savedRevision: 3 })
   expect(await standing({ ...taken, repositories: [known({ savedRevision: 2 })] })).toBe(
-    'superseded',
+    'contested: successor',
   )
   expect(await standing({ ...taken, repositories: [known({ savedRevision: 3 })] })).toBe(
     'behind: older',
@@ -190,9 +191,9 @@ test('a cluster without a number watches first, and never takes a repository whe
   expect(await standing({ repositories: [known(NO_NUMBER)], owner: owner() })).toBe(
     'free after a watch',
   )
-  expect(await standing({ repositories, owner: owner() })).toBe('foreign: writer')
+  expect(await standing({ repositories, owner: owner() })).toBe('contested: writer')
   const parents = { owner: owner({ owner: OTHER }), restored: [OWN, OTHER] } as const
-  expect(await standing({ repositories, ...parents })).toBe('superseded')
+  expect(await standing({ repositories, ...parents })).toBe('contested: writer')
 })
 
 test('only a cluster that was restored there, or has the same settings, inherits a repository', async () => {
@@ -200,27 +201,46 @@ test('only a cluster that was restored there, or has the same settings, inherits
   const staging = [note(OTHER, { signature: { ...SIGNATURE, token: 'staging' } })]
   const restored = [OWN, OTHER] as const
   const twin = [note(OTHER, { signature: SIGNATURE })]
-  expect(await standing({ owner: others, notes: staging })).toBe('foreign: owner')
+  expect(await standing({ owner: others, notes: staging })).toBe('foreign')
   expect(await standing({ owner: others, notes: staging, restored })).toBe('free after a watch')
   expect(await standing({ owner: others, notes: twin })).toBe('free after a watch')
-  expect(await standing({ owner: { ...others, formerOwners: [OWN] }, restored })).toBe('superseded')
+})
+
+test("a restore by hand with a former owner's id inherits the repository, but that owner does not", async () => {
+  const notes = [note(OTHER, { signature: SIGNATURE })]
+  const taken = {
+    owner: owner({ owner: OTHER, formerOwners: [OWN] }),
+    notes,
+    restored: [OTHER, OWN],
+  } as const
+  expect(await standing(taken)).toBe('free after a watch')
+  expect(await standing({ ...taken, expectedId: 'known' })).toBe('contested: successor')
+})
+
+test('a new leader watches first if the backup goes on well beyond its recorded position', async () => {
+  const found = (more: Partial<KnownRepository>, isHolder = false) =>
+    standing({ repositories: [known(more)], owner: owner(), hasBackup: true, isHolder })
+  expect(await found({ savedTimeMs: NINE - 10_000 })).toBe('own')
+  expect(await found({ savedTimeMs: NINE - 30_000 })).toBe('free after a watch')
+  expect(await found({ savedTimeMs: NINE - 30_000 }, true)).toBe('own')
+  expect(await found({ isContested: true })).toBe('contested: writer')
 })
 
 test('a repository of release 0.4.0 goes to a cluster that has written there, and to no stranger', async () => {
   const notes = [note(OTHER)]
   expect(await standing({ notes: [...notes, note(OWN)] })).toBe('free after a watch')
-  expect(await standing({ notes })).toBe('foreign: owner')
+  expect(await standing({ notes })).toBe('foreign')
   expect(await standing({ notes, restored: [OWN, OTHER] })).toBe('free after a watch')
 })
 
-test('a copy of a volume with another token and other addresses needs a claim', async () => {
+test('a copy of a volume with another token needs a claim, whatever its addresses', async () => {
   const after = (signature: typeof SIGNATURE, peers: OtherMember[] = []) => {
     const notes = [note(OWN, { repositoryId: 'known', signature })]
     return standing({ repositories: [known()], owner: owner(), notes, peers })
   }
   const other = { token: 'original', peerUrls: ['http://b:2380'] }
-  expect(await after(other)).toBe('foreign: copy')
+  expect(await after(other)).toBe('contested: token')
   expect(await after(other, [peer({ placeId: 'known' })])).toBe('own')
   expect(await after({ ...other, token: SIGNATURE.token })).toBe('own')
-  expect(await after({ ...other, peerUrls: SIGNATURE.peerUrls })).toBe('own')
+  expect(await after({ ...other, peerUrls: SIGNATURE.peerUrls })).toBe('contested: token')
 })

@@ -43,3 +43,16 @@ test('a forced cluster still knows its repository, but holds no number there', (
     { members: ['a'], number: 0, tags: [], savedRevision: 0 },
   ])
 })
+
+test('a repository is contested until the cluster takes another number there, or leaves it', () => {
+  const repositories = new KnownRepositories()
+  const after = (id: string, more: Partial<PlaceUse>): boolean => {
+    use(repositories, 'a', id, more)
+    return repositories.isContested
+  }
+  expect(after('shared', { number: 1, isContested: true })).toBe(true)
+  expect(after('shared', { number: 1, savedRevision: 5 })).toBe(true)
+  expect(after('other', {})).toBe(false)
+  expect(after('shared', {})).toBe(true)
+  expect(after('shared', { number: 2 })).toBe(false)
+})

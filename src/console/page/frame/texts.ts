@@ -106,7 +106,7 @@ export const t = translator({
   watchLive: ['Watch {name} live', '实时监视 {name}'],
   whoMayAccess: ['Who may read or write {name}?', '谁可以读写 {name}？'],
   fenced: [
-    'Fenced: “quorate promote” has stopped this cluster’s writes, so that its standby can take over.',
-    '已隔离：“quorate promote” 已停止此集群的写入，以便备用集群接管。',
+    'Fenced: this cluster accepts no writes, because a standby or a restored cluster replaces it.',
+    '已隔离：备用集群或已恢复的集群将取代此集群，因此它不再接受写入。',
   ],
 })

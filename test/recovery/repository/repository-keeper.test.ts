@@ -1,0 +1,92 @@
+/** A leader's checks of its repository, with the calls of a member whose proposals apply at once. */
+
+import { expect, test } from 'vitest'
+import { nextOwner, readOwnership, takeRepository } from '../../../src/backup/ownership.ts'
+import { AlarmRequest_AlarmAction as AlarmAction } from '../../../src/codec/etcdserverpb.ts'
+import { memberCalls, type MemberCallParts } from '../../../src/recovery/jobs/member-calls.ts'
+import {
+  RepositoryKeeper,
+  type KeeperParts,
+} from '../../../src/recovery/repository/repository-keeper.ts'
+import { KnownRepositories } from '../../../src/server/apply/known-repositories.ts'
+import type { MemberServer } from '../../../src/server/server.ts'
+import { MemoryStore, WriteOnceStore } from '../../backup/memory-store.ts'
+import { recordingLogger } from '../../server/support/doubles.ts'
+
+const IDENTITY = { clusterId: '00000000000000c1', memberId: '00000000000000a1' }
+const MEMBERS = [IDENTITY.memberId, 'peer'].map((id) => ({ id, name: id, clientUrls: ['url'] }))
+
+function newCluster(store = new MemoryStore()) {
+  const repositories = new KnownRepositories()
+  const state = { nowMs: 0, isStarting: true, isPeerStarting: true, alarms: [] as object[] }
+  const propose: MemberServer['propose'] = async (request) => {
+    if (request?.case === 'alarm') {
+      const { action, memberId, alarm: type } = request.value
+      state.alarms = action === AlarmAction.ACTIVATE ? [{ memberId, type }] : []
+    } else if (request?.case === 'memberAttributes' && request.value.place)
+      repositories.use(IDENTITY.memberId, request.value.place, () => true)
+    return true
+  }
+  const view = {
+    applier: {
+      ...{ repositories, standby: {}, store: { currentRevision: 1 } },
+      membership: { members: MEMBERS, get: () => MEMBERS[0] },
+      alarms: { list: () => state.alarms },
+    },
+    readIndex: { wait: async () => 'ready' },
+    reports: { of: async () => ({ backup: { isStarting: state.isPeerStarting } }) },
+    raftNode: {},
+  }
+  const member = memberCalls({
+    ...{ server: { identity: IDENTITY, view, propose }, logger: recordingLogger() },
+    ...{ location: store.location, signature: { token: '', peerUrls: [] }, restoreFlags: [] },
+    ...{ isWriter: () => true, isStarting: () => state.isStarting },
+  } as unknown as MemberCallParts)
+  const parts = {
+    ...{ store, member, repository: { location: store.location, s3Endpoint: '' } },
+    ...{ clock: { nowMs: () => state.nowMs }, readMemory: async () => undefined },
+  }
+  return { store, state, start: () => new RepositoryKeeper(parts as unknown as KeeperParts) }
+}
+
+async function takeByCopy(store: MemoryStore): Promise<void> {
+  const seen = await readOwnership(store)
+  await takeRepository(store, seen, nextOwner(seen, IDENTITY.clusterId, 'copy', ''))
+}
+
+test.for([
+  ['fences a cluster in which no member serves yet', {}, 1],
+  ['does not fence a leader that serves', { isStarting: false }, 0],
+  ['does not fence a cluster in which a follower serves', { isPeerStarting: false }, 0],
+] as const)(
+  'the loss of the repository %s, and counts at no later start',
+  async ([, phase, fences]) => {
+    const { store, state, start } = newCluster()
+    await start().check()
+    await takeByCopy(store)
+    Object.assign(state, phase)
+    expect((await start().check()).state).toMatchObject({ kind: 'failing', isContested: true })
+    expect(state.alarms).toHaveLength(fences)
+    Object.assign(state, { isStarting: true, isPeerStarting: true, alarms: [] })
+    expect((await start().check()).state).toMatchObject({ kind: 'failing', isContested: true })
+    expect(state.alarms).toEqual([])
+  },
+)
+
+test('a leader renews its number twice a day', async () => {
+  const { store, state, start } = newCluster()
+  const keeper = start()
+  for (; state.nowMs < 24 * 3_600_000; state.nowMs += 600_000) await keeper.check()
+  expect((await readOwnership(store)).owner?.number).toBe(2)
+})
+
+test('a leader restarts in a bucket that refuses overwrites, and stops writing once it has lost it', async () => {
+  const { store, start } = newCluster(new WriteOnceStore())
+  await start().check()
+  const keeper = start()
+  expect((await keeper.check()).state).toMatchObject({ kind: 'ready' })
+  const id = keeper.writableId(false) ?? ''
+  await keeper.admit(id, undefined)
+  await takeByCopy(store)
+  await expect(keeper.admit(id, undefined)).rejects.toThrow('another version of this cluster')
+})
