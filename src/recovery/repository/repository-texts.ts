@@ -39,7 +39,7 @@ export function repositoryRefusalText(
   const flags = [...(newest === undefined ? [] : flagsFor(newest)), ...restoreFlags]
   return (
     `${problem}, so another version of this cluster may be running, and this one has no backup. ` +
-    `To keep this version, stop the other, and ${claim}. To run both, ${ownRepository}. To keep ` +
+    `To run both, ${ownRepository}. To keep this version, stop the other, and ${claim}. To keep ` +
     'the other, stop this cluster and keep its data directories, which may have writes that no other ' +
     `copy has; if the other is gone too, move them aside, and run ${commandText('restore', repository, ...flags)}`
   )

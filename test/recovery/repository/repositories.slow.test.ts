@@ -309,7 +309,7 @@ test.concurrent('a cluster keeps serving when a fresh copy takes its repository,
   production.resume()
   await put(production, 'first')
   await production.waitForOutput(
-    /may be running, and this one has no backup\. To keep this version/,
+    /may be running, and this one has no backup\. To run both/,
   )
   await failing(production, 'backup-check')
   await put(production, 'second')
