@@ -1,5 +1,6 @@
 /** The disasters of a recovery drill. Each ends its own cause, and leaves the rest to the operator. */
 
+import { claimRepository, OWNER_PREFIX } from '../../../../src/backup/ownership.ts'
 import { REPOSITORY_RECORD } from '../../../../src/backup/repository-record.ts'
 import { FLAGS } from '../../../../src/config/flags.ts'
 import type { LossProbe } from './loss-probe.ts'
@@ -34,6 +35,9 @@ export const DISASTERS = {
   copiedToken,
   oldCopy,
   freshCopy,
+  clone,
+  tampering,
+  readOnlyRestores,
   returningDisks,
   undo,
   movedFolder,
@@ -200,7 +204,8 @@ async function oldCopy(scene: Scene): Promise<void> {
   workload.isPaused = stage.random.oneIn(2)
   await stage.pass(workload.isPaused ? 35 : 0)
   const staging = copyOfVolumes(scene)
-  if (staging.generation) laws.owners.onReplaced(staging.generation, 0)
+  if (staging.generation) laws.owners.onReplaced(staging.generation)
+  if (!workload.isPaused) laws.owners.onReturn(staging)
   await stage.pass(75, 90)
   await beside(scene, staging, async () => {
     staging.start()
@@ -225,6 +230,48 @@ async function freshCopy(scene: Scene): Promise<void> {
   probe.onDamage()
 }
 
+/** A copy of quiet volumes starts at once, with another token and the same addresses. */
+async function clone(scene: Scene): Promise<void> {
+  const { stage, laws, workload } = scene
+  workload.isPaused = true
+  await stage.pass(5, 15)
+  const staging = copyOfVolumes(scene)
+  staging.flags = { ...staging.flags, token: 'staging' }
+  laws.owners.unfenced.add(staging)
+  await beside(scene, staging, async () => {
+    staging.start()
+    await stage.pass(5, 20)
+    workload.isPaused = false
+    await restartUnfenced(scene)
+  })
+}
+
+/** A person claims the repository for a stranger, or damages or removes the files of its owner. */
+async function tampering(scene: Scene): Promise<void> {
+  const { stage, site, probe } = scene
+  const { repository } = victimOf(stage, site).mount
+  const { files } = repository
+  const kind = stage.random.pick(['claim', 'damage', 'removal'] as const)
+  stage.log(`tampering: ${kind}`)
+  probe.onDamage()
+  if (kind === 'claim') await claimRepository(repository, stage.hex(16), stage.hex(16))
+  else if (kind === 'damage') files.set(REPOSITORY_RECORD, Buffer.from('{'))
+  else for (const name of files.keys()) if (isOwnership(name)) files.delete(name)
+  await stage.pass(0, 30)
+  await restartUnfenced(scene)
+}
+
+/** The cluster restores itself from a read-only repository, and then again. */
+async function readOnlyRestores(scene: Scene): Promise<void> {
+  const { stage, site } = scene
+  for (const isReadOnly of [true, stage.random.oneIn(2)]) {
+    for (const { mount } of site.machines) mount.isReadOnly = isReadOnly
+    await loseAll(scene)
+    await stage.pass(35, 45)
+  }
+  for (const { mount } of site.machines) mount.isReadOnly = false
+}
+
 /** The data disks are missing for one boot, so the cluster restores itself. Then they are back. */
 async function returningDisks(scene: Scene): Promise<void> {
   const { stage, site, laws, operator, probe } = scene
@@ -234,8 +281,9 @@ async function returningDisks(scene: Scene): Promise<void> {
   const isRestored = await stage.until(() => site.generation !== undefined, 60)
   await stage.pass(0, 30)
   site.kill()
-  if (isRestored && generation) laws.owners.onReplaced(generation, 0)
+  if (isRestored && generation) laws.owners.onReplaced(generation)
   for (const [index, machine] of site.machines.entries()) machine.volume = volumes[index]!
+  laws.owners.onReturn(site)
   stage.log('the old disks are back')
   probe.onDamage()
   await startInTurn(stage, site)
@@ -298,7 +346,7 @@ async function expiry(scene: Scene): Promise<void> {
   // A lost cluster needs a snapshot, and the log file that was being written at that time.
   const limit = fate === 'lost' ? Math.max(0, names.indexOf(snapshots.at(-2) ?? '')) : names.length
   const isYoung = (name: string): boolean =>
-    name === REPOSITORY_RECORD || (name.endsWith('.member') && name.includes(clusterId))
+    isOwnership(name) || (name.endsWith('.member') && name.includes(clusterId))
   const expired = names.slice(0, random.between(0, limit))
   for (const name of expired) if (fate !== 'running' || !isYoung(name)) files.delete(name)
   stage.log(`${expired.length} of ${names.length} objects expire, and the cluster is ${fate}`)
@@ -338,6 +386,7 @@ async function rehearsal(scene: Scene): Promise<void> {
   await beside(scene, staging, async () => {
     staging.start()
     await stage.pass(15, 50)
+    laws.owners.onReturn(site)
     if (stage.random.oneIn(2)) return
     site.start()
     await stage.pass(0, 30)
@@ -357,10 +406,23 @@ async function pausedOriginal(scene: Scene): Promise<void> {
     staging.start()
     await stage.pass(10, 40)
     for (const thaw of thaws) thaw?.()
-    if (site.generation) laws.owners.onResumed(site.generation)
     await stage.pass(20, 40)
+    await restartUnfenced(scene)
   })
   probe.onDamage()
+}
+
+/** Restarts all members of a cluster that has not been replaced, or was serving at the time. */
+async function restartUnfenced({ stage, site, laws }: Scene): Promise<void> {
+  laws.owners.unfenced.add(site)
+  site.kill()
+  await startInTurn(stage, site)
+  await stage.pass(10, 15)
+  laws.owners.unfenced.delete(site)
+}
+
+function isOwnership(name: string): boolean {
+  return name === REPOSITORY_RECORD || name.startsWith(OWNER_PREFIX)
 }
 
 async function loseAll({ stage, site }: Scene): Promise<void> {

@@ -86,6 +86,7 @@ export class LossProbe {
       },
       onChange: () => undefined,
       onServed: () => undefined,
+      onFenced: () => undefined,
     }
     const twin = new Site(
       stage,

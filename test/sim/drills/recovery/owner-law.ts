@@ -1,12 +1,11 @@
-/** Law 9, judged only by the writes that clients get through and the files that reach a repository. */
+/** Laws 9 and 10, judged only by the writes that clients get through and the files that reach a repository. */
 
 import type { Generation } from './generation.ts'
+import type { Serving } from './member-run.ts'
 import type { Repository } from './repository.ts'
 import type { Site } from './site.ts'
 import type { Stage } from './stage.ts'
 
-/** A cluster that runs reads its repository every 10 seconds. */
-const NOTICE_MS = 15_000
 /** A log file and a snapshot may be on their way when the repository changes hands. */
 const LATE_FILES_MAX = 2
 
@@ -14,8 +13,12 @@ export class OwnerLaw {
   readonly #stage: Stage
   /** The generation whose backup each repository has last begun to get. */
   readonly #savers = new Map<Repository, Generation>()
-  /** The generations that another has replaced, with the time from which they must not serve. */
-  readonly #replaced = new Map<Generation, { silentFromMs: number; lateFiles: number }>()
+  /** The generations that another has replaced. */
+  readonly #replaced = new Map<Generation, { mayServe: boolean; lateFiles: number }>()
+  /** The members that have run while their cluster accepted a write. */
+  readonly #served = new WeakSet<Serving>()
+  /** The sites that must serve even after a start of all members. */
+  readonly unfenced = new Set<Site>()
 
   constructor(stage: Stage) {
     this.#stage = stage
@@ -30,26 +33,33 @@ export class OwnerLaw {
     }
     const former = this.#savers.get(repository)
     this.#savers.set(repository, generation)
-    if (former !== undefined && former !== generation) this.onReplaced(former, NOTICE_MS)
+    if (former !== undefined && former !== generation) this.onReplaced(former)
   }
 
   /** Also for data that is known to be old before it starts. */
-  onReplaced(generation: Generation, graceMs: number): void {
-    this.#replaced.set(generation, { silentFromMs: this.#stage.nowMs + graceMs, lateFiles: 0 })
+  onReplaced(generation: Generation): void {
+    this.#replaced.set(generation, { mayServe: true, lateFiles: 0 })
   }
 
-  /** A cluster that has stood still has not been able to read its repository. */
-  onResumed(generation: Generation): void {
-    if (this.#replaced.has(generation)) this.onReplaced(generation, NOTICE_MS)
+  /** All members are about to start, and have been down since before any replacement. */
+  onReturn({ generation }: Site): void {
+    const replaced = generation && this.#replaced.get(generation)
+    if (replaced !== undefined) replaced.mayServe = false
   }
 
   onChosen(generation: Generation): void {
     this.#replaced.delete(generation)
   }
 
-  onServed({ name, generation }: Site): void {
-    const silentFromMs = generation && this.#replaced.get(generation)?.silentFromMs
-    if (silentFromMs !== undefined && this.#stage.nowMs >= silentFromMs)
-      this.#stage.breach(9, `${name} accepts writes, although another cluster owns its repository`)
+  onServed({ name, generation, machines }: Site): void {
+    for (const { serving } of machines) if (serving) this.#served.add(serving)
+    if (generation && this.#replaced.get(generation)?.mayServe === false)
+      this.#stage.breach(9, `${name} accepts writes, although it was replaced while it was down`)
+  }
+
+  onFenced(site: Site): void {
+    const hasServed = site.machines.some(({ serving }) => serving && this.#served.has(serving))
+    if (hasServed) this.#stage.breach(10, `${site.name} has stopped serving`)
+    else if (this.unfenced.has(site)) this.#stage.breach(10, `${site.name} is fenced at its start`)
   }
 }

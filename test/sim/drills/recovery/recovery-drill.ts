@@ -40,14 +40,23 @@ const TWINS = {
   copiedToken: 2,
   oldCopy: 2,
   freshCopy: 2,
+  clone: 2,
   rehearsal: 2,
   pausedOriginal: 2,
 }
-const SHARED = { ...TWINS, returningDisks: 3, undo: 3, newLocation: 1 }
+const SHARED = {
+  ...TWINS,
+  returningDisks: 3,
+  undo: 3,
+  newLocation: 1,
+  tampering: 2,
+  readOnlyRestores: 1,
+}
 /** The weights of the disasters that each kind of repository can meet. */
 const LAYOUTS = {
   'one folder': { ...ANYWHERE, ...MOUNTED, ...SHARED, movedFolder: 4 },
   'one bucket': { ...ANYWHERE, ...SHARED, expiry: 4 },
+  'one locked bucket': { ...ANYWHERE, clone: 1, rehearsal: 2, returningDisks: 2, undo: 2 },
   'a folder on each disk': { ...ANYWHERE, ...MOUNTED, usersChangeLast: 4 },
 }
 type Layout = keyof typeof LAYOUTS
@@ -103,7 +112,8 @@ async function drill(stage: Stage): Promise<void> {
 function sceneOf(stage: Stage, layout: Layout): Scene {
   const { random } = stage
   const isShared = layout !== 'a folder on each disk'
-  const shared = new Repository(stage, layout === 'one bucket' ? 'bucket' : 'folder')
+  const shared = new Repository(stage, layout.endsWith('bucket') ? 'bucket' : 'folder')
+  shared.isLocked = layout === 'one locked bucket'
   const length = isShared ? random.pick([1, 3]) : 3
   const repositories = Array.from({ length }, () =>
     isShared ? shared : new Repository(stage, 'folder'),

@@ -1,12 +1,14 @@
 /**
  * The laws of repositories and restores. They compare each start of a cluster with the states that
- * the drill saw it commit, and its repositories store. `loss-probe.ts` checks law 7.
+ * the drill saw it commit, and its repositories store. `loss-probe.ts` checks law 7, and
+ * `owner-law.ts` the last two.
  *
  * 6. A restore by itself serves the newest saved state that the operator has not undone, or refuses. A
  *    cluster never changes an unrelated cluster's backup.
  * 7. If every check is green, a total loss at that moment restores.
  * 8. No revision is used twice for different data.
- * 9. No two clusters both serve as a repository's owner, once each can read the repository. `owner-law.ts` checks it.
+ * 9. A replaced cluster saves nothing. If it was down as a whole then, it does not serve its old state.
+ * 10. Whatever another cluster or a person does to the repository, a serving cluster keeps serving.
  */
 
 import { parseChainName } from '../../../../src/backup/chain/chain-names.ts'
@@ -89,6 +91,10 @@ export class RecoveryLaws implements SiteEvents {
 
   onServed(site: Site): void {
     this.owners.onServed(site)
+  }
+
+  onFenced(site: Site): void {
+    this.owners.onFenced(site)
   }
 
   /** The operator has restored a state of the site by hand. */

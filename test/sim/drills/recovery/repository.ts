@@ -10,6 +10,8 @@ export type RepositoryKind = 'folder' | 'bucket'
 
 export class Repository extends MemoryStore {
   readonly kind: RepositoryKind
+  /** It refuses to replace or remove a file, as under a retention policy. */
+  isLocked = false
 
   constructor(stage: Stage, kind: RepositoryKind, files = new Map<string, Buffer>()) {
     super(stage.scratch, files)
@@ -18,9 +20,14 @@ export class Repository extends MemoryStore {
   }
 
   /** Keeps `files` in the order of their age. */
-  override write(name: string, bytes: Uint8Array): Promise<void> {
+  override async write(name: string, bytes: Uint8Array): Promise<void> {
+    if (this.isLocked && this.files.get(name)?.equals(bytes) === false) throw denial('EACCES')
     this.files.delete(name)
     return super.write(name, bytes)
+  }
+
+  override async remove(name: string): Promise<boolean> {
+    return !this.isLocked && super.remove(name)
   }
 }
 
@@ -31,6 +38,7 @@ export class Mount {
   isMounted = true
   /** Every call fails. */
   isFailing = false
+  isReadOnly = false
 
   constructor(stage: Stage, repository: Repository) {
     this.repository = repository
@@ -107,6 +115,7 @@ export class MountedStore extends MemoryStore {
   ): Promise<void> {
     const wasMounted = this.#checked === this.#mount.repository
     const repository = await this.#reach()
+    if (this.#mount.isReadOnly) throw denial('EROFS')
     // No check can stop a file whose mount goes away while it is written. It is not part of the backup.
     const isStray = wasMounted && repository === this.#mount.point
     if (isStray) this.#checked = undefined
@@ -120,4 +129,8 @@ export class MountedStore extends MemoryStore {
     if (this.#mount.isFailing) throw new Error('input/output error')
     return this.#mount.visible
   }
+}
+
+function denial(code: string): Error {
+  return Object.assign(new Error(`the write is denied: ${code}`), { code })
 }

@@ -28,6 +28,8 @@ export interface SiteEvents {
   onChange(site: Site, machine: Machine, change: RepositoryChange): void
   /** A client's write has succeeded. */
   onServed(site: Site): void
+  /** A fence has refused a client's call. */
+  onFenced(site: Site): void
 }
 
 export class Site {

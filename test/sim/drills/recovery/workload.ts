@@ -38,6 +38,7 @@ export class Workload {
       if (kind === 'put') this.#site.events.onServed(this.#site)
     } catch (error) {
       if (!(error instanceof CallError)) throw error
+      if (error.message.includes('corrupt cluster')) this.#site.events.onFenced(this.#site)
     }
   }
 
