@@ -128,7 +128,8 @@ export class RepositoryKeeper {
     } catch (error) {
       this.#surveyed = undefined
       if (error instanceof Unsettled) return { state: undefined, pauseMs: RETRY_MS }
-      this.#state = { kind: 'failing', reason: reasonOf(error), isContested: false }
+      const reason = `cannot use the backup place: ${reasonOf(error)}`
+      this.#state = { kind: 'failing', reason, isContested: false }
     }
     if (this.#state.kind !== 'pending' || this.#awaitsLeader) this.ownership.endWatch()
     return { state: this.#state, pauseMs: this.#pauseMs(facts) }
