@@ -149,6 +149,7 @@ const MEMBER_CASES: readonly AlertCase[] = [
 const BACKUP_CASES: readonly AlertCase[] = [
   when('a server that backs itself up', SERVER_BACKUP),
   ...limit('BackupHole', 1, 0, gauge('quorate_backup_holes')),
+  ...limit('BackupContested', 1, 0, gauge('quorate_backup_contested')),
   ...limit('BackupNotRestorable', 0, 1, gauge('quorate_backup_restorable')),
   ...limit('BackupBehind', 120, 5, gauge(LAG)),
   when(

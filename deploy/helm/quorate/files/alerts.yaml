@@ -153,6 +153,13 @@ groups:
         annotations:
           summary: "a restore of {{ $labels.job }} would not work; the leader's log says why"
 
+      - alert: QuorateBackupContested
+        expr: max by (job) (quorate_backup_contested) == 1
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: 'another version of {{ $labels.job }} has its backup repository, and may be running'
+
       - alert: QuorateBackupStale
         # Release 0.3.0 does not report its interval, so it is allowed a day.
         expr: >-
