@@ -29,6 +29,8 @@ const LEASED_TOMBSTONE_BYTES = 80
 const DELETION_SHARE = 1 / 8
 /** A store that is far beyond its limit can still delete this much between two compactions. */
 const DELETION_SHARE_MIN = 1 / 128
+/** More than deletions may take, so that a write fits again, but less than the heap can still load. */
+const KEPT_SHARE = 1 / 6
 const LEASE_BYTES = 750
 
 export class KeyMemory {
@@ -97,14 +99,14 @@ export class KeyMemory {
 
   /**
    * A compaction keeps the keys that its own revision deleted, and without a write there is no later
-   * revision to compact at. So they do not count until the next one, up to a quarter of the limit.
+   * revision to compact at. So they do not count until the next one, up to a share of the limit.
    */
   #noteCompaction(): void {
     const { index, currentRevision, finishedCompactRevision: revision } = this.#ports.applier.store
     if (revision === this.#kept.revision) return
     const keys = revision === currentRevision ? index.size - index.liveCount : 0
     const bytes = (keys * index.heapBytes) / (index.size || 1)
-    this.#kept = { revision, keys, bytes: Math.min(bytes, this.limitBytes / 4) }
+    this.#kept = { revision, keys, bytes: Math.min(bytes, this.limitBytes * KEPT_SHARE) }
   }
 
   #deletableBeside(usedBytes: number): number {

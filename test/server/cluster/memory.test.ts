@@ -176,6 +176,23 @@ describe('the memory of keys and leases', () => {
     expect(logger.messages.join()).toContain('or use this flag')
   })
 
+  test('raises the alarm, and does not stop, when a store refills beside deleted keys', async () => {
+    const heap = smallHeap()
+    const cluster = await TestCluster.start({ size: 1, options: { heap } })
+    const member = await cluster.leader()
+    const putKeys = async (prefix: string, count: number): Promise<void> => {
+      for (let n = 0; n < count; n++) await put(member, `${prefix}${n}`.padEnd(200), '')
+    }
+    await cluster.run(putKeys('a', 30))
+    await cluster.run(
+      member.test.call('KV.DeleteRange', deleteRequest({ key: k('a'), rangeEnd: k('b') })),
+    )
+    await cluster.run(compact(member, member.server.view.applier.store.currentRevision))
+    await cluster.advance(1000)
+    expect(await cluster.refusal(putKeys('b', 100))).toContain(NO_SPACE)
+    expect(heap.onFull).not.toHaveBeenCalled()
+  })
+
   test('stops a member only when committed keys no longer fit into its heap', async () => {
     const cluster = await TestCluster.start()
     const [small] = (await cluster.followers()) as [TestMember]
