@@ -133,9 +133,11 @@ spec:
             httpGet: { path: '/readyz?exclude=standby&exclude=state_disk', port: metrics }
             periodSeconds: 5
             timeoutSeconds: 5
+          {{- if semverCompare ">=1.27-0" .Capabilities.KubeVersion.Version }}
           # A member reads its memory limit only when it starts.
           resizePolicy:
             - { resourceName: memory, restartPolicy: RestartContainer }
+          {{- end }}
           resources:
             {{- include "quorate.resources" . | nindent 12 }}
           volumeMounts:
