@@ -308,9 +308,7 @@ test.concurrent('a cluster keeps serving when a fresh copy takes its repository,
   await copy.kill9()
   production.resume()
   await put(production, 'first')
-  await production.waitForOutput(
-    /may be running, and this one has no backup\. To run both/,
-  )
+  await production.waitForOutput(/may be running, and this one has no backup\. To run both/)
   await failing(production, 'backup-check')
   await put(production, 'second')
   expect(await run('doctor', '--endpoints', production.endpoint)).toEqual([

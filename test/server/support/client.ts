@@ -16,7 +16,7 @@ import { bytes, deleteRequest, k, putRequest, rangeRequest, text } from './reque
 import type { TestMember } from './test-cluster.ts'
 
 export function put(
-  { test }: TestMember,
+  { test }: Pick<TestMember, 'test'>,
   key: string,
   value = key,
   lease = 0n,
