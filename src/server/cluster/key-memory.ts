@@ -30,7 +30,7 @@ const DELETION_SHARE = 1 / 8
 /** A store that is far beyond its limit can still delete this much between two compactions. */
 const DELETION_SHARE_MIN = 1 / 128
 /** More than deletions may take, so that a write fits again, but less than the heap can still load. */
-const KEPT_SHARE = 1 / 6
+const KEPT_SHARE = 1 / 7
 const LEASE_BYTES = 750
 
 export class KeyMemory {

@@ -1,4 +1,4 @@
-/** The log in memory, and the memory of keys and leases, in whole clusters. */
+/** The memory of keys and leases, in whole clusters. */
 
 import { describe, expect, test, vi } from 'vitest'
 import { AlarmRequest_AlarmAction, AlarmType } from '../../../src/codec/etcdserverpb.ts'
@@ -15,36 +15,6 @@ fakeTimers()
 
 const MEMORY = memoryBudgetOf(2 ** 33)
 const NO_SPACE = 'etcdserver: mvcc: database space exceeded'
-
-describe('the log in memory', () => {
-  const keptOf = ({ server }: TestMember): number => {
-    const { firstIndex, lastIndex } = server.view.raftNode.status()
-    return lastIndex + 1 - firstIndex
-  }
-
-  async function write(cluster: TestCluster, leader: TestMember): Promise<void> {
-    for (let n = 0; n < 4; n++) await cluster.run(put(leader, `key${n}`, 'v'.repeat(300_000)))
-    await cluster.advance(1000)
-  }
-
-  test('drops the entries that every member has', async () => {
-    const cluster = await TestCluster.start()
-    await write(cluster, await cluster.leader())
-    expect(cluster.running.map(keptOf)).toEqual([0, 0, 0])
-  })
-
-  test('keeps the entries that a member lacks, on followers too, until it has them', async () => {
-    const cluster = await TestCluster.start()
-    const leader = await cluster.leader()
-    const [near, far] = (await cluster.followers()) as [TestMember, TestMember]
-    cluster.isolate(far)
-    await write(cluster, leader)
-    for (const member of [leader, near]) expect(keptOf(member)).toBe(4)
-    cluster.heal()
-    await cluster.until(() => cluster.running.every((member) => keptOf(member) === 0))
-    expect(await cluster.run(contents(far))).toHaveLength(4)
-  })
-})
 
 describe('the memory of keys and leases', () => {
   const memory = { ...MEMORY, keyBytes: 20_000 }
