@@ -347,3 +347,25 @@ describe('the entries of a founder', () => {
     expect(log.findConflictByTerm(2, 1)).toBe(2)
   })
 })
+
+test('eviction bounds the applied entries in memory, and keeps their terms and all later entries', () => {
+  const terms = [1, 1, 2, 2, 2, 5, 5, 6]
+  const entries = terms.map((term, at): Entry => ({
+    index: at + 1,
+    term,
+    type: 'EntryNormal',
+    data: new Uint8Array(76),
+  }))
+  const hardState = { term: 6, vote: '', commit: 7 }
+  const log = new RaftLog({ hardState, snapshotIndex: 0, snapshotTerm: 0, entries, applied: 6 })
+  const evictedAt = (maxBytes: number): number => {
+    log.shrinkCache(maxBytes)
+    return log.evicted
+  }
+  expect([600, 599, 0].map(evictedAt)).toEqual([0, 4, 6])
+  expect(entries.map(({ index }) => log.term(index))).toEqual(terms)
+  expect([log.firstIndex, log.entry(6), log.entry(7)]).toEqual([1, undefined, entries[6]])
+  expect(log.findConflictByTerm(8, 4)).toBe(5)
+  log.compact(4)
+  expect([3, 4, 5, 6].map((index) => log.term(index))).toEqual([undefined, 2, 2, 5])
+})

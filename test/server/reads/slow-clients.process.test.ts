@@ -75,13 +75,19 @@ class FrozenClient {
 }
 
 test('a follower installs a snapshot while a list waits for its client', async (context) => {
-  const cluster = await bed.startCluster({ test: context, args: BUDGET })
+  const args = [...BUDGET, '--snapshot-catchup-entries', '0']
+  const cluster = await bed.startCluster({ test: context, args })
   const leader = await cluster.leader()
   const follower = cluster.other(leader)
   await fill(leader, 20)
   const frozen = new FrozenClient(follower.endpoint, 3)
   await frozen.hasResponses(2)
+  const outputBefore = leader.output.length
   follower.pause()
+  // The leader holds its log for a follower that still seems connected.
+  await until('the follower is unreachable', () =>
+    leader.output.includes('peer became inactive', outputBefore),
+  )
   for (let i = 0; i < 50; i++) await put(leader, 'rewritten')
   await put(leader, 'last', Buffer.from('value'))
   follower.resume()

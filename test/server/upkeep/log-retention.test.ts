@@ -101,7 +101,7 @@ describe('the tail', () => {
     expect(one.kept()).toBe(1)
   })
 
-  test('is erased on request, and its held part once that has been sent', async () => {
+  test('erasing removes it, and removes a held part once that has been sent', async () => {
     const one = leader()
     await one.write(10, 10)
     Object.assign(one.follower, { state: 'StateReplicate', match: 60 })
@@ -159,7 +159,7 @@ describe('a hold', () => {
 })
 
 describe("a follower's lag", () => {
-  test('has its duration and its trend, until the follower is level or unreachable', async () => {
+  test('reports the duration and the trend, until the follower is level or unreachable', async () => {
     const one = leader()
     await one.write(20, 10, 10)
     await one.write(20, 10, 1)
