@@ -35,8 +35,8 @@ export class ReplicationProgress {
   ackedCommit = 0
   /** In StateSnapshot: the tick at which the member had received the whole snapshot. */
   snapshotSentTick: number | undefined
-  /** In StateSnapshot: the member has since acknowledged a MsgApp or the snapshot. */
-  snapshotAnswered = false
+  /** In StateSnapshot: the snapshot has at least this index, and the MsgApps before it ended below. */
+  #snapshotFloor = 0
   /** A read of its next entries is in flight. That may outlast a state or a term. */
   isFetching = false
   /** The result of the last read, until all of it has been sent. */
@@ -94,7 +94,14 @@ export class ReplicationProgress {
     this.#enter('StateReplicate')
   }
 
-  becomeSnapshot(): void {
+  /** In StateSnapshot: whether the member has acknowledged the snapshot. */
+  get snapshotAnswered(): boolean {
+    return this.match >= this.#snapshotFloor
+  }
+
+  /** `compacted` is the index before the leader's first entry. */
+  becomeSnapshot(compacted: number): void {
+    this.#snapshotFloor = compacted
     this.next = this.match + 1
     this.sentCommit = Math.min(this.sentCommit, this.match)
     this.#enter('StateSnapshot')
@@ -106,7 +113,6 @@ export class ReplicationProgress {
     this.match = index
     this.next = Math.max(this.next, index + 1)
     this.#waiting = false
-    this.snapshotAnswered = this.state === 'StateSnapshot'
     return true
   }
 
@@ -156,7 +162,6 @@ export class ReplicationProgress {
     this.state = state
     this.#waiting = false
     this.snapshotSentTick = undefined
-    this.snapshotAnswered = false
     this.fetched = []
     this.inflights.reset()
     this.#check()

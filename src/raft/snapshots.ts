@@ -34,7 +34,7 @@ export function startSnapshot(raft: RaftState, to: MemberId, progress: Replicati
     return
   }
   raft.logger.info('follower needs compacted entries', { id: to, next: progress.next })
-  progress.becomeSnapshot()
+  progress.becomeSnapshot(raft.log.snapshotIndex)
   if (!raft.snapshotsToSend.includes(to)) raft.snapshotsToSend.push(to)
 }
 
@@ -55,7 +55,8 @@ export function reportSnapshot(raft: RaftState, id: MemberId, ok: boolean): void
 export function endSnapshot(raft: RaftState, progress: ReplicationProgress): void {
   if (progress.match + 1 >= raft.log.firstIndex) progress.becomeReplicate()
   // The entries after the snapshot were compacted in the meantime, so it needs another one.
-  else if (progress.snapshotSentTick !== undefined) progress.becomeProbe()
+  else if (progress.snapshotAnswered && progress.snapshotSentTick !== undefined)
+    progress.becomeProbe()
 }
 
 /** Uses a heartbeat response to detect that the response to the snapshot was lost. */

@@ -204,6 +204,15 @@ describe('a leader that has discarded the next entry to send (§7)', () => {
     expect(member.raw.ready().snapshotsToSend).toEqual([])
   })
 
+  test('a leader sends no second snapshot because entries were in flight before the first', () => {
+    const member = sendingLeader()
+    member.raw.step(accepted('3', 2, 1))
+    member.raw.reportSnapshot('3', true)
+    expect(member.raw.ready().snapshotsToSend).toEqual([])
+    member.raw.step(accepted('3', 2, 2))
+    expect(member.raw.ready().snapshotsToSend).toEqual([])
+  })
+
   test('a leader lists a due snapshot once, even if it starts over before the next Ready', () => {
     const member = compactedLeader()
     member.raw.step(rejectedAt(3))
