@@ -1,6 +1,6 @@
 /** The rules about membership, leadership and replication. */
 
-import { grouped, roughDurationText } from '../../base/amounts.ts'
+import { grouped } from '../../base/amounts.ts'
 import {
   BEHIND_MS,
   TIMED_OUT,
@@ -46,7 +46,8 @@ export function reachability(facts: ClusterFacts): Verdict[] {
   const isAnyUp = servers.some(({ responds }) => responds)
   const silent = servers.flatMap((server) => {
     const { responds, status, endpoint } = server
-    if (status.ok) return []
+    // A member that starts serves only once it is level. The lag check reports it.
+    if (status.ok || isBehind(facts, server.memberId)) return []
     const name = serverName(facts, server)
     if (responds) {
       // Without a leader, the login times out; the leader check reports that.
@@ -66,7 +67,7 @@ export function reachability(facts: ClusterFacts): Verdict[] {
   const unserved = [...silent, ...servers.flatMap((server) => refusals(facts, server))]
   if (!members.ok) return [...unserved, { subject: 'other members', reason: members.reason }]
   const unstarted = members.value
-    .filter(({ clientUrls }) => clientUrls.length === 0)
+    .filter(({ id, clientUrls }) => clientUrls.length === 0 && !isBehind(facts, id))
     .map(({ id }) =>
       warning(
         `Member ${id} was added, but has not joined yet.`,
@@ -188,9 +189,13 @@ function followersBehind({ servers }: ClusterFacts): FollowerFacts[] {
     .filter(({ behindMs }) => behindMs >= BEHIND_MS)
 }
 
+function isBehind(facts: ClusterFacts, id: string | undefined): boolean {
+  return followersBehind(facts).some(({ memberId }) => memberId === id)
+}
+
 function trendOf(facts: ClusterFacts, { memberId, behindMs, isGaining }: FollowerFacts): Problem {
   const name = memberName(facts, memberId) ?? `Member ${memberId}`
-  const behind = `${name} has been behind the leader for ${roughDurationText(behindMs)}`
+  const behind = `${name} has been behind the leader for ${grouped(Math.round(behindMs / 1000))} s`
   return isGaining
     ? warning(`${behind}, and is catching up.`, 'Wait for it before you stop another member.')
     : warning(
@@ -200,7 +205,7 @@ function trendOf(facts: ClusterFacts, { memberId, behindMs, isGaining }: Followe
 }
 
 const applyLag = eachServer(({ status, memberId }, name, facts) => {
-  if (followersBehind(facts).some((one) => one.memberId === memberId)) return undefined
+  if (isBehind(facts, memberId)) return undefined
   if (!status.ok) return status.reason
   const entries = facts.committedIndex - status.value.appliedIndex
   if (entries <= MAX_LAG_ENTRIES) return undefined

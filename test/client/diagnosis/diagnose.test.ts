@@ -106,7 +106,7 @@ test.for<[Check, string, string, facts.ClusterFacts]>([
     ', and is catching up',
     cluster(leading(10_000, true), { status: { appliedIndex: 1 } }, {}),
   ],
-  ['lag', 'warning', ', and is not catching up', cluster(leading(10_000, false), {}, {})],
+  ['lag', 'warning', ', and is not catching up', cluster(leading(10_000, false), DOWN, {})],
   [
     'lag',
     'warning',
