@@ -65,6 +65,7 @@ export class LogRetention {
     () => false,
   )
   #checkpointIndex = 0
+  #lastTailIndex = 0
   /** The tail never reaches back to this index again. */
   #erasedIndex = 0
   #sinceCheckMs = 0
@@ -124,10 +125,19 @@ export class LogRetention {
     const { raftNode, log } = this.#ports
     const space = this.#startIndex < log.compacted ? await log.diskSpace() : undefined
     const status = raftNode.status()
-    const tailIndex = this.#tailIndex(status, space)
-    const index = Math.min(this.#heldIndex(status, tailIndex, space), status.applied)
+    this.#forgetLevelReceivers(status)
+    this.#lastTailIndex = this.#tailIndex(status, space)
+    const index = Math.min(this.#heldIndex(status, this.#lastTailIndex, space), status.applied)
     raftNode.compactLog(index)
     await log.dropTail(index)
+  }
+
+  /** Compares with the previous tail, because a receiver may have been level since then. */
+  #forgetLevelReceivers({ progress }: RaftStatus): void {
+    for (const [id, { index }] of this.#snapshots) {
+      const match = progress.get(id)?.match ?? Infinity
+      if (match >= Math.max(index, this.#lastTailIndex)) this.#snapshots.delete(id)
+    }
   }
 
   /** Returns the index after which the tail begins. */
@@ -158,10 +168,6 @@ export class LogRetention {
   /** Returns `tailIndex`, or an earlier index after which a follower needs the entries. */
   #heldIndex(status: RaftStatus, tailIndex: number, space: DiskSpace | undefined): number {
     const { log, lags } = this.#ports
-    for (const [id, { index }] of this.#snapshots) {
-      const match = status.progress.get(id)?.match ?? Infinity
-      if (match >= Math.max(index, tailIndex)) this.#snapshots.delete(id)
-    }
     const roomBytes = space === undefined ? Infinity : this.#usableBytes(space) / 2
     const limitBytes = Math.min(this.#limitBytes, log.bytesAfter(log.compacted) + roomBytes)
     let heldIndex = tailIndex

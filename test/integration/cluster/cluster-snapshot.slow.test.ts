@@ -6,7 +6,6 @@
  * QUORATE_TEST_FACTOR multiplies the writes: 5 gives 30,000.
  */
 
-import { setTimeout as elapse } from 'node:timers/promises'
 import { afterAll, describe, expect, it } from 'vitest'
 import { Recorder } from '../../chaos/recorder.ts'
 import { WatchRecorder } from '../../chaos/watch-recorder.ts'
@@ -21,7 +20,6 @@ const WRITES = 6000 * TEST_FACTOR
 const SNAPSHOT_COUNT = 2000
 const KEPT_ENTRIES = 500
 const WRITERS = 64
-const STOPPED_MS = 6000
 const PREFIX = 'bulk/'
 /** The log line of a member that installs a snapshot. */
 const INSTALLED = /(install|appli|receiv|restor)\w* .*snapshot|snapshot.*(install|appli|receiv)/i
@@ -95,12 +93,15 @@ describe('a follower behind the log', () => {
     await recorded.reach(watched, first)
 
     // Pausing it keeps its watches open while it gets the snapshot.
+    const outputBefore = leader.output.length
     follower.pause()
+    // The leader holds its log for a follower that still seems connected.
+    await until('the follower is unreachable', () =>
+      leader.output.includes('peer became inactive', outputBefore),
+    )
     const said = follower.output.length
     const second = await writeMany(leader, WRITES)
     await leader.ok('Lease.LeaseRevoke', { ID: gone })
-    // Waits until its connection is dropped, so that it cannot catch up from buffered messages.
-    await elapse(STOPPED_MS)
     follower.resume()
     await until('the follower has installed a snapshot', () =>
       INSTALLED.test(follower.output.slice(said)) ? true : undefined,
