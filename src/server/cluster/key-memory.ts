@@ -31,6 +31,7 @@ const DELETION_SHARE = 1 / 8
 const DELETION_SHARE_MIN = 1 / 128
 /** More than deletions may take, so that a write fits again, but less than the heap can still load. */
 const KEPT_SHARE = 1 / 7
+const REOPENED_SHARE = 1 / 32
 const LEASE_BYTES = 750
 
 export class KeyMemory {
@@ -99,14 +100,19 @@ export class KeyMemory {
 
   /**
    * A compaction keeps the keys that its own revision deleted, and without a write there is no later
-   * revision to compact at. So they do not count until the next one, up to a share of the limit.
+   * revision to compact at. So until the next one, just enough of them is exempt to let some writes in.
    */
   #noteCompaction(): void {
     const { index, currentRevision, finishedCompactRevision: revision } = this.#ports.applier.store
     if (revision === this.#kept.revision) return
     const keys = revision === currentRevision ? index.size - index.liveCount : 0
     const bytes = (keys * index.heapBytes) / (index.size || 1)
-    this.#kept = { revision, keys, bytes: Math.min(bytes, this.limitBytes * KEPT_SHARE) }
+    const { limitBytes } = this
+    const excessBytes = Math.max(
+      0,
+      this.#usedBytes + this.#leasedTombstoneBytes - limitBytes * (1 - REOPENED_SHARE),
+    )
+    this.#kept = { revision, keys, bytes: Math.min(bytes, excessBytes, limitBytes * KEPT_SHARE) }
   }
 
   #deletableBeside(usedBytes: number): number {
@@ -130,7 +136,11 @@ export class KeyMemory {
   }
 
   get #adjustment(): number {
-    return this.#ports.applier.leases.keyCount * LEASED_TOMBSTONE_BYTES - this.#kept.bytes
+    return this.#leasedTombstoneBytes - this.#kept.bytes
+  }
+
+  get #leasedTombstoneBytes(): number {
+    return this.#ports.applier.leases.keyCount * LEASED_TOMBSTONE_BYTES
   }
 
   get #estimate(): number {

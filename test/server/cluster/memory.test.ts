@@ -151,9 +151,9 @@ describe('the memory of keys and leases', () => {
     const cluster = await TestCluster.start({ size: 1, options: { heap } })
     const member = await cluster.leader()
     const putKeys = async (prefix: string, count: number): Promise<void> => {
-      for (let n = 0; n < count; n++) await put(member, `${prefix}${n}`.padEnd(200), '')
+      for (let n = 0; n < count; n++) await put(member, `${prefix}${n}`.padEnd(2400), '')
     }
-    await cluster.run(putKeys('a', 30))
+    await cluster.run(putKeys('a', 3))
     await cluster.run(
       member.test.call('KV.DeleteRange', deleteRequest({ key: k('a'), rangeEnd: k('b') })),
     )
