@@ -81,7 +81,8 @@ function maybeSendAppend(
     return false
   }
   const entries = nextEntries(raft, to, progress)
-  if (entries.length === 0 && !sendIfEmpty) return false
+  // An empty message at index 0 would learn nothing.
+  if (entries.length === 0 && (!sendIfEmpty || index === 0)) return false
   const commit = log.committed
   raft.send({ type: 'MsgApp', from: raft.id, to, term: raft.term, index, logTerm, entries, commit })
   progress.sent(entries.length, sizeOf(entries), commit)
