@@ -43,6 +43,16 @@ describe.skipIf(isMissing(chromium))(suiteName('members in the console', chromiu
     await person.sees('10 MiB of 40 MiB sent')
     await person.close()
   })
+
+  test('the overview says whether a member that is behind is catching up', async () => {
+    const person = await browser.open(leaderUrl, '#overview')
+    await person.page.route('**/api/member', sendSnapshot)
+    for (const text of ['catching up', 'not catching up']) {
+      await person.page.getByText(text, { exact: true }).waitFor()
+    }
+    expect(await person.page.locator('.member.warn').count()).toBe(2)
+    await person.close()
+  })
 })
 
 /** Rewrites the response so that one follower is receiving a snapshot, and the other entries. */
@@ -54,11 +64,22 @@ async function sendSnapshot(route: Route): Promise<void> {
     const { progress } = member
     if (progress === null) return member
     if (member === second) {
-      return { ...member, progress: { ...progress, inFlight: 3, inFlightBytes: 2 * MIB } }
+      return {
+        ...member,
+        lag: 900,
+        trend: 'notGaining',
+        progress: { ...progress, inFlight: 3, inFlightBytes: 2 * MIB },
+      }
     }
     if (member !== first) return member
     const snapshot = { sentBytes: 10 * MIB, totalBytes: 40 * MIB }
-    return { ...member, progress: { ...progress, state: 'StateSnapshot' }, snapshot }
+    return {
+      ...member,
+      lag: null,
+      trend: 'gaining',
+      progress: { ...progress, state: 'StateSnapshot' },
+      snapshot,
+    }
   })
   await route.fulfill({ response, json: { ...answer, members } })
 }
