@@ -238,9 +238,10 @@ export class Recorder {
   }
 
   #onReceived(source: Position): void {
-    const reached = [source, this.#goal].find((one) => one && one.revision <= this.#recordsAt)
-    this.#inStepMs = reached?.timeMs ?? this.#inStepMs
-    if (reached !== undefined || this.#goal === undefined) this.#goal = source
+    if (this.#goal === undefined || source.revision <= this.#recordsAt) this.#goal = source
+    if (this.#goal.revision > this.#recordsAt) return
+    this.#inStepMs = this.#goal.timeMs
+    this.#goal = source
   }
 
   async #write(signal: AbortSignal): Promise<void> {
