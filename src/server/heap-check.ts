@@ -9,8 +9,8 @@ import type { LeaseTable } from '../lease/lease-table.ts'
 import type { TreeIndex } from '../mvcc/tree-index.ts'
 
 /** Leases take this much during a load. The alarm counts them higher. */
-const LEASE_BYTES = 380
-const LEASED_KEY_BYTES = 120
+const LOADED_LEASE_BYTES = 380
+const LOADED_LEASED_KEY_BYTES = 120
 const RESTART =
   "start the member again, so that it loads the leader's snapshot without its old keys"
 
@@ -23,7 +23,9 @@ type IndexSize = Pick<TreeIndex, 'heapBytes' | 'size'>
 type LeaseCounts = Pick<LeaseTable, 'size' | 'keyCount'>
 
 export function loadedBytes(index: IndexSize, leases: LeaseCounts): number {
-  return index.heapBytes + leases.size * LEASE_BYTES + leases.keyCount * LEASED_KEY_BYTES
+  return (
+    index.heapBytes + leases.size * LOADED_LEASE_BYTES + leases.keyCount * LOADED_LEASED_KEY_BYTES
+  )
 }
 
 export function fitsInHeap(heap: HeapUsage, index: IndexSize, leases: LeaseCounts): boolean {

@@ -3,8 +3,7 @@
  * finds them the next time it opens the database.
  *
  * Entries are rarely read until then (level-reader.ts), so they need no place in LevelDB's memory,
- * and none in the page cache.
- * Past the cache, a write of 160 kB takes 40 to 75% less CPU time.
+ * and none in the page cache. Past the cache, a write of 160 kB takes 40 to 75% less CPU time.
  */
 
 import { constants } from 'node:fs'
