@@ -23,6 +23,7 @@ import { benchKubernetes, kubernetesTable } from './requests/kubernetes.ts'
 import { benchLease, leaseCases } from './requests/lease.ts'
 import { describeMachine, machineLines } from './report/machine.ts'
 import { parseOptions, usage } from './options.ts'
+import { benchOrdinaryDay, ordinaryDayTable } from './ordinary-day/scenario.ts'
 import { benchOwnBackup, ownBackupTable } from './backup/own-backup.ts'
 import type { Options } from './options.ts'
 import { printProfiles } from './report/profile-summary.ts'
@@ -56,6 +57,10 @@ const benchmarks: Readonly<
   },
   async 'etcd-tool'(targets, options) {
     return resultOf(targets, await benchEtcdTool(targets, options))
+  },
+  async 'ordinary-day'(targets, options) {
+    const samples = await benchOrdinaryDay(targets, options)
+    return { samples, text: ordinaryDayTable(targets, samples) }
   },
   async put(targets, options) {
     const samples = await benchPut(targets, options)
@@ -177,6 +182,7 @@ function resultOf(targets: readonly Target[], rows: readonly Row[]): Result {
 const defaults: Readonly<Record<string, readonly string[]>> = {
   all: ['--rounds', '2', '--seconds', '4'],
   'etcd-tool': ['--rounds', '1', '--seconds', '3.5', '--warm-up', '1'],
+  'ordinary-day': ['--seconds', '15', '--warm-up', '540', '--value-bytes', '1000'],
   responsive: ['--keys', '200000'],
   lease: ['--keys', '10000'],
   list: ['--clients', '32', '--keys', '10000', '--value-bytes', '10240'],

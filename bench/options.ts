@@ -51,7 +51,11 @@ export interface Options {
   /** The calls a second to such a store, and the time without calls before its last measurement. */
   readonly rate: number
   readonly restSeconds: number
-  /** Each member's memory limit in a storm or a catch-up. */
+  /** The puts a second of an ordinary day, each member's CPU quota, and the distance between members. */
+  readonly rates: readonly number[]
+  readonly milliCores: number | undefined
+  readonly roundTripMs: number | undefined
+  /** Each member's memory limit. */
   readonly memoryMib: number
   /** The MB a second that each peer port takes in a catch-up. */
   readonly linkMegabytes: number
@@ -77,6 +81,7 @@ const stormNames = STORMS.map(({ name }) => name)
 
 export const usage = `npm run bench [-- [all] [--report] [options]]
 npm run bench -- report FILE       draw the report from the output of "all --json FILE"
+npm run bench -- ordinary-day      a light load on three members with TLS, logins and a backup
 npm run bench -- etcd-tool         the rows that etcd's own benchmark tool drives
 npm run bench -- put | range | list | txn | lease | auth | responsive | watch-fanout |
                  watch-memory | size | backup | soak | h2load | kubernetes | json | dns | services |
@@ -87,8 +92,8 @@ npm run bench -- put | range | list | txn | lease | auth | responsive | watch-fa
   --rounds 3             runs per server, alternating (fail-over: 50 fail-overs each)
   --nodes 1              members of each cluster (put, range, lease, idle, continuous --short;
                          fail-over: 3)
-  --tls                  clients use TLS (put, range, txn, lease)
-  --short                (continuous) measure only --backup-to
+  --tls                  clients and peers use TLS (etcd-tool, put, range, txn, lease)
+  --short                (continuous) measure only --backup-to; (ordinary-day) only a new cluster
   --seconds 5            length of one measurement (soak: 1500; storm: 10; control-plane: 10, four times for each rate)
   --warm-up 3            unmeasured seconds before it (four times as long for a single client)
   --value-bytes 256      size of a value
@@ -109,6 +114,9 @@ npm run bench -- put | range | list | txn | lease | auth | responsive | watch-fa
   --rate 1000            (control-plane --fill) calls a second
   --rest 1               (control-plane --fill) seconds without calls before the last memory figure
   --memory 512           (storm) each member's limit in MiB; the loads are scaled to it
+  --rates 0,20,200,1000  (ordinary-day) puts a second, each for --seconds 15, before and after --warm-up 540
+  --cpu N                (ordinary-day) each member's CPU quota, in thousandths of a core
+  --round-trip MS        (ordinary-day) the time between two members, there and back
   --link 12              (catch-up) MB a second for each peer port. It also takes --memory 512,
                          --fill 300, --rate 100, --value-bytes 20000, and --seconds 20 of absence
   --etcd PATH            a real etcd to compare with; may be repeated
@@ -141,6 +149,9 @@ export function parseOptions(args: readonly string[]): Options {
       work: { type: 'string', default: '10' },
       fill: { type: 'string' },
       rate: { type: 'string', default: '1000' },
+      rates: { type: 'string', default: '0,20,200,1000' },
+      cpu: { type: 'string' },
+      'round-trip': { type: 'string' },
       rest: { type: 'string', default: '1' },
       memory: { type: 'string', default: '512' },
       link: { type: 'string', default: '12' },
@@ -176,6 +187,9 @@ export function parseOptions(args: readonly string[]): Options {
     work: positive('--work', values.work),
     fillMegabytes: values.fill?.split(',').map((size) => positive('--fill', size)) ?? [],
     rate: positive('--rate', values.rate),
+    rates: values.rates.split(',').map((rate) => (rate === '0' ? 0 : positive('--rates', rate))),
+    milliCores: optional('--cpu', values.cpu),
+    roundTripMs: optional('--round-trip', values['round-trip']),
     restSeconds: positive('--rest', values.rest),
     memoryMib: positive('--memory', values.memory),
     linkMegabytes: positive('--link', values.link),

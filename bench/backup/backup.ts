@@ -68,9 +68,10 @@ async function measureSave(target: Target, options: Options, folder: string): Pr
 
 /** Saves a snapshot of any server into `folder`, with our own command. */
 export async function saveBackup(
-  { host, port }: Endpoint,
+  { host, port, certificate }: Endpoint,
   { server }: Options,
   folder: string,
+  flags: readonly string[] = [],
 ): Promise<void> {
   await runTool([
     process.execPath,
@@ -78,7 +79,8 @@ export async function saveBackup(
     'backup',
     folder,
     '--endpoints',
-    `http://${host}:${port}`,
+    `${certificate === undefined ? 'http' : 'https'}://${host}:${port}`,
+    ...flags,
   ])
 }
 

@@ -4,6 +4,9 @@ import { randomBytes } from 'node:crypto'
 import { mkdtempSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { measureRestore, saveBackup } from '../backup/backup.ts'
+import { callOnce } from '../load-generator/call.ts'
+import { GrpcConnection } from '../load-generator/connection.ts'
+import { bytesField } from '../load-generator/protobuf.ts'
 import type { Options } from '../options.ts'
 import { mediansOf, TIME, type Row } from '../report/row.ts'
 import { ServerCluster } from '../servers/server-cluster.ts'
@@ -68,7 +71,9 @@ async function runSession(
   try {
     for (const target of targets) {
       const server = await ServerCluster.start(target, options.dataDir, options.nodes)
-      contenders.push({ target, server, run: (words) => runTool(tool, server.endpoints, words) })
+      const run: Contender['run'] = (words) =>
+        runTool(tool, server.endpoints, [...trustFlags(target), ...words])
+      contenders.push({ target, server, run })
     }
     const measurement = new Measurement(contenders, options)
     await measurement.warmUp()
@@ -108,7 +113,7 @@ async function measureRestores(measurement: Measurement, options: Options): Prom
   try {
     await measurement.record([RESTORE_ROW], RESTORES, async ({ target, server }) => {
       const folder = mkdtempSync(join(parent, 'backup-'))
-      await saveBackup(server.endpoints[0]!, options, folder)
+      await saveBackup(server.endpoints[0]!, options, folder, trustFlags(target))
       const times: number[] = []
       return {
         takeTurn: async () => times.push((await measureRestore(target, folder)).restoreMs),
@@ -120,13 +125,17 @@ async function measureRestores(measurement: Measurement, options: Options): Prom
   }
 }
 
-async function putReadKeys({ host, port }: Endpoint): Promise<void> {
+function trustFlags({ certificate }: Target): string[] {
+  return certificate === undefined ? [] : [`--cacert=${certificate.certFile}`]
+}
+
+async function putReadKeys({ host, port, certificate }: Endpoint): Promise<void> {
+  const connection = await GrpcConnection.connect(host, port, certificate)
   for (const [key, bytes] of Object.entries(loads.READ_KEYS)) {
-    const body = JSON.stringify({ key: btoa(key), value: randomBytes(bytes).toString('base64') })
-    const response = await fetch(`http://${host}:${port}/v3/kv/put`, { method: 'POST', body })
-    const text = await response.text()
-    if (!response.ok) throw new Error(`cannot put the key ${key}: ${text}`)
+    const put = Buffer.concat([bytesField(1, Buffer.from(key)), bytesField(2, randomBytes(bytes))])
+    await callOnce(connection, '/etcdserverpb.KV/Put', put)
   }
+  connection.close()
 }
 
 /** A server that failed in any round gets no figure in that row. */

@@ -190,15 +190,8 @@ class CatchUpRun {
   }
 
   #limited(command: readonly string[]): string[] {
-    const { memoryMib } = this.#options
     const groups = new Cgroups(this.#cleanup)
-    try {
-      groups.limitMemory(memoryMib * 2 ** 20)
-      return groups.around(command)
-    } catch {
-      console.error('cannot create a control group; the member gets --memory-budget instead')
-      return [...command, `--memory-budget=${memoryMib}MiB`]
-    }
+    return groups.around([...command, ...groups.limitMemoryOrFlags(this.#options.memoryMib)])
   }
 }
 

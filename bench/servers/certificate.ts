@@ -24,7 +24,7 @@ export async function newCertificate(): Promise<ServerCertificate> {
   return { certFile, keyFile, text: readFileSync(certFile, 'utf8') }
 }
 
-/** Returns the same targets with TLS enabled for clients. */
+/** Returns the same targets with TLS enabled for clients and peers. */
 export async function withTls<Target extends object>(
   targets: readonly Target[],
 ): Promise<readonly (Target & { readonly certificate: ServerCertificate })[]> {

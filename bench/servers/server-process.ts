@@ -21,7 +21,7 @@ export interface Target {
   readonly command: readonly string[]
   /** The server's own file: our entry point, or etcd's binary. */
   readonly entry: string
-  /** If set, clients use TLS. */
+  /** If set, clients use TLS, and peers use mutual TLS. */
   readonly certificate?: ServerCertificate
   /** If true, authentication is enabled and clients send a user's token. */
   readonly hasUsers?: boolean
@@ -232,26 +232,30 @@ function flags(
   members: readonly Place[],
   { certificate, quotaBytes = 2 ** 35 }: Target,
 ): string[] {
-  const client = `${certificate === undefined ? 'http' : 'https'}://127.0.0.1:${place.port}`
-  const tls =
-    certificate === undefined
-      ? []
-      : [`--cert-file=${certificate.certFile}`, `--key-file=${certificate.keyFile}`]
+  const url = (port: number): string => `${certificate ? 'https' : 'http'}://127.0.0.1:${port}`
+  const peerUrl = ({ peerPort, relayPort = peerPort }: Place): string => url(relayPort)
+  const client = url(place.port)
   return [
     `--name=${place.name}`,
     `--data-dir=${path.join(place.dataDir, 'data')}`,
     `--listen-client-urls=${client}`,
     `--advertise-client-urls=${client}`,
-    `--listen-peer-urls=http://127.0.0.1:${place.peerPort}`,
+    `--listen-peer-urls=${url(place.peerPort)}`,
     `--initial-advertise-peer-urls=${peerUrl(place)}`,
     `--initial-cluster=${members.map((member) => `${member.name}=${peerUrl(member)}`).join(',')}`,
     `--quota-backend-bytes=${quotaBytes}`,
-    ...tls,
+    ...(certificate ? tlsFlags(certificate) : []),
   ]
 }
 
-function peerUrl({ peerPort, relayPort = peerPort }: Place): string {
-  return `http://127.0.0.1:${relayPort}`
+function tlsFlags({ certFile, keyFile }: ServerCertificate): string[] {
+  return [
+    `--cert-file=${certFile}`,
+    `--key-file=${keyFile}`,
+    `--peer-cert-file=${certFile}`,
+    `--peer-key-file=${keyFile}`,
+    `--peer-trusted-ca-file=${certFile}`,
+  ]
 }
 
 /** Returns RssAnon, which leaves out mapped files: the kernel can drop those. 0 after an exit. */

@@ -11,8 +11,9 @@ const PASSWORD = 'bench'
 export async function switchOnUsers(endpoint: {
   readonly host: string
   readonly port: number
+  readonly certificate?: string
 }): Promise<string> {
-  const connection = await GrpcConnection.connect(endpoint.host, endpoint.port)
+  const connection = await GrpcConnection.connect(endpoint.host, endpoint.port, endpoint.certificate)
   const ask = (method: string, fields: readonly (string | Buffer)[]): Promise<Buffer> =>
     askAuth(connection, method, fields)
   const readWrite = varintField(1, 2)

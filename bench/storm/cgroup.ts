@@ -1,4 +1,4 @@
-/** Control groups that limit a member's memory, or the speed at which it writes to a disk. */
+/** Control groups that limit a member's memory, its CPU time, or the speed at which it writes to a disk. */
 
 import { randomUUID } from 'node:crypto'
 import { existsSync, mkdirSync, readFileSync, rmdirSync, writeFileSync } from 'node:fs'
@@ -7,6 +7,8 @@ import { whenFree } from './cleanup.ts'
 import type { Cleanup } from './cleanup.ts'
 
 const ROOT = '/sys/fs/cgroup'
+
+type Controller = 'memory' | 'blkio' | 'cpu'
 
 export interface CgroupParent {
   readonly version: 1 | 2
@@ -18,7 +20,7 @@ export interface CgroupParent {
  * group. Version 2 gives no controllers to the children of a group with processes, so it is the group
  * above ours.
  */
-export function cgroupParent(membership: string, controller: 'memory' | 'blkio'): CgroupParent {
+export function cgroupParent(membership: string, controller: Controller): CgroupParent {
   const groups = [...membership.matchAll(/^\d+:([^:]*):(.*)$/gm)]
   const own = groups.find(([, controllers]) => controllers!.split(',').includes(controller))
   if (own !== undefined) return { version: 1, folder: posix.join(ROOT, controller, own[2]!) }
@@ -49,6 +51,23 @@ export class Cgroups {
     this.#memoryEvents = join(folder, events)
   }
 
+  /** Where no group can be made, returns the flags that take its place for a member of Quorate. */
+  limitMemoryOrFlags(mib: number): string[] {
+    try {
+      this.limitMemory(mib * 2 ** 20)
+      return []
+    } catch {
+      console.error('cannot create a control group; the member gets --memory-budget instead')
+      return [`--memory-budget=${mib}MiB`]
+    }
+  }
+
+  /** The quota is for the default period of 100 ms, as in Kubernetes. */
+  limitCpu(milliCores: number): void {
+    const { version, folder } = this.#group('cpu')
+    set(folder, version === 1 ? 'cpu.cfs_quota_us' : 'cpu.max', milliCores * 100)
+  }
+
   /** Limits the writes to a device such as "7:0". Infinity lifts the limit. */
   limitWrites(device: string, bytesPerSecond: number): void {
     const { version, folder } = this.#group('blkio')
@@ -69,7 +88,7 @@ export class Cgroups {
     return [...[...this.#folders].flatMap((folder) => [...joinGroup, folder]), ...command]
   }
 
-  #group(controller: 'memory' | 'blkio'): CgroupParent {
+  #group(controller: Controller): CgroupParent {
     const parent = cgroupParent(readFileSync('/proc/self/cgroup', 'latin1'), controller)
     const folder = join(parent.folder, this.#name)
     if (!this.#folders.has(folder)) {

@@ -6,6 +6,7 @@ import { GrpcConnection } from '../load-generator/connection.ts'
 import { MessageReader } from '../load-generator/message-reader.ts'
 import { bytesField } from '../load-generator/protobuf.ts'
 import { encodeRequest } from '../load-generator/request.ts'
+import type { Endpoint } from '../servers/server-process.ts'
 
 const CONNECTIONS_MAX = 32
 const CATCH_UP_LIMIT_MS = 120_000
@@ -26,19 +27,19 @@ export class Watching {
 
   /** `keysOf` gives the key and, for more than one, the end of the range that a watcher watches. */
   static async open(
-    { host, port }: { readonly host: string; readonly port: number },
+    { host, port, certificate, token = '' }: Endpoint,
     watchers: number,
     keysOf: (watcher: number) => Buffer,
   ): Promise<Watching> {
     const connections = await Promise.all(
       Array.from({ length: Math.min(watchers, CONNECTIONS_MAX) }, () =>
-        GrpcConnection.connect(host, port),
+        GrpcConnection.connect(host, port, certificate),
       ),
     )
     const watching = new Watching(connections)
     const created = Array.from({ length: watchers }, (_, i) => {
       const message = bytesField(1, keysOf(i))
-      const request = encodeRequest('/etcdserverpb.Watch/Watch', `${host}:${port}`, message)
+      const request = encodeRequest('/etcdserverpb.Watch/Watch', { authority: `${host}:${port}`, token }, message)
       return watching.#watch(i, connections[i % connections.length]!, request)
     })
     await Promise.all(created)
