@@ -13,7 +13,11 @@ export async function switchOnUsers(endpoint: {
   readonly port: number
   readonly certificate?: string
 }): Promise<string> {
-  const connection = await GrpcConnection.connect(endpoint.host, endpoint.port, endpoint.certificate)
+  const connection = await GrpcConnection.connect(
+    endpoint.host,
+    endpoint.port,
+    endpoint.certificate,
+  )
   const ask = (method: string, fields: readonly (string | Buffer)[]): Promise<Buffer> =>
     askAuth(connection, method, fields)
   const readWrite = varintField(1, 2)

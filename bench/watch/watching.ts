@@ -39,7 +39,11 @@ export class Watching {
     const watching = new Watching(connections)
     const created = Array.from({ length: watchers }, (_, i) => {
       const message = bytesField(1, keysOf(i))
-      const request = encodeRequest('/etcdserverpb.Watch/Watch', { authority: `${host}:${port}`, token }, message)
+      const request = encodeRequest(
+        '/etcdserverpb.Watch/Watch',
+        { authority: `${host}:${port}`, token },
+        message,
+      )
       return watching.#watch(i, connections[i % connections.length]!, request)
     })
     await Promise.all(created)
