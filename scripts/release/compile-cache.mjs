@@ -11,7 +11,7 @@ import { setTimeout as wait } from 'node:timers/promises'
 import { ENVIRONMENT, output } from './tools.mjs'
 
 const START_TIMEOUT_MS = 60_000
-/** The server saves its code 2 s after it starts, and again after 20 s if clients have called. */
+/** The server saves its code 2 s after it starts, and again at its exit if it has run for 20 s. */
 const SECOND_SAVE_MS = 22_000
 /** Unix sockets in the working directory: a build needs no free port. */
 const CLIENT_URL = 'unix://client:1'

@@ -28,12 +28,11 @@ import { Script } from 'node:vm'
 
 /** By this time startup has finished, and the functions it called are compiled. */
 const SAVE_AFTER_MS = 2000
-/** By this time the first clients have called, and the code that serves them is compiled too. */
-const SAVE_AGAIN_AFTER_MS = 20_000
 /**
- * Client calls add a sixth to the code. Without that growth, leave the second save to a later run.
+ * A server that has run this long has also compiled the code that serves clients. It saves that when it
+ * exits, because a save blocks the thread for a tenth of a second.
  */
-const LEAST_GROWTH = 1.05
+const SERVED_MS = 20_000
 const DIGEST_BYTES = 20
 /** The digest and the uses, padded because V8 copies unaligned code. */
 const HEADER_BYTES = 24
@@ -46,8 +45,6 @@ const USES = { start: 1, calls: 2, command: 4 } as const
 interface LoadedScript {
   readonly name: string
   readonly script: Script
-  /** The size of the cached code. */
-  bytes: number
   uses: number
 }
 
@@ -79,14 +76,14 @@ class Loader implements CodeCache {
    */
   #room: WeakRef<Buffer> | undefined
   readonly #scripts: LoadedScript[] = []
-  /** Whether a second save is scheduled. */
-  #savesAgain = false
   /** Changes with V8's flags (garbage-pacer.ts). The next start would reject such code. */
   readonly #versionTag = cachedDataVersionTag()
 
   /** `folder` holds the cache. */
   constructor(folder: string) {
     this.#folder = folder
+    const onExit = (code: number): unknown => code === 0 && this.#save(USES.calls)
+    setTimeout(() => process.once('exit', onExit), SERVED_MS).unref()
   }
 
   load(path: string): void {
@@ -100,7 +97,7 @@ class Loader implements CodeCache {
       ...(kept === undefined ? {} : { cachedData: kept.code }),
     })
     const usable = script.cachedDataRejected === true ? undefined : kept
-    const loaded = { name, script, bytes: usable?.code.length ?? 0, uses: usable?.uses ?? 0 }
+    const loaded = { name, script, uses: usable?.uses ?? 0 }
     this.#scripts.push(loaded)
     const require = this.#requireFrom(path)
     const module = new Module(path)
@@ -110,9 +107,6 @@ class Loader implements CodeCache {
     run.call(module.exports, module.exports, require, module, path, dirname(path))
     module.loaded = true
     if (!(loaded.uses & USES.start)) setTimeout(() => this.#save(USES.start), SAVE_AFTER_MS).unref()
-    if (loaded.uses & USES.calls || this.#savesAgain) return
-    this.#savesAgain = true
-    setTimeout(() => this.#saveAgain(), SAVE_AGAIN_AFTER_MS).unref()
   }
 
   saveAfterCommand(): void {
@@ -143,17 +137,6 @@ class Loader implements CodeCache {
     }
   }
 
-  #saveAgain(): void {
-    const scripts = this.#lacking(USES.calls)
-    const codes = scripts.map(({ script }) => script.createCachedData())
-    const isFirst = scripts.length === this.#scripts.length
-    if (isFirst && sizeOf(codes, 'length') < LEAST_GROWTH * sizeOf(scripts, 'bytes')) return
-    scripts.forEach((loaded, i) => {
-      const code = codes[i]
-      if (code !== undefined) this.#keep(loaded, code, USES.calls)
-    })
-  }
-
   /** Wraps Node's `require` so that the program's other files use the cache too. */
   #requireFrom(path: string): NodeJS.Require {
     const require = createRequire(path)
@@ -178,7 +161,6 @@ class Loader implements CodeCache {
   }
 
   #keep(loaded: LoadedScript, code: Buffer, use: number): void {
-    loaded.bytes = code.length
     loaded.uses |= use
     const { name, uses } = loaded
     const unfinished = join(this.#folder, `${name}.${process.pid}`)
@@ -210,13 +192,6 @@ class Loader implements CodeCache {
     this.#room = new WeakRef(room)
     return room
   }
-}
-
-function sizeOf<Key extends string>(
-  all: readonly Readonly<Record<Key, number>>[],
-  key: Key,
-): number {
-  return all.reduce((sum, one) => sum + one[key], 0)
 }
 
 /** Hashes the parts in sequence, because joining them would copy the program. */

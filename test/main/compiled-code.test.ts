@@ -10,6 +10,7 @@ import { loadCompiled } from '../../src/main/compiled-code.ts'
 const LARGE = 'x'.repeat(2 ** 21)
 
 let folder: string
+let exitListeners: ((code: number) => void)[]
 beforeEach(() => {
   folder = mkdtempSync(join(tmpdir(), 'quorate-code-'))
   const files = {
@@ -20,13 +21,19 @@ beforeEach(() => {
   }
   for (const [name, text] of Object.entries(files)) writeFileSync(join(folder, name), text)
   vi.useFakeTimers()
+  exitListeners = []
+  vi.spyOn(process, 'once').mockImplementation((_event, listener) => {
+    exitListeners.push(listener)
+    return process
+  })
 })
 afterEach(() => {
   vi.useRealTimers()
+  vi.restoreAllMocks()
   rmSync(folder, { recursive: true })
 })
 
-/** Simulates a process that starts, is used, and keeps running. */
+/** Simulates a process that starts, is used, and exits. */
 function start(use: (require: NodeJS.Require) => void = () => undefined): unknown {
   const path = join(folder, 'first.js')
   const require = createRequire(path)
@@ -37,6 +44,7 @@ function start(use: (require: NodeJS.Require) => void = () => undefined): unknow
   vi.advanceTimersByTime(10_000)
   use(require)
   vi.runAllTimers()
+  for (const onExit of exitListeners.splice(0)) onExit(0)
   return said
 }
 
@@ -81,16 +89,18 @@ test('a damaged cache entry is replaced', () => {
   kept().forEach((path, i) => expect(damaged[i]?.equals(readFileSync(path))).toBe(false))
 })
 
-test('functions called after startup are added to the cache', () => {
+test('functions called after startup are added to the cache at the exit', () => {
   const sums = Array.from({ length: 500 }, (_, i) => `(a, b) => a * ${i} + b`)
   const later = `exports.later = () => [${sums.join()}].map((sum) => sum(1, 2)).length`
   writeFileSync(join(folder, 'third.js'), `exports.length = 0\n${later}`)
   const size = (): number => kept().reduce((sum, path) => sum + statSync(path).size, 0)
-  start()
-  const atStart = size()
+  let atStart = 0
   start((require) => {
+    atStart = size()
     const { later } = require('./third.js') as { later: () => number }
     expect(later()).toBe(sums.length)
+    vi.runAllTimers()
+    expect(size()).toBe(atStart)
   })
   expect(size()).toBeGreaterThan(atStart)
   const files = (): number[] => kept().map((path) => statSync(path).ino)
