@@ -16,6 +16,7 @@ import { failureText } from '../tls/handshake-failure.ts'
 import type { ClosedPeers, PeerLimit } from './closed-peers.ts'
 import { type Frame, PeerFrameReader, isOversized, probeFrame, probeNumber } from './frame.ts'
 import { MAX_FRAME_BYTES, MAX_HELLO_BYTES } from './limits.ts'
+import type { Pieces } from './packer.ts'
 
 /** Beyond this, the other side is considered to have stopped reading. */
 const MAX_BUFFERED_BYTES = 2 * MAX_FRAME_BYTES
@@ -122,7 +123,8 @@ export class PeerConnection {
   }
 
   /** Like `send`, for a frame in pieces. They leave in one write. */
-  sendPieces(pieces: readonly Uint8Array[]): boolean {
+  sendPieces(pieces: Pieces): boolean {
+    if (pieces.length === 1) return this.send(pieces[0])
     let hasRoom = false
     this.#socket.cork()
     for (const piece of pieces) hasRoom = this.send(piece)

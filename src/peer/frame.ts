@@ -103,8 +103,7 @@ export class PeerFrameReader {
     if (length > this.maxBodyBytes) return `${OVERSIZED} ${length} bytes`
     if (type !== 'data' && length !== PROBE_BODY_BYTES) return `${type} of ${length} bytes`
     if (this.#available < FRAME_HEAD_BYTES + length) return undefined
-    this.#take(FRAME_HEAD_BYTES)
-    return { type, body: this.#take(length) }
+    return { type, body: this.#takeBody(length) }
   }
 
   #byteAt(index: number): number {
@@ -116,21 +115,19 @@ export class PeerFrameReader {
     return 0
   }
 
-  #take(length: number): Uint8Array {
+  #takeBody(length: number): Uint8Array {
     const first = this.#pieces[0]
-    if (first === undefined || length === 0) return new Uint8Array(0)
-    this.#available -= length
-    if (first.length - this.#offset >= length) {
-      // Not a Buffer, because slices of it go to code that expects a plain Uint8Array.
-      const view = new Uint8Array(first.buffer, first.byteOffset + this.#offset, length)
-      this.#offset += length
-      if (this.#offset === first.length) {
-        this.#pieces.shift()
-        this.#offset = 0
-      }
-      return view
+    const start = this.#offset + FRAME_HEAD_BYTES
+    this.#available -= FRAME_HEAD_BYTES + length
+    if (first === undefined || first.length < start + length)
+      return this.#gather(FRAME_HEAD_BYTES + length).subarray(FRAME_HEAD_BYTES)
+    this.#offset = start + length
+    if (this.#offset === first.length) {
+      this.#pieces.shift()
+      this.#offset = 0
     }
-    return this.#gather(length)
+    // Not a Buffer, because slices of it go to code that expects a plain Uint8Array.
+    return new Uint8Array(first.buffer, first.byteOffset + start, length)
   }
 
   #gather(length: number): Uint8Array {
