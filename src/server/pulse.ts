@@ -11,8 +11,8 @@ export const REST_MS = 1000
 export interface PulsePorts {
   readonly clock: Clock
   readonly heartbeatIntervalMs: number
-  /** `afterMs` is the intended interval since the previous tick. */
-  readonly tick: (afterMs: number) => void
+  /** `afterMs` is the intended interval since the previous tick. This one is `lateMs` late. */
+  readonly tick: (afterMs: number, lateMs: number) => void
   /** Whether nothing is due within `ms`, barring an event that calls `wake`. */
   readonly mayRest: (ms: number) => boolean
 }
@@ -57,8 +57,9 @@ export class Pulse {
     const { clock, heartbeatIntervalMs, tick, mayRest } = this.#ports
     const afterMs = this.#dueMs - this.#tickedMs
     this.#tickedMs = clock.nowMs()
+    const lateMs = this.#tickedMs - this.#dueMs
     this.#dueMs = this.#tickedMs + this.#intervalMs
-    tick(afterMs)
+    tick(afterMs, lateMs)
     if (this.#timer === undefined) return
     const isAtRest = heartbeatIntervalMs < REST_MS && mayRest(REST_MS)
     const intervalMs = isAtRest ? REST_MS : heartbeatIntervalMs

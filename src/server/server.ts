@@ -76,7 +76,7 @@ export class MemberServer {
     this.#pulse = new Pulse({
       clock,
       heartbeatIntervalMs: options.heartbeatIntervalMs,
-      tick: (afterMs) => this.#tick(afterMs),
+      tick: (afterMs, lateMs) => this.#tick(afterMs, lateMs),
       mayRest: (ms) => options.mayRest === true && this.#mayRest(ms),
     })
     this.#listenToRaft()
@@ -228,9 +228,11 @@ export class MemberServer {
     })
   }
 
-  #tick(afterMs: number): void {
+  #tick(afterMs: number, lateMs: number): void {
     const { clock, ageClock, pause } = this.#options
     const parts = this.#parts
+    this.metrics.process?.onTick(lateMs)
+    for (const job of this.jobs) job.tick()
     if (pause?.allowsTick() === false) return parts.leaseLoop.skipTick(afterMs)
     parts.consensus.tick(afterMs)
     parts.commitWatch.tick(afterMs)

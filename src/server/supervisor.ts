@@ -16,7 +16,7 @@ export type SetProblem = (problem: string | undefined) => void
 export interface SupervisedJob {
   /** Appears in the log, the metrics and the doctor's findings. */
   readonly name: string
-  /** Asked ten times a second. The run is aborted when this turns false. */
+  /** Asked at each of the member's ticks. The run is aborted when this turns false. */
   readonly isDue: () => boolean
   /** After a rejection, the job counts as failing until a later run clears the problem or resolves. */
   readonly run: (signal: AbortSignal, setProblem: SetProblem) => Promise<void>
@@ -35,7 +35,6 @@ export interface SupervisedJob {
 
 /** An aborted run may take this long to finish, such as a backup that writes its last revisions. */
 export const JOB_STOP_MS = 5000
-const CHECK_MS = 100
 /** The pause after a failed run starts here, and doubles up to the limit. */
 const FIRST_PAUSE_MS = 500
 const LONGEST_PAUSE_MS = 30_000
@@ -53,7 +52,7 @@ export class Supervisor {
   readonly #job: SupervisedJob
   readonly #clock: Clock
   readonly #logger: Logger
-  readonly #timer = setInterval(() => this.#check(), CHECK_MS).unref()
+  #isStopped = false
   #run: { readonly abort: AbortController; readonly ended: Promise<void> } | undefined
   #failure: { readonly problem: string; readonly sinceMs: number } | undefined
   #nextRunMs = 0
@@ -73,13 +72,17 @@ export class Supervisor {
     return { name, isDue: isDue(), problem, failingMs }
   }
 
+  tick(): void {
+    if (!this.#isStopped) this.#check()
+  }
+
   onStopping(): void {
     this.#job.onStopping?.()
   }
 
   /** Resolves when the run has ended. */
   async stop(): Promise<void> {
-    clearInterval(this.#timer)
+    this.#isStopped = true
     if (this.#job.onStopping !== undefined) {
       if (this.#run?.abort.signal.aborted === true) await this.#run.ended
       this.#check()

@@ -24,6 +24,7 @@ function supervise(isDue: boolean) {
     { nowMs: () => Date.now() },
     { debug: vi.fn(), info: vi.fn(), warn, error: vi.fn() },
   )
+  setInterval(() => supervisor.tick(), 100)
   onTestFinished(() => void supervisor.stop())
   return { state, runs, warn, supervisor }
 }

@@ -90,6 +90,7 @@ class BackupJobs {
   #state: RepositoryState | undefined
   /** The facts at the last good check, and the time of the next. Undefined if one is due now. */
   #nextCheck: { readonly version: string; readonly atMs: number } | undefined
+  #seen: { appliedIndex: number; isWriter: boolean; version: string } | undefined
   #leader: LeaderStatus | undefined
   /** The Unix time at which this member's turn as the writer began. */
   #leadingSinceMs = 0
@@ -123,7 +124,16 @@ class BackupJobs {
   #isCheckDue(): boolean {
     if (this.#nextCheck === undefined) return true
     const { version, atMs } = this.#nextCheck
-    return this.#nowMs() >= atMs || version !== versionOf(this.#member.facts())
+    return this.#nowMs() >= atMs || version !== this.#version()
+  }
+
+  /** Only entries and elections change it, so an idle member does not gather its facts again. */
+  #version(): string {
+    const { appliedIndex } = this.#parts.server.view.applier
+    const isWriter = this.#isWriter()
+    if (this.#seen?.appliedIndex !== appliedIndex || this.#seen.isWriter !== isWriter)
+      this.#seen = { appliedIndex, isWriter, version: versionOf(this.#member.facts()) }
+    return this.#seen.version
   }
 
   async #checkRepository(signal: AbortSignal, setProblem: SetProblem): Promise<void> {
@@ -134,7 +144,7 @@ class BackupJobs {
     // It stays due until it succeeds.
     this.#nextCheck = undefined
     while (!signal.aborted) {
-      const version = versionOf(this.#member.facts())
+      const version = this.#version()
       const hung = setTimeout(() => setProblem(`${location} does not respond`), LONGEST_LAG_MS)
       const checking = Promise.race([this.#backup().calls.check(), aborted])
       const result = await checking.finally(() => clearTimeout(hung))

@@ -34,6 +34,7 @@ interface Recording {
 /** A stop waits this long for the member's last changes, which leaves time to write the log. */
 const FINISH_MS = 4000
 const POLL_MS = 100
+const MOVE_CHECK_MS = 1000
 const POSITION_MS = 500
 const CHECKING = { kind: 'checking' } as const
 
@@ -96,7 +97,7 @@ export class LeaderBackup {
     const hasMoved = (): boolean =>
       (this.#keeper.writableId(false) ?? repositoryId) !== repositoryId
     const awaitEnd = async (): Promise<'stopped' | 'moved'> => {
-      while (!stopping.aborted && !hasMoved()) await clock.sleep(POLL_MS, stopping)
+      while (!stopping.aborted && !hasMoved()) await clock.sleep(MOVE_CHECK_MS, stopping)
       if (hasMoved()) return 'moved'
       const timeUp = clock.sleep(this.#deadlineMs - clock.nowMs(), end.signal)
       await Promise.race([backup.finish(), timeUp])

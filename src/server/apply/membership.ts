@@ -40,6 +40,7 @@ export class Membership {
   readonly #removed = new Set<MemberId>()
   readonly #listeners: MembershipListener[] = []
   #clusterVersion = ''
+  #sorted: readonly ClusterMember[] | undefined
 
   constructor(clusterId: string, state?: MembershipState) {
     this.clusterId = clusterId
@@ -47,8 +48,8 @@ export class Membership {
   }
 
   /** Ordered by id. */
-  get members(): ClusterMember[] {
-    return [...this.#members.values()].sort((a, b) => (a.id < b.id ? -1 : 1))
+  get members(): readonly ClusterMember[] {
+    return (this.#sorted ??= [...this.#members.values()].sort((a, b) => (a.id < b.id ? -1 : 1)))
   }
 
   /** The members that vote, ordered by id. */
@@ -190,6 +191,7 @@ export class Membership {
   }
 
   #notify(change?: MembershipChange): void {
+    this.#sorted = undefined
     for (const listener of this.#listeners) listener(change)
   }
 }

@@ -292,7 +292,7 @@ function otherPeers(
 }
 
 /** Returns the members that vote before any entry is applied. */
-function foundersIn(checkpoint: Checkpoint, log: RecoveredLog): ClusterMember[] {
+function foundersIn(checkpoint: Checkpoint, log: RecoveredLog): readonly ClusterMember[] {
   const founding = log.entries.slice(0, unsettledEnd(checkpoint, log))
   return membershipAtEnd(checkpoint, founding).members
 }

@@ -2,7 +2,7 @@
 
 import type { Registry } from 'prom-client'
 import type { CallObserver, Method, MethodName } from '../../rpc/engine.ts'
-import { registerCounter, registerSamples, type Sample } from './plain-metric.ts'
+import { registerCounter, registerSamples, type Labels, type Sample } from './plain-metric.ts'
 
 const GRPC_TYPES: Readonly<Record<Method['kind'], string>> = {
   unary: 'unary',
@@ -36,6 +36,8 @@ interface MethodCounts extends MethodName {
   sent: number
   /** Indexed by status code; sparse. */
   readonly handled: number[]
+  labels: Labels | undefined
+  readonly codeLabels: Labels[]
 }
 
 /** Counting is plain addition; labels are built only during a scrape. */
@@ -99,7 +101,7 @@ export class CallMetrics implements CallObserver {
     for (const [name, [help, valueOf]] of Object.entries(counters)) {
       registerSamples(registry, 'counter', name, help, () =>
         Array.from(this.#methods.values(), (counts) => ({
-          labels: callLabels(counts),
+          labels: (counts.labels ??= callLabels(counts)),
           value: valueOf(counts),
         })),
       )
@@ -109,7 +111,7 @@ export class CallMetrics implements CallObserver {
       'counter',
       'grpc_server_handled_total',
       'Total number of RPCs completed on the server, regardless of success or failure.',
-      () => Array.from(this.#methods.values(), handledSamples).flat(),
+      () => handledSamples(this.#methods.values()),
     )
     registerCounter(
       registry,
@@ -128,19 +130,33 @@ export class CallMetrics implements CallObserver {
   #counts(path: string, kind: Method['kind']): MethodCounts {
     let counts = this.#methods.get(path)
     if (counts === undefined) {
-      counts = { path, kind, started: 0, received: 0, sent: 0, handled: [] }
+      counts = {
+        path,
+        kind,
+        started: 0,
+        received: 0,
+        sent: 0,
+        handled: [],
+        labels: undefined,
+        codeLabels: [],
+      }
       this.#methods.set(path, counts)
     }
     return counts
   }
 }
 
-function handledSamples(counts: MethodCounts): Sample[] {
-  const labels = callLabels(counts)
-  // flatMap skips the holes.
-  return counts.handled.flatMap((value, code) => {
-    return [{ labels: { grpc_code: CODE_NAMES[code] ?? 'Unknown', ...labels }, value }]
-  })
+function handledSamples(methods: Iterable<MethodCounts>): Sample[] {
+  const samples: Sample[] = []
+  for (const counts of methods) {
+    const own = (counts.labels ??= callLabels(counts))
+    // forEach skips the holes.
+    counts.handled.forEach((value, code) => {
+      counts.codeLabels[code] ??= { grpc_code: CODE_NAMES[code] ?? 'Unknown', ...own }
+      samples.push({ labels: counts.codeLabels[code], value })
+    })
+  }
+  return samples
 }
 
 /** Uses etcd's label order, for scripts that match lines of text. */

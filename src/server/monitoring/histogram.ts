@@ -4,17 +4,20 @@
  */
 
 import type { Registry } from 'prom-client'
-import { registerSamples, type Sample } from './plain-metric.ts'
+import { registerSamples, type Labels, type Sample } from './plain-metric.ts'
 
 export class Histogram {
   readonly #name: string
   readonly #help: string
   readonly #bounds: readonly number[]
   readonly #counts: Float64Array
+  readonly #labels: Labels
+  #bucketLabels: readonly Labels[] | undefined
   #sum = 0
 
   /** `bounds` are the upper bounds of the buckets, ascending, without +Inf. */
-  constructor(name: string, help: string, bounds: readonly number[]) {
+  constructor(name: string, help: string, bounds: readonly number[], labels: Labels = {}) {
+    this.#labels = labels
     this.#name = name
     this.#help = help
     this.#bounds = bounds
@@ -38,17 +41,18 @@ export class Histogram {
   }
 
   register(registry: Registry): void {
-    registerSamples(registry, 'histogram', this.#name, this.#help, () => this.samples({}))
+    registerSamples(registry, 'histogram', this.#name, this.#help, () => this.samples())
   }
 
-  samples(labels: Labels): Sample[] {
-    const values: Sample[] = []
+  samples(): Sample[] {
+    const labels = this.#labels
+    this.#bucketLabels ??= [...this.#bounds, '+Inf'].map((le) => ({ ...labels, le }))
+    const metricName = `${this.#name}_bucket`
     let count = 0
-    for (const [i, bound] of [...this.#bounds, '+Inf'].entries()) {
+    const values = this.#bucketLabels.map((own, i) => {
       count += this.#counts[i] as number
-      const metricName = `${this.#name}_bucket`
-      values.push({ labels: { ...labels, le: bound }, value: count, metricName })
-    }
+      return { labels: own, value: count, metricName }
+    })
     values.push({ labels, value: this.#sum, metricName: `${this.#name}_sum` })
     values.push({ labels, value: count, metricName: `${this.#name}_count` })
     return values
@@ -60,7 +64,7 @@ export class HistogramFamily {
   readonly #name: string
   readonly #help: string
   readonly #bounds: readonly number[]
-  readonly #members = new Map<string, { labels: Labels; histogram: Histogram }>()
+  readonly #members = new Map<string, Histogram>()
 
   constructor(name: string, help: string, bounds: readonly number[]) {
     this.#name = name
@@ -72,21 +76,18 @@ export class HistogramFamily {
   of(key: string, labels: () => Labels): Histogram {
     let member = this.#members.get(key)
     if (member === undefined) {
-      const histogram = new Histogram(this.#name, this.#help, this.#bounds)
-      member = { labels: labels(), histogram }
+      member = new Histogram(this.#name, this.#help, this.#bounds, labels())
       this.#members.set(key, member)
     }
-    return member.histogram
+    return member
   }
 
   register(registry: Registry): void {
     registerSamples(registry, 'histogram', this.#name, this.#help, () =>
-      [...this.#members.values()].flatMap(({ labels, histogram }) => histogram.samples(labels)),
+      [...this.#members.values()].flatMap((histogram) => histogram.samples()),
     )
   }
 }
-
-type Labels = Readonly<Record<string, string>>
 
 /** `count` bounds: start, start*factor, start*factor^2, … */
 export function exponentialBounds(start: number, factor: number, count: number): number[] {

@@ -11,6 +11,7 @@ import { ConnectionMetrics } from './connection-metrics.ts'
 import { DiskMetrics } from './disk-metrics.ts'
 import { exponentialBounds, Histogram, HistogramFamily } from './histogram.ts'
 import type { MetricSources } from './metric-sources.ts'
+import { metricText, type MetricValues } from './metric-text.ts'
 import { registerCounter } from './plain-metric.ts'
 import type { ProcessMetrics } from './process-metrics.ts'
 import { registerSources } from './source-metrics.ts'
@@ -131,11 +132,13 @@ export class Metrics {
 
   /** Renders all metrics, in slices because there are more than a thousand lines. */
   async scrape(): Promise<string> {
-    await this.process?.observe()
+    this.process?.observe()
     const texts: string[] = []
     let length = 0
-    for (const { name } of this.registry.getMetricsAsArray()) {
-      const text = await this.registry.getSingleMetricAsString(name)
+    // prom-client's type for these lacks `get`.
+    const all = this.registry.getMetricsAsArray() as unknown as { get(): Promise<MetricValues> }[]
+    for (const metric of all) {
+      const text = metricText(await metric.get())
       texts.push(text)
       length += text.length
       if (length < SLICE_LENGTH) continue

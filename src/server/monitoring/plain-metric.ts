@@ -1,6 +1,11 @@
 /** Metrics whose values are kept elsewhere as plain numbers and read during a scrape. */
 
-import { Counter, Gauge, type Registry } from 'prom-client'
+import type { Registry } from 'prom-client'
+
+/** A scrape is faster if each sample has the same object as in the last one. */
+export type Labels = Readonly<Record<string, string | number>>
+
+const NO_LABELS: Labels = {}
 
 export function registerCounter(
   registry: Registry,
@@ -8,16 +13,7 @@ export function registerCounter(
   help: string,
   value: () => number,
 ): void {
-  const counter: Counter = new Counter({
-    name,
-    help,
-    registers: [registry],
-    collect() {
-      this.reset()
-      this.inc(value())
-    },
-  })
-  void counter
+  registerSamples(registry, 'counter', name, help, () => [{ labels: NO_LABELS, value: value() }])
 }
 
 export function registerGauge(
@@ -26,25 +22,17 @@ export function registerGauge(
   help: string,
   value: () => number,
 ): void {
-  const gauge: Gauge = new Gauge({
-    name,
-    help,
-    registers: [registry],
-    collect() {
-      this.set(value())
-    },
-  })
-  void gauge
+  registerSamples(registry, 'gauge', name, help, () => [{ labels: NO_LABELS, value: value() }])
 }
 
 export interface Sample {
-  readonly labels: Readonly<Record<string, string | number>>
+  readonly labels: Labels
   readonly value: number
   /** Set if the sample's name differs from the metric's. */
   readonly metricName?: string
 }
 
-/** Registers a metric with labels. prom-client's own classes take several times as long. */
+/** prom-client's own classes take several times as long. */
 export function registerSamples(
   registry: Registry,
   type: 'counter' | 'gauge' | 'histogram',
@@ -52,8 +40,8 @@ export function registerSamples(
   help: string,
   samples: () => Sample[],
 ): void {
-  const kind = { name, help, type, aggregator: 'sum' }
-  const metric = { ...kind, get: () => ({ ...kind, values: samples() }), reset: () => undefined }
+  const get = () => ({ name, help, type, aggregator: 'sum', values: samples() })
+  const metric = { name, help, type, get, reset: () => undefined }
   // prom-client's type requires its own class, but it reads only these fields.
   registry.registerMetric(metric as unknown as Parameters<Registry['registerMetric']>[0])
 }

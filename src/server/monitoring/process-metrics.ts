@@ -1,20 +1,16 @@
-/**
- * Process metrics: event loop, GC, memory and files. Collecting them accounts for half of an idle
- * server's CPU time, because the event loop is sampled every 10 ms, so it starts with the first
- * scrape.
- */
+/** Process metrics: event loop, GC, memory and files. Collecting them starts with the first scrape. */
 
 import { collectDefaultMetrics, Counter, Gauge, type Registry } from 'prom-client'
 import { packageVersion } from '../../config/version.ts'
-import { delay } from '../turn.ts'
+import { LoopLag } from './loop-lag.ts'
 import { registerOpenFiles } from './open-files.ts'
 
-/** Long enough for a few event-loop samples. */
-const FIRST_FIGURES_MS = 50
+/** prom-client's own timer cannot be turned off. */
+const NEVER_MS = 2 ** 31 - 1
 
 export class ProcessMetrics {
   readonly #registry: Registry
-  #observed: Promise<void> | undefined
+  #lag: LoopLag | undefined
 
   constructor(registry: Registry) {
     this.#registry = registry
@@ -29,21 +25,22 @@ export class ProcessMetrics {
     release.set({ version: packageVersion() }, 1)
   }
 
-  /** Starts collecting, once. Resolves when the first values are available. */
-  observe(): Promise<void> {
-    this.#observed ??= this.#begin()
-    return this.#observed
+  onTick(lateMs: number): void {
+    this.#lag?.onTick(lateMs)
   }
 
-  #begin(): Promise<void> {
+  /** Starts collecting, once. */
+  observe(): void {
+    if (this.#lag !== undefined) return
+    this.#lag = new LoopLag()
     const { user, system } = process.cpuUsage()
-    collectDefaultMetrics({ register: this.#registry })
+    collectDefaultMetrics({ register: this.#registry, eventLoopMonitoringPrecision: NEVER_MS })
+    this.#lag.register(this.#registry)
     registerOpenFiles(this.#registry)
     // These counters start now, but should cover the whole life of the process.
     this.#add('process_cpu_user_seconds_total', user)
     this.#add('process_cpu_system_seconds_total', system)
     this.#add('process_cpu_seconds_total', user + system)
-    return delay(FIRST_FIGURES_MS)
   }
 
   #add(name: string, microseconds: number): void {

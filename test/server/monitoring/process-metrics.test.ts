@@ -12,7 +12,8 @@ test('process metrics start at the first scrape and cover the whole process life
   const metrics = new ProcessMetrics(registry)
   expect(registry.getMetricsAsArray().map(({ name }) => name)).toEqual(['quorate_build_info'])
   expect(await registry.metrics()).toMatch(/^quorate_build_info\{version="\d+\.\d+\.\d+.*"\} 1$/m)
-  await Promise.all([metrics.observe(), metrics.observe()])
+  metrics.observe()
+  metrics.observe()
   const values = await valuesOf(registry)
   const { user, system } = process.cpuUsage()
   const used = values.get('process_cpu_seconds_total') ?? 0
