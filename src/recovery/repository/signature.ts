@@ -1,6 +1,7 @@
 /** Recognizes a cluster by its members' settings, which outlast its data and its id. */
 
 import type { MemberNote, Signature } from '../../backup/member-notes.ts'
+import { haveCommonUrl } from '../../base/address.ts'
 import type { Config } from '../../config/config.ts'
 import { FLAGS } from '../../config/flags.ts'
 
@@ -22,6 +23,6 @@ export function hasSigned(notes: readonly MemberNote[], own: Signature): boolean
   const isNamed = own.token !== DEFAULT_TOKEN
   return notes.some(({ signature }) => {
     if (signature?.token !== own.token) return false
-    return isNamed || signature.peerUrls.some((url) => own.peerUrls.includes(url))
+    return isNamed || haveCommonUrl(signature.peerUrls, own.peerUrls)
   })
 }

@@ -4,6 +4,7 @@ import type { BackupStore } from '../../backup/backup-store.ts'
 import type { RestorePlan } from '../../backup/chain/restore-plan.ts'
 import type { Signature } from '../../backup/member-notes.ts'
 import { peerUrlsIn } from '../../backup/snapshot-members.ts'
+import { haveCommonUrl } from '../../base/address.ts'
 import type { Config } from '../../config/config.ts'
 import { founding } from '../../server/bootstrap/origin.ts'
 import type { Survey } from '../repository/repository-survey.ts'
@@ -33,5 +34,5 @@ export async function isOwnBackup(
   const [snapshot] = plan.snapshots
   if (snapshot === undefined) return false
   const urls = await store.withFile(snapshot.name, async (path) => peerUrlsIn(path))
-  return signature.peerUrls.some((url) => urls.includes(url))
+  return haveCommonUrl(signature.peerUrls, urls)
 }
