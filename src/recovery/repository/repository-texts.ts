@@ -36,11 +36,14 @@ export function repositoryRefusalText(
   const problem = `${location} ${SIGNS[refusal.sign]}`
   if (refusal.kind === 'behind')
     return `${problem}: check that it is mounted; if you have replaced it on purpose, ${claim}`
+  const contest = `${problem}, so another version of this cluster may be running, and this one has no backup.`
+  if (refusal.sign === 'token')
+    return `${contest} If this is a copy, ${ownRepository}. If you have only changed the token, ${claim}`
   const flags = [...(newest === undefined ? [] : flagsFor(newest)), ...restoreFlags]
   return (
-    `${problem}, so another version of this cluster may be running, and this one has no backup. ` +
-    `To run both, ${ownRepository}. To keep this version, stop the other, and ${claim}. To keep ` +
-    'the other, stop this cluster and keep its data directories, which may have writes that no other ' +
+    `${contest} To run both, ${ownRepository}. To keep this version, stop the other, and ${claim}; if the other ` +
+    'has saved writes, the backup may not be restorable until you run the --drop-history command that the ' +
+    'leader then logs. To keep the other, stop this cluster and keep its data directories, which may have writes that no other ' +
     `copy has; if the other is gone too, move them aside, and run ${commandText('restore', repository, ...flags)}`
   )
 }
