@@ -69,6 +69,7 @@ export class LogSegments {
   readonly #queue = new SerialQueue()
   /** The offset of the block that was appended last. */
   #lastStart = 0
+  #space: DiskSpace | undefined
   /** The next segment, once it is ready. */
   #next: LogSegment | undefined
   #preparing: Promise<void> | undefined
@@ -110,9 +111,10 @@ export class LogSegments {
     return this.#newest.isDirect
   }
 
-  /** See RaftLogStore.diskSpace. */
+  /** See RaftLogStore.diskSpace. A failed query returns the last reading. */
   async diskSpace(): Promise<DiskSpace | undefined> {
-    return this.#files.diskSpace?.(this.#directory).catch(() => undefined)
+    this.#space = await this.#files.diskSpace?.(this.#directory).catch(() => this.#space)
+    return this.#space
   }
 
   /** Resolves when the block is on disk. One call at a time, in order. */
