@@ -8,8 +8,12 @@ import { addressOf } from '../base/address.ts'
 import { isSecure, type ServerUrl } from '../config/server-url.ts'
 import { isProbe, type StartupProbes } from './startup-probes.ts'
 
-/** Counts from the start, not for each connection, because probes over TLS have to wait too. */
+/** Both times count from the start, not for each connection. */
 const HOLD_MS = 5000
+/** TLS hides whether an HTTP request is a probe, and Kubernetes gives a probe one second. */
+const HTTPS_HOLD_MS = 500
+/** The ALPN lists of gRPC clients, as they appear in a TLS hello. Probes offer HTTP/1.1, or nothing. */
+const GRPC_OFFERS = ['\0\x03\x02h2', '\0\x0c\x08grpc-exp\x02h2']
 
 interface HeldClient {
   readonly url: ServerUrl
@@ -20,6 +24,7 @@ export class EarlyClients {
   readonly #probes: Pick<StartupProbes, 'accept'>
   readonly #held = new Map<Socket, HeldClient>()
   readonly #timer = setTimeout(() => this.end(), HOLD_MS).unref()
+  readonly #httpsHold = new Promise((resolve) => setTimeout(resolve, HTTPS_HOLD_MS).unref())
   #heldMax: number
 
   /** `probes` gets every connection that is not held, or no longer. */
@@ -32,11 +37,13 @@ export class EarlyClients {
     if (this.#held.size >= this.#heldMax) return this.#probes.accept(socket, url)
     const peek = (bytes: Buffer): void => {
       socket.pause().unshift(bytes)
-      if (isProbe(bytes)) this.#probes.accept(this.#release(socket), url)
+      if (isProbe(bytes)) this.#passOn(socket)
+      else if (isSecure(url) && !GRPC_OFFERS.some((offer) => bytes.includes(offer)))
+        void this.#httpsHold.then(() => this.#passOn(socket))
     }
     this.#held.set(socket, { url, peek })
     socket.on('error', () => undefined).once('close', () => this.#held.delete(socket))
-    if (!isSecure(url)) socket.once('data', peek)
+    socket.once('data', peek)
   }
 
   /** Returns the connections to the URL's address, with all their bytes unread. */
@@ -49,7 +56,12 @@ export class EarlyClients {
   end(): void {
     clearTimeout(this.#timer)
     this.#heldMax = 0
-    for (const [socket, { url }] of this.#held) this.#probes.accept(this.#release(socket), url)
+    for (const socket of this.#held.keys()) this.#passOn(socket)
+  }
+
+  #passOn(socket: Socket): void {
+    const held = this.#held.get(socket)
+    if (held !== undefined) this.#probes.accept(this.#release(socket), held.url)
   }
 
   #release(socket: Socket): Socket {
