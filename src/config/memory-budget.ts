@@ -17,8 +17,9 @@ const GIB = 1024 * MIB
 
 export const BUDGET_BYTES_MIN = 128 * MIB
 /** The program's part of V8's heap. Keys may take a share of the rest, because a GC needs room too. */
-const PROGRAM_HEAP_BYTES = 24 * MIB
-const KEYS_HEAP_SHARE = { accepted: 0.8, loaded: 0.95 }
+const ACCEPTED = { programBytes: 24 * MIB, share: 0.8 }
+/** A load has no margin for traffic, because earlier releases accepted keys until the heap was full. */
+const LOADED = { programBytes: 18 * MIB, share: 0.95 }
 /**
  * V8 also aborts once a heap is 80% full, if collections then take most of the time. Their time grows
  * with the number of objects, so each key or lease keeps some of the heap free.
@@ -157,22 +158,26 @@ export function writeBufferFor(quotaBytes: number, maxBytes: number): number {
 
 /** `count` is the number of keys and leases. */
 export function keyBytesInHeap(heapLimitBytes: number, count: number): number {
-  return Math.floor(heapRoomBytes(heapLimitBytes, count) * KEYS_HEAP_SHARE.accepted)
+  return Math.floor(heapRoomBytes(heapLimitBytes, count, ACCEPTED))
 }
 
 export function loadableBytesInHeap(heapLimitBytes: number, count: number): number {
-  return heapRoomBytes(heapLimitBytes, count) * KEYS_HEAP_SHARE.loaded
+  return heapRoomBytes(heapLimitBytes, count, LOADED)
 }
 
-function heapRoomBytes(heapLimitBytes: number, count: number): number {
+function heapRoomBytes(
+  heapLimitBytes: number,
+  count: number,
+  { programBytes, share }: typeof LOADED,
+): number {
   // An empty member runs even in a heap that is smaller than the program's part.
-  const bytes = Math.max(heapLimitBytes - PROGRAM_HEAP_BYTES, heapLimitBytes / 8)
-  return bytes - Math.min(count * GC_RESERVE.bytesEach, bytes * GC_RESERVE.shareMax)
+  const bytes = Math.max(heapLimitBytes - programBytes, heapLimitBytes / 8)
+  return share * (bytes - Math.min(count * GC_RESERVE.bytesEach, bytes * GC_RESERVE.shareMax))
 }
 
 export function heapBytesForKeys(keyBytes: number): number {
-  const share = KEYS_HEAP_SHARE.accepted * (1 - GC_RESERVE.shareMax)
-  return Math.ceil(keyBytes / share) + PROGRAM_HEAP_BYTES
+  const share = ACCEPTED.share * (1 - GC_RESERVE.shareMax)
+  return Math.ceil(keyBytes / share) + ACCEPTED.programBytes
 }
 
 export function heapFlagFor(keyBytes: number): string {

@@ -34,15 +34,16 @@ export function fitsInHeap(heap: HeapUsage, index: IndexSize, leases: LeaseCount
   )
 }
 
-/** The `replaced` index stays in memory until the new one is loaded. */
+/** The `replaced` state stays in memory until the new one is loaded. */
 export function loadCheck(
   heap: HeapUsage | undefined,
   leaseCount: number,
-  replaced?: TreeIndex,
+  replaced?: { readonly index: IndexSize; readonly leases: LeaseCounts },
 ): CheckLoad {
   return (index, keyCount, sharedBytes = 0) => {
-    const size = index.size + (replaced?.size ?? 0)
-    const heapBytes = index.heapBytes + (replaced?.heapBytes ?? 0) - sharedBytes
+    const size = index.size + (replaced?.index.size ?? 0)
+    const replacedBytes = replaced ? loadedBytes(replaced.index, replaced.leases) : 0
+    const heapBytes = index.heapBytes + replacedBytes - sharedBytes
     if (
       heap !== undefined &&
       !fitsInHeap(heap, { size, heapBytes }, { size: leaseCount, keyCount })

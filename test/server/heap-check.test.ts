@@ -2,7 +2,7 @@ import { expect, test, vi } from 'vitest'
 import type { Key } from '../../src/base/key.ts'
 import { TreeIndex } from '../../src/mvcc/tree-index.ts'
 import { StateBacklog } from '../../src/server/consensus/state-backlog.ts'
-import { loadCheck } from '../../src/server/heap-check.ts'
+import { fitsInHeap, loadCheck } from '../../src/server/heap-check.ts'
 import { recordingLogger } from './support/doubles.ts'
 
 /** About 23,500 bytes of it can be loaded. */
@@ -13,6 +13,7 @@ function heapWith(usedBytes: number) {
 
 const index = new TreeIndex()
 for (let n = 0; n < 5; n++) index.put(String(n).repeat(4000) as Key, 2 + n, 0)
+const replaced = (keyCount: number) => ({ index, leases: { size: 0, keyCount } })
 
 test('a load goes on while its keys fit, however much garbage the heap holds', () => {
   expect(() => loadCheck(heapWith(Infinity), 1)(index, 1)).not.toThrow()
@@ -25,8 +26,22 @@ test('a load stops the member if the leases that it has yet to build do not fit'
 })
 
 test('the keys that a snapshot replaces count, unless the two states share them', () => {
-  expect(() => loadCheck(heapWith(Infinity), 0, index)(index, 0, 20_000)).not.toThrow()
-  expect(() => loadCheck(heapWith(41_000), 0, index)(index, 0)).toThrow('start the member again')
+  expect(() => loadCheck(heapWith(Infinity), 0, replaced(0))(index, 0, 20_000)).not.toThrow()
+  expect(() => loadCheck(heapWith(41_000), 0, replaced(0))(index, 0)).toThrow(
+    'start the member again',
+  )
+})
+
+test('the leases that a snapshot replaces count', () => {
+  expect(() => loadCheck(heapWith(0), 0, replaced(30))(index, 0, 20_000)).toThrow('again')
+})
+
+test.each([
+  [10_500, true],
+  [11_800, false],
+])('a heap of 64 MiB loads %i keys of 4 kB, as in release 0.6.0: %s', (size, fits) => {
+  const heap = { ...heapWith(0), limitBytes: 64 * 2 ** 20 }
+  expect(fitsInHeap(heap, { size, heapBytes: size * 4112 }, { size: 0, keyCount: 0 })).toBe(fits)
 })
 
 test.each([

@@ -147,7 +147,7 @@ export class SnapshotReceiver {
   async #rebuild(checkpoint: Checkpoint): Promise<void> {
     const { applier, state, hub, heap } = this.#ports
     const { index } = applier.store
-    const check = loadCheck(heap, checkpoint.leases.length, index)
+    const check = loadCheck(heap, checkpoint.leases.length, { index, leases: applier.leases })
     const backend = new RecountingBackend(state)
     const { store, leaseOfKey } = await restoreState(backend, checkpoint, undefined, check, index)
     // No await from here on, so nothing can observe a partly replaced state.
