@@ -11,6 +11,9 @@ const REASONS = {
   machine: "the machine's memory",
 }
 
+/** A machine's memory is shared, so the advice only doubles the limit there, to at least this much. */
+const ADVISED_BYTES_MIN = 2 ** 30
+
 export function keyHeap(
   { keyBytes, keySource }: MemoryBudget,
   logger: Logger,
@@ -21,11 +24,13 @@ export function keyHeap(
   const fittingBytes = keyBytesInHeap(limitBytes, Infinity)
   const longBytes = Math.min(keyBytesInHeap(limitBytes, 0), keyBytes)
   const isHeapSmall = fittingBytes < keyBytes
+  const doubledBytes = Math.max(2 * fittingBytes, ADVISED_BYTES_MIN)
+  const advisedBytes = keySource === 'machine' ? Math.min(doubledBytes, keyBytes) : keyBytes
   const advice = isHeapSmall
-    ? `start Node with ${heapFlagFor(keyBytes)}`
+    ? `start Node with ${heapFlagFor(advisedBytes)}`
     : `raise ${REASONS[keySource]}`
   const limit = isHeapSmall
-    ? `${mib(fittingBytes)} (long keys up to ${mib(longBytes)}), limited by Node's heap: for ${mib(keyBytes)}, ${advice}`
+    ? `${mib(fittingBytes)} (long keys up to ${mib(longBytes)}), limited by Node's heap: for ${mib(advisedBytes)}, ${advice}`
     : `${mib(keyBytes)}, limited by ${REASONS[keySource]}`
   logger.info(`keys and leases may take ${limit}`)
   return { limitBytes, usedBytes: () => getHeapStatistics().used_heap_size, advice, onFull }

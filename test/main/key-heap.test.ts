@@ -18,3 +18,13 @@ test.each([
   keyHeap(memoryBudgetOf(0, settingMib * MIB, 512 * MIB), logger, () => undefined, heapMib * MIB)
   expect(logger.messages.join()).toContain(text)
 })
+
+test.each([
+  [64, 64, 1530],
+  [4096, 64, 8168],
+  [4096, 4, 4436],
+])('with a heap of %i MiB on a machine of %i GiB, advises %i', (heapMib, machineGib, mib) => {
+  const budget = memoryBudgetOf(0, 0, Infinity, machineGib * 1024 * MIB)
+  const { advice } = keyHeap(budget, recordingLogger(), () => undefined, heapMib * MIB)
+  expect(advice).toBe(`start Node with --max-old-space-size=${mib}`)
+})
