@@ -26,12 +26,8 @@ export function foreign(message: string): StorageFailure {
 /** Thrown by a reader that has seen wrong bytes. */
 export class DamageError extends Error {}
 
-/** A file that exists but cannot be read may well be intact. */
-const READ_FAILED = /cannot be read: (?!ENOENT)/
-
 /** Reports damage and the way out. A failed read is not damage: nobody should drop data over it. */
 export function corrupt(directory: string, where: string): StorageFailure {
-  if (READ_FAILED.test(where)) return unwritable(directory, where)
   const message = withDamageAdvice(`data in ${directory} is corrupt: ${where}`)
   return { ok: false, error: 'corrupt', message }
 }
@@ -84,8 +80,7 @@ function codeOf(error: unknown): string {
 
 /** Damage needs evidence. An unknown error says nothing about the data. */
 export function isDamage(error: unknown): boolean {
-  if (error instanceof DamageError) return !READ_FAILED.test(error.message)
-  return codeOf(error) === 'LEVEL_CORRUPTION'
+  return error instanceof DamageError || codeOf(error) === 'LEVEL_CORRUPTION'
 }
 
 function isMissing(error: unknown): boolean {

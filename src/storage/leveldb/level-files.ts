@@ -15,6 +15,7 @@ import { open, readdir, stat, truncate } from 'node:fs/promises'
 import { join } from 'node:path'
 
 import { reasonOf } from '../../base/reason.ts'
+import { isNotFound } from '../failure.ts'
 import { unlessAbsent } from '../paths.ts'
 import { fileName, readVersion, type LiveTable } from './level-manifest.ts'
 import { tableDamage } from './level-table.ts'
@@ -22,7 +23,7 @@ import { tableDamage } from './level-table.ts'
 const LOG_PIECE_BYTES = 1024 * 1024
 
 /**
- * Describes the first damage in the database's files, if any. Rejects if a log file cannot be read.
+ * Describes the first damage in the database's files, if any. Rejects if a file cannot be read.
  *
  * The log file that the manifest names must exist, because it is deleted only after a later
  * manifest edit is durable. If it is gone, that edit and its table were lost, even though the
@@ -80,8 +81,8 @@ async function readLogs(directory: string, firstNumber: number): Promise<void> {
 
 export interface ReadTable {
   readonly name: string
-  /** The bytes, or the reason why they could not be read. */
-  readonly content: Buffer | string
+  /** The bytes, a description of damage, or the error of a failed read, which is not damage. */
+  readonly content: Buffer | string | Error
 }
 
 /** Reads the tables in order, one ahead, alternating between two buffers. */
@@ -116,6 +117,7 @@ export async function damageOf(
 }
 
 function damageIn(content: ReadTable['content']): string | undefined {
+  if (content instanceof Error) throw content
   if (typeof content === 'string') return content
   const damage = tableDamage(content)
   return damage === undefined ? undefined : `is damaged: ${damage}`
@@ -144,7 +146,8 @@ export async function readTable(
     if (found === size) return { name, content }
     return { name, content: `has ${found} bytes instead of ${size}` }
   } catch (error) {
-    return { name, content: `cannot be read: ${reasonOf(error)}` }
+    if (isNotFound(error)) return { name, content: 'is missing' }
+    return { name, content: new Error(`table ${name} cannot be read: ${reasonOf(error)}`) }
   }
 }
 

@@ -20,7 +20,7 @@ export interface TableAudit {
   keepUnchecked(directory: string): Promise<void>
   /** See unchecked-tables.ts. */
   checkReplaced(directory: string): Promise<string | undefined>
-  start(directory: string, onDamage: (damage: string) => void): () => void
+  readonly start: typeof startAudit
 }
 
 export const TABLE_AUDIT: TableAudit = {
@@ -31,12 +31,19 @@ export const TABLE_AUDIT: TableAudit = {
 }
 
 /** Reports the first damage to `onDamage`. Returns a function that stops the audit. */
-function startAudit(directory: string, onDamage: (damage: string) => void): () => void {
+function startAudit(
+  directory: string,
+  onDamage: (damage: string) => void,
+  onReadError: (error: unknown) => void,
+): () => void {
   let isOver = false
   const onFound = (damage: string | undefined): void => {
     if (!isOver && damage !== undefined) onDamage(damage)
   }
-  const auditHere = (): void => void auditTables(directory, () => isOver).then(onFound)
+  const onFailed = (error: unknown): void => {
+    if (!isOver) onReadError(error)
+  }
+  const auditHere = (): void => void auditTables(directory, () => isOver).then(onFound, onFailed)
   try {
     // This is the file's name after the build.
     const thread = new Worker(new URL('./audit-worker.js', import.meta.url), {

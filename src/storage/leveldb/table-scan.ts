@@ -191,6 +191,7 @@ export class TableScan implements OpenRead {
 
   async #openNext({ table, memory, reading }: ReadAhead): Promise<void> {
     const { name, content, isChecked } = await reading
+    if (content instanceof Error) throw content
     if (typeof content === 'string') {
       const version = this.#pinned?.version ?? (await readVersion(this.#directory))
       const isReplaced = typeof version === 'object' && !version.tables.has(table.number)

@@ -17,7 +17,7 @@ port.on('message', (request: TableRequest) => {
 async function isTableWhole(request: TableRequest): Promise<boolean> {
   const { directory, memory } = request
   const { content } = await readTable(directory, request, Buffer.from(memory))
-  return typeof content !== 'string' && areRecordsWhole(content)
+  return Buffer.isBuffer(content) && areRecordsWhole(content)
 }
 
 function areRecordsWhole(table: Buffer): boolean {

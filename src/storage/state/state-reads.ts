@@ -180,9 +180,10 @@ export class StateReads {
     const { directory, database, onDamage } = this.#source
     const { files, live } = directory
     if (database.isChecked || this.#endAudit !== undefined) return
-    const damage = await files.findDamage(live, first)
+    const fail = (error: unknown): Error => this.#source.onReadError(error)
+    const damage = await files.findDamage(live, first).catch((error) => Promise.reject(fail(error)))
     if (damage !== undefined) throw await onDamage(damage)
-    this.#endAudit = files.audit?.start(live, (found) => void onDamage(found))
+    this.#endAudit = files.audit?.start(live, (found) => void onDamage(found), fail)
   }
 
   /**

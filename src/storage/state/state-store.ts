@@ -72,10 +72,10 @@ async function openRecovered(
     if (!(await directory.recover())) {
       return corrupt(live, 'the state is missing, and only parts of a snapshot are left')
     }
+    return await openStateDatabase(directory.files, live, options)
   } catch (error) {
     return unwritable(live, error)
   }
-  return openStateDatabase(directory.files, live, options)
 }
 
 export class LevelStateStore implements StateStore {
@@ -282,7 +282,9 @@ export class LevelStateStore implements StateStore {
 
   async removeOutdatedFiles(): Promise<void> {
     const { files, live } = this.#directory
-    const damage = await files.audit?.checkReplaced(live)
+    const damage = await files.audit?.checkReplaced(live).catch((error: unknown) => {
+      throw this.#live.fail('reading', error)
+    })
     if (damage !== undefined) throw await this.#onDamage(damage)
     await this.#indexFile.removeIfOutdated()
     await this.#removing

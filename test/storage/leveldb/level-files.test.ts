@@ -1,6 +1,6 @@
 /** findDamage names the damaged table, wherever it is among many. */
 
-import { appendFile, readdir, readFile, rm, truncate, writeFile } from 'node:fs/promises'
+import { appendFile, readdir, readFile, rm, symlink, truncate, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 
 import { ClassicLevel } from 'classic-level'
@@ -30,7 +30,7 @@ async function manyTables(): Promise<{ readonly directory: string; readonly tabl
 }
 
 const DAMAGES: readonly (readonly [phrase: RegExp, damage: (path: string) => Promise<void>])[] = [
-  [/^table \S+ cannot be read: ENOENT/, (path) => rm(path)],
+  [/^table \S+ is missing$/, (path) => rm(path)],
   [/^table \S+ has \d+ bytes instead of \d+$/, (path) => truncate(path, 1000)],
   [/^table \S+ has \d+ bytes instead of \d+$/, (path) => appendFile(path, 'x')],
   [/^table \S+ is damaged: the checksum of its block at \d+ does not match$/, flipMiddle],
@@ -59,6 +59,14 @@ test('damage to any one of many tables is found, and the table is named', async 
     }
   }
   expect(await findDamage(directory)).toBeUndefined()
+})
+
+test('a table that the system refuses to open is an error, and not damage', async () => {
+  const { directory, tables } = await manyTables()
+  const path = join(directory, tables[1]!)
+  await rm(path)
+  await symlink(path, path)
+  await expect(findDamage(directory)).rejects.toThrow('ELOOP')
 })
 
 test('the newest log file is the one with the highest number, however many digits it has', () => {
