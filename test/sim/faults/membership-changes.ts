@@ -46,6 +46,7 @@ export class Changes {
   async reconcile(): Promise<void> {
     const { members } = this.#context
     for (const member of members.slice()) {
+      if (this.#isStranded(member)) member.dispose()
       const all = await this.#membersAt(member)
       for (const one of all) {
         if (members.some(({ id }) => id === one.id)) continue
@@ -53,6 +54,14 @@ export class Changes {
         this.join(number, one, all)
       }
     }
+  }
+
+  /** Whether it was removed, and can find no voter that would let it exit. */
+  #isStranded(member: SimMember): boolean {
+    const { applier, status } = this.leader() ?? {}
+    if (!member.isRunning || applier?.membership.isRemoved(member.id) !== true) return false
+    const voters = this.#context.members.filter(({ id }) => status?.voters.includes(id))
+    return !voters.some((voter) => member.canFind(voter))
   }
 
   /** A starting member may need the vote of another one that has not been started. */

@@ -45,7 +45,8 @@ export class ExitLaw {
     if (!member.isSound) return undefined
     if (member.isStopping) return 'it was told to stop'
     const mustLeave = this.#reach.reachesMajority(member) && this.#reach.hasRemoved(member)
-    return mustLeave ? 'its removal' : undefined
+    const canAsk = mustLeave && this.#reach.untouchedVoters().some((one) => member.canFind(one))
+    return canAsk ? 'its removal' : undefined
   }
 
   #isRemoved({ id }: SimMember): boolean {

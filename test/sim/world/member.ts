@@ -174,6 +174,11 @@ export class SimMember {
     return this.applier?.membership.get(id)?.peerUrls.includes(peerUrl) === true
   }
 
+  /** Nobody dials a removed member, so it never learns where the others have moved. */
+  canFind(other: SimMember): boolean {
+    return other.moves === 0 || this.knows(other)
+  }
+
   get rate(): number {
     return this.#rate
   }
