@@ -50,7 +50,14 @@ export async function onlyAnswer<Answer>(answers: AsyncIterable<Answer>): Promis
   return first
 }
 
+/** The result of one login. A late refusal marks the ticket of its own call, and never a newer one. */
+export interface Ticket {
+  readonly token: string | undefined
+  isRefused?: boolean
+}
+
 export interface CallOptions {
+  readonly ticket?: Ticket | undefined
   /** Asks a member without a leader to fail the call with "no leader". */
   readonly needsLeader: boolean
   readonly timeoutMs?: number | undefined
@@ -65,8 +72,6 @@ export interface MessageLimits {
 }
 
 interface CallParts extends CallOptions {
-  /** The auth token, if there is one. */
-  readonly token: string | undefined
   /** Runs before the caller gets the error. */
   readonly onFailure: (error: CallError) => void
   readonly onClose: () => void
@@ -77,11 +82,13 @@ export class OutgoingCall {
   readonly #cancelLimit: (() => void) | undefined
   readonly #onFailure: (error: CallError) => void
   readonly #limits: MessageLimits | undefined
+  readonly #ticket: Ticket | undefined
   #hasTimedOut = false
   #status: CallError | undefined
 
   constructor(session: ClientHttp2Session, path: string, parts: CallParts) {
-    const { token, timeoutMs, needsLeader } = parts
+    const { ticket, timeoutMs, needsLeader } = parts
+    this.#ticket = ticket
     this.#onFailure = parts.onFailure
     this.#limits = parts.limits
     this.#stream = openStream(session, parts.onFailure, {
@@ -90,7 +97,7 @@ export class OutgoingCall {
       [constants.HTTP2_HEADER_CONTENT_TYPE]: 'application/grpc',
       [constants.HTTP2_HEADER_TE]: 'trailers',
       ...parts.metadata,
-      ...(token === undefined ? {} : { token }),
+      ...(ticket?.token === undefined ? {} : { token: ticket.token }),
       ...(needsLeader && { hasleader: 'true' }),
       ...(timeoutMs === undefined ? {} : { 'grpc-timeout': timeoutText(timeoutMs) }),
     })
@@ -113,6 +120,11 @@ export class OutgoingCall {
   cancel(): void {
     this.#status ??= new CallError(STATUS.CANCELLED, 'the call was cancelled')
     this.#reset()
+  }
+
+  /** Makes the client's next call log in, unless it has done so since this call began. */
+  renewLogin(): void {
+    if (this.#ticket !== undefined) this.#ticket.isRefused = true
   }
 
   #reset(): void {
@@ -174,6 +186,7 @@ export class OutgoingCall {
     if (this.#status?.code === STATUS.OK) return
     const error = this.#status ?? this.#errorWithoutStatus(failure)
     this.#onFailure(error)
+    if (error.renewsLogin) this.renewLogin()
     throw error
   }
 

@@ -17,8 +17,6 @@ export interface ClientConnectionParts {
 }
 
 export class ClientConnection {
-  /** From the login; undefined for an anonymous client. */
-  token: string | undefined
   /** Unary calls take their turn here before they start. */
   readonly queue = new CallQueue(() => Math.floor(this.#streamLimit / 2))
   readonly #session: ClientHttp2Session
@@ -60,7 +58,6 @@ export class ClientConnection {
   start(path: string, options: CallOptions, onClose?: () => void): OutgoingCall {
     const call = new OutgoingCall(this.#session, path, {
       ...options,
-      token: this.token,
       onFailure: this.#parts.onFailure,
       onClose: () => {
         onClose?.()

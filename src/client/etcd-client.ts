@@ -8,8 +8,6 @@ import { reasonOf } from '../base/reason.ts'
 import {
   AuthService,
   ClusterService,
-  decodeAuthenticateResponse,
-  encodeAuthenticateRequest,
   KVService,
   LeaseService,
   MaintenanceService,
@@ -20,12 +18,13 @@ import {
   type CallOptions,
   type OutgoingCall,
   type MessageLimits,
+  type Ticket,
 } from './client-call.ts'
 import { ClientConnection } from './connection.ts'
 import type { DialOptions } from './dial-options.ts'
 import { Dialler } from './dial.ts'
 import type { Keepalive } from './keepalive.ts'
-import { isRefusal } from './refusals.ts'
+import { isAccepted, logIn, type Login } from './login.ts'
 import { retrying } from './retries.ts'
 import { commandRule, isMemberFailure, isStaleLogin, type CallRule } from './retry-policy.ts'
 import { forwardAborts, onAbort, unlessAborted } from './signals.ts'
@@ -44,11 +43,6 @@ export interface ClientOptions extends DialOptions {
   readonly trace?: (event: string) => void
 }
 
-interface Login {
-  readonly name: string
-  readonly password: string
-}
-
 /** These calls go ahead of a burst, because the time of their lease runs while they wait. */
 const LEASE_PATHS = '/etcdserverpb.Lease/'
 
@@ -62,6 +56,10 @@ export class EtcdClient implements Channel {
   readonly #dialler: Dialler
   /** New calls use this one, unless it is retired. */
   #current: Promise<ClientConnection> | undefined
+  /** The value of `#current`, once it has resolved. */
+  #ready: ClientConnection | undefined
+  /** Undefined until the first login. */
+  #ticket: Ticket | undefined
   /** Includes retired connections that still have calls. */
   readonly #connections = new Set<ClientConnection>()
   /** `close` aborts and replaces it, which stops dials and retries. */
@@ -72,6 +70,7 @@ export class EtcdClient implements Channel {
   constructor(options: ClientOptions) {
     this.#options = options
     this.#dialler = new Dialler(options)
+    if (options.user === undefined) this.#ticket = { token: options.token }
   }
 
   /** The number of servers to choose from. A name may stand for several. */
@@ -137,9 +136,9 @@ export class EtcdClient implements Channel {
       let response: Uint8Array | undefined
       try {
         signal?.throwIfAborted()
-        if (!isUsable(connection)) continue
+        if (!isUsable(connection) || this.#needsLogin) continue
         trace?.(`calling ${path} with ${request.length} bytes`)
-        const call = connection.start(path, { ...onSend(), limits })
+        const call = connection.start(path, { ...onSend(), limits, ticket: this.#ticket })
         unsubscribe = onAbort(signal, () => call.cancel())
         response = await call.exchange(request)
         this.#answeredMs = performance.now()
@@ -164,17 +163,11 @@ export class EtcdClient implements Channel {
     const { limits, trace } = this.#options
     for (;;) {
       const connection = await this.#connect()
-      if (!isUsable(connection)) continue
+      if (!isUsable(connection) || this.#needsLogin) continue
       trace?.(`opening ${path}`)
-      return connection.startStream(path, { needsLeader, timeoutMs, limits, metadata })
+      const ticket = this.#ticket
+      return connection.startStream(path, { needsLeader, timeoutMs, limits, metadata, ticket })
     }
-  }
-
-  /** Makes the next call log in again. It does nothing if the client has no password. */
-  renewLogin(): void {
-    if (this.#options.user === undefined) return
-    void this.#current?.then((connection) => connection.retire()).catch(() => undefined)
-    this.#current = undefined
   }
 
   /** Fails the open calls, and stops a dial. A later call opens a new connection. */
@@ -198,23 +191,32 @@ export class EtcdClient implements Channel {
     return this.serverCount > 1 && failures < this.serverCount
   }
 
+  get #needsLogin(): boolean {
+    return this.#options.user !== undefined && this.#ticket?.isRefused === true
+  }
+
   #connect(): Promise<ClientConnection> {
     if (this.#isShutDown) return Promise.reject(new Error('the client is closed'))
-    if (this.#current !== undefined) return this.#current
+    const kept = this.#needsLogin ? this.#ready : undefined
+    if (this.#current !== undefined && kept === undefined) return this.#current
     const forget = (): void => {
       if (this.#current === opened) this.#current = undefined
     }
-    const opened = this.#open(this.#closing.signal)
-    opened.then((connection) => connection.onRetired(forget), forget)
+    const opened = this.#open(this.#closing.signal, kept)
+    opened.then((connection) => {
+      if (this.#current === opened) this.#ready = connection
+      connection.onRetired(forget)
+    }, forget)
+    this.#ready = undefined
     this.#current = opened
     return opened
   }
 
-  /** Dials and logs in. */
-  async #open(closed: AbortSignal): Promise<ClientConnection> {
+  /** Logs in on the connection that is `kept`, or else on a new one. */
+  async #open(closed: AbortSignal, kept?: ClientConnection): Promise<ClientConnection> {
     const { user } = this.#options
     for (let failures = 0; ; failures++) {
-      const connection = await this.#dial(closed)
+      const connection = kept?.isRetired === false ? kept : await this.#dial(closed)
       try {
         if (user !== undefined) await this.#logIn(connection, user, this.#hasChoice(failures))
         return connection
@@ -227,7 +229,7 @@ export class EtcdClient implements Channel {
   }
 
   async #dial(closed: AbortSignal): Promise<ClientConnection> {
-    const { user, keepalive, token, trace } = this.#options
+    const { user, keepalive, trace } = this.#options
     const socket = new AbortController()
     const stopForwarding = forwardAborts(socket, closed)
     const { session, endpoint, demote } = await this.#dialler
@@ -244,7 +246,6 @@ export class EtcdClient implements Channel {
       trace?.(`call failed: ${reasonOf(error)}`)
       error.renewsLogin = isStaleLogin(error) && user !== undefined
       if (isMemberFailure(error)) fail()
-      else if (error.renewsLogin) connection.retire()
     }
     const hangUp = (): void => {
       session.off('close', fail)
@@ -252,24 +253,15 @@ export class EtcdClient implements Channel {
       socket.abort()
     }
     const connection = new ClientConnection(session, { keepalive, onFailure, hangUp })
-    connection.token = token
     this.#connections.add(connection)
     session.once('goaway', fail).once('close', fail)
     return connection
   }
 
   async #logIn(connection: ClientConnection, user: Login, needsLeader: boolean): Promise<void> {
-    try {
-      const request = encodeAuthenticateRequest(user)
-      const options = { timeoutMs: this.#options.callTimeoutMs, needsLeader }
-      const answer = await connection
-        .start(AuthService.authenticate.path, options)
-        .exchange(request)
-      connection.token = decodeAuthenticateResponse(answer).token
-    } catch (error) {
-      // While authentication is off, the client continues without a token.
-      if (!isRefusal(error, 'auth-not-enabled')) throw error
-    }
+    const { dialTimeoutMs, callTimeoutMs: timeoutMs } = this.#options
+    if (this.#ticket && (await isAccepted(connection, this.#ticket, dialTimeoutMs))) return
+    this.#ticket = await logIn(connection, user, { timeoutMs, needsLeader })
   }
 }
 

@@ -26,6 +26,8 @@ export interface Duplex<Request, Response> {
   expire(): void
   /** Fails the call without blaming the member. */
   cancel(): void
+  /** Call it if a response says that the token was refused. */
+  renewLogin(): void
   answers(): AsyncGenerator<Response, void>
 }
 
@@ -72,6 +74,7 @@ function bind(channel: Channel, { path, client }: ClientMethod): unknown {
       end: () => call.end(),
       expire: () => call.expire(),
       cancel: () => call.cancel(),
+      renewLogin: () => call.renewLogin(),
       async *answers() {
         for await (const message of call.answers()) yield decode(message)
       },

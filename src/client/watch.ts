@@ -24,6 +24,8 @@ export interface WatchAnswer {
   readonly response: WatchResponse
   /** Requests a progress notification on the stream that sent this response. */
   readonly askProgress: () => void
+  /** Gives up the token of that stream. */
+  readonly renewLogin: () => void
 }
 
 export interface WatchStreamOptions extends Pick<StreamOptions, 'metadata'> {
@@ -58,7 +60,7 @@ export async function* watchOnce(
   try {
     for await (const response of call.answers()) {
       isWaiting = false
-      yield { response, askProgress }
+      yield { response, askProgress, renewLogin: () => call.renewLogin() }
       isWaiting = true
     }
   } finally {
@@ -105,7 +107,7 @@ export async function* watchAndResume(
         const { created, canceled, header, events } = response
         // A server cancels a watch whose login has expired, or that began before auth was enabled.
         if (canceled && response.compactRevision === 0 && mayLogIn) {
-          client.renewLogin()
+          answer.renewLogin()
           mayLogIn = false
           break
         }

@@ -69,7 +69,8 @@ export class KeyDeletions {
   }
 
   async #listen({ call, waits }: SharedStream): Promise<never> {
-    for await (const response of (await call).answers()) {
+    const open = await call
+    for await (const response of open.answers()) {
       const wait = waits.get(response.watchId)
       if (response.events.length > 0) wait?.resolve()
       const isRefused = response.canceled && (wait !== undefined || response.watchId === NO_WATCH)
@@ -77,7 +78,7 @@ export class KeyDeletions {
       // A stream keeps the token that it was opened with, so all waits move to a new one.
       const reason = `the watch was cancelled: ${cancelReasonOf(response)}`
       const error = new CallError(STATUS.CANCELLED, reason)
-      if (isStaleLogin(error)) this.#client.renewLogin()
+      if (isStaleLogin(error)) open.renewLogin()
       throw error
     }
     throw new CallError(STATUS.UNAVAILABLE, 'the server has ended the watch')

@@ -1,0 +1,53 @@
+/** Logs a client in. One token serves all its calls and connections, until a server refuses it. */
+
+import { AuthService, KVService } from '../codec/etcdserverpb.ts'
+import type { CallOptions, Ticket } from './client-call.ts'
+import type { ClientConnection } from './connection.ts'
+import { isRefusal } from './refusals.ts'
+import { isMemberFailure } from './retry-policy.ts'
+import { startLimit } from './time-limit.ts'
+
+export interface Login {
+  readonly name: string
+  readonly password: string
+}
+
+export async function logIn(
+  connection: ClientConnection,
+  user: Login,
+  options: CallOptions,
+): Promise<Ticket> {
+  const { path, client: codec } = AuthService.authenticate
+  try {
+    const response = await connection.start(path, options).exchange(codec.encode(user))
+    return { token: codec.decode(response).token }
+  } catch (error) {
+    // While authentication is off, the client continues without a token.
+    if (!isRefusal(error, 'auth-not-enabled')) throw error
+    return { token: undefined }
+  }
+}
+
+/**
+ * Tries a token on a new connection, with a call that needs no leader. Silence counts as a refusal:
+ * a restored etcd holds every call until its log has reached the index in the token.
+ */
+export async function isAccepted(
+  connection: ClientConnection,
+  { token, isRefused }: Ticket,
+  limitMs: number,
+): Promise<boolean> {
+  if (isRefused) return false
+  // The call gets a copy, because other members may know a token that this one has forgotten.
+  const call = connection.start(KVService.txn.path, { needsLeader: false, ticket: { token } })
+  const cancelLimit = startLimit(limitMs, () => call.cancel())
+  try {
+    await call.exchange(new Uint8Array(0))
+    return true
+  } catch (error) {
+    if (isMemberFailure(error)) throw error
+    return false
+  } finally {
+    cancelLimit()
+  }
+}
