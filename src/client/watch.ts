@@ -39,7 +39,7 @@ export interface WatchStreamOptions extends Pick<StreamOptions, 'metadata'> {
 
 const PROGRESS_REQUEST: WatchRequestInput = { requestUnion: { case: 'progressRequest', value: {} } }
 
-/** Runs the watches on one stream, until it fails. A watch's id is its index. */
+/** Runs the watches on one stream, until it fails. A watch's id defaults to its index. */
 export async function* watchOnce(
   client: EtcdClient,
   watches: readonly WatchCreateRequestInput[],
@@ -47,7 +47,7 @@ export async function* watchOnce(
 ): AsyncGenerator<WatchAnswer, never> {
   const call = await client.service(WatchService).watch({ metadata })
   for (const [index, watch] of watches.entries()) {
-    const value = { ...watch, watchId: BigInt(index) }
+    const value = { watchId: BigInt(index), ...watch }
     call.send({ requestUnion: { case: 'createRequest', value } })
   }
   const askProgress = (): void => call.send(PROGRESS_REQUEST)
@@ -78,6 +78,8 @@ export interface ResumableWatch extends WatchCreateRequestInput {
 export interface ResumeOptions extends WatchStreamOptions, Pick<RetryOptions, 'onBreak'> {
   /** Also yields the events of the revision at which a watch resumes. */
   readonly repeats?: boolean
+  /** For a single watch: requested progress moves its position. See watch-progress.ts for when to ask. */
+  readonly trustsProgress?: boolean
   /** Runs if a member accepts a watch although it is behind `after`. It may only be lagging. */
   readonly onBehind?: (response: WatchResponse, after: number) => Promise<void>
 }
@@ -91,7 +93,7 @@ export async function* watchAndResume(
   watches: readonly ResumableWatch[],
   options: ResumeOptions,
 ): AsyncGenerator<WatchAnswer, void> {
-  const { signal, repeats = false, onBreak, onBehind } = options
+  const { signal, repeats = false, trustsProgress, onBreak, onBehind } = options
   const positions = [...watches]
   let hasStarted = watches.some(({ after }) => after !== undefined)
   let mayLogIn = true
@@ -113,7 +115,7 @@ export async function* watchAndResume(
         }
         hasStarted = true
         learners = 0
-        const index = Number(response.watchId)
+        const index = trustsProgress ? 0 : Number(response.watchId)
         const { after = 0 } = starts[index] ?? {}
         const isCompactedAtNext = after > 0 && response.compactRevision === after + 1 && !repeats
         if (isCompactedAtNext && (await keepsCompactedDeletions(client))) {

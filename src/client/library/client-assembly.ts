@@ -69,7 +69,7 @@ export async function openClient(options: ConnectOptions, clock: AlarmClock): Pr
 
   return withOptionChecks({
     ...keyCalls(requests),
-    ...watchCalls(requests, onProblem),
+    ...watchCalls(requests, clock, onProblem),
     lease: (given) => leases.grantToUser(given),
     withLock: (name, work, given) => locks.withLock(name, work, given),
     whileLeader: (name, work, given) => locks.whileLeader(name, work, given),
