@@ -158,13 +158,10 @@ async function bundleClient() {
   return output
 }
 
-/**
- * Drops the server's half of each generated method, which decodes requests and encodes responses.
- * It would add about 60 kB, and take a user's bundle over the promised 300 kB.
- */
+/** Drops the encoders of responses, which would take a user's bundle over the promised 300 kB. */
 function withoutServerCodecs(code, id) {
   return slashed(id).endsWith('/codec/etcdserverpb.ts')
-    ? code.replace(/^ {4}codec: \{[^}]*\},\n/gm, '')
+    ? code.replace(/^( {4}codec: \{\s*decode: \w+),[^}]*/gm, '$1')
     : null
 }
 

@@ -5,12 +5,13 @@
  *     await db.withLock('/locks/report', ({ signal }) => sendReport(signal))
  */
 
+import type { AnyKey } from './client/cluster-address.ts'
 import { openClient } from './client/library/client-assembly.ts'
 import type { Client, ConnectOptions } from './client/library/types.ts'
 import { MONOTONIC_CLOCK } from './client/locks/alarm-clock.ts'
 
 export { ClientError, type ClientErrorCode } from './client/client-error.ts'
-export type { ClientTlsOptions } from './client/cluster-address.ts'
+export type { AnyKey, ClientTlsOptions } from './client/cluster-address.ts'
 export type * from './client/library/types.ts'
 export { watchConfig } from './client/settings/watch-config.ts'
 export type { ConfigOptions, ConfigSchema, WatchedConfig } from './client/settings/config-types.ts'
@@ -23,6 +24,6 @@ export type {
 } from './discovery/client/services.ts'
 
 /** Resolves once a member has answered. The client keeps the process alive until it is closed. */
-export function connect(options: ConnectOptions = {}): Promise<Client> {
+export function connect(options: ConnectOptions<AnyKey> = {}): Promise<Client<AnyKey>> {
   return openClient(options, MONOTONIC_CLOCK)
 }

@@ -1,21 +1,28 @@
 /** Turns a program's connection settings into those of the client. */
 
-import { createSecureContext, type SecureContextOptions } from 'node:tls'
+import { isIP } from 'node:net'
+import { checkServerIdentity, createSecureContext, type SecureContextOptions } from 'node:tls'
+import { isUint8Array } from 'node:util/types'
 import { trustListsOf, type TrustLists } from '../tls/trust-lists.ts'
-import type { ClientTlsOptions, ClusterAddress } from './cluster-address.ts'
+import type { CertificateChecks, ClientTlsOptions, ClusterAddress } from './cluster-address.ts'
 import type { Credentials } from './dial-options.ts'
 import type { ClientOptions } from './etcd-client.ts'
+import { checked, checkNames, warnIn } from './library/option-check.ts'
 
 const DIAL_TIMEOUT_MS = 2000
 const CALL_TIMEOUT_MS = 5000
 const CERTIFICATE = /^-----BEGIN CERTIFICATE-----\r?\n[^-]*^-----END CERTIFICATE-----/gm
+const TLS_OPTIONS = `ca cert key servername checkServerIdentity rejectUnauthorized
+  allowPartialTrustChain ciphers clientCertEngine crl dhparam ecdhCurve
+  honorCipherOrder maxVersion minVersion passphrase pfx privateKeyEngine privateKeyIdentifier
+  secureOptions secureProtocol sessionIdContext sessionTimeout sigalgs ticketKeys`.split(/\s+/)
 
 export function optionsOfAddress({ endpoints, user, tls }: ClusterAddress): ClientOptions {
   return {
     endpoints: endpointList(endpoints ?? '127.0.0.1:2379'),
     flagNames: 'library',
     tls: tls && { credentials: credentialSource(tls), rejectUnauthorized: true },
-    user,
+    user: user && checked(user, ['name', 'password'], warnIn('user')),
     dialTimeoutMs: DIAL_TIMEOUT_MS,
     callTimeoutMs: CALL_TIMEOUT_MS,
   }
@@ -23,7 +30,7 @@ export function optionsOfAddress({ endpoints, user, tls }: ClusterAddress): Clie
 
 /** Splits a string at its commas, so that a program can pass `ETCDCTL_ENDPOINTS` as it is. */
 function endpointList(endpoints: string | readonly string[]): readonly string[] {
-  if (typeof endpoints !== 'string') return endpoints
+  if (typeof endpoints !== 'string') return [...endpoints]
   return endpoints
     .split(',')
     .map((endpoint) => endpoint.trim())
@@ -31,21 +38,44 @@ function endpointList(endpoints: string | readonly string[]): readonly string[] 
 }
 
 function credentialSource(tls: NonNullable<ClusterAddress['tls']>): () => Credentials {
-  if (typeof tls === 'function') return () => credentialsOf(tls())
+  let isChecked = false
+  const read = (options: ClientTlsOptions): Credentials => {
+    // `tls: true` asks for TLS with the defaults.
+    if (!isChecked && (options as unknown) !== true) checkNames(options, TLS_OPTIONS, warnIn('tls'))
+    isChecked = true
+    return credentialsOf(options)
+  }
+  if (typeof tls === 'function') return () => read(tls())
   // Invalid options throw now, and not at each dial.
-  credentialsOf(tls)
-  const options = { ...tls }
+  read(tls)
+  const options = deepCopy({ ...tls }) as ClientTlsOptions
   return () => credentialsOf(options)
+}
+
+/** The caller may wipe its private key once it has passed it. */
+function deepCopy(value: unknown): unknown {
+  if (isUint8Array(value)) return Buffer.from(value)
+  if (Array.isArray(value)) return value.map(deepCopy)
+  if (typeof value !== 'object' || value === null || ArrayBuffer.isView(value)) return value
+  return Object.fromEntries(Object.entries(value).map(([name, one]) => [name, deepCopy(one)]))
+}
+
+function checksOf(options: ClientTlsOptions): CertificateChecks {
+  const { servername, rejectUnauthorized, checkServerIdentity: check } = options
+  const checks = {
+    ...(servername && { servername }),
+    ...(rejectUnauthorized === false && { rejectUnauthorized }),
+    ...(check && { checkServerIdentity: check }),
+  }
+  if (!servername || isIP(servername) === 0) return checks
+  // A handshake cannot name an IP address, but a certificate can.
+  const verify = check ?? checkServerIdentity
+  return { ...checks, servername: '', checkServerIdentity: (_, cert) => verify(servername, cert) }
 }
 
 function credentialsOf(options: ClientTlsOptions): Credentials {
   refuseFileNames(options)
-  const { servername, rejectUnauthorized, checkServerIdentity } = options
-  const checks = {
-    ...(servername && { servername }),
-    ...(rejectUnauthorized === false && { rejectUnauthorized }),
-    ...(checkServerIdentity && { checkServerIdentity }),
-  }
+  const checks = checksOf(options)
   const trust = trustListsIn(options.ca)
   const contexts = trust?.lists.map((ca) => createSecureContext({ ...options, ca: [...ca] }))
   const sharedNames = trust?.sharedNames ?? []

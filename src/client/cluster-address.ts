@@ -27,3 +27,16 @@ export interface ClusterAddress {
   /** A function is called for each connection, so it can read a certificate that gets renewed. */
   readonly tls?: ClientTlsOptions | TlsFunction | undefined
 }
+
+/** Text, which is stored as UTF-8, or bytes. A type with a `Key` parameter defaults to text. */
+export type AnyKey = string | Uint8Array
+
+/** Every function that connects takes these. */
+export interface SharedOptions<Key = string> extends ClusterAddress {
+  /** Precedes every key in the cluster, and is removed from the keys that you read. */
+  readonly namespace?: Key | undefined
+  /** Limits each request, including its retries. Defaults to 15,000 in `connect`, and else to 5,000. */
+  readonly timeoutMs?: number | undefined
+  /** Called for problems that the client outlasts by itself. */
+  readonly onProblem?: ((reason: string) => void) | undefined
+}

@@ -6,7 +6,7 @@ import { DialError } from './dial-errors.ts'
 import { isRefusal } from './refusals.ts'
 
 /** Calls that do no harm when they run twice. Any other may have taken effect before it failed. */
-const REPEATABLE: ReadonlySet<string> = new Set(
+export const REPEATABLE: ReadonlySet<string> = new Set(
   Object.entries({
     KV: ['Range'],
     Lease: ['LeaseGrant', 'LeaseRevoke', 'LeaseTimeToLive', 'LeaseLeases'],

@@ -127,7 +127,7 @@ function changeOf(
   const previous = prevKv && storedKeyOf(names, decodeKeyValue(prevKv))
   const shared = { revision: record.modRevision, ...(previous && { previous }) }
   if (type === Event_EventType.PUT) return { type: 'put', ...shared, ...storedKeyOf(names, record) }
-  return { type: 'delete', ...shared, key: names.text(record.key) }
+  return { type: 'delete', ...shared, ...names.named(record.key) }
 }
 
 function historyLost(reason: string): ClientError {

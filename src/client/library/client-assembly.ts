@@ -2,20 +2,18 @@
 
 import { setMaxListeners } from 'node:events'
 import { reasonOf } from '../../base/reason.ts'
-import { KVService } from '../../codec/etcdserverpb.ts'
-import { optionsOfAddress } from '../address-options.ts'
 import { ClientError } from '../client-error.ts'
+import type { AnyKey } from '../cluster-address.ts'
 import { EtcdClient } from '../etcd-client.ts'
-import { LONGEST_TIMER_MS, type AlarmClock } from '../locks/alarm-clock.ts'
+import type { AlarmClock } from '../locks/alarm-clock.ts'
 import { claimParts } from '../locks/claim.ts'
 import { withinLimit } from '../time-limit.ts'
-import { watchCalls } from './change-stream.ts'
 import { ClientLeases } from './client-leases.ts'
 import { ClientLocks } from './client-locks.ts'
-import { keyCalls } from './key-calls.ts'
-import { wholeNumber } from './messages.ts'
-import { Namespace } from './namespace.ts'
-import { checked, withOptionChecks } from './option-check.ts'
+import { entryOptions } from './entry-options.ts'
+import { namespaceCalls } from './namespace-calls.ts'
+import { refuse } from './option-check.ts'
+import { rawServices } from './raw-services.ts'
 import { Requests } from './requests.ts'
 import type { Client, ConnectOptions } from './types.ts'
 
@@ -25,28 +23,30 @@ const DEFAULT_TIMEOUT_MS = 15_000
 const CLOSE_SILENCE_SHARE = 1 / 8
 const MIN_CLOSE_SILENCE_MS = 1000
 
-export async function openClient(options: ConnectOptions, clock: AlarmClock): Promise<Client> {
-  checked(options, ['endpoints', 'user', 'tls', 'namespace', 'timeoutMs', 'onProblem', 'signal'])
+export async function openClient(
+  given: ConnectOptions<AnyKey>,
+  clock: AlarmClock,
+): Promise<Client<AnyKey>> {
+  const { options, connection: address, names } = entryOptions(given, ['signal'], refuse)
   const { timeoutMs = DEFAULT_TIMEOUT_MS, onProblem = (text) => process.emitWarning(text) } =
     options
-  wholeNumber('timeoutMs', timeoutMs, 1, LONGEST_TIMER_MS)
-  const names = new Namespace(options.namespace ?? '')
-  const address = optionsOfAddress(options)
   const lookupTimeoutMs = Math.max(timeoutMs, address.dialTimeoutMs)
   const client = new EtcdClient({ ...address, callTimeoutMs: timeoutMs, lookupTimeoutMs })
-  if (client.serverCount === 0) throw new TypeError('the option "endpoints" names no server')
   const closing = new AbortController()
   const closed = closing.signal
   setMaxListeners(0, closed)
   const requests = new Requests(client, closed, names)
-  await greet(requests, options.signal)
+  await requests.greet(options.signal).catch(async (error: unknown) => {
+    await client.shutDown()
+    throw error
+  })
 
   const onBreak = (error: unknown): void => {
     onProblem(`the wait for a lock was interrupted: ${reasonOf(error)}`)
   }
   const parts = claimParts(client, timeoutMs, onBreak, clock)
   const leases = new ClientLeases(requests, parts)
-  const locks = new ClientLocks({ ...parts, leases, names, closed, onProblem })
+  const locks = new ClientLocks({ ...parts, leases, closed, onProblem })
 
   async function shutDown(): Promise<void> {
     closing.abort(new ClientError('ERR_CLOSED', 'the client is closed'))
@@ -67,15 +67,12 @@ export async function openClient(options: ConnectOptions, clock: AlarmClock): Pr
   let shutdown: Promise<void> | undefined
   const close = (): Promise<void> => (shutdown ??= shutDown())
 
-  return withOptionChecks({
-    ...keyCalls(requests),
-    ...watchCalls(requests, clock, onProblem),
-    lease: (given) => leases.grantToUser(given),
-    withLock: (name, work, given) => locks.withLock(name, work, given),
-    whileLeader: (name, work, given) => locks.whileLeader(name, work, given),
+  return {
+    ...namespaceCalls(requests, { leases, locks, clock, onProblem }),
+    raw: rawServices(requests),
     close,
     [Symbol.asyncDispose]: close,
-  })
+  }
 }
 
 /** Returns true when `calls` has ended, or false when no call has succeeded for `silenceMs`. */
@@ -92,15 +89,5 @@ async function whileAnswered(
     } catch {
       if (client.answeredMs === answeredMs) return false
     }
-  }
-}
-
-/** An empty transaction tests the address and the login, and needs no permission. */
-async function greet(requests: Requests, signal: AbortSignal | undefined): Promise<void> {
-  try {
-    await requests.repeatable(KVService.txn, {}, signal)
-  } catch (error) {
-    await requests.client.shutDown()
-    throw error
   }
 }

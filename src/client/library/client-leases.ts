@@ -5,6 +5,7 @@ import { KeptLease, type KeptLeaseParts } from '../locks/kept-lease.ts'
 import { onAbort } from '../signals.ts'
 import { hasClientCode, unknownOutcome } from './failures.ts'
 import { wholeNumber } from './messages.ts'
+import { checked, warnIn } from './option-check.ts'
 import type { Requests } from './requests.ts'
 import type { AbortOptions, HeldLease, LeaseOptions } from './types.ts'
 
@@ -44,7 +45,7 @@ export class ClientLeases {
       id: lease.id,
       signal: lease.signal,
       abandon: () => lease.abandon('the lease was abandoned'),
-      revoke: (given) => this.#revoke(lease, given),
+      revoke: async (given) => this.#revoke(lease, checked(given, ['signal'], warnIn('revoke'))),
       // A lease that cannot be revoked expires.
       [Symbol.asyncDispose]: () => this.#revoke(lease).catch(() => undefined),
     }

@@ -8,6 +8,7 @@ import { retrying } from '../retries.ts'
 import { checkedController, forwardAborts, onAbort, unlessAborted } from '../signals.ts'
 import type { ClientLeases } from './client-leases.ts'
 import { abortError, clientErrorOf, hasClientCode } from './failures.ts'
+import { wholeKeys } from './lock-guard.ts'
 import { valueBytes } from './messages.ts'
 import type { Namespace } from './namespace.ts'
 import type { HeldLock, LockedWork, LockOptions } from './types.ts'
@@ -17,9 +18,13 @@ type Term<Result> =
   | { readonly type: 'held'; readonly result: Result }
   | { readonly type: 'lost'; readonly error: ClientError }
 
+interface LockPlace {
+  readonly names: Namespace
+  readonly name: string
+}
+
 export interface ClientLocksParts extends ClaimParts {
   readonly leases: ClientLeases
-  readonly names: Namespace
   readonly closed: AbortSignal
   readonly onProblem: (reason: string) => void
 }
@@ -35,22 +40,22 @@ export class ClientLocks {
   }
 
   async withLock<Result>(
-    name: string,
+    place: LockPlace,
     work: LockedWork<Result>,
     options: LockOptions = {},
   ): Promise<Result> {
-    const term = await tracked(this.#terms, this.#serve(name, work, options))
+    const term = await tracked(this.#terms, this.#serve(place, work, options))
     if (term.type === 'lost') throw term.error
     return term.result
   }
 
   async whileLeader<Result>(
-    name: string,
+    place: LockPlace,
     work: LockedWork<Result>,
     options: LockOptions = {},
   ): Promise<Result> {
     for (;;) {
-      const term = await tracked(this.#terms, this.#serve(name, work, options))
+      const term = await tracked(this.#terms, this.#serve(place, work, options))
       if (term.type === 'held') return term.result
       this.#parts.onProblem(term.error.message)
     }
@@ -68,11 +73,11 @@ export class ClientLocks {
 
   /** An abort only asks the work to stop. The lock stays held until the work has done so. */
   async #serve<Result>(
-    name: string,
+    place: LockPlace,
     work: LockedWork<Result>,
     options: LockOptions,
   ): Promise<Term<Result>> {
-    if (typeof name !== 'string' || name === '') throw new TypeError('a lock needs a name')
+    if (place.name === '') throw new TypeError('a lock needs a name')
     if (typeof work !== 'function') throw new TypeError('pass the work first, then the options')
     let claim: Claim | undefined
     const stop = checkedController(() => {
@@ -82,10 +87,10 @@ export class ClientLocks {
     })
     const stopForwarding = forwardAborts(stop, options.signal, this.#parts.closed)
     try {
-      claim = await this.#acquire(name, options, stop.signal)
+      claim = await this.#acquire(place, options, stop.signal)
       // The work is tracked before it starts, because it may be the caller of `close`.
       const run = (lock: HeldLock) => tracked(this.#works, Promise.resolve(lock).then(work))
-      return await hold(name, claim, run, stop, this.#parts)
+      return await hold(place, claim, run, stop, this.#parts)
     } finally {
       stopForwarding()
       await claim?.release()
@@ -93,10 +98,10 @@ export class ClientLocks {
   }
 
   /** Outlasts outages. A waiter that loses its place has done nothing yet, so it queues again. */
-  async #acquire(name: string, options: LockOptions, signal: AbortSignal): Promise<Claim> {
+  async #acquire(place: LockPlace, options: LockOptions, signal: AbortSignal): Promise<Claim> {
     const value = valueBytes(options.value ?? this.#defaultValue)
-    const { patience, cancel } = this.#limitWait(name, options.waitMs)
-    const queue = () => this.#queue(name, options.ttl, { value, patience }, signal)
+    const { patience, cancel } = this.#limitWait(place.name, options.waitMs)
+    const queue = () => this.#queue(place, options.ttl, { value, patience }, signal)
     const mayRetry = (error: unknown): boolean =>
       hasClientCode(error, 'ERR_UNAVAILABLE', 'ERR_LEASE_LOST') && patience?.aborted !== true
     const { client, onBreak } = this.#parts
@@ -110,13 +115,13 @@ export class ClientLocks {
   }
 
   async #queue(
-    name: string,
+    { names, name }: LockPlace,
     ttl: number | undefined,
     options: AcquireOptions,
     signal: AbortSignal,
   ): Promise<Claim> {
     const lease = await this.#parts.leases.grant({ ttl, signal })
-    const claim = new Claim(this.#parts, this.#parts.names.key(name), lease)
+    const claim = new Claim(this.#parts, names.key(name), lease)
     try {
       await unlessAborted(claim.acquire(options), signal)
       return claim
@@ -146,11 +151,11 @@ function tracked<Result>(all: Set<Promise<unknown>>, one: Promise<Result>): Prom
 
 /** A loss outranks the work's own error, which is usually just its reaction to the signal. */
 async function hold<Result>(
-  name: string,
+  { names, name }: LockPlace,
   claim: Claim,
   work: LockedWork<Result>,
   stop: AbortController,
-  { closed, names }: ClientLocksParts,
+  { closed }: ClientLocksParts,
 ): Promise<Term<Result>> {
   const lost = claim.lease.signal
   const lossOf = (reason: unknown, cause = reason): ClientError =>
@@ -159,7 +164,8 @@ async function hold<Result>(
   let outcome: { readonly result: Result } | { readonly error: unknown }
   try {
     if (stop.signal.aborted) throw abortError(stop.signal)
-    const lock = { signal: stop.signal, token: claim.token, key: names.text(claim.key) }
+    const lock = { signal: stop.signal, token: claim.token, ...names.named(claim.key) }
+    wholeKeys.set(lock.keyBytes, claim.key)
     outcome = { result: await work(lock) }
   } catch (error) {
     outcome = { error }

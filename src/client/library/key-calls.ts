@@ -2,9 +2,12 @@
 
 import * as pb from '../../codec/etcdserverpb.ts'
 import { ClientError } from '../client-error.ts'
+import type { AnyKey } from '../cluster-address.ts'
 import { createdAt, ownerRequest } from '../locks/wait-queue.ts'
 import { sleep } from '../signals.ts'
+import { asText } from './key-text.ts'
 import { list } from './listing.ts'
+import { guardOf, type WriteGuard } from './lock-guard.ts'
 import {
   firstKeyOf,
   leaseIdOf,
@@ -16,13 +19,13 @@ import {
 } from './messages.ts'
 import type { Requests } from './requests.ts'
 import { SnapshotTransaction } from './snapshot-transaction.ts'
-import type { Client, ReadOptions, StoredKey, TransactionWork, WriteOptions } from './types.ts'
+import type { Client, ReadOptions, StoredKey, TransactionWork } from './types.ts'
 
 const RACE_ATTEMPTS = 100
 
 type KeyCalls = Pick<
-  Client,
-  'get' | 'list' | 'put' | 'delete' | 'txn' | 'update' | 'transact' | 'holder'
+  Client<AnyKey>,
+  'get' | 'list' | 'put' | 'delete' | 'deleteAll' | 'txn' | 'update' | 'transact' | 'holder'
 >
 
 export function keyCalls(requests: Requests): KeyCalls {
@@ -30,8 +33,9 @@ export function keyCalls(requests: Requests): KeyCalls {
   return {
     get: (key, options) => get(requests, key, options),
     list: (prefix, options) => list(requests, prefix, options),
-    update: (key, change, options) => update(requests, key, change, options),
-    transact: (work, options) => transact(requests, work, options),
+    update: (key, change, options) =>
+      update(requests, asText(key), change, guardOf(names, options)),
+    transact: (work, options) => transact(requests, work, guardOf(names, options)),
 
     async put(key, value, options = {}) {
       const put = {
@@ -43,20 +47,31 @@ export function keyCalls(requests: Requests): KeyCalls {
         const { header } = await requests.atMostOnce(pb.KVService.put, put, options.signal)
         return { revision: header?.revision ?? 0 }
       }
-      const { header } = await commit(requests, { success: [putOperation(put)] }, options)
+      const { header } = await commit(
+        requests,
+        { success: [putOperation(put)] },
+        guardOf(names, options),
+      )
       return { revision: header?.revision ?? 0 }
     },
 
-    async delete(key, options = {}) {
-      const success = [operationOf(names, { delete: key, prefix: options.prefix })]
-      const { header, responses } = await commit(requests, { success }, options)
-      const response = responses[0]?.response
-      const deleted = response?.case === 'responseDeleteRange' ? response.value.deleted : 0
-      return { revision: header?.revision ?? 0, deleted }
+    delete(key, options) {
+      const deletion = operationOf(names, { delete: key, prefix: options?.prefix })
+      return remove(requests, deletion, guardOf(names, options))
+    },
+
+    deleteAll(options) {
+      if (names.prefix === '') throw new TypeError('deleteAll needs a namespace')
+      const request = { case: 'requestDeleteRange', value: names.range('', true) } as const
+      return remove(requests, { request }, guardOf(names, options))
     },
 
     async txn(transaction, options = {}) {
-      const response = await commit(requests, txnRequestOf(names, transaction), options)
+      const response = await commit(
+        requests,
+        txnRequestOf(names, transaction),
+        guardOf(names, options),
+      )
       const { succeeded, header } = response
       return { succeeded, revision: header?.revision ?? 0, reads: readsOf(names, response) }
     },
@@ -69,7 +84,7 @@ export function keyCalls(requests: Requests): KeyCalls {
 
 async function get(
   requests: Requests,
-  key: string,
+  key: AnyKey,
   options: ReadOptions = {},
 ): Promise<StoredKey | undefined> {
   const { names } = requests
@@ -78,11 +93,22 @@ async function get(
   return firstKeyOf(names, await requests.range(request, options))
 }
 
+async function remove(
+  requests: Requests,
+  deletion: pb.RequestOpInput,
+  options: WriteGuard,
+): ReturnType<Client['delete']> {
+  const { header, responses } = await commit(requests, { success: [deletion] }, options)
+  const response = responses[0]?.response
+  const deleted = response?.case === 'responseDeleteRange' ? response.value.deleted : 0
+  return { revision: header?.revision ?? 0, deleted }
+}
+
 function update(
   requests: Requests,
   key: string,
   change: Parameters<Client['update']>[1],
-  options: WriteOptions = {},
+  options: WriteGuard,
 ): Promise<StoredKey> {
   const { names } = requests
   const { signal } = options
@@ -100,13 +126,13 @@ function update(
 
 async function transact<Result>(
   requests: Requests,
-  work: TransactionWork<Result>,
-  options: WriteOptions = {},
+  work: TransactionWork<Result, AnyKey>,
+  options: WriteGuard,
 ): Promise<Result> {
   const { result } = await untilWon('a key that was read', options.signal, async () => {
     const scope = new SnapshotTransaction(requests, options.signal)
     try {
-      const result = await work(scope)
+      const result = await work(scope.calls)
       const request = txnRequestOf(requests.names, await scope.finish())
       return (await commit(requests, request, options)).succeeded ? { result } : undefined
     } catch (error) {
@@ -137,7 +163,7 @@ async function untilWon<Result>(
 async function commit(
   requests: Requests,
   txn: pb.TxnRequestInput,
-  options: WriteOptions,
+  options: WriteGuard,
 ): Promise<pb.TxnResponse> {
   const { lock, signal } = options
   const operations = [...(txn.success ?? []), ...(txn.failure ?? [])]
@@ -147,15 +173,13 @@ async function commit(
       ? requests.repeatable(pb.KVService.txn, request, signal)
       : requests.atMostOnce(pb.KVService.txn, request, signal)
   if (lock === undefined) return send(txn)
-  // A token of 0 would match exactly when the lock is gone.
-  const token = wholeNumber('lock.token', lock.token, 1)
   const { header, responses } = await send({
-    compare: [createdAt(requests.names.key(lock.key), token)],
+    compare: [createdAt(lock.key, lock.token)],
     success: [{ request: { case: 'requestTxn', value: txn } }],
   })
   const inner = responses[0]?.response
   if (inner?.case === 'responseTxn') return { ...inner.value, header }
-  throw new ClientError('ERR_LOCK_LOST', `nothing was written: ${lock.key} has lost its lock`)
+  throw new ClientError('ERR_LOCK_LOST', `nothing was written: ${lock.name} has lost its lock`)
 }
 
 function putOperation(value: pb.PutRequestInput): pb.RequestOpInput {

@@ -2,6 +2,7 @@
 
 import * as pb from '../../codec/etcdserverpb.ts'
 import { decodeKeyValue } from '../../codec/mvccpb.ts'
+import type { AnyKey } from '../cluster-address.ts'
 import { keyPages, type KeyPages } from '../key-pages.ts'
 import { storedKeyOf, wholeNumber } from './messages.ts'
 import type { Requests } from './requests.ts'
@@ -12,11 +13,11 @@ const TARGETS = { key: KEY, createRevision: CREATE, modRevision: MOD }
 
 export async function list(
   requests: Requests,
-  prefix: string,
-  options: ListOptions = {},
+  prefix: AnyKey,
+  options: ListOptions<AnyKey> = {},
 ): Promise<KeyListing> {
   const { revision: wanted = 0, limit, keysOnly, descending, signal } = options
-  const range = requests.names.slice(prefix, options.from, options.to)
+  const range = requests.names.slice(prefix, options)
   const order = orderOf(options)
   wholeNumber('revision', wanted, 0)
   if (limit !== undefined) wholeNumber('limit', limit, 1)
@@ -36,6 +37,7 @@ export async function list(
   return {
     revision,
     count,
+    more: count > (limit ?? count),
     async *[Symbol.asyncIterator]() {
       for await (const page of pages()) {
         for (const record of page) {
@@ -47,13 +49,20 @@ export async function list(
   }
 }
 
-function orderOf({ sortBy = 'key', descending, limit }: ListOptions): pb.RangeRequestInput {
+function orderOf({
+  sortBy = 'key',
+  descending,
+  limit,
+  after,
+}: ListOptions<AnyKey>): pb.RangeRequestInput {
   if (!Object.hasOwn(TARGETS, sortBy)) {
     throw new TypeError(`sortBy must be one of ${Object.keys(TARGETS).join(', ')}, not ${sortBy}`)
   }
   // Many keys may share a revision, so a page could not say where the next one starts.
   if (sortBy !== 'key' && limit === undefined)
     throw new TypeError(`sorting by ${sortBy} needs a limit`)
+  if (sortBy !== 'key' && after !== undefined)
+    throw new TypeError(`a list that is sorted by ${sortBy} cannot continue after a key`)
   const { NONE, ASCEND, DESCEND } = pb.RangeRequest_SortOrder
   // With any explicit order, etcd reads the whole range for each page.
   const ascending = sortBy === 'key' ? NONE : ASCEND

@@ -3,8 +3,9 @@
 import { isUint8Array } from 'node:util/types'
 import * as pb from '../../codec/etcdserverpb.ts'
 import { decodeKeyValue, type KeyValue } from '../../codec/mvccpb.ts'
+import type { AnyKey } from '../cluster-address.ts'
 import type { Namespace } from './namespace.ts'
-import { checkOption } from './option-check.ts'
+import { switchOf } from './option-check.ts'
 import type { PutOptions, StoredKey, Transaction, TxnCondition, TxnStep } from './types.ts'
 
 const { EQUAL, NOT_EQUAL, LESS, GREATER } = pb.Compare_CompareResult
@@ -37,7 +38,7 @@ export function leaseIdOf(lease: PutOptions['lease']): bigint | undefined {
 }
 
 /** A bare bigint would make `JSON.stringify` throw for a key that has a lease. */
-class LeaseReference {
+export class LeaseReference {
   readonly id: bigint
 
   constructor(id: bigint) {
@@ -53,8 +54,16 @@ export function storedKeyOf(names: Namespace, record: KeyValue): StoredKey {
   const { createRevision, modRevision, version } = record
   // A view would keep the whole response in memory.
   const bytes = Buffer.from(record.value)
-  const key = names.text(record.key)
-  const stored = { key, value: bytes.toString(), bytes, createRevision, modRevision, version }
+  const { key, keyBytes } = names.named(record.key)
+  const stored = {
+    key,
+    keyBytes,
+    value: bytes.toString(),
+    bytes,
+    createRevision,
+    modRevision,
+    version,
+  }
   return record.lease === 0n ? stored : { ...stored, lease: new LeaseReference(record.lease) }
 }
 
@@ -81,7 +90,10 @@ function checkFields(subject: string, given: object, names: readonly string[]): 
   throw new TypeError(`${subject} has { ${names.join(', ')} }, but no "${unknown}"`)
 }
 
-export function txnRequestOf(names: Namespace, transaction: Transaction): pb.TxnRequestInput {
+export function txnRequestOf(
+  names: Namespace,
+  transaction: Transaction<AnyKey>,
+): pb.TxnRequestInput {
   checkFields('a transaction', transaction, ['compare', 'success', 'failure'])
   const { compare = [], success = [], failure = [] } = transaction
   return {
@@ -91,7 +103,10 @@ export function txnRequestOf(names: Namespace, transaction: Transaction): pb.Txn
   }
 }
 
-function compareOf(names: Namespace, { key, is = '=', ...fields }: TxnCondition): pb.CompareInput {
+function compareOf(
+  names: Namespace,
+  { key, is = '=', ...fields }: TxnCondition<AnyKey>,
+): pb.CompareInput {
   const [name = '', ...others] = Object.keys(fields)
   if (!Object.hasOwn(TARGETS, name) || others.length > 0) {
     throw new TypeError(`a condition needs exactly one of ${Object.keys(TARGETS).join(', ')}`)
@@ -107,7 +122,7 @@ function compareOf(names: Namespace, { key, is = '=', ...fields }: TxnCondition)
   return { ...shared, target: TARGETS[field], targetUnion: { case: field, value } }
 }
 
-export function operationOf(names: Namespace, step: TxnStep): pb.RequestOpInput {
+export function operationOf(names: Namespace, step: TxnStep<AnyKey>): pb.RequestOpInput {
   if ('get' in step) {
     checkFields('a get step', step, ['get'])
     return { request: { case: 'requestRange', value: names.range(step.get) } }
@@ -123,8 +138,9 @@ export function operationOf(names: Namespace, step: TxnStep): pb.RequestOpInput 
   }
   if (!('delete' in step)) throw new TypeError('a step needs get, put or delete')
   checkFields('a delete step', step, ['delete', 'prefix'])
-  checkOption('prefix', step.prefix)
+  const value = names.range(step.delete, switchOf('prefix', step.prefix))
   // An unset variable must not wipe the store.
-  if (step.delete === '') throw new TypeError('the key or prefix to delete is empty')
-  return { request: { case: 'requestDeleteRange', value: names.range(step.delete, step.prefix) } }
+  if (step.delete.length === 0)
+    throw new TypeError('the key or prefix to delete is empty; deleteAll empties a namespace')
+  return { request: { case: 'requestDeleteRange', value } }
 }

@@ -1,34 +1,56 @@
 /** Converts between a program's keys and the cluster's, which start with the client's namespace. */
 
-import { keyFromText, ZERO_KEY, type Key } from '../../base/key.ts'
+import { EMPTY_KEY, keyToBytes, ZERO_KEY, type Key } from '../../base/key.ts'
+import { decodeKeyValue, encodeKeyValue } from '../../codec/mvccpb.ts'
+import type { AnyKey } from '../cluster-address.ts'
 import { wirePrefix, type WireRange } from '../key-pages.ts'
+import { asText, keyOf, textOf } from './key-text.ts'
+import type { ListOptions, NamedKey } from './types.ts'
 
 export class Namespace {
-  readonly #prefix: Key
+  readonly prefix: Key
 
-  constructor(prefix: string) {
-    if (typeof prefix !== 'string') throw new TypeError('the option "namespace" must be a string')
-    this.#prefix = keyFromText(prefix)
+  constructor(prefix = EMPTY_KEY) {
+    this.prefix = prefix
   }
 
-  key(text: string): Key {
-    return (this.#prefix + keyFromText(text)) as Key
+  key(given: AnyKey): Key {
+    return (this.prefix + keyOf(given)) as Key
   }
 
-  text(key: Key): string {
-    return Buffer.from(key.slice(this.#prefix.length), 'latin1').toString()
+  named(key: Key): NamedKey {
+    const own = key.slice(this.prefix.length) as Key
+    return { key: textOf(own), keyBytes: keyToBytes(own) }
   }
 
-  range(text: string, isPrefix = false): { key: Key; rangeEnd?: Key } {
-    return isPrefix ? wirePrefix(this.key(text)) : { key: this.key(text) }
+  range(given: AnyKey, isPrefix = false): { key: Key; rangeEnd?: Key } {
+    return isPrefix ? wirePrefix(this.key(given)) : { key: this.key(given) }
   }
 
-  /** The keys with `prefix`, starting at `from` and ending before `to`. */
-  slice(prefix: string, from = prefix, to?: string): WireRange {
+  /** Moves a range that has an end into the namespace. */
+  enclose({ key, rangeEnd }: WireRange): WireRange {
+    return { key: (this.prefix + key) as Key, rangeEnd: (this.prefix + rangeEnd) as Key }
+  }
+
+  /** Removes the namespace from the key of an encoded record. */
+  strip(record: Uint8Array): Uint8Array {
+    if (this.prefix === '') return record
+    const { key, ...rest } = decodeKeyValue(record)
+    return encodeKeyValue({ ...rest, key: key.slice(this.prefix.length) as Key })
+  }
+
+  /** The keys with `prefix` that are within all the bounds of a list. */
+  slice(prefix: AnyKey, { from, to, after, descending }: ListOptions<AnyKey>): WireRange {
     let { key, rangeEnd } = wirePrefix(this.key(prefix))
-    if (this.key(from) > key) key = this.key(from)
-    if (to !== undefined && (rangeEnd === ZERO_KEY || this.key(to) < rangeEnd)) {
-      rangeEnd = this.key(to)
+    for (const start of [
+      from,
+      after === undefined || descending ? undefined : `${asText(after)}\0`,
+    ]) {
+      if (start !== undefined && this.key(start) > key) key = this.key(start)
+    }
+    for (const end of [to, descending ? after : undefined]) {
+      if (end === undefined || (rangeEnd !== ZERO_KEY && this.key(end) >= rangeEnd)) continue
+      rangeEnd = this.key(end)
       // As the end of a range, '' and the zero key have other meanings.
       if (rangeEnd <= key) key = rangeEnd = `${key}\0` as Key
     }

@@ -1,57 +1,75 @@
-/** Refuses unknown options. Otherwise `put(key, value, { ttl: 5 })` would write a key that never expires. */
+/**
+ * Checks and copies an object of options. An unknown option never passes in silence: otherwise
+ * `put(key, value, { ttl: 5 })` would write a key that never expires.
+ */
 
-import type { Client } from './types.ts'
+import { isUint8Array } from 'node:util/types'
 
-const READ = ['signal', 'revision', 'serializable']
-const LIST = [...READ, 'from', 'to', 'limit', 'keysOnly', 'sortBy', 'descending']
-const WATCH = ['signal', 'prefix', 'after', 'previous']
-const WRITE = ['signal', 'lock']
-const LOCK = ['signal', 'ttl', 'waitMs', 'value']
 const SWITCHES = ['prefix', 'previous', 'serializable', 'keysOnly', 'descending']
+const CALLBACKS = ['onProblem', 'onChange']
+/** These have no fields of their own, so they would pass for empty options. */
+const NOT_OPTIONS = [AbortSignal, Map, Promise, URL]
 
-export function checked<Options extends object | undefined>(
-  options: Options,
+/** Receives an option that is not understood. If it returns, the option is left out. */
+export type Objection = (error: Error) => void
+
+export const refuse: Objection = (error) => {
+  throw error
+}
+
+/** For the places where a release has accepted any option. */
+export function warnIn(place: string): Objection {
+  return ({ message }) => process.emitWarning(`${place} ignores an option: ${message}`)
+}
+
+/** Returns a copy, so that the caller may change or reuse its object during the call. */
+export function checked<Options extends object>(
+  options: Options | undefined,
   names: readonly string[],
+  object = refuse,
 ): Options {
-  if (options === undefined) return options
-  const known = `the options are ${names.join(', ')}`
-  if (typeof options !== 'object') throw new TypeError(`pass options as an object; ${known}`)
+  const copy: Record<string, unknown> = {}
+  if (options === undefined) return copy as Options
+  checkNames(options, names, object)
+  for (const name of names) {
+    const value = options[name as keyof Options]
+    try {
+      if (value !== undefined) copy[name] = optionOf(name, value, options)
+    } catch (error) {
+      object(error as Error)
+    }
+  }
+  return copy as Options
+}
+
+export function checkNames(options: object, names: readonly string[], object: Objection): void {
+  const problem = (text: string) => new TypeError(`${text}; the options are ${names.join(', ')}`)
+  if (typeof options !== 'object') return object(problem('pass options as an object'))
+  const kind = NOT_OPTIONS.find((one) => options instanceof one)
+  if (kind) warnIn('the client')(problem(`pass a plain object instead of the ${kind.name}`))
   // A lock or a lease has a `signal`, so it type-checks as the options.
   if (names.includes('lock') && 'token' in options) throw new TypeError('pass a lock as { lock }')
   if (names.includes('lease') && 'id' in options) throw new TypeError('pass a lease as { lease }')
-  const unknown = Object.keys(options).find((name) => !names.includes(name))
-  if (unknown !== undefined) throw new TypeError(`there is no option "${unknown}"; ${known}`)
-  for (const [name, value] of Object.entries(options)) checkOption(name, value)
-  return options
+  for (const name of Object.keys(options)) {
+    if (!names.includes(name)) object(problem(`there is no option "${name}"`))
+  }
 }
 
 /** Refuses the values that would otherwise act as their opposite, or fail much later. */
-export function checkOption(name: string, value: unknown): void {
-  if (!value) return
-  if (SWITCHES.includes(name) && typeof value === 'string' && value !== 'true')
-    throw new TypeError(`${name} must be true or false, not the string "${value}"`)
-  if (name === 'onProblem' && typeof value !== 'function')
-    throw new TypeError('onProblem must be a function')
+function optionOf(name: string, value: unknown, owner: object): unknown {
+  if (SWITCHES.includes(name)) return switchOf(name, value)
+  if (!value) return value
+  if (CALLBACKS.includes(name)) {
+    if (typeof value !== 'function') throw new TypeError(`${name} must be a function`)
+    return value.bind(owner)
+  }
   if (name === 'signal' && !('aborted' in Object(value)))
     throw new TypeError("signal must be an AbortSignal, such as a controller's signal")
+  return isUint8Array(value) ? Buffer.from(value) : value
 }
 
-export function withOptionChecks(db: Client): Client {
-  return {
-    ...db,
-    get: async (key, options) => db.get(key, checked(options, READ)),
-    list: async (prefix, options) => db.list(prefix, checked(options, LIST)),
-    put: async (key, value, options) => db.put(key, value, checked(options, [...WRITE, 'lease'])),
-    delete: async (key, options) => db.delete(key, checked(options, [...WRITE, 'prefix'])),
-    txn: async (transaction, options) => db.txn(transaction, checked(options, WRITE)),
-    update: async (key, change, options) => db.update(key, change, checked(options, WRITE)),
-    transact: async (work, options) => db.transact(work, checked(options, WRITE)),
-    watch: (key, options) => db.watch(key, checked(options, WATCH)),
-    watchRevisions: (key, options) => db.watchRevisions(key, checked(options, WATCH)),
-    watchHolder: (name, options) => db.watchHolder(name, checked(options, ['signal'])),
-    lease: async (options) => db.lease(checked(options, ['signal', 'ttl'])),
-    withLock: async (name, work, options) => db.withLock(name, work, checked(options, LOCK)),
-    whileLeader: async (name, work, options) => db.whileLeader(name, work, checked(options, LOCK)),
-    holder: async (name, options) => db.holder(name, checked(options, ['signal'])),
-  }
+export function switchOf(name: string, value: unknown): boolean {
+  if (typeof value === 'string' && value !== '' && value !== 'true')
+    throw new TypeError(`${name} must be true or false, not the string "${value}"`)
+  return Boolean(value)
 }

@@ -22,7 +22,28 @@ export class Requests {
 
   /** A member that has lost its leader still serves a serializable read. */
   range(request: RangeRequestInput, { serializable, signal }: ReadOptions): Promise<RangeResponse> {
-    return this.#call(KVService.range, { ...request, serializable }, true, signal, !serializable)
+    return this.#call(
+      KVService.range,
+      { ...request, serializable },
+      true,
+      signal,
+      () => !serializable,
+    )
+  }
+
+  /** Prefers a member with a leader, but settles for one without. */
+  anyMember<In, Out>(
+    method: ClientMethod<In, Out>,
+    request: In,
+    isRepeatable: boolean,
+    signal?: AbortSignal,
+  ): Promise<Out> {
+    return this.#call(method, request, isRepeatable, signal, (hasChoice) => hasChoice)
+  }
+
+  /** An empty transaction tests the address and the login, and needs no permission. */
+  async greet(signal: AbortSignal | undefined): Promise<void> {
+    await this.anyMember(KVService.txn, {}, true, signal)
   }
 
   /** Makes a call that does no harm when it runs twice. */
@@ -52,7 +73,7 @@ export class Requests {
     request: In,
     isRepeatable: boolean,
     signal: AbortSignal | undefined,
-    needsLeader = true,
+    needsLeader: CallRule['needsLeader'] = () => true,
   ): Promise<Out> {
     const message = codec.encode(request)
     this.throwIfStopped(signal)
@@ -61,7 +82,7 @@ export class Requests {
       signal,
       // A frozen member must leave time to ask another one.
       share: isRepeatable ? 1 / 2 : 1,
-      needsLeader: () => needsLeader,
+      needsLeader,
       onSend: () => this.closed.throwIfAborted(),
       mayRetry: (error, isSent) => {
         isInDoubt = isSent && !isRepeatable && !provesNotApplied(error)

@@ -1,12 +1,20 @@
 /** One attempt of `transact`: reads at one revision, and writes that wait for the commit. */
 
+import type { AnyKey } from '../cluster-address.ts'
 import { hasClientCode } from './failures.ts'
-import { firstKeyOf, valueBytes } from './messages.ts'
+import { asText } from './key-text.ts'
+import { firstKeyOf, leaseIdOf, LeaseReference, valueBytes } from './messages.ts'
 import { checked } from './option-check.ts'
 import type { Requests } from './requests.ts'
 import type { PutOptions, StoredKey, Transaction, TransactionScope, TxnStep } from './types.ts'
 
-export class SnapshotTransaction implements TransactionScope {
+export class SnapshotTransaction {
+  /** They need no `this`, so the work may destructure them. */
+  readonly calls: TransactionScope<AnyKey> = {
+    get: async (key, options?: never) => this.#get(asText(key), options),
+    put: (key, value, options) => this.#put(asText(key), value, options),
+    delete: (key, options?: never) => this.#delete(asText(key), options),
+  }
   /** A compaction has removed the revision of the reads. */
   isOutdated = false
   readonly #requests: Requests
@@ -22,7 +30,7 @@ export class SnapshotTransaction implements TransactionScope {
     this.#signal = signal
   }
 
-  async get(key: string, options?: never): ReturnType<TransactionScope['get']> {
+  async #get(key: string, options?: never): ReturnType<TransactionScope['get']> {
     refuseOptions('get', options)
     this.#throwIfOver()
     const write = this.#writes.get(key)
@@ -35,12 +43,13 @@ export class SnapshotTransaction implements TransactionScope {
     return { value: bytes.toString(), bytes, ...(write.lease && { lease: write.lease }) }
   }
 
-  put(key: string, value: string | Uint8Array, options: Pick<PutOptions, 'lease'> = {}): void {
-    const { lease } = checked(options, ['lease'])
-    this.#write(key, { put: key, value: valueBytes(value), lease })
+  #put(key: string, value: string | Uint8Array, options: Pick<PutOptions, 'lease'> = {}): void {
+    const id = leaseIdOf(checked(options, ['lease']).lease)
+    const lease = id === undefined ? undefined : new LeaseReference(id)
+    this.#write(key, { put: key, value: Buffer.from(valueBytes(value)), lease })
   }
 
-  delete(key: string, options?: never): void {
+  #delete(key: string, options?: never): void {
     refuseOptions('delete', options)
     this.#write(key, { delete: key })
   }

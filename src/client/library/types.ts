@@ -1,23 +1,23 @@
 /** The types of `quorate/client`. Users import this file, so it has no code. */
 
-import type { ClusterAddress } from '../cluster-address.ts'
+import type { ByteString } from '../../base/byte-string.ts'
+import type * as pb from '../../codec/etcdserverpb.ts'
+import type { AnyKey, SharedOptions } from '../cluster-address.ts'
 
 export interface AbortOptions {
   readonly signal?: AbortSignal | undefined
 }
 
 /** `signal` cancels only the attempt to connect. */
-export interface ConnectOptions extends ClusterAddress, AbortOptions {
-  /** Precedes every key and lock name in the cluster, and is removed from the keys that you read. */
-  readonly namespace?: string | undefined
-  /** Limits each request, including its retries. Defaults to 15,000. */
-  readonly timeoutMs?: number | undefined
-  /** Called for problems that the client outlasts by itself. Defaults to a process warning. */
-  readonly onProblem?: ((reason: string) => void) | undefined
+export interface ConnectOptions<Key = string> extends SharedOptions<Key>, AbortOptions {}
+
+export interface NamedKey {
+  /** Any call takes it back, even for a binary key: a byte that is not UTF-8 is a lone surrogate. */
+  readonly key: string
+  readonly keyBytes: Uint8Array
 }
 
-export interface StoredKey {
-  readonly key: string
+export interface StoredKey extends NamedKey {
   /** The value as UTF-8 text. */
   readonly value: string
   readonly bytes: Uint8Array
@@ -36,11 +36,13 @@ export interface ReadOptions extends AbortOptions {
   readonly serializable?: boolean | undefined
 }
 
-export interface ListOptions extends ReadOptions {
+export interface ListOptions<Key = string> extends ReadOptions {
   /** Skips the keys before this one. */
-  readonly from?: string | undefined
+  readonly from?: Key | undefined
   /** Skips this key and all after it. */
-  readonly to?: string | undefined
+  readonly to?: Key | undefined
+  /** Continues a list after this key, in either order. */
+  readonly after?: Key | undefined
   readonly limit?: number | undefined
   /** Leaves all values empty. */
   readonly keysOnly?: boolean | undefined
@@ -55,25 +57,27 @@ export interface KeyListing extends AsyncIterable<StoredKey> {
   readonly revision: number
   /** The number of keys in the range, whatever the `limit`. */
   readonly count: number
+  /** Whether the `limit` leaves keys out. */
+  readonly more: boolean
 }
 
-export interface WriteOptions extends AbortOptions {
+export interface WriteOptions<Key = string> extends AbortOptions {
   /** The server applies the write only while this lock is held. */
-  readonly lock?: Pick<HeldLock, 'key' | 'token'> | undefined
+  readonly lock?: { readonly key: Key; readonly token: number } | undefined
 }
 
-export interface PutOptions extends WriteOptions {
+export interface PutOptions<Key = string> extends WriteOptions<Key> {
   /** The key is deleted when this lease ends. */
   readonly lease?: Pick<HeldLease, 'id'> | undefined
 }
 
-export interface DeleteOptions extends WriteOptions {
+export interface DeleteOptions<Key = string> extends WriteOptions<Key> {
   readonly prefix?: boolean | undefined
 }
 
 /** Compares one field of a key. An absent key has 0 for each number, and fails any test of its value. */
-export type TxnCondition = {
-  readonly key: string
+export type TxnCondition<Key = string> = {
+  readonly key: Key
   /** Defaults to `=`. The stored field is on the left. */
   readonly is?: '=' | '!=' | '<' | '>' | undefined
 } & (
@@ -83,20 +87,20 @@ export type TxnCondition = {
   | { readonly modRevision: number }
 )
 
-export type TxnStep =
-  | { readonly get: string }
+export type TxnStep<Key = string> =
+  | { readonly get: Key }
   | {
-      readonly put: string
+      readonly put: Key
       readonly value: string | Uint8Array
       readonly lease?: PutOptions['lease']
     }
-  | { readonly delete: string; readonly prefix?: boolean | undefined }
+  | { readonly delete: Key; readonly prefix?: boolean | undefined }
 
-export interface Transaction {
-  readonly compare?: readonly TxnCondition[] | undefined
+export interface Transaction<Key = string> {
+  readonly compare?: readonly TxnCondition<Key>[] | undefined
   /** Runs if all conditions hold. */
-  readonly success?: readonly TxnStep[] | undefined
-  readonly failure?: readonly TxnStep[] | undefined
+  readonly success?: readonly TxnStep<Key>[] | undefined
+  readonly failure?: readonly TxnStep<Key>[] | undefined
 }
 
 export interface TransactionResult {
@@ -107,25 +111,27 @@ export interface TransactionResult {
 }
 
 /** Reads see one revision and your own writes. Writes are sent together when the work returns. */
-export interface TransactionScope {
-  get(key: string): Promise<Pick<StoredKey, 'value' | 'bytes' | 'lease'> | undefined>
-  put(key: string, value: string | Uint8Array, options?: Pick<PutOptions, 'lease'>): void
-  delete(key: string): void
+export interface TransactionScope<Key = string> {
+  get(key: Key): Promise<Pick<StoredKey, 'value' | 'bytes' | 'lease'> | undefined>
+  put(key: Key, value: string | Uint8Array, options?: Pick<PutOptions, 'lease'>): void
+  delete(key: Key): void
 }
 
-export type TransactionWork<Result> = (scope: TransactionScope) => Result | Promise<Result>
+export type TransactionWork<Result, Key = string> = (
+  scope: TransactionScope<Key>,
+) => Result | Promise<Result>
 
 export interface ChangeOptions extends AbortOptions {
   readonly prefix?: boolean | undefined
   /** You have seen all changes up to this revision. Defaults to the current one when the loop starts. */
   readonly after?: number | undefined
-  /** Adds `previous` to each change of a key that existed. */
+  /** Adds `previous` to each change of a key that existed, unless a compaction has removed it. */
   readonly previous?: boolean | undefined
 }
 
 export type WatchedChange = { readonly revision: number; readonly previous?: StoredKey } & (
   | ({ readonly type: 'put' } & StoredKey)
-  | { readonly type: 'delete'; readonly key: string }
+  | ({ readonly type: 'delete' } & NamedKey)
 )
 
 export type ResumableChange = WatchedChange & {
@@ -165,63 +171,104 @@ export interface LockOptions extends LeaseOptions {
   readonly value?: string | Uint8Array | undefined
 }
 
-export interface HeldLock {
+/** Its key is the holder's place in the queue. */
+export interface HeldLock extends NamedKey {
   /** Aborts when the work must stop, and before the lease can have expired on the server. */
   readonly signal: AbortSignal
   /** A fencing token: each holder's is higher than that of all earlier holders. */
   readonly token: number
-  /** The holder's key in the queue. */
-  readonly key: string
 }
 
 export type LockedWork<Result> = (lock: HeldLock) => Result | Promise<Result>
 
-export interface Client {
-  get(key: string, options?: ReadOptions): Promise<StoredKey | undefined>
-  list(prefix: string, options?: ListOptions): Promise<KeyListing>
+/** The calls on the keys below one prefix. */
+export interface ClientNamespace<Key = string> {
+  get(key: Key, options?: ReadOptions): Promise<StoredKey | undefined>
+  list(prefix: Key, options?: ListOptions<Key>): Promise<KeyListing>
   put(
-    key: string,
+    key: Key,
     value: string | Uint8Array,
-    options?: PutOptions,
+    options?: PutOptions<Key>,
   ): Promise<{ readonly revision: number }>
   delete(
-    key: string,
-    options?: DeleteOptions,
+    key: Key,
+    options?: DeleteOptions<Key>,
   ): Promise<{ readonly revision: number; readonly deleted: number }>
-  txn(transaction: Transaction, options?: WriteOptions): Promise<TransactionResult>
+  /** Deletes every key of the namespace, including those of locks. It refuses to run without one. */
+  deleteAll(
+    options?: WriteOptions<Key>,
+  ): Promise<{ readonly revision: number; readonly deleted: number }>
+  txn(transaction: Transaction<Key>, options?: WriteOptions<Key>): Promise<TransactionResult>
   /**
    * Writes the result of `change`, and calls it again if the key has changed in the meantime. The
    * key keeps its lease. Throw in `change` to write nothing.
    */
   update(
-    key: string,
+    key: Key,
     change: (current: StoredKey | undefined) => string | Uint8Array | Promise<string | Uint8Array>,
-    options?: WriteOptions,
+    options?: WriteOptions<Key>,
   ): Promise<StoredKey>
   /**
    * Commits the writes of `work`, and calls it again if a key that it has read has changed in the
    * meantime. Throw in `work` to write nothing.
    */
-  transact<Result>(work: TransactionWork<Result>, options?: WriteOptions): Promise<Result>
+  transact<Result>(work: TransactionWork<Result, Key>, options?: WriteOptions<Key>): Promise<Result>
   /** Yields each change once and in order, through any outage, or throws ERR_HISTORY_LOST. */
-  watch(key: string, options?: ChangeOptions): AsyncGenerator<ResumableChange, void>
+  watch(key: Key, options?: ChangeOptions): AsyncGenerator<ResumableChange, void>
   /** Like `watch`, but yields the changes of each revision together. */
-  watchRevisions(key: string, options?: ChangeOptions): AsyncGenerator<WatchedRevision, void>
+  watchRevisions(key: Key, options?: ChangeOptions): AsyncGenerator<WatchedRevision, void>
   /** Grants a lease, and renews it until you end it or close the client. */
   lease(options?: LeaseOptions): Promise<HeldLease>
   /** Runs `work` once, under the lock. If the lock is lost, it rejects with ERR_LOCK_LOST. */
-  withLock<Result>(name: string, work: LockedWork<Result>, options?: LockOptions): Promise<Result>
+  withLock<Result>(name: Key, work: LockedWork<Result>, options?: LockOptions): Promise<Result>
   /** Like `withLock`, but after a loss it campaigns again, and runs `work` again when it leads. */
-  whileLeader<Result>(
-    name: string,
-    work: LockedWork<Result>,
-    options?: LockOptions,
-  ): Promise<Result>
+  whileLeader<Result>(name: Key, work: LockedWork<Result>, options?: LockOptions): Promise<Result>
   /** Returns the key of a lock's holder or an election's leader. */
-  holder(name: string, options?: AbortOptions): Promise<StoredKey | undefined>
+  holder(name: Key, options?: AbortOptions): Promise<StoredKey | undefined>
   /** Yields the result of `holder`, and again when it changes. It may skip a short term. */
-  watchHolder(name: string, options?: AbortOptions): AsyncGenerator<StoredKey | undefined, void>
+  watchHolder(name: Key, options?: AbortOptions): AsyncGenerator<StoredKey | undefined, void>
+  /** Returns the calls for the keys below `prefix`. They share this connection, and end with it. */
+  namespace(prefix: Key): ClientNamespace<Key>
+}
+
+export interface Client<Key = string> extends ClientNamespace<Key> {
+  readonly raw: RawServices
   /** Aborts work under locks, releases locks and leases, and disconnects. */
   close(): Promise<void>
   [Symbol.asyncDispose](): Promise<void>
 }
+
+/** etcd's gRPC services. Their keys are whole, without regard to a namespace. */
+export interface RawServices {
+  readonly kv: RawStub<typeof pb.KVService>
+  readonly lease: RawStub<typeof pb.LeaseService>
+  readonly cluster: RawStub<typeof pb.ClusterService>
+  readonly maintenance: RawStub<typeof pb.MaintenanceService>
+  readonly auth: RawStub<typeof pb.AuthService>
+}
+
+type RawStub<Service> = {
+  readonly [Name in keyof Service]: Service[Name] extends {
+    client: { encode(request: infer In): unknown; decode(bytes: never): infer Out }
+  }
+    ? (
+        request?: RawRequest<In>,
+        options?: AbortOptions,
+      ) => Service[Name] extends { client: { streams: 'responses' } }
+        ? AsyncGenerator<RawResponse<Out>, void>
+        : Promise<RawResponse<Out>>
+    : never
+}
+
+type RawRequest<Value> = Value extends ByteString
+  ? AnyKey
+  : Value extends Uint8Array
+    ? Value
+    : { [Name in keyof Value]: RawRequest<Value[Name]> }
+
+/** All bytes in a response are encoded keys, except for those of a snapshot. */
+type RawResponse<Value> = Value extends ByteString
+  ? string
+  : Value extends Uint8Array
+    ? StoredKey
+    : { [Name in keyof Value]: Name extends 'blob' ? Uint8Array : RawResponse<Value[Name]> }

@@ -1,12 +1,14 @@
 /** The loop behind `watchConfig`: it keeps the last good value through outages and bad states. */
 
 import { isDeepStrictEqual } from 'node:util'
-import { keyFromText } from '../../base/key.ts'
+import type { Key } from '../../base/key.ts'
 import { reasonOf } from '../../base/reason.ts'
 import { sleep } from '../signals.ts'
 import { mergeLayers } from './config-layers.ts'
-import { optionsOfAddress } from '../address-options.ts'
+import type { AnyKey } from '../cluster-address.ts'
 import { EtcdClient } from '../etcd-client.ts'
+import type { EntryOptions } from '../library/entry-options.ts'
+import { textOf } from '../library/key-text.ts'
 import { isTemporary, retryPauseMs, STEADY_MS } from '../retry-policy.ts'
 import { checkedConfig, type CheckedConfig } from './checked-config.ts'
 import { readCache, writeCache } from './config-cache.ts'
@@ -19,10 +21,10 @@ const START_MS = 7000
 
 export class ConfigFollower<Value> {
   current: CheckedConfig<Value> | undefined
-  readonly #folders: readonly string[]
+  readonly #folders: readonly Key[]
   /** Names the folders in reports and in the cache file. */
   readonly #label: string
-  readonly #options: ConfigOptions<Value>
+  readonly #options: ConfigOptions<Value, AnyKey>
   readonly #client: EtcdClient
   readonly #guard: SetbackGuard
   readonly #stop = new AbortController()
@@ -33,12 +35,15 @@ export class ConfigFollower<Value> {
   #cancellations = 0
   #isInOutage = false
 
-  constructor(folders: readonly string[], options: ConfigOptions<Value>) {
-    this.#folders = folders
-    this.#label = folders.join(' + ')
+  constructor(
+    folders: readonly string[],
+    { options, connection, names }: EntryOptions<ConfigOptions<Value, AnyKey>>,
+  ) {
+    this.#folders = folders.map((folder) => names.key(folder))
+    this.#label = this.#folders.map(textOf).join(' + ')
     this.#options = options
-    this.#client = new EtcdClient(optionsOfAddress(options))
-    this.#guard = new SetbackGuard(this.#client, folders.map(keyFromText))
+    this.#client = new EtcdClient(connection)
+    this.#guard = new SetbackGuard(this.#client, this.#folders)
   }
 
   /** Resolves once `current` is set. */
@@ -76,8 +81,7 @@ export class ConfigFollower<Value> {
   }
 
   async #readAndWatch(): Promise<void> {
-    const folders = this.#folders.map(keyFromText)
-    for await (const update of folderStates(this.#client, folders, this.#stop.signal)) {
+    for await (const update of folderStates(this.#client, this.#folders, this.#stop.signal)) {
       if (update.type === 'watching') {
         this.#isInOutage = false
       } else if (update.type === 'cancelled') {
@@ -140,7 +144,7 @@ export class ConfigFollower<Value> {
     }
     if (previous !== undefined) return
     for (const [i, folder] of this.#folders.entries()) {
-      if (next.layers[i]?.length === 0) this.#report('the folder has no settings', folder)
+      if (next.layers[i]?.length === 0) this.#report('the folder has no settings', textOf(folder))
     }
   }
 

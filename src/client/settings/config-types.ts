@@ -1,6 +1,6 @@
 /** The types of `watchConfig`. Users import this file, so it has no code. */
 
-import type { ClusterAddress } from '../cluster-address.ts'
+import type { SharedOptions } from '../cluster-address.ts'
 
 type Issue = {
   readonly message: string
@@ -17,7 +17,7 @@ export interface ConfigSchema<Value> {
   }
 }
 
-export interface ConfigOptions<Value> extends ClusterAddress {
+export interface ConfigOptions<Value, Key = string> extends SharedOptions<Key> {
   /** Checks and converts each state of the folder. If one fails, the last good value stays. */
   readonly schema?: ConfigSchema<Value> | undefined
   /** Keeps the last good state, so that the program can start while the cluster is down. */

@@ -1,5 +1,9 @@
 /** `watchConfig`: folders of keys as an object that is always current. */
 
+import type { AnyKey } from '../cluster-address.ts'
+import { entryOptions } from '../library/entry-options.ts'
+import { asText } from '../library/key-text.ts'
+import { warnIn } from '../library/option-check.ts'
 import { ConfigFollower } from './config-follower.ts'
 import type { ConfigOptions, WatchedConfig } from './config-types.ts'
 
@@ -9,13 +13,14 @@ import type { ConfigOptions, WatchedConfig } from './config-types.ts'
  * and a later one overrides the earlier ones.
  */
 export async function watchConfig<Value = Record<string, unknown>>(
-  prefix: string | readonly string[],
-  options: ConfigOptions<Value> = {},
+  prefix: AnyKey | readonly AnyKey[],
+  options: ConfigOptions<Value, AnyKey> = {},
 ): Promise<WatchedConfig<Value>> {
-  const prefixes = typeof prefix === 'string' ? [prefix] : prefix
+  const entry = entryOptions(options, ['schema', 'cacheFile', 'onChange'], warnIn('watchConfig'))
+  const prefixes = [prefix].flat().map((one) => asText(one, 'a folder'))
   if (prefixes.length === 0) throw new TypeError('watchConfig needs at least one folder')
   const folders = prefixes.map((one) => (one === '' || one.endsWith('/') ? one : `${one}/`))
-  const follower = new ConfigFollower(folders, options)
+  const follower = new ConfigFollower(folders, entry)
   const close = (): Promise<void> => follower.close()
   try {
     await follower.start()

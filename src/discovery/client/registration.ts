@@ -5,7 +5,6 @@
  * The last check result is stored under the same lease, even while the instance is not listed.
  */
 
-import { keyFromText } from '../../base/key.ts'
 import { reasonOf } from '../../base/reason.ts'
 import { SerialQueue } from '../../base/serial-queue.ts'
 import { onAbort, sleep } from '../../client/signals.ts'
@@ -13,6 +12,7 @@ import type { RequestOpInput } from '../../codec/etcdserverpb.ts'
 import { hasCode } from '../../client/client-call.ts'
 import type { EtcdClient } from '../../client/etcd-client.ts'
 import { LeaseRenewals } from '../../client/lease-renewals.ts'
+import { Namespace } from '../../client/library/namespace.ts'
 import { MONOTONIC_CLOCK } from '../../client/locks/alarm-clock.ts'
 import { KeptLease, type KeptLeaseParts } from '../../client/locks/kept-lease.ts'
 import { isRefusal } from '../../client/refusals.ts'
@@ -44,6 +44,7 @@ export class Registration {
   readonly #client: EtcdClient
   readonly #leaseParts: KeptLeaseParts
   readonly #instance: RegisteredInstance
+  readonly #names: Namespace
   readonly #ttl: number
   readonly #events: RegistrationEvents
   #lease: KeptLease | undefined
@@ -66,6 +67,7 @@ export class Registration {
     instance: RegisteredInstance,
     ttl: number,
     events: RegistrationEvents,
+    names = new Namespace(),
   ) {
     this.#client = client
     this.#leaseParts = {
@@ -79,6 +81,7 @@ export class Registration {
       onFailure: (error) => this.#report(reasonOf(error)),
     }
     this.#instance = instance
+    this.#names = names
     this.#ttl = ttl
     this.#events = events
   }
@@ -160,7 +163,7 @@ export class Registration {
     const success: RequestOpInput[] = []
     if (hasChanged && isWanted) success.push(this.#put(key, valueOfInstance(fields)))
     else if (hasChanged) {
-      const value = { key: keyFromText(key) }
+      const value = { key: this.#names.key(key) }
       success.push({ request: { case: 'requestDeleteRange', value } })
     }
     if (hasResult) success.push(this.#put(checkKeyOf(key), valueOfCheck(fields, check)))
@@ -178,7 +181,7 @@ export class Registration {
   }
 
   #put(key: string, value: Uint8Array): RequestOpInput {
-    const put = { key: keyFromText(key), value, lease: this.#lease?.id ?? 0n }
+    const put = { key: this.#names.key(key), value, lease: this.#lease?.id ?? 0n }
     return { request: { case: 'requestPut', value: put } }
   }
 

@@ -2,11 +2,14 @@
 
 import { hostname } from 'node:os'
 import { setTimeout as elapse } from 'node:timers/promises'
-import { optionsOfAddress } from '../../client/address-options.ts'
-import type { ClusterAddress } from '../../client/cluster-address.ts'
+import { reasonOf } from '../../base/reason.ts'
+import type { AnyKey, SharedOptions } from '../../client/cluster-address.ts'
 import { STATUS } from '../../rpc/status.ts'
 import { CallError } from '../../client/client-call.ts'
 import { EtcdClient } from '../../client/etcd-client.ts'
+import type { WireRange } from '../../client/key-pages.ts'
+import { entryOptions, type EntryOptions } from '../../client/library/entry-options.ts'
+import { warnIn } from '../../client/library/option-check.ts'
 import { checkOfUrl, type HealthCheck } from './health-check.ts'
 import { HealthMonitor } from './health-monitor.ts'
 import { localAddress } from './local-address.ts'
@@ -15,18 +18,23 @@ import { Registration } from './registration.ts'
 import { DEFAULT_ZONE } from '../../config/default-zone.ts'
 import { keyOfInstance, type ServiceInstance } from '../service-instance.ts'
 import { isHost, joinNames } from '../dns-name.ts'
-import { findScopes, listServices, UnknownDatacenterError } from '../service-listing.ts'
+import {
+  findScopes,
+  listServices,
+  UnknownDatacenterError,
+  type ReadRange,
+} from '../service-listing.ts'
 import { serviceChanges } from './service-changes.ts'
 
 export type { ServiceInstance } from '../service-instance.ts'
 
 /** The cluster to connect to, and the credentials. */
-export interface ServiceConnection extends ClusterAddress {
+export interface ServiceConnection<Key = string> extends SharedOptions<Key> {
   /** The DNS zone of the service. Defaults to `skydns.local`. */
   readonly zone?: string | undefined
 }
 
-export interface ServiceRegistration extends ServiceConnection {
+export interface ServiceRegistration<Key = string> extends ServiceConnection<Key> {
   /** `web` is `web.skydns.local` in DNS. */
   readonly name: string
   readonly port: number
@@ -43,8 +51,12 @@ export interface ServiceRegistration extends ServiceConnection {
   readonly check?: string | (() => void | Promise<void>) | undefined
   /** Milliseconds between checks. Defaults to 10,000. */
   readonly checkInterval?: number | undefined
-  /** Called for problems that are retried automatically. */
-  readonly onProblem?: ((reason: string) => void) | undefined
+}
+
+interface ServiceQuery extends ServiceConnection<AnyKey> {
+  readonly name: string
+  /** Another data centre, or `all`: nearest first. */
+  readonly datacenter?: string | undefined
 }
 
 export interface RegisteredService {
@@ -64,9 +76,12 @@ const PERMANENT: ReadonlySet<number> = new Set([STATUS.INVALID_ARGUMENT, STATUS.
  * Lists a program as an instance of a service until it is closed or this process dies. Resolves
  * once it is listed, or after the first check or attempt has failed.
  */
-export async function registerService(options: ServiceRegistration): Promise<RegisteredService> {
+export async function registerService(
+  given: ServiceRegistration<AnyKey>,
+): Promise<RegisteredService> {
+  const own = ['name', 'zone', 'port', 'host', 'id', 'weight', 'ttl', 'check', 'checkInterval']
+  const { options, connection: client, names } = entryOptions(given, own, warnIn('registerService'))
   const { name: service, port, weight, ttl = 15, zone = DEFAULT_ZONE } = options
-  const client = optionsOfAddress(options)
   const id = options.id ?? `${hostname()}-${port}`
   let { host } = options
   if (host !== undefined && !isHost(host))
@@ -82,7 +97,7 @@ export async function registerService(options: ServiceRegistration): Promise<Reg
     onListed: () => undefined,
     onProblem: (reason: string) => options.onProblem?.(reason),
   }
-  const registration = new Registration(new EtcdClient(client), instance, ttl, events)
+  const registration = new Registration(new EtcdClient(client), instance, ttl, events, names)
   const monitor = await begin(registration, options)
   const close = async (): Promise<void> => {
     monitor?.stop()
@@ -93,7 +108,7 @@ export async function registerService(options: ServiceRegistration): Promise<Reg
 
 async function begin(
   registration: Registration,
-  { check, checkInterval = CHECK_INTERVAL_MS, onProblem }: ServiceRegistration,
+  { check, checkInterval = CHECK_INTERVAL_MS, onProblem }: ServiceRegistration<AnyKey>,
 ): Promise<HealthMonitor | undefined> {
   if (check === undefined) {
     await registration.list()
@@ -125,24 +140,31 @@ function checkOfFunction(check: () => void | Promise<void>): HealthCheck {
  * Yields the instances of a service now and after each change. Reconnects automatically, and throws
  * if permission is denied. Leave the loop with `break`.
  */
-export async function* watchService(
-  options: ServiceConnection & {
-    readonly name: string
-    /** Another data centre, or `all`: nearest first. */
-    readonly datacenter?: string | undefined
-  },
+export function watchService(
+  options: ServiceQuery,
 ): AsyncGenerator<readonly ServiceInstance[], void> {
+  return instanceLists(
+    entryOptions(options, ['name', 'zone', 'datacenter'], warnIn('watchService')),
+  )
+}
+
+async function* instanceLists(entry: EntryOptions<ServiceQuery>): ReturnType<typeof watchService> {
+  const { options, connection, names } = entry
   const { name: service, zone = DEFAULT_ZONE, datacenter } = options
-  const connection = optionsOfAddress(options)
   const client = new EtcdClient(connection)
+  const read: ReadRange = async (request) => {
+    const response = await client.kv.range({ ...request, ...names.enclose(request as WireRange) })
+    return { ...response, kvs: response.kvs.map((record) => names.strip(record)) }
+  }
+  let isInOutage = false
   let last = ''
   try {
     for (;;) {
       try {
-        const read = client.kv.range
         const isOwn = (name: string): Promise<boolean> => isOwnDatacenter(connection, name)
         const found = await findScopes(read, { service, zone, datacenter }, Date.now(), isOwn)
         const { revision, instances } = await listServices(read, found)
+        isInOutage = false
         const nearness = found.scopes.map((scope) => scope.datacenter)
         const known = new Map<string, ServiceInstance>()
         for (const { check: _check, ...one } of instances) known.set(idOf(one), one)
@@ -150,7 +172,7 @@ export async function* watchService(
         const shown = JSON.stringify(listed)
         if (shown !== last) yield listed
         last = shown
-        const changes = serviceChanges(client, found.scopes, revision, listAgain)
+        const changes = serviceChanges(client, found.scopes, revision, listAgain, names)
         for await (const { type, instance } of changes) {
           if (type === 'added') known.set(idOf(instance), instance)
           else known.delete(idOf(instance))
@@ -161,6 +183,9 @@ export async function* watchService(
       } catch (error) {
         if (error instanceof CallError && PERMANENT.has(error.code)) throw error
         if (error instanceof UnknownDatacenterError) throw error
+        if (!isInOutage)
+          options.onProblem?.(`the watch of ${service} was interrupted: ${reasonOf(error)}`)
+        isInOutage = true
         await client.close()
         await elapse(RETRY_MS)
       }

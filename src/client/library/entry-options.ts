@@ -1,0 +1,41 @@
+/** Reads the options that `connect`, `watchConfig`, `registerService` and `watchService` share. */
+
+import { optionsOfAddress } from '../address-options.ts'
+import type { AnyKey, SharedOptions } from '../cluster-address.ts'
+import type { ClientOptions } from '../etcd-client.ts'
+import { LONGEST_TIMER_MS } from '../locks/alarm-clock.ts'
+import { keyOf } from './key-text.ts'
+import { wholeNumber } from './messages.ts'
+import { Namespace } from './namespace.ts'
+import { checked, type Objection } from './option-check.ts'
+
+const SHARED = ['endpoints', 'user', 'tls', 'namespace', 'timeoutMs', 'onProblem']
+
+export interface EntryOptions<Options> {
+  /** A copy of the caller's object. */
+  readonly options: Options
+  readonly connection: ClientOptions
+  readonly names: Namespace
+}
+
+/** `own` names the other options of the entry point. An invalid namespace always throws. */
+export function entryOptions<Options extends SharedOptions<AnyKey>>(
+  given: Options,
+  own: readonly string[],
+  object: Objection,
+): EntryOptions<Options> {
+  const options = checked(given, [...SHARED, ...own], object)
+  const { namespace, timeoutMs } = options
+  const names = new Namespace(keyOf(namespace ?? '', 'the option "namespace"'))
+  const address = optionsOfAddress(options)
+  if (address.endpoints.length === 0)
+    object(new TypeError('the option "endpoints" names no server'))
+  let { callTimeoutMs } = address
+  try {
+    if (timeoutMs !== undefined)
+      callTimeoutMs = wholeNumber('timeoutMs', timeoutMs, 1, LONGEST_TIMER_MS)
+  } catch (error) {
+    object(error as Error)
+  }
+  return { options, names, connection: { ...address, callTimeoutMs } }
+}

@@ -1,0 +1,48 @@
+/**
+ * Converts between keys and text without loss. A byte that is not part of valid UTF-8 becomes a lone
+ * surrogate, U+DC80 to U+DCFF, which no valid text contains. Python names files the same way.
+ */
+
+import { isUtf8 } from 'node:buffer'
+import { isUint8Array } from 'node:util/types'
+import { keyFromBytes, keyFromText, type Key } from '../../base/key.ts'
+import type { AnyKey } from '../cluster-address.ts'
+
+const ESCAPE = 0xdc00
+const LONE_SURROGATE = /\p{Surrogate}/u
+/** Matches the bytes that have the shape of one character, or else one byte. */
+const SEQUENCE =
+  /[\xc0-\xdf][\x80-\xbf]|[\xe0-\xef][\x80-\xbf]{2}|[\xf0-\xf7][\x80-\xbf]{3}|[\x80-\xff]/g
+
+export function keyOf(given: AnyKey, subject = 'a key'): Key {
+  if (isUint8Array(given)) return keyFromBytes(given)
+  if (typeof given !== 'string')
+    throw new TypeError(`${subject} must be a string or a Uint8Array, not ${typeof given}`)
+  if (!LONE_SURROGATE.test(given)) return keyFromText(given)
+  return Array.from(given, bytesOfCharacter).join('') as Key
+}
+
+function bytesOfCharacter(character: string): string {
+  const byte = character.charCodeAt(0) - ESCAPE
+  if (byte >= 0x80 && byte <= 0xff) return String.fromCharCode(byte)
+  if (LONE_SURROGATE.test(character)) {
+    const half = JSON.stringify(character)
+    process.emitWarning(`a key contains half a character, ${half}, which is replaced with U+FFFD`)
+  }
+  return keyFromText(character)
+}
+
+export function textOf(key: Key): string {
+  const whole = Buffer.from(key, 'latin1')
+  if (isUtf8(whole)) return whole.toString()
+  return key.replace(SEQUENCE, (sequence) => {
+    const bytes = Buffer.from(sequence, 'latin1')
+    if (isUtf8(bytes)) return bytes.toString()
+    return String.fromCharCode(...Array.from(bytes, (byte) => ESCAPE + byte))
+  })
+}
+
+/** Gives all spellings of a key one form, which the caller cannot change afterwards. */
+export function asText(given: AnyKey, subject?: string): string {
+  return textOf(keyOf(given, subject))
+}

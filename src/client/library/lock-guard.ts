@@ -1,0 +1,26 @@
+/** The option `lock` of a write. */
+
+import type { Key } from '../../base/key.ts'
+import type { AnyKey } from '../cluster-address.ts'
+import { asText } from './key-text.ts'
+import { wholeNumber } from './messages.ts'
+import type { Namespace } from './namespace.ts'
+import type { AbortOptions, HeldLock, WriteOptions } from './types.ts'
+
+/** Maps a lock's `keyBytes` to its key in the cluster, so that it can guard writes in any namespace. */
+export const wholeKeys = new WeakMap<Uint8Array, Key>()
+
+export interface WriteGuard extends AbortOptions {
+  readonly lock: { readonly name: string; readonly key: Key; readonly token: number } | undefined
+}
+
+export function guardOf(names: Namespace, { lock, signal }: WriteOptions<AnyKey> = {}): WriteGuard {
+  if (lock === undefined) return { lock, signal }
+  // A token of 0 would match exactly when the lock is gone.
+  const token = wholeNumber('lock.token', lock.token, 1)
+  const name = asText(lock.key, 'lock.key')
+  return {
+    lock: { name, key: wholeKeys.get((lock as HeldLock).keyBytes) ?? names.key(name), token },
+    signal,
+  }
+}
