@@ -3,10 +3,11 @@
 import { once } from 'node:events'
 import { createServer, type ServerHttp2Stream } from 'node:http2'
 import type { AddressInfo } from 'node:net'
-import { expect, onTestFinished, test } from 'vitest'
+import { expect, onTestFinished, test, vi } from 'vitest'
 import { EtcdClient, type ClientOptions } from '../../src/client/etcd-client.ts'
 import { REFUSAL_TEXTS } from '../../src/client/refusals.ts'
 import { isTemporary } from '../../src/client/retry-policy.ts'
+import * as timeLimit from '../../src/client/time-limit.ts'
 import { watchAndResume, watchOnce } from '../../src/client/watch.ts'
 import { STATUS } from '../../src/rpc/status.ts'
 import { errorText, type ErrorName } from '../../src/server/errors.ts'
@@ -101,6 +102,23 @@ test('logs in again when its token has expired, but only once for a call', async
   const { client, calls } = await setUp(['a'], [OK, OLD_TOKEN, OK, OLD_TOKEN], { user: USER })
   await expect(client.kv.put({})).rejects.toThrow('invalid auth token')
   expect(calls).toEqual(['a Authenticate', 'a Put', 'a Authenticate', 'a Put'])
+})
+
+test.each<[Outcome, string[]]>([
+  [OK, []],
+  [OLD_TOKEN, ['a Authenticate']],
+  ['silence', ['a Authenticate']],
+])('tries its token on a new connection, and after %j calls %j', async (outcome, logins) => {
+  const { client, calls } = await setUp(['a'], [OK, OK, outcome], { user: USER })
+  await client.kv.put({})
+  await client.close()
+  const limits = vi.spyOn(timeLimit, 'startLimit')
+  onTestFinished(() => limits.mockRestore())
+  const put = client.kv.put({})
+  await expect.poll(() => calls).toContain('a Txn')
+  if (outcome === 'silence') limits.mock.lastCall?.[1]()
+  await put
+  expect(calls.slice(2)).toEqual(['a Txn', ...logins, 'a Put'])
 })
 
 test('logs in at the next member when the first has no leader', async () => {

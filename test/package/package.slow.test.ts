@@ -90,13 +90,16 @@ describe('the package', () => {
     typeCheck('--module', 'esnext', '--moduleResolution', 'bundler', 'a.mts')
   })
 
-  test.each(['0.3.0', '0.4.0', '0.5.0'])('compiles a program for the types of %s', (version) => {
-    const program = join(FIXTURES, `release-${version}`, 'program.mts.txt')
-    copyFileSync(program, join(installed.project, 'program.mts'))
-    for (const flags of [[], ['--exactOptionalPropertyTypes']]) {
-      expect(typeCheck('--module', 'node16', ...flags, 'program.mts')).toBe('')
-    }
-  })
+  test.each(['0.3.0', '0.4.0', '0.5.0', '0.6.0'])(
+    'compiles a program for the types of %s',
+    (version) => {
+      const program = join(FIXTURES, `release-${version}`, 'program.mts.txt')
+      copyFileSync(program, join(installed.project, 'program.mts'))
+      for (const flags of [[], ['--exactOptionalPropertyTypes']]) {
+        expect(typeCheck('--module', 'node16', ...flags, 'program.mts')).toBe('')
+      }
+    },
+  )
 })
 
 describe('quorate/client', () => {

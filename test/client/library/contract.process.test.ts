@@ -1,6 +1,7 @@
 /** The library behaves the same with Quorate and with a real etcd. */
 
 import { getEventListeners } from 'node:events'
+import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, onTestFinished, test, vi } from 'vitest'
 import { keyFromText } from '../../../src/base/key.ts'
 import type {
@@ -11,7 +12,11 @@ import type {
   TxnCondition,
   TxnStep,
 } from '../../../src/client.ts'
+import { registerService, watchConfig, watchService } from '../../../src/client.ts'
+import { ClientConnection } from '../../../src/client/connection.ts'
 import { wirePrefix } from '../../../src/client/key-pages.ts'
+import { WatchService } from '../../../src/codec/etcdserverpb.ts'
+import { PATIENCE_MS } from '../../support/patience.ts'
 import { CertificateFolder } from '../../support/certificates.ts'
 import { Child } from '../../support/processes/child-process.ts'
 import { freePort } from '../../support/processes/free-port.ts'
@@ -25,7 +30,17 @@ import {
 import { TcpRelay } from '../../support/processes/tcp-relay.ts'
 import { TestBed } from '../../support/processes/test-bed.ts'
 import { ManualAlarmClock } from '../locks/manual-clock.ts'
-import { aborted, codeOf, keysOf, open, operator, take, ttl, untilQueued } from './support.ts'
+import {
+  aborted,
+  captureWarnings,
+  codeOf,
+  keysOf,
+  open,
+  operator,
+  take,
+  ttl,
+  untilQueued,
+} from './support.ts'
 
 const [etcd, etcdctl] = [findEtcd(), findEtcdctl()]
 const bed = new TestBed()
@@ -107,6 +122,238 @@ for (const { name, needs, start } of SERVERS) {
       const firsts = [db.watch('', { prefix: true, after }), db.watchHolder('lock')]
       for (const stream of firsts) expect((await stream.next()).value?.key).toBe(lock.key)
       expect((await db.holder('lock'))?.key).toBe(lock.key)
+    })
+
+    test('keeps settings and services inside the namespace of shared options', async () => {
+      const warnings = captureWarnings()
+      const production = { endpoints, timeoutMs: PATIENCE_MS, onProblem: () => undefined }
+      const staging = { ...production, namespace: '/stäging' }
+      const [all, db] = [await open(production), await open(staging)]
+      await all.put('/conf/stage', 'production')
+      await db.put('/conf/stage', 'staging')
+      const cacheFile = join(bed.temporaryDirectory(), 'cache')
+      await using config = await watchConfig('/conf', { ...staging, cacheFile })
+      expect(config.value).toEqual({ stage: 'staging' })
+      await using other = await watchConfig('/conf', { ...production, namespace: 'x', cacheFile })
+      expect(other.value).toEqual({})
+
+      await using _outside = await registerService({ ...production, name: 'web', port: 1, ttl })
+      const web = { ...staging, name: 'web' }
+      await using first = await registerService({ ...web, port: 2, ttl, check: () => undefined })
+      const lists = watchService(web)
+      const ports = async () => (await lists.next()).value?.map(({ port }) => port)
+      web.namespace = ''
+      expect(await ports()).toEqual([2])
+      await using _second = await registerService({ ...web, ...staging, port: 3, ttl })
+      expect(await ports()).toEqual([2, 3])
+      expect(await keysOf(db, 'quorate/checks/')).toHaveLength(1)
+      await first.close()
+      expect(await ports()).toEqual([3])
+      await lists.return()
+      expect(warnings).toEqual([])
+    })
+
+    test('warns of an option that a release has accepted and ignored', async () => {
+      const warnings = captureWarnings()
+      const odd = { endpoints, namespce: 'a', timeoutMs: PATIENCE_MS, onProblem: () => undefined }
+      await using _config = await watchConfig('/odd', odd)
+      await using _service = await registerService({ ...odd, name: 'odd', port: 1 })
+      const nested = { user: { username: 'a' }, tls: { rootCertificate: '' }, timeoutMs: '5' }
+      watchService({ endpoints, name: 'odd', ...(nested as object) })
+      const db = await open({ endpoints })
+      await (await db.lease({ ttl })).revoke({ deadline: 1 } as never)
+      await db.get('\ud83d', AbortSignal.abort() as never)
+      expect(warnings).toEqual([
+        'watchConfig ignores an option: there is no option "namespce"',
+        'registerService ignores an option: there is no option "namespce"',
+        'tls ignores an option: there is no option "rootCertificate"',
+        'user ignores an option: there is no option "username"',
+        expect.stringContaining('watchService ignores an option: timeoutMs must be an integer'),
+        'revoke ignores an option: there is no option "deadline"',
+        'the client ignores an option: pass a plain object instead of the AbortSignal',
+        'a key contains half a character, "\\ud83d", which is replaced with U+FFFD',
+      ])
+    })
+
+    test.each([
+      ['/tenant/', '/tenant0'],
+      [Buffer.of(0xf0, 0xff), Buffer.of(0xf1)],
+      [Buffer.of(0xff), Buffer.of(0xfe, 0xff)],
+    ])('derives and empties the namespace %j on one connection', async (prefix, neighbour) => {
+      using relay = await TcpRelay.start(endpoints)
+      const db = await open({ endpoints: relay.address })
+      const { connections } = relay
+      const tenant = db.namespace(prefix)
+      const [lock, own] = [await take(db, '/tenants'), await take(tenant, '/tenants')]
+      await db.put(neighbour, 'kept', { lock: own })
+      await tenant.namespace('in/').put('a', '', { lock })
+      await tenant.put('', '')
+      expect(await keysOf(tenant, '')).toEqual(['', own.key, 'in/a'])
+      expect((await tenant.deleteAll({ lock })).deleted).toBe(3)
+      expect([(await db.get(neighbour))?.value, relay.connections]).toEqual(['kept', connections])
+      await Promise.all([lock.finish(), own.finish()])
+      await db.close()
+      expect(await codeOf(tenant.get('a'))).toBe('ERR_CLOSED')
+    })
+
+    test('copies 256 binary keys by their names, and continues their list in either order', async () => {
+      const db = await open({ endpoints })
+      const keys = Array.from({ length: 256 }, (_, byte) => Buffer.of(1, byte))
+      await Promise.all(keys.map((key) => db.put(key, 'v')))
+      const names = await keysOf(db, '\x01')
+      expect(new Set(names).size).toBe(256)
+      const copy = db.namespace('/copy/')
+      await Promise.all(names.map((key) => copy.put(key, 'v')))
+      for (const descending of [false, true]) {
+        const seen: Uint8Array[] = []
+        const next = () => copy.list(Buffer.of(1), { descending, limit: 64, after: seen.at(-1) })
+        for (const more of [true, true, true, false, false]) {
+          const page = await next()
+          for await (const { keyBytes } of page) seen.push(keyBytes)
+          expect(page.more).toBe(more)
+        }
+        expect(seen).toEqual(descending ? keys.toReversed() : keys)
+      }
+    })
+
+    test('uses keys, values and options as they were when the call was made', async () => {
+      const db = await open({ endpoints })
+      const keyBytes = Buffer.of(2, 0x80)
+      function reusing<Result>(call: (bytes: Buffer) => Result): Result {
+        const bytes = Buffer.from(keyBytes)
+        const result = call(bytes)
+        bytes.fill(3)
+        return result
+      }
+      const options = { after: (await reusing((key) => db.put(key, key))).revision }
+      const changes = reusing((key) => db.watch(key, options))
+      options.after = 1
+      expect(await reusing((key) => db.update(key, () => ''))).toMatchObject({ version: 2 })
+      await db.transact(async (tx) => {
+        reusing((key) => tx.put(key, key))
+        expect(await tx.get(keyBytes)).toMatchObject({ bytes: keyBytes })
+      })
+      await reusing((key) => db.txn({ compare: [{ key, value: key }], success: [{ delete: key }] }))
+      for (const change of [{ version: 2 }, { bytes: keyBytes }, { type: 'delete' }])
+        expect((await changes.next()).value).toMatchObject({ ...change, keyBytes })
+      const work = async (held: HeldLock) => {
+        const lock = { key: held.keyBytes, token: held.token }
+        await db.update('/reused', () => String(lock.token++), { lock })
+        return db.holder(keyBytes)
+      }
+      const holder = await reusing((value) => db.withLock(value, work, { value, ttl }))
+      expect(holder?.bytes).toEqual(keyBytes)
+    })
+
+    test('works with destructured methods', async () => {
+      const { transact, get: read } = await open({ endpoints })
+      await transact(async ({ get, put: write, delete: remove }) => {
+        remove('/loose')
+        write('/loose', (await get('/loose'))?.value ?? 'absent')
+      })
+      expect((await read('/loose'))?.value).toBe('absent')
+    })
+
+    test("reaches the rest of etcd's API, with the library's keys and errors", async () => {
+      const db = await open({ endpoints })
+      const { kv, lease, cluster, maintenance, auth } = db.raw
+      const { id } = await lease.leaseGrant({ ttl })
+      const key = '/raw/鍵'
+      await db.put(key, 'a', { lease: { id } })
+      expect((await lease.leaseKeepAlive({ id })).ttl).toBe(ttl)
+      expect((await lease.leaseTimeToLive({ id, keys: true })).keys).toEqual([key])
+      const { prevKv, header } = await kv.put({ key, value: Buffer.from('b'), prevKv: true })
+      expect(prevKv?.value).toBe('a')
+      const { responses } = await kv.txn({
+        success: [{ request: { case: 'requestRange', value: { key } } }],
+      })
+      expect(responses[0]?.response?.value).toMatchObject({ kvs: [{ key, value: 'b' }] })
+      await kv.compact({ revision: header?.revision })
+      expect(await codeOf(kv.range({ key, revision: 1 }))).toBe('ERR_HISTORY_LOST')
+      expect((await cluster.memberList()).members[0]?.id).toBe((await maintenance.status()).leader)
+      await auth.roleAdd({ name: 'raw' })
+      await auth.roleGrantPermission({ name: 'raw', perm: { key: Buffer.from(key), permType: 2 } })
+      expect((await auth.roleGet({ role: 'raw' })).perm).toMatchObject([{ key, permType: 2 }])
+      expect(await codeOf(auth.roleAdd({ name: 'raw' }))).toBe('ERR_REFUSED')
+      let bytes = 0
+      for await (const { blob } of maintenance.snapshot()) bytes += blob.length
+      expect(bytes % 512).toBe(32)
+      const { raw } = await open({ endpoints, namespace: '/raw/' })
+      await raw.maintenance.status()
+      await expect(raw.kv.range({ key })).rejects.toThrow('without a namespace')
+    })
+
+    test('keeps a quiet watch ahead of a compaction, if the server reports progress in order', async () => {
+      using relay = await TcpRelay.start(endpoints)
+      const clock = new ManualAlarmClock()
+      const [db, watcher] = [
+        await open({ endpoints }),
+        await open({ endpoints: relay.address }, clock),
+      ]
+      const { kv, maintenance } = operator({ endpoints })
+      const isOld = /^3\.(4\.([12]?\d|30)|5\.(\d|1[0-2]))$/.test(
+        (await maintenance.status({})).version,
+      )
+      const responses = vi.spyOn(WatchService.watch.client, 'decode')
+      onTestFinished(() => responses.mockRestore())
+      const changes = watcher.watch('/quiet', { after: (await db.put('/quiet', '')).revision })
+      await db.put('/quiet', '')
+      await changes.next()
+      const next = changes.next().then(
+        ({ value }) => value?.type,
+        ({ code }) => code,
+      )
+      await db.put('/busy', '')
+      const { revision } = await db.put('/busy', '')
+      const hasProgress = (): boolean => {
+        clock.advance(5000)
+        return isOld || responses.mock.results.at(-1)?.value.header.revision >= revision
+      }
+      await expect.poll(hasProgress).toBe(true)
+      await kv.compact({ revision })
+      relay.redirect(endpoints)
+      await db.delete('/quiet')
+      expect(await next).toBe(isOld ? 'ERR_HISTORY_LOST' : 'delete')
+    })
+
+    test('logs in once for many watches, and reads without a leader', async () => {
+      const { clientUrl } = await start([
+        '--bcrypt-cost=4',
+        '--heartbeat-interval=20',
+        '--election-timeout=200',
+      ])
+      using relay = await TcpRelay.start(clientUrl)
+      const user = { name: 'root', password: 'r' }
+      const { auth, cluster, maintenance } = operator({ endpoints: clientUrl, user })
+      await auth.userAdd(user)
+      await auth.roleAdd({ name: 'root' })
+      await auth.userGrantRole({ user: 'root', role: 'root' })
+      await auth.authEnable({})
+      const onProblem = vi.fn()
+      const db = await open({ endpoints: relay.address, user, onProblem })
+      await db.put('a', 'stale')
+      await auth.userChangePassword(user)
+      await auth.userList({})
+      const calls = vi.spyOn(ClientConnection.prototype, 'start')
+      onTestFinished(() => calls.mockRestore())
+      const logins = () =>
+        calls.mock.calls.filter(([path]) => path.endsWith('/Authenticate')).length
+      const { connections } = relay
+      const watches = Array.from({ length: 50 }, () => db.watch('a', { after: 1 }))
+      await Promise.all(watches.map((watch) => watch.next()))
+      expect.soft([logins(), relay.connections - connections]).toEqual([1, 0])
+
+      // The second member never starts, so the majority is lost.
+      await cluster.memberAdd({ peerUrls: [`http://127.0.0.1:${await freePort()}`] })
+      await expect.poll(async () => (await maintenance.status({})).leader).not.toMatch(/[^0]/)
+      void codeOf(watches[0]!.next())
+      await expect.poll(() => onProblem).toHaveBeenCalled()
+      expect((await db.get('a', { serializable: true }))?.value).toBe('stale')
+      expect(await keysOf(db, 'a', { serializable: true })).toEqual(['a'])
+      expect([(await db.raw.cluster.memberList()).members.length, logins()]).toEqual([2, 1])
+      // Quorate tells a new client at once that it needs a login.
+      const anonymous = open({ endpoints: [clientUrl, relay.address] })
+      expect(await codeOf(anonymous)).toMatch(/^ok|ERR_DENIED/)
     })
 
     test('repeats a transaction that has lost a race or its revision', async () => {
@@ -285,6 +532,9 @@ for (const { name, needs, start } of SERVERS) {
       )
       expect(outcome).toBe(/^3\.[45]\./.test(version) ? 'ERR_HISTORY_LOST' : 'delete')
       expect((await first(revision)).value).toMatchObject({ value: 'again' })
+      if (outcome !== 'delete') return
+      const { value } = await db.watch('/gone', { after, previous: true }).next()
+      expect(value).not.toHaveProperty('previous')
     })
 
     test('hands a lock over in order and with rising tokens, even when a waiter leaves', async () => {
@@ -398,6 +648,8 @@ for (const { name, needs, start } of SERVERS) {
       await untilQueued(db, '/ann/lock', 2)
       expect([await lock.finish(), await (await next).finish()]).toEqual(['ok', 'ok'])
       expect((await db.watch('/ann/a', { after: revision - 1 }).next()).value?.type).toBe('put')
+      const end = { after: '/ann/', descending: true }
+      expect(await keysOf(db, '/ann/', end)).toEqual([])
       const denied = [
         db.put('/bob/a', ''),
         db.watch('/bob/a').next(),
@@ -412,6 +664,25 @@ for (const { name, needs, start } of SERVERS) {
       const tls = () => ({ ...address.tls, servername: 'other.test' })
       const misnamed = () => open({ endpoints: url, tls, timeoutMs: 1 }).then(String, String)
       await expect.poll(misnamed).toContain('its certificate is not for other.test')
+      const byAddress = (servername: string) => ({
+        user,
+        endpoints: url,
+        tls: { ...address.tls, servername },
+      })
+      const warnings = captureWarnings()
+      await open(byAddress('127.0.0.1'))
+      const other = () => open({ ...byAddress('127.0.0.9'), timeoutMs: 1 }).then(String, String)
+      await expect.poll(other).toContain('its certificate is not for 127.0.0.9')
+      const reused = {
+        endpoints: [url],
+        user: { ...user },
+        tls: { ca: Buffer.from(address.tls.ca) },
+      }
+      const opened = open(reused)
+      reused.tls.ca.fill(0)
+      reused.user.password = ''
+      await opened
+      expect(warnings).toEqual([])
     })
   })
 }

@@ -175,6 +175,8 @@ test('a member that has lost its leader serves serializable reads', async () => 
     .poll(async () => (await maintenance.status({})).errors)
     .toContain('etcdserver: no leader')
   expect((await db.get('a', { serializable: true }))?.value).toBe('stale')
+  const late = await open({ endpoints: member.endpoints })
+  expect(await keysOf(late, '', { serializable: true })).toEqual(['a'])
 })
 
 test('an aborted watch throws, and the client keeps its connection', async () => {

@@ -1,5 +1,5 @@
 import { expect, onTestFinished, test, vi } from 'vitest'
-import { ClientError, type Client } from '../../../src/client.ts'
+import { ClientError, type AnyKey, type Client } from '../../../src/client.ts'
 import { etcdError } from '../../../src/server/errors.ts'
 import { freePort } from '../../support/processes/free-port.ts'
 import { answer, mockMember, refuse } from './mock-member.ts'
@@ -64,10 +64,21 @@ test('gives up an update that loses every race', async () => {
   expect(await codeOf(db.update('a', () => ''))).toBe('ERR_CONFLICT')
 })
 
-test.each<[string, (db: Client) => Promise<unknown>]>([
+test.each<[string, (db: Client<AnyKey>) => Promise<unknown>]>([
   ['was aborted', (db) => db.put('a', '', { signal: AbortSignal.abort() })],
   ['a value must be', (db) => db.put('a', 5 as never)],
   ['to delete is empty', (db) => db.delete('', { prefix: true })],
+  ['to delete is empty', (db) => db.delete(Buffer.of(), { prefix: true })],
+  ['needs a namespace', (db) => db.deleteAll()],
+  ['namespace is empty', async (db) => db.namespace('a').namespace('')],
+  ['a key must be', (db) => db.get(['a'] as never)],
+  ['cannot continue', (db) => db.list('a', { sortBy: 'modRevision', limit: 1, after: 'a' })],
+  [
+    'but no "range_end"',
+    (db) => db.raw.auth.roleGrantPermission({ perm: { range_end: 'b' } as never }),
+  ],
+  ['request.physical has the wrong type', (db) => db.raw.kv.compact({ physical: 1 as never })],
+  ['16 hex digits', (db) => db.raw.cluster.memberRemove({ id: '12' })],
   ['lock.token must be', (db) => db.put('a', '', { lock: { key: 'l', token: 0 } })],
   ['as { lock }', (db) => db.delete('a', { key: 'l', token: 1 } as never)],
   ['as { lease }', (db) => db.put('a', '', { id: 1n } as never)],

@@ -1,9 +1,11 @@
 /** Helpers for the tests of `quorate/client`. */
 
-import { expect, onTestFinished } from 'vitest'
+import { expect, onTestFinished, vi } from 'vitest'
 import type {
+  AnyKey,
   Client,
   ClientError,
+  ClientNamespace,
   ConnectOptions,
   HeldLock,
   ListOptions,
@@ -20,7 +22,10 @@ import { PATIENCE_MS } from '../../support/patience.ts'
 /** In seconds. No stall of the machine lets such a lease expire. */
 export const ttl = 36_000
 
-export async function open(options: ConnectOptions, clock = MONOTONIC_CLOCK): Promise<Client> {
+export async function open(
+  options: ConnectOptions<AnyKey>,
+  clock = MONOTONIC_CLOCK,
+): Promise<Client<AnyKey>> {
   const db = await openClient(
     { timeoutMs: PATIENCE_MS, onProblem: () => undefined, ...options },
     clock,
@@ -29,12 +34,21 @@ export async function open(options: ConnectOptions, clock = MONOTONIC_CLOCK): Pr
   return db
 }
 
-/** Makes the calls that the library lacks, such as a compaction. */
+/** Acts on the cluster without the library. */
 export function operator(options: ConnectOptions): EtcdClient {
   const timeouts = { callTimeoutMs: PATIENCE_MS, dialTimeoutMs: PATIENCE_MS }
   const client = new EtcdClient({ ...optionsOfAddress(options), ...timeouts })
   onTestFinished(() => client.close())
   return client
+}
+
+/** Collects the process warnings of this test, each without its list of options. */
+export function captureWarnings(): string[] {
+  const warnings: string[] = []
+  const spy = vi.spyOn(process, 'emitWarning')
+  spy.mockImplementation((text) => void warnings.push(String(text).split(';')[0]!))
+  onTestFinished(() => spy.mockRestore())
+  return warnings
 }
 
 /** Returns "ok", or the error's code. */
@@ -49,7 +63,11 @@ export function aborted(signal: AbortSignal): Promise<void> {
   return new Promise((resolve) => onAbort(signal, resolve))
 }
 
-export async function keysOf(db: Client, prefix: string, options?: ListOptions): Promise<string[]> {
+export async function keysOf<Key = string>(
+  db: ClientNamespace<Key>,
+  prefix: NoInfer<Key>,
+  options?: ListOptions<NoInfer<Key>>,
+): Promise<string[]> {
   const keys: string[] = []
   for await (const { key } of await db.list(prefix, options)) keys.push(key)
   return keys
@@ -65,7 +83,11 @@ export interface Holding extends HeldLock {
 }
 
 /** Resolves once the lock is held. The work ignores its signal. */
-export function take(db: Client, name: string, options: LockOptions = {}): Promise<Holding> {
+export function take(
+  db: ClientNamespace,
+  name: string,
+  options: LockOptions = {},
+): Promise<Holding> {
   const done = deferred()
   onTestFinished(() => done.resolve())
   return new Promise((resolve, reject) => {

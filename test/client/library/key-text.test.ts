@@ -1,0 +1,19 @@
+import { strictEqual } from 'node:assert'
+import { expect, test } from 'vitest'
+import { keyFromText, type Key } from '../../../src/base/key.ts'
+import { keyOf, textOf } from '../../../src/client/library/key-text.ts'
+
+test('turns overlong, truncated and surrogate sequences into text and back', () => {
+  const bytes = [...'\0\x80\x90\xb2\xbf\xc0\xc3\xe0\xed\xf0\xf4\xff']
+  let keys = ['']
+  for (let length = 1; length <= 4; length++) {
+    keys = keys.flatMap((key) => bytes.map((byte) => key + byte))
+    for (const key of keys) strictEqual(keyOf(textOf(key as Key)), key)
+  }
+})
+
+test('keeps the text around a binary byte readable', () => {
+  const text = '\ufeffé\ufffd💩'
+  const key = `${keyFromText(text)}\xe2${keyFromText(text)}` as Key
+  expect([textOf(key), keyOf(textOf(key))]).toEqual([`${text}\udce2${text}`, key])
+})
