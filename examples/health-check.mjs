@@ -2,6 +2,7 @@
 
 import { createServer } from 'node:http'
 import { startServer } from 'quorate'
+// An application that starts no server imports 'quorate-client' instead.
 import { registerService, watchService } from 'quorate/client'
 
 // An in-process server for this example. In your program, use the endpoints of a real one.

@@ -2,6 +2,7 @@
 
 import { once } from 'node:events'
 import { startCluster } from 'quorate'
+// An application that starts no server imports 'quorate-client' instead.
 import { connect } from 'quorate/client'
 
 // An in-process cluster for this example. In your program, use the endpoints of a real one.

@@ -1,6 +1,7 @@
 /** Workers update a shared value one at a time, under a lock. */
 
 import { startServer } from 'quorate'
+// An application that starts no server imports 'quorate-client' instead.
 import { connect } from 'quorate/client'
 
 // An in-process server for this example. In your program, use the endpoints of a real one.

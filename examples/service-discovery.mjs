@@ -1,6 +1,7 @@
 /** Instances register with a lease, so a crashed one drops off the list when its lease expires. */
 
 import { startServer } from 'quorate'
+// An application that starts no server imports 'quorate-client' instead.
 import { connect } from 'quorate/client'
 
 // An in-process server for this example. In your program, use the endpoints of a real one.

@@ -6,6 +6,7 @@
 import { EventEmitter, once } from 'node:events'
 import { createServer } from 'node:http'
 import { startCluster } from 'quorate'
+// An application that starts no server imports 'quorate-client' instead.
 import { connect, registerService, watchConfig, watchService } from 'quorate/client'
 
 /** Opens a shop that sells one item per request. */
