@@ -139,7 +139,7 @@ async function bundleClient() {
     platform: 'node',
     // Some files that the client shares with the server import prom-client, which it does not use.
     treeshake: { moduleSideEffects: false },
-    plugins: [{ name: 'client-codecs', transform: withoutServerCodecs }],
+    plugins: [{ name: 'client-codecs', transform: smallerCodecs }],
   })
   // Short local names make it smaller, and functions keep theirs for stack traces.
   const minify = {
@@ -158,11 +158,17 @@ async function bundleClient() {
   return output
 }
 
-/** Drops the encoders of responses, which would take a user's bundle over the promised 300 kB. */
-function withoutServerCodecs(code, id) {
-  return slashed(id).endsWith('/codec/etcdserverpb.ts')
-    ? code.replace(/^( {4}codec: \{\s*decode: \w+),[^}]*/gm, '$1')
-    : null
+/**
+ * Drops the encoders of responses, and shortens the names of the codecs' inner functions. Both would
+ * take a user's bundle over the promised 300 kB.
+ */
+function smallerCodecs(code, id) {
+  if (!slashed(id).endsWith('/codec/etcdserverpb.ts')) return null
+  const inner = /\b(?:read|write|sizeOf)\w+(?:Request|Response)\b/g
+  const names = [...new Set(code.match(inner))]
+  return code
+    .replace(/^( {4}codec: \{\s*decode: \w+),[^}]*/gm, '$1')
+    .replace(inner, (name) => `pb${names.indexOf(name)}`)
 }
 
 /** Keeps only the native part of classic-level external: its JavaScript is many small files. */
