@@ -24,14 +24,14 @@ import { ClientConnection } from './connection.ts'
 import type { DialOptions } from './dial-options.ts'
 import { Dialler } from './dial.ts'
 import type { Keepalive } from './keepalive.ts'
-import { isAccepted, logIn, type Login } from './login.ts'
+import { isAccepted, logIn, type UserPassword } from './login.ts'
 import { retrying } from './retries.ts'
 import { commandRule, isMemberFailure, isStaleLogin, type CallRule } from './retry-policy.ts'
 import { forwardAborts, onAbort, unlessAborted } from './signals.ts'
 import { stubOf, type Channel, type ServiceMethods, type Stub } from './stubs.ts'
 
 export interface ClientOptions extends DialOptions {
-  readonly user: Login | undefined
+  readonly user: UserPassword | undefined
   /** Limits a unary call and its retries, from when it is first sent. */
   readonly callTimeoutMs: number
   /** Defaults to a ping every 10 seconds. */
@@ -258,7 +258,11 @@ export class EtcdClient implements Channel {
     return connection
   }
 
-  async #logIn(connection: ClientConnection, user: Login, needsLeader: boolean): Promise<void> {
+  async #logIn(
+    connection: ClientConnection,
+    user: UserPassword,
+    needsLeader: boolean,
+  ): Promise<void> {
     const { dialTimeoutMs, callTimeoutMs: timeoutMs } = this.#options
     if (this.#ticket && (await isAccepted(connection, this.#ticket, dialTimeoutMs))) return
     this.#ticket = await logIn(connection, user, { timeoutMs, needsLeader })

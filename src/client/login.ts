@@ -7,14 +7,14 @@ import { isRefusal } from './refusals.ts'
 import { isMemberFailure } from './retry-policy.ts'
 import { startLimit } from './time-limit.ts'
 
-export interface Login {
+export interface UserPassword {
   readonly name: string
   readonly password: string
 }
 
 export async function logIn(
   connection: ClientConnection,
-  user: Login,
+  user: UserPassword,
   options: CallOptions,
 ): Promise<Ticket> {
   const { path, client: codec } = AuthService.authenticate

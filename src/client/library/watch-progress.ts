@@ -6,7 +6,7 @@ import { isTemporary } from '../retry-policy.ts'
 import type { WatchAnswer } from '../watch.ts'
 
 export const PROGRESS_MS = 5000
-/** etcd's gRPC proxy gives itself away by assigning 0 instead. A request for progress can crash it. */
+/** etcd's gRPC proxy reveals itself by assigning 0. In 3.4.16, asking it for progress crashes it. */
 export const CHOSEN_WATCH_ID = 1n
 
 export class WatchProgress {
