@@ -17,10 +17,12 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        # Everything runs on the Node that releases ship, and the quick tests on the oldest one.
+        # Everything runs on the Node that releases ship, and the quick tests on the others.
         include:
           - { os: ubuntu-24.04, node: '24', run: .ci/run }
           - { os: ubuntu-24.04, node: '20.19', run: npm test }
+          - { os: ubuntu-24.04, node: '22', run: npm test }
+          - { os: ubuntu-24.04, node: latest, run: npm test }
           - { os: macos-15, node: '24', run: npm test }
           - { os: windows-2025, node: '24', run: npm test }
     steps:

@@ -21,8 +21,13 @@ jobs:
           # Both simulator runs fail if their schedules miss a rare event.
           - name: simulator profiles
             run: QUORATE_TEST_FACTOR=6 npm run test:slow -- test/sim/profiles
+          # A factor adds the tests named @nightly.
+          - name: thorough unit and process tiers
+            run: QUORATE_TEST_FACTOR=2 npm test
           - name: thorough slow tier
             run: QUORATE_TEST_FACTOR=2 npm run test:slow
+          - name: packages as root
+            run: sudo env "PATH=$PATH" QUORATE_TEST_FACTOR=2 npm run test:slow -- test/release test/docs
           # Each night has new seeds. Those above 100,000 include standbys and reverts.
           - name: simulator
             run: >-
@@ -57,14 +62,15 @@ jobs:
         with:
           node-version: '24'
           cache: npm
-      - if: contains(matrix.run, 'prove')
+      - if: contains(matrix.run, 'prove') || startsWith(matrix.name, 'thorough')
         uses: actions/setup-go@v5
         with:
           go-version: stable
           cache: false
-      # The suites of Kubernetes and etcd run in user namespaces, which Ubuntu restricts.
-      - if: matrix.name == 'Kubernetes' || matrix.name == 'etcd'
-        run: sudo sysctl kernel.apparmor_restrict_unprivileged_userns=0
+      # The tests download etcd and promtool with apt, which needs current package lists.
+      - run: sudo apt-get update
+      # Several suites run in user namespaces, which Ubuntu restricts.
+      - run: sudo sysctl kernel.apparmor_restrict_unprivileged_userns=0
       - run: ${{ matrix.run }}
       - if: failure()
         uses: actions/upload-artifact@v4

@@ -1,7 +1,7 @@
 /** Chaos runs of the process faults, one with TLS and users, and a control that must be caught. */
 
 import { describe, expect, it } from 'vitest'
-import { IS_THOROUGH, TEST_FACTOR } from '../support/test-factor.ts'
+import { TEST_FACTOR } from '../support/test-factor.ts'
 import { expectCorrectRun, shortRun } from './short-run.ts'
 
 describe('real processes under faults', () => {
@@ -9,8 +9,11 @@ describe('real processes under faults', () => {
     'kill-all',
     'stop-leader',
     'lose-lone-leader',
-    ...(IS_THOROUGH ? ['kill-follower', 'stop-follower', 'stop-in-turn', 'catch-up'] : []),
-  ])('the history stays correct under %s', async (name) => {
+    'kill-follower',
+    'stop-follower',
+    'stop-in-turn',
+    'catch-up',
+  ])('the history stays correct under %s @nightly', async (name) => {
     for (let seed = 1; seed <= TEST_FACTOR; seed++) await expectCorrectRun([name], seed)
   })
 

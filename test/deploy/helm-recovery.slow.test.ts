@@ -7,7 +7,6 @@ import { blockIn } from '../docs/pages.ts'
 import { newAuthority, signedBy } from '../support/certificates.ts'
 import { isMissing, suiteName } from '../support/programs/programs.ts'
 import { BUCKET, s3Environment, SeaweedFs, WEED } from '../support/programs/seaweedfs.ts'
-import { IS_THOROUGH } from '../support/test-factor.ts'
 import { untilEventually } from '../support/until.ts'
 import { EVERYTHING } from './chart-values.ts'
 import { issueCertificates, LocalKubernetes, succeeds } from './local-kubernetes.ts'
@@ -87,7 +86,7 @@ describe.skipIf(missing !== undefined)(`the chart${missing ?? ''}`, () => {
     await expectRecovery({ backup: SHARED }, PODS)
   })
 
-  test('undoes a write in maintenance, and the other members join the restored one', async () => {
+  test('undoes a write in maintenance, and the other members join the restored one @nightly', async () => {
     const values = { backup: SHARED }
     const cluster = LocalKubernetes.forTest()
     await cluster.apply(render(values))
@@ -126,7 +125,7 @@ describe.skipIf(missing !== undefined)(`the chart${missing ?? ''}`, () => {
     },
   )
 
-  test.runIf(IS_THOROUGH)('keeps a superseded pod alive, and accepts a claim in it', async () => {
+  test('keeps a superseded pod alive, and accepts a claim in it @nightly', async () => {
     const values = {
       members: 1,
       backup: SHARED,
@@ -165,7 +164,7 @@ describe.skipIf(missing !== undefined)(`the chart${missing ?? ''}`, () => {
     await cluster.ready(pod)
   })
 
-  test('installs a standby of a source with TLS and users', async () => {
+  test('installs a standby of a source with TLS and users @nightly', async () => {
     const authority = newAuthority()
     const { cert, key } = signedBy(authority, 'any', ['quorate', 'source'])
     const secret = { 'ca.crt': authority.cert, 'tls.crt': cert, 'tls.key': key, root: 'a:b' }

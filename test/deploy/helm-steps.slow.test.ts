@@ -10,7 +10,6 @@ import { untilEventually } from '../support/until.ts'
 import { LocalKubernetes } from './local-kubernetes.ts'
 import { CHART, render } from './manifests.ts'
 import { missingTool } from './tools.ts'
-import { IS_THOROUGH } from '../support/test-factor.ts'
 
 const PODS = ['quorate-0', 'quorate-1', 'quorate-2']
 const UPGRADE = { isUpgrade: true }
@@ -40,7 +39,7 @@ describe.skipIf(missing !== undefined)(`an installation${missing ?? ''}`, () => 
   })
   afterAll(() => shop.remove())
 
-  test('keeps out a namesake in another namespace that reaches it through stale DNS', async () => {
+  test('keeps out a namesake in another namespace that reaches it through stale DNS @nightly', async () => {
     const staging = LocalKubernetes.forTest({ namespace: 'staging', subnet: 1 })
     await staging.apply(render({}, { namespace: 'staging' }))
     await staging.exec('quorate-0', 'put', 'color', 'red')
@@ -73,7 +72,7 @@ describe.skipIf(missing !== undefined)(`an installation${missing ?? ''}`, () => 
     expect(await colorIn(shop, 'quorate-2')).toBe('blue\n')
   })
 
-  test('scales down and up again, although the third pod keeps its old volume', async () => {
+  test('scales down and up again, although the third pod keeps its old volume @nightly', async () => {
     const { ID: removed } = (await membersIn(shop)).members.find(({ name }) => name === PODS[2])!
     // The cluster refuses changes until its members have been connected for five seconds.
     const change = (...args: string[]) =>
@@ -107,10 +106,9 @@ describe.skipIf(missing !== undefined)(`an installation${missing ?? ''}`, () => 
 })
 
 // The chart of 0.3.0 had one token for all namespaces.
-describe.for(['0.3.0', LAST_RELEASE] as const)('an installation of %s', (version) => {
+describe.for(['0.3.0', LAST_RELEASE] as const)('an installation of %s @nightly', (version) => {
   const release = findRelease(version)
-  const isDue = IS_THOROUGH || version === LAST_RELEASE
-  test.skipIf(!isDue || missing !== undefined || isMissing(release))(
+  test.skipIf(missing !== undefined || isMissing(release))(
     suiteName('keeps its ID and data in an upgrade', release),
     { timeout: 900_000 },
     async () => {

@@ -17,7 +17,6 @@ import {
 } from '../support/programs/releases.ts'
 import { PACKED_NODE } from './packed-node.ts'
 import { missingScratchRoot, scratchMachines, scratchRoot, type Shell } from './scratch-root.ts'
-import { IS_THOROUGH } from '../support/test-factor.ts'
 
 const BUILD_TIMEOUT_MS = 900_000
 const COLOR = 'quorate get color --print-value-only'
@@ -62,7 +61,7 @@ async function upgrade(shell: Shell): Promise<void> {
   await expectServiceUser(shell)
 }
 
-describe.skipIf(missing !== undefined)(`the Debian package${missing ?? ''}`, () => {
+describe.skipIf(missing !== undefined)(`the Debian package @nightly${missing ?? ''}`, () => {
   beforeAll(() => buildPackages(ROOT, 'new'), BUILD_TIMEOUT_MS)
 
   test('moves to a separate disk, restores a backup there, and reads a private key', async () => {
@@ -127,7 +126,7 @@ describe.skipIf(missing !== undefined)(`the Debian package${missing ?? ''}`, () 
     await expect.poll(() => resume(get), SELDOM).toContain('blue')
   })
 
-  test.runIf(IS_THOROUGH)('starts on a new disk that is mounted at its folder', async () => {
+  test('starts on a new disk that is mounted at its folder', async () => {
     const mount =
       'mkdir /mnt/ssd/lost+found /var/lib/quorate; mount --bind /mnt/ssd /var/lib/quorate'
     const shell = await installed('new', mount)
@@ -144,28 +143,22 @@ describe.skipIf(missing !== undefined)(`the Debian package${missing ?? ''}`, () 
   })
 
   const dynamic = findRelease('0.3.0')
-  describe.skipIf(!IS_THOROUGH || isMissing(dynamic))(
-    suiteName('over a unit with a dynamic user', dynamic),
-    () => {
-      beforeAll(() => buildPackages(builtRelease('0.3.0'), '0.3.0'), BUILD_TIMEOUT_MS)
+  describe.skipIf(isMissing(dynamic))(suiteName('over a unit with a dynamic user', dynamic), () => {
+    beforeAll(() => buildPackages(builtRelease('0.3.0'), '0.3.0'), BUILD_TIMEOUT_MS)
 
-      test('keeps the data and the settings, and leaves the private folder', async () => {
-        const shell = await installed('0.3.0')
-        await upgrade(shell)
-        expect(await shell('realpath /var/{lib,log}/quorate')).toBe(
-          '/var/lib/quorate\n/var/log/quorate\n',
-        )
-      })
+    test('keeps the data and the settings, and leaves the private folder', async () => {
+      const shell = await installed('0.3.0')
+      await upgrade(shell)
+      expect(await shell('realpath /var/{lib,log}/quorate')).toBe(
+        '/var/lib/quorate\n/var/log/quorate\n',
+      )
+    })
 
-      test('keeps using a disk that is mounted in the private folder', async () => {
-        const folder = '/var/lib/private/quorate'
-        const shell = await installed(
-          '0.3.0',
-          `mkdir -p ${folder}; mount --bind /mnt/ssd ${folder}`,
-        )
-        await upgrade(shell)
-        expect(await shell('realpath /var/lib/quorate; ls /mnt/ssd')).toBe(`${folder}\nmember\n`)
-      })
-    },
-  )
+    test('keeps using a disk that is mounted in the private folder', async () => {
+      const folder = '/var/lib/private/quorate'
+      const shell = await installed('0.3.0', `mkdir -p ${folder}; mount --bind /mnt/ssd ${folder}`)
+      await upgrade(shell)
+      expect(await shell('realpath /var/lib/quorate; ls /mnt/ssd')).toBe(`${folder}\nmember\n`)
+    })
+  })
 })

@@ -4,5 +4,5 @@
  */
 export const TEST_FACTOR = Number(process.env['QUORATE_TEST_FACTOR'] ?? 1)
 
-/** A run with a factor also has the cases that take too long for each merge. */
+/** A run with a factor also has the tests named `@nightly`, and all rows of the long tables. */
 export const IS_THOROUGH = TEST_FACTOR > 1

@@ -4,7 +4,6 @@
 
 import { expect, test } from 'vitest'
 import { damageAll, everyCut, flips, raftLog, state, type Subject } from './damaged-stores.ts'
-import { IS_THOROUGH } from '../../support/test-factor.ts'
 
 test('a damaged Raft log is refused', async () => {
   const log = await raftLog(8 * 1024)
@@ -13,17 +12,14 @@ test('a damaged Raft log is refused', async () => {
   expect(sentences.size).toBeGreaterThan(0)
 })
 
-test.runIf(IS_THOROUGH)(
-  'a truncated Raft log opens with everything that its witness saw, or is refused',
-  async () => {
-    const log = await raftLog(8 * 1024, { isMarkerLate: true })
-    const name = [...log.files.keys()].find((file) => /^segment-.*\.log$/.test(file)) ?? ''
-    const { counts } = await damageAll(log, everyCut(log.files, name, 37))
-    expect(counts.wrong).toBe(0)
-    expect(counts.refused).toBeGreaterThan(50)
-    expect(counts.older).toBeGreaterThan(50)
-  },
-)
+test('a truncated Raft log opens with everything that its witness saw, or is refused @nightly', async () => {
+  const log = await raftLog(8 * 1024, { isMarkerLate: true })
+  const name = [...log.files.keys()].find((file) => /^segment-.*\.log$/.test(file)) ?? ''
+  const { counts } = await damageAll(log, everyCut(log.files, name, 37))
+  expect(counts.wrong).toBe(0)
+  expect(counts.refused).toBeGreaterThan(50)
+  expect(counts.older).toBeGreaterThan(50)
+})
 
 test('a damaged state never reads as a different state', async () => {
   const records = await state(300)

@@ -28,8 +28,8 @@ const HOLDER = `
 
 const etcd = findEtcd()
 
-for (const server of ['this server', 'a real etcd'] as const) {
-  const needs = server === 'a real etcd' ? [etcd] : []
+for (const server of ['this server', 'a real etcd @nightly'] as const) {
+  const needs = server === 'this server' ? [] : [etcd]
   const name = suiteName(`the etcd3 client against ${server}`, ...needs)
   describe.skipIf(isMissing(...needs)).concurrent(name, () => {
     const bed = new TestBed()
@@ -38,9 +38,9 @@ for (const server of ['this server', 'a real etcd'] as const) {
     let client: Etcd3
 
     const startNode = async (options?: StartOptions): Promise<RunningServer> =>
-      server === 'a real etcd'
-        ? await bed.startEtcd(programOf(etcd), options)
-        : await bed.startQuorate(options)
+      server === 'this server'
+        ? await bed.startQuorate(options)
+        : await bed.startEtcd(programOf(etcd), options)
     const connect = (clientUrl: string): Etcd3 => {
       const opened = new Etcd3({ hosts: clientUrl })
       clients.push(opened)

@@ -25,8 +25,8 @@ const HELD = /^\w+\/\w+\n\n/m
 const etcd = findEtcd()
 const etcdctl = findEtcdctl()
 
-for (const server of ['this server', 'a real etcd'] as const) {
-  const needs = server === 'a real etcd' ? [etcdctl, etcd] : [etcdctl]
+for (const server of ['this server', 'a real etcd @nightly'] as const) {
+  const needs = server === 'this server' ? [etcdctl] : [etcdctl, etcd]
   const name = suiteName(`etcdctl against ${server}`, ...needs)
   describe.skipIf(isMissing(...needs)).concurrent(name, () => {
     const bed = new TestBed()
@@ -34,7 +34,7 @@ for (const server of ['this server', 'a real etcd'] as const) {
 
     beforeAll(async () => {
       const node =
-        server === 'a real etcd' ? await bed.startEtcd(programOf(etcd)) : await bed.startQuorate()
+        server === 'this server' ? await bed.startQuorate() : await bed.startEtcd(programOf(etcd))
       endpoint = node.endpoint
     })
     afterAll(() => bed.cleanUp())

@@ -108,7 +108,7 @@ describe.concurrent('leases', () => {
     await keeper.stop()
   })
 
-  it('a paused leader neither revokes nor renews a lease when it resumes', async (test) => {
+  it('a paused leader neither revokes nor renews a lease when it resumes @nightly', async (test) => {
     const cluster = await bed.startCluster({ test })
     const old = await cluster.leader()
     const TTL = 5

@@ -42,7 +42,7 @@ async function restart(member: ClusterMember, urls: readonly string[]): Promise<
   await readyToServe(member)
 }
 
-it('switching from http to https loses no write', async (test) => {
+it('switching from http to https loses no write @nightly', async (test) => {
   const cluster = await bed.startCluster({ test })
   const load = await CheckedLoad.start(cluster)
   for (const member of cluster.members) await restart(member, [member.peerUrl, secured(member)])

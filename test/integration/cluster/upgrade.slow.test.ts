@@ -28,11 +28,7 @@ describe.skipIf(isMissing(release, beforeKeptRecords, beforeSchemas))(
   suiteName('a rolling upgrade and back', release, beforeKeptRecords, beforeSchemas),
   () => {
     const bed = new TestBed()
-    beforeAll(() => {
-      builtRelease()
-      builtRelease('0.4.0')
-      builtRelease('0.3.0')
-    })
+    beforeAll(() => void builtRelease())
     afterAll(() => bed.cleanUp())
 
     /** Each member runs a link to its program, so a restart with the same command can change it. */
@@ -93,7 +89,8 @@ describe.skipIf(isMissing(release, beforeKeptRecords, beforeSchemas))(
       }
     })
 
-    it('keeps a deleted key deleted after a step back to 0.4.0 with a saved index', async (test) => {
+    it('keeps a deleted key deleted after a step back to 0.4.0 with a saved index @nightly', async (test) => {
+      builtRelease('0.4.0')
       const { cluster, steps } = await startRelease(test, [], beforeKeptRecords)
       const member = cluster.member(0)
       const put = (key: string) => member.ok('KV.Put', { key: Buffer.from(key) })
@@ -129,7 +126,8 @@ describe.skipIf(isMissing(release, beforeKeptRecords, beforeSchemas))(
       expect(member.output).toMatch(/from-saved-index\W+false/)
     })
 
-    it('names the members that cannot check a schema, until they are upgraded', async (test) => {
+    it('names the members that cannot check a schema, until they are upgraded @nightly', async (test) => {
+      builtRelease('0.3.0')
       const { cluster, steps } = await startRelease(test, [], beforeSchemas)
       const words = ['schema', 'set', '/n', '-', '--endpoints', cluster.member(0).clientUrl]
       for (const [done, { member, replace }] of steps.slice(0, 3).entries()) {

@@ -33,7 +33,10 @@ const PAIRS: readonly (readonly [from: Kind, to: Kind])[] = [
 
 for (const [from, to] of PAIRS) {
   const needs = from === to ? [etcdctl] : [etcdctl, etcd]
-  const name = suiteName(`make-mirror from ${from} to ${to}`, ...needs)
+  const name = suiteName(
+    `make-mirror from ${from} to ${to}${from === to ? '' : ' @nightly'}`,
+    ...needs,
+  )
   describe.skipIf(isMissing(...needs)).concurrent(name, () => {
     const bed = new TestBed()
     afterAll(() => bed.cleanUp())

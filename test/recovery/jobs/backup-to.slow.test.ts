@@ -59,7 +59,7 @@ test.concurrent('a member needs no login for its backup, and never starts over i
   ])
 })
 
-test.concurrent('the backup has the leases and the users that came after its first snapshot', async (test) => {
+test.concurrent('the backup has the leases and the users that came after its first snapshot @nightly', async (test) => {
   const args = ['--backup-to', newRepository(), '--restore-if-empty']
   const member = (await bed.startCluster({ test, size: 1, args })).member(0)
   await saved(member, 1)
@@ -134,7 +134,7 @@ test.concurrent('a new leader continues the backup without a new snapshot', asyn
   ])
 })
 
-test.concurrent('a founder may start for the first time after the others have begun the backup', async (test) => {
+test.concurrent('a founder may start for the first time after the others have begun the backup @nightly', async (test) => {
   const repository = newRepository()
   const cluster = await bed.startCluster({ test })
   await loseVolumes(cluster.members)
@@ -148,7 +148,7 @@ test.concurrent('a founder may start for the first time after the others have be
   expect(await keysOf(late)).toEqual(['a'])
 })
 
-test.concurrent('a stop that cannot save says so, and a restart continues at once', async (test) => {
+test.concurrent('a stop that cannot save says so, and a restart continues at once @nightly', async (test) => {
   const repository = newRepository()
   const member = (
     await bed.startCluster({ test, size: 1, args: ['--backup-to', repository] })
@@ -167,7 +167,7 @@ test.concurrent('a stop that cannot save says so, and a restart continues at onc
   )
 })
 
-test('a backup thread that keeps crashing shows in the metrics, and the server serves on', async () => {
+test('a backup thread that keeps crashing shows in the metrics, and the server serves on @nightly', async () => {
   // Only the build has the thread's file, so it crashes in a server from the sources.
   const server = await start({ dataDir: bed.temporaryDirectory(), backupTo: newRepository() })
   const [clientUrl = ''] = server.endpoints
@@ -235,7 +235,7 @@ test('a standby backs itself up across its promotion, and is then never created 
   await expect(startServer(options)).rejects.toThrow(/may have accepted writes/)
 })
 
-test('a standby that has lost its volume becomes a standby again, and keeps its repository', async () => {
+test('a standby that has lost its volume becomes a standby again, and keeps its repository @nightly', async () => {
   const { startServer } = builtEmbed()
   const source = await stoppedWithTest(startServer())
   const backupTo = newRepository()
@@ -266,7 +266,7 @@ test('a standby that has lost its volume becomes a standby again, and keeps its 
   ])
 })
 
-test('a fenced source does not restore itself, and can follow its successor', async () => {
+test('a fenced source does not restore itself, and can follow its successor @nightly', async () => {
   const { startServer } = builtEmbed()
   const backupTo = newRepository()
   const startEmpty = (options: object) =>

@@ -6,7 +6,6 @@ import { afterAll, expect, test, type TestContext } from 'vitest'
 import type { ClusterMember } from '../../support/processes/cluster-member.ts'
 import { readyToServe } from '../../support/processes/cluster.ts'
 import { TestBed } from '../../support/processes/test-bed.ts'
-import { IS_THOROUGH } from '../../support/test-factor.ts'
 import { untilEventually } from '../../support/until.ts'
 import {
   advisedCommand,
@@ -126,7 +125,7 @@ test.concurrent('a member without its mount writes nothing, also on a new volume
   ])
 })
 
-test.concurrent('the backup moves to a new repository when the operator claims it', async (test) => {
+test.concurrent('the backup moves to a new repository when the operator claims it @nightly', async (test) => {
   const [member, repository] = await startProduction(test)
   for (const name of readdirSync(repository)) rmSync(join(repository, name))
   const revision = await put(member, 'later')
@@ -163,7 +162,7 @@ test.concurrent('staging neither restores from, nor writes to, the repository of
   await comesBackWith(production, ['production'])
 })
 
-test.concurrent('a twin with the same token restores at new addresses, but not while the owner restarts', async (test) => {
+test.concurrent('a twin with the same token restores at new addresses, but not while the owner restarts @nightly', async (test) => {
   const [production, repository] = await startProduction(test)
   const twin = await emptyMember(test)
   twin.launch(flagsOf(twin, 'production', repository))
@@ -178,7 +177,7 @@ test.concurrent('a twin with the same token restores at new addresses, but not w
   expect(await keysOf(twin)).toEqual(['production'])
 })
 
-test.concurrent('a cluster from an old copy of the volume saves nothing, and serves only once it is disarmed', async (test) => {
+test.concurrent('a cluster from an old copy of the volume saves nothing, and serves only once it is disarmed @nightly', async (test) => {
   const [production, repository] = await startProduction(test)
   const copy = await emptyMember(test)
   await production.terminate()
@@ -198,7 +197,7 @@ test.concurrent('a cluster from an old copy of the volume saves nothing, and ser
   expect(await isFenced(copy)).toBe(false)
 })
 
-test.concurrent("a rehearsal with production's flags serves, but does not take its repository", async (test) => {
+test.concurrent("a rehearsal with production's flags serves, but does not take its repository @nightly", async (test) => {
   const [production, repository] = await startProduction(test)
   const rehearsal = await emptyMember(test)
   await restoreInto(rehearsal, repository)
@@ -209,7 +208,7 @@ test.concurrent("a rehearsal with production's flags serves, but does not take i
   await restorable(production)
 })
 
-test.concurrent('production gets its repository back from a rehearsal that ran while it was down', async (test) => {
+test.concurrent('production gets its repository back from a rehearsal that ran while it was down @nightly', async (test) => {
   const [production, repository] = await startProduction(test)
   await production.terminate()
   const rehearsal = await emptyMember(test)
@@ -231,7 +230,7 @@ test.concurrent('production gets its repository back from a rehearsal that ran w
 })
 
 test.concurrent.for(['at a start', 'under a running member'])(
-  'a backup does not go on in an old copy of its folder that appears %s',
+  'a backup does not go on in an old copy of its folder that appears %s @nightly',
   async (when, test) => {
     const [member, repository] = await startProduction(test)
     await member.terminate()
@@ -263,7 +262,7 @@ test.concurrent.for(['at a start', 'under a running member'])(
   },
 )
 
-test.concurrent('a disk that returns after a restore is not served, and the advised restore gets the newer data', async (test) => {
+test.concurrent('a disk that returns after a restore is not served, and the advised restore gets the newer data @nightly', async (test) => {
   const [member] = await startProduction(test)
   const { dataDirectory } = member
   await member.kill9()
@@ -286,7 +285,7 @@ test.concurrent('a disk that returns after a restore is not served, and the advi
   expect(await run(...restore)).toEqual([0, expect.stringContaining('with 2 keys')])
 })
 
-test.concurrent('an undo outlasts the loss of its cluster right after the start', async (test) => {
+test.concurrent('an undo outlasts the loss of its cluster right after the start @nightly', async (test) => {
   const [member, repository] = await startProduction(test)
   const bad = await put(member, 'bad')
   await saved(member, bad)
@@ -322,23 +321,18 @@ test.concurrent('a cluster keeps serving when a fresh copy takes its repository,
   await put(production, 'third')
 })
 
-const thorough = test.runIf(IS_THOROUGH)
-
-thorough.concurrent(
-  'a cluster that has once restored itself serves and backs up a snapshot file',
-  async (test) => {
-    const [member] = await startProduction(test)
-    await comesBackWith(member, ['production'])
-    const file = join(bed.temporaryDirectory(), 'backup.db')
-    await saved(member, await put(member, 'kept'))
-    expect((await run('snapshot', 'save', file, '--endpoints', member.endpoint))[0]).toBe(0)
-    await saved(member, await put(member, 'undone'))
-    await loseVolumes([member])
-    await restoreInto(member, file, '--initial-cluster-token', 'production')
-    member.relaunch()
-    await readyToServe(member)
-    await saved(member, await put(member, 'later'))
-    await restorable(member)
-    await comesBackWith(member, ['kept', 'later', 'production'])
-  },
-)
+test.concurrent('a cluster that has once restored itself serves and backs up a snapshot file @nightly', async (test) => {
+  const [member] = await startProduction(test)
+  await comesBackWith(member, ['production'])
+  const file = join(bed.temporaryDirectory(), 'backup.db')
+  await saved(member, await put(member, 'kept'))
+  expect((await run('snapshot', 'save', file, '--endpoints', member.endpoint))[0]).toBe(0)
+  await saved(member, await put(member, 'undone'))
+  await loseVolumes([member])
+  await restoreInto(member, file, '--initial-cluster-token', 'production')
+  member.relaunch()
+  await readyToServe(member)
+  await saved(member, await put(member, 'later'))
+  await restorable(member)
+  await comesBackWith(member, ['kept', 'later', 'production'])
+})

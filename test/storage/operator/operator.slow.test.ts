@@ -74,13 +74,12 @@ const LAYOUTS: Readonly<Record<string, Layout>> = {
 }
 
 const WAL_DIRS = ['no', 'an inside', 'an outside']
-/** A short run gives each layout one kind of --wal-dir. */
-const CASES = Object.keys(LAYOUTS).flatMap((layout, row) =>
-  WAL_DIRS.filter((_, column) => IS_THOROUGH || column === row % WAL_DIRS.length).map((walDir) => ({
-    layout,
-    walDir,
-  })),
-)
+const CASES = Object.keys(LAYOUTS)
+  .flatMap((layout) => WAL_DIRS.map((walDir) => ({ layout, walDir })))
+  .filter(
+    ({ layout, walDir }) =>
+      IS_THOROUGH || (layout === 'of the last release' && walDir === 'an inside'),
+  )
 
 describe.skipIf(isMissing(etcd, etcdctl, release))(
   suiteName('a data directory in the hands of an operator', etcd, etcdctl, release),

@@ -1,6 +1,6 @@
 import { spawnSync } from 'node:child_process'
 import { expect, test } from 'vitest'
-import { IS_THOROUGH, TEST_FACTOR } from '../../../support/test-factor.ts'
+import { TEST_FACTOR } from '../../../support/test-factor.ts'
 import { RECOVERY_MUTANTS } from './recovery-mutants.ts'
 
 function drills(...flags: string[]): { status: number | null; stdout: string } {
@@ -15,7 +15,7 @@ test('the laws of repositories and restores hold in further drills', () => {
   expect(drills('--from', '2', '--count', `${count}`)).toEqual({ status: 0, stdout })
 })
 
-test.runIf(IS_THOROUGH)('the drills find each known fault of repositories and restores', () => {
+test('the drills find each known fault of repositories and restores @nightly', () => {
   const { status, stdout } = drills('--mutants', '--count', '10')
   for (const { name } of RECOVERY_MUTANTS) expect(stdout).toContain(`${name}: caught by seed`)
   expect(status).toBe(0)
