@@ -497,8 +497,11 @@ describe('the checkpoint', () => {
     const { applier } = await Member.start()
     const checkpoint = applier.checkpoint()
     expect(decodeCheckpoint(encodeCheckpoint(checkpoint))).toEqual(checkpoint)
-    const other = pack({ ...checkpoint, format: 3 as never })
-    expect(decodeCheckpoint(other)).toBeUndefined()
+    const formatsOf = (fields: object): number[] =>
+      [0, 1, 2, 3, 4, 255].filter((format) => decodeCheckpoint(pack({ ...fields, format })))
+    expect(formatsOf(checkpoint)).toEqual([1, 2])
+    const standby = { source: '00000000000000a1', attempt: 0, promotedIndex: 0 }
+    expect(formatsOf({ ...checkpoint, standby })).toEqual([3])
   })
 
   test('later entries do not change a checkpoint', async () => {
