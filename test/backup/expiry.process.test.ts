@@ -16,6 +16,7 @@ import { readPlan } from '../../src/backup/chain/plan-reader.ts'
 import { planRestore } from '../../src/backup/chain/restore-planner.ts'
 import { adoptOldFiles, beginTimeline } from '../../src/backup/timeline-start.ts'
 import { temporaryDirectory } from '../support/storage/storage.ts'
+import { mustSucceed } from '../support/success.ts'
 import { ChainFiles, NINE } from './chain-files.ts'
 import { MemoryStore } from './memory-store.ts'
 import { quorate, startSource } from './recording.ts'
@@ -139,7 +140,7 @@ async function snapshotsUpTo(last: number, scratch: string): Promise<Buffer[]> {
   const snapshots = [EMPTY]
   const path = join(scratch, 'saved.db')
   while (snapshots.length <= last) {
-    await quorate('snapshot', 'save', path, '--endpoints', source.endpoints.join())
+    await mustSucceed(quorate('snapshot', 'save', path, '--endpoints', source.endpoints.join()))
     snapshots.push(readFileSync(path))
     await source.put(`k${snapshots.length}`)
   }

@@ -17,6 +17,7 @@ import { keyOf } from '../../src/mvcc/kv.ts'
 import { recordingLogger } from '../server/support/doubles.ts'
 import { temporaryDirectory } from '../support/storage/storage.ts'
 import { until } from '../support/until.ts'
+import { mustSucceed } from '../support/success.ts'
 import { CHAIN, ChainFiles, NINE } from './chain-files.ts'
 import {
   filesIn,
@@ -32,7 +33,7 @@ const MINUTE = 60_000
 
 async function snapshotOf({ endpoints }: Source): Promise<Buffer> {
   const path = join(await temporaryDirectory(), 'saved.db')
-  await quorate('snapshot', 'save', path, '--endpoints', endpoints.join())
+  await mustSucceed(quorate('snapshot', 'save', path, '--endpoints', endpoints.join()))
   return readFileSync(path)
 }
 

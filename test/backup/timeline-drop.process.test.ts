@@ -12,6 +12,7 @@ import { FolderStore } from '../../src/backup/folder-store.ts'
 import { dropTimelines, planDrop } from '../../src/backup/timeline-drop.ts'
 import { beginTimeline } from '../../src/backup/timeline-start.ts'
 import { temporaryDirectory } from '../support/storage/storage.ts'
+import { mustSucceed } from '../support/success.ts'
 import { CHAIN, ChainFiles, NINE } from './chain-files.ts'
 import { MemoryStore } from './memory-store.ts'
 import { quorate, startSource, tryRestore } from './recording.ts'
@@ -23,7 +24,9 @@ let emptySnapshot: Buffer | undefined
 async function snapshotBytes(): Promise<Buffer> {
   if (emptySnapshot !== undefined) return emptySnapshot
   const path = join(await temporaryDirectory(), 'saved.db')
-  await quorate('snapshot', 'save', path, '--endpoints', (await startSource()).endpoints.join())
+  await mustSucceed(
+    quorate('snapshot', 'save', path, '--endpoints', (await startSource()).endpoints.join()),
+  )
   emptySnapshot = readFileSync(path)
   return emptySnapshot
 }
@@ -79,7 +82,7 @@ describe('backup --drop-history', () => {
     const { folder, store, drop, newest } = await newFolder()
     await addTimeline(store, REHEARSAL, 'restored', 'x')
     expect(await newest()).toBe('revision 2')
-    await drop(2)
+    await mustSucceed(drop(2))
     expect(await newest()).toBe('revision 4')
     await addTimeline(store, CHAIN.clusterId, 'rolled-back', '')
     expect(await newest()).toMatch(/choose --history 1 .* or --history 3 /)
@@ -90,7 +93,7 @@ describe('backup --drop-history', () => {
     const { store, drop, newest } = await newFolder()
     await addTimeline(store, REHEARSAL, 'restored', 'x')
     await addTimeline(store, '00000000000000c3', 'restored', 'yz')
-    await drop(2)
+    await mustSucceed(drop(2))
     expect(await newest()).toBe('revision 3')
   })
 
@@ -108,7 +111,7 @@ describe('backup --drop-history', () => {
   test('can be repeated, and never reaches a later timeline', async () => {
     const { store, drop, newest } = await newFolder()
     await addTimeline(store, REHEARSAL, 'restored', 'x')
-    await drop(2)
+    await mustSucceed(drop(2))
     await addTimeline(store, CHAIN.clusterId, 'damaged', 'abcd')
     expect(await drop(2)).toMatchObject({ code: 0, stdout: 'history 2 has no files left\n' })
     expect(await newest()).toBe('revision 5')

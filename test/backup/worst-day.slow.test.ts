@@ -17,6 +17,7 @@ import { builtEmbed } from '../console/built-embed.ts'
 import { Child } from '../support/processes/child-process.ts'
 import { temporaryDirectory } from '../support/storage/storage.ts'
 import { until } from '../support/until.ts'
+import { mustSucceed } from '../support/success.ts'
 import { ChainFiles } from './chain-files.ts'
 import {
   clientOptions,
@@ -116,7 +117,7 @@ describe('after the server has come back empty', () => {
   test('a plain backup of the same hour does not displace the good one', async () => {
     const [source, folder] = [await startSource(), await temporaryDirectory()]
     for (const key of ['a', 'b']) await source.put(key)
-    await save(source, folder)
+    await mustSucceed(save(source, folder))
     await source.server.clear()
     const saved = await until('a backup', async () => {
       const outcome = await save(source, folder)
@@ -132,11 +133,11 @@ describe('after the server has come back empty', () => {
   test('a plain backup notices it, even if the server has passed the saved revision', async () => {
     const [source, folder] = [await startSource(), await temporaryDirectory()]
     await source.put('old')
-    await save(source, folder)
+    await mustSucceed(save(source, folder))
     await source.server.clear()
     await until('a put', () => source.put('new'))
     await source.put('newer')
-    await save(source, folder)
+    await mustSucceed(save(source, folder))
     expect(await restored(folder)).toContain('choose --history 1')
   })
 
@@ -144,7 +145,7 @@ describe('after the server has come back empty', () => {
     const [source, folder] = [await startSource(), await temporaryDirectory()]
     await (await Recording.start(source, folder)).stop()
     for (const key of ['a', 'b']) await source.put(key)
-    await save(source, folder)
+    await mustSucceed(save(source, folder))
     await source.server.clear()
     await (await Recording.start(source, folder)).stop()
     expect(await restored(folder)).toMatch(CHOICES)
@@ -212,7 +213,7 @@ describe('a wrong clock', () => {
   test('on the restoring machine does not hide the newest state', async () => {
     const [source, folder] = [await startSource(), await temporaryDirectory()]
     const path = join(folder, 'empty')
-    await quorate('snapshot', 'save', path, '--endpoints', source.endpoints.join())
+    await mustSucceed(quorate('snapshot', 'save', path, '--endpoints', source.endpoints.join()))
     const files = new ChainFiles(fastStore(folder), { timeMs: Date.now() - 4 * DAY_MS })
     await files.snapshot(readFileSync(path))
     // The log in between has expired, and the backup's clock is two minutes ahead of this one.

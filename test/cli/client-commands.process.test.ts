@@ -13,6 +13,7 @@ import { parseFlags } from '../../src/cli/flag-forms.ts'
 import { CertificateFolder, signedBy } from '../support/certificates.ts'
 import { freePort } from '../support/processes/free-port.ts'
 import { until } from '../support/until.ts'
+import { mustSucceed } from '../support/success.ts'
 
 interface Ended {
   readonly code: number | undefined
@@ -111,14 +112,14 @@ describe('key commands', () => {
     stdin.mockReturnValue(Readable.from([Buffer.from('from '), Buffer.from('a file')]) as never)
     expect(await ask('put', 'piped')).toEqual(ok('OK\n'))
     expect(await ask('get', 'piped', '--print-value-only')).toEqual(ok('from a file\n'))
-    await run('put', '--endpoints', endpoint, '--', 'dash', '-1')
+    await mustSucceed(run('put', '--endpoints', endpoint, '--', 'dash', '-1'))
     expect((await ask('get', 'dash')).stdout).toBe('dash\n-1\n')
   })
 
   test('a watch prints past and new events until a permanent error', async () => {
     const own = await startServer()
     const [address = ''] = own.endpoints
-    await run('put', 'watched', 'old', '--endpoints', address)
+    await mustSucceed(run('put', 'watched', 'old', '--endpoints', address))
     const stdout = captured(process.stdout)
     const stderr = captured(process.stderr)
     const words = ['watch', 'watch', '--prefix', '--rev', '1', '--prev-kv', '--endpoints', address]
@@ -143,7 +144,8 @@ describe('key commands', () => {
     const own = await startServer({ autoCompactionRetention: '10m' })
     onTestFinished(() => own.stop())
     const [address = ''] = own.endpoints
-    for (const value of ['1', '2', '3']) await run('put', 'a', value, '--endpoints', address)
+    for (const value of ['1', '2', '3'])
+      await mustSucceed(run('put', 'a', value, '--endpoints', address))
     await own.advance(30 * 60_000)
     const { code, stderr } = await run('watch', 'a', '--rev', '2', '--endpoints', address)
     expect({ code, stderr }).toEqual({
@@ -155,7 +157,7 @@ describe('key commands', () => {
 
 describe('connection flags', () => {
   test('flags may come before the command or from the environment', async () => {
-    await ask('put', 'where', 'here')
+    await mustSucceed(ask('put', 'where', 'here'))
     expect(await run(`--endpoints=${endpoint}`, '-w', 'json', 'get', 'where')).toMatchObject({
       stdout: expect.stringMatching(/^\{"header":\{.*"value":"aGVyZQ=="\}\],"count":1\}\n$/),
     })
@@ -292,7 +294,7 @@ describe('connection flags', () => {
 
 describe('forms of flags', () => {
   test('a command is found after its own flags, and never in the value of a shared one', async () => {
-    await ask('put', 'put', 'found')
+    await mustSucceed(ask('put', 'put', 'found'))
     const words = [
       '--user',
       'del',
@@ -308,15 +310,8 @@ describe('forms of flags', () => {
   })
 
   test('words after -- and values of flags stay as they are', async () => {
-    await run(
-      'put',
-      '--endpoints',
-      endpoint,
-      '--user',
-      '--prev-kv=x:y',
-      '--',
-      '-w=a',
-      '--prev-kv=1',
+    await mustSucceed(
+      run('put', '--endpoints', endpoint, '--user', '--prev-kv=x:y', '--', '-w=a', '--prev-kv=1'),
     )
     const read = await run('get', '--endpoints', endpoint, '-w', 'SIMPLE', '--', '-w=a')
     expect(read).toEqual(ok('-w=a\n--prev-kv=1\n'))
@@ -375,7 +370,7 @@ describe('health and status', () => {
     const alone = await startServer({ quotaBackendBytes: 20_000 })
     onTestFinished(() => alone.stop())
     const [address = ''] = alone.endpoints
-    await run('put', 'big', 'x'.repeat(30_000), '--endpoints', address)
+    await mustSucceed(run('put', 'big', 'x'.repeat(30_000), '--endpoints', address))
     const { stderr } = await run('put', 'big', 'x'.repeat(30_000), '--endpoints', address)
     expect(stderr).toContain('space exceeded: compact the history')
     const { code, stdout } = await run('health', '--endpoints', address)

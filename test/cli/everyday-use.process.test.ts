@@ -25,7 +25,7 @@ beforeAll(async () => {
   const hosts = ['127.0.0.1', ...(HAS_IPV6 ? ['[::1]'] : [])]
   const urls = [...hosts.map((host) => `http://${host}:${port}`), `unix://${socket}`]
   await bed.startQuorate({ args: ['--listen-client-urls', urls.join()] })
-  await run('put k v')
+  expect(await run('put k v')).toBe('OK\n')
 })
 afterAll(() => bed.cleanUp())
 
@@ -78,7 +78,7 @@ test.for([
 })
 
 test('a service that DNS cannot find is listed with a note, and as plain text', async () => {
-  await run('put /skydns/local/skydns/db:\u001b[2J/1 {"host":"10.0.0.1"}')
+  expect(await run('put /skydns/local/skydns/db:\u001b[2J/1 {"host":"10.0.0.1"}')).toBe('OK\n')
   expect(await run('service list')).toMatch(
     /^db:<U\+001B>\[2j\/1 10.0.0.1\nquorate: DNS cannot find "db:<U\+001B>\[2j"/,
   )

@@ -18,6 +18,7 @@ import {
   suiteName,
 } from '../support/programs/programs.ts'
 import { TestBed } from '../support/processes/test-bed.ts'
+import { mustSucceed } from '../support/success.ts'
 import { runInProcess } from './in-process.ts'
 
 const ODD_VALUES = { '': 'folder', a: '\xff\0', 'a/b': ' two\nlines\n', '\xfe': '', 'c//d': 'no' }
@@ -125,8 +126,8 @@ function commonTests(): void {
     await putLeased('/from/session', '')
     const { out, err } = await quorate('export', '/from/')
     expect(err).toBe('skipping 1 key with a lease\n')
-    await quorate('apply', '/file/', file('bytes.yml', out), '--yes')
-    await quorate('apply', '/copy/', '--from-prefix', '/from/', '--yes')
+    await mustSucceed(quorate('apply', '/file/', file('bytes.yml', out), '--yes'))
+    await mustSucceed(quorate('apply', '/copy/', '--from-prefix', '/from/', '--yes'))
     expect([await contents('/file/'), await contents('/copy/')]).toEqual([ODD_VALUES, ODD_VALUES])
     expect((await quorate('export', '/from/', '--format', 'json')).err).toContain(
       'JSON cannot hold the key "a"',
@@ -149,7 +150,7 @@ describe('with Quorate', () => {
   commonTests()
 
   test('apply deletes only with --prune, and more than half of a folder only with --force', async () => {
-    await quorate('apply', '/p/', file('all.env', 'a=1\nb=2\nc=3\nd=4\n'), '--yes')
+    await mustSucceed(quorate('apply', '/p/', file('all.env', 'a=1\nb=2\nc=3\nd=4\n'), '--yes'))
     const [empty, cut] = [file('empty.yaml', ''), file('cut.env', 'a=1\n')]
     expect(await quorate('apply', '/p/', cut, '--yes')).toMatchObject({
       code: 0,
@@ -162,9 +163,9 @@ describe('with Quorate', () => {
         expect.stringMatching(/would delete \d of the folder's 4 keys.*--force/),
       ])
     }
-    await quorate('apply', '/p/', file('half.env', 'a=1\nb=2\n'), '--prune', '--yes')
+    await mustSucceed(quorate('apply', '/p/', file('half.env', 'a=1\nb=2\n'), '--prune', '--yes'))
     expect(await contents('/p/')).toEqual({ a: '1', b: '2' })
-    await quorate('apply', '/p/', empty, '--prune', '--force', '--yes')
+    await mustSucceed(quorate('apply', '/p/', empty, '--prune', '--force', '--yes'))
     expect(await contents('/p/')).toEqual({})
   })
 
@@ -206,14 +207,16 @@ describe('with Quorate', () => {
     expect((await quorate('apply', '/j/', list, '--format', 'json', '--yes')).code).toBe(0)
     const map = file('map.json', '{"b": "aGk="}')
     expect((await quorate('diff', '/j/', map, '--format', 'key-list')).err).toContain('JSON list')
-    await quorate('apply', '/j/', map, '--format', 'json', '--yes')
+    await mustSucceed(quorate('apply', '/j/', map, '--format', 'json', '--yes'))
     expect(await contents('/j/')).toEqual({ a: 'aGk=', b: 'aGk=' })
   })
 
   test("--prune leaves a key that the console's old export has, but that looks like a lock", async () => {
     for (const key of ['1767225600000', 'a', 'b', 'gone']) await put(`/old/${key}`, '1')
     const items = ['1767225600000', 'a', 'b'].map((key) => ({ key: `/old/${key}`, value: '1' }))
-    await quorate('apply', '/old/', file('old.json', JSON.stringify(items)), '--prune', '--yes')
+    await mustSucceed(
+      quorate('apply', '/old/', file('old.json', JSON.stringify(items)), '--prune', '--yes'),
+    )
     expect(Object.keys(await contents('/old/'))).toEqual(['1767225600000', 'a', 'b'])
   })
 
@@ -236,7 +239,7 @@ describe('with Quorate', () => {
     expect((await quorate('apply', '/s/', consul, '--profile', 'dev')).err).toContain(
       'needs a YAML',
     )
-    await quorate('apply', '/s/', consul, '--format', 'consul', '--yes')
+    await mustSucceed(quorate('apply', '/s/', consul, '--format', 'consul', '--yes'))
     expect(await contents('/s/')).toEqual({ a: 'null', b: '2', c: 'hi' })
   })
 
@@ -248,7 +251,7 @@ describe('with Quorate', () => {
     }
     symlinkSync('..2026_01_31_09_41_00.123', join(folder, '..data'))
     symlinkSync('..data/config', join(folder, 'config'))
-    await quorate('apply', '/mount/', folder, '--yes')
+    await mustSucceed(quorate('apply', '/mount/', folder, '--yes'))
     symlinkSync('.git/config', join(folder, 'leak'))
     expect((await quorate('apply', '/mount/', folder, '--yes')).err).toContain('the link "leak"')
     expect(await contents('/mount/')).toEqual({ config: 'text' })
@@ -320,7 +323,7 @@ describe('with Quorate', () => {
     expect((await quorate('export', '/d/', '-o', folder)).err).toContain('is not empty')
     mkdirSync(join(folder, '.git'))
     symlinkSync('a/b.bin', join(folder, 'inside'))
-    await quorate('apply', '/d2/', folder, '--yes')
+    await mustSucceed(quorate('apply', '/d2/', folder, '--yes'))
     expect(await contents('/d2/')).toEqual({ ...values, inside: '\xff\0' })
     symlinkSync(file('private', 'secret'), join(folder, 'outside'))
     expect((await quorate('apply', '/d2/', folder, '--yes')).err).toContain(

@@ -11,6 +11,8 @@ import { runInProcess } from './in-process.ts'
 
 const TIME = /\d{4}-\d\d-\d\d \d\d:\d\d:\d\d/g
 
+const FAILED = /exit \w+$/
+
 let server: Server
 
 beforeAll(async () => {
@@ -50,7 +52,7 @@ YYYY-MM-DD hh:mm:ss  2         -     app/level  created debug
 `,
   )
   expect(await run('history a --prefix --user=ann:pw', '', own)).toContain('permission denied')
-  await run('compaction 3 --user=root:pw', '', own)
+  expect(await run('compaction 3 --user=root:pw', '', own)).not.toMatch(FAILED)
   expect(await run('history app/level --user=ann:pw', '', own)).toMatch(
     /set to warn\nthe history before revision 3 is compacted\n$/,
   )
@@ -60,9 +62,9 @@ YYYY-MM-DD hh:mm:ss  2         -     app/level  created debug
 })
 
 test('get --at and history --since divide the changes at a time', async () => {
-  await run('put color blue')
+  expect(await run('put color blue')).not.toMatch(FAILED)
   const time = await moment()
-  await run('put color green')
+  expect(await run('put color green')).not.toMatch(FAILED)
   expect(await run(`get color --at ${time}`)).toBe('color\nblue\n')
   expect(JSON.parse(await run(`history color --since ${time} -w json`))).toEqual({
     ...{ type: 'PUT', key: btoa('color'), value: btoa('green'), prev_value: btoa('blue') },
@@ -77,7 +79,7 @@ test('get --at and history --since divide the changes at a time', async () => {
 test.each(['get k --at', 'history k --since', 'revert k --dry-run --at'])(
   '%s shows the instant that it understood, and warns if the cluster was empty then',
   async (line) => {
-    await run('put k v')
+    expect(await run('put k v')).not.toMatch(FAILED)
     const stderrAt = async (time: string): Promise<string> => {
       const words = [...line.split(' '), time, `--endpoints=${server.endpoints.join()}`]
       return (await runInProcess(words, '', { TZ: 'Asia/Tokyo' })).stderr
@@ -102,7 +104,7 @@ test.each([
 test('history keeps binary, huge and multi-line values on one short line', async () => {
   const long = (port: number): string => `{"name":"${'x'.repeat(99)}","port":${port}}`
   const values = [Buffer.of(0xff, 0), '界'.repeat(300_000), 'a\n\x1b[2J', long(80), long(81)]
-  for (const value of values) await run('put odd', value)
+  for (const value of values) expect(await run('put odd', value)).not.toMatch(FAILED)
   const lines = (await run('history odd')).split('\n').slice(1, -1)
   expect(lines.pop()).toContain('add --full')
   expect(lines.map((line) => line.split(' odd  ')[1])).toEqual([
@@ -116,8 +118,9 @@ test('history keeps binary, huge and multi-line values on one short line', async
 })
 
 test('history masks a secret on a terminal, unless asked, and never in a pipe', async () => {
-  for (const value of ['one', 'two']) await run(`put db/password hunter-${value}`)
-  await run('del db/password')
+  for (const value of ['one', 'two'])
+    expect(await run(`put db/password hunter-${value}`)).not.toMatch(FAILED)
+  expect(await run('del db/password')).not.toMatch(FAILED)
   expect(await run('history db/password')).toContain('hunter-one → hunter-two')
   const { isTTY } = process.stdout
   onTestFinished(() => void (process.stdout.isTTY = isTTY))

@@ -3,6 +3,7 @@
 import { expect, onTestFinished, test, vi } from 'vitest'
 import { RemoteKeys } from '../../src/client/revert/remote-keys.ts'
 import { base64, JsonClient } from '../console/json-client.ts'
+import { mustSucceed } from '../support/success.ts'
 import { useSettingsBed } from './settings-bed.ts'
 
 const { quorate, url } = useSettingsBed()
@@ -14,7 +15,7 @@ async function loseFolder(folder: string, length: number): Promise<number> {
     Array.from({ length }, (_, i) => [`${folder}${i}`, i === 17 ? 'many' : '1']),
   )
   const { header } = JSON.parse((await quorate(`del ${folder} --prefix -w json`)).out)
-  await quorate(`schema set ${folder}* -`, INTEGER)
+  await mustSucceed(quorate(`schema set ${folder}* -`, INTEGER))
   return header.revision - 1
 }
 
@@ -31,7 +32,7 @@ test('revert names a bad value in its dry run, and restores all the other keys',
       'Reverted 299 keys.\nLeft 1 key that would break a schema:\n  /r/17\n',
     ),
   })
-  await quorate('schema delete /r/*')
+  await mustSucceed(quorate('schema delete /r/*'))
   expect((await quorate(`${revert} --yes`)).code).toBe(0)
 })
 

@@ -2,6 +2,7 @@
 
 import { expect, onTestFinished, test } from 'vitest'
 import { useSettingsBed } from './settings-bed.ts'
+import { mustSucceed } from '../support/success.ts'
 
 const { quorate } = useSettingsBed()
 
@@ -25,7 +26,7 @@ const DIFF = `
 `
 
 async function diffOf(before: string, after: string, flags = ''): Promise<string> {
-  await quorate('put /d/k', before)
+  await mustSucceed(quorate('put /d/k', before))
   return (await quorate(`diff /d/ - --format json${flags}`, JSON.stringify({ k: after }))).out
 }
 
@@ -69,7 +70,7 @@ test('--full lists the lines of a new value', async () => {
 })
 
 test('history keeps one line for each change in a pipe, and points to --full', async () => {
-  for (const value of [BEFORE, AFTER]) await quorate('put /h', value)
+  for (const value of [BEFORE, AFTER]) await mustSucceed(quorate('put /h', value))
   const { out, err } = await quorate('history /h')
   expect(out.trimEnd().split('\n')).toHaveLength(3)
   expect(err).toContain('add --full')
@@ -78,7 +79,7 @@ test('history keeps one line for each change in a pipe, and points to --full', a
 
 test('history and revert show a masked diff in color on a terminal', async () => {
   const { header } = JSON.parse((await quorate('put /t -w json', BEFORE)).out)
-  await quorate('put /t', AFTER)
+  await mustSucceed(quorate('put /t', AFTER))
   useTerminal()
   const history = await quorate('history /t')
   const revert = await quorate(`revert /t --rev ${header.revision} --dry-run`)

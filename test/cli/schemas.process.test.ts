@@ -7,6 +7,7 @@ import { EtcdClient } from '../../src/client/etcd-client.ts'
 import { STATUS } from '../../src/rpc/status.ts'
 import { base64, JsonClient } from '../console/json-client.ts'
 import { ROOT } from '../docs/pages.ts'
+import { mustSucceed } from '../support/success.ts'
 import { useSettingsBed, type Printed } from './settings-bed.ts'
 
 const { quorate, url } = useSettingsBed()
@@ -27,8 +28,8 @@ function apply(folder: string, yaml: string, flags = ''): Promise<Printed> {
 }
 
 beforeAll(async () => {
-  await quorate('schema set /c/*/shop/ -', SHOP)
-  await apply('/c/prod/shop/', 'workers: 8\ndb: {port: 1}')
+  await mustSucceed(quorate('schema set /c/*/shop/ -', SHOP))
+  await mustSucceed(apply('/c/prod/shop/', 'workers: 8\ndb: {port: 1}'))
 })
 
 test("a folder's schema stops a typo in diff and apply", async () => {
@@ -62,7 +63,7 @@ test.each([
 
 test('schema check finds a folder that a single put has broken', async () => {
   expect((await quorate('schema check /c/*/shop/')).code).toBe(0)
-  await quorate('put /c/test/shop/workers 1')
+  await mustSucceed(quorate('put /c/test/shop/workers 1'))
   expect(await quorate('schema check /c/*/shop/')).toMatchObject({
     code: 3,
     out: expect.stringContaining('covers 2 folders, with 1 bad one.'),
@@ -78,13 +79,14 @@ test("--schema takes a Helm chart's schema", async () => {
 
 test('a schema on a later page of the response applies too', async () => {
   const large = JSON.stringify({ description: 'x'.repeat(200_000) })
-  for (const pattern of ['/p*/', '/pa*/']) await quorate(`schema set ${pattern} -`, large)
-  await quorate('schema set /page/ -', SHOP)
+  for (const pattern of ['/p*/', '/pa*/'])
+    await mustSucceed(quorate(`schema set ${pattern} -`, large))
+  await mustSucceed(quorate('schema set /page/ -', SHOP))
   expect((await apply('/page/', TYPO)).err).toContain('breaks the schema "/page/"')
 })
 
 test('schema set counts only its own failures, and has a hint if it covers nothing', async () => {
-  await quorate('put /own/a many')
+  await mustSucceed(quorate('put /own/a many'))
   expect(await quorate('schema set /own/* -', '{"type": "integer"}')).toMatchObject({ code: 3 })
   expect(await quorate('schema set /own/** -', '{"type": "string"}')).toMatchObject({
     code: 0,
@@ -94,7 +96,7 @@ test('schema set counts only its own failures, and has a hint if it covers nothi
 })
 
 test('apply and schema check warn of white space around a number', async () => {
-  await quorate('schema set /pad/* -', '{"type": "integer"}')
+  await mustSucceed(quorate('schema set /pad/* -', '{"type": "integer"}'))
   const err = expect.stringMatching(/^Warning: "\/pad\/a" has white space.*\n$/)
   expect(await apply('/pad/', 'a: "8\\n"\nb: 8')).toMatchObject({ code: 0, err })
   expect(await quorate('schema check /pad/*')).toMatchObject({ code: 0, err })

@@ -3,6 +3,7 @@
 import { afterAll, beforeAll } from 'vitest'
 import type { Server } from '../../src/embed.ts'
 import { builtEmbed } from '../console/built-embed.ts'
+import { PATIENT_TIMEOUTS } from '../support/patience.ts'
 import { runInProcess } from './in-process.ts'
 
 export interface Printed {
@@ -26,7 +27,7 @@ export function useSettingsBed(): SettingsBed {
   afterAll(() => server.stop())
   const url = (): string => server.endpoints[0]!
   const quorate = async (line: string, stdin = ''): Promise<Printed> => {
-    const env = { ETCDCTL_ENDPOINTS: url(), NO_COLOR: '', TERM: 'xterm' }
+    const env = { ...PATIENT_TIMEOUTS, ETCDCTL_ENDPOINTS: url(), NO_COLOR: '', TERM: 'xterm' }
     const { code, stdout, stderr } = await runInProcess(line.split(' '), stdin, env)
     return { code, out: stdout.toString(), err: stderr }
   }

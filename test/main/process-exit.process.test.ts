@@ -92,7 +92,8 @@ describe.runIf(hasNamespaces).concurrent(suiteName('as process 1', ...missing), 
     await saved({ name: 'default', clientUrl }, 1)
     const record = join(repository, 'quorate-place.json')
     renameSync(newFifo(), record)
-    await fetch(`${clientUrl}/v3/kv/put`, { method: 'POST', body: '{"key":"YQ=="}' })
+    const put = await fetch(`${clientUrl}/v3/kv/put`, { method: 'POST', body: '{"key":"YQ=="}' })
+    expect(put.status).toBe(200)
     // This waits for the backup to open the record, which then waits for data.
     await using _writer = await open(record, 'w')
     const { code } = await terminateFirst(child)

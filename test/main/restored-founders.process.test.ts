@@ -5,6 +5,7 @@ import { expect, test } from 'vitest'
 import { runInProcess } from '../cli/in-process.ts'
 import { newFolder, run, start } from '../standby/sides.ts'
 import { freePort } from '../support/processes/free-port.ts'
+import { mustSucceed } from '../support/success.ts'
 
 test('a member with other data refuses to start, and joins once it has the same', async () => {
   const folder = newFolder()
@@ -24,14 +25,16 @@ test('a member with other data refuses to start, and joins once it has the same'
   const startRestored = async (name: string, file: string, ...flags: string[]) => {
     const [dataDir, url] = [newFolder(), urls.get(name)!]
     const place = ['--name', name, '--data-dir', dataDir, '--initial-cluster', initialCluster]
-    await runInProcess([
-      'restore',
-      join(folder, file),
-      ...place,
-      ...flags,
-      '--initial-advertise-peer-urls',
-      url,
-    ])
+    await mustSucceed(
+      runInProcess([
+        'restore',
+        join(folder, file),
+        ...place,
+        ...flags,
+        '--initial-advertise-peer-urls',
+        url,
+      ]),
+    )
     return start({
       name,
       dataDir,

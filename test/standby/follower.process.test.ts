@@ -16,6 +16,7 @@ import { PasswordThreads } from '../../src/server/services/auth/password-threads
 import { PATIENCE_MS } from '../support/patience.ts'
 import { until } from '../support/until.ts'
 import { runInProcess } from '../cli/in-process.ts'
+import { mustSucceed } from '../support/success.ts'
 import {
   clientOf,
   expectEqual,
@@ -125,7 +126,7 @@ test("follows when the source turns authentication on, with the source's login",
   )
   await to.ok('Auth.Authenticate', { name: 'root', password: 'secret' })
   const flags = ['--endpoints', source.endpoints.join(), '--user', 'root:secret']
-  await runInProcess(['put', 'b', 'c', ...flags])
+  await mustSucceed(runInProcess(['put', 'b', 'c', ...flags]))
   await until('the put arrives', () => follower.figures.marginRevisions === 3)
 })
 
@@ -197,7 +198,9 @@ test('catches up a standby that returns from an older copy while the source is q
   const source = await start({})
   const dataDir = join(newFolder(), 'standby')
   const older = newFolder()
-  await run(`standby --from ${source.endpoints.join()} --create ${dataDir}`, source)
+  expect(
+    await run(`standby --from ${source.endpoints.join()} --create ${dataDir}`, source),
+  ).toMatch(/^0 /)
   cpSync(dataDir, older, { recursive: true })
   const standby = await start({ dataDir })
   const ports = portsOf(source, standby)

@@ -9,6 +9,7 @@ import { isMissing, serverCommand, suiteName } from '../support/programs/program
 import { builtRelease, findRelease } from '../support/programs/releases.ts'
 import { READY, TestBed } from '../support/processes/test-bed.ts'
 import { until } from '../support/until.ts'
+import { mustSucceed } from '../support/success.ts'
 import { clientOf, expectEqual, newFolder, page, put, run, start } from './sides.ts'
 
 const release = findRelease()
@@ -74,7 +75,7 @@ describe.skipIf(isMissing(release))(suiteName('with the last release', release),
     const launch = (entry: string, ...words: string[]): Child =>
       bed.track(new Child(node, [entry, ...words], { cwd: folder }))
     const create = ['standby', `--from=${source.endpoints.join()}`, '--create=s0.etcd', '--name=s0']
-    await launch(current, ...create, cluster).waitForExit()
+    await mustSucceed(launch(current, ...create, cluster).waitForExit())
     const members: Child[] = []
     for (const [i, entry] of [
       current,

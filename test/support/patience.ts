@@ -11,5 +11,11 @@ export const PATIENT_FLAGS = [
   `--command-timeout=${PATIENCE_MS}ms`,
 ] as const
 
+/** These are variables, so that a server ignores them and a test's own flags override them. */
+export const PATIENT_TIMEOUTS = {
+  ETCDCTL_DIAL_TIMEOUT: `${PATIENCE_MS}ms`,
+  ETCDCTL_COMMAND_TIMEOUT: `${PATIENCE_MS}ms`,
+}
+
 /** For an `expect.poll` that starts a process each time, which would otherwise keep a core busy. */
 export const SELDOM = { interval: 1000 }

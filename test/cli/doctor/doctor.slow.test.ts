@@ -56,7 +56,8 @@ test('doctor explains an alarm, and lists the checks that it could not make', as
   const server = await startServer({ quotaBackendBytes: 1000 })
   onTestFinished(() => server.stop())
   const flags = ['--endpoints', server.endpoints.join(), ...PATIENT_FLAGS]
-  await runInProcess(['put', 'key', 'x'.repeat(2000), ...flags])
+  const put = await runInProcess(['put', 'key', 'x'.repeat(2000), ...flags])
+  expect(put.stderr).toContain('database space exceeded')
   const output = async () => String((await runInProcess(['doctor', ...flags])).stdout)
   await expect.poll(output).toMatch(/^CRITICAL: The NOSPACE alarm is active for \w+\.\n  Writes/)
   expect(await output()).toMatch(/\nNot checked:\n  compaction: .*\n  disk \(/)

@@ -19,6 +19,7 @@ import { temporaryDirectory } from '../../support/storage/storage.ts'
 import { TestBed } from '../../support/processes/test-bed.ts'
 import { Recording, Source } from '../../backup/recording.ts'
 import { runInProcess } from '../in-process.ts'
+import { mustSucceed } from '../../support/success.ts'
 
 /** A cluster with a client for setting the scene. */
 class Scene {
@@ -297,13 +298,13 @@ test("needs the user's permission to read and to write", async () => {
   const scene = await newScene()
   const past = await scene.deletedFolder(3)
   for (const name of ['root', 'none', 'read', 'readwrite']) {
-    await scene.run(`user add ${name}:pw`)
-    await scene.run(`role add ${name}`)
-    await scene.run(`user grant-role ${name} ${name}`)
+    await mustSucceed(scene.run(`user add ${name}:pw`))
+    await mustSucceed(scene.run(`role add ${name}`))
+    await mustSucceed(scene.run(`user grant-role ${name} ${name}`))
     if (name.startsWith('read'))
-      await scene.run(`role grant-permission ${name} ${name} /f/ --prefix`)
+      await mustSucceed(scene.run(`role grant-permission ${name} ${name} /f/ --prefix`))
   }
-  await scene.run('auth enable')
+  await mustSucceed(scene.run('auth enable'))
   const as = async (name: string): Promise<string> =>
     (await scene.run(`revert /f/ --prefix --rev ${past} --yes --user ${name}:pw`)).output
   expect(await as('none')).toBe('Error: etcdserver: permission denied\n')
@@ -322,7 +323,7 @@ test('the recipe in docs/undo.md brings back a folder that was deleted at 9:41',
   setClock('09:30:00')
   await recording.stored(await scene.put('/config/size', '5'))
   setClock('09:41:20')
-  await scene.run('del /config/ --prefix')
+  await mustSucceed(scene.run('del /config/ --prefix'))
   await recording.stored(4)
   setClock('09:50:00')
   onPrompt(async () => 'y\n')
@@ -335,9 +336,9 @@ test('the recipe in docs/undo.md brings back a folder that was deleted at 9:41',
   expect(await values()).toBe('warn\n5\n')
 
   const revision = await scene.put('/config/level', 'lost')
-  await scene.run('del /config/size')
+  await mustSucceed(scene.run('del /config/size'))
   await recording.stored(revision + 1)
-  await scene.run(`compaction ${revision}`)
+  await mustSucceed(scene.run(`compaction ${revision}`))
   expect((await scene.run(revert)).output).toContain('compacted')
   expect((await scene.run(fromBackup.replace('backups', backups))).code).toBe(0)
   expect(await values()).toBe('warn\n5\n')
@@ -347,7 +348,7 @@ test("reverts to one snapshot file, of another cluster's revisions", async () =>
   const scene = await newScene()
   const revision = await scene.deletedFolder(1200)
   const file = join(await temporaryDirectory(), 'saved.db')
-  await scene.run(`snapshot save ${file}`)
+  await mustSucceed(scene.run(`snapshot save ${file}`))
   const other = await newScene({})
   await other.put('/f/extra', '1')
   const line = `revert /f/ --prefix --from ${file}`

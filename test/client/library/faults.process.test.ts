@@ -17,6 +17,7 @@ import { temporaryDirectory } from '../../support/storage/storage.ts'
 import { PATIENCE_MS } from '../../support/patience.ts'
 import { TcpRelay } from '../../support/processes/tcp-relay.ts'
 import { ManualAlarmClock } from '../locks/manual-clock.ts'
+import { mustSucceed } from '../../support/success.ts'
 import { aborted, codeOf, keysOf, open, operator, take, ttl, untilQueued } from './support.ts'
 
 async function setUp(options: ServerOptions = {}) {
@@ -206,7 +207,9 @@ test('tokens rise across a restore that has lost the last holder', async () => {
   const { db, endpoints } = await setUp()
   const folder = await temporaryDirectory()
   const [file, dataDir] = [join(folder, 'backup.db'), join(folder, 'data')]
-  await runInProcess(['snapshot', 'save', file, '--endpoints', endpoints, '--dial-timeout=100s'])
+  await mustSucceed(
+    runInProcess(['snapshot', 'save', file, '--endpoints', endpoints, '--dial-timeout=100s']),
+  )
   const { token } = await take(db, '/l')
   const bump = ['--bump-revision', '1000', '--mark-compacted']
   expect((await runInProcess(['restore', file, '--data-dir', dataDir, ...bump])).code).toBe(0)

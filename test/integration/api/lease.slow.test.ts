@@ -141,8 +141,8 @@ describe.skipIf(isMissing(etcdctl))(suiteName('etcdctl lease', etcdctl), () => {
 
   it('grant, timetolive --keys, list and revoke work', async () => {
     const id = await grant(500)
-    await run(`put --lease=${id} foo1 bar`)
-    await run(`put --lease=${id} foo2 bar`)
+    expect(await run(`put --lease=${id} foo1 bar`)).toBe('OK\n')
+    expect(await run(`put --lease=${id} foo2 bar`)).toBe('OK\n')
     expect(await run(`lease timetolive ${id}`)).toMatch(
       /^lease [0-9a-f]{16} granted with TTL\(500s\), remaining\((4\d\d|500)s\)\n$/,
     )

@@ -174,7 +174,7 @@ describe.skipIf(isMissing(etcdctl))(suiteName('the name in a certificate', etcdc
       'user grant-role client config',
       'auth enable',
     ]) {
-      await run(line)
+      expect(await run(line)).not.toContain('Error')
     }
     expect(await run('put config/color red')).toBe('OK\n')
     expect(await run('put other red')).toMatch(/permission denied/)

@@ -20,6 +20,8 @@ afterAll(() => bed.cleanUp())
 const newRepository = (): string => join(bed.temporaryDirectory(), 'backups')
 const FAILING = 'quorate_job_failing_seconds{name="backup"}'
 
+const SUCCESS = [0, expect.any(String)]
+
 async function run(...args: string[]): Promise<[code: number | null, output: string]> {
   const { result, child } = await bed.runQuorate(args)
   return [result.code, child.output]
@@ -189,7 +191,7 @@ test('a backup continues after a crash of its thread, but does not look healthy 
   const [clientUrl = ''] = (await stoppedWithTest(builtEmbed().startServer(options))).endpoints
   await saved({ name: 'the server', clientUrl }, 1)
   await (await until("the backup's thread", () => thread)).terminate()
-  await run('put', 'key', 'value', '--endpoints', clientUrl)
+  expect(await run('put', 'key', 'value', '--endpoints', clientUrl)).toEqual(SUCCESS)
   await saved({ name: 'the server', clientUrl }, 2)
   // The new thread starts after half a second, and its health is first checked a second later.
   await until('a failure that outlasts the first check', async () => {
@@ -205,7 +207,7 @@ test('an embedded server backs itself up, and restores into an empty folder', as
     stoppedWithTest(startServer({ ...options, dataDir: bed.temporaryDirectory() }))
   const first = await startEmpty()
   const [clientUrl = ''] = first.endpoints
-  await run('put', 'key', 'value', '--endpoints', clientUrl)
+  expect(await run('put', 'key', 'value', '--endpoints', clientUrl)).toEqual(SUCCESS)
   await saved({ name: 'the server', clientUrl }, 2)
   await first.stop()
   const second = await startEmpty()
@@ -222,10 +224,10 @@ test('a standby backs itself up across its promotion, and is then never created 
   const options = { standbyOf: source.endpoints, dataDir, backupTo }
   const standby = await stoppedWithTest(startServer(options))
   const [clientUrl = ''] = standby.endpoints
-  await run('put', 'key', 'copied', '--endpoints', source.endpoints.join())
+  expect(await run('put', 'key', 'copied', '--endpoints', source.endpoints.join())).toEqual(SUCCESS)
   await saved({ name: 'the standby', clientUrl }, 2)
-  await run('promote', '--endpoints', clientUrl)
-  await run('put', 'key', 'own', '--endpoints', clientUrl)
+  expect(await run('promote', '--endpoints', clientUrl)).toEqual(SUCCESS)
+  expect(await run('put', 'key', 'own', '--endpoints', clientUrl)).toEqual(SUCCESS)
   await standby.stop()
   expect(await run('history', 'key', '--from', backupTo)).toEqual([
     0,
@@ -245,7 +247,7 @@ test('a standby that has lost its volume becomes a standby again, and keeps its 
     return { server, name: 'the standby', clientUrl: server.endpoints.join() }
   }
   const first = await startEmpty({ standbyOf: source.endpoints })
-  await run('put', 'key', 'first', '--endpoints', source.endpoints.join())
+  expect(await run('put', 'key', 'first', '--endpoints', source.endpoints.join())).toEqual(SUCCESS)
   await saved(first, 2)
   await first.server.stop()
 
@@ -254,7 +256,7 @@ test('a standby that has lost its volume becomes a standby again, and keeps its 
     /was a standby: check --data-dir, or add --standby-of/,
   )
   const second = await startEmpty({ standbyOf: source.endpoints })
-  await run('put', 'key', 'second', '--endpoints', source.endpoints.join())
+  expect(await run('put', 'key', 'second', '--endpoints', source.endpoints.join())).toEqual(SUCCESS)
   await saved(second, 3)
   expect(await run('put', 'key', 'own', '--endpoints', second.clientUrl)).toEqual([
     1,
@@ -291,8 +293,10 @@ test('a fenced source does not restore itself, and can follow its successor @nig
     0,
     expect.stringContaining('do not start it if its standby has taken over'),
   ])
-  await run('promote', '--release-leases', '--endpoints', standby.endpoints.join())
-  await run('put', 'key', 'value', '--endpoints', standby.endpoints.join())
+  expect(await run('promote', '--release-leases', '--endpoints', standby.endpoints.join())).toEqual(
+    SUCCESS,
+  )
+  expect(await run('put', 'key', 'value', '--endpoints', standby.endpoints.join())).toEqual(SUCCESS)
   const follower = await startEmpty({ standbyOf: standby.endpoints })
   await saved({ name: 'the former source', clientUrl: follower.endpoints.join() }, 2)
 })

@@ -23,6 +23,7 @@ import { DEFAULT_CLUSTER_ID as clusterId } from '../../support/members/default-i
 import { newMemoryServer } from '../../support/members/memory-server.ts'
 import { temporaryDirectory } from '../../support/storage/storage.ts'
 import { until } from '../../support/until.ts'
+import { mustSucceed } from '../../support/success.ts'
 
 const urlOf = (name: string): string => `http://${name}:2380`
 const memberOf = (name: string) => ({ name, peerUrls: [urlOf(name)] })
@@ -245,9 +246,9 @@ test('a member asks which state is meant, if an undo has been restored but not s
   const [repository] = await loggedRepository()
   const restore = async (...flags: string[]) =>
     runInProcess(['restore', repository, '--data-dir', await temporaryDirectory(), ...flags])
-  await restore('--rev', '2')
+  await mustSucceed(restore('--rev', '2'))
   expect(await followAdvice(repository)).toEqual(['1 key', '3 keys'])
-  await restore('--rev', '2', '--copy')
+  await mustSucceed(restore('--rev', '2', '--copy'))
   expect(await outcome({ a: repository })).toEqual(['a', undefined])
 })
 
@@ -288,14 +289,9 @@ test('the commands for the other members name their own folders, and give one cl
 
 test('the revision of an undo outlasts damage to its note', async () => {
   const [repository] = await loggedRepository()
-  await runInProcess([
-    'restore',
-    repository,
-    '--data-dir',
-    await temporaryDirectory(),
-    '--rev',
-    '2',
-  ])
+  await mustSucceed(
+    runInProcess(['restore', repository, '--data-dir', await temporaryDirectory(), '--rev', '2']),
+  )
   truncateSync(
     join(
       repository,

@@ -10,7 +10,7 @@
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { PATIENCE_MS } from '../patience.ts'
+import { PATIENT_TIMEOUTS } from '../patience.ts'
 import { Child } from './child-process.ts'
 import type { ExitResult, SpawnOptions } from './child-process.ts'
 import { ProcessCluster, type ClusterOptions } from './cluster.ts'
@@ -19,12 +19,6 @@ import type { Program } from '../programs/programs.ts'
 import { serverCommand } from '../programs/programs.ts'
 
 export const READY = /ready to serve client requests/
-
-/** These are variables, so that a server ignores them and a test's own flags override them. */
-const PATIENT_TIMEOUTS = {
-  ETCDCTL_DIAL_TIMEOUT: `${PATIENCE_MS}ms`,
-  ETCDCTL_COMMAND_TIMEOUT: `${PATIENCE_MS}ms`,
-}
 
 export interface StartOptions {
   /** Added after the default arguments; a flag given here replaces the default of that name. */

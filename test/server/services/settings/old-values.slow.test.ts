@@ -25,8 +25,10 @@ test.skipIf(isMissing(release))(
     const old = await serverArguments(dataDirectory)
     const child = bed.track(new Child(process.execPath, [programOf(release).path, ...old.args]))
     await child.waitForOutput(READY)
-    await quorate(old.endpoint, 'put quorate/schemas/orders/* v3')
-    await quorate(old.endpoint, 'put quorate/schemas/orders/count {"type":"integer"}')
+    expect(await quorate(old.endpoint, 'put quorate/schemas/orders/* v3')).toMatch(/^0 /)
+    expect(
+      await quorate(old.endpoint, 'put quorate/schemas/orders/count {"type":"integer"}'),
+    ).toMatch(/^0 /)
     await child.stop()
 
     const { endpoint } = await bed.startQuorate({ dataDirectory })
@@ -37,7 +39,7 @@ test.skipIf(isMissing(release))(
     )
     expect(await quorate(endpoint, 'schema check')).toMatch(/^3 the schema "orders\/\*" is invalid/)
 
-    await quorate(endpoint, 'schema delete orders/*')
+    expect(await quorate(endpoint, 'schema delete orders/*')).toMatch(/^0 /)
     expect(await quorate(endpoint, 'doctor')).toMatch(/^0 /)
     expect(await quorate(endpoint, 'schema check')).toMatch(/^0 /)
   },

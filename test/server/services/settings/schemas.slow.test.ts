@@ -30,6 +30,8 @@ beforeAll(async () => {
 })
 afterAll(() => cluster.stop())
 
+const SUCCESS = [0, expect.any(String)]
+
 async function quorate(
   line: string,
   stdin = '',
@@ -42,7 +44,7 @@ async function quorate(
 }
 
 test('setting a schema lists the bad values, and every member then refuses them from any client', async () => {
-  await quorate('put /c/a/workers 0')
+  expect(await quorate('put /c/a/workers 0')).toEqual(SUCCESS)
   expect(await quorate('schema set /c/*/workers -', WORKERS)).toEqual([
     3,
     `Set the schema /c/*/workers.\n${BROKEN}\n/c/*/workers covers 1 key, with 1 bad value.\n`,
@@ -121,7 +123,7 @@ test('a check that takes exponential time fails alone, and the member goes on se
   expect(await Promise.race([slow, client.put('/other', 'x')])).toBeUndefined()
   expect(await slow).toContain('took over 3 s')
   await client.put('/c/a/workers', '6')
-  await quorate('schema delete /slow')
+  expect(await quorate('schema delete /slow')).toEqual(SUCCESS)
   await client.put('/slow', 'x')
 })
 
@@ -169,7 +171,7 @@ test('schema set names a member that is down, which checks the schema once it is
     expect.stringContaining('n3 is unreachable'),
   ])
   await member.restart()
-  await quorate('get /late', '', member.endpoints[0])
+  expect(await quorate('get /late', '', member.endpoints[0])).toEqual(SUCCESS)
   expect(await quorate('put /late 0', '', member.endpoints[0])).toEqual([
     1,
     expect.stringContaining('must be >= 1'),
@@ -179,8 +181,8 @@ test('schema set names a member that is down, which checks the schema once it is
 test('a restored cluster and a promoted standby check the same schemas @nightly', async () => {
   const folder = await temporaryDirectory()
   const [backups, restored] = [join(folder, 'backups'), join(folder, 'restored')]
-  await quorate(`backup ${backups}`)
-  await quorate(`restore ${backups} --data-dir ${restored}`)
+  expect(await quorate(`backup ${backups}`)).toEqual(SUCCESS)
+  expect(await quorate(`restore ${backups} --data-dir ${restored}`)).toEqual(SUCCESS)
   await using copy = await builtEmbed().startServer({ dataDir: restored })
   await using standby = await builtEmbed().startServer({
     dataDir: join(folder, 'standby'),
