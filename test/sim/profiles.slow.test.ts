@@ -12,7 +12,7 @@ import type { ProfileName } from './faults/fault-profiles.ts'
 import { planOf } from './plan.ts'
 import { runPlan } from './run.ts'
 
-/** A run of this many schedules must reach every rare event. */
+/** A run of this many schedules must reach every rare event. A shorter one must reach some. */
 const FULL_RUN = 6
 const DURATION_MS = TEST_FACTOR > 1 ? 300_000 : 180_000
 const SCENARIO_MS = 20_000
@@ -115,6 +115,8 @@ const REACHED: Record<ProfileName, readonly Rare[]> = {
   ],
 }
 
+const allMissed: Rare[] = []
+
 describe.each(Object.keys(REACHED) as ProfileName[])(
   'under the faults of profile %s',
   (profile) => {
@@ -134,8 +136,17 @@ describe.each(Object.keys(REACHED) as ProfileName[])(
       }
     })
 
-    test.runIf(TEST_FACTOR >= FULL_RUN)('the schedules reach their rare events', () => {
-      expect(REACHED[profile].filter((what) => !census.counts.has(what))).toEqual([])
+    test('the schedules reach their rare events', () => {
+      const missed = REACHED[profile].filter((what) => !census.counts.has(what))
+      allMissed.push(...missed)
+      if (TEST_FACTOR >= FULL_RUN) expect(missed).toEqual([])
+      else expect(missed).not.toEqual(REACHED[profile])
     })
   },
 )
+
+test('the profiles together reach most of their rare events', () => {
+  expect(allMissed.length, allMissed.join()).toBeLessThan(
+    0.4 * Object.values(REACHED).flat().length,
+  )
+})
