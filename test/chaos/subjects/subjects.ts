@@ -6,9 +6,9 @@ import { buildSync } from 'esbuild'
 import { Child } from '../../support/processes/child-process.ts'
 import { serverArguments, type TestBed } from '../../support/processes/test-bed.ts'
 import { serverCommand } from '../../support/programs/programs.ts'
-import { until } from '../../support/until.ts'
 import type { Command } from '../ports.ts'
 import type { ProgramOptions, ProgramSettings } from './client-program.ts'
+import { startCommand } from './command-start.ts'
 import { Subject, type SubjectKind } from './subject.ts'
 import { SUBJECT_PREFIX } from './subject-writes.ts'
 
@@ -87,8 +87,8 @@ export class Subjects {
   }
 
   async #startWatch(): Promise<void> {
-    const child = await this.#startCommand(
-      () => ['watch', BUSY_KEY, '--write-out=json'],
+    const child = await startCommand(
+      () => this.#command(['watch', BUSY_KEY, '--write-out=json']),
       /"mod_revision"/,
     )
     const revision = (): number => lastNumber(child, /"mod_revision":(\d+)/g)
@@ -101,7 +101,7 @@ export class Subjects {
     // A command that fails may leave its lock behind, so each takes a new one.
     const lock = (...rest: string[]): string[] => ['lock', `${LOCK_PREFIX}${locks++}`, ...rest]
     const isHeld = new RegExp(`^${LOCK_PREFIX}`, 'm')
-    const holder = await this.#startCommand(() => lock('--ttl', LOCK_TTL_SECONDS), isHeld)
+    const holder = await startCommand(() => this.#command(lock('--ttl', LOCK_TTL_SECONDS)), isHeld)
     const revision = async (): Promise<number> => {
       const child = this.#command(lock('--', 'printenv', 'ETCD_LOCK_REV'))
       await succeeded(child)
@@ -128,18 +128,6 @@ export class Subjects {
     const subject = new Subject(name, child, kind)
     this.all.push(subject)
     return subject
-  }
-
-  /**
-   * Runs a command again until it prints `started`. It keeps its default timeouts, because the
-   * faults test them, and a busy machine can exceed them before any fault.
-   */
-  #startCommand(argsOf: () => readonly string[], started: RegExp): Promise<Child> {
-    return until('a command starts', async () => {
-      const child = this.#command(argsOf())
-      await child.waitForOutput(started)
-      return child
-    })
   }
 
   #command(args: readonly string[], endpoints = this.#options.endpoints): Child {
