@@ -8,7 +8,7 @@ import type { ProcessCluster } from '../support/processes/cluster.ts'
 import type { Request } from '../sim/check/history.ts'
 import type { SeededRandom } from '../support/seeded-random.ts'
 import type { ClusterMember } from '../support/processes/cluster-member.ts'
-import type { ClientRelay } from './edge/client-relay.ts'
+import type { TcpRelay } from '../support/processes/tcp-relay.ts'
 import type { NameServer } from './edge/name-server.ts'
 import type { PeerNetwork } from './network.ts'
 import type { Recorder } from './recorder.ts'
@@ -89,7 +89,7 @@ export interface Site {
   /** Our own clients, as processes. */
   readonly subjects: Subjects
   /** The proxies between the subjects and each founder. */
-  readonly relays: ReadonlyMap<ClusterMember, ClientRelay>
+  readonly relays: ReadonlyMap<ClusterMember, TcpRelay>
   /** The DNS server that `Rig.hasNames` set up. */
   readonly names: NameServer
   /** Returns the volume that `Rig.volume` created for a member. */

@@ -11,7 +11,7 @@ import type { TestBed } from '../support/processes/test-bed.ts'
 import { PeerNetwork } from './network.ts'
 import { ChaosClient, type ClientIdentity } from './client.ts'
 import { CLIENT_NAME, PEER_NAME, PROXY_ADDRESS, RELAY_ADDRESSES } from './edge/addresses.ts'
-import { ClientRelay } from './edge/client-relay.ts'
+import { TcpRelay } from '../support/processes/tcp-relay.ts'
 import { NameServer } from './edge/name-server.ts'
 import type { Command, DataVolume, Rig, Site } from './ports.ts'
 import type { Recorder } from './recorder.ts'
@@ -33,7 +33,7 @@ export interface SiteOptions {
 
 export class ChaosSite implements Site {
   readonly network: PeerNetwork
-  readonly relays = new Map<ClusterMember, ClientRelay>()
+  readonly relays = new Map<ClusterMember, TcpRelay>()
   readonly #security: Security | undefined
   readonly #volumes = new Map<string, DataVolume>()
   readonly #options: SiteOptions
@@ -170,7 +170,8 @@ export class ChaosSite implements Site {
     const port = await freePort()
     const hosts = RELAY_ADDRESSES.slice(0, this.#options.nodes)
     for (const [n, host] of hosts.entries()) {
-      const relay = await ClientRelay.start({ host, port }, this.cluster.ports[n]!.client)
+      const { client } = this.cluster.ports[n]!
+      const relay = await TcpRelay.start(() => client, { host, port })
       this.relays.set(this.cluster.member(n), relay)
     }
     const scheme = this.#security === undefined ? 'http' : 'https'

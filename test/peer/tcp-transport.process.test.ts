@@ -222,7 +222,7 @@ describe('the handshake', () => {
   test('dialing is retried until it succeeds, and the failure is logged once', async () => {
     const a = await world.join(A)
     world.setPeers(a, [B])
-    await eventually(() => world.proxy(A, B).accepted > 6)
+    await eventually(() => world.proxy(A, B).connections > 6)
     expect(a.log.lines.map(({ message }) => message)).toEqual(['failed to connect to a peer'])
     const b = await world.join(B)
     world.setPeers(b, [A])
@@ -230,8 +230,8 @@ describe('the handshake', () => {
     expect(a.log.of('peer became active')).toHaveLength(1)
     world.cut(A, B)
     await eventually(() => a.transport.activeSinceMs(B) === undefined)
-    const count = world.proxy(A, B).accepted
-    await eventually(() => world.proxy(A, B).accepted > count + 6)
+    const count = world.proxy(A, B).connections
+    await eventually(() => world.proxy(A, B).connections > count + 6)
     const inactive = 'peer became inactive (message send to peer failed)'
     expect(a.log.of(inactive)).toHaveLength(1)
     expect(a.log.of('failed to connect to a peer')).toHaveLength(2)
@@ -288,7 +288,7 @@ describe('the handshake', () => {
     const b = await world.join(B, { clusterId: 'eeeeeeeeeeeeeeee' })
     world.setPeers(a, [B])
     world.setPeers(b, [A])
-    await eventually(() => world.proxy(A, B).accepted > 6)
+    await eventually(() => world.proxy(A, B).connections > 6)
     for (const member of [a, b] as TcpMember[]) {
       expect(member.log.of('refused a peer connection')).toHaveLength(1)
       const [failure] = member.log.of('failed to connect to a peer')
@@ -352,25 +352,25 @@ describe("a peer's URLs", () => {
     await eventually(() => b.events.messages.length === 1)
     expect(a.transport.activeSinceMs(B)).toBe(sinceMs)
     expect(proxy.openCount).toBeGreaterThan(0)
-    const { accepted } = proxy
-    proxy.set('cut')
+    const accepted = proxy.connections
+    proxy.cut()
     await eventually(() => a.transport.activeSinceMs(B) === undefined)
     await connected(a, b)
     a.transport.send([heartbeat(A, B, 2)])
     await eventually(() => b.events.messages.length === 2)
-    expect(proxy.accepted).toBe(accepted)
+    expect(proxy.connections).toBe(accepted)
   })
 })
 
 describe('a connection', () => {
   test('a connection is closed at both ends when it goes silent', async () => {
     const [a, b] = await pair(world)
-    world.proxy(A, B).set('silent')
+    world.proxy(A, B).freeze()
     await eventually(() => a.transport.activeSinceMs(B) === undefined)
     await eventually(() => b.transport.activeSinceMs(A) === undefined)
     await eventually(() => a.events.unreachable.length > 0)
-    world.proxy(A, B).set('cut')
-    world.proxy(A, B).set('open')
+    world.proxy(A, B).cut()
+    world.proxy(A, B).heal()
     await connected(a, b)
   })
 
@@ -563,7 +563,7 @@ describe('the bulk stream', () => {
   test('stays bounded when the receiver does not read', async () => {
     world = new TcpWorld({ bulkQueue: { messages: 1000, bytes: 4 * 1024 * 1024 } })
     const [a, b] = await pair(world)
-    world.proxy(A, B).set('silent')
+    world.proxy(A, B).freeze()
     for (let i = 0; i < 200; i++) {
       a.transport.send([append(A, B, i, 1024 * 1024)])
       await turns(1)
@@ -713,7 +713,7 @@ describe('snapshots', () => {
     async function* records() {
       yield* recordBatches(2, 100)
       await eventually(() => (b.events.snapshots[0]?.records.length ?? 0) === 20)
-      world.proxy(A, B).set('silent')
+      world.proxy(A, B).freeze()
       yield* recordBatches(2, 100)
     }
     expect(await a.transport.sendSnapshot(B, outgoing(A, B, records()))).toBe(false)

@@ -7,7 +7,7 @@ import { isolate } from '../network-faults.ts'
 import type { Disturbance, Fault, Site, Undo } from '../ports.ts'
 import { followerOf, leaderOf, othersThan } from '../targets.ts'
 import { DEAD_ADDRESS } from './addresses.ts'
-import { openBlackHole } from './black-hole.ts'
+import { openBlackHole, swallowRelay } from './black-hole.ts'
 import { needsMountNamespace } from './name-server.ts'
 
 const EVERY_SIZE = [1, 3] as const
@@ -24,7 +24,7 @@ function undoAll(undos: readonly Undo[]): Undo {
 }
 
 async function swallowSubjects({ relays }: Site): Promise<Disturbance> {
-  const undos = await Promise.all([...relays.values()].map((relay) => relay.blackHole()))
+  const undos = await Promise.all([...relays.values()].map(swallowRelay))
   return { touches: { subjects: true }, undo: undoAll(undos) }
 }
 
@@ -34,14 +34,14 @@ async function swallowMember(site: Site, draws: SeededRandom): Promise<Disturban
   const { touches, undo } = isolate(site, victim, { type: 'hold' })
   const undos = [undo, await site.network.swallowConnectsTo(victim.name)]
   const relay = site.relays.get(victim)
-  if (relay !== undefined) undos.push(await relay.blackHole())
+  if (relay !== undefined) undos.push(await swallowRelay(relay))
   return { touches, undo: undoAll(undos) }
 }
 
 /** Closes the connections of members and subjects, so that all must look their names up again. */
 function forceLookups({ network, relays }: Site): void {
   network.cutAll()
-  for (const relay of relays.values()) relay.cut()
+  for (const relay of relays.values()) relay.hangUp()
 }
 
 function slowNames(site: Site): Promise<Disturbance> {
@@ -54,7 +54,7 @@ function slowNames(site: Site): Promise<Disturbance> {
 async function deadAddress(site: Site): Promise<Disturbance> {
   const { cluster, relays, names } = site
   const ports = new Set(cluster.ports.map(({ peer }) => peer))
-  for (const { address } of relays.values()) ports.add(address.port)
+  for (const { listensAt } of relays.values()) ports.add(listensAt.port)
   const undos = await Promise.all(
     [...ports].map((port) => openBlackHole({ host: DEAD_ADDRESS, port })),
   )

@@ -7,6 +7,7 @@
 import { once } from 'node:events'
 import { connect, type Server } from 'node:net'
 import { Worker } from 'node:worker_threads'
+import type { TcpRelay } from '../../support/processes/tcp-relay.ts'
 import type { Undo } from '../ports.ts'
 
 export interface ListenAddress {
@@ -44,5 +45,15 @@ export async function swallowConnects(server: Server, address: ListenAddress): P
   return async () => {
     await closeHole()
     await once(server.listen(address), 'listening')
+  }
+}
+
+/** Nothing arrives in either direction, not even a new connection or the end of an old one. */
+export async function swallowRelay(relay: TcpRelay): Promise<Undo> {
+  relay.freeze()
+  const listenAgain = await swallowConnects(relay.server, relay.listensAt)
+  return () => {
+    relay.heal()
+    return listenAgain()
   }
 }

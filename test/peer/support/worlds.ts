@@ -7,7 +7,7 @@ import { TcpTransport, type PeerTls } from '../../../src/peer/tcp-transport.ts'
 import type { Clock, Logger, LogFields, Random } from '../../../src/base/ports.ts'
 import type { MemberId } from '../../../src/raft/types.ts'
 import { NO_OBSERVER } from './no-observer.ts'
-import { Proxy } from './proxy.ts'
+import { TcpRelay } from '../../support/processes/tcp-relay.ts'
 import { Recorder } from './recorder.ts'
 
 export const A = 'aaaaaaaaaaaaaaa1'
@@ -119,7 +119,7 @@ export class TcpWorld implements World {
   readonly #tls: PeerTls | undefined
   readonly #ports = new Map<MemberId, number>()
   readonly #transports: Transport[] = []
-  readonly #proxies = new Map<string, Proxy>()
+  readonly #proxies = new Map<string, TcpRelay>()
   readonly #direct = new Set<string>()
 
   /** With `tls`, members use these settings unless they have their own. */
@@ -186,37 +186,35 @@ export class TcpWorld implements World {
 
   #routeOf(from: MemberId, to: MemberId): string {
     const isDirect = this.#direct.has(`${from}>${to}`)
-    return isDirect
-      ? this.urlOf(to)
-      : this.proxy(from, to).url.replace(/^http:/, `${this.#scheme}:`)
+    return isDirect ? this.urlOf(to) : `${this.#scheme}://${this.proxy(from, to).address}`
   }
 
   get #scheme(): string {
     return this.#tls === undefined ? 'http' : 'https'
   }
 
-  proxy(from: MemberId, to: MemberId): Proxy {
-    return this.#proxies.get(`${from}>${to}`) as Proxy
+  proxy(from: MemberId, to: MemberId): TcpRelay {
+    return this.#proxies.get(`${from}>${to}`) as TcpRelay
   }
 
   cut(from: MemberId, to: MemberId): void {
-    this.proxy(from, to).set('cut')
+    this.proxy(from, to).cut()
   }
 
   heal(from: MemberId, to: MemberId): void {
-    this.proxy(from, to).set('open')
+    this.proxy(from, to).heal()
   }
 
   async close(): Promise<void> {
     await Promise.all(this.#transports.map((transport) => transport.stop()))
-    await Promise.all([...this.#proxies.values()].map((proxy) => proxy.close()))
+    for (const proxy of this.#proxies.values()) proxy.close()
   }
 
   async #addProxy(from: MemberId, to: MemberId): Promise<void> {
     const name = `${from}>${to}`
     if (from === to || this.#proxies.has(name)) return
     // Port 1 refuses connections, for a member that has not joined.
-    this.#proxies.set(name, await Proxy.listen(() => this.#ports.get(to) ?? 1))
+    this.#proxies.set(name, await TcpRelay.start(() => this.#ports.get(to) ?? 1))
   }
 }
 

@@ -1,28 +1,38 @@
-/** A TCP relay on loopback that counts its connections and can freeze, as a stopped process does. */
+/** A TCP relay on loopback that counts its connections, and that a test can cut or freeze. */
 
 import { once } from 'node:events'
 import { connect, createServer, type AddressInfo, type Socket } from 'node:net'
 
 export class TcpRelay {
-  readonly #server = createServer({ noDelay: true }, (socket) => this.#relay(socket))
-  readonly #sockets = new Set<Socket>()
-  #targetPort: number
+  readonly server = createServer({ noDelay: true }, (socket) => this.#relay(socket))
+  /** Maps each socket to the one that gets its bytes. */
+  readonly #sinks = new Map<Socket, Socket>()
+  #listensAt = { host: '', port: 0 }
+  #targetPort: () => number
   #connections = 0
-  #isFrozen = false
+  #state: 'open' | 'cut' | 'frozen' = 'open'
 
-  private constructor(targetPort: number) {
+  private constructor(targetPort: () => number) {
     this.#targetPort = targetPort
   }
 
-  /** `target` is a URL on 127.0.0.1. */
-  static async start(target: string): Promise<TcpRelay> {
-    const relay = new TcpRelay(Number(new URL(target).port))
-    await once(relay.#server.listen(0, '127.0.0.1'), 'listening')
+  /** `target` is a URL on 127.0.0.1, or returns a port there for each new connection. */
+  static async start(
+    target: string | (() => number),
+    at = { host: '127.0.0.1', port: 0 },
+  ): Promise<TcpRelay> {
+    const relay = new TcpRelay(typeof target === 'string' ? () => portOf(target) : target)
+    await once(relay.server.listen(at), 'listening')
+    relay.#listensAt = { host: at.host, port: (relay.server.address() as AddressInfo).port }
     return relay
   }
 
+  get listensAt(): { readonly host: string; readonly port: number } {
+    return this.#listensAt
+  }
+
   get address(): string {
-    return `127.0.0.1:${(this.#server.address() as AddressInfo).port}`
+    return `${this.#listensAt.host}:${this.#listensAt.port}`
   }
 
   /** The number of connections accepted so far. */
@@ -30,34 +40,80 @@ export class TcpRelay {
     return this.#connections
   }
 
-  /** Closes all connections, and sends new ones to another target, as a load balancer does. */
-  redirect(target: string): void {
-    this.#targetPort = Number(new URL(target).port)
-    for (const socket of this.#sockets) socket.destroy()
+  get openCount(): number {
+    return this.#sinks.size / 2
   }
 
-  /** Keeps connections open and accepts new ones, but passes nothing on. */
+  /** Closes all connections, and sends new ones to another target, as a load balancer does. */
+  redirect(target: string): void {
+    this.#targetPort = () => portOf(target)
+    this.#closeAll()
+  }
+
+  /** Closes all connections, unless the relay is frozen. */
+  hangUp(): void {
+    if (this.#state !== 'frozen') this.#closeAll()
+  }
+
+  /** Closes all connections, and each new one. */
+  cut(): void {
+    this.#state = 'cut'
+    this.#closeAll()
+  }
+
+  /** Keeps connections open and accepts new ones, but passes nothing on, as a stopped process does. */
   freeze(): void {
-    this.#isFrozen = true
-    for (const socket of this.#sockets) socket.unpipe()
+    this.#state = 'frozen'
+    for (const source of this.#sinks.keys()) source.unpipe()
+  }
+
+  /** Undoes `cut` and `freeze`. */
+  heal(): void {
+    if (this.#state === 'open') return
+    this.#state = 'open'
+    for (const [source, sink] of this.#sinks) {
+      if (source.destroyed) this.#passClose(source, sink)
+      else source.pipe(sink)
+    }
+  }
+
+  close(): void {
+    this.server.close()
+    this.#closeAll()
   }
 
   [Symbol.dispose](): void {
-    this.#server.close()
-    for (const socket of this.#sockets) socket.destroy()
+    this.close()
   }
 
   #relay(client: Socket): void {
     this.#connections++
-    const server = connect({ port: this.#targetPort, host: '127.0.0.1', noDelay: true })
+    if (this.#state === 'cut') return void client.destroy()
+    const server = connect({ port: this.#targetPort(), host: '127.0.0.1', noDelay: true })
     this.#forward(client, server)
     this.#forward(server, client)
   }
 
-  #forward(from: Socket, to: Socket): void {
-    this.#sockets.add(from)
-    from.on('error', () => this.#isFrozen || to.destroy())
-    from.once('close', () => this.#sockets.delete(from))
-    if (!this.#isFrozen) from.pipe(to)
+  #forward(source: Socket, sink: Socket): void {
+    this.#sinks.set(source, sink)
+    source.on('error', () => undefined)
+    source.once('close', () => this.#state === 'frozen' || this.#passClose(source, sink))
+    if (this.#state === 'open') source.pipe(sink)
   }
+
+  /** Only an orderly close waits for the bytes in flight. */
+  #passClose(source: Socket, sink: Socket): void {
+    this.#sinks.delete(source)
+    if (source.errored) sink.destroy()
+    else sink.destroySoon()
+  }
+
+  #closeAll(): void {
+    for (const socket of this.#sinks.keys()) socket.destroy()
+    this.#sinks.clear()
+  }
+}
+
+function portOf(url: string): number {
+  return Number(new URL(url).port)
 }
