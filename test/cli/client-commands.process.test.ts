@@ -370,7 +370,9 @@ describe('health and status', () => {
     const alone = await startServer({ quotaBackendBytes: 20_000 })
     onTestFinished(() => alone.stop())
     const [address = ''] = alone.endpoints
-    await mustSucceed(run('put', 'big', 'x'.repeat(30_000), '--endpoints', address))
+    expect(await run('put', 'big', 'x'.repeat(30_000), '--endpoints', address)).toMatchObject({
+      code: 1,
+    })
     const { stderr } = await run('put', 'big', 'x'.repeat(30_000), '--endpoints', address)
     expect(stderr).toContain('space exceeded: compact the history')
     const { code, stdout } = await run('health', '--endpoints', address)

@@ -214,9 +214,9 @@ describe('with Quorate', () => {
   test("--prune leaves a key that the console's old export has, but that looks like a lock", async () => {
     for (const key of ['1767225600000', 'a', 'b', 'gone']) await put(`/old/${key}`, '1')
     const items = ['1767225600000', 'a', 'b'].map((key) => ({ key: `/old/${key}`, value: '1' }))
-    await mustSucceed(
-      quorate('apply', '/old/', file('old.json', JSON.stringify(items)), '--prune', '--yes'),
-    )
+    expect(
+      await quorate('apply', '/old/', file('old.json', JSON.stringify(items)), '--prune', '--yes'),
+    ).toMatchObject({ code: 3 })
     expect(Object.keys(await contents('/old/'))).toEqual(['1767225600000', 'a', 'b'])
   })
 
