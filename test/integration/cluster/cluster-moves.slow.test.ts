@@ -31,7 +31,7 @@ async function move(cluster: ProcessCluster, member: ClusterMember): Promise<voi
 }
 
 describe.concurrent('a member', () => {
-  it('catches up with a leader that has moved while it was down', async (test) => {
+  it('catches up with a leader that has moved while it was down @nightly', async (test) => {
     const cluster = await bed.startCluster({ test })
     const [away, moved, third] = [cluster.member(0), cluster.member(1), cluster.member(2)]
     await away.terminate()

@@ -32,7 +32,7 @@ describe('a rolling restart by SIGTERM', () => {
   // Long enough that no member campaigns by itself, however busy the machine is.
   const ELECTION_TIMEOUT_MS = 5000
 
-  it('the leader restarts last and transfers leadership before it exits, and writes continue', async (test) => {
+  it('the leader restarts last and transfers leadership before it exits, and writes continue @nightly', async (test) => {
     const cluster = await bed.startCluster({
       test,
       args: ['--election-timeout', String(ELECTION_TIMEOUT_MS)],

@@ -70,7 +70,7 @@ async function codeFor(member: ClusterMember, certificates: ClientCertificates):
   return result.ok ? 0 : result.code
 }
 
-it('rotating certificates, CAs and revocation lists breaks no connection', async (test) => {
+it('rotating certificates, CAs and revocation lists breaks no connection @nightly', async (test) => {
   const certificates = new CertificateFolder()
   test.onTestFinished(() => certificates.remove())
   const crlFile = certificates.write('revoked.crl', revocationList())

@@ -33,15 +33,12 @@ const PAIRS: readonly (readonly [from: Kind, to: Kind])[] = [
 
 for (const [from, to] of PAIRS) {
   const needs = from === to ? [etcdctl] : [etcdctl, etcd]
-  const name = suiteName(
-    `make-mirror from ${from} to ${to}${from === to ? '' : ' @nightly'}`,
-    ...needs,
-  )
+  const name = suiteName(`make-mirror from ${from} to ${to}`, ...needs)
   describe.skipIf(isMissing(...needs)).concurrent(name, () => {
     const bed = new TestBed()
     afterAll(() => bed.cleanUp())
 
-    it('copies the existing keys page by page, and then every change in order', async () => {
+    it('copies the existing keys page by page, and then every change in order @nightly', async () => {
       const { source, destination } = await startPair(bed, from, to)
       await seed(source)
       const changes = watchAll(bed, destination)
