@@ -38,8 +38,8 @@ function projectsOf(tier: Tier) {
 export default defineConfig({
   test: {
     globalSetup: ['scripts/test-setup.mjs', 'test/support/scratch.ts'],
-    // Many tests wait for clocks and processes, so run one more worker than there are cores.
-    maxWorkers: availableParallelism() + 1,
+    // Many tests wait for clocks and processes, so run two more workers than there are cores.
+    maxWorkers: availableParallelism() + 2,
     // A name given with -t replaces this pattern, so it can choose a nightly test.
     ...(!IS_THOROUGH && { testNamePattern: /^(?!.*@nightly)/s }),
     projects: TIERS.flatMap(projectsOf),
