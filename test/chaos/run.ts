@@ -11,6 +11,7 @@ import type { History } from '../sim/check/history.ts'
 import { PATIENCE_MS } from '../support/patience.ts'
 import { SeededRandom } from '../support/seeded-random.ts'
 import { TestBed } from '../support/processes/test-bed.ts'
+import { until } from '../support/until.ts'
 import { writeBallast } from './edge/ballast.ts'
 import { complaints, finalHistory, historySoFar } from './final-states.ts'
 import { Referee, type AppliedFault } from './laws/referee.ts'
@@ -61,6 +62,7 @@ export interface RunResult {
 
 const CLIENTS = 60
 const PER_SECOND = 900
+const WARM_UP_WRITES = 50
 const WARM_UP_MS = 1000
 const WARM_UP_MOST_MS = 4000
 /** The load keeps its full rate for this long after the faults begin, and after they end. */
@@ -194,6 +196,8 @@ class Run {
 
   /** Waits until the load is high enough, or seems unlikely to get there. */
   async #warmUp(): Promise<number> {
+    // A fault needs writes to lose, however busy the machine is.
+    await until('the first writes', () => this.#recorder.counts.acknowledged >= WARM_UP_WRITES)
     const endAt = this.#recorder.now + WARM_UP_MOST_MS
     await elapse(WARM_UP_MS)
     while (this.#recorder.rate < this.#plan.minLoad && this.#recorder.now < endAt) await elapse(50)

@@ -28,6 +28,5 @@ export async function expectCorrectRun(
 ): Promise<void> {
   const result = await shortRun(names, seed, options)
   expect(result.judgement.isGood, sentences(result)).toBe(true)
-  expect(result.acknowledged).toBeGreaterThan(20)
   expect(result.watchEvents).toBeGreaterThan(20)
 }
