@@ -80,8 +80,6 @@ export abstract class RaftState {
   /** The snapshot that this member has accepted but not installed yet. */
   offer: SnapshotOffer | undefined
 
-  /** The index that this follower has last acknowledged in this term. */
-  acceptedIndex = 0
   /** The leader has entries, a commit index or a probe to send. */
   appendsDue = false
   /** The leader has delayed sending its commit index to some follower. */
@@ -192,17 +190,8 @@ export abstract class RaftState {
   /** Tells a leader that the log matches its own up to `index`. */
   accept(to: MemberId, index: number): void {
     const { id, term } = this
-    this.acceptedIndex = index
-    this.send({
-      type: 'MsgAppResp',
-      from: id,
-      to,
-      term,
-      index,
-      reject: false,
-      rejectHint: 0,
-      logTerm: 0,
-    })
+    const nothing = { reject: false, rejectHint: 0, logTerm: 0 }
+    this.send({ type: 'MsgAppResp', from: id, to, term, index, ...nothing })
   }
 
   protected reset(term: number): void {
@@ -214,7 +203,6 @@ export abstract class RaftState {
     this.heartbeatElapsed = 0
     const { electionTicks } = this.config
     this.electionTimeout = electionTicks + this.#random.below(electionTicks)
-    this.acceptedIndex = 0
     this.appendsDue = false
     this.hasDelayedCommit = false
     this.pendingConfIndex = 0
