@@ -79,7 +79,7 @@ function methodOf(test: TestServer, path: string): Method {
 }
 
 /** One call of any kind, with encoded messages. A request still arrives after its timeout. */
-class SimCall implements Pick<OutgoingCall, 'send' | 'end' | 'expire' | 'answers'> {
+class SimCall implements Pick<OutgoingCall, 'send' | 'end' | 'expire' | 'renewLogin' | 'answers'> {
   readonly #world: World
   readonly #route: Route
   readonly #path: string
@@ -121,6 +121,11 @@ class SimCall implements Pick<OutgoingCall, 'send' | 'end' | 'expire' | 'answers
   }
 
   end(): void {
+    return undefined
+  }
+
+  /** This client has no password. */
+  renewLogin(): void {
     return undefined
   }
 

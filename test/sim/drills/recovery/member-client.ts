@@ -41,7 +41,10 @@ export class MemberClient extends EtcdClient {
 
 type Reply = Uint8Array | CallError | 'end'
 
-class DirectCall implements Pick<OutgoingCall, 'send' | 'end' | 'expire' | 'answers'> {
+class DirectCall implements Pick<
+  OutgoingCall,
+  'send' | 'end' | 'expire' | 'renewLogin' | 'answers'
+> {
   readonly #connection: Connection
   readonly #method: Method
   readonly #caller: Caller
@@ -65,6 +68,11 @@ class DirectCall implements Pick<OutgoingCall, 'send' | 'end' | 'expire' | 'answ
   }
 
   end(): void {
+    return undefined
+  }
+
+  /** This client has no password. */
+  renewLogin(): void {
     return undefined
   }
 
