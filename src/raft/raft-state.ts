@@ -80,6 +80,8 @@ export abstract class RaftState {
   /** The snapshot that this member has accepted but not installed yet. */
   offer: SnapshotOffer | undefined
 
+  /** The index that this follower has last acknowledged in this term. */
+  acceptedIndex = 0
   /** The leader has entries, a commit index or a probe to send. */
   appendsDue = false
   /** The leader has delayed sending its commit index to some follower. */
@@ -190,6 +192,7 @@ export abstract class RaftState {
   /** Tells a leader that the log matches its own up to `index`. */
   accept(to: MemberId, index: number): void {
     const { id, term } = this
+    this.acceptedIndex = index
     const nothing = { reject: false, rejectHint: 0, logTerm: 0 }
     this.send({ type: 'MsgAppResp', from: id, to, term, index, ...nothing })
   }
@@ -203,6 +206,7 @@ export abstract class RaftState {
     this.heartbeatElapsed = 0
     const { electionTicks } = this.config
     this.electionTimeout = electionTicks + this.#random.below(electionTicks)
+    this.acceptedIndex = 0
     this.appendsDue = false
     this.hasDelayedCommit = false
     this.pendingConfIndex = 0

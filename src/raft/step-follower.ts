@@ -21,8 +21,12 @@ export function onAppend(raft: RaftState, message: MsgApp): void {
     reject(raft, message)
     return
   }
-  raft.commitTo(Math.min(message.commit, matched))
-  raft.accept(message.from, matched)
+  const commit = Math.min(message.commit, matched)
+  // A bare commit index needs no response. If the last one was lost, the leader asks again.
+  const isBareCommit =
+    message.entries.length === 0 && commit > log.committed && matched === raft.acceptedIndex
+  raft.commitTo(commit)
+  if (!isBareCommit) raft.accept(message.from, matched)
 }
 
 /**

@@ -2,7 +2,7 @@
 
 import { describe, expect, test } from 'vitest'
 import type { Message, MsgApp, Ready } from '../../src/raft/types.ts'
-import { accepted, become, drain, memberWith } from './paper-member.ts'
+import { accepted, append, become, drain, entry, memberWith } from './paper-member.ts'
 import { bytes } from '../support/bytes.ts'
 import { encodeConfChange } from './support/member.ts'
 import type { Member, Options } from './support/member.ts'
@@ -35,6 +35,26 @@ describe('the commit index', () => {
     const { raw } = leader()
     expect(told(raw.ready())).toEqual(['2', '3'])
     expect(raw.hasDelayedCommit).toBe(false)
+  })
+
+  test('a follower does not acknowledge a bare commit index, unless the leader asks again', () => {
+    const member = memberWith([1])
+    const responsesTo = (message: Message): Message[] => {
+      member.raw.step(message)
+      return drain(member)
+    }
+    expect(responsesTo(append(2, 1, 1, [entry(2, 2)]))).toMatchObject([{ index: 2 }])
+    expect(responsesTo(append(2, 2, 2, [], 2))).toEqual([])
+    expect(member.raw.committed).toBe(2)
+    expect(responsesTo(append(2, 2, 2, [], 2))).toMatchObject([{ index: 2 }])
+  })
+
+  test("a follower acknowledges a new leader's bare commit index", () => {
+    const member = memberWith([1])
+    member.raw.step(append(2, 1, 1, [entry(2, 2)]))
+    drain(member)
+    member.raw.step(append(3, 2, 2, [], 2))
+    expect(drain(member)).toMatchObject([{ type: 'MsgAppResp', term: 3, index: 2 }])
   })
 
   test('the leader may delay the commit index until sendDelayedCommit()', () => {
