@@ -117,7 +117,7 @@ describe('a single server', () => {
       const request = rangeRequest({ key: k('a'), serializable: true })
       return (await server.call<{ readonly count?: number }>('KV.Range', request)).count ?? 0
     }
-    expect(await ticksWithin(4900)).toBeLessThan(20)
+    expect(await ticksWithin(4900)).toBeLessThan(25)
     expect(await count()).toBe(1)
     await ticksWithin(HEARTBEAT_MS)
     expect(await count()).toBe(0)

@@ -6,7 +6,7 @@
  *   0 magic 'QDM1'   4 CRC-32 of the rest   8 sequence (u64)   16 last index (u64)
  *   24 checksum of that block
  *
- * It is written a few milliseconds after the blocks are synced, without a sync, and nothing waits
+ * It is written after the blocks are synced, at most every 10 ms, without a sync, and nothing waits
  * for it. Invariant: it may lag the log (after a kill or power loss) but is never ahead of it.
  */
 
@@ -22,7 +22,7 @@ const BYTES = 28
 const CHECKED_FROM = 8
 
 /** Writing the mark after every block added a tenth to a single client's put latency. */
-const DELAY_MS = 10
+const INTERVAL_MS = 10
 
 export interface DurableMark {
   readonly sequence: number
@@ -52,6 +52,7 @@ export class DurableMarker {
   #next: DurableMark | undefined
   #timer: NodeJS.Timeout | undefined
   #writing: Promise<void> | undefined
+  #writtenMs = -Infinity
 
   private constructor(file: OverwritableFile, onError: (error: Error) => void) {
     this.#file = file
@@ -88,8 +89,11 @@ export class DurableMarker {
   }
 
   #schedule(): void {
-    if (this.#writing !== undefined) return
-    this.#timer ??= setTimeout(() => void this.#write(), DELAY_MS)
+    if (this.#writing !== undefined || this.#timer !== undefined) return
+    // A timer would wake a lightly loaded member once more for each write.
+    const waitMs = this.#writtenMs + INTERVAL_MS - performance.now()
+    if (waitMs > 0) this.#timer = setTimeout(() => void this.#write(), Math.ceil(waitMs))
+    else void this.#write()
   }
 
   #write(): Promise<void> {
@@ -98,6 +102,7 @@ export class DurableMarker {
     this.#timer = undefined
     if (mark === undefined) return Promise.resolve()
     this.#encode(mark)
+    this.#writtenMs = performance.now()
     this.#writing = new Promise((resolve) => {
       this.#file.rewrite(this.#bytes, (error) => {
         if (error !== null) this.#onError(error)

@@ -21,8 +21,8 @@ const FLUSH_BYTES = 128 * 1024
  */
 const BATCH_BYTES_MAX = 1024 * 1024
 const BATCH_WRITES_MAX = 1024
-/** A batch is also written once the oldest write has waited this long, as in etcd. */
-const FLUSH_DELAY_MS = 100
+/** A batch is also written after this time. Nothing waits for it: the Raft log has the writes. */
+const FLUSH_DELAY_MS = 500
 
 export interface RecordFlusherPorts {
   readonly failStop: FailStop
