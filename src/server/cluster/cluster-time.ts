@@ -68,10 +68,18 @@ export class ClusterTime {
     this.#correct(others.ids.length)
   }
 
+  /** Runs on every heartbeat, so it builds no list. */
+  #isContradicted(ownMs: number): boolean {
+    for (const { offsetMs = ownMs } of this.#readings.values())
+      if (Math.abs(offsetMs - ownMs) >= SKEW_MIN_MS) return true
+    return false
+  }
+
   /** Moves the time just far enough that no majority is ahead of it or behind it. */
   #correct(otherCount: number): void {
     const { clock, wallMs, logger } = this.#ports
     const ownMs = wallMs() - clock.nowMs()
+    if (this.#correctionMs === 0 && !this.#isContradicted(ownMs)) return
     const leads = [...this.#readings.values()]
       .flatMap(({ offsetMs }) => (offsetMs === undefined ? [] : [offsetMs - ownMs]))
       .toSorted((a, b) => a - b)
