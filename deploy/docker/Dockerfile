@@ -11,6 +11,11 @@ RUN npm ci --ignore-scripts \
     && npm run build \
     && npm pack --ignore-scripts --pack-destination /tmp \
     && npm install --global --prefix /opt/quorate --ignore-scripts /tmp/quorate-*.tgz
+# The archive's launcher saves the server a restart.
+RUN rm /opt/quorate/bin/quorate \
+    && install deploy/archive/quorate /opt/quorate/bin/quorate \
+    && ln -s /usr/local/bin/node /opt/quorate/lib/node \
+    && ln -s node_modules/quorate/dist /opt/quorate/lib/dist
 
 FROM node:24-slim
 COPY --from=build /opt/quorate /opt/quorate

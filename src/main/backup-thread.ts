@@ -32,6 +32,7 @@ export interface BackedUpMember {
   readonly asked: Config
   /** Undefined for a member in memory. */
   readonly memberFolder: string | undefined
+  readonly ownsProcess: boolean
 }
 
 export function threadedBackupJobs(
@@ -39,7 +40,7 @@ export function threadedBackupJobs(
   settings: BackupSettings,
   logger: Logger,
 ): SupervisedJob[] {
-  const { server, config, asked, memberFolder } = member
+  const { server, config, asked, memberFolder, ownsProcess } = member
   const accept = localPort(server, logger)
   const files = {
     memoryPath: memberFolder && join(memberFolder, MEMORY_FILE),
@@ -52,7 +53,7 @@ export function threadedBackupJobs(
     logger,
     tailBytes: config.memory.backupTailBytes,
     ...identitySettingsOf(config, asked),
-    start: (calls) => startThread({ settings, ...files }, calls, accept),
+    start: (calls) => startThread({ settings, ownsProcess, ...files }, calls, accept),
   })
 }
 

@@ -30,6 +30,7 @@ export interface ThreadData {
   readonly memoryPath: string | undefined
   readonly scratchFolder: string
   readonly memory: MemoryBudget
+  readonly ownsProcess: boolean
   /** Carries the calls to the member. */
   readonly memberPort: MessagePort
   /** Carries the calls from the member. */
@@ -46,7 +47,7 @@ async function serve(data: ThreadData): Promise<void> {
     Atomics.notify(data.pulse, 0)
   }
   beat()
-  paceGarbageCollection(data.memory.garbageBytes)
+  if (data.ownsProcess) paceGarbageCollection(data.memory)
   parentPort?.on('message', beat)
   await rm(scratchFolder, { recursive: true, force: true })
   const store =

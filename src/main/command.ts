@@ -1,15 +1,24 @@
 /** The program behind `quorate`: runs a client command or a server, and loads only that one. */
 
 import { inFlags, runCommand } from '../cli/commands.ts'
-import { guardExit } from './process-exit.ts'
+
+const PRESETS = '_QUORATE_PRESETS'
 
 /** Resolves with the exit code of a client command, or with undefined if there was none. */
 export async function main(): Promise<number | undefined> {
   const words = inFlags(process.argv.slice(2))
-  guardExit()
+  const presets = takePresets()
   const exitCode = await runCommand(words)
   if (exitCode !== undefined) return exitCode
   const { runServerCommand } = await import('./server-command.ts')
-  await runServerCommand(words)
+  await runServerCommand(words, presets)
   return undefined
+}
+
+/** Removes the variables that the launcher has set, so that a command's child does not inherit them. */
+function takePresets(): Record<string, string | undefined> {
+  const names = process.env[PRESETS]?.split(' ') ?? []
+  const presets = Object.fromEntries(names.map((name) => [name, process.env[name]]))
+  for (const name of [PRESETS, ...names]) Reflect.deleteProperty(process.env, name)
+  return presets
 }

@@ -13,6 +13,13 @@ if (major > 20 || (major === 20 && minor >= 19)) {
 }
 
 async function run(): Promise<void> {
+  // As a container's first process, it loses every signal until this has run.
+  const { guardExit } = await import('./process-exit.ts')
+  guardExit()
+  const { setFlagsFromString } = await import('node:v8')
+  // The flag has sized this thread's heap. It would also override the limits of other threads, and
+  // before Node 24 it would make V8 reject code that was compiled with another size.
+  setFlagsFromString('--max-old-space-size=0')
   const { loadCompiled } = await import('./compiled-code.ts')
   const cache = loadCompiled(new URL('./command.js', import.meta.url))
   const { main } = await import('./command.ts')

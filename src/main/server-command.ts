@@ -11,16 +11,23 @@ import type { Logger } from '../base/ports.ts'
 import { handleOutputErrors } from '../cli/output-errors.ts'
 import { parseCommandLine, type Config } from '../config/config.ts'
 import { EXPOSED, exposedUrls } from '../config/exposure.ts'
+import { heapLimitBytes } from '../config/heap-limit.ts'
 import { BUDGET_BYTES_MIN, type MemoryBudget } from '../config/memory-budget.ts'
 import { enlargeThreadPool } from '../config/thread-pool.ts'
+import { HeapFullError } from '../server/heap-check.ts'
 import type { Log } from '../server/monitoring/logger.ts'
 import { notifySystemd } from '../server/monitoring/readiness.ts'
 import { firstSteps } from './first-steps.ts'
 import { paceGarbageCollection } from './garbage-pacer.ts'
-import { relaunchWithSettings, spareCompilerMemory } from './memory-settings.ts'
+import { missingSettings, spareCompilerMemory, type Environment } from './memory-settings.ts'
+import { hasPreloads, prepareRelaunch } from './relaunch.ts'
 import { Shutdown } from './shutdown.ts'
 
-export async function runServerCommand(words: readonly string[]): Promise<void> {
+/** `presets` are the variables that the launcher has set. */
+export async function runServerCommand(
+  words: readonly string[],
+  presets: Environment,
+): Promise<void> {
   let hasReadPipe = false
   const parsed = parseCommandLine(words, process.env, (path) => {
     const bytes = readFileSync(path)
@@ -36,14 +43,26 @@ export async function runServerCommand(words: readonly string[]): Promise<void> 
       fail(parsed.message, parsed.exitCode)
       return
     case 'run': {
-      if (!hasReadPipe) relaunchWithSettings(parsed.config.memory)
-      enlargeThreadPool(process.env)
+      const relaunch = hasReadPipe ? undefined : relaunchFor(parsed.config.memory, presets)
+      if (relaunch !== undefined && !hasPreloads(process.env, process.execArgv)) {
+        // A signal that has arrived must reach its listener first.
+        await new Promise((resolve) => setImmediate(resolve))
+        relaunch()
+      }
+      enlargeThreadPool()
       const log = await openServerLog(parsed.config)
       if (log === undefined) return
       for (const warning of parsed.warnings) log.logger('server').warn(warning)
-      await runServer(parsed.config, log)
+      await runServer(parsed.config, log, relaunch)
     }
   }
+}
+
+function relaunchFor(budget: MemoryBudget, presets: Environment): (() => void) | undefined {
+  const { env, execArgv } = process
+  const missing = missingSettings(env, presets, execArgv, budget, heapLimitBytes())
+  if (Object.keys(missing).length === 0) return undefined
+  return prepareRelaunch({ ...env, ...presets, ...missing })
 }
 
 const MORE_HELP = `Without a command, quorate runs a server.
@@ -87,8 +106,11 @@ async function openServerLog(config: Config): Promise<Log | undefined> {
   return undefined
 }
 
-/** Resolves when the server is serving. Exits the process if it cannot start. */
-async function runServer(config: Config, log: Log): Promise<void> {
+/**
+ * Resolves when the server is serving. Exits the process if it cannot start. A `relaunch` that was
+ * put off for the sake of preloaded modules takes place only if the keys need its larger heap.
+ */
+async function runServer(config: Config, log: Log, relaunch?: () => void): Promise<void> {
   // Only this user may read the files that are created from here on, including LevelDB's.
   process.umask(0o077)
   const logger = log.logger('server')
@@ -102,16 +124,20 @@ async function runServer(config: Config, log: Log): Promise<void> {
   process.on('uncaughtException', (error) => exit('server stopped: unexpected error', error))
   process.on('unhandledRejection', (error) => exit('server stopped: unexpected error', error))
   logMemoryBudget(config.memory, logger)
-  paceGarbageCollection(config.memory.garbageBytes)
+  paceGarbageCollection(config.memory)
   const shutdown = new Shutdown(log, [...config.logOutputs, ...config.auth.auditOutputs])
   const { RunningServer } = await import('./running-server.ts')
   const started = await RunningServer.start(config, log, {
-    onFatal: (error) => exit(error.message),
+    onFatal: (error) => {
+      if (error instanceof HeapFullError) relaunch?.()
+      exit(error.message)
+    },
     onRemoved: () => shutdown.begin(),
   })
   if (!started.ok) return exit(started.message)
+  if (started.server.server.isKeyMemoryFull) relaunch?.()
   shutdown.server = started.server
-  spareCompilerMemory(config.memory.totalBytes)
+  spareCompilerMemory(config.memory)
   notifySystemd(process.env, logger)
   const { config: bound, server } = started.server
   const urls = exposedUrls(bound, server.isAuthEnabled)

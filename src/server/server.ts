@@ -86,6 +86,10 @@ export class MemberServer {
     return this.#parts.applier.auth.enabled
   }
 
+  get isKeyMemoryFull(): boolean {
+    return this.#parts.keyMemory.isFull
+  }
+
   /** Resolves when the member has a leader, has replayed its log, and has published its URLs. */
   async start(): Promise<void> {
     const { consensus, startup, figures, stateGuard, upkeep } = this.#parts

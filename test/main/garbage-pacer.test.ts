@@ -3,16 +3,22 @@ import { GarbagePacer } from '../../src/main/garbage-pacer.ts'
 
 const MIB = 2 ** 20
 
-/** Allocates for ten seconds. `kept` is the share of the garbage that survives a scavenge. */
-function run(mibPerSecond: number, { boundMib = 96, heapMib = 16, kept = 0, scavengeMs = 1 } = {}) {
+/**
+ * Allocates for a minute. `kept` is the share of the garbage that survives a scavenge, and V8 runs one
+ * by itself at `semiMib`.
+ */
+function run(mibPerSecond: number, { boundMib = 96, heapMib = 16, kept = 0, semiMib = 128 } = {}) {
   const pacer = new GarbagePacer(boundMib * MIB)
-  pacer.scavengeMs = scavengeMs
-  const seen = { scavenge: 0, full: 0, peakMib: 0 }
-  let [young, old] = [0, 0]
-  for (let ms = 0; ms < 10_000; ms += 4) {
+  const seen = { looks: 0, scavenge: 0, full: 0, peakMib: 0 }
+  let [young, old, dueMs] = [0, 0, 0]
+  for (let ms = 0; ms < 60_000; ms += 4) {
     young += mibPerSecond / 250
     seen.peakMib = Math.max(seen.peakMib, young + old)
+    if (young >= semiMib) [young, old] = [0, old + kept * young]
+    if (ms < dueMs) continue
+    seen.looks++
     const collection = pacer.onLook((heapMib + old + young) * MIB, heapMib * MIB, ms)
+    dueMs = ms + pacer.pauseMs
     if (collection === undefined) continue
     seen[collection]++
     ;[young, old] = [0, collection === 'full' ? 0 : old + kept * young]
@@ -20,36 +26,26 @@ function run(mibPerSecond: number, { boundMib = 96, heapMib = 16, kept = 0, scav
   return { ...seen, percent: pacer.growingPercent }
 }
 
-test('an idle member collects nothing', () => {
-  expect(run(0)).toEqual({ scavenge: 0, full: 0, peakMib: 0, percent: 0 })
+test('an idle member is looked at once a second', () => {
+  expect(run(0).looks).toBeLessThan(70)
 })
 
-test('a light load leaves little garbage, however large the budget is', () => {
-  expect(run(5).peakMib).toBeLessThan(4)
-  expect(run(5, { kept: 1 }).peakMib).toBeLessThan(16)
+test('a light load gets no forced collection, and changes no flag', () => {
+  expect(run(2, { semiMib: 16 })).toMatchObject({ scavenge: 0, full: 0, percent: 0 })
 })
 
-test('a heavy load gets at most five scavenges a second, and no full GC without survivors', () => {
-  expect(run(100).scavenge).toBeLessThanOrEqual(50)
+test('a heavy load stays within the bound, and gets no full GC without survivors', () => {
+  expect(run(100).peakMib).toBeLessThan(96)
   expect(run(100).full).toBe(0)
 })
 
-test('slow scavenges take at most 1% of the time, unless the bound forces them', () => {
-  expect(run(20, { scavengeMs: 10 }).scavenge).toBeLessThanOrEqual(10)
-  expect(run(20, { scavengeMs: 10, boundMib: 8 }).peakMib).toBeLessThan(8)
+test('survivors get a full GC', () => {
+  expect(run(100, { kept: 1 }).peakMib).toBeLessThan(2 * 96)
+  expect(run(100, { boundMib: 8, kept: 1 }).peakMib).toBeLessThan(24)
 })
 
 test('only a heavy load lets a small heap grow by the bound', () => {
   expect([run(100).percent, run(5).percent]).toEqual([600, 0])
-})
-
-test('a small bound holds under a heavy load', () => {
-  expect(run(100, { boundMib: 8, kept: 1 }).peakMib).toBeLessThan(16)
-})
-
-test('a larger heap is collected only at the bound', () => {
-  expect(run(4, { heapMib: 100 }).scavenge).toBe(0)
-  expect(run(6, { heapMib: 100 }).scavenge).toBe(1)
 })
 
 test('a large heap gets no forced collection, and V8 gets its bound instead', () => {

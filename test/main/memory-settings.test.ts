@@ -1,10 +1,10 @@
 import { expect, test } from 'vitest'
 import { memoryBudgetOf } from '../../src/config/memory-budget.ts'
-import { hasInheritedFiles, missingSettings } from '../../src/main/memory-settings.ts'
+import { missingSettings } from '../../src/main/memory-settings.ts'
 
 const MIB = 2 ** 20
-const missing = (env: Record<string, string>, mib: number, flags: string[] = []) =>
-  missingSettings(env, flags, memoryBudgetOf(0, 0, mib * MIB), 259 * MIB)
+const missing = (env: Record<string, string>, mib: number, flags: string[] = [], presets = {}) =>
+  missingSettings(env, presets, flags, memoryBudgetOf(0, 0, mib * MIB), 259 * MIB)
 
 test("the heap's limit is raised only if the keys may need more", () => {
   expect(missing({}, 128)).toEqual({
@@ -23,11 +23,12 @@ test("the user's own settings stay", () => {
   expect(missing(env, 512, ['--max-old-space-size-percentage=50'])).toEqual({})
 })
 
-test.each([
-  [false, ['anon_inode:[eventpoll]', 'pipe:[1]', 'pipe:[1]', '/dev/null', '/dev/urandom']],
-  [true, ['pipe:[1]']],
-  [true, ['socket:[1]']],
-  [true, ['/run/lock/quorate']],
-])('hasInheritedFiles is %s for %j', (expected, links) => {
-  expect(hasInheritedFiles(links)).toBe(expected)
+test("the launcher's settings change only for a tight budget", () => {
+  const flags = ['--max-old-space-size=1048576']
+  const presets = missing({}, 512, flags)
+  expect(missing({}, 4096, flags, presets)).toEqual({})
+  expect(Object.keys(missing({}, 128, flags, presets))).toEqual([
+    'MALLOC_MMAP_THRESHOLD_',
+    'MALLOC_TRIM_THRESHOLD_',
+  ])
 })

@@ -1,6 +1,7 @@
 /** The memory of a real process. */
 
-import { readFileSync, readlinkSync } from 'node:fs'
+import { readFileSync, readlinkSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
 import { afterAll, expect, onTestFinished, test } from 'vitest'
 import { Child } from '../support/processes/child-process.ts'
 import { READY, serverArguments, TestBed } from '../support/processes/test-bed.ts'
@@ -48,7 +49,7 @@ test.runIf(canRelaunch)('a server reads its settings from a pipe only once', asy
 })
 
 test.runIf(process.platform === 'linux')(
-  'long keys end in the NOSPACE alarm before they fill the heap, and a smaller heap names its flag',
+  'long keys end in the NOSPACE alarm before they fill the heap, and a smaller heap names its flag or grows',
   async () => {
     const { child, clientUrl, dataDirectory } = await bed.startQuorate({
       args: ['--memory-budget', '128MiB'],
@@ -75,5 +76,20 @@ test.runIf(process.platform === 'linux')(
       'heap of 32 MiB: start Node with --max-old-space-size=483',
     )
     expect(refused.result).toMatchObject({ code: 1 })
+
+    if (!canRelaunch) return
+    // The module hides the flag, so that the small heap looks like Node's default.
+    const preload = join(bed.temporaryDirectory(), 'preload.cjs')
+    writeFileSync(
+      preload,
+      `process.env.NODE_OPTIONS = process.env.NODE_OPTIONS.split(' --max-old')[0]`,
+    )
+    for (const heapMib of [32, 48]) {
+      const NODE_OPTIONS = `-r ${preload} --max-semi-space-size=1 --max-old-space-size=${heapMib}`
+      const [program, ...words] = serverCommand()
+      const server = bed.track(new Child(program, [...words, ...args], { env: { NODE_OPTIONS } }))
+      await server.waitForOutput(/limited by Node's heap[^]*may take 312 MiB[^]*ready to serve/)
+      await server.kill9()
+    }
   },
 )
