@@ -20,7 +20,7 @@ import { SERVER } from './caller.ts'
 import { ChangeConfirmations } from './cluster/change-confirmations.ts'
 import { ClusterTime } from './cluster/cluster-time.ts'
 import { CommitWatch } from './cluster/commit-watch.ts'
-import { DiskHandover } from './cluster/disk-handover.ts'
+import { isDiskSlow } from './cluster/disk-handover.ts'
 import { FollowerLags } from './monitoring/follower-lag.ts'
 import { KeyMemory } from './cluster/key-memory.ts'
 import { MemberReports } from './cluster/member-reports.ts'
@@ -34,6 +34,7 @@ import { CommittedEntries } from './committed-entries.ts'
 import { readThreadsOf } from '../config/thread-pool.ts'
 import { SlicedReads } from './reads/sliced-reads.ts'
 import { Consensus } from './consensus/consensus.ts'
+import { Leadership } from './consensus/leadership.ts'
 import { ElectionLog } from './monitoring/election-log.ts'
 import { registerFollowerLags } from './monitoring/lag-metrics.ts'
 import { registerKeyMemory } from './monitoring/load-metrics.ts'
@@ -104,7 +105,7 @@ interface Background extends Core {
   readonly keyMemory: KeyMemory
   readonly stateGuard: StateGuard
   readonly commitWatch: CommitWatch
-  readonly diskHandover: DiskHandover
+  readonly leadership: Leadership
   readonly committed: CommittedEntries
   readonly startup: Startup
   readonly autoCompactor: AutoCompactor | undefined
@@ -252,6 +253,28 @@ function buildKeyMemory(
   return keyMemory
 }
 
+function buildLeadership(
+  parts: Core & Pick<Background, 'peers' | 'stateGuard' | 'commitWatch'>,
+  { clock, logger, electionTimeoutMs }: MemberOptions,
+): Leadership {
+  const { applier, raftNode, peers, stateGuard, commitWatch } = parts
+  return new Leadership({
+    raftNode,
+    detectors: {
+      'its disk stalls': () => raftNode.isStalled,
+      'its state is corrupt': () => stateGuard.refusal() !== undefined,
+      'its disk cannot keep up': () => isDiskSlow(parts, electionTimeoutMs),
+      'its entries are lost': () => commitWatch.isStuck,
+    },
+    appliedTerm: () => applier.appliedTerm,
+    intakeOf: (id, timeoutMs) => peers.calls.intake(id, timeoutMs),
+    isConnected: (id) => peers.activeSinceMs(id) !== undefined,
+    clock,
+    logger,
+    electionTimeoutMs,
+  })
+}
+
 function buildBackground(core: Core, { storage, member, options, jobs }: PartsInput): Background {
   const { applier, metrics } = core
   const { clock, logger, transport } = options
@@ -304,16 +327,13 @@ function buildBackground(core: Core, { storage, member, options, jobs }: PartsIn
   })
   const startup = new Startup({ ...ports, peers }, { ...options, replayTo: member.lastIndex })
   const autoCompactor = buildAutoCompactor(core, options)
-  const leading = { ...ports, calls, electionTimeoutMs: options.electionTimeoutMs }
   const commitWatch = new CommitWatch({
-    ...leading,
-    isConnected: (id) => peers.activeSinceMs(id) !== undefined,
+    ...core,
+    calls,
+    electionTimeoutMs: options.electionTimeoutMs,
   })
-  const diskHandover = new DiskHandover({
-    ...leading,
-    snapshotDiskWaitMs: () => peers.snapshotDiskWaitMs,
-  })
-  const cluster = { reports, removal, peers, stateGuard, commitWatch, diskHandover, startup }
+  const leadership = buildLeadership({ ...core, peers, stateGuard, commitWatch }, options)
+  const cluster = { reports, removal, peers, stateGuard, commitWatch, leadership, startup }
   const background = { upkeep, retention, leaseLoop, committed, autoCompactor }
   return { ...core, ...cluster, ...background, confirmations, keyMemory }
 }
@@ -338,7 +358,6 @@ export function buildParts(input: PartsInput): ServerParts {
   const services = new ClientServices(
     {
       ...parts,
-      leadership: consensus.leadership,
       headers: consensus.headers,
       compactor: upkeep.compactor,
       spaceGuard,

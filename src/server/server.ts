@@ -169,7 +169,7 @@ export class MemberServer {
 
   /** Transfers leadership, which saves the cluster an election timeout. False if nobody took over. */
   handOver(): Promise<boolean> {
-    return this.#parts.consensus.leadership.handOver('the member stops', HAND_OVER_LIMIT_MS)
+    return this.#parts.leadership.handOver(HAND_OVER_LIMIT_MS)
   }
 
   /** Closes the clients' open-ended streams, so that the calls in flight can drain. */
@@ -183,6 +183,7 @@ export class MemberServer {
     this.#isStopped = true
     services.stop()
     leaseLoop.stop()
+    this.#parts.leadership.stop()
     consensus.endRequests()
     this.#parts.confirmations.stop()
     this.#pulse.stop()
@@ -200,7 +201,7 @@ export class MemberServer {
   }
 
   #listenToRaft(): void {
-    const { consensus, committed, leaseLoop, stateGuard, upkeep, startup } = this.#parts
+    const { consensus, leadership, committed, leaseLoop, stateGuard, upkeep, startup } = this.#parts
     const { raftNode, readIndex, proposer } = consensus
     proposer.observeTimeouts((write) => this.#parts.slowRequests.onTimedOut(write))
     raftNode.listen({
@@ -219,6 +220,7 @@ export class MemberServer {
       onProposalTarget: () => proposer.retryHeld(),
       onAdvanced: () => {
         this.#pulse.wake()
+        leadership.onChange()
         consensus.onAdvanced()
         leaseLoop.onAdvanced()
         stateGuard.onApplied()
@@ -240,7 +242,7 @@ export class MemberServer {
     if (pause?.allowsTick() === false) return parts.leaseLoop.skipTick(afterMs)
     parts.consensus.tick(afterMs)
     parts.commitWatch.tick(afterMs)
-    parts.diskHandover.tick(afterMs)
+    parts.leadership.tick(afterMs)
     parts.guard.tick()
     parts.figures.tick(afterMs)
     parts.services.tick()
@@ -271,8 +273,9 @@ export class MemberServer {
   }
 
   #onLeader(leader: MemberId): void {
-    const { leaseLoop, consensus, elections } = this.#parts
+    const { leaseLoop, leadership, consensus, elections } = this.#parts
     leaseLoop.onLeader()
+    leadership.onChange()
     consensus.onLeader(leader)
     elections.onLeader(leader, consensus.raftNode.term)
   }

@@ -1,12 +1,11 @@
 /**
  * Notices a leader whose heartbeats arrive but whose entries do not, as when the network drops its
- * large packets. No follower can catch up for a transfer, so the leader resigns.
+ * large packets.
  *
  * Another leader would not help followers that are still receiving or writing entries. So while the
  * commit index stands still, the leader asks them, and waits as long as a majority is at work.
  */
 
-import type { Logger } from '../../base/ports.ts'
 import { majority } from '../../raft/quorum.ts'
 import type { MemberId } from '../../raft/types.ts'
 import type { RaftNode } from '../consensus/raft-node.ts'
@@ -21,8 +20,6 @@ const UNHEALTHY_AFTER = 30
 export interface CommitWatchPorts {
   readonly raftNode: RaftNode
   readonly calls: Pick<PeerCalls, 'intake'>
-  readonly isConnected: (id: MemberId) => boolean
-  readonly logger: Logger
   readonly electionTimeoutMs: number
 }
 
@@ -47,11 +44,17 @@ export class CommitWatch {
     this.#ports = ports
   }
 
-  /** Whether this member leads and has been unable to commit for too long. */
-  get isStalled(): boolean {
+  /** Whether this member leads, commits nothing, and no majority is at work on its entries. */
+  get isStuck(): boolean {
     const wait = this.#wait
     if (wait === undefined) return false
-    return this.#isStuck(wait) || wait.elapsedMs >= UNHEALTHY_AFTER * this.#ports.electionTimeoutMs
+    return wait.elapsedMs - wait.workedMs >= STUCK_AFTER * this.#ports.electionTimeoutMs
+  }
+
+  /** Whether this member leads and has been unable to commit for too long. */
+  get isStalled(): boolean {
+    const elapsedMs = this.#wait?.elapsedMs ?? 0
+    return this.isStuck || elapsedMs >= UNHEALTHY_AFTER * this.#ports.electionTimeoutMs
   }
 
   /** `afterMs` is the planned time since the previous tick. */
@@ -65,13 +68,8 @@ export class CommitWatch {
       this.#wait = { term, commit, elapsedMs: 0, askedMs: 0, workedMs: 0, matches: new Map() }
     } else {
       wait.elapsedMs += afterMs
-      if (this.#isStuck(wait)) this.#resign()
       if (wait.elapsedMs - wait.askedMs >= electionTimeoutMs / 2) this.#ask(wait)
     }
-  }
-
-  #isStuck({ elapsedMs, workedMs }: Wait): boolean {
-    return elapsedMs - workedMs >= STUCK_AFTER * this.#ports.electionTimeoutMs
   }
 
   #ask(wait: Wait): void {
@@ -95,19 +93,5 @@ export class CommitWatch {
         inBackground('the check of a follower', asked)
       }
     }
-  }
-
-  /** Stays if the others cannot elect a leader without this one, because it still serves reads. */
-  #resign(): void {
-    const { raftNode, isConnected, logger } = this.#ports
-    const { voters, commit, lastIndex } = raftNode.status()
-    const others = voters.filter((id) => id !== raftNode.memberId && isConnected(id))
-    if (others.length < majority(voters.length)) return
-    logger.warn('leader resigns: its heartbeats reach the others, but its entries do not', {
-      'commit-index': commit,
-      'last-index': lastIndex,
-      hint: 'check whether the network drops large packets',
-    })
-    raftNode.resign()
   }
 }

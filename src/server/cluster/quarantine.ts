@@ -12,18 +12,11 @@ import type { Alarm } from '../apply/alarms.ts'
 export interface QuarantinePorts {
   readonly memberId: MemberId
   readonly logger: Logger
-  readonly isLeader: () => boolean
-  /** Starts a leadership transfer, which may still fail silently. False if there is no target. */
-  readonly transferLeadership: () => boolean
 }
-
-/** A transfer takes one round trip, and a failed one is abandoned after an election timeout. */
-const HAND_OVER_RETRY_MS = 2000
 
 export class Quarantine {
   readonly #ports: QuarantinePorts
   #isCorrupt = false
-  #askedAtMs: number | undefined
 
   constructor(ports: QuarantinePorts) {
     this.#ports = ports
@@ -48,12 +41,5 @@ export class Quarantine {
   /** Returns the error for every request while quarantined. */
   refusal(): 'corrupt' | undefined {
     return this.#isCorrupt ? 'corrupt' : undefined
-  }
-
-  /** Runs on every heartbeat. */
-  tick(nowMs: number): void {
-    if (!this.#isCorrupt || !this.#ports.isLeader()) return
-    if (this.#askedAtMs !== undefined && nowMs - this.#askedAtMs < HAND_OVER_RETRY_MS) return
-    if (this.#ports.transferLeadership()) this.#askedAtMs = nowMs
   }
 }

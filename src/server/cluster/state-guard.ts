@@ -38,12 +38,7 @@ export class StateGuard {
     const { alarms, membership, stateHash } = applier
     const { memberId } = raftNode
     this.#ports = ports
-    this.#quarantine = new Quarantine({
-      memberId,
-      logger,
-      isLeader: () => raftNode.isLeader,
-      transferLeadership: () => raftNode.handOver('its state is corrupt') === 'started',
-    })
+    this.#quarantine = new Quarantine({ memberId, logger })
     this.#spaceNotice = new SpaceNotice(logger, ports.keyMemory)
     this.#check = new CorruptionCheck(stateHash, {
       memberId,
@@ -91,9 +86,7 @@ export class StateGuard {
   }
 
   tick(): void {
-    const nowMs = this.#ports.clock.nowMs()
-    this.#check.tick(nowMs)
-    this.#quarantine.tick(nowMs)
+    this.#check.tick(this.#ports.clock.nowMs())
   }
 
   stop(): void {

@@ -1,5 +1,5 @@
 /**
- * The server's interface to consensus: proposals, linearizable reads and leadership.
+ * The server's interface to consensus: proposals and linearizable reads.
  *
  *   proposer ─► raft node ─► log, other members       read index ─► raft node: are we up to date?
  *                   │
@@ -12,7 +12,6 @@ import type { RawNode } from '../../raft/raw-node.ts'
 import { NO_MEMBER, type MemberId } from '../../raft/types.ts'
 import type { RaftLogStore, StateStore } from '../../storage/ports.ts'
 import type { Applier } from '../apply/applier.ts'
-import { Leadership } from './leadership.ts'
 import { firstRequestId, Proposer, type ProposalSink } from './proposer.ts'
 import { RaftNode } from './raft-node.ts'
 import { ReadIndex, type ReadIndexSource } from './read-index.ts'
@@ -55,7 +54,6 @@ export interface ConsensusOptions {
 export class Consensus {
   readonly backlog: StateBacklog
   readonly raftNode: RaftNode
-  readonly leadership: Leadership
   readonly headers: ResponseHeaders
   readonly proposer: Proposer
   readonly readIndex: ReadIndex
@@ -71,7 +69,6 @@ export class Consensus {
     this.backlog = backlog
     this.#ports = ports
     this.raftNode = raftNode
-    this.leadership = new Leadership(raftNode, clock, electionTimeoutMs, () => applier.appliedTerm)
     this.headers = new ResponseHeaders(clusterId, memberId, () => raftNode.term)
     const timeoutCause = new TimeoutCause({
       clock,
@@ -129,20 +126,17 @@ export class Consensus {
     this.proposer.expire()
     this.proposer.retryHeld()
     this.readIndex.expire()
-    this.leadership.tick()
     // Tick Raft last, so that it carries out what the calls above requested.
     this.raftNode.tick(afterMs)
   }
 
   /** Runs after the entries of each Ready are applied. */
   onAdvanced(): void {
-    this.leadership.onChange()
     if (!this.raftNode.isInstalling) this.proposer.onAppliedTerm(this.#ports.applier.appliedTerm)
   }
 
   onLeader(leader: MemberId): void {
     this.#timeoutCause.onLeader(leader)
-    this.leadership.onChange()
     if (leader === NO_MEMBER) return
     this.proposer.retryHeld()
     this.readIndex.onLeader()
@@ -150,7 +144,6 @@ export class Consensus {
 
   /** Fails pending requests and rejects new ones. The Raft node keeps running. */
   endRequests(): void {
-    this.leadership.stop()
     this.proposer.stop()
     this.readIndex.stop()
   }

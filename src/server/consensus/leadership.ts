@@ -1,34 +1,62 @@
-/** Transfers leadership and waits for the new leader. */
+/**
+ * The one place where a leader gives up the leadership. An operator or a stop asks for it, or a
+ * detector reports a reason. This class chooses the successor, transfers or resigns, and backs off.
+ */
 
-import type { Clock } from '../../base/ports.ts'
+import type { Clock, Logger } from '../../base/ports.ts'
+import type { Intake } from '../../codec/quoratepb.ts'
+import { majority } from '../../raft/quorum.ts'
+import type { RaftStatus } from '../../raft/raw-node.ts'
 import { NO_MEMBER, type MemberId } from '../../raft/types.ts'
-import type { RaftNode } from './raft-node.ts'
 import type { ErrorName } from '../errors.ts'
+import { inBackground } from '../job.ts'
+import type { RaftNode } from './raft-node.ts'
 
 export type TransferOutcome =
   | { readonly ok: true }
   | { readonly ok: false; readonly error: ErrorName }
 
+/** The log names the reason of a transfer in these words. */
+export type ReasonToLeave =
+  | 'its disk stalls'
+  | 'its state is corrupt'
+  | 'its disk cannot keep up'
+  | 'its entries are lost'
+
+export interface LeadershipPorts {
+  readonly raftNode: RaftNode
+  /** Each returns whether its reason holds now. They run on every tick of a leader. */
+  readonly detectors: Readonly<Record<ReasonToLeave, () => boolean>>
+  /** Returns the term of the last entry applied on this member. */
+  readonly appliedTerm: () => number
+  readonly intakeOf: (id: MemberId, timeoutMs: number) => Promise<Intake | 'unknown' | undefined>
+  readonly isConnected: (id: MemberId) => boolean
+  readonly clock: Clock
+  readonly logger: Logger
+  /** Both this class and Raft abandon a transfer after this long. */
+  readonly electionTimeoutMs: number
+}
+
+/** A transfer takes one round trip, and a failed one is abandoned after an election timeout. */
+const CORRUPT_PAUSE_MS = 2000
+/** In election timeouts. A transfer that fails holds up writes for one of them. */
+const SLOW_DISK_PAUSE = 10
+
 export class Leadership {
+  readonly #ports: LeadershipPorts
   readonly #raftNode: RaftNode
   readonly #clock: Clock
-  /** Both this class and Raft abandon a transfer after this long. */
-  readonly #electionTimeoutMs: number
-  /** Returns the term of the last entry applied on this member. */
-  readonly #appliedTerm: () => number
   readonly #waiters = new Set<{ readonly deadlineMs: number; readonly wake: () => void }>()
+  /** Sums up the planned intervals of ticks, so that a pause of the process does not count. */
+  #elapsedMs = 0
+  /** A reason is ignored until this value of `#elapsedMs`. */
+  readonly #pausedUntilMs = new Map<ReasonToLeave, number>()
   #isStopped = false
 
-  constructor(
-    raftNode: RaftNode,
-    clock: Clock,
-    electionTimeoutMs: number,
-    appliedTerm: () => number,
-  ) {
-    this.#raftNode = raftNode
-    this.#clock = clock
-    this.#electionTimeoutMs = electionTimeoutMs
-    this.#appliedTerm = appliedTerm
+  constructor(ports: LeadershipPorts) {
+    this.#ports = ports
+    this.#raftNode = ports.raftNode
+    this.#clock = ports.clock
   }
 
   /** Resolves when `id` is known to lead, or with an error if the transfer fails. */
@@ -39,7 +67,7 @@ export class Leadership {
       const error = started.error === 'not-leader' ? 'not-leader' : 'bad-leader-transferee'
       return { ok: false, error }
     }
-    const deadlineMs = this.#clock.nowMs() + this.#electionTimeoutMs
+    const deadlineMs = this.#clock.nowMs() + this.#ports.electionTimeoutMs
     while (this.#raftNode.leader !== id) {
       if (this.#isStopped) return { ok: false, error: 'stopped' }
       if (this.#clock.nowMs() >= deadlineMs) return { ok: false, error: 'transfer-timeout' }
@@ -53,12 +81,12 @@ export class Leadership {
    * has committed an entry. Until then the cluster may need this member's responses and its
    * machine's CPU. Returns false if no member took over.
    */
-  async handOver(reason: string, limitMs: number): Promise<boolean> {
+  async handOver(limitMs: number): Promise<boolean> {
     const deadlineMs = this.#clock.nowMs() + limitMs
     if (!this.#raftNode.mayLead) return true
     while (!this.#hasSuccessor) {
-      const isAsked = !this.#raftNode.isLeader || this.#raftNode.isHandingOver
-      if (!isAsked && this.#raftNode.handOver(reason) === 'alone') return false
+      if (this.#raftNode.isSoleVoter) return false
+      this.#transferToAnyVoter('the member stops')
       if (this.#isStopped || this.#clock.nowMs() >= deadlineMs) return false
       // The chosen member may be down, so try another one a tick later.
       await this.#nextChange(this.#clock.nowMs())
@@ -68,7 +96,7 @@ export class Leadership {
 
   get #hasSuccessor(): boolean {
     const { leader, memberId, term } = this.#raftNode
-    return leader !== memberId && leader !== NO_MEMBER && this.#appliedTerm() === term
+    return leader !== memberId && leader !== NO_MEMBER && this.#ports.appliedTerm() === term
   }
 
   /** Runs when the known leader changes, and after entries are applied. */
@@ -76,16 +104,94 @@ export class Leadership {
     for (const waiter of this.#waiters) this.#wake(waiter)
   }
 
-  /** Runs at every heartbeat. */
-  tick(): void {
+  /** Runs after Raft's tick. `afterMs` is the planned time since the previous one. */
+  tick(afterMs: number): void {
+    this.#elapsedMs += afterMs
     const nowMs = this.#clock.nowMs()
     for (const waiter of this.#waiters) if (waiter.deadlineMs <= nowMs) this.#wake(waiter)
+    if (this.#isDue('its disk stalls')) this.#transferToAnyVoter('its disk stalls')
+    if (this.#isDue('its state is corrupt') && this.#transferToAnyVoter('its state is corrupt')) {
+      this.#pause('its state is corrupt', CORRUPT_PAUSE_MS)
+    }
+    if (this.#isDue('its disk cannot keep up')) this.#searchForBetterDisk()
+    if (this.#isDue('its entries are lost')) this.#resign()
   }
 
   /** Ends all pending waits. */
   stop(): void {
     this.#isStopped = true
     for (const waiter of this.#waiters) this.#wake(waiter)
+  }
+
+  #holds(reason: ReasonToLeave): boolean {
+    return this.#raftNode.isLeader && this.#ports.detectors[reason]()
+  }
+
+  #isDue(reason: ReasonToLeave): boolean {
+    return this.#holds(reason) && this.#elapsedMs >= (this.#pausedUntilMs.get(reason) ?? 0)
+  }
+
+  #pause(reason: ReasonToLeave, ms: number): void {
+    this.#pausedUntilMs.set(reason, this.#elapsedMs + ms)
+  }
+
+  /**
+   * The first voter that has the whole log takes over, so one slow disk does not delay it. Returns
+   * false if no transfer has started.
+   */
+  #transferToAnyVoter(reason: ReasonToLeave | 'the member stops'): boolean {
+    const successor = likeliestSuccessor(this.#raftNode.status(), this.#raftNode.memberId)
+    return successor !== undefined && this.#transfer(successor, reason, true)
+  }
+
+  /**
+   * Every member writes the same, so a voter that has all committed entries and little to write has
+   * a better disk. Without one the leader stays, so the leadership does not circle among slow disks.
+   */
+  #searchForBetterDisk(): void {
+    const { progress, commit, leadTransferee } = this.#raftNode.status()
+    if (leadTransferee !== NO_MEMBER) return
+    this.#pause('its disk cannot keep up', this.#ports.electionTimeoutMs)
+    for (const [id, { isLearner, match }] of progress) {
+      if (id === this.#raftNode.memberId || isLearner || match < commit) continue
+      inBackground('the search for a successor', this.#offer(id))
+    }
+  }
+
+  async #offer(id: MemberId): Promise<void> {
+    const { intakeOf, electionTimeoutMs } = this.#ports
+    const reason = 'its disk cannot keep up'
+    const intake = await intakeOf(id, electionTimeoutMs)
+    // An older member cannot tell, but it never hands back either.
+    const isBetter = intake === 'unknown' || intake?.isAtEase === true
+    if (isBetter && this.#holds(reason) && this.#transfer(id, reason, false)) {
+      this.#pause(reason, SLOW_DISK_PAUSE * electionTimeoutMs)
+    }
+  }
+
+  /** Never replaces a running transfer. */
+  #transfer(to: MemberId, reason: string, orAnyVoter: boolean): boolean {
+    if (this.#raftNode.status().leadTransferee !== NO_MEMBER) return false
+    if (!this.#raftNode.transferLeadership(to, orAnyVoter).ok) return false
+    this.#ports.logger.info('leadership transfer starting', { 'transferee-member-id': to, reason })
+    return true
+  }
+
+  /**
+   * No follower can catch up for a transfer. The leader stays if the others cannot elect one without
+   * it, because it still serves reads.
+   */
+  #resign(): void {
+    const { raftNode, isConnected, logger } = this.#ports
+    const { voters, commit, lastIndex } = raftNode.status()
+    const others = voters.filter((id) => id !== raftNode.memberId && isConnected(id))
+    if (others.length < majority(voters.length)) return
+    logger.warn('leader resigns: its heartbeats reach the others, but its entries do not', {
+      'commit-index': commit,
+      'last-index': lastIndex,
+      hint: 'check whether the network drops large packets',
+    })
+    raftNode.resign()
   }
 
   #nextChange(deadlineMs: number): Promise<void> {
@@ -96,4 +202,16 @@ export class Leadership {
     this.#waiters.delete(waiter)
     waiter.wake()
   }
+}
+
+/** Returns the reachable voter with the longest log. */
+function likeliestSuccessor({ progress }: RaftStatus, self: MemberId): MemberId | undefined {
+  const others = [...progress].filter(([id, { isLearner }]) => id !== self && !isLearner)
+  const active = others.filter(([, { recentActive }]) => recentActive)
+  // A member that has just stopped still counts as active, but is no longer being replicated to.
+  const replicating = others.filter(([, { state }]) => state === 'StateReplicate')
+  const both = active.filter((one) => replicating.includes(one))
+  // The quorum check resets `recentActive`, so fall back to either signal alone.
+  const best = [both, active, replicating].find(({ length }) => length > 0) ?? []
+  return best.toSorted(([, a], [, b]) => b.match - a.match)[0]?.[0]
 }

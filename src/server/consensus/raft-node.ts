@@ -197,7 +197,6 @@ export class RaftNode {
   tick(afterMs = this.#ports.heartbeatIntervalMs): void {
     this.#noteLateTick(afterMs)
     this.#raw.tick()
-    if (this.isLeader && this.isStalled) this.handOver('its disk stalls')
     this.#intake.advance(this.isLeader)
     // Most ticks of a member without work change nothing.
     if (this.#raw.hasReady() || this.proposalTarget !== this.#proposalTarget) this.schedule()
@@ -235,36 +234,6 @@ export class RaftNode {
     const outcome = this.#raw.transferLeadership(to, orAnyVoter)
     this.schedule()
     return outcome
-  }
-
-  /** Whether this leader has started a leadership transfer. */
-  get isHandingOver(): boolean {
-    return this.#raw.status().leadTransferee !== NO_MEMBER
-  }
-
-  /**
-   * Transfers leadership to the first voter that has the whole log, so one slow disk does not delay
-   * it. Returns 'not-yet' if a transfer is running or no voter is reachable (retry a tick later),
-   * and 'alone' if there is no other voter.
-   */
-  handOver(reason: string): 'started' | 'not-yet' | 'alone' {
-    const { progress } = this.#raw.status()
-    if (this.isHandingOver) return 'not-yet'
-    const others = [...progress].filter(([id, { isLearner }]) => id !== this.#raw.id && !isLearner)
-    if (others.length === 0) return 'alone'
-    const active = others.filter(([, { recentActive }]) => recentActive)
-    // A member that has just stopped still counts as active, but is no longer being replicated to.
-    const replicating = others.filter(([, { state }]) => state === 'StateReplicate')
-    const both = active.filter((one) => replicating.includes(one))
-    // The quorum check resets `recentActive`, so fall back to either signal alone.
-    const best = [both, active, replicating].find(({ length }) => length > 0) ?? []
-    const [first] = best.toSorted(([, a], [, b]) => b.match - a.match)
-    if (first === undefined) return 'not-yet'
-    const [successor] = first
-    const isStarted = this.transferLeadership(successor, true).ok
-    const fields = { 'transferee-member-id': successor, reason }
-    this.#ports.logger.info('leadership transfer starting', fields)
-    return isStarted ? 'started' : 'not-yet'
   }
 
   resign(): void {

@@ -241,7 +241,7 @@ describe('stopping', () => {
   })
 })
 
-const [SECOND, THIRD] = OTHERS
+const [SECOND] = OTHERS
 
 describe('a disk that stalls', () => {
   test('shows after an election timeout without a completed write', async () => {
@@ -254,27 +254,6 @@ describe('a disk that stalls', () => {
     expect(harness.node.isStalled).toBe(true)
     await harness.finishWrite()
     expect(harness.node.isStalled).toBe(false)
-  })
-
-  test('makes the leader hand over, once, to the voter with the longest log', async () => {
-    const harness = await NodeHarness.leadingOthers()
-    harness.acknowledge(THIRD, 1)
-    harness.propose('a')
-    await turns(3)
-    harness.acknowledge(SECOND, 2)
-    await turns(3)
-    harness.node.tick()
-    expect(harness.raw.status().leadTransferee).toBe('')
-    harness.clock.advance(1001)
-    harness.node.tick(1001)
-    expect(harness.raw.status().leadTransferee).toBe(SECOND)
-    await turns(3)
-    expect(harness.events).toContain(`sent MsgTimeoutNow to ${SECOND}`)
-    const count = harness.events.length
-    harness.node.tick()
-    await turns(3)
-    const later = harness.events.slice(count)
-    expect(later.filter((event) => event.includes('MsgTimeoutNow'))).toEqual([])
   })
 })
 
@@ -330,36 +309,6 @@ describe('a new commit index', () => {
     await turns(3)
     expect(harness.committedTexts.at(-1)).toBe('c')
     expect(appends(harness)).toBe(2)
-  })
-})
-
-describe('handing over', () => {
-  test('needs another active voter', async () => {
-    const alone = await NodeHarness.leading()
-    expect(alone.node.handOver('test')).toBe('alone')
-    const silent = await NodeHarness.leadingOthers()
-    expect(silent.node.handOver('test')).toBe('started')
-    expect(silent.node.handOver('again')).toBe('not-yet')
-  })
-
-  test('skips a voter that has just stopped, and continues if the next one stops too', async () => {
-    const harness = await NodeHarness.leadingOthers()
-    for (const id of OTHERS) harness.acknowledge(id, 1)
-    harness.node.reportUnreachable(SECOND)
-    expect(harness.node.handOver('test')).toBe('started')
-    expect(harness.raw.status().leadTransferee).toBe(THIRD)
-    harness.node.reportProcessExit(THIRD)
-    expect(harness.node.isHandingOver).toBe(false)
-    expect(harness.node.handOver('test')).toBe('started')
-  })
-
-  test('does not wait for voters to be active again after a quorum check', async () => {
-    const harness = await NodeHarness.leadingOthers()
-    harness.acknowledge(SECOND, 1)
-    while (harness.raw.status().progress.get(SECOND)?.recentActive === true) harness.node.tick()
-    expect(harness.node.isLeader).toBe(true)
-    expect(harness.node.handOver('test')).toBe('started')
-    expect(harness.raw.status().leadTransferee).toBe(SECOND)
   })
 })
 

@@ -57,7 +57,7 @@ export const LIVENESS_MUTANTS: readonly Mutant[] = [
     name: 'hung-disk-keeps-snapshot',
     bug: 'a leader whose state disk hangs stays, and a new member waits for its snapshot (Quorate 0.5.0)',
     file: 'server/cluster/disk-handover.ts',
-    was: '(backlog.isBehind || holdsUpSnapshot)',
+    was: 'backlog.isBehind || holdsUpFollower',
     is: 'backlog.isBehind',
     profile: 'lasting',
     isOutOfReach: true,

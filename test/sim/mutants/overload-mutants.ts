@@ -64,15 +64,15 @@ export const OVERLOAD_MUTANTS: readonly Mutant[] = [
   {
     name: 'slow-leader-stays',
     bug: 'a leader whose state disk is behind keeps the leadership',
-    file: 'server/cluster/disk-handover.ts',
-    was: 'raftNode.transferLeadership(id)',
-    is: '',
+    file: 'server/consensus/leadership.ts',
+    was: 'this.#transfer(id, reason, false)',
+    is: 'true',
     profile: 'overload',
   },
   {
     name: 'leadership-circles',
     bug: 'a leader hands over to a member whose state disk is just as slow',
-    file: 'server/cluster/disk-handover.ts',
+    file: 'server/consensus/leadership.ts',
     was: 'intake?.isAtEase === true',
     is: 'intake !== undefined',
     profile: 'overload',
@@ -80,7 +80,7 @@ export const OVERLOAD_MUTANTS: readonly Mutant[] = [
   {
     name: 'stuck-leader-stays',
     bug: 'a leader whose entries are lost keeps the leadership',
-    file: 'server/cluster/commit-watch.ts',
+    file: 'server/consensus/leadership.ts',
     was: 'raftNode.resign()',
     is: '',
     profile: 'overload',
