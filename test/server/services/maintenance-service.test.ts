@@ -10,7 +10,7 @@ import {
 } from '../../../src/server/services/maintenance-service.ts'
 import type { ResponseStream } from '../../../src/rpc/engine.ts'
 import { ANONYMOUS, SERVER, type ClientCall } from '../../../src/server/caller.ts'
-import type { TransferOutcome } from '../../../src/server/consensus/leadership.ts'
+import type { TransferOutcome } from '../../../src/server/cluster/leadership.ts'
 import { SlicedReads } from '../../../src/server/reads/sliced-reads.ts'
 import { unmeasured } from '../../../src/server/monitoring/measure.ts'
 import { Sweeper } from '../../../src/server/upkeep/sweeper.ts'

@@ -56,7 +56,7 @@ export const LIVENESS_MUTANTS: readonly Mutant[] = [
   {
     name: 'hung-disk-keeps-snapshot',
     bug: 'a leader whose state disk hangs stays, and a new member waits for its snapshot (Quorate 0.5.0)',
-    file: 'server/cluster/disk-handover.ts',
+    file: 'server/cluster/slow-disk.ts',
     was: 'backlog.isBehind || holdsUpFollower',
     is: 'backlog.isBehind',
     profile: 'lasting',
@@ -78,7 +78,7 @@ export const LIVENESS_MUTANTS: readonly Mutant[] = [
     is: 'const HAND_OVER_LIMIT_MS = Infinity',
     also: [
       {
-        file: 'server/consensus/leadership.ts',
+        file: 'server/cluster/leadership.ts',
         was: 'if (!this.#raftNode.mayLead) return true',
         is: '',
       },

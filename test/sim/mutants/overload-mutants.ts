@@ -64,7 +64,7 @@ export const OVERLOAD_MUTANTS: readonly Mutant[] = [
   {
     name: 'slow-leader-stays',
     bug: 'a leader whose state disk is behind keeps the leadership',
-    file: 'server/consensus/leadership.ts',
+    file: 'server/cluster/leadership.ts',
     was: 'this.#transfer(id, reason, false)',
     is: 'true',
     profile: 'overload',
@@ -72,7 +72,7 @@ export const OVERLOAD_MUTANTS: readonly Mutant[] = [
   {
     name: 'leadership-circles',
     bug: 'a leader hands over to a member whose state disk is just as slow',
-    file: 'server/consensus/leadership.ts',
+    file: 'server/cluster/leadership.ts',
     was: 'intake?.isAtEase === true',
     is: 'intake !== undefined',
     profile: 'overload',
@@ -80,7 +80,7 @@ export const OVERLOAD_MUTANTS: readonly Mutant[] = [
   {
     name: 'stuck-leader-stays',
     bug: 'a leader whose entries are lost keeps the leadership',
-    file: 'server/consensus/leadership.ts',
+    file: 'server/cluster/leadership.ts',
     was: 'raftNode.resign()',
     is: '',
     profile: 'overload',

@@ -4,7 +4,7 @@ import {
   Leadership,
   type LeadershipPorts,
   type ReasonToLeave,
-} from '../../../src/server/consensus/leadership.ts'
+} from '../../../src/server/cluster/leadership.ts'
 import type { RaftNode } from '../../../src/server/consensus/raft-node.ts'
 import { isSettled, ManualClock, recordingLogger, turns } from '../support/doubles.ts'
 import { NodeHarness, OTHERS } from '../support/raft-node.ts'

@@ -8,9 +8,9 @@ import type { Intake } from '../../codec/quoratepb.ts'
 import { majority } from '../../raft/quorum.ts'
 import type { RaftStatus } from '../../raft/raw-node.ts'
 import { NO_MEMBER, type MemberId } from '../../raft/types.ts'
+import type { RaftNode } from '../consensus/raft-node.ts'
 import type { ErrorName } from '../errors.ts'
 import { inBackground } from '../job.ts'
-import type { RaftNode } from './raft-node.ts'
 
 export type TransferOutcome =
   | { readonly ok: true }
