@@ -13,7 +13,7 @@
  */
 
 import { assert } from '../../base/assert.ts'
-import type { Clock, Logger } from '../../base/ports.ts'
+import type { Logger } from '../../base/ports.ts'
 import type { ProposeResult } from '../../raft/proposals.ts'
 import type { RaftStatus, RawNode } from '../../raft/raw-node.ts'
 import type { TransferResult } from '../../raft/transfer.ts'
@@ -30,15 +30,15 @@ import {
   type Role,
   type SnapshotMetadata,
 } from '../../raft/types.ts'
-import type { RaftLogStore } from '../../storage/ports.ts'
+import type { LogBlock, RaftLogStore } from '../../storage/ports.ts'
 import { inBackground } from '../job.ts'
-import { COMMIT_DELAY_MS, CommitDelay } from './commit-delay.ts'
+import { BlockWriter, type BlockWriterPorts } from './block-writer.ts'
+import { CommitDelay } from './commit-delay.ts'
+import { CommitTimer } from './commit-timer.ts'
 import { LogFetcher } from './log-fetcher.ts'
-import { LoneWriter } from './lone-writer.ts'
 import { MessageIntake, type IntakeBacklog } from './message-intake.ts'
 import type { Stages } from '../stages.ts'
-import { WriteDelay } from './write-delay.ts'
-import { BlockWrites, type WriteTimes } from './write-stages.ts'
+import type { WriteTimes } from './write-stages.ts'
 
 /**
  * Receives the loop's effects. Every method except onSnapshot finishes its work before it returns.
@@ -66,18 +66,11 @@ export interface RaftNodeEvents {
   onBeforeReady(): void
 }
 
-export interface RaftNodePorts {
-  readonly clock: Clock
+export interface RaftNodePorts extends BlockWriterPorts {
   readonly logger: Logger
   readonly backlog: IntakeBacklog
-  /** Receives the duration and the entry bytes of each synced write. */
-  readonly onSynced: (seconds: number, bytes: number) => void
-  /** Returns the number of client calls so far. */
-  readonly callCount: () => number
   /** The time between two ticks. */
   readonly heartbeatIntervalMs: number
-  /** A write that takes this long counts as a stall. */
-  readonly electionTimeoutMs: number
 }
 
 export class RaftNode {
@@ -85,20 +78,13 @@ export class RaftNode {
   readonly #log: RaftLogStore
   readonly #ports: RaftNodePorts
   readonly #intake: MessageIntake
+  readonly #writer: BlockWriter
   readonly #fetcher: LogFetcher
+  readonly #commitDelay = new CommitDelay()
+  readonly #commitTimer: CommitTimer
   #events: RaftNodeEvents | undefined
   #scheduled = false
   #stopped = false
-  #writing: Promise<void> | undefined
-  #writingSinceMs: number | undefined
-  readonly #blockWrites = new BlockWrites()
-  readonly #commitDelay = new CommitDelay()
-  readonly #writeDelay = new WriteDelay()
-  /** Runs while the next write waits for more entries. */
-  #writeTimer: NodeJS.Timeout | undefined
-  readonly #loneWriter = new LoneWriter()
-  /** Runs while a new commit index is being held back from followers. */
-  #commitTimer: NodeJS.Timeout | undefined
   #installing: Promise<void> | undefined
   #leader: MemberId = NO_MEMBER
   #proposalTarget: MemberId = NO_MEMBER
@@ -112,6 +98,12 @@ export class RaftNode {
     this.#log = log
     this.#ports = ports
     this.#intake = new MessageIntake(raw, ports.backlog, () => this.isStalled)
+    this.#writer = new BlockWriter(raw, log, ports, {
+      // Run now, so that entries committed by this write are applied and answered in this turn.
+      onWritten: () => this.#run(),
+      onDelayEnded: () => this.schedule(),
+    })
+    this.#commitTimer = new CommitTimer(raw, this.#commitDelay, () => this.schedule())
     this.#fetcher = new LogFetcher({ raw, log, clock: ports.clock, logger: ports.logger })
   }
 
@@ -180,13 +172,12 @@ export class RaftNode {
 
   /** The disk has not completed a write for an election timeout. */
   get isStalled(): boolean {
-    if (this.#writingSinceMs === undefined) return false
-    return this.#ports.clock.nowMs() - this.#writingSinceMs > this.#ports.electionTimeoutMs
+    return this.#writer.isStalled
   }
 
   /** Breaks down the latency of the entry that is being applied. */
   stagesOf(index: number, times: WriteTimes): Stages {
-    return this.#blockWrites.stagesOf(index, this.isLeader, times)
+    return this.#writer.timings.stagesOf(index, this.isLeader, times)
   }
 
   status(): RaftStatus {
@@ -296,10 +287,9 @@ export class RaftNode {
   /** Takes no more Readys; resolves when the write in flight is done. */
   async stop(): Promise<void> {
     this.#stopped = true
-    clearTimeout(this.#commitTimer)
-    clearTimeout(this.#writeTimer)
+    this.#commitTimer.stop()
+    await this.#writer.stop()
     await this.#installing
-    await this.#writing
   }
 
   #run(): void {
@@ -310,7 +300,7 @@ export class RaftNode {
     this.#noteProposalTarget()
     this.#events?.onBeforeReady()
     this.#intake.advance(this.isLeader)
-    this.#timeWrite()
+    this.#writer.updateDelay()
     if (!this.#raw.hasReady()) return
     const ready = this.#raw.ready(this.#commitDelay.isLikely)
     if (ready.softState !== undefined)
@@ -323,74 +313,26 @@ export class RaftNode {
     const last = ready.committedEntries.at(-1)
     if (last !== undefined) {
       this.#raw.applied(last.index)
-      this.#blockWrites.onApplied(last.index)
+      this.#writer.timings.onApplied(last.index)
     }
     if (ready.readStates.length > 0) this.#events?.onReadStates(ready.readStates)
     if (ready.refusedProposals.length > 0) this.#events?.onRefused(ready.refusedProposals)
     if (ready.snapshotsToSend.length > 0) this.#events?.onSnapshotsDue(ready.snapshotsToSend)
     this.#events?.onAdvanced()
-    this.#timeCommit()
+    this.#commitTimer.update()
     if (this.#raw.hasReady()) this.schedule()
-  }
-
-  /** Holds back the next write while more entries are expected for it. */
-  #timeWrite(): void {
-    const waitMs = this.#writeDelay.remainingMs(this.#raw.queuedEntries, this.#ports.clock.nowMs())
-    this.#raw.delayAppend(waitMs > 0)
-    if (waitMs > 0) {
-      this.#writeTimer ??= setTimeout(() => {
-        this.#writeTimer = undefined
-        this.schedule()
-      }, Math.ceil(waitMs))
-    } else if (this.#writeTimer !== undefined) {
-      clearTimeout(this.#writeTimer)
-      this.#writeTimer = undefined
-    }
-  }
-
-  /** Sends a delayed commit index after a short timeout, unless new entries carry it first. */
-  #timeCommit(): void {
-    if (this.#raw.hasDelayedCommit) {
-      this.#commitTimer ??= setTimeout(() => {
-        this.#commitTimer = undefined
-        this.#commitDelay.onWasted()
-        this.#raw.sendDelayedCommit()
-        this.schedule()
-      }, COMMIT_DELAY_MS)
-    } else if (this.#commitTimer !== undefined) {
-      clearTimeout(this.#commitTimer)
-      this.#commitTimer = undefined
-      this.#commitDelay.onUseful()
-    }
   }
 
   /** Raft hands out one write or snapshot at a time, and waits for the report that it is done. */
   get #isLogIdle(): boolean {
-    return this.#writing === undefined && this.#installing === undefined
+    return this.#writer.isIdle && this.#installing === undefined
   }
 
-  #write(block: Parameters<RaftLogStore['append']>[0]): void {
+  #write(block: LogBlock): void {
     assert(this.#isLogIdle, 'a write started while the log was busy')
-    const { clock, onSynced, callCount } = this.#ports
-    const isAlone = this.#loneWriter.isAlone(callCount()) && this.#raw.isOnlyVoter
-    const startMs = clock.nowMs()
-    this.#writingSinceMs = startMs
+    const startMs = this.#ports.clock.nowMs()
     this.#commitDelay.onWrite(startMs)
-    this.#writing = this.#log.append(block, isAlone).then(() => {
-      this.#writing = undefined
-      this.#writingSinceMs = undefined
-      const endMs = clock.nowMs()
-      this.#loneWriter.onWritten(endMs - startMs)
-      const bytes = entryBytes(block.entries)
-      onSynced((endMs - startMs) / 1000, bytes)
-      const last = block.entries.at(-1)
-      if (last !== undefined) this.#blockWrites.onWritten(last.index, startMs, endMs)
-      this.#raw.appended()
-      const write = { startMs, endMs, entries: block.entries.length, bytes }
-      if (this.#raw.isOnlyVoter) this.#writeDelay.onWritten(write, this.#raw.queuedEntries)
-      // Run now, so that entries committed by this write are applied and answered in this turn.
-      if (!this.#stopped) this.#run()
-    })
+    this.#writer.write(block, startMs)
   }
 
   #fetch(requests: readonly LogFetch[]): void {
@@ -406,10 +348,7 @@ export class RaftNode {
     const lateMs = nowMs - (this.#tickedAtMs ?? nowMs) - afterMs
     this.#tickedAtMs = nowMs
     if (lateMs <= heartbeatIntervalMs) return
-    // The write may have finished long ago, while this process could not notice it.
-    if (this.#writingSinceMs !== undefined) {
-      this.#writingSinceMs = Math.min(nowMs, this.#writingSinceMs + lateMs)
-    }
+    this.#writer.onPause(lateMs, nowMs)
     if (!this.isLeader) return
     this.#lateHeartbeats++
     logger.warn('leader failed to send out heartbeats on time: the process was held up', {
@@ -462,10 +401,4 @@ export class RaftNode {
       fields,
     )
   }
-}
-
-function entryBytes(entries: readonly Pick<Entry, 'data'>[]): number {
-  let bytes = 0
-  for (const { data } of entries) bytes += data.length
-  return bytes
 }

@@ -24,8 +24,8 @@ export const OVERLOAD_MUTANTS: readonly Mutant[] = [
   {
     name: 'pause-is-stall',
     bug: 'a leader that was paused during a write blames its disk, and hands over',
-    file: 'server/consensus/raft-node.ts',
-    was: 'this.#writingSinceMs = Math.min(nowMs, this.#writingSinceMs + lateMs)',
+    file: 'server/consensus/block-writer.ts',
+    was: 'this.#writingSinceMs = Math.min(nowMs, this.#writingSinceMs + pausedMs)',
     is: '',
     profile: 'overload',
   },
