@@ -8,9 +8,10 @@ import { join } from 'node:path'
 import { ClassicLevel, type Iterator } from 'classic-level'
 
 import { syncPath } from '../fsync.ts'
+import { removeLinks } from './hard-links.ts'
 import { findDamage } from './level-files.ts'
 import { ReusedBatch, type WriteBatch } from './reused-batch.ts'
-import { removeLinks, TableLinks } from './table-links.ts'
+import { TableLinks } from './table-links.ts'
 import { corrupt, explainOpenFailure, inUse, isNotFound, type StorageFailure } from '../failure.ts'
 
 /** Binary keys and values; reads give Buffers that the caller owns. */

@@ -1,18 +1,14 @@
 /**
  * LevelDB starts a new manifest only when it opens a database, and gets cannot wait for that. In the
  * meantime they go to a stand-in: a second database with links to the same tables.
- *
- *     state/000012.ldb ───────────┐
- *     state/stand-in/000012.ldb ──┴── the file
  */
 
-import { copyFile, link, mkdir, rm, stat, writeFile } from 'node:fs/promises'
+import { copyFile, mkdir, stat, writeFile } from 'node:fs/promises'
 import { basename, join } from 'node:path'
 
-import { fileName, manifestPath, readVersion } from './level-manifest.ts'
+import { discardLinks, linkVersion, STAND_IN_NAME } from './hard-links.ts'
+import { manifestPath, readVersion } from './level-manifest.ts'
 import { newLevel, type LevelDatabase, type LevelOptions } from './level.ts'
-
-export const STAND_IN_NAME = 'stand-in'
 
 export interface ManifestRenewal {
   /** A manifest is renewed at this size, unless that is less than twice its size after the last time. */
@@ -41,7 +37,7 @@ export const MANIFEST_RENEWAL: ManifestRenewal = {
   },
   async openStandIn(directory, options) {
     const folder = join(directory, STAND_IN_NAME)
-    const remove = () => rm(folder, { recursive: true, force: true }).catch(() => undefined)
+    const remove = () => discardLinks(folder)
     try {
       await linkTables(directory, folder)
       const db = newLevel(folder, options, false)
@@ -61,8 +57,5 @@ async function linkTables(directory: string, folder: string): Promise<void> {
   await writeFile(join(folder, 'CURRENT'), `${name}\n`)
   const version = await readVersion(folder)
   if (typeof version !== 'object') throw new Error('the manifest cannot be read')
-  for (const number of version.tables.keys()) {
-    const table = fileName(number, 'ldb')
-    await link(join(directory, table), join(folder, table))
-  }
+  if (!(await linkVersion(directory, folder, version))) throw new Error('a table was replaced')
 }

@@ -4,52 +4,21 @@
  * Deleting a file that has another link frees nothing and is fast. This class removes the link
  * later, on the thread pool.
  *
- *     state/000012.ldb ────────┐
- *     state/links/000012.ldb ──┴── the file
- *
  * The links are only an optimization, so the first failure (such as a file system without hard
  * links) turns them off. A deleted file's space is freed at the next poll, or when the database is
  * opened or closed.
  */
 
-import { link, mkdir, readdir, rm, rmdir, unlink } from 'node:fs/promises'
-import { join } from 'node:path'
+import { mkdir, readdir } from 'node:fs/promises'
 
-import { reasonOf } from '../../base/reason.ts'
+import { linkFile, linksFolder, removeLinks, unlinkFile } from './hard-links.ts'
 
-const LINKS_NAME = 'links'
-/** A subfolder of links that removeLinks keeps (unchecked-tables.ts). */
-const UNCHECKED_NAME = 'unchecked'
-/** Starts the names of the subfolders for exports (pinned-tables.ts). */
-const EXPORT_PREFIX = 'export-'
 /** The interval between polls of the directory. Nearly all files live longer than this. */
 const POLL_MS = 100
 /** If nothing changes for this long, polling stops until the next write. */
 const QUIET_POLL_MS = 1600
 /** A poll lists the folder, so a large one is polled less often, unless tables are being merged. */
 const POLL_MS_PER_FILE = 1
-
-/**
- * Call before opening a database. Links left by a killed process may hold space that it needs, and
- * their names may now belong to other files.
- */
-export async function removeLinks(directory: string, keepsExports = false): Promise<void> {
-  const links = join(directory, LINKS_NAME)
-  const names = await readdir(links).catch(() => [])
-  for (const name of names) {
-    if (name === UNCHECKED_NAME || (keepsExports && name.startsWith(EXPORT_PREFIX))) continue
-    await rm(join(links, name), { recursive: true, force: true }).catch(() => undefined)
-  }
-  await rmdir(links).catch(() => undefined)
-}
-
-export function uncheckedFolder(directory: string): string {
-  return join(directory, LINKS_NAME, UNCHECKED_NAME)
-}
-
-export function exportFolder(directory: string, number: number): string {
-  return join(directory, LINKS_NAME, EXPORT_PREFIX + String(number))
-}
 
 export class TableLinks {
   readonly #directory: string
@@ -67,7 +36,7 @@ export class TableLinks {
 
   private constructor(directory: string) {
     this.#directory = directory
-    this.#links = join(directory, LINKS_NAME)
+    this.#links = linksFolder(directory)
     this.#linked = new Set()
     this.#polling = Promise.resolve()
     this.#pollMs = POLL_MS
@@ -159,18 +128,13 @@ export class TableLinks {
 
   async #link(name: string): Promise<void> {
     if (this.#isClosed) return
-    await link(join(this.#directory, name), join(this.#links, name)).catch(unlessGone)
+    await linkFile(this.#directory, this.#links, name)
     this.#linked.add(name)
   }
 
   async #unlink(name: string): Promise<void> {
     if (this.#isClosed) return
-    await unlink(join(this.#links, name)).catch(unlessGone)
+    await unlinkFile(this.#links, name)
     this.#linked.delete(name)
   }
-}
-
-/** Ignores a file or link that is already gone. */
-function unlessGone(error: unknown): void {
-  if (!/ENOENT/.test(reasonOf(error))) throw error
 }

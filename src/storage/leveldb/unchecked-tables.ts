@@ -1,23 +1,20 @@
 /**
  * Tracks the tables of a database that was opened without verifying them. LevelDB ignores checksums
  * when it compacts, so it turns a damaged table into valid ones with changed or missing records.
- * Each table therefore keeps a hard link until it is verified, even if LevelDB replaces it:
- *
- *     state/000012.ldb ──────────────────┐
- *     state/links/unchecked/000012.ldb ──┴── the file
+ * Each table therefore keeps a hard link until it is verified, even if LevelDB replaces it.
  *
  * A damaged table keeps its link. The next start finds it and refuses to run.
  */
 
-import { access, link, mkdir, readdir, rm } from 'node:fs/promises'
+import { access, mkdir, readdir, rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import { setTimeout } from 'node:timers/promises'
 import { isMainThread } from 'node:worker_threads'
 
 import { isNotFound } from '../failure.ts'
+import { linkVersion, uncheckedFolder } from './hard-links.ts'
 import { damageOf } from './level-files.ts'
-import { fileName, readVersion } from './level-manifest.ts'
-import { uncheckedFolder } from './table-links.ts'
+import { readVersion } from './level-manifest.ts'
 
 /**
  * After each table the audit sleeps this many times as long as the check took, to leave the CPU to
@@ -36,8 +33,7 @@ export async function keepUnchecked(directory: string): Promise<void> {
   const version = await readVersion(directory)
   if (typeof version !== 'object') return
   await mkdir(folder, { recursive: true, mode: 0o700 })
-  const names = [...version.tables.keys()].map((number) => fileName(number, 'ldb'))
-  await Promise.all(names.map((name) => link(join(directory, name), join(folder, name))))
+  if (!(await linkVersion(directory, folder, version))) throw new Error('a table is missing')
 }
 
 /**

@@ -27,7 +27,7 @@ import type { WriteBatch } from '../leveldb/reused-batch.ts'
 import type { LevelMemory, StorageOptions } from '../ports.ts'
 import { RECORD_PREFIX } from '../record-codec.ts'
 import { corrupt, isDamage, type StorageFailure, unwritable } from '../failure.ts'
-import { STAND_IN_NAME } from '../leveldb/stand-in.ts'
+import { STAND_IN_NAME } from '../leveldb/hard-links.ts'
 import { isUnfinished } from '../whole-file.ts'
 
 const CHECKPOINT = 'checkpoint'

@@ -5,7 +5,8 @@ import { expect, test } from 'vitest'
 
 import { type Files, REAL_FILES } from '../../../src/storage/files.ts'
 import { manifestPath } from '../../../src/storage/leveldb/level-manifest.ts'
-import { MANIFEST_RENEWAL, STAND_IN_NAME } from '../../../src/storage/leveldb/stand-in.ts'
+import { STAND_IN_NAME } from '../../../src/storage/leveldb/hard-links.ts'
+import { MANIFEST_RENEWAL } from '../../../src/storage/leveldb/stand-in.ts'
 import type { StateStore } from '../../../src/storage/ports.ts'
 import { bytes, mustOpenState, temporaryDirectory } from '../../support/storage/storage.ts'
 

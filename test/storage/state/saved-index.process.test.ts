@@ -10,7 +10,7 @@ import { describe, expect, test } from 'vitest'
 import { findDamage } from '../../../src/storage/leveldb/level-files.ts'
 import type { StateStore } from '../../../src/storage/ports.ts'
 import { openStateStore } from '../../../src/storage/state/state-store.ts'
-import { uncheckedFolder } from '../../../src/storage/leveldb/table-links.ts'
+import { uncheckedFolder } from '../../../src/storage/leveldb/hard-links.ts'
 import { keepUnchecked } from '../../../src/storage/leveldb/unchecked-tables.ts'
 import { deferred } from '../../support/deferred.ts'
 import {
