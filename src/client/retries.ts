@@ -1,6 +1,10 @@
-/** The one way to try again, for calls, watches and locks: judge the failure, report it, and pause. */
+/**
+ * The one way to try again: judge the failure, report it, and pause. A loop that has its own timer
+ * takes only the pauses, from `RetryPauses`.
+ */
 
-import { isTemporary, retryPauseMs, STEADY_MS } from './retry-policy.ts'
+import { ONE_SERVER, RetryPauses, type PauseTiming, type Servers } from './retry-pauses.ts'
+import { isTemporary } from './retry-policy.ts'
 import { sleep } from './signals.ts'
 
 export interface RetryOptions {
@@ -12,37 +16,37 @@ export interface RetryOptions {
   readonly onBreak?: ((error: unknown) => void) | undefined
 }
 
-interface Servers {
-  readonly serverCount: number
-}
-
 export class Retries {
-  readonly #servers: Servers
+  readonly #pauses: RetryPauses
   readonly #options: RetryOptions
-  #failures = 0
-  #startMs = performance.now()
 
-  constructor(servers: Servers, options: RetryOptions) {
-    this.#servers = servers
+  constructor(servers: Servers, options: RetryOptions, timing?: Partial<PauseTiming>) {
+    this.#pauses = new RetryPauses(servers, timing)
     this.#options = options
   }
 
   /** Makes the next failure start a new outage. */
   reset(): void {
-    this.#failures = 0
+    this.#pauses.reset()
   }
 
   /** Resolves when it is time for the next attempt. Throws `error` if there is to be none. */
   async pauseAfter(error: unknown): Promise<void> {
     const { signal, mayRetry = isTemporary, onBreak } = this.#options
-    const pauseMs = retryPauseMs(this.#failures + 1, this.#servers.serverCount)
-    if (!mayRetry(error, this.#failures, pauseMs) || signal?.aborted) throw error
-    if (performance.now() - this.#startMs > STEADY_MS) this.reset()
-    if (this.#failures++ === 0) onBreak?.(error)
+    const { failures } = this.#pauses
+    const pauseMs = this.#pauses.nextMs()
+    if (!mayRetry(error, failures, pauseMs) || signal?.aborted) throw error
+    if (this.#pauses.failures === 1) onBreak?.(error)
     await sleep(pauseMs, signal)
     if (signal?.aborted) throw error
-    this.#startMs = performance.now()
   }
+}
+
+/** Allows this many attempts in a row, however long each lasts. `isWorthIt` sees every failure. */
+export function limitedRetries(attempts: number, isWorthIt: (error: unknown) => boolean): Retries {
+  const mayRetry = (error: unknown, failures: number): boolean =>
+    isWorthIt(error) && failures + 1 < attempts
+  return new Retries(ONE_SERVER, { mayRetry }, { steadyMs: Infinity })
 }
 
 /** Repeats `attempt` until it succeeds or fails for good. */

@@ -23,11 +23,6 @@ export const REPEATABLE: ReadonlySet<string> = new Set(
     ),
 )
 
-const FIRST_PAUSE_MS = 25
-const LONGEST_PAUSE_MS = 1000
-/** An attempt that has lasted this long has worked, so its failure starts a new outage. */
-export const STEADY_MS = 60_000
-
 /** The part of a unary call's retries that differs between the commands and the library. */
 export interface CallRule {
   readonly signal?: AbortSignal | undefined
@@ -86,10 +81,4 @@ export function isLearnerRefusal(error: unknown): boolean {
 /** The member is cut off, frozen, gone or a learner: another one may do better. */
 export function isMemberFailure(error: unknown): boolean {
   return hasCode(error, STATUS.UNAVAILABLE, STATUS.DEADLINE_EXCEEDED) || isLearnerRefusal(error)
-}
-
-/** The pause after `failures` failures in a row; none until every server has been tried. */
-export function retryPauseMs(failures: number, servers: number): number {
-  if (failures < servers) return 0
-  return Math.min(FIRST_PAUSE_MS * 2 ** (failures - servers), LONGEST_PAUSE_MS)
 }

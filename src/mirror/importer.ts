@@ -11,6 +11,7 @@
 import { randomUUID } from 'node:crypto'
 import { reasonOf } from '../base/reason.ts'
 import { isRefusal } from '../client/refusals.ts'
+import { ONE_SERVER, RetryPauses } from '../client/retry-pauses.ts'
 import { isTemporary } from '../client/retry-policy.ts'
 import { readPositionKey } from './position-key.ts'
 import { ImportOverError, type ImportRun, takePositionKey } from './start-checks.ts'
@@ -19,8 +20,7 @@ import { ImportSession } from './session.ts'
 import { CompactedError } from './source-watch.ts'
 import { PositionKeyChangedError } from './target-writer.ts'
 
-const FIRST_PAUSE_MS = 200
-const LONGEST_PAUSE_MS = 10_000
+const PAUSE_TIMING = { firstMs: 200, longestMs: 10_000, steadyMs: 10_000 }
 
 /**
  * Resolves when the import has cut over, or with undefined if another process does that.
@@ -34,8 +34,8 @@ export async function runImport(
   let summary: CutoverSummary | undefined
   const onCutOver = (one: CutoverSummary): void => void (summary = one)
   const parts = { ...ports, ...options, onCutOver }
-  for (let pauseMs = FIRST_PAUSE_MS; ;) {
-    const startMs = ports.nowMs()
+  const pauses = new RetryPauses(ONE_SERVER, { ...PAUSE_TIMING, nowMs: ports.nowMs })
+  for (;;) {
     try {
       if (summary !== undefined && (await finishCutover(parts, run, summary))) return summary
       return await new ImportSession(parts, await takePositionKey(parts, run)).run()
@@ -52,9 +52,7 @@ export async function runImport(
     } finally {
       await Promise.all([ports.source.close(), ports.to.close()])
     }
-    const hasLasted = ports.nowMs() - startMs > LONGEST_PAUSE_MS
-    pauseMs = hasLasted ? FIRST_PAUSE_MS : Math.min(pauseMs * 2, LONGEST_PAUSE_MS)
-    await ports.sleep(pauseMs)
+    await ports.sleep(pauses.nextMs())
   }
 }
 

@@ -10,7 +10,8 @@ import type { LeaseGrantResponse, LeaseKeepAliveResponse } from '../../codec/etc
 import { ClientError } from '../client-error.ts'
 import type { EtcdClient } from '../etcd-client.ts'
 import type { LeaseRenewals } from '../lease-renewals.ts'
-import { isTemporary, retryPauseMs } from '../retry-policy.ts'
+import { RetryPauses } from '../retry-pauses.ts'
+import { isTemporary } from '../retry-policy.ts'
 import { checkedController } from '../signals.ts'
 import type { AlarmClock } from './alarm-clock.ts'
 
@@ -48,7 +49,7 @@ export class KeptLease {
   readonly abandoned: AbortSignal = this.#abandonment.signal
   #ttlMs = 0
   #deadlineMs = 0
-  #failures = 0
+  readonly #pauses: RetryPauses
   #lastFailure: unknown
   #cancelDeadline = (): void => undefined
   #cancelRenewal = (): void => undefined
@@ -70,6 +71,7 @@ export class KeptLease {
   constructor(parts: KeptLeaseParts, { id, ttl }: Grant, sentMs: number) {
     this.id = id
     this.#parts = parts
+    this.#pauses = new RetryPauses(parts.client)
     this.#extend(sentMs, ttl)
   }
 
@@ -96,7 +98,7 @@ export class KeptLease {
   #extend(sentMs: number, ttl: number): void {
     this.#ttlMs = ttl * 1000
     this.#deadlineMs = sentMs + this.#ttlMs * (this.#parts.trustedShare ?? TRUSTED_SHARE)
-    this.#failures = 0
+    this.#pauses.reset()
     this.#lastFailure = undefined
     this.#cancelDeadline()
     this.#cancelDeadline = this.#parts.clock.at(this.#deadlineMs, () => this.checkDeadline())
@@ -111,7 +113,7 @@ export class KeptLease {
   }
 
   async #renew(): Promise<void> {
-    const { client, clock, renewals, timeoutMs, onRenewed, onFailure } = this.#parts
+    const { clock, renewals, timeoutMs, onRenewed, onFailure } = this.#parts
     const limitMs = Math.min(timeoutMs, this.#ttlMs * ATTEMPT_SHARE)
     const sentMs = clock.nowMs()
     try {
@@ -125,7 +127,7 @@ export class KeptLease {
       this.#lastFailure = error
       if (!isTemporary(error)) this.distrust('the lease cannot be renewed', error)
       if (this.abandoned.aborted) return
-      const pauseMs = retryPauseMs(++this.#failures, client.serverCount)
+      const pauseMs = this.#pauses.nextMs()
       this.#renewAt(clock.nowMs() + Math.min(pauseMs, this.#ttlMs * PAUSE_SHARE))
       onFailure?.(error)
     }

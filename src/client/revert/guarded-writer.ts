@@ -15,14 +15,12 @@ import {
 import { decodeKeyValue } from '../../codec/mvccpb.ts'
 import type { RangeReader } from '../key-pages.ts'
 import { isRefusal } from '../refusals.ts'
+import type { Retries } from '../retries.ts'
 
 export interface WritePort extends RangeReader {
   txn(request: TxnRequestInput): Promise<TxnResponse>
-  /**
-   * Called after the nth failure in a row. Resolves with true, after any pause, if the transaction
-   * should be sent again.
-   */
-  shouldRetry(error: unknown, failures: number): Promise<boolean>
+  /** Returns the retries for one transaction. */
+  retries(): Pick<Retries, 'pauseAfter'>
 }
 
 export interface GuardedChange {
@@ -68,14 +66,15 @@ export class GuardedWriter {
 
   /** Reports an outcome for every change, or rejects. `isInDoubt` means an attempt may have won. */
   async write(batch: readonly GuardedChange[], isInDoubt = false): Promise<void> {
-    for (let failures = 0; ;) {
+    const retries = this.#port.retries()
+    for (;;) {
       let response: TxnResponse
       try {
         response = await this.#port.txn(requestOf(batch))
       } catch (error) {
         if (this.#lowerLimits(error, batch)) return this.#writeInParts(batch, isInDoubt)
         if (isRefusal(error, 'bad-value')) return this.#writeGoodValues(batch, isInDoubt)
-        if (!(await this.#port.shouldRetry(error, ++failures))) throw error
+        await retries.pauseAfter(error)
         isInDoubt = true
         continue
       }

@@ -1,6 +1,5 @@
 /** The ports of a revert for a cluster that is reached over gRPC: Quorate or etcd. */
 
-import { setTimeout as elapse } from 'node:timers/promises'
 import type { Key } from '../../base/key.ts'
 import type * as pb from '../../codec/etcdserverpb.ts'
 import { decodeKeyValue } from '../../codec/mvccpb.ts'
@@ -8,7 +7,8 @@ import { STATUS } from '../../rpc/status.ts'
 import { hasCode } from '../client-call.ts'
 import type { EtcdClient } from '../etcd-client.ts'
 import { keyPages, type KeyPages, type WireRange } from '../key-pages.ts'
-import { isTemporary, retryPauseMs } from '../retry-policy.ts'
+import { limitedRetries, type Retries } from '../retries.ts'
+import { isTemporary } from '../retry-policy.ts'
 import type { WritePort } from './guarded-writer.ts'
 
 /** The pauses between this many attempts add up to about 8 seconds, enough for an election. */
@@ -33,17 +33,16 @@ export class RemoteKeys implements WritePort {
     return this.#client.kv.txn(request)
   }
 
-  async shouldRetry(error: unknown, failures: number): Promise<boolean> {
-    if (failures >= ATTEMPTS || this.#signal?.aborted || !isTemporary(error)) return false
-    await elapse(retryPauseMs(failures, 1))
-    return true
+  retries(): Retries {
+    return limitedRetries(ATTEMPTS, (error) => !this.#signal?.aborted && isTemporary(error))
   }
 
   /** Reads a range at one revision, and resumes after the last key when a member fails. */
   async *pages(range: WireRange, revision: number): KeyPages {
     let rest = range
     let canStream = range.rangeEnd !== ''
-    for (let failures = 0; ;) {
+    const retries = this.retries()
+    for (;;) {
       try {
         const pages = canStream ? this.#stream(rest, revision) : keyPages(this, rest, revision)
         for await (const page of pages) {
@@ -51,14 +50,14 @@ export class RemoteKeys implements WritePort {
           const last = page.at(-1)
           if (last === undefined) continue
           rest = { ...range, key: `${last.key}\0` as Key }
-          failures = 0
+          retries.reset()
           yield page
         }
         return
       } catch (error) {
         // Before 3.7, etcd has no RangeStream.
         if (canStream && hasCode(error, STATUS.UNIMPLEMENTED)) canStream = false
-        else if (!(await this.shouldRetry(error, ++failures))) throw error
+        else await retries.pauseAfter(error)
       }
     }
   }

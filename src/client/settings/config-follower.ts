@@ -9,7 +9,8 @@ import type { AnyKey } from '../cluster-address.ts'
 import { EtcdClient } from '../etcd-client.ts'
 import type { EntryOptions } from '../library/entry-options.ts'
 import { textOf } from '../library/key-text.ts'
-import { isTemporary, retryPauseMs, STEADY_MS } from '../retry-policy.ts'
+import { ONE_SERVER, RetryPauses } from '../retry-pauses.ts'
+import { isTemporary } from '../retry-policy.ts'
 import { checkedConfig, type CheckedConfig } from './checked-config.ts'
 import { readCache, writeCache } from './config-cache.ts'
 import type { ConfigOptions } from './config-types.ts'
@@ -31,7 +32,7 @@ export class ConfigFollower<Value> {
   #start: { resolve(): void; reject(error: unknown): void } | undefined
   #following: Promise<void> | undefined
   /** Both count since a watch last worked. A read does not reset them: the watch may fail again. */
-  #restarts = 0
+  readonly #pauses = new RetryPauses(ONE_SERVER)
   #cancellations = 0
   #isInOutage = false
 
@@ -64,19 +65,17 @@ export class ConfigFollower<Value> {
     const { signal } = this.#stop
     const deadline = AbortSignal.timeout(START_MS)
     while (!signal.aborted) {
-      const startMs = performance.now()
       try {
         await this.#readAndWatch()
       } catch (error) {
         if (signal.aborted) return
         // One attempt proves little: this process may have been held up.
-        const isOverdue = deadline.aborted && this.#restarts > 0
+        const isOverdue = deadline.aborted && this.#pauses.failures > 0
         await this.#fail(error, !isTemporary(error) || isOverdue, !this.#isInOutage)
         this.#isInOutage = true
       }
-      if (performance.now() - startMs > STEADY_MS) this.#resetBackoff()
-      const pauseMs = retryPauseMs(++this.#restarts, 1)
-      await sleep(pauseMs, signal)
+      if (this.#pauses.isSteady) this.#resetBackoff()
+      await sleep(this.#pauses.nextMs(), signal)
     }
   }
 
@@ -96,7 +95,7 @@ export class ConfigFollower<Value> {
   }
 
   #resetBackoff(): void {
-    this.#restarts = 0
+    this.#pauses.reset()
     this.#cancellations = 0
   }
 

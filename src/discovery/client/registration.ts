@@ -16,7 +16,7 @@ import { Namespace } from '../../client/library/namespace.ts'
 import { MONOTONIC_CLOCK } from '../../client/locks/alarm-clock.ts'
 import { KeptLease, type KeptLeaseParts } from '../../client/locks/kept-lease.ts'
 import { isRefusal } from '../../client/refusals.ts'
-import { retryPauseMs } from '../../client/retry-policy.ts'
+import { RetryPauses } from '../../client/retry-pauses.ts'
 import { STATUS } from '../../rpc/status.ts'
 import { valueOfCheck, type CheckResult } from '../check-results.ts'
 import { valueOfInstance, type ServiceInstance } from '../service-instance.ts'
@@ -56,8 +56,8 @@ export class Registration {
   #mayWriteChecks = true
   #isClosed = false
   #problem = ''
-  /** Steps that have failed in a row. */
-  #failures = 0
+  /** Counts the steps that have failed in a row. */
+  readonly #pauses: RetryPauses
   #timer: NodeJS.Timeout | undefined
   readonly #steps = new SerialQueue()
 
@@ -70,13 +70,14 @@ export class Registration {
     names = new Namespace(),
   ) {
     this.#client = client
+    this.#pauses = new RetryPauses(client)
     this.#leaseParts = {
       client,
       renewals: new LeaseRenewals(client, RENEWAL_LIMIT_MS),
       clock: MONOTONIC_CLOCK,
       timeoutMs: RENEWAL_LIMIT_MS,
       onRenewed: () => {
-        if (this.#failures === 0) this.#problem = ''
+        if (this.#pauses.failures === 0) this.#problem = ''
       },
       onFailure: (error) => this.#report(reasonOf(error)),
     }
@@ -140,12 +141,12 @@ export class Registration {
       if (this.#lease?.abandoned.aborted) this.#dropLease()
       this.#lease ??= await this.#grant()
       await this.#write()
-      this.#failures = 0
+      this.#pauses.reset()
       this.#problem = ''
     } catch (error) {
       if (isRefusal(error, 'lease-not-found')) this.#lease?.abandon(reasonOf(error))
       this.#report(reasonOf(error))
-      const pauseMs = retryPauseMs(++this.#failures, this.#client.serverCount)
+      const pauseMs = this.#pauses.nextMs()
       clearTimeout(this.#timer)
       if (!this.#isClosed) this.#timer = setTimeout(() => void this.#schedule(), pauseMs)
     }

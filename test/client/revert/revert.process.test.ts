@@ -85,8 +85,12 @@ class TestPort implements WritePort {
     return pb.decodeTxnResponse(pb.encodeTxnResponse({ ...outcome.response, header }))
   }
 
-  async shouldRetry(error: unknown): Promise<boolean> {
-    return String(error).includes('timed out')
+  retries(): ReturnType<WritePort['retries']> {
+    return {
+      async pauseAfter(error) {
+        if (!String(error).includes('timed out')) throw error
+      },
+    }
   }
 }
 

@@ -3,10 +3,9 @@
  * same permissions, limits and audit log apply as to any client.
  */
 
-import { setTimeout as elapse } from 'node:timers/promises'
 import { assert } from '../../../base/assert.ts'
 import { awaitable } from '../../../base/pending.ts'
-import { retryPauseMs } from '../../../client/retry-policy.ts'
+import { limitedRetries, type Retries } from '../../../client/retries.ts'
 import type { WritePort } from '../../../client/revert/guarded-writer.ts'
 import * as pb from '../../../codec/etcdserverpb.ts'
 import type { CallContext, Method } from '../../../rpc/engine.ts'
@@ -36,12 +35,12 @@ export class LocalWrites implements WritePort {
     return pb.decodeTxnResponse(await this.#call(path, pb.encodeTxnRequest(request)))
   }
 
-  async shouldRetry(error: unknown, failures: number): Promise<boolean> {
-    if (!(error instanceof StatusError) || error.code !== STATUS.UNAVAILABLE) return false
-    this.isInDoubt = true
-    if (failures >= ATTEMPTS || this.#context.cancelled) return false
-    await elapse(retryPauseMs(failures, 1))
-    return true
+  retries(): Retries {
+    return limitedRetries(ATTEMPTS, (error) => {
+      if (!(error instanceof StatusError) || error.code !== STATUS.UNAVAILABLE) return false
+      this.isInDoubt = true
+      return !this.#context.cancelled
+    })
   }
 
   async #call(path: string, request: Uint8Array): Promise<Uint8Array> {
