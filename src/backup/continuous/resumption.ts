@@ -2,26 +2,55 @@
 
 import { isNotFound } from '../../storage/failure.ts'
 import type { BackupStore } from '../backup-store.ts'
-import type { Lineage } from '../chain/catalog.ts'
+import { keyOf, type Lineage } from '../chain/catalog.ts'
 import { summarize } from '../chain/chain-check.ts'
 import { REASONS } from '../chain/timeline-names.ts'
 import { decodeLog, LogFormatError } from '../chain/log-format.ts'
 import { ChainDamage } from '../chain/log-reader.ts'
 import { isSound, type RestorableRange } from '../chain/restorable-ranges.ts'
+import type { BackupClock, BackupSource } from '../ports.ts'
 import { lastLogged, type Break } from '../timeline-start.ts'
-import { clockBreak, type RecorderStart } from './recorder.ts'
+import { clockBreak, OTHER_CLUSTER, type Recorder, type RecorderStart } from './recorder.ts'
 
 export interface Resumption extends RecorderStart {
   /** The time of the chain's newest snapshot. */
   readonly snapshotMs: number
 }
 
+export interface ResumptionParts {
+  readonly source: BackupSource
+  readonly store: BackupStore
+  readonly clock: BackupClock
+}
+
+/** Returns where to continue `head`, or why not. `old` is this writer's previous recorder. */
+export async function findResumption(
+  { source, store, clock }: ResumptionParts,
+  head: Lineage | undefined,
+  old: Recorder | undefined,
+  signal: AbortSignal,
+): Promise<Resumption | Break> {
+  if (head === undefined) return OTHER_CLUSTER
+  const range = lastRangeOf(head)
+  const isOwn = old !== undefined && range !== undefined && keyOf(range.chain) === keyOf(old.chain)
+  if (isOwn && old.break !== undefined && old.break.reason !== OTHER_CLUSTER.reason)
+    return old.break
+  const start = await endOf(store, range, clock.wallMs(), signal)
+  if ('reason' in start) return start
+  // The feed notices a rollback only behind the log, and a plain snapshot may be ahead of it.
+  const saved = head.last.end.revision
+  if (saved > start.position.revision && (await source.currentRevision()) < saved) {
+    return { reason: 'rolled-back', detail: `the source has gone back from revision ${saved}` }
+  }
+  return start
+}
+
 /** Returns the restorable range that a continuous backup wrote last. */
-export function lastRangeOf({ timelines }: Lineage): RestorableRange | undefined {
+function lastRangeOf({ timelines }: Lineage): RestorableRange | undefined {
   return timelines.flatMap(({ ranges }) => ranges).findLast(({ kind }) => kind !== 'plain')
 }
 
-export async function findResumption(
+async function endOf(
   store: BackupStore,
   range: RestorableRange | undefined,
   wallMs: number,
