@@ -5,7 +5,7 @@
 
 import type { LookupAddress } from 'node:dns'
 import type { LookupFunction } from 'node:net'
-import { recentAddresses } from '../dns/recent-addresses.ts'
+import { recentAddresses } from '../resolver/recent-addresses.ts'
 
 export class UntriedAddresses {
   #untried: readonly LookupAddress[] | undefined

@@ -5,7 +5,7 @@ import { expect, onTestFinished, test, vi } from 'vitest'
 import { dial, type Dialed } from '../../src/peer/dial.ts'
 import { answerFrame } from '../../src/peer/handshake.ts'
 import { PEER_DEFAULTS } from '../../src/peer/limits.ts'
-import { recentAddresses } from '../../src/dns/recent-addresses.ts'
+import { recentAddresses } from '../../src/resolver/recent-addresses.ts'
 import { A, B, clock, CLUSTER, TcpWorld } from './support/worlds.ts'
 
 /** Dials a member by a name whose lookup takes `lookupMs`. */
