@@ -241,16 +241,4 @@ export class LeaseTable {
     this.#leaseOfKey.delete(key)
     return undefined
   }
-
-  /** Asserts that the key-to-lease map and the leases' key sets agree. For tests and checks. */
-  checkConsistency(): void {
-    let count = 0
-    for (const lease of this.#leases.values()) {
-      count += lease.keys.size
-      for (const key of lease.keys.inOrder()) {
-        assert(this.#leaseOfKey.get(key) === lease, 'a key in a set has that lease')
-      }
-    }
-    assert(count === [...this.attachments()].length, 'every key with a lease is in its set')
-  }
 }

@@ -82,10 +82,6 @@ export class WatchStream {
     return this.#head < this.#queue.length
   }
 
-  get outputCount(): number {
-    return this.#queue.length - this.#head
-  }
-
   /** Bytes of events in the queue or held by the sender. */
   get bytes(): number {
     return this.#queuedBytes + this.#heldBytes

@@ -9,6 +9,7 @@ import {
   type Lease,
   type LeaseState,
 } from '../../src/lease/lease-table.ts'
+import { expectConsistentLeases } from '../support/lease-consistency.ts'
 import { TEST_FACTOR } from '../support/test-factor.ts'
 
 type Step =
@@ -271,7 +272,7 @@ function expectedGrantError(model: Model, lease: bigint, seconds: number): strin
 }
 
 function expectSame(table: LeaseTable, model: Model): void {
-  table.checkConsistency()
+  expectConsistentLeases(table)
   expect(table.state()).toEqual([...model.leases.values()])
   expect(table.size).toBe(model.leases.size)
   for (const lease of table.all()) expect(table.keysOf(lease)).toEqual(model.keysOf(lease.id))

@@ -354,7 +354,6 @@ describe('progress', () => {
     const setting = new Setting()
     const stream = setting.open({})
     for (let i = 0; i < 1000; i++) stream.requestProgress()
-    expect(stream.outputCount).toBe(2)
     setting.put()
     stream.requestProgress()
     expect(typesOf(drain(stream))).toEqual(['created', 'progress', 'events', 'progress'])

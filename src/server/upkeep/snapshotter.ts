@@ -31,6 +31,7 @@ export class Snapshotter {
   readonly #sweeper: Sweeper
   readonly #measure: Measure
   readonly #stampSaver: StampSaver
+  /** The applied index of the last checkpoint on disk. */
   #durableIndex: number
   /** The size of all entries applied by this process. */
   #appliedBytes = 0
@@ -60,11 +61,6 @@ export class Snapshotter {
     this.#measure = measure
     this.#stampSaver = new StampSaver(applier.stamps, state.stamps, logger)
     this.#durableIndex = applier.appliedIndex
-  }
-
-  /** The applied index of the last checkpoint on disk. */
-  get durableIndex(): number {
-    return this.#durableIndex
   }
 
   /** Called for every applied entry. */

@@ -39,6 +39,7 @@ import {
   txnOp,
   txnRequest,
 } from '../support/requests.ts'
+import { expectConsistentLeases } from '../../support/lease-consistency.ts'
 import { TEST_FACTOR } from '../../support/test-factor.ts'
 
 const { ACTIVATE, DEACTIVATE, GET } = AlarmRequest_AlarmAction
@@ -555,7 +556,7 @@ async function runSteady(drafts: readonly EntryDraft[]): Promise<SteadyRun> {
     const entry = toEntry(draft, entries.length + 1, term, marks)
     entries.push(entry)
     outcomes.push(member.apply(entry))
-    member.applier.leases.checkConsistency()
+    expectConsistentLeases(member.applier.leases)
   }
   expect(leasesInStore(member)).toEqual(attachmentsOf(member))
   return { member, entries, outcomes }

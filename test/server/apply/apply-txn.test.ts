@@ -45,6 +45,7 @@ import {
   readTxnResponse,
   type Steppable,
 } from '../../../src/server/reads/read-txn.ts'
+import { expectConsistentLeases } from '../../support/lease-consistency.ts'
 import { TEST_FACTOR } from '../../support/test-factor.ts'
 
 type Operation =
@@ -163,7 +164,7 @@ function range(kv: MemoryKv, request: RangeRequest, maxKeys: number): ModelOutco
 
 /** Compares every readable revision, and the keys of each lease. */
 function compareHistories(kv: MemoryKv, model: Model): void {
-  kv.leases.checkConsistency()
+  expectConsistentLeases(kv.leases)
   const live = model.rangeAt(rangeRequest({ key: k('\0'), rangeEnd: k('\0') }), model.revision).kvs
   for (const lease of kv.leases.all()) {
     const keys = live.filter((one) => one.lease === lease.id).map(({ key }) => key)

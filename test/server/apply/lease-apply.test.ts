@@ -3,6 +3,7 @@ import { describe, expect, test } from 'vitest'
 import { AlarmRequest_AlarmAction, AlarmType } from '../../../src/codec/etcdserverpb.ts'
 import type { Applied } from '../../../src/server/apply/applier.ts'
 import { decodeCheckpoint, encodeCheckpoint } from '../../../src/server/apply/checkpoint.ts'
+import { expectConsistentLeases } from '../../support/lease-consistency.ts'
 import { requestEntry } from '../support/arbitrary-entries.ts'
 import { Member, MEMBER_ID } from '../support/member.ts'
 import { deleteRequest, k, putOp, putRequest, txnRequest } from '../support/requests.ts'
@@ -210,7 +211,7 @@ describe('a checkpoint of remaining TTLs', () => {
     log.put('b', 2n)
     await log.member.save()
     const { leases } = (await Member.start(log.member.disk)).applier
-    leases.checkConsistency()
+    expectConsistentLeases(leases)
     expect(leases.state()).toEqual(log.member.applier.leases.state())
     expect([leases.leaseOf(k('a')), leases.leaseOf(k('b'))]).toEqual([1n, 2n])
   })
