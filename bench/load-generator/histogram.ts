@@ -1,34 +1,26 @@
 /**
- * A latency histogram with a bounded relative error, in the manner of HdrHistogram: values in whole
- * microseconds, 128 linear steps per power of two, so a quantile is at most 0.8 % too high. The
- * largest value is kept exactly.
- *
- *   value   0 … 255      → its own bucket
- *   value 256 … 511      → buckets of 2
- *   value 512 … 1023     → buckets of 4, and so on up to 2^36 µs (19 hours)
+ * A latency histogram in whole microseconds, on Node's HdrHistogram. A quantile is at most 0.8 % too
+ * high, and the largest value is kept exactly.
  */
 
-const stepBits = 7
-const stepsPerOctave = 1 << stepBits
-const octaves = 30
-const bucketCount = (octaves + 1) * stepsPerOctave
+import { createHistogram, type RecordableHistogram } from 'node:perf_hooks'
+
+/** 128 linear steps per power of two, up to 19 hours. */
+const RANGE = { figures: 2, highest: 2 ** 36 }
+/** Node's histogram cannot record 0. */
+const OFFSET = 1
 
 export interface HistogramData {
-  readonly counts: Float64Array
+  readonly counts: RecordableHistogram
   readonly maxMicros: number
 }
 
 export class Histogram {
-  readonly #counts: Float64Array
-  #total = 0
+  readonly #counts = createHistogram(RANGE)
   #maxMicros = 0
 
-  constructor() {
-    this.#counts = new Float64Array(bucketCount)
-  }
-
   get count(): number {
-    return this.#total
+    return this.#counts.count
   }
 
   get maxMicros(): number {
@@ -36,49 +28,29 @@ export class Histogram {
   }
 
   record(micros: number): void {
-    const value = micros < 0 ? 0 : Math.floor(micros)
-    const bucket = bucketOf(value)
-    this.#counts[bucket] = this.#counts[bucket]! + 1
-    this.#total++
+    const value = micros > 0 ? Math.floor(micros) : 0
+    this.#counts.record(Math.min(value + OFFSET, RANGE.highest))
     if (value > this.#maxMicros) this.#maxMicros = value
   }
 
   /** Returns the upper bound of the bucket that contains `quantile` (0–1). */
   quantileMicros(quantile: number): number {
-    const wanted = Math.max(1, Math.ceil(this.#total * quantile))
-    let seen = 0
-    for (let bucket = 0; bucket < bucketCount; bucket++) {
-      seen += this.#counts[bucket]!
-      if (seen >= wanted) return Math.min(upperEndOf(bucket), this.#maxMicros)
-    }
-    return this.#maxMicros
+    const { count } = this
+    if (count === 0) return 0
+    // Node would round the rank to the nearest one, which can understate the latency.
+    const rank = Math.max(1, Math.ceil(count * quantile))
+    return Math.min(this.#counts.percentile((100 * rank) / count) - OFFSET, this.#maxMicros)
   }
 
   /** A copy that can be posted to another thread. */
   toData(): HistogramData {
-    return { counts: this.#counts.slice(), maxMicros: this.#maxMicros }
+    const counts = createHistogram(RANGE)
+    counts.add(this.#counts)
+    return { counts, maxMicros: this.#maxMicros }
   }
 
   add(data: HistogramData): void {
-    for (let bucket = 0; bucket < bucketCount; bucket++) {
-      const count = data.counts[bucket]!
-      this.#counts[bucket] = this.#counts[bucket]! + count
-      this.#total += count
-    }
+    this.#counts.add(data.counts)
     this.#maxMicros = Math.max(this.#maxMicros, data.maxMicros)
   }
-}
-
-function bucketOf(value: number): number {
-  if (value < 2 * stepsPerOctave) return value
-  const shift = Math.floor(Math.log2(value)) - stepBits
-  const bucket = shift * stepsPerOctave + Math.floor(value / 2 ** shift)
-  return Math.min(bucket, bucketCount - 1)
-}
-
-function upperEndOf(bucket: number): number {
-  if (bucket < 2 * stepsPerOctave) return bucket
-  const shift = Math.floor(bucket / stepsPerOctave) - 1
-  const step = bucket - shift * stepsPerOctave
-  return (step + 1) * 2 ** shift - 1
 }

@@ -30,8 +30,13 @@ test('adding two histograms equals recording all their values in one', () => {
       for (const value of left) one.record(value)
       for (const value of right) two.record(value)
       for (const value of [...left, ...right]) both.record(value)
-      one.add(two.toData())
-      expect(one.toData()).toEqual(both.toData())
+      one.add(structuredClone(two.toData()))
+      const figuresOf = (histogram: Histogram): number[] => [
+        ...[0, 0.25, 0.5, 0.9, 0.99, 1].map((quantile) => histogram.quantileMicros(quantile)),
+        histogram.maxMicros,
+      ]
+      expect(figuresOf(one)).toEqual(figuresOf(both))
+      expect(one.maxMicros).toBe(Math.max(...left, ...right))
       expect(one.count).toBe(left.length + right.length)
     }),
   )
