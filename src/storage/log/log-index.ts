@@ -8,6 +8,7 @@
  * Invariant: the runs ascend without overlap, and no block overwrites another one of its own run.
  */
 
+import { assert } from '../../base/assert.ts'
 import { bisect } from '../../base/bisect.ts'
 import type { StoredBlock } from './log-block.ts'
 import type { BlockSpan, LogSegment } from './log-segment.ts'
@@ -48,6 +49,7 @@ export class LogIndex {
     if (firstIndex === undefined) return
     const lastIndex = firstIndex + entries.length - 1
     const run = this.#runs.at(-1)
+    assert(run === undefined || run.lastSequence < sequence, 'blocks are indexed in order')
     const isAdjacent = run?.segment === segment && run.form === form
     if (isAdjacent && run.lastIndex + 1 === firstIndex && hasRoom(run, sequence)) {
       run.lastIndex = lastIndex

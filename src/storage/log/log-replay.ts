@@ -10,6 +10,7 @@
  * Invariant: live entries are contiguous and start at compacted + 1; terms never go down.
  */
 
+import { assert } from '../../base/assert.ts'
 import { EMPTY_HARD_STATE } from '../../raft/types.ts'
 import type { Entry, HardState } from '../../raft/types.ts'
 import type { DecodedBlock, LogAnchor, StoredBlock } from './log-block.ts'
@@ -96,7 +97,10 @@ export class LogReplay {
     return undefined
   }
 
+  /** A block from the disk must pass `problemWith` first. */
   add(block: StoredBlock, checksum: number): void {
+    assert(block.sequence === this.#nextSequence, 'blocks are added without gaps')
+    assert(block.previousChecksum === this.#checksum, 'a block continues the chain of checksums')
     const first = block.entries[0]
     if (block.reset) this.#lastIndex = block.compacted
     if (block.compacted > this.#compacted) this.#compacted = block.compacted
@@ -123,6 +127,7 @@ export class LogReplay {
     while (this.#isDroppable(this.#head + count)) count++
     this.#anchor = { ...this.#anchor, compacted: this.#compacted }
     this.#forgetBefore(this.#head + count)
+    assert(count === 0 || this.#anchor.sequence < this.#nextSequence, 'the newest block stays')
     return this.#anchor
   }
 

@@ -68,6 +68,8 @@ export class LogSegment {
 
   /** Opens the segment for reading, and creates it if necessary. Returns undefined on success. */
   async open(): Promise<StorageFailure | undefined> {
+    // LevelDB's recovery would replace the file that the appender writes.
+    assert(this.#isClosed, 'a segment is closed before LevelDB opens it')
     const opened = await this.#files.openLevel(this.directory, LEVEL_OPTIONS)
     if (!opened.ok) return opened
     this.#db = opened.db
@@ -117,6 +119,7 @@ export class LogSegment {
 
   /** Allows appends. Call it once, after the segment has been opened and closed. */
   async startAppending(isSynced: boolean, writer: PageWriter): Promise<void> {
+    assert(this.#isClosed, 'a segment is closed before it takes blocks')
     this.#appender = await this.#files.openAppender(this.directory, isSynced, writer)
     const { name } = this.#appender
     if (name !== undefined) this.#file = { name, isDirect: this.isDirect }
@@ -147,6 +150,7 @@ export class LogSegment {
   /** Resolves when the block is on disk. */
   append(sequence: number, bytes: Buffer, mayBlock: boolean): Promise<void> {
     assert(this.#appender !== undefined, 'a segment takes blocks after startAppending')
+    assert(sequence > this.#lastSequence, 'the blocks of a segment ascend')
     this.#bytes += bytes.length
     this.#lastSequence = sequence
     return this.#appender.put(sequence, blockKey(sequence), bytes, mayBlock)
@@ -157,6 +161,10 @@ export class LogSegment {
     const before = this.#closing.catch(() => undefined)
     this.#closing = before.then(() => this.#close())
     return this.#closing
+  }
+
+  get #isClosed(): boolean {
+    return this.#db === undefined && this.#appender === undefined
   }
 
   async #close(): Promise<void> {

@@ -129,6 +129,7 @@ export class LogSegments {
 
   /** Makes the block of the last `append` readable, once it is on disk. */
   onDurable(block: StoredBlock): void {
+    assert(block.sequence === this.#newest.lastSequence, 'the durable block is the last appended')
     this.index.add(block, this.#newest, 'appended', this.#lastStart, this.#newest.end)
   }
 
@@ -164,6 +165,7 @@ export class LogSegments {
     const needed = this.index.firstSegment?.number ?? Infinity
     const count = this.#tail.filter(({ number }) => number < needed).length
     for (const { directory } of this.#tail.splice(0, count)) {
+      assert(directory.endsWith(RETIRED), 'only a retired segment is removed', { directory })
       await this.#queue.run(() => this.#files.remove(directory))
     }
   }
@@ -189,6 +191,7 @@ export class LogSegments {
     const next = this.#next
     if (next === undefined) return
     const full = this.#newest
+    assert(next.number === full.number + 1, 'segment order is block order', { next: next.number })
     this.#segments = [...this.#segments, next]
     this.#next = undefined
     this.#preparing = undefined
