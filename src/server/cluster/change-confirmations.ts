@@ -6,6 +6,7 @@
  * majority has applied the change, every later majority includes a voter that knows of it.
  */
 
+import { assert } from '../../base/assert.ts'
 import type { Clock } from '../../base/ports.ts'
 import { majority } from '../../raft/quorum.ts'
 import type { MemberId } from '../../raft/types.ts'
@@ -44,6 +45,7 @@ export class ChangeConfirmations {
   wait(voters: readonly MemberId[], deadlineMs: number): Promise<Confirmation> {
     const { memberId, appliedIndex } = this.#ports
     const toAsk = new Set(voters)
+    assert(toAsk.size === voters.length, 'each voter counts once', { voters })
     const missing = majority(voters.length) - (toAsk.delete(memberId) ? 1 : 0)
     if (missing === 0) return Promise.resolve('confirmed')
     if (this.#isStopped) return Promise.resolve('stopped')

@@ -6,6 +6,7 @@
  * commit index stands still, the leader asks them, and waits as long as a majority is at work.
  */
 
+import { assert } from '../../base/assert.ts'
 import { majority } from '../../raft/quorum.ts'
 import type { MemberId } from '../../raft/types.ts'
 import type { RaftNode } from '../consensus/raft-node.ts'
@@ -62,6 +63,7 @@ export class CommitWatch {
     const { raftNode, electionTimeoutMs } = this.#ports
     const { isLeader, term, committedIndex: commit, lastIndex } = raftNode
     const wait = this.#wait
+    assert(wait === undefined || wait.commit <= commit, 'the commit index never goes back')
     if (!isLeader || commit === lastIndex) {
       this.#wait = undefined
     } else if (wait?.term !== term || wait.commit !== commit) {

@@ -10,6 +10,7 @@
  * response. 'unknown' proves nothing: the leader retries, and logs a warning if it persists.
  */
 
+import { assert } from '../../base/assert.ts'
 import type { Logger } from '../../base/ports.ts'
 import type { MemberId } from '../../raft/types.ts'
 import type { StateHash, StatePoint } from '../apply/state-hash.ts'
@@ -212,6 +213,7 @@ export function findCorruptMembers(
   leaderHash: number,
   answers: ReadonlyMap<MemberId, HashVerdict>,
 ): CorruptMember[] {
+  assert(!answers.has(leader), 'the leader does not ask itself', { leader })
   const hashes = new Map<MemberId, number>([[leader, leaderHash]])
   for (const [id, answer] of answers) {
     if (answer.verdict === 'equal') hashes.set(id, leaderHash)

@@ -3,6 +3,7 @@
  * detector reports a reason. This class chooses the successor, transfers or resigns, and backs off.
  */
 
+import { assert } from '../../base/assert.ts'
 import type { Clock, Logger } from '../../base/ports.ts'
 import type { Intake } from '../../codec/quoratepb.ts'
 import { majority } from '../../raft/quorum.ts'
@@ -171,6 +172,7 @@ export class Leadership {
 
   /** Never replaces a running transfer. */
   #transfer(to: MemberId, reason: string, orAnyVoter: boolean): boolean {
+    assert(to !== this.#raftNode.memberId, 'a leader hands over to another member', { reason })
     if (this.#raftNode.status().leadTransferee !== NO_MEMBER) return false
     if (!this.#raftNode.transferLeadership(to, orAnyVoter).ok) return false
     this.#ports.logger.info('leadership transfer starting', { 'transferee-member-id': to, reason })

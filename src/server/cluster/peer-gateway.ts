@@ -3,6 +3,7 @@
  * that startup fails early if it is in use. Early messages are dropped, which Raft tolerates.
  */
 
+import { assert } from '../../base/assert.ts'
 import type { ClusterDescription } from '../../peer/cluster-query.ts'
 import type { NewcomerAnswer, ReadmissionQuestion } from '../../peer/newcomer-codec.ts'
 import type { SnapshotSink, TransportEvents } from '../../peer/ports.ts'
@@ -13,6 +14,7 @@ export class PeerGateway implements TransportEvents {
   #peers: Peers | undefined
 
   open(peers: Peers): void {
+    assert(this.#peers === undefined, 'a gateway serves one member')
     this.#peers = peers
   }
 

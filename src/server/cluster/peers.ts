@@ -7,6 +7,7 @@
  *                                └► snapshots ─► snapshot receiver
  */
 
+import { assert } from '../../base/assert.ts'
 import type { Clock, HeapUsage, Logger } from '../../base/ports.ts'
 import { versionsOf } from '../../config/version.ts'
 import type { WatchHub } from '../../mvcc/watch-hub.ts'
@@ -119,6 +120,7 @@ export class Peers implements TransportEvents {
 
   /** Starts dialling. Calls `onAllForeign` if every peer's URL leads to another cluster. */
   start(answers: PeerHandlers, onAllForeign: () => void): void {
+    assert(this.#answers === undefined, 'the peers start once')
     this.#onAllForeign = onAllForeign
     this.#answers = answers
     this.updateMembers()
