@@ -1,22 +1,17 @@
 /** `npm run bench -- put | range | all | …`: see docs/development/benchmarks.md. */
 
 import { readFileSync, writeFileSync } from 'node:fs'
-import { authTable, benchAuth } from './requests/auth.ts'
 import { backupTable, benchBackup } from './backup/backup.ts'
 import { withTls } from './servers/certificate.ts'
-import { benchClient, clientTable } from './requests/client.ts'
 import { comparisonTable } from './requests/comparison.ts'
 import { benchContinuous, continuousTable } from './backup/continuous-backup.ts'
 import { benchFilled, filledTable } from './control-plane/filled.ts'
 import { benchControlPlane, controlPlaneTable } from './control-plane/scenario.ts'
-import { benchDns, dnsTable } from './discovery/dns.ts'
-import { benchEmbedded, embeddedTable } from './lifecycle/embedded.ts'
 import { benchEtcdTool } from './etcd-tool/rows.ts'
 import { benchCatchUp, catchUpTable } from './lifecycle/catch-up.ts'
 import { benchFailOver, failOverTable } from './lifecycle/fail-over.ts'
 import { growthTables } from './growth/levels.ts'
 import { benchGrowth } from './growth/scenario.ts'
-import { benchH2load, h2loadTable } from './requests/h2load.ts'
 import { benchIdle, idleTable } from './footprint/idle.ts'
 import { benchJson, jsonTable } from './requests/json.ts'
 import { benchKubernetes, kubernetesTable } from './requests/kubernetes.ts'
@@ -35,14 +30,12 @@ import { benchResponsive, responsiveTable } from './requests/responsive.ts'
 import { rowsTable, type Row } from './report/row.ts'
 import { benchRows } from './rows.ts'
 import type { Target } from './servers/server-process.ts'
-import { benchServices, servicesTable } from './discovery/services.ts'
 import { benchSize, sizeTable } from './footprint/size.ts'
 import { benchSoak, soakTable } from './footprint/soak.ts'
 import { benchStorm } from './storm/scenario.ts'
 import { findTargets } from './servers/targets.ts'
 import { benchTxn, txnCases } from './requests/txn.ts'
 import { benchWatchFanout, watchFanoutTable } from './watch/watch-fanout.ts'
-import { benchWatchMemory, watchMemoryTable } from './watch/watch-memory.ts'
 
 interface Result {
   readonly text: string
@@ -78,10 +71,6 @@ const benchmarks: Readonly<
     const samples = await benchTxn(targets, options)
     return { samples, text: comparisonTable(targets, txnCases(options), samples) }
   },
-  async auth(targets, options) {
-    const samples = await benchAuth(targets, options)
-    return { samples: [samples], text: authTable(samples, options) }
-  },
   async size(targets, options) {
     const samples = await benchSize(targets, options)
     return { samples, text: sizeTable(targets, samples) }
@@ -109,10 +98,6 @@ const benchmarks: Readonly<
     const samples = await benchWatchFanout(targets, options)
     return { samples, text: watchFanoutTable(targets, options, samples) }
   },
-  async 'watch-memory'(targets, options) {
-    const samples = await benchWatchMemory(targets, options)
-    return { samples, text: watchMemoryTable(samples) }
-  },
   async kubernetes(targets, options) {
     const samples = await benchKubernetes(targets, options)
     return { samples, text: kubernetesTable(targets, samples) }
@@ -137,26 +122,6 @@ const benchmarks: Readonly<
     }
     const samples = await benchSoak(targets, options)
     return { samples, text: soakTable(targets, samples) }
-  },
-  async h2load(targets, options) {
-    const samples = await benchH2load(targets, options)
-    return { samples, text: h2loadTable(targets, options, samples) }
-  },
-  async embedded(targets, options) {
-    const samples = await benchEmbedded(targets, options)
-    return { samples, text: embeddedTable(samples) }
-  },
-  async client(targets, options) {
-    const samples = await benchClient(targets, options)
-    return { samples, text: clientTable(samples) }
-  },
-  async dns(targets, options) {
-    const samples = await benchDns(targets, options)
-    return { samples, text: dnsTable(options, samples) }
-  },
-  async services(targets, options) {
-    const samples = await benchServices(targets, options)
-    return { samples, text: servicesTable(options, samples) }
   },
   async json(targets, options) {
     const samples = await benchJson(targets, options)
@@ -186,29 +151,20 @@ const defaults: Readonly<Record<string, readonly string[]>> = {
   responsive: ['--keys', '200000'],
   lease: ['--keys', '10000'],
   list: ['--clients', '32', '--keys', '10000', '--value-bytes', '10240'],
-  auth: ['--only', 'quorate', '--clients', '256'],
   size: ['--keys', '1000000', '--rounds', '1'],
   backup: ['--keys', '1000000', '--rounds', '1'],
   continuous: [
     ...['--only', 'quorate', '--keys', '1000000', '--clients', '256,32'],
     ...['--seconds', '8', '--warm-up', '0.3', '--rounds', '5'],
   ],
-  dns: ['--only', 'quorate', '--clients', '20,200'],
   kubernetes: ['--seconds', '120'],
   'control-plane': ['--keys', '5000', '--seconds', '10', '--warm-up', '50', '--rounds', '1'],
   storm: ['--seconds', '10'],
   idle: ['--seconds', '60', '--rounds', '1'],
-  services: [
-    ...['--only', 'quorate', '--nodes', '3', '--keys', '10000'],
-    ...['--seconds', '30', '--rounds', '1'],
-  ],
   soak: ['--only', 'quorate', '--seconds', '1500'],
-  client: ['--only', 'quorate', '--clients', '1,32', '--seconds', '2', '--warm-up', '1'],
-  embedded: ['--rounds', '5'],
   'catch-up': ['--fill', '300', '--rate', '100', '--value-bytes', '20000', '--seconds', '20'],
   'fail-over': ['--nodes', '3', '--rounds', '50'],
   'watch-fanout': ['--clients', '1,100,1000'],
-  'watch-memory': ['--clients', '1000', '--value-bytes', '1024'],
 }
 
 const reportFile = 'bench/report.html'

@@ -83,12 +83,11 @@ export const usage = `npm run bench [-- [all] [--report] [options]]
 npm run bench -- report FILE       draw the report from the output of "all --json FILE"
 npm run bench -- ordinary-day      a light load on three members with TLS, logins and a backup
 npm run bench -- etcd-tool         the rows that etcd's own benchmark tool drives
-npm run bench -- put | range | list | txn | lease | auth | responsive | watch-fanout |
-                 watch-memory | size | backup | soak | h2load | kubernetes | json | dns | services |
-                 continuous | control-plane | storm | embedded | client | idle | fail-over |
-                 catch-up [options]
+npm run bench -- put | range | list | txn | lease | responsive | watch-fanout | size |
+                 backup | soak | kubernetes | json | continuous | control-plane | storm |
+                 idle | fail-over | catch-up [options]
 
-  --clients 1,32,256     numbers of clients to measure (watch-…: of watchers)
+  --clients 1,32,256     numbers of clients to measure (watch-fanout: of watchers)
   --rounds 3             runs per server, alternating (fail-over: 50 fail-overs each)
   --nodes 1              members of each cluster (put, range, lease, idle, continuous --short;
                          fail-over: 3)

@@ -10,7 +10,6 @@ import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import path from 'node:path'
 import { freePort } from '../../test/support/processes/free-port.ts'
 import type { ServerCertificate } from './certificate.ts'
-import { switchOnUsers } from './users.ts'
 
 /** A server program to compare. */
 export interface Target {
@@ -23,8 +22,6 @@ export interface Target {
   readonly entry: string
   /** If set, clients use TLS, and peers use mutual TLS. */
   readonly certificate?: ServerCertificate
-  /** If true, authentication is enabled and clients send a user's token. */
-  readonly hasUsers?: boolean
   /** Defaults to 32 GiB. */
   readonly quotaBytes?: number
 }
@@ -79,7 +76,6 @@ export class ServerProcess implements Server {
   readonly #flags: readonly string[]
   #child: ChildProcess
   #log = ''
-  #token: string | undefined
   /** Kills the server when this process exits. */
   readonly #onExit = (): void => {
     this.#child.kill('SIGKILL')
@@ -101,7 +97,6 @@ export class ServerProcess implements Server {
     const place = await newPlace('bench', parentDir)
     const server = new ServerProcess(target, place, [place])
     await server.ready()
-    if (target.hasUsers === true) server.#token = await switchOnUsers(server)
     return server
   }
 
@@ -113,8 +108,7 @@ export class ServerProcess implements Server {
   get endpoints(): readonly Endpoint[] {
     const { certificate } = this.#target
     const tls = certificate === undefined ? {} : { certificate: certificate.text }
-    const user = this.#token === undefined ? {} : { token: this.#token }
-    return [{ host: this.host, port: this.port, ...tls, ...user }]
+    return [{ host: this.host, port: this.port, ...tls }]
   }
 
   get pid(): number {

@@ -33,27 +33,9 @@ export async function switchOnUsers(endpoint: {
     await ask('UserGrantRole', [name, role])
   }
   await ask('AuthEnable', [])
-  const token = await logIn(connection, 'bench')
+  const answer = await ask('Authenticate', ['bench', PASSWORD])
   connection.close()
-  return token
-}
-
-export async function logIn(
-  connection: GrpcConnection,
-  name: string,
-  password = PASSWORD,
-): Promise<string> {
-  const answer = await askAuth(connection, 'Authenticate', [name, password])
   return String(readField(answer, 2)[0])
-}
-
-/** Adds users as root, each with a different password. */
-export async function addUsers(connection: GrpcConnection, count: number): Promise<void> {
-  const token = await logIn(connection, 'root')
-  const all = Array.from({ length: count }, (_, i) =>
-    askAuth(connection, 'UserAdd', [`user${i}`, `password${i}`], token),
-  )
-  await Promise.all(all)
 }
 
 /** Calls an Auth method with the given values as fields 1, 2, … of the request. */
@@ -61,11 +43,10 @@ async function askAuth(
   connection: GrpcConnection,
   method: string,
   fields: readonly (string | Buffer)[],
-  token = '',
 ): Promise<Buffer> {
   const request = fields.map((field, i) =>
     bytesField(i + 1, typeof field === 'string' ? Buffer.from(field) : field),
   )
   const path = `/etcdserverpb.Auth/${method}`
-  return (await callOnce(connection, path, Buffer.concat(request), { token })).message
+  return (await callOnce(connection, path, Buffer.concat(request))).message
 }
