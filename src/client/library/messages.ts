@@ -11,7 +11,7 @@ import type { PutOptions, StoredKey, Transaction, TxnCondition, TxnStep } from '
 const { EQUAL, NOT_EQUAL, LESS, GREATER } = pb.Compare_CompareResult
 const RESULTS = { '=': EQUAL, '!=': NOT_EQUAL, '<': LESS, '>': GREATER }
 const { VALUE, VERSION, CREATE, MOD } = pb.Compare_CompareTarget
-const TARGETS = { value: VALUE, version: VERSION, createRevision: CREATE, modRevision: MOD }
+export const TARGETS = { value: VALUE, version: VERSION, createRevision: CREATE, modRevision: MOD }
 
 export function valueBytes(value: string | Uint8Array): Uint8Array {
   if (typeof value === 'string') return Buffer.from(value)

@@ -14,6 +14,7 @@ import { keyOf, textOf } from './key-text.ts'
 import { storedKeyOf } from './messages.ts'
 import { Namespace } from './namespace.ts'
 import { checked } from './option-check.ts'
+import { checkEnum, deriveTargets } from './raw-enums.ts'
 import type { Requests } from './requests.ts'
 import type { AbortOptions, RawServices } from './types.ts'
 
@@ -71,10 +72,12 @@ function bind(requests: Requests, method: RawMethod): unknown {
 function encoded({ path, client, codec }: RawMethod, given: object, names: Namespace): Uint8Array {
   try {
     const request = mapLeaves(given, (name, value) => {
+      checkEnum(path, name, value)
       if (!KEY_FIELDS.includes(name)) return value
       if (names.prefix === '') return keyOf(value as AnyKey, name)
       throw new Error('a raw call takes whole keys, so it needs a client without a namespace')
     })
+    if (path === pb.KVService.txn.path) deriveTargets(request as pb.TxnRequestInput)
     const message = client.encode(request as never)
     checkKept('request', request, codec.decode(message))
     return message

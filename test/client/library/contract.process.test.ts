@@ -283,6 +283,27 @@ for (const { name, needs, start } of SERVERS) {
       await expect(raw.kv.range({ key })).rejects.toThrow('without a namespace')
     })
 
+    test('takes the target of a raw compare from its targetUnion, at any depth', async () => {
+      const db = await open({ endpoints })
+      const key = '/raw/compared'
+      const { revision } = await db.put(key, 'a')
+      const cases = [
+        [{ case: 'version', value: 1 }, true],
+        [{ case: 'createRevision', value: revision }, true],
+        [{ case: 'modRevision', value: revision }, true],
+        [{ case: 'value', value: Buffer.from('a') }, true],
+        [{ case: 'lease', value: 0n }, true],
+        [{ case: 'lease', value: 5n }, false],
+      ] as const
+      for (const [targetUnion, succeeded] of cases) {
+        const compare = [{ key, targetUnion }]
+        const success = [{ request: { case: 'requestTxn', value: { compare } } }] as const
+        expect(await db.raw.kv.txn({ compare }), targetUnion.case).toMatchObject({ succeeded })
+        const { responses } = await db.raw.kv.txn({ success })
+        expect(responses[0]?.response?.value, targetUnion.case).toMatchObject({ succeeded })
+      }
+    })
+
     test('keeps a quiet watch ahead of a compaction, if the server reports progress in order', async () => {
       using relay = await TcpRelay.start(endpoints)
       const clock = new ManualAlarmClock()
