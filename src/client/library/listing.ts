@@ -1,9 +1,11 @@
 /** The library's `list`. */
 
+import { ZERO_KEY } from '../../base/key.ts'
 import * as pb from '../../codec/etcdserverpb.ts'
 import { decodeKeyValue } from '../../codec/mvccpb.ts'
 import type { AnyKey } from '../cluster-address.ts'
 import { keyPages, type KeyPages } from '../key-pages.ts'
+import { keyOf } from './key-text.ts'
 import { storedKeyOf, wholeNumber } from './messages.ts'
 import type { Requests } from './requests.ts'
 import type { KeyListing, ListOptions } from './types.ts'
@@ -18,6 +20,7 @@ export async function list(
 ): Promise<KeyListing> {
   const { revision: wanted = 0, limit, keysOnly, descending, signal } = options
   const range = requests.names.slice(prefix, options)
+  warnOfOpenEnd(options)
   const order = orderOf(options)
   wholeNumber('revision', wanted, 0)
   if (limit !== undefined) wholeNumber('limit', limit, 1)
@@ -47,6 +50,13 @@ export async function list(
       }
     },
   }
+}
+
+/** etcd's own API reads these two ends as "no end" or "one key". Here they are keys like any other. */
+function warnOfOpenEnd({ to }: ListOptions<AnyKey>): void {
+  if (to === undefined || keyOf(to) > ZERO_KEY) return
+  const end = JSON.stringify(keyOf(to))
+  process.emitWarning(`to: ${end} does not mean "no end"; leave it out to list up to the last key`)
 }
 
 function orderOf({

@@ -93,7 +93,6 @@ for (const { name, needs, start } of SERVERS) {
         [{ limit: 110, serializable: true }, keys.slice(0, 110)],
         [{ from: '/list/110', to: '/list/112' }, ['/list/110', '/list/111']],
         [{ revision, from: '/', to: '/m' }, keys],
-        [{ from: '/list/110', to: '' }, []],
         [{ sortBy: 'modRevision', descending: true, limit: 1 }, ['/list/150']],
         [{ sortBy: 'modRevision', from: '/list/150', to: '/list/152', limit: 1 }, ['/list/151']],
       ]
@@ -103,6 +102,17 @@ for (const { name, needs, start } of SERVERS) {
       const bare = await db.list('/list/', { from: '/list/150', limit: 1, keysOnly: true })
       const { value } = await bare[Symbol.asyncIterator]().next()
       expect([bare.count, value]).toMatchObject([69, { key: '/list/150', value: '' }])
+    })
+
+    test.each(['', '\0', Buffer.of(0)])('warns that a list to %j has no open end', async (to) => {
+      const db = await open({ endpoints })
+      const warnings = captureWarnings()
+      await db.put('/open/b', '')
+      for (const scope of [db, db.namespace('/open/')]) {
+        expect(await keysOf(scope, '', { from: '/', to })).toEqual([])
+        expect(await keysOf(scope, '', { after: to, descending: true })).toEqual([])
+      }
+      expect(warnings).toEqual(Array(2).fill(expect.stringContaining('does not mean "no end"')))
     })
 
     test('keeps keys, watches and locks inside its namespace', async () => {
