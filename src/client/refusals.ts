@@ -7,7 +7,6 @@
 export const REFUSAL_TEXTS = {
   'auth-failed': 'etcdserver: authentication failed, invalid user ID or password',
   'auth-not-enabled': 'etcdserver: authentication is not enabled',
-  'auth-old-revision': 'etcdserver: revision of auth store is old',
   compacted: 'etcdserver: mvcc: required revision has been compacted',
   future: 'etcdserver: mvcc: required revision is a future revision',
   'invalid-auth-management': 'etcdserver: invalid auth management',
@@ -33,6 +32,8 @@ export const REFUSAL_TEXTS = {
 
 /** These come from etcd's libraries, or vary between its versions. */
 const REFUSAL_PATTERNS = {
+  /** Early releases of etcd 3.4 send the second text, with the code UNKNOWN. */
+  'auth-old-revision': /(?:etcdserver: revision of auth store|auth: revision in header) is old$/,
   /** Tells a server's own error from a failure of the connection or of a proxy. */
   'from-server': /^etcdserver:/,
   'message-too-large': /larger than max|the request has \d+ bytes/,

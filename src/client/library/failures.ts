@@ -23,7 +23,7 @@ const REFUSING_CODES = [
  * can apply the write that crosses its quota, and still return that error.
  */
 export function provesNotApplied(error: unknown): boolean {
-  if (hasCode(error, ...REFUSING_CODES)) return true
+  if (hasCode(error, ...REFUSING_CODES) || isStaleLogin(error)) return true
   return isRefusal(error, 'no-leader', 'too-many-requests', 'received-too-large', 'not-taken')
 }
 

@@ -1,6 +1,8 @@
 /** The library behaves the same with Quorate and with a real etcd. */
 
+import { generateKeyPairSync } from 'node:crypto'
 import { getEventListeners } from 'node:events'
+import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, onTestFinished, test, vi } from 'vitest'
 import { keyFromText } from '../../../src/base/key.ts'
@@ -385,6 +387,30 @@ for (const { name, needs, start } of SERVERS) {
       // Quorate tells a new client at once that it needs a login.
       const anonymous = open({ endpoints: [clientUrl, relay.address] })
       expect(await codeOf(anonymous)).toMatch(/^ok|ERR_DENIED/)
+    })
+
+    test('logs in again when a change of roles has outdated its JWT', async () => {
+      const { privateKey, publicKey } = generateKeyPairSync('ec', { namedCurve: 'P-256' })
+      const file = join(bed.temporaryDirectory(), 'jwt')
+      writeFileSync(file, privateKey.export({ type: 'sec1', format: 'pem' }))
+      writeFileSync(`${file}.pub`, publicKey.export({ type: 'spki', format: 'pem' }))
+      const { clientUrl } = await start([
+        '--bcrypt-cost=4',
+        `--auth-token=jwt,sign-method=ES256,priv-key=${file},pub-key=${file}.pub,ttl=10h`,
+      ])
+      const address = { endpoints: clientUrl, user: { name: 'root', password: 'r' } }
+      const { auth } = operator(address)
+      await auth.userAdd(address.user)
+      await auth.roleAdd({ name: 'root' })
+      await auth.userGrantRole({ user: 'root', role: 'root' })
+      await auth.authEnable({})
+      const db = await open(address)
+      await auth.roleAdd({ name: 'before a write' })
+      await db.put('a', '')
+      await auth.roleAdd({ name: 'before a read' })
+      expect((await db.get('a'))?.version).toBe(1)
+      await auth.roleAdd({ name: 'before a watch' })
+      expect((await db.watch('a', { after: 1 }).next()).value?.key).toBe('a')
     })
 
     test('repeats a transaction that has lost a race or its revision', async () => {

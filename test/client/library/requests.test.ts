@@ -1,5 +1,6 @@
 import { expect, onTestFinished, test, vi } from 'vitest'
 import { ClientError, type AnyKey, type Client } from '../../../src/client.ts'
+import { STATUS } from '../../../src/rpc/status.ts'
 import { etcdError } from '../../../src/server/errors.ts'
 import { freePort } from '../../support/processes/free-port.ts'
 import { answer, mockMember, refuse } from './mock-member.ts'
@@ -28,6 +29,17 @@ test.each([
   const db = await open({ endpoints })
   const call = wanted === 'Put' ? db.put('a', '', stop) : db.get('a', stop)
   expect([await codeOf(call), sends]).toEqual([code, count])
+})
+
+test("logs in again and repeats a write after etcd 3.4's refusal of an old token", async () => {
+  const methods: string[] = []
+  const endpoints = await mockMember((method, stream) => {
+    if (methods.push(method) !== 3) answer(stream)
+    else refuse(stream, { code: STATUS.UNKNOWN, message: 'auth: revision in header is old' })
+  })
+  const db = await open({ endpoints, user: { name: 'a', password: 'b' } })
+  await db.put('a', '')
+  expect(methods).toEqual(['Authenticate', 'Txn', 'Put', 'Authenticate', 'Put'])
 })
 
 test('splits endpoints at commas, and names no flag when none answers', async () => {
