@@ -19,6 +19,10 @@ export interface ClientConnectionParts {
 export class ClientConnection {
   /** Unary calls take their turn here before they start. */
   readonly queue = new CallQueue(() => Math.floor(this.#streamLimit / 2))
+  /** Serializable reads wait here instead, because calls that need a leader can fill `queue`. */
+  readonly localQueue = new CallQueue(() => Math.floor(this.#streamLimit / 2))
+  /** The member has refused a call for lack of a leader, so it still serves serializable reads. */
+  lacksLeader = false
   readonly #session: ClientHttp2Session
   readonly #parts: ClientConnectionParts
   #streamLimit: number
@@ -80,6 +84,7 @@ export class ClientConnection {
     this.#isRetired = true
     this.#onRetired?.()
     this.queue.close()
+    this.localQueue.close()
     if (this.#openCalls === 0) void this.close()
   }
 

@@ -25,6 +25,7 @@ import type { DialOptions } from './dial-options.ts'
 import { Dialler } from './dial.ts'
 import type { Keepalive } from './keepalive.ts'
 import { isAccepted, logIn, type UserPassword } from './login.ts'
+import { isRefusal } from './refusals.ts'
 import { retrying } from './retries.ts'
 import { commandRule, isMemberFailure, isStaleLogin, type CallRule } from './retry-policy.ts'
 import { forwardAborts, onAbort, unlessAborted } from './signals.ts'
@@ -107,7 +108,7 @@ export class EtcdClient implements Channel {
       const limitMs = firstSentMs === undefined ? Infinity : leftMs()
       const timeoutMs = Math.max(1, Math.ceil(Math.min(callTimeoutMs * share, limitMs)))
       isSent = false
-      return this.#send(path, request, signal, () => {
+      return this.#send(path, request, rule, () => {
         rule.onSend?.()
         firstSentMs ??= performance.now()
         isSent = true
@@ -123,7 +124,7 @@ export class EtcdClient implements Channel {
   async #send(
     path: string,
     request: Uint8Array,
-    signal: AbortSignal | undefined,
+    { signal, isLocal }: CallRule,
     onSend: () => CallOptions,
   ): Promise<Uint8Array> {
     const { limits, trace } = this.#options
@@ -131,12 +132,13 @@ export class EtcdClient implements Channel {
     for (;;) {
       signal?.throwIfAborted()
       const connection = await unlessAborted(this.#connect(), signal)
-      const isAdmitted = await connection.queue.enter(turn)
+      const queue = isLocal ? connection.localQueue : connection.queue
+      const isAdmitted = await queue.enter(turn)
       let unsubscribe: (() => void) | undefined
       let response: Uint8Array | undefined
       try {
         signal?.throwIfAborted()
-        if (!isUsable(connection) || this.#needsLogin) continue
+        if (!isUsable(connection, isLocal) || this.#needsLogin) continue
         trace?.(`calling ${path} with ${request.length} bytes`)
         const call = connection.start(path, { ...onSend(), limits, ticket: this.#ticket })
         unsubscribe = onAbort(signal, () => call.cancel())
@@ -145,7 +147,7 @@ export class EtcdClient implements Channel {
         return response
       } finally {
         unsubscribe?.()
-        if (isAdmitted) connection.queue.leave(turn, response?.length ?? 0)
+        if (isAdmitted) queue.leave(turn, response?.length ?? 0)
       }
     }
   }
@@ -245,6 +247,7 @@ export class EtcdClient implements Channel {
     const onFailure = (error: CallError): void => {
       trace?.(`call failed: ${reasonOf(error)}`)
       error.renewsLogin = isStaleLogin(error) && user !== undefined
+      connection.lacksLeader ||= isRefusal(error, 'no-leader')
       if (isMemberFailure(error)) fail()
     }
     const hangUp = (): void => {
@@ -269,8 +272,14 @@ export class EtcdClient implements Channel {
   }
 }
 
-/** A call moves on at once from a connection that has made way. After a failure, its caller decides. */
-function isUsable({ isRetired, hasFailed }: ClientConnection): boolean {
-  if (hasFailed) throw unsentError()
+/**
+ * A call moves on at once from a connection that has made way. After a failure, its caller decides.
+ * The lack of a leader is no failure for a local call.
+ */
+function isUsable(
+  { isRetired, hasFailed, lacksLeader }: ClientConnection,
+  isLocal = false,
+): boolean {
+  if (hasFailed && !(isLocal && lacksLeader)) throw unsentError()
   return !isRetired
 }

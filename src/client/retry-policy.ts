@@ -28,6 +28,8 @@ export interface CallRule {
   readonly signal?: AbortSignal | undefined
   /** The share of the time limit that one of several servers gets. Defaults to all of it. */
   readonly share?: number
+  /** The member answers alone, so the call must not wait for others that need a leader. */
+  readonly isLocal?: boolean
   /** Whether a member without a leader must refuse at once. `hasChoice`: another server is untried. */
   needsLeader(hasChoice: boolean): boolean
   mayRetry(error: unknown, isSent: boolean, hasChoice: boolean): boolean

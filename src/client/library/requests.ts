@@ -22,23 +22,19 @@ export class Requests {
 
   /** A member that has lost its leader still serves a serializable read. */
   range(request: RangeRequestInput, { serializable, signal }: ReadOptions): Promise<RangeResponse> {
-    return this.#call(
-      KVService.range,
-      { ...request, serializable },
-      true,
-      signal,
-      () => !serializable,
-    )
+    const leader = serializable ? 'unneeded' : 'needed'
+    return this.#call(KVService.range, { ...request, serializable }, true, signal, leader)
   }
 
-  /** Prefers a member with a leader, but settles for one without. */
-  anyMember<In, Out>(
+  /** Prefers a member with a leader, but settles for one without. A serializable read takes either. */
+  anyMember<In extends object, Out>(
     method: ClientMethod<In, Out>,
     request: In,
     isRepeatable: boolean,
     signal?: AbortSignal,
   ): Promise<Out> {
-    return this.#call(method, request, isRepeatable, signal, (hasChoice) => hasChoice)
+    const isLocal = 'serializable' in request && request.serializable === true
+    return this.#call(method, request, isRepeatable, signal, isLocal ? 'unneeded' : 'preferred')
   }
 
   /** An empty transaction tests the address and the login, and needs no permission. */
@@ -73,7 +69,7 @@ export class Requests {
     request: In,
     isRepeatable: boolean,
     signal: AbortSignal | undefined,
-    needsLeader: CallRule['needsLeader'] = () => true,
+    leader: 'needed' | 'preferred' | 'unneeded' = 'needed',
   ): Promise<Out> {
     const message = codec.encode(request)
     this.throwIfStopped(signal)
@@ -82,7 +78,8 @@ export class Requests {
       signal,
       // A frozen member must leave time to ask another one.
       share: isRepeatable ? 1 / 2 : 1,
-      needsLeader,
+      isLocal: leader === 'unneeded',
+      needsLeader: (hasChoice) => leader === 'needed' || (leader === 'preferred' && hasChoice),
       onSend: () => this.closed.throwIfAborted(),
       mayRetry: (error, isSent) => {
         isInDoubt = isSent && !isRepeatable && !provesNotApplied(error)

@@ -384,6 +384,11 @@ for (const { name, needs, start } of SERVERS) {
       expect((await db.get('a', { serializable: true }))?.value).toBe('stale')
       expect(await keysOf(db, 'a', { serializable: true })).toEqual(['a'])
       expect([(await db.raw.cluster.memberList()).members.length, logins()]).toEqual([2, 1])
+      const stop = new AbortController()
+      for (let i = 0; i < 1000; i++) void codeOf(i % 2 ? db.get('a', stop) : db.put('b', '', stop))
+      const late = await db.get('a', { serializable: true, signal: stop.signal })
+      expect(late?.value).toBe('stale')
+      stop.abort()
       // Quorate tells a new client at once that it needs a login.
       const anonymous = open({ endpoints: [clientUrl, relay.address] })
       expect(await codeOf(anonymous)).toMatch(/^ok|ERR_DENIED/)

@@ -1,5 +1,6 @@
 import { expect, onTestFinished, test, vi } from 'vitest'
 import { ClientError, type AnyKey, type Client } from '../../../src/client.ts'
+import { Retries } from '../../../src/client/retries.ts'
 import { STATUS } from '../../../src/rpc/status.ts'
 import { etcdError } from '../../../src/server/errors.ts'
 import { freePort } from '../../support/processes/free-port.ts'
@@ -41,6 +42,29 @@ test("logs in again and repeats a write after etcd 3.4's refusal of an old token
   await db.put('a', '')
   expect(methods).toEqual(['Authenticate', 'Txn', 'Put', 'Authenticate', 'Put'])
 })
+
+test.each(['hang', 'are refused'])(
+  'serializable reads neither wait nor back off while writes %s for lack of a leader',
+  async (fate) => {
+    const endpoints = await mockMember((method, stream) => {
+      if (method !== 'Put') answer(stream)
+      else if (fate !== 'hang') refuse(stream, etcdError('no-leader'))
+    })
+    const db = await open({ endpoints })
+    const stop = new AbortController()
+    onTestFinished(() => stop.abort())
+    // A call that backs off stays there, so the test cannot pass by waiting.
+    const pause = vi.spyOn(Retries.prototype, 'pauseAfter').mockReturnValue(new Promise(() => {}))
+    onTestFinished(() => pause.mockRestore())
+    const serializable = true
+    for (let i = 0; i < 200; i++) void codeOf(db.put('a', '', stop))
+    const reads = Array.from({ length: 100 }, () => [
+      db.get('a', { serializable, signal: stop.signal }),
+      db.raw.kv.range({ key: 'a', serializable }, stop),
+    ])
+    expect(await Promise.all(reads.flat())).toHaveLength(200)
+  },
+)
 
 test('splits endpoints at commas, and names no flag when none answers', async () => {
   const dead = `127.0.0.1:${await freePort()}`
