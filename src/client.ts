@@ -7,7 +7,7 @@
 
 import type { AnyKey } from './client/cluster-address.ts'
 import { openClient } from './client/library/client-assembly.ts'
-import type { Client, ConnectOptions } from './client/library/types.ts'
+import type { ConnectedClient, ConnectOptions, KeyIn, KeyUse } from './client/library/types.ts'
 import { MONOTONIC_CLOCK } from './client/locks/alarm-clock.ts'
 
 export { ClientError, type ClientErrorCode } from './client/client-error.ts'
@@ -24,6 +24,8 @@ export type {
 } from './discovery/client/services.ts'
 
 /** Resolves once a member has answered. The client keeps the process alive until it is closed. */
-export function connect(options: ConnectOptions<AnyKey> = {}): Promise<Client<AnyKey>> {
+export function connect<Use extends KeyUse = KeyUse<AnyKey>>(
+  options: ConnectOptions<KeyIn<Use>> = {},
+): Promise<ConnectedClient> {
   return openClient(options, MONOTONIC_CLOCK)
 }

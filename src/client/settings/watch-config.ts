@@ -4,6 +4,7 @@ import type { AnyKey } from '../cluster-address.ts'
 import { entryOptions } from '../library/entry-options.ts'
 import { asText } from '../library/key-text.ts'
 import { warnIn } from '../library/option-check.ts'
+import type { KeyIn, KeyUse } from '../library/types.ts'
 import { ConfigFollower } from './config-follower.ts'
 import type { ConfigOptions, WatchedConfig } from './config-types.ts'
 
@@ -12,9 +13,12 @@ import type { ConfigOptions, WatchedConfig } from './config-types.ts'
  * the folder until it is closed, through any outage. Several folders are merged at one revision,
  * and a later one overrides the earlier ones.
  */
-export async function watchConfig<Value = Record<string, unknown>>(
-  prefix: AnyKey | readonly AnyKey[],
-  options: ConfigOptions<Value, AnyKey> = {},
+export async function watchConfig<
+  Value = Record<string, unknown>,
+  Use extends KeyUse = KeyUse<AnyKey>,
+>(
+  prefix: KeyIn<Use> | readonly KeyIn<Use>[],
+  options: ConfigOptions<Value, KeyIn<Use>> = {},
 ): Promise<WatchedConfig<Value>> {
   const entry = entryOptions(options, ['schema', 'cacheFile', 'onChange'], warnIn('watchConfig'))
   const prefixes = [prefix].flat().map((one) => asText(one, 'a folder'))

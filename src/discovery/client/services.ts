@@ -10,6 +10,7 @@ import { EtcdClient } from '../../client/etcd-client.ts'
 import type { WireRange } from '../../client/key-pages.ts'
 import { entryOptions, type EntryOptions } from '../../client/library/entry-options.ts'
 import { warnIn } from '../../client/library/option-check.ts'
+import type { KeyIn, KeyUse } from '../../client/library/types.ts'
 import { checkOfUrl, type HealthCheck } from './health-check.ts'
 import { HealthMonitor } from './health-monitor.ts'
 import { localAddress } from './local-address.ts'
@@ -53,7 +54,7 @@ export interface ServiceRegistration<Key = string> extends ServiceConnection<Key
   readonly checkInterval?: number | undefined
 }
 
-interface ServiceQuery extends ServiceConnection<AnyKey> {
+interface ServiceQuery<Key> extends ServiceConnection<Key> {
   readonly name: string
   /** Another data centre, or `all`: nearest first. */
   readonly datacenter?: string | undefined
@@ -76,8 +77,8 @@ const PERMANENT: ReadonlySet<number> = new Set([STATUS.INVALID_ARGUMENT, STATUS.
  * Lists a program as an instance of a service until it is closed or this process dies. Resolves
  * once it is listed, or after the first check or attempt has failed.
  */
-export async function registerService(
-  given: ServiceRegistration<AnyKey>,
+export async function registerService<Use extends KeyUse = KeyUse<AnyKey>>(
+  given: ServiceRegistration<KeyIn<Use>>,
 ): Promise<RegisteredService> {
   const own = ['name', 'zone', 'port', 'host', 'id', 'weight', 'ttl', 'check', 'checkInterval']
   const { options, connection: client, names } = entryOptions(given, own, warnIn('registerService'))
@@ -140,15 +141,17 @@ function checkOfFunction(check: () => void | Promise<void>): HealthCheck {
  * Yields the instances of a service now and after each change. Reconnects automatically, and throws
  * if permission is denied. Leave the loop with `break`.
  */
-export function watchService(
-  options: ServiceQuery,
+export function watchService<Use extends KeyUse = KeyUse<AnyKey>>(
+  options: ServiceQuery<KeyIn<Use>>,
 ): AsyncGenerator<readonly ServiceInstance[], void> {
   return instanceLists(
     entryOptions(options, ['name', 'zone', 'datacenter'], warnIn('watchService')),
   )
 }
 
-async function* instanceLists(entry: EntryOptions<ServiceQuery>): ReturnType<typeof watchService> {
+async function* instanceLists(
+  entry: EntryOptions<ServiceQuery<AnyKey>>,
+): ReturnType<typeof watchService> {
   const { options, connection, names } = entry
   const { name: service, zone = DEFAULT_ZONE, datacenter } = options
   const client = new EtcdClient(connection)
