@@ -7,6 +7,7 @@
 
 import type { AnyKey } from './client/cluster-address.ts'
 import { openClient } from './client/library/client-assembly.ts'
+import { warnOfExtra } from './client/library/option-check.ts'
 import type { ConnectedClient, ConnectOptions, KeyIn, KeyUse } from './client/library/types.ts'
 import { MONOTONIC_CLOCK } from './client/locks/alarm-clock.ts'
 
@@ -27,5 +28,6 @@ export type {
 export function connect<Use extends KeyUse = KeyUse<AnyKey>>(
   options: ConnectOptions<KeyIn<Use>> = {},
 ): Promise<ConnectedClient> {
+  warnOfExtra('connect', arguments[1])
   return openClient(options, MONOTONIC_CLOCK)
 }

@@ -5,7 +5,7 @@ import { KeptLease, type KeptLeaseParts } from '../locks/kept-lease.ts'
 import { onAbort } from '../signals.ts'
 import { hasClientCode, unknownOutcome } from './failures.ts'
 import { wholeNumber } from './messages.ts'
-import { checked, warnIn } from './option-check.ts'
+import { checked, warnIn, warningOfExtras } from './option-check.ts'
 import type { Requests } from './requests.ts'
 import type { AbortOptions, HeldLease, LeaseOptions } from './types.ts'
 
@@ -41,11 +41,13 @@ export class ClientLeases {
     this.#usersOwn.add(lease)
     // The user takes an aborted lease for gone, and may never revoke it.
     onAbort(lease.signal, () => lease.abandon('the lease was lost'))
+    const revoke = async (given?: AbortOptions): Promise<void> =>
+      this.#revoke(lease, checked(given, ['signal'], warnIn('revoke')))
     return {
       id: lease.id,
       signal: lease.signal,
       abandon: () => lease.abandon('the lease was abandoned'),
-      revoke: async (given) => this.#revoke(lease, checked(given, ['signal'], warnIn('revoke'))),
+      ...warningOfExtras({ revoke }),
       // A lease that cannot be revoked expires.
       [Symbol.asyncDispose]: () => this.#revoke(lease).catch(() => undefined),
     }

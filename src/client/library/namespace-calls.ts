@@ -8,7 +8,7 @@ import type { ClientLocks } from './client-locks.ts'
 import { keyCalls } from './key-calls.ts'
 import { asText } from './key-text.ts'
 import { Namespace } from './namespace.ts'
-import { checked } from './option-check.ts'
+import { checked, warningOfExtras } from './option-check.ts'
 import { Requests } from './requests.ts'
 import type { ClientNamespace } from './types.ts'
 
@@ -31,7 +31,7 @@ export function namespaceCalls(requests: Requests, parts: SharedParts): ClientNa
   const { leases, locks, clock, onProblem } = parts
   const db = { ...keyCalls(requests), ...watchCalls(requests, clock, onProblem) }
   const lock = (name: AnyKey) => ({ names, name: asText(name, "a lock's name") })
-  return {
+  return warningOfExtras<ClientNamespace<AnyKey>>({
     get: async (key, options) => db.get(key, checked(options, READ)),
     list: async (prefix, options) => db.list(prefix, checked(options, LIST)),
     put: async (key, value, options) => db.put(key, value, checked(options, [...WRITE, 'lease'])),
@@ -55,5 +55,5 @@ export function namespaceCalls(requests: Requests, parts: SharedParts): ClientNa
       if (text === '') throw new TypeError('the prefix of a namespace is empty')
       return namespaceCalls(new Requests(client, closed, new Namespace(names.key(text))), parts)
     },
-  }
+  })
 }

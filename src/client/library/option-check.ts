@@ -13,6 +13,8 @@ const NOT_OPTIONS = [AbortSignal, Map, Promise, URL]
 /** Receives an option that is not understood. If it returns, the option is left out. */
 export type Objection = (error: Error) => void
 
+type Call = (...given: unknown[]) => unknown
+
 export const refuse: Objection = (error) => {
   throw error
 }
@@ -20,6 +22,27 @@ export const refuse: Objection = (error) => {
 /** For the places where a release has accepted any option. */
 export function warnIn(place: string): Objection {
   return ({ message }) => process.emitWarning(`${place} ignores an option: ${message}`)
+}
+
+/**
+ * Warns if the argument after a call's last parameter looks like options. The index or the array that
+ * `map` passes to a callback does not.
+ */
+export function warnOfExtra(call: string, extra: unknown): void {
+  if (Object.prototype.toString.call(extra) !== '[object Object]') return
+  process.emitWarning(`${call} ignores an extra argument, and the options in it`)
+}
+
+/** Adds `warnOfExtra` to each call. A parameter with a default would count as an extra one. */
+export function warningOfExtras<Calls extends object>(calls: Calls): Calls {
+  const entries = Object.entries(calls).map(([name, call]: [string, Call]): [string, Call] => [
+    name,
+    (...given) => {
+      warnOfExtra(name, given[call.length])
+      return call(...given)
+    },
+  ])
+  return Object.fromEntries(entries) as Calls
 }
 
 /** Returns a copy, so that the caller may change or reuse its object during the call. */

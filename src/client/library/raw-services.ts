@@ -13,7 +13,7 @@ import { clientErrorOf } from './failures.ts'
 import { keyOf, textOf } from './key-text.ts'
 import { storedKeyOf } from './messages.ts'
 import { Namespace } from './namespace.ts'
-import { checked } from './option-check.ts'
+import { checked, warningOfExtras } from './option-check.ts'
 import { checkEnum, deriveTargets } from './raw-enums.ts'
 import type { Requests } from './requests.ts'
 import type { AbortOptions, RawServices } from './types.ts'
@@ -27,7 +27,7 @@ interface RawMethod extends ClientMethod {
 
 export function rawServices(requests: Requests): RawServices {
   const stub = (service: Readonly<Record<string, RawMethod>>) =>
-    mapFields(service, (method) => bind(requests, method)) as never
+    warningOfExtras(mapFields(service, (method) => bind(requests, method))) as never
   return {
     kv: stub(pb.KVService),
     lease: stub(pb.LeaseService),
@@ -62,10 +62,11 @@ function bind(requests: Requests, method: RawMethod): unknown {
   }
 
   if (client.streams === 'responses')
-    return (request = {}, options?: AbortOptions) => stream(encode(request), signalOf(options))
+    return (request?: object, options?: AbortOptions) =>
+      stream(encode(request ?? {}), signalOf(options))
   const unary = { path, client: { encode, decode } }
-  return async (request = {}, options?: AbortOptions) =>
-    requests.anyMember(unary, request, REPEATABLE.has(path), signalOf(options))
+  return async (request?: object, options?: AbortOptions) =>
+    requests.anyMember(unary, request ?? {}, REPEATABLE.has(path), signalOf(options))
 }
 
 /** The encoders trust their input, so this decodes the message again to see that nothing was lost. */

@@ -3,7 +3,7 @@
 import type { AnyKey } from '../cluster-address.ts'
 import { entryOptions } from '../library/entry-options.ts'
 import { asText } from '../library/key-text.ts'
-import { warnIn } from '../library/option-check.ts'
+import { warnIn, warnOfExtra } from '../library/option-check.ts'
 import type { KeyIn, KeyUse } from '../library/types.ts'
 import { ConfigFollower } from './config-follower.ts'
 import type { ConfigOptions, WatchedConfig } from './config-types.ts'
@@ -20,6 +20,7 @@ export async function watchConfig<
   prefix: KeyIn<Use> | readonly KeyIn<Use>[],
   options: ConfigOptions<Value, KeyIn<Use>> = {},
 ): Promise<WatchedConfig<Value>> {
+  warnOfExtra('watchConfig', arguments[2])
   const entry = entryOptions(options, ['schema', 'cacheFile', 'onChange'], warnIn('watchConfig'))
   const prefixes = [prefix].flat().map((one) => asText(one, 'a folder'))
   if (prefixes.length === 0) throw new TypeError('watchConfig needs at least one folder')

@@ -9,7 +9,7 @@ import { CallError } from '../../client/client-call.ts'
 import { EtcdClient } from '../../client/etcd-client.ts'
 import type { WireRange } from '../../client/key-pages.ts'
 import { entryOptions, type EntryOptions } from '../../client/library/entry-options.ts'
-import { warnIn } from '../../client/library/option-check.ts'
+import { warnIn, warnOfExtra } from '../../client/library/option-check.ts'
 import type { KeyIn, KeyUse } from '../../client/library/types.ts'
 import { checkOfUrl, type HealthCheck } from './health-check.ts'
 import { HealthMonitor } from './health-monitor.ts'
@@ -80,6 +80,7 @@ const PERMANENT: ReadonlySet<number> = new Set([STATUS.INVALID_ARGUMENT, STATUS.
 export async function registerService<Use extends KeyUse = KeyUse<AnyKey>>(
   given: ServiceRegistration<KeyIn<Use>>,
 ): Promise<RegisteredService> {
+  warnOfExtra('registerService', arguments[1])
   const own = ['name', 'zone', 'port', 'host', 'id', 'weight', 'ttl', 'check', 'checkInterval']
   const { options, connection: client, names } = entryOptions(given, own, warnIn('registerService'))
   const { name: service, port, weight, ttl = 15, zone = DEFAULT_ZONE } = options
@@ -144,6 +145,7 @@ function checkOfFunction(check: () => void | Promise<void>): HealthCheck {
 export function watchService<Use extends KeyUse = KeyUse<AnyKey>>(
   options: ServiceQuery<KeyIn<Use>>,
 ): AsyncGenerator<readonly ServiceInstance[], void> {
+  warnOfExtra('watchService', arguments[1])
   return instanceLists(
     entryOptions(options, ['name', 'zone', 'datacenter'], warnIn('watchService')),
   )

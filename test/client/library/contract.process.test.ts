@@ -14,7 +14,7 @@ import type {
   TxnCondition,
   TxnStep,
 } from '../../../src/client.ts'
-import { registerService, watchConfig, watchService } from '../../../src/client.ts'
+import { connect, registerService, watchConfig, watchService } from '../../../src/client.ts'
 import { ClientConnection } from '../../../src/client/connection.ts'
 import { wirePrefix } from '../../../src/client/key-pages.ts'
 import { WatchService } from '../../../src/codec/etcdserverpb.ts'
@@ -185,6 +185,34 @@ for (const { name, needs, start } of SERVERS) {
         'the client ignores an option: pass a plain object instead of the AbortSignal',
         'a key contains half a character, "\\ud83d", which is replaced with U+FFFD',
       ])
+    })
+
+    test('warns of options in an extra argument, but not of what a callback is passed', async () => {
+      const warnings = captureWarnings()
+      const address = { endpoints, timeoutMs: PATIENCE_MS, onProblem: () => undefined }
+      const withExtra = <Result>(call: (...all: never[]) => Result, ...all: unknown[]): Result =>
+        Reflect.apply(call, undefined, [...all, { namespace: '/extra/' }])
+      await using db = await withExtra(connect, address)
+      await using _config = await withExtra(watchConfig, '/extra', address)
+      const service = { ...address, name: 'extra' }
+      await using _service = await withExtra(registerService, { ...service, port: 1 })
+      withExtra(watchService, service)
+      const { put: write, namespace, raw } = db
+      await withExtra(withExtra(namespace, '/extra/').holder, 'a', {})
+      await withExtra(write, '/extra/a', '', undefined)
+      await withExtra(raw.kv.range, { key: 'a' }, {})
+      await db.transact(({ put: add }) => withExtra(add, '/extra/a', '', {}))
+      const { revoke } = await db.lease({ ttl })
+      await withExtra(revoke, {})
+      const names =
+        'connect watchConfig registerService watchService namespace holder put range put revoke'
+      expect(warnings.splice(0)).toEqual(
+        names.split(' ').map((one) => expect.stringMatching(`^${one} ignores an extra argument`)),
+      )
+      expect(['a', 'b'].map(namespace)).toHaveLength(2)
+      await db.transact(({ get }) => Promise.all(['a', 'b'].map(get)))
+      await write('/extra/a', '').then(db.close)
+      expect(warnings).toEqual([])
     })
 
     test.each([
