@@ -16,6 +16,8 @@ export interface WriteGuard extends AbortOptions {
 
 export function guardOf(names: Namespace, { lock, signal }: WriteOptions<AnyKey> = {}): WriteGuard {
   if (lock === undefined) return { lock, signal }
+  if (typeof lock !== 'object' || lock === null)
+    throw new TypeError('pass the lock itself, or leave the option "lock" out')
   // A token of 0 would match exactly when the lock is gone.
   const token = wholeNumber('lock.token', lock.token, 1)
   const name = asText(lock.key, 'lock.key')

@@ -33,7 +33,7 @@ export function wholeNumber(
 }
 
 export function leaseIdOf(lease: PutOptions['lease']): bigint | undefined {
-  if (lease === undefined || typeof lease.id === 'bigint') return lease?.id
+  if (lease === undefined || typeof lease?.id === 'bigint') return lease?.id
   throw new TypeError('pass the lease itself, or { id } with a bigint')
 }
 
@@ -85,6 +85,8 @@ export function readsOf(
 
 /** A misspelt `compare` would make a write unconditional, and an ignored `ttl` would make it last. */
 function checkFields(subject: string, given: object, names: readonly string[]): void {
+  if (typeof given !== 'object' || given === null)
+    throw new TypeError(`${subject} must be an object`)
   const unknown = Object.keys(given).find((name) => !names.includes(name))
   if (unknown === undefined) return
   throw new TypeError(`${subject} has { ${names.join(', ')} }, but no "${unknown}"`)

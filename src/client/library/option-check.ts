@@ -67,6 +67,7 @@ export function checked<Options extends object>(
 
 export function checkNames(options: object, names: readonly string[], object: Objection): void {
   const problem = (text: string) => new TypeError(`${text}; the options are ${names.join(', ')}`)
+  if (options === null) throw problem('pass options as an object, or leave them out')
   if (typeof options !== 'object') return object(problem('pass options as an object'))
   const kind = NOT_OPTIONS.find((one) => options instanceof one)
   if (kind) warnIn('the client')(problem(`pass a plain object instead of the ${kind.name}`))

@@ -1,5 +1,5 @@
 import { expect, onTestFinished, test, vi } from 'vitest'
-import { ClientError, type AnyKey, type Client } from '../../../src/client.ts'
+import { ClientError, connect, type AnyKey, type Client } from '../../../src/client.ts'
 import { Retries } from '../../../src/client/retries.ts'
 import { STATUS } from '../../../src/rpc/status.ts'
 import { etcdError } from '../../../src/server/errors.ts'
@@ -128,6 +128,12 @@ test.each<[string, (db: Client<AnyKey>) => Promise<unknown>]>([
   ['action must be one of 0 (VALIDATE)', (db) => db.raw.maintenance.downgrade({ action: 3 })],
   ['16 hex digits', (db) => db.raw.cluster.memberRemove({ id: '12' })],
   ['lock.token must be', (db) => db.put('a', '', { lock: { key: 'l', token: 0 } })],
+  ['pass the lock itself', (db) => db.put('a', '', { lock: null as never })],
+  ['pass the lock itself', (db) => db.delete('a', { lock: '/locks/a' as never })],
+  ['the lease itself', (db) => db.put('a', '', { lease: null as never })],
+  ['as an object', (db) => db.put('a', '', null as never)],
+  ['as an object', () => connect(null as never)],
+  ['a transaction must be an object', (db) => db.txn(null as never)],
   ['as { lock }', (db) => db.delete('a', { key: 'l', token: 1 } as never)],
   ['as { lease }', (db) => db.put('a', '', { id: 1n } as never)],
   ['the lease itself', (db) => db.put('a', '', { lease: 1n as never })],
