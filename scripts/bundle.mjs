@@ -141,10 +141,10 @@ async function bundleClient() {
     treeshake: { moduleSideEffects: false },
     plugins: [{ name: 'client-codecs', transform: smallerCodecs }],
   })
-  // Short local names make it smaller, and functions keep theirs for stack traces.
+  // Short local names make it smaller, and functions and classes keep theirs for stack traces.
   const minify = {
     compress: true,
-    mangle: { toplevel: false },
+    mangle: { toplevel: false, keepNames: { class: true, function: false } },
     codegen: { removeWhitespace: false },
   }
   const shared = { minify, codeSplitting: false, comments: { jsdoc: false } }

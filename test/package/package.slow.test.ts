@@ -138,6 +138,14 @@ describe('quorate/client', () => {
     expect(await outputOf(save('page.cjs', required))).toBe(printed)
   })
 
+  test.each(['mjs', 'cjs'])('keeps the names of its exports in a .%s program', async (kind) => {
+    const code = `void (async () => {
+      const all = ${kind === 'mjs' ? 'await import' : 'require'}('quorate/client')
+      console.log(Object.keys(all).filter((name) => all[name].name !== name))
+    })()`
+    expect(await outputOf(save(`names.${kind}`, code))).toBe('[]\n')
+  })
+
   test('type-checks that page, for import and require', () => {
     save('page.mts', `${page}\n// @ts-expect-error: a value is text or bytes\nawait db.put('a', 1)`)
     save('page.cts', wrapped("import { ClientError, connect } from 'quorate/client'"))
