@@ -3,6 +3,8 @@
  * all, and is never changed in place.
  */
 
+import { sizeText } from '../base/amounts.ts'
+
 export interface StoredFile {
   readonly name: string
   readonly bytes: number
@@ -45,6 +47,16 @@ export interface StoreOptions {
   readonly s3Endpoint?: string | undefined
   /** An S3 store passes snapshots through this folder. The default is the system's temporary one. */
   readonly scratchFolder?: string | undefined
+  readonly readLimit?: ReadLimit | undefined
+}
+
+/** Returns the size above which `read` refuses a file, because it would take too much memory. */
+export type ReadLimit = (name: string) => number
+
+export function checkReadSize(path: string, bytes: number, limitBytes = Infinity): void {
+  if (bytes <= limitBytes) return
+  const sizes = `it has ${sizeText(bytes)}, and this member reads at most ${sizeText(limitBytes)}`
+  throw new Error(`cannot read ${path}: ${sizes}; if it is damaged, move it away`)
 }
 
 /** Whether a write has failed because the repository is read-only or full, as opposed to out of reach. */

@@ -5,7 +5,13 @@ import { reasonOf } from '../base/reason.ts'
 import { isNotFound } from '../storage/failure.ts'
 import { checkFreeSpace } from '../storage/free-space.ts'
 import { makeFolder } from '../storage/make-folder.ts'
-import type { BackupStore, FileUser, StoredFile } from './backup-store.ts'
+import {
+  checkReadSize,
+  type ReadLimit,
+  type BackupStore,
+  type FileUser,
+  type StoredFile,
+} from './backup-store.ts'
 import { POOLED_CALLS, type FileCalls } from './file-calls.ts'
 
 const PART = '.part'
@@ -25,8 +31,10 @@ export class FolderStore implements BackupStore {
    */
   readonly #sizes = new Map<string, number>()
   readonly #calls: FileCalls
+  readonly #readLimit: ReadLimit | undefined
 
-  constructor(path: string, calls = POOLED_CALLS) {
+  constructor(path: string, calls = POOLED_CALLS, readLimit?: ReadLimit) {
+    this.#readLimit = readLimit
     this.location = path
     this.#calls = calls
   }
@@ -52,9 +60,12 @@ export class FolderStore implements BackupStore {
     return (await this.#calls.stat(this.locationOf(name)).catch(ignoreMissing)) !== undefined
   }
 
-  read(name: string): Promise<Buffer> {
+  async read(name: string): Promise<Buffer> {
+    const path = this.locationOf(name)
     this.#sizes.delete(name)
-    return this.#calls.readFile(this.locationOf(name))
+    if (this.#readLimit !== undefined)
+      checkReadSize(path, (await this.#calls.stat(path)).size, this.#readLimit(name))
+    return this.#calls.readFile(path)
   }
 
   write(name: string, bytes: Uint8Array): Promise<void> {

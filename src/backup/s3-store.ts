@@ -21,7 +21,14 @@ import {
 import { FreeSpaceCheck } from '../storage/free-space.ts'
 import { makeFolder } from '../storage/make-folder.ts'
 import { UsageError } from '../base/usage-error.ts'
-import type { BackupStore, FileUser, StoredFile, StoreOptions } from './backup-store.ts'
+import {
+  checkReadSize,
+  type BackupStore,
+  type FileUser,
+  type ReadLimit,
+  type StoredFile,
+  type StoreOptions,
+} from './backup-store.ts'
 import { connectS3, type S3Connection, type S3Options } from './s3-client.ts'
 import { isDenied, isMissingFile, isUnavailable, NotS3Error, s3Failure } from './s3-errors.ts'
 
@@ -33,7 +40,7 @@ const DENIAL_MS = 24 * 3_600_000
 /** A download fails after this many responses in a row that break off before their first byte. */
 const FRUITLESS_RESPONSES = 3
 
-type S3StoreOptions = S3Options & Pick<StoreOptions, 'scratchFolder'>
+type S3StoreOptions = S3Options & Pick<StoreOptions, 'scratchFolder' | 'readLimit'>
 
 export class S3Store implements BackupStore {
   readonly location: string
@@ -45,13 +52,14 @@ export class S3Store implements BackupStore {
   /** Empty, or ends in "/". */
   readonly #prefix: string
   readonly #scratchFolder: string | undefined
+  readonly #readLimit: ReadLimit | undefined
   #denied = { names: new Set<string>(), sinceMs: 0 }
 
   static async open(location: string, options: S3StoreOptions = {}): Promise<S3Store> {
-    return new S3Store(location, await connectS3(options), options.scratchFolder)
+    return new S3Store(location, await connectS3(options), options)
   }
 
-  private constructor(location: string, { client, server }: S3Connection, scratchFolder?: string) {
+  private constructor(location: string, { client, server }: S3Connection, options: S3StoreOptions) {
     const [, bucket, path = ''] = LOCATION.exec(location) ?? []
     const folders = path.split('/').filter((folder) => folder !== '')
     if (bucket === undefined || folders.includes('.') || folders.includes('..')) {
@@ -64,7 +72,8 @@ export class S3Store implements BackupStore {
     this.#client = client
     this.#server = server
     this.#bucket = bucket
-    this.#scratchFolder = scratchFolder
+    this.#scratchFolder = options.scratchFolder
+    this.#readLimit = options.readLimit
     this.#prefix = folders.map((folder) => `${folder}/`).join('')
   }
 
@@ -101,7 +110,13 @@ export class S3Store implements BackupStore {
 
   async read(name: string): Promise<Buffer> {
     const chunks: Buffer[] = []
-    for await (const [chunk] of this.#download(name)) chunks.push(chunk)
+    const limitBytes = this.#readLimit?.(name)
+    let bytes = 0
+    for await (const [chunk, laterBytes] of this.#download(name)) {
+      bytes += chunk.length
+      checkReadSize(this.locationOf(name), bytes + laterBytes, limitBytes)
+      chunks.push(chunk)
+    }
     return Buffer.concat(chunks)
   }
 

@@ -7,13 +7,13 @@ import { FolderStore } from './folder-store.ts'
 /** Opens a folder, which the first write creates, or `s3://bucket/prefix`. Sends no request. */
 export async function openBackupStore(
   location: string,
-  { s3Endpoint, scratchFolder }: StoreOptions = {},
+  { s3Endpoint, scratchFolder, readLimit }: StoreOptions = {},
 ): Promise<BackupStore> {
   const scheme = schemeOf(location)
-  if (scheme === undefined) return new FolderStore(location)
+  if (scheme === undefined) return new FolderStore(location, undefined, readLimit)
   if (scheme !== 's3') {
     throw new UsageError(`${scheme}:// is not supported; name a folder, or s3://bucket/prefix`)
   }
   const { S3Store } = await import('./s3-store.ts')
-  return S3Store.open(location, { endpoint: s3Endpoint, scratchFolder })
+  return S3Store.open(location, { endpoint: s3Endpoint, scratchFolder, readLimit })
 }

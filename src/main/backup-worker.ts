@@ -6,6 +6,7 @@
 import { rm } from 'node:fs/promises'
 import { parentPort, workerData, type MessagePort } from 'node:worker_threads'
 import { schemeOf } from '../backup/backup-store.ts'
+import { parseChainName } from '../backup/chain/chain-names.ts'
 import { BLOCKING_CALLS } from '../backup/file-calls.ts'
 import { FolderStore } from '../backup/folder-store.ts'
 import { answerCalls, callsOver } from '../backup/port-calls.ts'
@@ -22,6 +23,9 @@ import { MemberBackup } from '../recovery/jobs/member-backup.ts'
 import type { MemberCalls } from '../recovery/ports.ts'
 import { textOf } from '../storage/paths.ts'
 import { paceGarbageCollection } from './garbage-pacer.ts'
+
+/** Limits the files of a repository that hold no revisions. A member's note has under a kilobyte for each member. */
+const NOTE_BYTES_MAX = 1024 * 1024
 
 /** The thread's only messages to its parent are the ports of new client connections. */
 export interface ThreadData {
@@ -50,10 +54,12 @@ async function serve(data: ThreadData): Promise<void> {
   if (data.ownsProcess) paceGarbageCollection(data.memory)
   parentPort?.on('message', beat)
   await rm(scratchFolder, { recursive: true, force: true })
+  const readLimit = (name: string): number =>
+    parseChainName(name)?.kind === 'revisions' ? data.memory.longestResponseBytes : NOTE_BYTES_MAX
   const store =
     schemeOf(location) === undefined
-      ? new QueuedFolder(location, BLOCKING_CALLS)
-      : await openBackupStore(location, { ...settings, scratchFolder })
+      ? new QueuedFolder(location, BLOCKING_CALLS, readLimit)
+      : await openBackupStore(location, { ...settings, scratchFolder, readLimit })
   const client = new EtcdClient({
     ...localClientOptions((port) => parentPort?.postMessage(port, [port])),
     // A backup that is behind reads a watch in place of the tail, so the two have one share.

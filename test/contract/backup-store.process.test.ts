@@ -6,7 +6,7 @@ import { join } from 'node:path'
 import { pipeline } from 'node:stream/promises'
 import { ListObjectsV2Command } from '@aws-sdk/client-s3'
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest'
-import type { BackupStore } from '../../src/backup/backup-store.ts'
+import type { BackupStore, StoreOptions } from '../../src/backup/backup-store.ts'
 import { BLOCKING_CALLS, POOLED_CALLS } from '../../src/backup/file-calls.ts'
 import { FolderStore } from '../../src/backup/folder-store.ts'
 import { openBackupStore } from '../../src/backup/store-opening.ts'
@@ -23,7 +23,7 @@ function digest(bytes: Uint8Array): string {
 /** `newLocation` returns a repository that does not exist yet. */
 function contract(
   newLocation: () => Promise<string>,
-  open = (location: string): Promise<BackupStore> => openBackupStore(location),
+  open: (location: string, options?: StoreOptions) => Promise<BackupStore> = openBackupStore,
 ): void {
   const newStore = async (): Promise<BackupStore> => open(await newLocation())
 
@@ -40,6 +40,14 @@ function contract(
     expect(await store.list()).toEqual([{ name: 'a', bytes: 3 }, ...later])
     expect(await store.list('b-')).toEqual(later)
     expect(await store.read('b-1')).toHaveLength(0)
+  })
+
+  test('reads a file up to its limit, and refuses a larger one', async () => {
+    const store = await open(await newLocation(), { readLimit: (name) => name.length })
+    for (const name of ['fits', 'big']) await store.write(name, TEXT)
+    expect(await store.read('fits')).toEqual(TEXT)
+    await expect(store.read('big')).rejects.toThrow(/big: it has 4 B.* at most 3 B/)
+    await expect(store.read('missing')).rejects.toMatchObject({ code: 'ENOENT' })
   })
 
   test('replaces and removes a file, and removing it again is no error', async () => {
@@ -140,7 +148,7 @@ describe.each([
       onTestFinished(() => rmSync(parent, { recursive: true }))
       return join(parent, 'backups')
     },
-    async (location) => new FolderStore(location, calls),
+    async (location, options) => new FolderStore(location, calls, options?.readLimit),
   )
 
   test('streams a long private file, and reports a failure', async () => {

@@ -1,6 +1,14 @@
 /** --backup-to, with real processes and a folder. */
 
-import { mkdirSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs'
+import {
+  mkdirSync,
+  readdirSync,
+  readFileSync,
+  renameSync,
+  rmSync,
+  truncateSync,
+  writeFileSync,
+} from 'node:fs'
 import { join } from 'node:path'
 import { MessagePort, type Worker } from 'node:worker_threads'
 import { afterAll, expect, onTestFinished, test } from 'vitest'
@@ -26,6 +34,17 @@ async function run(...args: string[]): Promise<[code: number | null, output: str
   const { result, child } = await bed.runQuorate(args)
   return [result.code, child.output]
 }
+
+test.concurrent('a huge note in the repository fails the backup, and is not read', async (test) => {
+  const repository = newRepository()
+  const cluster = await bed.startCluster({ test, size: 1, args: ['--backup-to', repository] })
+  const member = cluster.member(0)
+  await saved(member, await put(member, 'first'))
+  truncateSync(join(repository, 'quorate-place.json'), 400 * 2 ** 20)
+  await put(member, 'second')
+  await untilEventually('the refusal', () => member.output.includes('this member reads at most'))
+  await put(member, 'third')
+})
 
 test.concurrent('a member needs no login for its backup, and never starts over it', async (test) => {
   const repository = newRepository()
