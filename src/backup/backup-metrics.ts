@@ -105,12 +105,12 @@ export function registerBackupRisks(
   }
   gauge(
     'quorate_backup_contested',
-    'Whether another version of this cluster has its backup place, and may be running.',
+    'Whether another version of this cluster has its backup repository, and may be running.',
     () => risks().isContested,
   )
   gauge(
     'quorate_backup_own_place',
-    'Whether this member backs up to a place that the other members do not use.',
+    'Whether this member backs up to a repository that the other members do not use.',
     () => risks().hasOwnRepository,
   )
   gauge(

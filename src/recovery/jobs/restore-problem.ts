@@ -61,7 +61,7 @@ export function restoreProblem(outlook: Outlook): RestoreProblem | undefined {
   for (const name of facts.members) {
     const offer = offerOfMember(name, outlook)
     if (offer === undefined) {
-      const reason = `${name} has not reported a place that it can use`
+      const reason = `${name} has not reported a repository that it can use`
       return { cause: 'unreported', reason, isUncertain: true }
     }
     offers.set(name, offer)
@@ -70,7 +70,7 @@ export function restoreProblem(outlook: Outlook): RestoreProblem | undefined {
   if (chosen !== undefined) {
     const list = commandText('backup', repository, '--list')
     const reason =
-      `it would use the place of ${chosen}, which lacks the newest state; run ${list} there, ` +
+      `it would use the repository of ${chosen}, which lacks the newest state; run ${list} there, ` +
       `and move the leadership to ${chosen} to bring it up to date`
     return { cause: 'other-member', reason, isUncertain: true }
   }

@@ -20,7 +20,7 @@ export function rememberedRepositoryId(
     return memory.location === location && typeof placeId === 'string' ? placeId : undefined
   } catch {
     throw new Error(
-      `member/${MEMORY_FILE} is damaged: check that the place is mounted, and remove that file`,
+      `member/${MEMORY_FILE} is damaged: check that the repository is mounted, and remove that file`,
     )
   }
 }

@@ -128,7 +128,7 @@ export class RepositoryKeeper {
     } catch (error) {
       this.#surveyed = undefined
       if (error instanceof Unsettled) return { state: undefined, pauseMs: RETRY_MS }
-      const reason = `cannot use the backup place: ${reasonOf(error)}`
+      const reason = `cannot use the backup repository: ${reasonOf(error)}`
       this.#state = { kind: 'failing', reason, isContested: false }
     }
     if (this.#state.kind !== 'pending' || this.#awaitsLeader) this.ownership.endWatch()

@@ -13,9 +13,9 @@ export interface RepositoryName {
 
 const SIGNS = {
   empty: "no longer holds this cluster's backup",
-  other: 'is not the place that this member has used',
+  other: 'is not the repository that this member has used',
   older: 'has gone back, and lacks files that this cluster has saved there',
-  unshared: 'is not the place that this member shares with the others',
+  unshared: 'is not the repository that this member shares with the others',
   successor: 'belongs to a cluster with another version of this data',
   claim: 'has been taken over by another cluster',
   writer: 'was being written by another cluster or process',

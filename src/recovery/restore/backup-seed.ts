@@ -209,7 +209,7 @@ export class BackupSeed implements Seed {
       if (!isUnwritable(error)) throw error
       const fields = { place: repository.location, reason: reasonOf(error) }
       logger.warn(
-        'cannot record the restore; the new cluster has no backup until the place is writable',
+        'cannot record the restore; the new cluster has no backup until the repository is writable',
         fields,
       )
     }

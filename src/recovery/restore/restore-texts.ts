@@ -52,7 +52,8 @@ export function runningRemedies(repository: RepositoryName, own: number | undefi
       timeline === own
         ? 'this cluster continues it'
         : `if you do not need it, run ${commandText('backup', repository, '--drop-history', `${timeline}`)}`,
-    forDoubt: () => 'give all members one shared place, or move the leadership to each in turn',
+    forDoubt: () =>
+      'give all members one shared repository, or move the leadership to each in turn',
     forGoneMembers: () => 'the notes of removed members go within a minute',
     forNothing: 'the leader saves a new one',
   }
@@ -115,7 +116,7 @@ export function unusableText(
     const { timeline, clusterId } = state.plan
     return (
       `the newest history in ${location} is ${timeline}, of cluster ${clusterId}, which does not ` +
-      `own the place; ${remedies.forTimeline(timeline)}; ${list} shows the others`
+      `own the repository; ${remedies.forTimeline(timeline)}; ${list} shows the others`
     )
   }
   const { refusal } = state
@@ -142,17 +143,17 @@ export function doubtText(
     case 'unlisted':
       return `${unlistedText(repository, doubt.names)}; ${remedies.forGoneMembers(state)}`
     case 'lost':
-      return `${location} may be stale, because the backups of ${doubt.names.join(', ')} went to a place that is empty now: check its mount; ${advice}`
+      return `${location} may be stale, because the backups of ${doubt.names.join(', ')} went to a repository that is empty now: check its mount; ${advice}`
     case 'succeeded':
-      return `${location} may be stale, because the place of ${doubt.name} belongs to a later cluster: check its mount; ${advice}`
+      return `${location} may be stale, because the repository of ${doubt.name} belongs to a later cluster: check its mount; ${advice}`
     case 'foreign':
-      return `${location} may be stale, because the place of ${doubt.name} belongs to another cluster: check its mount; ${advice}`
+      return `${location} may be stale, because the repository of ${doubt.name} belongs to another cluster: check its mount; ${advice}`
     case 'later':
-      return `${location} has the highest revision, but the place of ${doubt.name} has a later state; ${advice}`
+      return `${location} has the highest revision, but the repository of ${doubt.name} has a later state; ${advice}`
     case 'newer-users':
-      return `${location} has the highest revision, but the place of ${doubt.name} has newer users; ${advice}`
+      return `${location} has the highest revision, but the repository of ${doubt.name} has newer users; ${advice}`
     case 'tie':
-      return `${location} has the same revision as the place of ${doubt.name}, and nothing shows which has the newer users; ${advice}`
+      return `${location} has the same revision as the repository of ${doubt.name}, and nothing shows which has the newer users; ${advice}`
     default:
       return unreachable(doubt)
   }

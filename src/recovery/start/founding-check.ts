@@ -55,7 +55,7 @@ export async function refusalToFound(
     return `${used}, and was a standby: check --data-dir, or add --standby-of; if its source is gone for good, ${remedies.toRestore(state)}`
   return (
     `${used}: check --data-dir, add --restore-if-empty to rejoin that cluster or restore it, ` +
-    `or name an empty place to start afresh; to restore it by hand, ${remedies.toRestore(state)}`
+    `or name an empty repository to start afresh; to restore it by hand, ${remedies.toRestore(state)}`
   )
 }
 
@@ -77,7 +77,7 @@ export async function refusalToFollow(parts: StartParts): Promise<string | undef
 
 export function warnOfFounding({ repository, logger }: StartParts): void {
   const text =
-    'founding an empty cluster, because the backup place is empty; if it had a backup, stop now, mount it, and move the new data aside'
+    'founding an empty cluster, because the backup repository is empty; if it had a backup, stop now, mount it, and move the new data aside'
   logger.warn(text, { place: repository.location })
 }
 

@@ -83,7 +83,7 @@ async function newestTimeline(
     repositories.some((known) => known.location === location) ||
     rememberedRepositoryId(await readMemory(), location) !== undefined
   if (!hasUsedIt) return undefined
-  throw new Error('it is not the place that this member has used, so check its mount')
+  throw new Error('it is not the repository that this member has used, so check its mount')
 }
 
 /** Like the forced start, the restore gives a cluster of this member alone. */

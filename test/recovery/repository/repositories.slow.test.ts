@@ -112,7 +112,7 @@ test.concurrent('a member without its mount writes nothing, also on a new volume
   await cluster.moveLeaderTo(leader)
   await loseVolumes([member])
   member.relaunch()
-  await member.waitForOutput(/is not the place that this member shares with/)
+  await member.waitForOutput(/is not the repository that this member shares with/)
   expect(readdirSync(mountOf(member.name))).toEqual([])
 
   rmSync(mountOf(member.name), { recursive: true })

@@ -169,7 +169,9 @@ test.concurrent('members with their own folders restore the newest copy, and nev
   const refusing = await untilEventually('a refusal', () =>
     cluster.members.find((one) => !one.isRunning),
   )
-  expect(refusing.output).toMatch(/may be stale, because the backups of m3 went to a place that/)
+  expect(refusing.output).toMatch(
+    /may be stale, because the backups of m3 went to a repository that/,
+  )
 })
 
 test.concurrent('members with their own folders come back with logins on @nightly', async (test) => {
@@ -223,7 +225,7 @@ test.concurrent('a second restore has higher revisions, even if the first saved 
 test.concurrent('members that were told to join restore, and wait for a late mount @nightly', async (test) => {
   const repository = join(bed.temporaryDirectory(), 'backups')
   const cluster = await startCluster(test, () => repository)
-  expect(cluster.log).toContain('founding an empty cluster, because the backup place is empty')
+  expect(cluster.log).toContain('founding an empty cluster, because the backup repository is empty')
   const leader = await cluster.leader()
   await saved(leader, await put(leader, 'key'))
   await restorable(leader)
