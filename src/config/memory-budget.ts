@@ -25,6 +25,7 @@ const LOADED = { programBytes: 18 * MIB, share: 0.95 }
  * with the number of objects, so each key or lease keeps some of the heap free.
  */
 const GC_RESERVE = { bytesEach: 64, shareMax: 0.15 }
+const GAP_BYTES_EACH = 20
 /** Node, the compiled program, and the threads of the log and the backup. */
 const PROGRAM_BYTES = 64 * MIB
 /** The program, and a margin for connections, the allocator and the kernel's cache of files. */
@@ -80,6 +81,8 @@ export interface MemoryBudget {
   /** The key index and the leases. Beyond it, the member raises the NOSPACE alarm. */
   readonly keyBytes: number
   readonly keySource: MemoryBudget['source']
+  /** The memory that is really there beside the program, for the heap and all else. */
+  readonly freeBytes: number
   /** The heap of the thread that checks values against schemas. */
   readonly schemaHeapBytes: number
 }
@@ -98,8 +101,9 @@ export function memoryBudgetOf(
   const isLower = limitSettingBytes > 0 && limitSettingBytes < seen.totalBytes
   const real = isLower ? divide(limitSettingBytes, 'setting') : seen
   // The budget's setting sizes caches and queues. Keys may still take the memory that is really there.
-  const { keyBytes, keySource } = real
-  return settingBytes > 0 ? { ...divide(settingBytes, 'setting'), keyBytes, keySource } : real
+  const { keyBytes, keySource, freeBytes } = real
+  if (settingBytes === 0) return real
+  return { ...divide(settingBytes, 'setting'), keyBytes, keySource, freeBytes }
 }
 
 function divide(totalBytes: number, source: MemoryBudget['source']): MemoryBudget {
@@ -131,7 +135,7 @@ function divide(totalBytes: number, source: MemoryBudget['source']): MemoryBudge
     backupFileBytes: share(1, 8 * MIB, 3),
     garbageBytes: share(6, 160 * MIB),
   }
-  assert(sharedBytes <= (7 / 8) * roomBytes, 'the shares add up to less than the budget')
+  assert(sharedBytes <= (7 / 8) * roomBytes, 'the shares leave an eighth of the room to the keys')
   const freeBytes = budgetBytes - PROGRAM_BYTES
   return {
     ...shares,
@@ -143,6 +147,7 @@ function divide(totalBytes: number, source: MemoryBudget['source']): MemoryBudge
     // The rest are limits on one thing, which may use the shares that are empty.
     keyBytes: Math.floor(Math.max(freeBytes / 2, (roomBytes * 3) / 4)),
     keySource: source,
+    freeBytes,
     longestResponseBytes: Math.floor(
       Math.max(Math.min(budgetBytes / 2, (freeBytes * 2) / 3), budgetBytes - 256 * MIB),
     ),
@@ -154,6 +159,11 @@ function divide(totalBytes: number, source: MemoryBudget['source']): MemoryBudge
 export function writeBufferFor(quotaBytes: number, maxBytes: number): number {
   const wanted = Math.max(WRITE_BUFFER_BYTES_MIN, Math.floor(quotaBytes / FULL_STORE_TABLES))
   return Math.min(wanted, maxBytes)
+}
+
+/** Takes off the gaps that `keyCount` small objects leave in the heap's pages. */
+export function keyBytesInMemory(keyBytes: number, keyCount: number): number {
+  return Math.floor(keyBytes - Math.min(keyCount * GAP_BYTES_EACH, keyBytes * GC_RESERVE.shareMax))
 }
 
 /** `count` is the number of keys and leases. */

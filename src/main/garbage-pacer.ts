@@ -8,68 +8,87 @@
  * A distance that reaches half of the bound forces a collection: the right one a scavenge, and the left
  * one a full GC. Below that, V8 decides.
  *
- * V8 also counts new buffers against a limit in proportion to the heap, so with large values a small
- * heap would run full GCs back to back. Under heavy load, that limit is raised to the bound.
+ * V8 starts its own full GC when the heap and its buffers have grown by some percent. A small heap under
+ * heavy load gets more, or large values would run full GCs back to back. A large or crowded heap gets less.
  *
  * A forced collection makes V8 finish any marking in one pause, which takes seconds in a heap of a
- * gigabyte. So a large heap gets only that limit.
+ * gigabyte. So a large heap gets none, as long as there is memory to spare.
  */
 
 import { getHeapStatistics, setFlagsFromString } from 'node:v8'
 import { measureMemory, runInNewContext } from 'node:vm'
 import { isMainThread } from 'node:worker_threads'
 import type { MemoryBudget } from '../config/memory-budget.ts'
-import { isTight } from './memory-settings.ts'
 
 const MIB = 1024 * 1024
 /** Marking takes over a millisecond for each MiB. */
 const SMALL_HEAP_BYTES = 48 * MIB
 const LARGE_HEAP_BYTES = 128 * MIB
-const GROWING_PERCENT_MIN = 12
+/** Enough for V8's dead buffers, a heap's growth, and LevelDB. */
+const SPARE_BYTES = 192 * MIB
+/** The bound is at most this share of the memory that the heap leaves, which the caches need too. */
+const BOUND = { spareShare: 1 / 8, bytesMin: 3 * MIB }
+const GROWING_PERCENT_MIN = 6
 /** The pause between two looks is shortest after a change of `bytes`, and doubles after a smaller one. */
 const PAUSE = { minMs: 8, maxMs: 1000, bytes: 2 * MIB }
-/** A tight budget cannot wait for a burst to be noticed, so a smaller change gets a look in the next turn. */
-const TIGHT_PAUSE_BYTES = 16 * 1024
+/** A burst would overrun a narrow bound in a long pause. So a change below `bytes` gets a look in the next turn. */
+const NARROW = { boundBytes: 32 * MIB, bytes: 16 * 1024 }
 /** The load is heavy once this much is allocated in each of several periods, unlike at a start. */
 const HEAVY = { bytes: 6 * MIB, periodMs: 200, count: 5 }
 
 export type Collection = 'scavenge' | 'full' | undefined
+type Budget = Pick<MemoryBudget, 'garbageBytes' | 'freeBytes'>
 
 export class GarbagePacer {
   /** For V8's `--heap-growing-percent`. With 0, V8 decides. */
   growingPercent = 0
-  /** The time until the next look. */
+  /** The time until the next look, or 0 for the next turn. */
   pauseMs = PAUSE.minMs
-  readonly #halfBytes: number
+  readonly #budget: Budget
   #lastBytes = 0
   #floorBytes = Infinity
   #baseBytes = Infinity
   #period = { bytes: 0, sinceMs: 0 }
   #heavyPeriods = 0
 
-  constructor(garbageBytes: number) {
-    this.#halfBytes = garbageBytes / 2
+  constructor(budget: Budget) {
+    this.#budget = budget
   }
 
   /** `bytes` are those of the heap and of all buffers. Buffers are freed a while after a GC. */
   onLook(bytes: number, heapBytes: number, nowMs: number): Collection {
+    const spareBytes = this.#budget.freeBytes - heapBytes
+    const boundBytes = Math.min(
+      this.#budget.garbageBytes,
+      Math.max(spareBytes * BOUND.spareShare, BOUND.bytesMin),
+    )
     const change = bytes - this.#lastBytes
     this.#lastBytes = bytes
-    this.pauseMs =
-      Math.abs(change) < PAUSE.bytes ? Math.min(2 * this.pauseMs, PAUSE.maxMs) : PAUSE.minMs
-    if (heapBytes >= LARGE_HEAP_BYTES) {
-      const percent = Math.floor((100 * this.#halfBytes) / LARGE_HEAP_BYTES)
-      this.growingPercent = Math.max(percent, GROWING_PERCENT_MIN)
-      return undefined
+    this.pauseMs = this.#pauseAfter(Math.abs(change), boundBytes)
+    if (heapBytes >= Math.min(LARGE_HEAP_BYTES, spareBytes)) {
+      const share = Math.min(boundBytes / 2 / LARGE_HEAP_BYTES, spareBytes / 4 / heapBytes)
+      this.growingPercent = Math.max(Math.floor(100 * share), GROWING_PERCENT_MIN)
+    } else if (this.#hasBeenHeavy(Math.max(0, change), nowMs)) {
+      this.growingPercent = 100 * Math.floor(boundBytes / heapBytes)
     }
-    if (this.#hasBeenHeavy(Math.max(0, change), nowMs))
-      this.growingPercent = 100 * Math.floor((2 * this.#halfBytes) / heapBytes)
+    if (heapBytes >= LARGE_HEAP_BYTES && spareBytes >= SPARE_BYTES) return undefined
+    return this.#collectionAt(bytes, boundBytes / 2, Math.min(heapBytes, spareBytes) / 8)
+  }
+
+  #pauseAfter(changeBytes: number, boundBytes: number): number {
+    if (boundBytes < NARROW.boundBytes) return changeBytes < NARROW.bytes ? 0 : PAUSE.minMs
+    if (changeBytes >= PAUSE.bytes) return PAUSE.minMs
+    return Math.min(Math.max(2 * this.pauseMs, PAUSE.minMs), PAUSE.maxMs)
+  }
+
+  /** A full GC takes time in proportion to the heap, so it also waits for `worthBytes` of old garbage. */
+  #collectionAt(bytes: number, distanceBytes: number, worthBytes: number): Collection {
     this.#floorBytes = Math.min(this.#floorBytes, bytes)
     this.#baseBytes = Math.min(this.#baseBytes, bytes)
-    if (bytes - this.#baseBytes < this.#halfBytes) return undefined
+    if (bytes - this.#baseBytes < distanceBytes) return undefined
     const oldBytes = this.#baseBytes - this.#floorBytes
     this.#baseBytes = bytes
-    if (oldBytes < Math.max(this.#halfBytes, heapBytes / 8)) return 'scavenge'
+    if (oldBytes < Math.max(distanceBytes, worthBytes)) return 'scavenge'
     this.#floorBytes = bytes
     return 'full'
   }
@@ -85,22 +104,18 @@ export class GarbagePacer {
 }
 
 /** Paces the calling thread. It sets flags of the whole process, so an embedded server does not call it. */
-export function paceGarbageCollection(budget: MemoryBudget): void {
-  const pacer = new GarbagePacer(budget.garbageBytes)
+export function paceGarbageCollection(budget: Budget): void {
+  const pacer = new GarbagePacer(budget)
   const scavenge = scavenger()
-  let lastBytes = 0
   let isMarking = false
   let percent = 0
   let countsBuffers = false
   const look = (): void => {
     const { used_heap_size: heapBytes, external_memory: bufferBytes } = getHeapStatistics()
-    const bytes = heapBytes + bufferBytes
-    // An immediate without a reference runs in the next turn, and never wakes an idle thread.
-    if (isTight(budget) && Math.abs(bytes - lastBytes) < TIGHT_PAUSE_BYTES)
-      return void setImmediate(look).unref()
-    lastBytes = bytes
-    const collection = pacer.onLook(bytes, heapBytes, performance.now())
-    setTimeout(look, isTight(budget) ? PAUSE.minMs : pacer.pauseMs).unref()
+    const collection = pacer.onLook(heapBytes + bufferBytes, heapBytes, performance.now())
+    // An immediate without a reference never wakes an idle thread.
+    if (pacer.pauseMs === 0) setImmediate(look).unref()
+    else setTimeout(look, pacer.pauseMs).unref()
     if (isMainThread && pacer.growingPercent !== percent) {
       percent = pacer.growingPercent
       setFlagsFromString(`--heap-growing-percent=${percent}`)

@@ -3,7 +3,6 @@
  * launcher (deploy/archive/quorate) sets them beforehand. Without it, the server relaunches itself.
  */
 
-import { setFlagsFromString } from 'node:v8'
 import { heapBytesForKeys, heapFlagFor, type MemoryBudget } from '../config/memory-budget.ts'
 
 export type Environment = Readonly<Record<string, string | undefined>>
@@ -11,12 +10,8 @@ type Budget = Pick<MemoryBudget, 'totalBytes' | 'keyBytes'>
 
 const MIB = 1024 * 1024
 const HEAP_FLAG = /--max[-_](old[-_]space|heap)[-_]size/
+/** Below this budget, a member gives up some speed for memory. */
 const TIGHT_BYTES = 512 * MIB
-
-/** A member with a tight budget gives up some speed for memory. */
-export function isTight({ totalBytes }: Pick<Budget, 'totalBytes'>): boolean {
-  return totalBytes < TIGHT_BYTES
-}
 
 /** Returns the variables that the process lacks. The user's own stay, but the launcher's `presets` may change. */
 export function missingSettings(
@@ -27,10 +22,11 @@ export function missingSettings(
   heapBytes: number,
 ): Record<string, string> {
   // By default each of some twenty threads keeps what it has freed, and so do large buffers.
+  const isTight = budget.totalBytes < TIGHT_BYTES
   const allocator = {
     MALLOC_ARENA_MAX: '1',
-    MALLOC_MMAP_THRESHOLD_: String(isTight(budget) ? MIB / 16 : 2 * MIB),
-    MALLOC_TRIM_THRESHOLD_: String(isTight(budget) ? MIB / 8 : 8 * MIB),
+    MALLOC_MMAP_THRESHOLD_: String(isTight ? MIB / 16 : 2 * MIB),
+    MALLOC_TRIM_THRESHOLD_: String(isTight ? MIB / 8 : 8 * MIB),
   }
   const missing = Object.fromEntries(
     Object.entries(allocator).filter(([name, value]) => !(name in env) && presets[name] !== value),
@@ -39,10 +35,4 @@ export function missingSettings(
   const isHeapChosen = HEAP_FLAG.test([NODE_OPTIONS, ...nodeFlags].join())
   if (isHeapChosen || heapBytesForKeys(budget.keyBytes) <= heapBytes) return missing
   return { ...missing, NODE_OPTIONS: `${NODE_OPTIONS} ${heapFlagFor(budget.keyBytes)}`.trim() }
-}
-
-/** Node 24's TurboFan takes up to 10 MiB for one function. Maglev still optimizes the code. */
-export function spareCompilerMemory(budget: Budget): void {
-  const major = Number(process.versions.node.split('.')[0])
-  if (major >= 24 && isTight(budget)) setFlagsFromString('--no-turbofan')
 }

@@ -19,7 +19,7 @@ import type { Log } from '../server/monitoring/logger.ts'
 import { notifySystemd } from '../server/monitoring/readiness.ts'
 import { firstSteps } from './first-steps.ts'
 import { paceGarbageCollection } from './garbage-pacer.ts'
-import { missingSettings, spareCompilerMemory, type Environment } from './memory-settings.ts'
+import { missingSettings, type Environment } from './memory-settings.ts'
 import { hasPreloads, prepareRelaunch } from './relaunch.ts'
 import { Shutdown } from './shutdown.ts'
 
@@ -137,7 +137,6 @@ async function runServer(config: Config, log: Log, relaunch?: () => void): Promi
   if (!started.ok) return exit(started.message)
   if (started.server.server.isKeyMemoryFull) relaunch?.()
   shutdown.server = started.server
-  spareCompilerMemory(config.memory)
   notifySystemd(process.env, logger)
   const { config: bound, server } = started.server
   const urls = exposedUrls(bound, server.isAuthEnabled)

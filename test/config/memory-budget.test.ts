@@ -27,7 +27,8 @@ test('the shares shrink with the budget, and stop growing on a large machine', (
 
 test('the shares and the program fit into every budget', () => {
   // These limit one thing, are counts, or lie within another share.
-  const others = /^(total|key|longestResponse|schemaHeap|inflight)Bytes$|[sS]ource$|Tables$|Reads$/
+  const others =
+    /^(total|key|free|longestResponse|schemaHeap|inflight)Bytes$|[sS]ource$|Tables$|Reads$/
   const law = fc.property(fc.integer({ min: 128, max: 2 ** 20 }), (mib) => {
     const shares = Object.entries(memoryBudgetOf(mib * MIB)).filter(([name]) => !others.test(name))
     const sum = shares.reduce((bytes, [, share]) => bytes + Number(share), 0)

@@ -7,8 +7,11 @@ const MIB = 2 ** 20
  * Allocates for a minute. `kept` is the share of the garbage that survives a scavenge, and V8 runs one
  * by itself at `semiMib`.
  */
-function run(mibPerSecond: number, { boundMib = 96, heapMib = 16, kept = 0, semiMib = 128 } = {}) {
-  const pacer = new GarbagePacer(boundMib * MIB)
+function run(
+  mibPerSecond: number,
+  { boundMib = 96, freeMib = 8000, heapMib = 16, kept = 0, semiMib = 128 } = {},
+) {
+  const pacer = new GarbagePacer({ garbageBytes: boundMib * MIB, freeBytes: freeMib * MIB })
   const seen = { looks: 0, scavenge: 0, full: 0, peakMib: 0 }
   let [young, old, dueMs] = [0, 0, 0]
   for (let ms = 0; ms < 60_000; ms += 4) {
@@ -51,5 +54,15 @@ test('only a heavy load lets a small heap grow by the bound', () => {
 test('a large heap gets no forced collection, and V8 gets its bound instead', () => {
   const load = { heapMib: 1000, kept: 1 }
   expect(run(100, load)).toMatchObject({ scavenge: 0, full: 0, percent: 37 })
-  expect(run(100, { ...load, boundMib: 8 })).toMatchObject({ scavenge: 0, full: 0, percent: 12 })
+  expect(run(100, { ...load, boundMib: 8 })).toMatchObject({ scavenge: 0, full: 0, percent: 6 })
+})
+
+test('a large heap that nearly fills its container is collected, and leaves little garbage', () => {
+  const load = { heapMib: 340, freeMib: 448, boundMib: 39, kept: 1 }
+  expect(run(100, load).peakMib).toBeLessThan(36)
+  expect(run(100, load).percent).toBe(6)
+})
+
+test('a narrow bound is looked at in every turn of an idle member', () => {
+  expect(run(0, { boundMib: 3 }).looks).toBeGreaterThan(10_000)
 })

@@ -9,7 +9,7 @@
 
 import type { HeapUsage } from '../../base/ports.ts'
 import { AlarmType } from '../../codec/etcdserverpb.ts'
-import { keyBytesInHeap } from '../../config/memory-budget.ts'
+import { keyBytesInHeap, keyBytesInMemory } from '../../config/memory-budget.ts'
 import type { Applier } from '../apply/applier.ts'
 import { fitsInHeap, loadedBytes, reportFullHeap } from '../heap-check.ts'
 import { inBackground } from '../job.ts'
@@ -49,7 +49,11 @@ export class KeyMemory {
   }
 
   get limitBytes(): number {
-    return Math.min(this.#keyBytes, keyBytesInHeap(this.#ports.heap.limitBytes, this.#count))
+    const { heap, applier } = this.#ports
+    return Math.min(
+      keyBytesInMemory(this.#keyBytes, applier.store.index.size),
+      keyBytesInHeap(heap.limitBytes, this.#count),
+    )
   }
 
   get advice(): string {
@@ -61,6 +65,7 @@ export class KeyMemory {
   }
 
   get isFull(): boolean {
+    this.#noteCompaction()
     return this.#estimate + this.#adjustment >= this.limitBytes && this.bytes >= this.limitBytes
   }
 

@@ -52,11 +52,12 @@ describe('the memory of keys and leases', () => {
   })
 
   describe('with 100 keys', () => {
-    // The estimate is 14,300 bytes, which leaves room for 56 tombstones.
+    // They lower the limit to 20,000 bytes. Their estimate is 14,300, which leaves room for 56 tombstones.
+    const options = { memory: { ...MEMORY, keyBytes: 22_000 } }
     const keyAt = (n: number): string => String(100 + n).padEnd(95, 'k')
 
     async function start() {
-      const cluster = await TestCluster.start({ size: 1, options: { memory } })
+      const cluster = await TestCluster.start({ size: 1, options })
       const member = await cluster.leader()
       for (let n = 0; n < 100; n++) await cluster.run(put(member, keyAt(n), ''))
       const del = (from: number, to: number) =>
@@ -99,6 +100,12 @@ describe('the memory of keys and leases', () => {
       await cluster.run(compact(member, member.server.view.applier.store.currentRevision))
       await cluster.advance(1000)
       await cluster.run(del(1, 2))
+    })
+
+    test('leaves room for the gaps between them', async () => {
+      const { cluster, member } = await start()
+      await cluster.run(put(member, 'k'.repeat(6000), ''))
+      expect(await cluster.refusal(put(member, 'one more'))).toContain(NO_SPACE)
     })
 
     test('counts deletions that are in flight', async () => {
