@@ -1,3 +1,5 @@
+/** Property-based partition tests: fast-check draws schedules of writes, partitions and crashes for three members. */
+
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
 
@@ -391,7 +393,7 @@ function count(cluster: TestCluster): void {
   }
 }
 
-test('under any failures, acknowledged writes are applied once, read back and watched in order', async () => {
+test('under any partitions and crashes, acknowledged writes are applied once, read back and watched in order', async () => {
   await fc.assert(
     fc.asyncProperty(schedule, async ({ seed, latencyMs, steps }) => {
       const random = new SeededRandom(seed + 1)
