@@ -368,8 +368,9 @@ async function outage(scene: Scene): Promise<void> {
 
 /** A new disk or a new bucket replaces a repository under the running cluster. */
 async function replacedRepository(scene: Scene): Promise<void> {
-  const { stage, site, probe } = scene
+  const { stage, site, laws, probe } = scene
   victimOf(stage, site).mount.repository.files.clear()
+  laws.onEmptied(site)
   probe.onDamage()
   if (stage.random.oneIn(2)) await upsets(scene)
 }

@@ -48,6 +48,10 @@ export class Generation {
   revision: number
   /** The newest of its states that a repository has stored. */
   saved: SavedPoint | undefined
+  /** The operator has gone back to an earlier generation, and so to its revisions. */
+  isGivenUp = false
+  /** A repository was emptied after its start, so nothing may show that it has existed. */
+  isUnrecorded = false
   readonly #keys: Map<string, Uint8Array>
 
   constructor(line: Line, clusterId: string, revision = 1, keys: Keys = new Map()) {

@@ -86,7 +86,12 @@ export class RecoveryLaws implements SiteEvents {
   onClaimed(generation: Generation): void {
     const { line } = generation
     if (line.saved?.generation !== generation) line.saved = generation.saved ?? line.saved
+    for (const later of line.generations.slice(generation.number)) later.isGivenUp = true
     this.owners.onChosen(generation)
+  }
+
+  onEmptied(site: Site): void {
+    for (const generation of this.lineOf(site).generations) generation.isUnrecorded = true
   }
 
   onServed(site: Site): void {
@@ -149,7 +154,8 @@ export class RecoveryLaws implements SiteEvents {
   #beginWith(site: Site, { checkpoint, keys }: RestoredData): Generation {
     const { clusterId, revision, compactedRevision } = checkpoint
     const line = this.lineOf(site)
-    const used = Math.max(...line.generations.map((earlier) => earlier.revision))
+    const known = line.generations.filter((earlier) => !(earlier.isGivenUp && earlier.isUnrecorded))
+    const used = Math.max(...known.map((earlier) => earlier.revision))
     if (compactedRevision <= used)
       this.#stage.breach(
         8,
