@@ -3,6 +3,7 @@
 import { expect, onTestFinished, test } from 'vitest'
 import { missingScratchRoot, NAMESPACES } from '../release/scratch-root.ts'
 import { Child } from '../support/processes/child-process.ts'
+import { findEtcdctl } from '../support/programs/programs.ts'
 import { temporaryDirectory } from '../support/storage/storage.ts'
 import { pageNames, readPage, ROOT } from './pages.ts'
 
@@ -15,6 +16,7 @@ mkdir -p clone/node_modules changes work
 git -C "$1" ls-files -z --cached --others --exclude-standard |
   tar -C "$1" -c --null --ignore-failed-read -T - | tar -C clone -x
 mount -t overlay -o "lowerdir=$1/node_modules,upperdir=changes,workdir=work" overlay clone/node_modules
+mkdir bin && ln -s "$(command -v "$ETCDCTL")" bin/etcdctl
 cd clone
 export npm_config_prefix=$HOME npm_config_cache=$HOME/cache npm_config_offline=true PATH=$HOME/bin:$PATH
 exec bash -e`
@@ -22,11 +24,15 @@ exec bash -e`
 /** The commands that keep running, and the line that each prints when it is ready. */
 const SERVERS: Readonly<Record<string, RegExp>> = {
   'npm start': /ready to serve client requests/,
+  'node dist/server': /one\.etcd[^]*ready to serve client requests/,
   'npm run cluster': /all members are ready/,
 }
+/** These take minutes. */
+const LEFT_OUT = /^npm (test$|run bench)/
 
 const README = readPage('README.md')
-const missing = missingScratchRoot()
+const etcdctl = findEtcdctl()
+const missing = missingScratchRoot() ?? (etcdctl.ok ? undefined : ` (${etcdctl.reason})`)
 
 /** Returns each command, with the output that the page shows for it. */
 function commands(): { command: string; shown: string }[] {
@@ -37,18 +43,23 @@ function commands(): { command: string; shown: string }[] {
       const [line = '', ...output] = entry.split('\n')
       return { command: line.replace(/\s+#.*/, ''), shown: output.join('\n') }
     })
+    .filter(({ command }) => !LEFT_OUT.test(command))
 }
 
 test.skipIf(missing !== undefined)(
   `the README's commands run in order in a fresh clone${missing ?? ''}`,
   async () => {
-    const env = { HOME: await temporaryDirectory(), NO_COLOR: '1' }
+    const env = {
+      HOME: await temporaryDirectory(),
+      NO_COLOR: '1',
+      ETCDCTL: etcdctl.ok ? etcdctl.program.path : '',
+    }
     const args = [...NAMESPACES, '--mount-proc', 'bash', '-ec', SET_UP, 'bash', ROOT]
     const shell = new Child('unshare', args, { stdin: '', holdsStdin: true, env })
     onTestFinished(async () => void (await shell.kill9()))
 
     for (const [at, { command, shown }] of commands().entries()) {
-      const ready = SERVERS[command]
+      const ready = SERVERS[command.split(' --')[0]!]
       if (ready !== undefined) {
         // The page says to stop the first server before the second.
         shell.write(`if [ -n "$!" ]; then kill $!; wait; fi; ${command} &\n`)
