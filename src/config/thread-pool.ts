@@ -1,6 +1,7 @@
 /** Divides libuv's pool of threads between cold reads and everything else. */
 
-import { access, readdirSync } from 'node:fs'
+import { randomBytes } from 'node:crypto'
+import { readdirSync } from 'node:fs'
 
 type Environment = Record<string, string | undefined>
 
@@ -19,7 +20,7 @@ export function enlargeThreadPool(): void {
   const size = OTHER_THREADS + READ_THREADS
   const before = threadCount()
   process.env[VARIABLE] = String(size)
-  access('.', () => undefined)
+  randomBytes(1, () => undefined)
   if (threadCount() - before < size) Reflect.deleteProperty(process.env, VARIABLE)
 }
 

@@ -18,6 +18,8 @@ import type { Environment } from './memory-settings.ts'
 
 type Execve = (file: string, words: readonly string[], env: Environment) => never
 
+/** Prevents a loop, because the system may drop the other variables, as for a binary with capabilities. */
+const MARK = '_QUORATE_RELAUNCHED'
 const OWN_FILE = /^(anon_inode:|\/dev\/(null|u?random)$)/
 const O_CLOEXEC = 0o2000000
 const PRELOAD_FLAG = /(^|[\s"])(-r|--require|--import|--(experimental[-_])?loader)([\s=]|$)/
@@ -29,11 +31,11 @@ const FILE_FLAG = { type: 'string', multiple: true } as const
  */
 export function prepareRelaunch(env: Environment): (() => void) | undefined {
   const { execve } = process as { execve?: Execve }
-  if (execve === undefined || !mayRelaunch()) return undefined
+  if (execve === undefined || MARK in process.env || !mayRelaunch()) return undefined
   const words = readFileSync('/proc/self/cmdline', 'utf8').split('\0').slice(0, -1)
   return () => {
     try {
-      execve(process.execPath, words, env)
+      execve(process.execPath, words, { ...env, [MARK]: '1' })
     } catch {
       // Node's permissions forbid it. The server works without the variables.
     }

@@ -112,6 +112,19 @@ describe.runIf(process.platform === 'linux')('on Linux', () => {
     expect(procFile(server, 'environ')).toContain('MALLOC_ARENA_MAX=1\0')
   })
 
+  test.runIf(canRelaunch)(
+    'a server relaunches only once, even if its variables get lost',
+    async () => {
+      const program = copyOfProgram()
+      const command = join(program, '../command.js')
+      const loss = `delete process.env.MALLOC_ARENA_MAX; console.log('loaded');`
+      fs.writeFileSync(command, loss + fs.readFileSync(command, 'utf8'))
+      const server = await serve([process.execPath, program])
+      await server.stop()
+      expect(String(server.stdout)).toBe('loaded\nloaded\n')
+    },
+  )
+
   test.runIf(hasNamespaces)('the first process of a container stops while it loads', async () => {
     const program = copyOfProgram()
     const command = join(program, '../command.js')
@@ -136,8 +149,7 @@ describe.runIf(process.platform === 'linux')('on Linux', () => {
       const cwd = bed.temporaryDirectory()
       const server = await serve([launcher(), '--memory-limit=512MiB'], { cwd })
       expect(server.stderr).toContain('may take 312 MiB, limited by --memory-limit')
-      // A relaunch would have dropped this variable.
-      expect(procFile(server, 'environ')).toContain('_QUORATE_PRESETS=')
+      expect(procFile(server, 'environ')).not.toContain('_QUORATE_RELAUNCHED=')
       const lock = [launcher(), '--endpoints=unix://client:1', ...PATIENT_FLAGS, 'lock', 'a', 'env']
       const variables = await outputOf(lock, { cwd })
       expect(variables).toContain('ETCD_LOCK_KEY=')
