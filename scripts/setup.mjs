@@ -163,7 +163,7 @@ function digestsOfBuild() {
 }
 
 /** Hashes names and contents, because file times mean nothing after a clone. */
-function digestOf(folders, files) {
+export function digestOf(folders, files) {
   const hash = createHash('sha256')
   const sources = folders.flatMap((folder) =>
     readdirSync(join(ROOT, folder), { recursive: true, withFileTypes: true })

@@ -20,7 +20,7 @@ export interface GrowthSample {
 }
 
 /** A rise of up to `slack` is noise, even where it exceeds `TOLERANCE`. */
-const MEASURES = [
+export const MEASURES = [
   { key: 'memoryMiB', title: 'memory MiB', slack: 4 },
   { key: 'openFiles', title: 'open files', slack: 5 },
   { key: 'diskMiB', title: 'disk MiB', slack: 16 },

@@ -103,7 +103,7 @@ async function readDuring(
   return processes.map((_, index) => mediansOf(readings.map((reading) => reading[index]!)))
 }
 
-function resourcesOf({ pid, dataDir }: ServerProcess): Resources {
+export function resourcesOf({ pid, dataDir }: Pick<ServerProcess, 'pid' | 'dataDir'>): Resources {
   return {
     memoryMiB: anonymousBytes(pid) / 2 ** 20,
     openFiles: readdirSync(`/proc/${pid}/fd`).length,

@@ -69,12 +69,23 @@ export class ApiServer {
     etcdUrls: readonly string[],
     flags: readonly string[] = [],
   ): Promise<ApiServer> {
+    const server = await ApiServer.spawn(program, etcdUrls, flags)
+    await server.ready()
+    return server
+  }
+
+  /** Like `start`, but does not wait until the server is ready. */
+  static async spawn(
+    program: string,
+    etcdUrls: readonly string[],
+    flags: readonly string[],
+  ): Promise<ApiServer> {
     const certificates = new CertificateFolder()
     const { certFile, keyFile, path } = certificates
     const port = await freePort()
     const tokens = join(path, 'tokens.csv')
     writeFileSync(tokens, `${TOKEN},admin,1,"system:masters"\n`)
-    const server = new ApiServer(program, port, certificates, [
+    return new ApiServer(program, port, certificates, [
       `--etcd-servers=${etcdUrls.join(',')}`,
       ...['--bind-address=127.0.0.1', '--advertise-address=127.0.0.1', `--secure-port=${port}`],
       ...[`--tls-cert-file=${certFile}`, `--tls-private-key-file=${keyFile}`, `--cert-dir=${path}`],
@@ -85,8 +96,6 @@ export class ApiServer {
       '--endpoint-reconciler-type=none',
       ...flags,
     ])
-    await server.ready()
-    return server
   }
 
   get pid(): number {
@@ -114,6 +123,13 @@ export class ApiServer {
   async stop(): Promise<void> {
     this.#agent.destroy()
     await this.#child.kill9()
+    this.certificates.remove()
+  }
+
+  /** Like `stop`, for an 'exit' handler, which cannot wait. */
+  abandon(): void {
+    this.#agent.destroy()
+    this.#child.signal('SIGKILL')
     this.certificates.remove()
   }
 

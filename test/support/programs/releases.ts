@@ -6,7 +6,7 @@ import { dirname, join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import type { Found } from './programs.ts'
 
-const RELEASES = {
+export const RELEASES = {
   '0.3.0': { version: [0, 3, 0], commit: '8615a8ed7b3b23a267ce9d62e91db7555267e7a1' },
   '0.4.0': { version: [0, 4, 0], commit: 'cedd3749d21fe9ad8ccb33b2a59edc775a20c488' },
   '0.5.0': { version: [0, 5, 0], commit: '52962a743e10299b41ff1bfca049d146b651cc9e' },
