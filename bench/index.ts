@@ -36,6 +36,7 @@ import { benchStorm } from './storm/scenario.ts'
 import { findTargets } from './servers/targets.ts'
 import { benchTxn, txnCases } from './requests/txn.ts'
 import { benchWatchFanout, watchFanoutTable } from './watch/watch-fanout.ts'
+import { benchYear } from './year/scenario.ts'
 
 interface Result {
   readonly text: string
@@ -116,6 +117,7 @@ const benchmarks: Readonly<
     return { samples, text: idleTable(targets, options, samples) }
   },
   async soak(targets, options) {
+    if (options.isYear) return benchYear(options)
     if (options.churns.length > 0) {
       const samples = await benchGrowth(targets, options)
       return { samples, text: growthTables(samples) }
@@ -162,6 +164,7 @@ const defaults: Readonly<Record<string, readonly string[]>> = {
   storm: ['--seconds', '10'],
   idle: ['--seconds', '60', '--rounds', '1'],
   soak: ['--only', 'quorate', '--seconds', '1500'],
+  'soak --year': ['--only', 'quorate', '--seconds', '5400'],
   'catch-up': ['--fill', '300', '--rate', '100', '--value-bytes', '20000', '--seconds', '20'],
   'fail-over': ['--nodes', '3', '--rounds', '50'],
   'watch-fanout': ['--clients', '1,100,1000'],
@@ -175,7 +178,8 @@ async function main(given: readonly string[]): Promise<void> {
   const [name = '', ...args] = isNamed ? given : ['all', ...given]
   if (name === 'report' && args.length === 1) return drawReport(args[0]!)
   const benchmark = Object.hasOwn(benchmarks, name) ? benchmarks[name] : undefined
-  const options = optionsOf([...(defaults[name] ?? []), ...args])
+  const variant = args.includes('--year') ? `${name} --year` : name
+  const options = optionsOf([...(defaults[variant] ?? []), ...args])
   const isForAll = options !== undefined && (options.report || options.groups.length > 0)
   if (benchmark === undefined || options === undefined || (isForAll && name !== 'all')) {
     console.error(usage)

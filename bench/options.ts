@@ -46,6 +46,7 @@ export interface Options {
   /** The loads that replace the soak's mixed load, and the multiple of their usual work. */
   readonly churns: readonly string[]
   readonly work: number
+  readonly isYear: boolean
   /** The sizes of the stores that replace the cluster of control-plane. */
   readonly fillMegabytes: readonly number[]
   /** The calls a second to such a store, and the time without calls before its last measurement. */
@@ -109,6 +110,7 @@ npm run bench -- put | range | list | txn | lease | responsive | watch-fanout | 
                          ${stormNames.slice(6).join(', ')}
   --growth NAMES         (soak) follow three members under these loads: ${churnNames.join(',')}
   --work 10              (soak --growth) the multiple of the usual work
+  --year                 (soak) an operator's year beneath Kubernetes, in --seconds 5400
   --fill 60,600          (control-plane) one member with that many MB, compacted every --seconds
   --rate 1000            (control-plane --fill) calls a second
   --rest 1               (control-plane --fill) seconds without calls before the last memory figure
@@ -146,6 +148,7 @@ export function parseOptions(args: readonly string[]): Options {
       storm: { type: 'string', multiple: true, default: [] },
       growth: { type: 'string', multiple: true, default: [] },
       work: { type: 'string', default: '10' },
+      year: { type: 'boolean', default: false },
       fill: { type: 'string' },
       rate: { type: 'string', default: '1000' },
       rates: { type: 'string', default: '0,20,200,1000' },
@@ -184,6 +187,7 @@ export function parseOptions(args: readonly string[]): Options {
     storms: namesIn('--storm', values.storm, stormNames),
     churns: namesIn('--growth', values.growth, churnNames),
     work: positive('--work', values.work),
+    isYear: values.year,
     fillMegabytes: values.fill?.split(',').map((size) => positive('--fill', size)) ?? [],
     rate: positive('--rate', values.rate),
     rates: values.rates.split(',').map((rate) => (rate === '0' ? 0 : positive('--rates', rate))),
