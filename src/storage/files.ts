@@ -27,6 +27,8 @@ import type { ViewHost } from './open-reads.ts'
 
 /** A small file that is repeatedly overwritten in place, without a sync. */
 export interface OverwritableFile {
+  /** The time since the last `rewrite`. A file in memory has none, so that a simulation repeats exactly. */
+  sinceWriteMs?(): number
   /** Calls back when the write returns. Do not change `bytes` until then. */
   rewrite(bytes: Uint8Array, done: (error: Error | null) => void): void
   close(): Promise<void>
@@ -115,9 +117,13 @@ export const REAL_FILES: Files = {
   openOverwritable: async (path) => {
     const open = promisify(openCallback)
     const descriptor = await open(path, 'r+', 0o600).catch(() => open(path, 'w+', 0o600))
+    let writtenMs = -Infinity
     return {
-      rewrite: (bytes, done) =>
-        write(descriptor, bytes, 0, bytes.length, 0, (error) => done(error)),
+      sinceWriteMs: () => performance.now() - writtenMs,
+      rewrite: (bytes, done) => {
+        writtenMs = performance.now()
+        write(descriptor, bytes, 0, bytes.length, 0, (error) => done(error))
+      },
       close: () => promisify(close)(descriptor),
     }
   },

@@ -52,7 +52,6 @@ export class DurableMarker {
   #next: DurableMark | undefined
   #timer: NodeJS.Timeout | undefined
   #writing: Promise<void> | undefined
-  #writtenMs = -Infinity
 
   private constructor(file: OverwritableFile, onError: (error: Error) => void) {
     this.#file = file
@@ -91,7 +90,7 @@ export class DurableMarker {
   #schedule(): void {
     if (this.#writing !== undefined || this.#timer !== undefined) return
     // A timer would wake a lightly loaded member once more for each write.
-    const waitMs = this.#writtenMs + INTERVAL_MS - performance.now()
+    const waitMs = INTERVAL_MS - (this.#file.sinceWriteMs?.() ?? 0)
     if (waitMs > 0) this.#timer = setTimeout(() => void this.#write(), Math.ceil(waitMs))
     else void this.#write()
   }
@@ -102,7 +101,6 @@ export class DurableMarker {
     this.#timer = undefined
     if (mark === undefined) return Promise.resolve()
     this.#encode(mark)
-    this.#writtenMs = performance.now()
     this.#writing = new Promise((resolve) => {
       this.#file.rewrite(this.#bytes, (error) => {
         if (error !== null) this.#onError(error)
