@@ -163,6 +163,21 @@ describe.runIf(process.platform === 'linux')('on Linux', () => {
       expect(procFile(server, 'environ')).toContain('MALLOC_ARENA_MAX=3\0')
     })
 
+    test.runIf(hasNamespaces)('starts a server once in a small container', async () => {
+      const limit = `mount -t tmpfs none /sys/fs/cgroup; echo ${2 ** 27} > /sys/fs/cgroup/memory.max`
+      const container = [
+        'unshare',
+        '--map-root-user',
+        '--mount',
+        'sh',
+        '-ec',
+        `${limit}; exec "$@"`,
+      ]
+      const server = await serve([...container, 'sh', launcher(), '--memory-budget=128MiB'])
+      expect(procFile(server, 'environ')).toContain('MALLOC_MMAP_THRESHOLD_=65536\0')
+      expect(procFile(server, 'environ')).not.toContain('_QUORATE_RELAUNCHED=')
+    })
+
     test.runIf(canRelaunch)('lets a server with a tight budget relaunch', async () => {
       const server = await serve([launcher(), '--memory-budget=128MiB'])
       expect(procFile(server, 'environ')).toContain('MALLOC_MMAP_THRESHOLD_=65536\0')
