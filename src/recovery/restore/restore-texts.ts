@@ -55,7 +55,7 @@ export function runningRemedies(repository: RepositoryName, own: number | undefi
     forDoubt: () =>
       'give all members one shared repository, or move the leadership to each in turn',
     forGoneMembers: () => 'the notes of removed members go within a minute',
-    forNothing: 'the leader saves a new one',
+    forNothing: 'the leader saves a new one once it may write there',
   }
 }
 
