@@ -3,9 +3,9 @@
  * launcher (deploy/archive/quorate) sets them beforehand. Without it, the server relaunches itself.
  */
 
+import type { Environment } from '../config/given-settings.ts'
 import { heapBytesForKeys, heapFlagFor, type MemoryBudget } from '../config/memory-budget.ts'
 
-export type Environment = Readonly<Record<string, string | undefined>>
 type Budget = Pick<MemoryBudget, 'totalBytes' | 'keyBytes'>
 
 const MIB = 1024 * 1024

@@ -234,8 +234,8 @@ export const RAFT_MUTANTS: readonly Mutant[] = [
     name: 'commit-beyond-append',
     bug: 'a follower commits entries after those that an append has matched (Raft paper, figure 2)',
     file: 'raft/step-follower.ts',
-    was: 'raft.commitTo(Math.min(message.commit, matched))',
-    is: 'raft.commitTo(Math.min(message.commit, raft.log.lastIndex))',
+    was: 'Math.min(message.commit, matched)',
+    is: 'Math.min(message.commit, raft.log.lastIndex)',
     profile: 'hostile-network',
   },
   {
