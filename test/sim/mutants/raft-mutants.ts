@@ -234,8 +234,9 @@ export const RAFT_MUTANTS: readonly Mutant[] = [
     name: 'commit-beyond-append',
     bug: 'a follower commits entries after those that an append has matched (Raft paper, figure 2)',
     file: 'raft/step-follower.ts',
-    was: 'Math.min(message.commit, matched)',
-    is: 'Math.min(message.commit, raft.log.lastIndex)',
+    was: 'const commit = Math.min(message.commit, matched)',
+    is: 'const commit = Math.min(message.commit, raft.log.lastIndex)',
+    uses: ['raft.commitTo(commit)'],
     profile: 'hostile-network',
   },
   {
