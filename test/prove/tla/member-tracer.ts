@@ -232,7 +232,11 @@ export class MemberTracer {
 
   #afterAppend(previousTerm: number, request: Summary, was: View): void {
     const response = this.#response && this.#pending.get(this.#response)
-    if (response === undefined) return
+    if (response === undefined) {
+      // A bare commit index gets no response. To the specification, that response is lost.
+      if (this.#view.commit > was.commit) this.#writer.add('Receive', request, [])
+      return
+    }
     // Uncommitted founding entries may differ despite their equal terms (src/raft/raft-log.ts).
     if (response[0] === 'reject' && previousTerm === FOUNDING_TERM && response[3] === request[3]) {
       this.#pending.delete(this.#response!)
