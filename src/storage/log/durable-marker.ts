@@ -81,7 +81,8 @@ export class DurableMarker {
 
   /** Writes the last recorded mark, then closes the file. */
   async close(): Promise<void> {
-    await this.#writing
+    // The end of one write may start the next.
+    while (this.#writing !== undefined) await this.#writing
     clearTimeout(this.#timer)
     await this.#write()
     await this.#file.close()
