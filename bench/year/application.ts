@@ -8,7 +8,7 @@ import type { Cleanup } from '../storm/cleanup.ts'
 import { Ledger } from './ledger.ts'
 import { Loops } from './loops.ts'
 import type { Production } from './production.ts'
-import { attempted, judged, reasonOf, type Check } from './verdict.ts'
+import { attempted, judged, briefReason, type Check } from './verdict.ts'
 
 const SETTINGS = '/config/shop/'
 const LOCK = '/locks/shop'
@@ -82,7 +82,7 @@ export class Application {
   async #judgeLeases(name: string): Promise<Check> {
     const faults = [this.#lock, ...this.#leases]
       .filter(({ signal }) => signal.aborted)
-      .map(({ signal }) => reasonOf(signal.reason))
+      .map(({ signal }) => briefReason(signal.reason))
     const holder = await this.#db.holder(LOCK)
     if (holder?.key !== this.#lock.key) faults.push('the cluster no longer has the lock')
     const kept = (await this.#db.list(WORKERS)).count
@@ -103,7 +103,7 @@ export class Application {
     const isSeen = (): boolean => this.#settings.value[name] === value
     await until(`${name} becomes ${value}`, isSeen, WATCH_LIMIT_MS).then(
       () => this.#seenSettings++,
-      (error: unknown) => this.#missedSettings.push(reasonOf(error)),
+      (error: unknown) => this.#missedSettings.push(briefReason(error)),
     )
   }
 

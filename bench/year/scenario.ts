@@ -16,7 +16,7 @@ import { Prometheus } from './prometheus.ts'
 import { runSteps } from './schedule.ts'
 import { Site } from './site.ts'
 import { stepsFor, type Stage } from './steps.ts'
-import { attempted, checksTable, hasPassed, judged, notRun, reasonOf } from './verdict.ts'
+import { attempted, checksTable, hasPassed, judged, notRun, briefReason } from './verdict.ts'
 import type { Check } from './verdict.ts'
 
 /** A shorter run scales these two down. Kubernetes compacts every five minutes by default. */
@@ -42,7 +42,7 @@ export async function benchYear(
   const site = await Site.create(options.dataDir, cleanup)
   console.error(`the logs go to ${site.logs}, and stay there unless the run passes`)
   const sample = await liveYear(site, programs, options, cleanup).catch(
-    (error: unknown): YearSample => ({ checks: [notRun('the whole year', reasonOf(error))] }),
+    (error: unknown): YearSample => ({ checks: [notRun('the whole year', briefReason(error))] }),
   )
   clearTimeout(watchdog)
   cleanup.run()
@@ -99,7 +99,7 @@ async function liveYear(
     ...gauges.judge(steady),
     ...LATENCIES.map((measure) => judgeLevel(measure, latencies, steady)),
   ]
-  const details = { steady, resources: gauges.readings, alerts: await alerts.catch(reasonOf) }
+  const details = { steady, resources: gauges.readings, alerts: await alerts.catch(briefReason) }
   return { checks, details }
 }
 

@@ -6,7 +6,7 @@ import { fixed } from '../report/table.ts'
 import type { Ledger } from './ledger.ts'
 import type { Period } from './level-verdict.ts'
 import type { Stage, Step } from './steps.ts'
-import { judged, notRun, reasonOf, type Check } from './verdict.ts'
+import { judged, notRun, briefReason, type Check } from './verdict.ts'
 
 /** QuorateLeaderChanges counts the elections of this long a time. */
 const ELECTIONS_COUNT_MS = 15 * 60_000
@@ -53,7 +53,7 @@ async function runStep(step: Step, stage: Stage, ledgers: readonly Ledger[]): Pr
     const pauseMs = Math.max(...ledgers.map((it) => it.longestPauseMs(fromMs, Date.now())))
     return judged(step.name, [], 1, `${effect}; longest pause ${fixed(pauseMs / 1000, 1)} s`)
   } catch (error) {
-    return judged(step.name, [reasonOf(error)], 1, '')
+    return judged(step.name, [briefReason(error)], 1, '')
   } finally {
     const toMs = Date.now() + ELECTIONS_COUNT_MS
     if (step.restarts) stage.causes.push({ alert: 'QuorateLeaderChanges', fromMs, toMs })

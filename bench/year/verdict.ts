@@ -1,5 +1,6 @@
 /** The rows of a run's table. */
 
+import { reasonOf } from '../../src/base/reason.ts'
 import { table } from '../report/table.ts'
 
 export interface Check {
@@ -38,12 +39,12 @@ export async function attempted(
   try {
     return await check(name)
   } catch (error) {
-    return notRun(name, reasonOf(error))
+    return notRun(name, briefReason(error))
   }
 }
 
-export function reasonOf(error: unknown): string {
-  return (error instanceof Error ? error.message : String(error)).split('\n')[0]!
+export function briefReason(error: unknown): string {
+  return reasonOf(error).split('\n')[0]!
 }
 
 export function hasPassed(checks: readonly Check[]): boolean {
