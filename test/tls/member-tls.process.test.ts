@@ -153,11 +153,15 @@ test('the certificate rules also apply to the dialled member', async () => {
 
 test('a revoked certificate is rejected on new connections, but an open one stays', async () => {
   const crlFile = files.write('crl', revocationList())
-  const { a, b } = await start({ crlFile })
+  // With short ticks, a busy machine would close the connection for its silence.
+  const { a, b } = await start({ crlFile }, {}, 60_000)
   await connected(a, b)
-  files.write('crl', revocationList(files.server))
+  // Entries have a connection of their own, which must be open too.
   a.transport.send([append(A, B, 1)])
   await eventually(() => b.events.messages.length === 1)
+  files.write('crl', revocationList(files.server))
+  a.transport.send([append(A, B, 2)])
+  await eventually(() => b.events.messages.length === 2)
   expect(b.log.of(REJECTED)).toEqual([])
   world?.cut(A, B)
   world?.heal(A, B)
