@@ -100,7 +100,9 @@ export class LeaderBackup {
       while (!stopping.aborted && !hasMoved()) await clock.sleep(MOVE_CHECK_MS, stopping)
       if (hasMoved()) return 'moved'
       const timeUp = clock.sleep(this.#deadlineMs - clock.nowMs(), end.signal)
-      await Promise.race([backup.finish(), timeUp])
+      // A cluster that has just been fenced has a new role to note, but may have no file to save.
+      const noted = this.#keeper.admit(repositoryId, undefined).catch(() => undefined)
+      await Promise.race([Promise.all([backup.finish(), noted]), timeUp])
       return 'stopped'
     }
     // A look at the repository may take long, and a stop does not need its result.

@@ -5,9 +5,11 @@
  *     follower   standing ─► the leader has reported its repository ─► note
  */
 
+import type { ClusterRole } from '../../backup/member-notes.ts'
 import type { RepositoryOwner } from '../../backup/ownership.ts'
 import { assert } from '../../base/assert.ts'
 import { reasonOf } from '../../base/reason.ts'
+import { SerialQueue } from '../../base/serial-queue.ts'
 import { versionOf, type OtherMember, type OwnFacts } from '../ports.ts'
 import { encodeOffer, offerOf } from '../restore/offer.ts'
 import { targetOf } from '../restore/restore-texts.ts'
@@ -70,6 +72,8 @@ export class RepositoryKeeper {
   #surveyed: { readonly version: string; readonly atMs: number } | undefined
   /** The member's last note. As the writer, it took a number with it. */
   #renewed = { subject: '', isWriter: false, atMs: 0 }
+  readonly #noteWrites = new SerialQueue()
+  #notedRole: ClusterRole | undefined
   /** The repository is free, and the leader takes it first. */
   #awaitsLeader = false
 
@@ -96,17 +100,23 @@ export class RepositoryKeeper {
     return (this.#checking ??= this.#check().finally(() => (this.#checking = undefined)))
   }
 
-  /** Rejects unless the repository is still this cluster's, and has that file. It runs before each change. */
+  /**
+   * Rejects unless the repository is still this cluster's, and has that file. It runs before each change,
+   * and notes a new role first: a promoted cluster's writes must never pass for a standby's copies.
+   */
   async admit(repositoryId: string, lastSaved: string | undefined): Promise<void> {
     const { store, member, repository } = this.#parts
     const held = this.ownership.owner
     assert(held !== undefined, 'a backup starts only in a repository that its cluster has owned')
     const isReady = this.#state.kind === 'ready'
     if (held.id === repositoryId && (await this.ownership.confirm(held, isReady)) !== undefined) {
-      if (lastSaved === undefined || (await store.has(lastSaved))) return
-      this.#surveyed = undefined
       const facts = await member.facts()
-      throw new Error(repositoryRefusalText({ kind: 'behind', sign: 'older' }, repository, facts))
+      if (lastSaved !== undefined && !(await store.has(lastSaved))) {
+        this.#surveyed = undefined
+        throw new Error(repositoryRefusalText({ kind: 'behind', sign: 'older' }, repository, facts))
+      }
+      if (facts.role !== this.#notedRole) await this.#leaveNote(repositoryId)
+      return
     }
     if (this.#state.kind === 'ready') await this.check()
     throw new Error(this.problem ?? `the owner of ${repository.location} has changed`)
@@ -185,13 +195,23 @@ export class RepositoryKeeper {
         : await this.ownership.acquire(survey, facts, rivals, beganMs)
     if (owner === undefined) return PENDING
     if (isDue) {
-      await leaveNote(store, facts, owner.id)
+      await this.#leaveNote(owner.id)
       this.#renewed = { subject: subjectOf(facts, owner), isWriter: facts.isWriter, atMs: beganMs }
     }
     if (facts.isWriter && !(await member.liftFence())) throw new Unsettled()
     if (facts.isWriter) await pruneNotes(store, survey, facts, owner)
     this.#surveyed = { version: versionOf(facts), atMs: clock.nowMs() }
     return readyRepository(facts, { ...survey, owner })
+  }
+
+  /** Reads the facts inside the queue, so that a slow check cannot bring back an earlier role. */
+  #leaveNote(repositoryId: string): Promise<void> {
+    const { store, member } = this.#parts
+    return this.#noteWrites.run(async () => {
+      const facts = await member.facts()
+      await leaveNote(store, facts, repositoryId)
+      this.#notedRole = facts.role
+    })
   }
 
   async #expectedId({ repositories, memberId, location }: OwnFacts): Promise<string | undefined> {

@@ -28,11 +28,19 @@ afterAll(() => bed.cleanUp())
 const newRepository = (): string => join(bed.temporaryDirectory(), 'backups')
 const FAILING = 'quorate_job_failing_seconds{name="backup"}'
 
+/** A member notices its new role at a tick. With these settings, a stop usually comes first. */
+const RARE_TICKS = { heartbeatInterval: 2000, electionTimeout: 10_000 }
 const SUCCESS = [0, expect.any(String)]
 
 async function run(...args: string[]): Promise<[code: number | null, output: string]> {
   const { result, child } = await bed.runQuorate(args)
   return [result.code, child.output]
+}
+
+function notedRoles(repository: string): string[] {
+  return readdirSync(repository)
+    .filter((name) => name.endsWith('.member'))
+    .map((name) => JSON.parse(readFileSync(join(repository, name), 'utf8')).role)
 }
 
 test.concurrent('a huge note in the repository fails the backup, and is not read', async (test) => {
@@ -238,16 +246,20 @@ test('an embedded server backs itself up, and restores into an empty folder', as
 
 test('a standby backs itself up across its promotion, and is then never created again', async () => {
   const { startServer } = builtEmbed()
-  const source = await stoppedWithTest(startServer())
+  const ofSource = { dataDir: bed.temporaryDirectory(), backupTo: newRepository() }
+  const source = await stoppedWithTest(startServer({ ...ofSource, ...RARE_TICKS }))
   const [dataDir, backupTo] = [bed.temporaryDirectory(), newRepository()]
-  const options = { standbyOf: source.endpoints, dataDir, backupTo }
+  const options = { standbyOf: source.endpoints, dataDir, backupTo, ...RARE_TICKS }
   const standby = await stoppedWithTest(startServer(options))
   const [clientUrl = ''] = standby.endpoints
   expect(await run('put', 'key', 'copied', '--endpoints', source.endpoints.join())).toEqual(SUCCESS)
+  await saved({ name: 'the source', clientUrl: source.endpoints.join() }, 2)
   await saved({ name: 'the standby', clientUrl }, 2)
   expect(await run('promote', '--endpoints', clientUrl)).toEqual(SUCCESS)
+  await source.stop()
   expect(await run('put', 'key', 'own', '--endpoints', clientUrl)).toEqual(SUCCESS)
   await standby.stop()
+  expect([ofSource.backupTo, backupTo].flatMap(notedRoles)).toEqual(['fenced', 'primary'])
   expect(await run('history', 'key', '--from', backupTo)).toEqual([
     0,
     expect.stringMatching(/own.*copied/s),
@@ -300,11 +312,7 @@ test('a fenced source does not restore itself, and can follow its successor @nig
     0,
     expect.any(String),
   ])
-  await until('the note of the fence', () =>
-    readdirSync(backupTo)
-      .filter((name) => name.endsWith('.member'))
-      .some((name) => readFileSync(join(backupTo, name), 'utf8').includes('fenced')),
-  )
+  await until('the note of the fence', () => notedRoles(backupTo).includes('fenced'))
   await source.stop()
 
   await expect(startEmpty({ restoreIfEmpty: true })).rejects.toThrow(/was fenced for the promotion/)

@@ -1,6 +1,7 @@
 /** A leader's checks of its repository, with the calls of a member whose proposals apply at once. */
 
 import { expect, test } from 'vitest'
+import { readNotes } from '../../../src/backup/member-notes.ts'
 import { nextOwner, readOwnership, takeRepository } from '../../../src/backup/ownership.ts'
 import { AlarmRequest_AlarmAction as AlarmAction } from '../../../src/codec/etcdserverpb.ts'
 import { memberCalls, type MemberCallParts } from '../../../src/recovery/jobs/member-calls.ts'
@@ -18,6 +19,7 @@ const MEMBERS = [IDENTITY.memberId, 'peer'].map((id) => ({ id, name: id, clientU
 
 function newCluster(store = new MemoryStore()) {
   const repositories = new KnownRepositories()
+  const standby = { isFollowing: false }
   const state = { nowMs: 0, isStarting: true, isPeerStarting: true, alarms: [] as object[] }
   const propose: MemberServer['propose'] = async (request) => {
     if (request?.case === 'alarm') {
@@ -29,7 +31,7 @@ function newCluster(store = new MemoryStore()) {
   }
   const view = {
     applier: {
-      ...{ repositories, standby: {}, store: { currentRevision: 1 } },
+      ...{ repositories, standby, store: { currentRevision: 1 } },
       membership: { members: MEMBERS, get: () => MEMBERS[0] },
       alarms: { list: () => state.alarms },
     },
@@ -46,7 +48,12 @@ function newCluster(store = new MemoryStore()) {
     ...{ store, member, repository: { location: store.location, s3Endpoint: '' } },
     ...{ clock: { nowMs: () => state.nowMs }, readMemory: async () => undefined },
   }
-  return { store, state, start: () => new RepositoryKeeper(parts as unknown as KeeperParts) }
+  return {
+    store,
+    state,
+    standby,
+    start: () => new RepositoryKeeper(parts as unknown as KeeperParts),
+  }
 }
 
 async function takeByCopy(store: MemoryStore): Promise<void> {
@@ -89,4 +96,22 @@ test('a leader restarts in a bucket that refuses overwrites, and stops writing o
   await keeper.admit(id, undefined)
   await takeByCopy(store)
   await expect(keeper.admit(id, undefined)).rejects.toThrow('another version of this cluster')
+})
+
+test.for([
+  ['notes its new role before it saves a file', false, 'primary'],
+  ['leaves no note in a repository that it has lost', true, 'standby'],
+] as const)('a promoted standby %s', async ([, isLost, role]) => {
+  const { store, standby, start } = newCluster()
+  standby.isFollowing = true
+  const keeper = start()
+  await keeper.check()
+  standby.isFollowing = false
+  if (isLost) await takeByCopy(store)
+  const [admitted] = await Promise.allSettled([
+    keeper.admit(keeper.writableId(false) ?? '', undefined),
+  ])
+  expect(admitted.status).toBe(isLost ? 'rejected' : 'fulfilled')
+  const names = (await store.list()).map(({ name }) => name)
+  expect((await readNotes(store, names)).notes).toMatchObject([{ role }])
 })
