@@ -21,7 +21,6 @@ import { cutChain, type ChainPlan, type ChainResult, type Moment } from './power
 import { NEEDS_IMAGES, NEEDS_STRACE } from './shell.ts'
 
 const CUTS_IN_A_CHAIN = 10
-const MOST_UNSTARTED = 20
 
 const HELP = `npm run chaos -- disks power-cut --cuts 200 --nodes 1,3 --controls 6 --seed 1
 npm run chaos -- disks damaged-stores --flips 4096 --step 1
@@ -66,14 +65,8 @@ async function cutsOf(nodes: number): Promise<boolean> {
   let operations = 0
   let spentMs = 0
   let failed = 0
-  let unstarted = 0
   for (let seed = Number(values.seed); cuts < Number(values.cuts); seed++) {
-    const result = await attempt({ seed, nodes, cuts: CUTS_IN_A_CHAIN })
-    if (result === undefined) {
-      unstarted++
-      if (unstarted > MOST_UNSTARTED) return false
-      continue
-    }
+    const result = await runChain({ seed, nodes, cuts: CUTS_IN_A_CHAIN })
     let count = 0
     for (const [moment, times] of result.cuts) {
       moments.set(moment, (moments.get(moment) ?? 0) + times)
@@ -92,20 +85,17 @@ async function cutsOf(nodes: number): Promise<boolean> {
   const kinds = [...moments].map(([moment, times]) => `${moment} ${times}`).join(', ')
   console.log(
     `${nodes} nodes: ${cuts} cuts (${kinds}), ${operations} calls, ${acknowledged} writes ` +
-      `acknowledged, ${failed} chains failed, ${unstarted} did not start, ${(spentMs / cuts).toFixed(0)} ms from a cut to ` +
+      `acknowledged, ${failed} chains failed, ${(spentMs / cuts).toFixed(0)} ms from a cut to ` +
       `a response from all members, ${((seconds * 1000) / cuts).toFixed(0)} ms per cut in total`,
   )
   return failed === 0
 }
 
-/** Returns undefined if the machine was too busy to start a cluster. */
-async function attempt(plan: ChainPlan): Promise<ChainResult | undefined> {
-  try {
-    return await cutChain(plan)
-  } catch (error) {
-    console.log(`seed ${plan.seed} did not start: ${String(error).split('\n')[0]}`)
-    return undefined
-  }
+/** An error fails the whole run: a cluster that does not start may have been damaged by a cut. */
+function runChain(plan: ChainPlan): Promise<ChainResult> {
+  return cutChain(plan).catch((cause: unknown) => {
+    throw new Error(`FAILED seed ${plan.seed}, ${plan.nodes} nodes`, { cause })
+  })
 }
 
 /** Runs the negative controls: without sync, every power cut must be detected. */
@@ -114,8 +104,7 @@ async function controlsOf(nodes: number): Promise<boolean> {
   const count = Number(values.controls)
   for (let n = 0; n < count; n++) {
     const seed = Number(values.seed) + 100_000 + n
-    const result = await attempt({ seed, nodes, cuts: 1, isWithoutSync: true })
-    if (result === undefined) continue
+    const result = await runChain({ seed, nodes, cuts: 1, isWithoutSync: true })
     if (result.isLost) seen++
     else console.log(`UNSEEN: control with seed ${seed}, ${nodes} nodes, lost nothing`)
     if (n === 0) console.log(describe(result).split('\n').slice(0, 3).join('\n'))
