@@ -63,6 +63,24 @@ export function targetOf({ chosen, plan }: SavedState): ChosenState {
   return chosen ?? { timeline: plan.timeline }
 }
 
+/** A restore of either role could give a second cluster that accepts writes. */
+export function roleText(
+  { location }: RepositoryName,
+  role: 'fenced' | 'standby',
+  restore: string,
+): string {
+  if (role === 'fenced') {
+    return (
+      `the cluster in ${location} was fenced for the promotion of its standby, which may accept ` +
+      `writes now: set this one up with --standby-of; if the standby was not promoted, ${restore}`
+    )
+  }
+  return (
+    `${location} is the backup of a standby, whose source may accept writes: start with --standby-of ` +
+    `instead; if the source is gone for good, or this cluster was promoted, ${restore}`
+  )
+}
+
 /** Names the owner's token, because the same cluster may come back under another release name. */
 export function foreignText(
   { location }: RepositoryName,

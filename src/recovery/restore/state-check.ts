@@ -12,6 +12,7 @@ import { chosenInsteadOf, doubtAbout, type Offers } from './restore-choice.ts'
 import {
   doubtText,
   foreignText,
+  roleText,
   targetOf,
   unusableText,
   type RestoreRemedies,
@@ -35,18 +36,7 @@ export async function stateToRestore(
   if (!(await isOwnBackup(store, survey, state.plan, member)))
     return foreignText(repository, survey, state, remedies)
   const role = latestNote(survey.notes, state.plan.clusterId)?.role
-  if (role === 'fenced') {
-    return (
-      `the cluster in ${location} was fenced for the promotion of its standby, which may accept ` +
-      `writes now: set this one up with --standby-of; if the standby was not promoted, ${restore}`
-    )
-  }
-  if (role === 'standby') {
-    return (
-      `${location} is the backup of a standby, whose source may accept writes: start with ` +
-      `--standby-of instead; if the source is gone for good, ${restore}`
-    )
-  }
+  if (role === 'fenced' || role === 'standby') return roleText(repository, role, restore)
   const unstarted = await unstartedChoice(store, survey, state)
   if (unstarted !== undefined) {
     return (

@@ -11,6 +11,7 @@ import { restoreFlagsOf } from '../restore/restore-flags.ts'
 import {
   foreignText,
   restoreRemedies,
+  roleText,
   targetOf,
   unlistedText,
   unusableText,
@@ -46,13 +47,14 @@ export async function refusalToFound(
   if (survey.newest.kind !== 'saved')
     return `${used}: check --data-dir; ${unusableText(parts.repository, survey, survey.newest, remedies)}`
   const state = targetOf(survey.newest)
+  const role = repository.note?.role
+  if (role === 'fenced' || role === 'standby')
+    return `this member has no data: check --data-dir; ${roleText(parts.repository, role, remedies.toRestore(state))}`
   const { initialCluster } = parts.config
   const listed = new Set(initialCluster.ok ? initialCluster.members.map(({ name }) => name) : [])
   const unlisted = repository.note?.members.filter((name) => !listed.has(name)) ?? []
   if (unlisted.length > 0 && parts.config.discovery === undefined)
     return `this member has no data, and ${unlistedText(parts.repository, unlisted)}, and add --restore-if-empty; ${remedies.forGoneMembers(state)}`
-  if (repository.note?.role === 'standby')
-    return `${used}, and was a standby: check --data-dir, or add --standby-of; if its source is gone for good, ${remedies.toRestore(state)}`
   return (
     `${used}: check --data-dir, add --restore-if-empty to rejoin that cluster or restore it, ` +
     `or name an empty repository to start afresh; to restore it by hand, ${remedies.toRestore(state)}`

@@ -266,6 +266,8 @@ test('a standby backs itself up across its promotion, and is then never created 
   ])
   rmSync(dataDir, { recursive: true })
   await expect(startServer(options)).rejects.toThrow(/may have accepted writes/)
+  rmSync(ofSource.dataDir, { recursive: true })
+  await expect(startServer(ofSource)).rejects.toThrow(/was fenced .* --standby-of/)
 })
 
 test('a standby that has lost its volume becomes a standby again, and keeps its repository @nightly', async () => {
@@ -283,9 +285,7 @@ test('a standby that has lost its volume becomes a standby again, and keeps its 
   await first.server.stop()
 
   await expect(startEmpty({ restoreIfEmpty: true })).rejects.toThrow(/is the backup of a standby/)
-  await expect(startEmpty({})).rejects.toThrow(
-    /was a standby: check --data-dir, or add --standby-of/,
-  )
+  await expect(startEmpty({})).rejects.toThrow(/check --data-dir; .* is the backup of a standby/)
   const second = await startEmpty({ standbyOf: source.endpoints })
   expect(await run('put', 'key', 'second', '--endpoints', source.endpoints.join())).toEqual(SUCCESS)
   await saved(second, 3)
