@@ -137,6 +137,15 @@ function divide(totalBytes: number, source: MemoryBudget['source']): MemoryBudge
   }
   assert(sharedBytes <= (7 / 8) * roomBytes, 'the shares leave an eighth of the room to the keys')
   const freeBytes = budgetBytes - PROGRAM_BYTES
+  const keyBytes = Math.floor(Math.max(freeBytes / 2, (roomBytes * 3) / 4))
+  // Queues fill only in a storm, but these shares fill under any load.
+  const cacheBytes =
+    shares.recordCacheBytes +
+    2 * shares.writeBufferBytes +
+    shares.blockCacheBytes +
+    shares.extraOpenTables * TABLE_INDEX_BYTES +
+    shares.recentBytes
+  assert(keyBytes + cacheBytes <= freeBytes, 'keys at their limit fit beside full caches')
   return {
     ...shares,
     totalBytes,
@@ -145,7 +154,7 @@ function divide(totalBytes: number, source: MemoryBudget['source']): MemoryBudge
     logCacheBytes: Math.min(MIB, shares.checkpointBytes / 2),
     inflightBytes: shares.checkpointBytes,
     // The rest are limits on one thing, which may use the shares that are empty.
-    keyBytes: Math.floor(Math.max(freeBytes / 2, (roomBytes * 3) / 4)),
+    keyBytes,
     keySource: source,
     freeBytes,
     longestResponseBytes: Math.floor(
