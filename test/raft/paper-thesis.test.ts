@@ -75,7 +75,7 @@ describe('leadership transfer (thesis §3.10)', () => {
     ])
   })
 
-  test('the transfer target holds an early proposal for one tick, then refuses it', () => {
+  test('the transfer target holds an early proposal for one tick, then refuses and drops it', () => {
     const member = memberWith([1], 3)
     member.raw.step(append(1, 1, 1))
     member.raw.step({ ...timeoutNow, term: 1 })
@@ -87,6 +87,8 @@ describe('leadership transfer (thesis §3.10)', () => {
     expect(drain(member)).toEqual([])
     member.raw.tick()
     expect(drain(member)).toMatchObject([{ type: 'MsgPropRefused', to: '3', forwardId: 7 }])
+    member.raw.step(grant('3', 2))
+    expect(member.raw.ready().append?.entries).toMatchObject([{ index: 2, term: 2 }])
   })
 
   test('a voter proposes to the target as soon as it has voted for it', () => {
