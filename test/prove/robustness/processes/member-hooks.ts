@@ -40,9 +40,14 @@ const PLACES: readonly Place[] = [
 const FAILPOINTS = PLACES.flatMap(({ before, after }) => [before ?? [], after ?? []].flat())
 /** Its `add` sees each block once the write is synced, and again when a start recovers it. */
 const LOG_CLASS = 'LogReplay'
+/**
+ * The suite cuts a member off for a few seconds to force a snapshot. A leader would hold its log for
+ * that member, unless it counts as stalled.
+ */
+const LAG_CLASS = 'FollowerLags'
 
 export const HOOKS_FILE = fileURLToPath(import.meta.url)
-export const HOOKED_CLASSES = new Set([LOG_CLASS, ...PLACES.map(({ owner }) => owner)])
+export const HOOKED_CLASSES = new Set([LOG_CLASS, LAG_CLASS, ...PLACES.map(({ owner }) => owner)])
 
 /** The failpoints that are set: to crash, or to sleep for some milliseconds. */
 const actions = new Map<string | undefined, 'panic' | number>()
@@ -93,6 +98,7 @@ function withJournal(add: Method): Method {
 
 export function hookClass(name: string, prototype: Prototype): void {
   if (name === LOG_CLASS) wrap(prototype, 'add', withJournal)
+  if (name === LAG_CLASS) wrap(prototype, 'stalledMs', () => () => Infinity)
   for (const place of PLACES) {
     if (place.owner === name) wrap(prototype, place.method, (one) => withFailpoints(one, place))
   }
