@@ -10,6 +10,7 @@ const OURS = 'test/prove/robustness/processes/go'
 /** Paths in both our folder and the suite's. */
 const ADDED = [
   'report/journal.go',
+  'report/live_copy.go',
   'failpoint/choice.go',
   'validate/log_order.go',
   'control/main.go',
@@ -17,7 +18,12 @@ const ADDED = [
 const EDITS = [
   // Most histories take under a second, and a search that explodes does not end in five minutes.
   ['main_test.go', '5*time.Minute', 'time.Minute'],
-  // These three calls lead to the added files.
+  // These four calls lead to the added files.
+  [
+    'report/report.go',
+    'os.CopyFS(serverReportPath, os.DirFS(dataPath))',
+    'copyLiveDir(serverReportPath, dataPath)',
+  ],
   ['report/wal.go', ':= ReadWAL(lg, dir)', ':= readJournalOrWAL(lg, dir)'],
   [
     'failpoint/failpoint.go',
