@@ -45,6 +45,14 @@ function hasLoggedRemoval({ log }: TcpMember): boolean {
   return failures.some(({ error }) => error === refusalText('removed'))
 }
 
+/** Opens the connection for calls. A short timeout could otherwise end a call before it is sent. */
+async function pairReadyForCalls(world: World): Promise<[Member, Member]> {
+  const [a, b] = await pair(world)
+  expect(await a.transport.call(B, BYTES, PATIENCE_MS)).toMatchObject({ ok: true })
+  b.events.callbacks = 0
+  return [a, b]
+}
+
 describe.each(Object.keys(worlds))('a transport (%s)', (name) => {
   const opened: World[] = []
 
@@ -263,7 +271,7 @@ describe.each(Object.keys(worlds))('a transport (%s)', (name) => {
         await new Promise<void>((resolve) => waiting.push(resolve))
         return Buffer.concat([Buffer.from(`${from} `), request])
       }
-      const results = ['1', '2', '3'].map((n) => a.transport.call(B, Buffer.from(n), 10_000))
+      const results = ['1', '2', '3'].map((n) => a.transport.call(B, Buffer.from(n), PATIENCE_MS))
       await eventually(() => waiting.length === 3)
       for (const go of waiting.toReversed()) go()
       const texts = (await Promise.all(results)).map((r) =>
@@ -275,23 +283,21 @@ describe.each(Object.keys(worlds))('a transport (%s)', (name) => {
     test('a call is refused if its handler throws', async () => {
       const [a, b] = await pair(open())
       b.events.answer = () => Promise.reject(new Error('no'))
-      expect(await a.transport.call(B, BYTES, 10_000)).toEqual({ ok: false, error: 'refused' })
+      expect(await a.transport.call(B, BYTES, PATIENCE_MS)).toEqual({ ok: false, error: 'refused' })
       b.events.answer = () => {
         throw new Error('at once')
       }
-      expect(await a.transport.call(B, BYTES, 10_000)).toEqual({ ok: false, error: 'refused' })
+      expect(await a.transport.call(B, BYTES, PATIENCE_MS)).toEqual({ ok: false, error: 'refused' })
     })
 
     test('a call times out if its handler is slow, and the late answer is dropped', async () => {
-      const [a, b] = await pair(open())
-      // The connection is established by now, so only the handler takes time.
-      expect(await a.transport.call(B, BYTES, PATIENCE_MS)).toMatchObject({ ok: true })
+      const [a, b] = await pairReadyForCalls(open())
       let answer: () => void = () => undefined
       b.events.answer = () =>
         new Promise((resolve) => (answer = (): void => resolve(Buffer.from('late'))))
       expect(await a.transport.call(B, BYTES, 50)).toEqual({ ok: false, error: 'timeout' })
       b.events.answer = async () => new TextEncoder().encode('second')
-      const second = a.transport.call(B, BYTES, 10_000)
+      const second = a.transport.call(B, BYTES, PATIENCE_MS)
       answer()
       expect(await second).toEqual({ ok: true, response: new TextEncoder().encode('second') })
     })
@@ -300,13 +306,19 @@ describe.each(Object.keys(worlds))('a transport (%s)', (name) => {
       const world = open()
       const a = await world.join(A)
       world.setPeers(a, [A, B])
-      expect(await a.transport.call(B, BYTES, 10_000)).toEqual({ ok: false, error: 'unreachable' })
-      expect(await a.transport.call(C, BYTES, 10_000)).toEqual({ ok: false, error: 'unreachable' })
+      expect(await a.transport.call(B, BYTES, PATIENCE_MS)).toEqual({
+        ok: false,
+        error: 'unreachable',
+      })
+      expect(await a.transport.call(C, BYTES, PATIENCE_MS)).toEqual({
+        ok: false,
+        error: 'unreachable',
+      })
     })
 
     test('a call has an unknown outcome if its link breaks', async () => {
       const world = open()
-      const [a, b] = await pair(world)
+      const [a, b] = await pairReadyForCalls(world)
       b.events.answer = () => new Promise(() => undefined)
       const call = a.transport.call(B, BYTES, 200)
       await eventually(() => b.events.callbacks === 1)
@@ -316,7 +328,7 @@ describe.each(Object.keys(worlds))('a transport (%s)', (name) => {
 
     test('an answer is lost if its link breaks', async () => {
       const world = open()
-      const [a, b] = await pair(world)
+      const [a, b] = await pairReadyForCalls(world)
       let answer: () => void = () => undefined
       b.events.answer = () =>
         new Promise((resolve) => (answer = (): void => resolve(Buffer.from('late'))))
@@ -331,11 +343,11 @@ describe.each(Object.keys(worlds))('a transport (%s)', (name) => {
     test('stopping fails the calls in flight', async () => {
       const [a, b] = await pair(open())
       b.events.answer = () => new Promise(() => undefined)
-      const call = a.transport.call(B, BYTES, 10_000)
+      const call = a.transport.call(B, BYTES, PATIENCE_MS)
       await eventually(() => b.events.callbacks === 1)
       await a.transport.stop()
       expect(await call).toEqual({ ok: false, error: 'stopped' })
-      const after: CallResult = await a.transport.call(B, BYTES, 10_000)
+      const after: CallResult = await a.transport.call(B, BYTES, PATIENCE_MS)
       expect(after).toEqual({ ok: false, error: 'stopped' })
     })
   })
