@@ -41,7 +41,7 @@ jobs:
           - name: chaos
             run: >-
               npm run chaos -- --part $((1 + GITHUB_RUN_NUMBER % 4))/4 --seed $GITHUB_RUN_NUMBER
-              --keep dist-bench/failures
+              --retries 3 --keep dist-bench/failures
           - name: robustness of schedules
             run: npm run prove -- robustness schedules changed bugs
           - name: robustness of processes

@@ -45,6 +45,14 @@ describe('the summary', () => {
     expect(isGood([{ ...row, caught: 2 }])).toBe(true)
   })
 
+  it('fails if every run of a scenario had too little load', () => {
+    const row = { ...emptyRow(scenario!), runs: 2 }
+    expect(isGood([{ ...row, invalid: 1 }])).toBe(true)
+    expect(isGood([{ ...row, invalid: 2 }])).toBe(false)
+    expect(isGood([{ ...row, runs: 0, skipped: 'no root' }])).toBe(true)
+    expect(table([{ ...row, invalid: 2 }])).toContain('kill-all — NO VALID RUN')
+  })
+
   it('shows what was skipped, and why', () => {
     const row = { ...emptyRow(scenario!), skipped: 'no root' }
     expect(table([row])).toContain('kill-all — SKIPPED: no root')

@@ -2,7 +2,7 @@
 
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { cpus, loadavg } from 'node:os'
-import { dirname, join } from 'node:path'
+import { dirname } from 'node:path'
 import { parseArgs } from 'node:util'
 import { FAULTS, matrix, missing, seedOf, type Scenario } from './catalogue.ts'
 import { Census } from './census.ts'
@@ -141,7 +141,7 @@ function write(rows: readonly Row[], startedAt: string): void {
     total: total(rows),
     reached: Object.fromEntries(census.counts),
   }
-  mkdirSync(dirname(join(process.cwd(), values.json)), { recursive: true })
+  mkdirSync(dirname(values.json), { recursive: true })
   writeFileSync(values.json, `${JSON.stringify(data, undefined, 2)}\n`)
 }
 

@@ -50,9 +50,11 @@ export function emptyRow({ faults, nodes }: Scenario): Row {
   }
 }
 
-/** Returns whether the scenario ran with enough load and passed. */
+/** Returns whether the scenario ran with enough load and passed. A control passes if it is caught. */
 export function hasValidRun(row: Row): boolean {
-  return row.runs > row.invalid && isGood([row])
+  const valid = row.runs - row.invalid
+  const failures = row.violations + row.lost + row.problems + row.undecided
+  return valid > 0 && failures === 0 && (row.caught ?? valid) >= valid
 }
 
 export function addTo(row: Row, result: RunResult): void {
@@ -94,10 +96,11 @@ const COLUMNS: readonly (readonly [title: string, cell: (row: Row) => string])[]
 /** Formats the rows as a Markdown table. */
 export function table(rows: readonly Row[]): string {
   const cells = [...rows, total(rows)].map((row) => COLUMNS.map(([, cell]) => cell(row)))
-  for (const [n, { skipped, caught }] of rows.entries()) {
+  for (const [n, { skipped, caught, runs, invalid }] of rows.entries()) {
     const first = cells[n]
     if (first === undefined) continue
     if (skipped !== undefined) first[1] += ` — SKIPPED: ${skipped}`
+    else if (runs === invalid) first[1] += ' — NO VALID RUN'
     if (caught !== undefined) first[1] += ` (control: ${caught} caught)`
   }
   const titles = COLUMNS.map(([title]) => title)
@@ -131,10 +134,7 @@ export function total(rows: readonly Row[]): Row {
   }
 }
 
-/** Returns whether every run passed and every control was caught. */
+/** Returns whether every scenario that can run on this machine has passed. */
 export function isGood(rows: readonly Row[]): boolean {
-  return rows.every(({ violations, lost, problems, undecided, caught, runs, invalid }) => {
-    if (caught !== undefined && caught < runs - invalid) return false
-    return violations + lost + problems + undecided === 0
-  })
+  return rows.every((row) => row.skipped !== undefined || hasValidRun(row))
 }
