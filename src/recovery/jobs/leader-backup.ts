@@ -82,9 +82,16 @@ export class LeaderBackup {
         if (clock.nowMs() >= this.#deadlineMs) return 'it had not begun'
         await clock.sleep(POLL_MS)
       } else if ((await this.#record(repositoryId)) === 'stopped') {
-        return this.#recording?.backup.status.log?.unsaved
+        return this.#unsaved()
       }
     }
+  }
+
+  async #unsaved(): Promise<string | undefined> {
+    const changes = this.#recording?.backup.status.log?.unsaved
+    if (await this.#keeper.isRoleNoted()) return changes
+    const role = "it lacks the cluster's new role"
+    return changes === undefined ? role : `${changes}; ${role}`
   }
 
   /** Ends at a stop, or when the repository has been replaced on purpose. */

@@ -122,6 +122,10 @@ export class RepositoryKeeper {
     throw new Error(this.problem ?? `the owner of ${repository.location} has changed`)
   }
 
+  async isRoleNoted(): Promise<boolean> {
+    return (await this.#parts.member.facts()).role === this.#notedRole
+  }
+
   async #check(): Promise<RepositoryCheck> {
     const { member } = this.#parts
     assert(!this.#awaitsLeader || this.#state.kind === 'pending', 'a member that waits is pending')

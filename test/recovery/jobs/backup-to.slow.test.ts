@@ -196,6 +196,23 @@ test.concurrent('a stop that cannot save says so, and a restart continues at onc
   )
 })
 
+test.for([
+  ['warns if its backup lacks the new role', true],
+  ['does not warn if its backup has the new role', false],
+] as const)('a fenced source that stops %s @nightly', async ([, isUnmounted], test) => {
+  const repository = newRepository()
+  const cluster = await bed.startCluster({ test, size: 1, args: ['--backup-to', repository] })
+  const source = cluster.member(0)
+  await saved(source, await put(source, 'saved'))
+  const standby = await stoppedWithTest(
+    builtEmbed().startServer({ standbyOf: [source.clientUrl], dataDir: bed.temporaryDirectory() }),
+  )
+  if (isUnmounted) renameSync(repository, `${repository}.unmounted`)
+  expect(await run('promote', '--endpoints', standby.endpoints.join())).toEqual(SUCCESS)
+  expect(await source.terminate()).toMatchObject({ code: 0 })
+  expect(/is incomplete: .*new role/.test(source.output)).toBe(isUnmounted)
+})
+
 test('a backup thread that keeps crashing shows in the metrics, and the server serves on @nightly', async () => {
   // Only the build has the thread's file, so it crashes in a server from the sources.
   const server = await start({ dataDir: bed.temporaryDirectory(), backupTo: newRepository() })
