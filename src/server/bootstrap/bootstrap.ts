@@ -260,9 +260,9 @@ function warnOfOtherIdentity(
   if (expected === undefined) return
   if (expected.clusterId === clusterId && expected.memberId === memberId) return
   const message =
-    'the data directory belongs to a different member than the one in --initial-cluster, which is ignored: if the ' +
-    'directory is the wrong one, stop now and correct --data-dir; if the member has a new peer URL, ' +
-    'announce it with "etcdctl member update"'
+    'the data directory belongs to a different member than the one in --initial-cluster, which is ignored: ' +
+    'this is normal after a restore, which gives new IDs; if the directory is the wrong one, stop now and ' +
+    'correct --data-dir; if the member has a new peer URL, announce it with "etcdctl member update"'
   logger.warn(message, {
     'cluster-id': clusterId,
     'local-member-id': memberId,
