@@ -15,6 +15,7 @@ import { NativeEngine } from '../../src/rpc/native/native-engine.ts'
 import { FLAG, FRAME, SETTING } from '../../src/rpc/native/protocol.ts'
 import { withRules } from '../../src/gateway/access-rules.ts'
 import { JsonGateway } from '../../src/gateway/json-gateway.ts'
+import { eventually } from '../peer/support/recorder.ts'
 import { EngineHarness } from '../rpc/engine-harness.ts'
 import { data, frame, headers, RawClient, settings, uint32 } from '../rpc/native/raw-client.ts'
 import { deferred } from '../support/deferred.ts'
@@ -111,9 +112,13 @@ test('a response that comes after the deadline releases its reservation', async 
   let asked = 0
   const gateway = gatewayOf(() => (++asked === 10 ? late : LARGE))
   const [first] = Array.from({ length: 8 }, () => ask(gateway))
+  vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] })
+  onTestFinished(() => void vi.useRealTimers())
   const impatient = ask(gateway, { headers: { 'grpc-timeout': '200m' } })
   first?.takeAll()
-  await until('the time is over', () => impatient.hasEnded)
+  await eventually(() => asked === 10)
+  vi.advanceTimersByTime(200)
+  expect(impatient.hasEnded).toBe(true)
   resolve(LARGE)
   await nextTurn()
   expect(ask(gateway).hasStarted).toBe(true)

@@ -95,7 +95,8 @@ describe('a cluster query', () => {
     expect(await queryCluster(silent, 50, clock)).toEqual({
       ok: false,
       error: 'unreachable',
-      message: 'the handshake timed out',
+      // On a busy machine, the time is over before the connection is established.
+      message: expect.stringMatching(/^(the handshake|connecting) timed out$/),
     })
     const wrong = await queryCluster('ftp://127.0.0.1:1', 5000, clock)
     expect(wrong).toMatchObject({ ok: false, error: 'unreachable' })

@@ -234,15 +234,15 @@ export function engineConformance(
       })
 
       test('pending values are discarded if the client has left, and the connection keeps working', async () => {
-        const pending = new Pending<string>()
-        const cancelled = deferred()
+        const abandoned = deferred<Pending<string>>()
         let hasArrived = false
         const { client, finished, log } = bind(
           await serve([
             defineUnary(PATH, TEXT_CODEC, (text, context) => {
               if (text === 'next') return text
               hasArrived = true
-              context.onCancel(() => cancelled.resolve())
+              const pending = new Pending<string>()
+              context.onCancel(() => abandoned.resolve(pending))
               return pending
             }),
           ]),
@@ -250,7 +250,7 @@ export function engineConformance(
         const connection = client()
         await connection.connected()
         await expire(connection, PATH, () => hasArrived)
-        await cancelled.promise
+        const pending = await abandoned.promise
         pending.succeed('late')
         expect(await connection.call(PATH, 'next')).toBe('next')
         expect(finished.length).toBeGreaterThanOrEqual(2)
@@ -919,6 +919,7 @@ const GOAWAY = 7
 
 /**
  * Lets a deadline expire at the server. On a busy machine a short one expires in transit, so retry.
+ * More than one of these calls may reach the handler.
  */
 async function expire(client: TextClient, path: string, hasArrived: () => boolean): Promise<void> {
   for (let deadlineMs = 80; !hasArrived(); deadlineMs *= 2) {

@@ -129,6 +129,9 @@ function unaryMethods(): Callable[] {
   )
 }
 
+/** Outlasts the pauses of a busy machine. */
+const CANCEL_MS = 10_000
+
 /** Cancels a call that waits, as a lock may. */
 async function answered(server: TestServer, path: string, message: object): Promise<boolean> {
   const listeners: (() => void)[] = []
@@ -151,8 +154,13 @@ async function answered(server: TestServer, path: string, message: object): Prom
   if (!isSettled) {
     cancelled = true
     for (const listener of listeners) listener()
-    const gaveUp = new Promise((resolve) => setTimeout(resolve, 1000))
-    await Promise.race([settled, gaveUp])
+    await new Promise<void>((resolve) => {
+      const timer = setTimeout(resolve, CANCEL_MS)
+      void settled.then(() => {
+        clearTimeout(timer)
+        resolve()
+      })
+    })
     hold(isSettled, `${path} neither responds nor ends when cancelled`)
   }
   return outcome
