@@ -123,7 +123,7 @@ function checkEnd(
   { code, signal }: { readonly code: number | null; readonly signal: string | null },
 ): void {
   if (!member.endedByItself) return // another fault stopped it
-  const last = member.output.trimEnd().split('\n').at(-1) ?? ''
+  const last = lastLineOf(member)
   site.note(`${member.name} exited with ${code ?? signal}: ${last.slice(0, 300)}`)
   const isExplained = DISK_ERROR.test(last) || DAMAGE_ERROR.test(last)
   if (code === 1 && isExplained && !/\\n\s+at /.test(last)) return
@@ -147,10 +147,7 @@ const diskFull: Fault = {
     for (const volume of volumes) await volume.shrinkTo(draws.below(60) * 1024)
     site.note(`disk full on ${victims.map(({ name }) => name).join(', ')}`)
     await Promise.all(victims.map(async (victim) => await expectCleanExit(site, victim)))
-    const undo = async (): Promise<void> => {
-      for (const volume of volumes) await volume.resize('256m')
-    }
-    return { touches: { members: victims }, undo }
+    return { touches: { members: victims }, undo: () => freeSpace(site, victims) }
   },
 }
 
@@ -169,7 +166,7 @@ const diskFullAtStart: Fault = {
     await volume?.shrinkTo(draws.below(4) * 4096)
     restart(site, victim)
     await expectCleanExit(site, victim)
-    return { touches: { members: [victim] }, undo: async () => await volume?.resize('256m') }
+    return { touches: { members: [victim] }, undo: () => freeSpace(site, [victim]) }
   },
 }
 
@@ -193,9 +190,28 @@ const diskNearlyFull: Fault = {
     return {
       touches: { members: [member] },
       duty: { member, party: `a snapshot of ${member.name}`, attempt },
-      undo: async () => await volume?.resize('256m'),
+      undo: () => freeSpace(site, [member]),
     }
   },
+}
+
+/**
+ * LevelDB reports a failed background write at the next write, which may come after the space is
+ * back. So a process that has outlived the full disk is restarted if it exits with that error.
+ */
+async function freeSpace(site: Site, members: readonly ClusterMember[]): Promise<void> {
+  for (const member of members) {
+    await smallDiskOf(site, member)?.resize('256m')
+    if (!member.isRunning) continue
+    member.onExit(({ code }) => {
+      const isExplained = code === 1 && lastLineOf(member).includes('No space left on device')
+      if (member.endedByItself && isExplained) restart(site, member)
+    })
+  }
+}
+
+function lastLineOf(member: ClusterMember): string {
+  return member.output.trimEnd().split('\n').at(-1) ?? ''
 }
 
 function smallDiskOf(site: Site, member: ClusterMember): TmpfsVolume | undefined {

@@ -190,6 +190,11 @@ export class ClusterMember {
     return await this.#child.waitForExit(timeoutMs)
   }
 
+  /** Calls the listener when the current process has exited. */
+  onExit(listener: (result: ExitResult) => void): void {
+    void this.#child?.exited.then(listener)
+  }
+
   async waitForOutput(pattern: RegExp, timeoutMs = PATIENCE_MS): Promise<void> {
     await this.#child?.waitForOutput(pattern, timeoutMs)
   }
