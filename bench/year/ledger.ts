@@ -61,7 +61,7 @@ export class Ledger {
     const acknowledged = this.latencies.length
     const unread = this.#unread.size
     const readBack = unread === 0 ? 'all read back' : `${count(unread)} not read back`
-    const evidence = `${count(acknowledged)} acknowledged, ${readBack}; ${count(this.#failures)} failed`
+    const evidence = `${count(acknowledged)} acknowledged, ${readBack}; ${count(this.#failures)} got an error`
     return judged(name, this.#losses, unread === 0 ? acknowledged : 0, evidence)
   }
 

@@ -40,8 +40,9 @@ export function judgeLevel(
     }
     const tenths = groups.map((values) => summary(values))
     const [from, to] = [tenths.slice(-6, -3), tenths.slice(-3)].map((it) => fixed(median(it), 1))
-    figures.push(`${subject} ${from} → ${to}`)
-    isLevel &&= levelsOff(tenths, slack)
+    const isRising = !levelsOff(tenths, slack)
+    figures.push(`${subject} ${from} → ${to}${isRising ? ' (still rising)' : ''}`)
+    if (isRising) isLevel = false
   }
   const evidence = figures.join(', ')
   return judged(name, isLevel ? [] : [evidence], series.size, evidence)

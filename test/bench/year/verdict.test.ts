@@ -50,7 +50,9 @@ it.each([
 ])('the soak judges whether %s ends level', (_, second, outcome) => {
   const series = new Map(Object.entries({ n1: flat, n2: second, n3: flat }))
   const measure = { title: 'memory', slack: 4, summary: p99 }
-  expect(judgeLevel(measure, series, { fromMs: 200, toMs: 300 }).outcome).toBe(outcome)
+  const check = judgeLevel(measure, series, { fromMs: 200, toMs: 300 })
+  expect(check.outcome).toBe(outcome)
+  expect(check.evidence.includes('(still rising), n3')).toBe(outcome === 'FAILED')
 })
 
 it('p99 leaves out the slowest hundredth', () => {
