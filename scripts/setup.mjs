@@ -6,7 +6,16 @@
 
 import { spawnSync } from 'node:child_process'
 import { createHash } from 'node:crypto'
-import { chmodSync, existsSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import {
+  chmodSync,
+  copyFileSync,
+  existsSync,
+  mkdirSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  writeFileSync,
+} from 'node:fs'
 import { basename, dirname, join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { Worker } from 'node:worker_threads'
@@ -16,6 +25,8 @@ const DIST = join(ROOT, 'dist')
 export const SERVER = join(DIST, 'server', 'index.js')
 const MAX_SHOWN_LINES = 20
 const PROGRESS_INTERVAL_MS = 5000
+const LOCK_POLL_MS = 100
+const LOCK_TIMEOUT_MS = 5 * 60_000
 const BUNDLERS = ['bundle', 'client-package', 'console', 'licenses', 'types'].map(
   (name) => `scripts/${name}.mjs`,
 )
@@ -62,14 +73,20 @@ export function ensureBundles() {
 
 /**
  * Compiles `project`, such as `test/sim`, into a folder of dist-bench unless that is current, and
- * returns the folder. `sources` are the folders that the project imports from.
+ * returns the folder. `sources` are the folders that the project imports from, and `copies` are
+ * files of the root that it needs in that folder. Processes that start together share one build.
  */
-export function ensureCompiled(project, sources) {
-  const settings = `${project}/tsconfig.json`
+export function ensureCompiled(project, sources, copies = []) {
   const output = join(ROOT, 'dist-bench', basename(project))
+  withLock(`${output}.lock`, () => compileIfStale(project, sources, copies, output))
+  return output
+}
+
+function compileIfStale(project, sources, copies, output) {
+  const settings = `${project}/tsconfig.json`
   const stamp = join(output, '.inputs')
-  const inputs = digestOf([project, ...sources], ['package-lock.json', 'tsconfig.json'])
-  if (existsSync(stamp) && readFileSync(stamp, 'utf8') === inputs) return output
+  const inputs = digestOf([project, ...sources], ['package-lock.json', 'tsconfig.json', ...copies])
+  if (existsSync(stamp) && readFileSync(stamp, 'utf8') === inputs) return
   say(`building ${project}`)
   // Without a stamp the contents are unknown, so start over. With one, the compiler reuses its
   // work.
@@ -77,8 +94,43 @@ export function ensureCompiled(project, sources) {
   const compiler = join(ROOT, 'node_modules', 'typescript', 'bin', 'tsc')
   const problem = run(process.execPath, [compiler, '-p', settings, '--noCheck'])
   if (problem !== undefined) fail(`the build of ${project} failed:\n${problem}`)
+  for (const name of copies) copyFileSync(join(ROOT, name), join(output, name))
   writeFileSync(stamp, inputs)
-  return output
+}
+
+/** Runs `work` in one process at a time. The file `lock` holds that process's pid. */
+function withLock(lock, work) {
+  mkdirSync(dirname(lock), { recursive: true })
+  for (let waitedMs = 0; !tryLock(lock); waitedMs += LOCK_POLL_MS) {
+    if (waitedMs >= LOCK_TIMEOUT_MS) fail(`another build holds ${lock}: delete it if none runs`)
+    Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, LOCK_POLL_MS)
+  }
+  try {
+    work()
+  } finally {
+    rmSync(lock, { force: true })
+  }
+}
+
+function tryLock(lock) {
+  const holder = readJson(lock)
+  if (holder !== undefined && hasExited(holder)) rmSync(lock, { force: true })
+  try {
+    writeFileSync(lock, String(process.pid), { flag: 'wx' })
+    return true
+  } catch (error) {
+    if (error.code === 'EEXIST') return false
+    throw error
+  }
+}
+
+function hasExited(pid) {
+  try {
+    process.kill(pid, 0)
+    return false
+  } catch (error) {
+    return error.code === 'ESRCH'
+  }
 }
 
 /** Makes all of dist from scratch. Only `npm run build` and npm's own hooks check the types. */

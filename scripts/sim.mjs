@@ -4,7 +4,6 @@
  * the disaster drills of backups and restores.
  */
 
-import { copyFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { checkNode, ensureCompiled, ensurePackages } from './setup.mjs'
 import { runTool } from './tool.mjs'
@@ -14,9 +13,8 @@ const COMMANDS = ['mutants', 'check', 'drills']
 
 checkNode()
 ensurePackages(true)
-const output = ensureCompiled('test/sim', SOURCES)
 // A member's reports name its release.
-copyFileSync(new URL('../package.json', import.meta.url), join(output, 'package.json'))
+const output = ensureCompiled('test/sim', SOURCES, ['package.json'])
 const [first, ...others] = process.argv.slice(2)
 const isCommand = COMMANDS.includes(first)
 const entry = join(output, 'test', 'sim', isCommand ? first : '', 'cli.js')

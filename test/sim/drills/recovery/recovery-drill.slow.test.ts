@@ -5,7 +5,10 @@ import { RECOVERY_MUTANTS } from './recovery-mutants.ts'
 
 function drills(...flags: string[]): { status: number | null; stdout: string } {
   const words = ['scripts/sim.mjs', 'drills', '--recovery', ...flags]
-  const { status, stdout } = spawnSync(process.execPath, words, { encoding: 'utf8' })
+  const { status, stdout } = spawnSync(process.execPath, words, {
+    encoding: 'utf8',
+    stdio: ['ignore', 'pipe', 'inherit'],
+  })
   return { status, stdout }
 }
 
