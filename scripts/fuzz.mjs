@@ -1,6 +1,5 @@
 /** `npm run fuzz -- [options]`: feeds random bytes to every decoder. */
 
-import { copyFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { checkNode, ensureCompiled, ensurePackages } from './setup.mjs'
 import { runTool } from './tool.mjs'
@@ -9,7 +8,6 @@ const SOURCES = ['src', 'test/codec', 'test/server/support', 'test/support', 'te
 
 checkNode()
 ensurePackages(true)
-const output = ensureCompiled('test/fuzz', SOURCES)
 // A member's reports name its release.
-copyFileSync(new URL('../package.json', import.meta.url), join(output, 'package.json'))
+const output = ensureCompiled('test/fuzz', SOURCES, ['package.json'])
 runTool(join(output, 'test', 'fuzz', 'cli.js'), process.argv.slice(2))
