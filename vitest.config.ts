@@ -2,7 +2,7 @@ import { availableParallelism } from 'node:os'
 import { defineConfig } from 'vitest/config'
 
 import { PATIENCE_MS } from './test/support/patience.ts'
-import { IS_THOROUGH, TEST_FACTOR } from './test/support/test-factor.ts'
+import { TEST_FACTOR } from './test/support/test-factor.ts'
 import { filesOf, TIERS, type Tier } from './test/support/tiers.ts'
 
 /** No test measures speed, so this timeout only ends tests that hang. */
@@ -40,8 +40,6 @@ export default defineConfig({
     globalSetup: ['scripts/test-setup.mjs', 'test/support/scratch.ts'],
     // Many tests wait for clocks and processes, so run two more workers than there are cores.
     maxWorkers: availableParallelism() + 2,
-    // A name given with -t replaces this pattern, so it can choose a nightly test.
-    ...(!IS_THOROUGH && { testNamePattern: /^(?!.*@nightly)/s }),
     projects: TIERS.flatMap(projectsOf),
   },
 })

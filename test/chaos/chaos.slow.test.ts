@@ -13,7 +13,7 @@ describe('real processes under faults', () => {
     'stop-follower',
     'stop-in-turn',
     'catch-up',
-  ])('the history stays correct under %s @nightly', async (name) => {
+  ])('the history stays correct under %s', async (name) => {
     for (let seed = 1; seed <= TEST_FACTOR; seed++) await expectCorrectRun([name], seed)
   })
 

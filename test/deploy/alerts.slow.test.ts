@@ -65,10 +65,7 @@ test.skipIf(noPromtool !== undefined)(`the plain alerts fire as expected${noProm
   expectCases(plain, [...CASES, ...PLAIN_CASES]),
 )
 
-test.skipIf(missing !== undefined)(
-  `the chart's alerts fire as expected @nightly${missing ?? ''}`,
-  () => {
-    const values = { backup: { enabled: true }, monitoring: { podMonitor: true, alerts: true } }
-    return expectCases(only(render(values), 'PrometheusRule').spec, [...CASES, ...CHART_CASES])
-  },
-)
+test.skipIf(missing !== undefined)(`the chart's alerts fire as expected${missing ?? ''}`, () => {
+  const values = { backup: { enabled: true }, monitoring: { podMonitor: true, alerts: true } }
+  return expectCases(only(render(values), 'PrometheusRule').spec, [...CASES, ...CHART_CASES])
+})

@@ -86,7 +86,7 @@ describe.skipIf(missing !== undefined)(`the chart${missing ?? ''}`, () => {
     await expectRecovery({ backup: SHARED }, PODS)
   })
 
-  test('undoes a write in maintenance, and the other members join the restored one @nightly', async () => {
+  test('undoes a write in maintenance, and the other members join the restored one', async () => {
     const values = { backup: SHARED }
     const cluster = LocalKubernetes.forTest()
     await cluster.apply(render(values))
@@ -125,7 +125,7 @@ describe.skipIf(missing !== undefined)(`the chart${missing ?? ''}`, () => {
     },
   )
 
-  test('keeps a superseded pod alive, and accepts a claim in it @nightly', async () => {
+  test('keeps a superseded pod alive, and accepts a claim in it', async () => {
     const values = {
       members: 1,
       backup: SHARED,
@@ -164,7 +164,7 @@ describe.skipIf(missing !== undefined)(`the chart${missing ?? ''}`, () => {
     await cluster.ready(pod)
   })
 
-  test('installs a standby of a source with TLS and users @nightly', async () => {
+  test('installs a standby of a source with TLS and users', async () => {
     const authority = newAuthority()
     const { cert, key } = signedBy(authority, 'any', ['quorate', 'source'])
     const secret = { 'ca.crt': authority.cert, 'tls.crt': cert, 'tls.key': key, root: 'a:b' }

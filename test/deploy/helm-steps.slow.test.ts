@@ -39,7 +39,7 @@ describe.skipIf(missing !== undefined)(`an installation${missing ?? ''}`, () => 
   })
   afterAll(() => shop.remove())
 
-  test('keeps out a namesake in another namespace that reaches it through stale DNS @nightly', async () => {
+  test('keeps out a namesake in another namespace that reaches it through stale DNS', async () => {
     const staging = LocalKubernetes.forTest({ namespace: 'staging', subnet: 1 })
     await staging.apply(render({}, { namespace: 'staging' }))
     await staging.exec('quorate-0', 'put', 'color', 'red')
@@ -72,7 +72,7 @@ describe.skipIf(missing !== undefined)(`an installation${missing ?? ''}`, () => 
     expect(await colorIn(shop, 'quorate-2')).toBe('blue\n')
   })
 
-  test('scales down and up again, although the third pod keeps its old volume @nightly', async () => {
+  test('scales down and up again, although the third pod keeps its old volume', async () => {
     const { ID: removed } = (await membersIn(shop)).members.find(({ name }) => name === PODS[2])!
     // The cluster refuses changes until its members have been connected for five seconds.
     const change = (...args: string[]) =>
@@ -106,7 +106,7 @@ describe.skipIf(missing !== undefined)(`an installation${missing ?? ''}`, () => 
 })
 
 // The chart of 0.3.0 had one token for all namespaces.
-describe.for(['0.3.0', LAST_RELEASE] as const)('an installation of %s @nightly', (version) => {
+describe.for(['0.3.0', LAST_RELEASE] as const)('an installation of %s', (version) => {
   const release = findRelease(version)
   test.skipIf(missing !== undefined || isMissing(release))(
     suiteName('keeps its ID and data in an upgrade', release),

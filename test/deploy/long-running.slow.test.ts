@@ -286,7 +286,7 @@ describe.each([
   })
 
   test.each(Object.keys(COMMANDS))(
-    `%s works ${when} @nightly`,
+    `%s works ${when}`,
     async (name) => void (await results.get(name)),
   )
 })

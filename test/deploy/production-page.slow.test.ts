@@ -22,34 +22,31 @@ helm() { verb=$1; shift; command helm template "$@" > "$verb"; }
 const noHelm = missingTool('helm', 'version')
 const noPromtool = missingTool('promtool', '--version')
 
-test.skipIf(noHelm !== undefined)(
-  `the page's chart lacks no step @nightly${noHelm ?? ''}`,
-  async () => {
-    const cwd = await temporaryDirectory()
-    symlinkSync(join(ROOT, 'deploy'), join(cwd, 'deploy'))
-    writeFileSync(join(cwd, 'production.yaml'), blockIn(PAGE, 'With the chart', 'yaml'))
-    const script = RECORDERS + blockIn(PAGE, 'With the chart', 'sh')
-    execFileSync('bash', ['-ec', script], { cwd, env: { PATH: process.env['PATH'], HOME: cwd } })
-    const sent = (verb: string) => readFileSync(join(cwd, verb), 'utf8').trim()
+test.skipIf(noHelm !== undefined)(`the page's chart lacks no step${noHelm ?? ''}`, async () => {
+  const cwd = await temporaryDirectory()
+  symlinkSync(join(ROOT, 'deploy'), join(cwd, 'deploy'))
+  writeFileSync(join(cwd, 'production.yaml'), blockIn(PAGE, 'With the chart', 'yaml'))
+  const script = RECORDERS + blockIn(PAGE, 'With the chart', 'sh')
+  execFileSync('bash', ['-ec', script], { cwd, env: { PATH: process.env['PATH'], HOME: cwd } })
+  const sent = (verb: string) => readFileSync(join(cwd, verb), 'utf8').trim()
 
-    const manifests = parseDocuments<Manifest>(sent('install'))
-    const [secret = '', ...literals] = sent('create').split(' ').slice(3)
-    const passwords = Object.fromEntries(literals.map((flag) => flag.split('=').slice(1)))
-    const secrets = { [secret]: passwords, ...issueCertificates(manifests) }
-    const cluster = LocalKubernetes.forTest({ namespace: 'default', secrets })
-    await cluster.apply(manifests)
-    await succeeds(cluster.start(only(manifests, 'Job'), 'users'))
+  const manifests = parseDocuments<Manifest>(sent('install'))
+  const [secret = '', ...literals] = sent('create').split(' ').slice(3)
+  const passwords = Object.fromEntries(literals.map((flag) => flag.split('=').slice(1)))
+  const secrets = { [secret]: passwords, ...issueCertificates(manifests) }
+  const cluster = LocalKubernetes.forTest({ namespace: 'default', secrets })
+  await cluster.apply(manifests)
+  await succeeds(cluster.start(only(manifests, 'Job'), 'users'))
 
-    const [, pod = '', , ...command] = sent('exec').split(' ')
-    const doctor = async () => {
-      const child = cluster.start(only(manifests, 'StatefulSet'), pod, command)
-      await child.waitForExit()
-      return child.stderr
-    }
-    await expect.poll(doctor, SELDOM).toContain('done: members, tls, compaction, backup, logins\n')
-    expect(manifests.map(({ kind }) => kind)).toContain('PrometheusRule')
-  },
-)
+  const [, pod = '', , ...command] = sent('exec').split(' ')
+  const doctor = async () => {
+    const child = cluster.start(only(manifests, 'StatefulSet'), pod, command)
+    await child.waitForExit()
+    return child.stderr
+  }
+  await expect.poll(doctor, SELDOM).toContain('done: members, tls, compaction, backup, logins\n')
+  expect(manifests.map(({ kind }) => kind)).toContain('PrometheusRule')
+})
 
 test('a member whose start has failed can still found the cluster', () => {
   const sudo = 'sudo() { case $1 in tee) cat ;; systemctl) return 1 ;; esac; }\n'

@@ -124,7 +124,7 @@ for (const { name, needs, prepare } of CLIENTS) {
     })
 
     test.for(['http', 'https'])(
-      'completes every call and keeps its one connection over %s @nightly',
+      'completes every call and keeps its one connection over %s',
       { timeout: RUN_LIMIT_MS + PATIENCE_MS },
       async (scheme, { skip, annotate, onTestFinished }) => {
         if (typeof command === 'string') return skip(command)

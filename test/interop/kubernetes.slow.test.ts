@@ -27,7 +27,7 @@ interface Acknowledged {
   readonly revision: number
 }
 
-test('API servers and controllers survive a killed member, and see one history @nightly', async (context) => {
+test('API servers and controllers survive a killed member, and see one history', async (context) => {
   const cluster = await bed.startCluster({ test: context })
   const clients = cluster.members.map(({ client }) => client)
   const setUp = new ObjectStore(clients, 0)

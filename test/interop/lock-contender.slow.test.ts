@@ -41,33 +41,30 @@ describe.skipIf(isMissing(...needs))(suiteName('three kinds of clients', ...need
     buildPrograms(folder, PATIENCE_MS)
   })
 
-  test.for(['Quorate', 'etcd'])(
-    'take turns and lose no write on %s @nightly',
-    async (kind, { skip }) => {
-      skip(problem !== undefined, problem)
-      const { endpoint } = await (kind === 'etcd'
-        ? bed.startEtcd(programOf(etcd))
-        : bed.startQuorate())
-      const db = await open({ endpoints: endpoint })
-      const gate = await take(db, '/lock')
-      const { path } = programOf(etcdctl)
-      const flags = ['--endpoints', endpoint, ...PATIENT_FLAGS]
-      const lock = ['lock', '/lock', `--ttl=${ttl}`, '--', path, ...flags, 'put', '/tally', 'e']
-      bed.track(new Child(path, [...flags, ...lock]))
-      await untilQueued(db, '/lock', 2)
-      const go = bed.track(new Child(join(folder, 'bin/tutorial'), [endpoint, String(ROUNDS)]))
-      await untilQueued(db, '/lock', 3)
-      const tally = async (): Promise<string | undefined> => (await db.get('/tally'))?.value
-      const count = async (): Promise<void> => {
-        for (let round = 0; round < ROUNDS; round++) {
-          await db.withLock('/lock', async () => db.put('/tally', `${await tally()}n`), { ttl })
-        }
+  test.for(['Quorate', 'etcd'])('take turns and lose no write on %s', async (kind, { skip }) => {
+    skip(problem !== undefined, problem)
+    const { endpoint } = await (kind === 'etcd'
+      ? bed.startEtcd(programOf(etcd))
+      : bed.startQuorate())
+    const db = await open({ endpoints: endpoint })
+    const gate = await take(db, '/lock')
+    const { path } = programOf(etcdctl)
+    const flags = ['--endpoints', endpoint, ...PATIENT_FLAGS]
+    const lock = ['lock', '/lock', `--ttl=${ttl}`, '--', path, ...flags, 'put', '/tally', 'e']
+    bed.track(new Child(path, [...flags, ...lock]))
+    await untilQueued(db, '/lock', 2)
+    const go = bed.track(new Child(join(folder, 'bin/tutorial'), [endpoint, String(ROUNDS)]))
+    await untilQueued(db, '/lock', 3)
+    const tally = async (): Promise<string | undefined> => (await db.get('/tally'))?.value
+    const count = async (): Promise<void> => {
+      for (let round = 0; round < ROUNDS; round++) {
+        await db.withLock('/lock', async () => db.put('/tally', `${await tally()}n`), { ttl })
       }
-      const counting = count()
-      await untilQueued(db, '/lock', 4)
-      expect(await tally()).toBeUndefined()
-      await Promise.all([gate.finish(), counting, go.waitForExit()])
-      expect(await tally(), go.output).toMatch(new RegExp(`^egn[gn]{${2 * ROUNDS - 2}}$`))
-    },
-  )
+    }
+    const counting = count()
+    await untilQueued(db, '/lock', 4)
+    expect(await tally()).toBeUndefined()
+    await Promise.all([gate.finish(), counting, go.waitForExit()])
+    expect(await tally(), go.output).toMatch(new RegExp(`^egn[gn]{${2 * ROUNDS - 2}}$`))
+  })
 })

@@ -61,7 +61,7 @@ async function upgrade(shell: Shell): Promise<void> {
   await expectServiceUser(shell)
 }
 
-describe.skipIf(missing !== undefined)(`the Debian package @nightly${missing ?? ''}`, () => {
+describe.skipIf(missing !== undefined)(`the Debian package${missing ?? ''}`, () => {
   beforeAll(() => buildPackages(ROOT, 'new'), BUILD_TIMEOUT_MS)
 
   test('moves to a separate disk, restores a backup there, and reads a private key', async () => {

@@ -38,7 +38,7 @@ describe('a schedule', () => {
     expect(other.traceHash).not.toBe(first.traceHash)
   })
 
-  test('repeats in other processes, whatever the order of their hash tables @nightly', async () => {
+  test('repeats in other processes, whatever the order of their hash tables', async () => {
     const { status, stdout } = spawnSync(process.execPath, ['scripts/sim.mjs', '--help'], {
       cwd: ROOT,
       encoding: 'utf8',
@@ -50,7 +50,7 @@ describe('a schedule', () => {
     expect(inOwnProcess(['--hash-seed=77', '--max-semi-space-size=1'])).toBe(traceHash)
   })
 
-  test('repeats when real time passes differently, and restores the global timers @nightly', async () => {
+  test('repeats when real time passes differently, and restores the global timers', async () => {
     const { setTimeout: before } = globalThis
     const first = await runPlan(plan)
     expect(globalThis.setTimeout).toBe(before)
@@ -87,7 +87,7 @@ describe('a schedule', () => {
     }
   })
 
-  test('repeats when its clients are limited to the rounds that they ran @nightly', async () => {
+  test('repeats when its clients are limited to the rounds that they ran', async () => {
     const first = await runPlan(plan)
     const only = new Map(first.rounds.map(({ client, rounds }) => [client, rounds]))
     const clients = plan.clients.map((one) => ({ ...one, only: only.get(one.number) ?? [] }))
@@ -95,7 +95,7 @@ describe('a schedule', () => {
     expect(again.traceHash).toBe(first.traceHash)
   })
 
-  test('repeats after it is saved and loaded @nightly', async () => {
+  test('repeats after it is saved and loaded', async () => {
     const folder = mkdtempSync(path.join(tmpdir(), 'quorate-sim-'))
     const { traceHash } = await runPlan(plan)
     const loaded = loadPlan(savePlan(folder, 'seed-7', { what: 'a test', plan }))

@@ -103,7 +103,7 @@ test('copies random histories of Quorate', async () => {
 })
 
 describe.skipIf(isMissing(etcd))(suiteName('with etcd', etcd), () => {
-  test('copies random histories @nightly', async () => {
+  test('copies random histories', async () => {
     await checkHistories({ endpoints: [(await bed.startEtcd(programOf(etcd))).clientUrl] })
   })
 })

@@ -68,7 +68,7 @@ async function isWritable(server: Pick<RunningServer, 'clientUrl'>): Promise<boo
   return (await clientAt(server).call('KV.DeleteRange', { key: Buffer.of(1) })).ok
 }
 
-test('--force refuses while a member is frozen or waits for its peers @nightly', async () => {
+test('--force refuses while a member is frozen or waits for its peers', async () => {
   const { source, run } = await pair()
   const force = 'promote --force --lock-ttl 0s --dial-timeout 300ms'
   source.child.signal('SIGSTOP')
@@ -89,7 +89,7 @@ test('--force refuses while a member is frozen or waits for its peers @nightly',
   expect(await run(`${force} --ignore-open-ports ${source.clientUrl}`)).toMatch(/^0 .*promoted/s)
 })
 
-test('--force waits a minute for a lock that the standby has not received @nightly', async () => {
+test('--force waits a minute for a lock that the standby has not received', async () => {
   const { source, from, command } = await pair()
   await from.ok('Lease.LeaseGrant', { ID: 1, TTL: 60 })
   await from.ok('/v3lockpb.Lock/Lock', { name: Buffer.from('lock'), lease: 1 })
@@ -99,7 +99,7 @@ test('--force waits a minute for a lock that the standby has not received @night
   expect(force.output).toContain('waiting 60 s')
 })
 
-test('nothing is copied from a restored source after a compaction at the last revision @nightly', async () => {
+test('nothing is copied from a restored source after a compaction at the last revision', async () => {
   const { source, from, to, command, run } = await pair()
   const restore = await saved(source)
   await until('a put', () => put(from, 'b'))
@@ -117,7 +117,7 @@ test('nothing is copied from a restored source after a compaction at the last re
   expect(await to.ok('KV.Range', { key: Buffer.from('y') })).toMatchObject({ count: '0' })
 })
 
-test('all members of the source must stop, even if --from names only one @nightly', async () => {
+test('all members of the source must stop, even if --from names only one', async () => {
   const source = await stoppedWithTest(startCluster(3))
   const [named] = source.members
   await clientOf(source).ok('Lease.LeaseGrant', { ID: 1, TTL: 600 })
@@ -133,7 +133,7 @@ test('all members of the source must stop, even if --from names only one @nightl
   expect(await ended(start(...release))).toMatch(/^0 released/)
 })
 
-test('the follower fails when an empty cluster replaces the standby @nightly', async () => {
+test('the follower fails when an empty cluster replaces the standby', async () => {
   const { standby, command } = await pair()
   const follower = command('standby')
   await follower.waitForOutput(/at revision/)
@@ -185,7 +185,7 @@ test('a snapshot of a fenced source restores without the fence', async () => {
   expect(await isWritable(await bed.startQuorate({ dataDirectory }))).toBe(true)
 })
 
-test('users that differ at the same auth revision stop a promotion @nightly', async () => {
+test('users that differ at the same auth revision stop a promotion', async () => {
   const source = await bed.startQuorate()
   const change = (method: string, name: string): Promise<unknown> =>
     clientAt(source).ok(`Auth.${method}`, { name, options: { no_password: true } })
@@ -209,7 +209,7 @@ test('a standby that a compaction has overtaken is unhealthy, and --force says s
   expect(await run('promote --force --lock-ttl 0s')).toMatch(/ago, and lacks .* is broken/s)
 })
 
-test("the follower outlasts the documented change of root's password @nightly", async () => {
+test("the follower outlasts the documented change of root's password", async () => {
   const source = await bed.startQuorate({ args: ['--bcrypt-cost=4'] })
   const from = clientAt(source)
   await from.ok('Auth.UserAdd', { name: 'root', password: 'old' })

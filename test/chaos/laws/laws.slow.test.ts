@@ -12,16 +12,13 @@ const EDGE = [...ADDRESS_FAULTS, ...CLIENT_FAULTS].map(({ name }) => name)
 const NAMES = [...EDGE, 'disk-nearly-full']
 
 describe('the laws', () => {
-  it.for(NAMES)(
-    'everybody is served and ends when told to under %s @nightly',
-    async (name, { skip }) => {
-      const faults = FAULTS.filter((fault) => fault.name === name)
-      const nodes = Math.min(...faults.flatMap((fault) => fault.nodes))
-      const reason = missing({ faults, nodes })
-      skip(reason !== undefined, reason)
-      await expectCorrectRun([name], 1, { nodes, hasSubjects: true })
-    },
-  )
+  it.for(NAMES)('everybody is served and ends when told to under %s', async (name, { skip }) => {
+    const faults = FAULTS.filter((fault) => fault.name === name)
+    const nodes = Math.min(...faults.flatMap((fault) => fault.nodes))
+    const reason = missing({ faults, nodes })
+    skip(reason !== undefined, reason)
+    await expectCorrectRun([name], 1, { nodes, hasSubjects: true })
+  })
 
   it.each(LAW_CONTROLS.map(({ name }) => name))('the control %s breaks a law', async (name) => {
     const result = await shortRun([name], 1, { nodes: 1, hasSubjects: true })

@@ -12,7 +12,7 @@ test('a damaged Raft log is refused', async () => {
   expect(sentences.size).toBeGreaterThan(0)
 })
 
-test('a truncated Raft log opens with everything that its witness saw, or is refused @nightly', async () => {
+test('a truncated Raft log opens with everything that its witness saw, or is refused', async () => {
   const log = await raftLog(8 * 1024, { isMarkerLate: true })
   const name = [...log.files.keys()].find((file) => /^segment-.*\.log$/.test(file)) ?? ''
   const { counts } = await damageAll(log, everyCut(log.files, name, 37))

@@ -96,7 +96,7 @@ test('doctor names the missing steps to production, and still exits with 0', asy
   expect(String(json.stdout)).toContain('{"step":"alerts","state":"unknown",')
 })
 
-test("doctor's advice mends a lone member that has added a voter that never starts, and has then moved @nightly", async (test) => {
+test("doctor's advice mends a lone member that has added a voter that never starts, and has then moved", async (test) => {
   const bed = new TestBed()
   onTestFinished(() => bed.cleanUp())
   const cluster = await bed.startCluster({ test, size: 1 })

@@ -58,7 +58,7 @@ describe.concurrent('time', () => {
     expect(await client.ok('Lease.LeaseTimeToLive', { ID })).toMatchObject({ TTL: '-1' })
   })
 
-  it('keep-alives hold a lease, which expires a full TTL after they stop @nightly', async () => {
+  it('keep-alives hold a lease, which expires a full TTL after they stop', async () => {
     const client = await clientOfItsOwn()
     const { ID } = await client.ok('Lease.LeaseGrant', { TTL: TTL_S })
     await client.ok('KV.Put', { key: bytes('held'), lease: ID })

@@ -121,7 +121,7 @@ describe('streams that never read', () => {
   const EVENTS = 2000
   const VALUE_BYTES = 8 * 1024
 
-  it(`cost a bounded amount of memory, and lose nothing of ${EVENTS} events @nightly`, async () => {
+  it(`cost a bounded amount of memory, and lose nothing of ${EVENTS} events`, async () => {
     const clients = Array.from({ length: 5 }, () => new GrpcClient(node.endpoint))
     const before = await metric('process_resident_memory_bytes')
     const first = (await put('slow/first')) + 1

@@ -28,7 +28,7 @@ const HOLDER = `
 
 const etcd = findEtcd()
 
-for (const server of ['this server', 'a real etcd @nightly'] as const) {
+for (const server of ['this server', 'a real etcd'] as const) {
   const needs = server === 'this server' ? [] : [etcd]
   const name = suiteName(`the etcd3 client against ${server}`, ...needs)
   describe.skipIf(isMissing(...needs)).concurrent(name, () => {

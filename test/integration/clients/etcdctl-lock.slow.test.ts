@@ -25,7 +25,7 @@ const HELD = /^\w+\/\w+\n\n/m
 const etcd = findEtcd()
 const etcdctl = findEtcdctl()
 
-for (const server of ['this server', 'a real etcd @nightly'] as const) {
+for (const server of ['this server', 'a real etcd'] as const) {
   const needs = server === 'this server' ? [etcdctl] : [etcdctl, etcd]
   const name = suiteName(`etcdctl against ${server}`, ...needs)
   describe.skipIf(isMissing(...needs)).concurrent(name, () => {

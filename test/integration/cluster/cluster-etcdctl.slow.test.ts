@@ -302,7 +302,7 @@ function whyNot({ since = 4, needs: needed }: Command): string | undefined {
 
 const needs = [etcd, etcdctl] as const
 
-describe.skipIf(isMissing(...needs))(suiteName('etcdctl and a cluster @nightly', ...needs), () => {
+describe.skipIf(isMissing(...needs))(suiteName('etcdctl and a cluster', ...needs), () => {
   const bed = new TestBed()
   let expected: Session
   let actual: Session

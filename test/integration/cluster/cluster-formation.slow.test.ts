@@ -46,7 +46,7 @@ describe.concurrent('three members started together', () => {
     expect(new Set(hashes.map(({ hash }) => hash)).size).toBe(1)
   })
 
-  it('a minority serves serializable reads, but has no leader and no linearizable reads @nightly', async (test) => {
+  it('a minority serves serializable reads, but has no leader and no linearizable reads', async (test) => {
     const cluster = await bed.startCluster({ test })
     await cluster.member(0).ok('KV.Put', { key: Buffer.from('a'), value: Buffer.from('1') })
     await cluster.hashes()

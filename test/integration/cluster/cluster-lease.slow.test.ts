@@ -108,7 +108,7 @@ describe.concurrent('leases', () => {
     await keeper.stop()
   })
 
-  it('a paused leader neither revokes nor renews a lease when it resumes @nightly', async (test) => {
+  it('a paused leader neither revokes nor renews a lease when it resumes', async (test) => {
     const cluster = await bed.startCluster({ test })
     const old = await cluster.leader()
     const TTL = 5
@@ -131,7 +131,7 @@ describe.concurrent('leases', () => {
 })
 
 describe.concurrent('locks', () => {
-  it('stays held across a leader change, and then passes to the next waiter @nightly', async (test) => {
+  it('stays held across a leader change, and then passes to the next waiter', async (test) => {
     const cluster = await bed.startCluster({ test })
     const [a, b] = (await cluster.followers()) as [ClusterMember, ClusterMember]
     const holder = await grant(a, 60, 3001)

@@ -60,7 +60,7 @@ describe.concurrent('under load', () => {
     await load.check()
   })
 
-  it('a lost member is replaced, and another moves to a new peer address @nightly', async (test) => {
+  it('a lost member is replaced, and another moves to a new peer address', async (test) => {
     const cluster = await bed.startCluster({ test })
     const load = await CheckedLoad.start(cluster)
     const [lost] = (await cluster.followers()) as [ClusterMember]
@@ -99,7 +99,7 @@ async function removeWhileItRuns(cluster: ProcessCluster, member: ClusterMember)
 }
 
 describe.concurrent('one by one', () => {
-  it(`a cluster grows from one member to ${LARGEST}, and shrinks to one, which cannot be removed @nightly`, async (test) => {
+  it(`a cluster grows from one member to ${LARGEST}, and shrinks to one, which cannot be removed`, async (test) => {
     const cluster = await bed.startCluster({ test, size: 1 })
     const put = async (n: number): Promise<void> => {
       const member = cluster.members[n % cluster.members.length]!

@@ -31,7 +31,7 @@ async function move(cluster: ProcessCluster, member: ClusterMember): Promise<voi
 }
 
 describe.concurrent('a member', () => {
-  it('catches up with a leader that has moved while it was down @nightly', async (test) => {
+  it('catches up with a leader that has moved while it was down', async (test) => {
     const cluster = await bed.startCluster({ test })
     const [away, moved, third] = [cluster.member(0), cluster.member(1), cluster.member(2)]
     await away.terminate()
@@ -43,7 +43,7 @@ describe.concurrent('a member', () => {
     expect(await away.call('KV.Put', PUT)).toMatchObject({ ok: true })
   })
 
-  it('finds the others after both have moved while it was down @nightly', async (test) => {
+  it('finds the others after both have moved while it was down', async (test) => {
     const cluster = await bed.startCluster({ test })
     const away = cluster.member(0)
     await away.terminate()
@@ -54,7 +54,7 @@ describe.concurrent('a member', () => {
     expect(await away.call('KV.Put', PUT)).toMatchObject({ ok: true })
   })
 
-  it('restarts halfway through a log that begins with an old URL of its leader @nightly', async (test) => {
+  it('restarts halfway through a log that begins with an old URL of its leader', async (test) => {
     const [peer, limit] = [await freePort(), { bytes: 4_000_000, isReached: false }]
     const advertisedPeer = await limitedRelay(test, peer, limit)
     const portsOf = async (name: string): Promise<Ports> =>

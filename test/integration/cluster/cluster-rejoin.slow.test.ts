@@ -37,19 +37,16 @@ it.skipIf(isEtcd)('a leader that lost its data rejoins as a new voter', async (t
   await load.check()
 })
 
-it.skipIf(isEtcd)(
-  'two of three members that lost their data are not readmitted @nightly',
-  async (test) => {
-    const cluster = await bed.startCluster({ test, ...OPTIONS })
-    const [one, other, left] = cluster.members as [ClusterMember, ClusterMember, ClusterMember]
-    await left.ok('KV.Put', { key: Buffer.from('a'), value: Buffer.from('1') })
-    await restartWithoutData(one, other)
-    for (const member of [one, other]) {
-      await member.waitForOutput(/the cluster has not replaced it yet/)
-    }
-    const listed = await left.ok('Cluster.MemberList', { linearizable: false })
-    expect(listed['members']).toHaveLength(3)
-    const read = await left.ok('KV.Range', { key: Buffer.from('a'), serializable: true })
-    expect(read['count']).toBe('1')
-  },
-)
+it.skipIf(isEtcd)('two of three members that lost their data are not readmitted', async (test) => {
+  const cluster = await bed.startCluster({ test, ...OPTIONS })
+  const [one, other, left] = cluster.members as [ClusterMember, ClusterMember, ClusterMember]
+  await left.ok('KV.Put', { key: Buffer.from('a'), value: Buffer.from('1') })
+  await restartWithoutData(one, other)
+  for (const member of [one, other]) {
+    await member.waitForOutput(/the cluster has not replaced it yet/)
+  }
+  const listed = await left.ok('Cluster.MemberList', { linearizable: false })
+  expect(listed['members']).toHaveLength(3)
+  const read = await left.ok('KV.Range', { key: Buffer.from('a'), serializable: true })
+  expect(read['count']).toBe('1')
+})

@@ -32,7 +32,7 @@ describe('a rolling restart by SIGTERM', () => {
   // Long enough that no member campaigns by itself, however busy the machine is.
   const ELECTION_TIMEOUT_MS = 5000
 
-  it('the leader restarts last and transfers leadership before it exits, and writes continue @nightly', async (test) => {
+  it('the leader restarts last and transfers leadership before it exits, and writes continue', async (test) => {
     const cluster = await bed.startCluster({
       test,
       args: ['--election-timeout', String(ELECTION_TIMEOUT_MS)],
@@ -90,7 +90,7 @@ it('a leader that was paused and replaced answers pending reads with the new val
 })
 
 describe.concurrent('--force-new-cluster', () => {
-  it('one survivor of three continues alone with all data, and accepts new members @nightly', async (test) => {
+  it('one survivor of three continues alone with all data, and accepts new members', async (test) => {
     const cluster = await bed.startCluster({ test })
     for (let n = 0; n < 50; n++) {
       await cluster.member(n % 3).ok('KV.Put', { key: key(`k${n}`), value: key(`${n}`) })
@@ -128,7 +128,7 @@ describe.concurrent('--force-new-cluster', () => {
 })
 
 describe.concurrent('a member of another cluster', () => {
-  it('gets refused by name at the address of one of ours, and neither side accepts any data @nightly', async (test) => {
+  it('gets refused by name at the address of one of ours, and neither side accepts any data', async (test) => {
     const theirs = await bed.startCluster({ test, token: 'theirs' })
     await theirs.member(0).ok('KV.Put', { key: key('theirs'), value: key('1') })
     await theirs.hashes()
@@ -164,7 +164,7 @@ describe.concurrent('a member of another cluster', () => {
 })
 
 describe.concurrent('two members at each other’s addresses', () => {
-  it('accept nothing that is meant for the other, and recover when they swap back @nightly', async (test) => {
+  it('accept nothing that is meant for the other, and recover when they swap back', async (test) => {
     const cluster = await bed.startCluster({ test })
     const load = await CheckedLoad.start(cluster)
     const [one, other] = [cluster.member(1), cluster.member(2)]

@@ -65,7 +65,7 @@ async function leasesOf(member: ClusterMember): Promise<unknown[]> {
 }
 
 describe('a follower behind the log', () => {
-  it(`catches up by snapshot after missing ${WRITES} writes, and its watches miss nothing @nightly`, async (test) => {
+  it(`catches up by snapshot after missing ${WRITES} writes, and its watches miss nothing`, async (test) => {
     const program = programUnderTest()
     const cluster = await bed.startCluster({
       program,

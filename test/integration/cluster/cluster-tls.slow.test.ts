@@ -42,7 +42,7 @@ async function restart(member: ClusterMember, urls: readonly string[]): Promise<
   await readyToServe(member)
 }
 
-it('switching from http to https loses no write @nightly', async (test) => {
+it('switching from http to https loses no write', async (test) => {
   const cluster = await bed.startCluster({ test })
   const load = await CheckedLoad.start(cluster)
   for (const member of cluster.members) await restart(member, [member.peerUrl, secured(member)])
@@ -70,7 +70,7 @@ async function codeFor(member: ClusterMember, certificates: ClientCertificates):
   return result.ok ? 0 : result.code
 }
 
-it('rotating certificates, CAs and revocation lists breaks no connection @nightly', async (test) => {
+it('rotating certificates, CAs and revocation lists breaks no connection', async (test) => {
   const certificates = new CertificateFolder()
   test.onTestFinished(() => certificates.remove())
   const crlFile = certificates.write('revoked.crl', revocationList())

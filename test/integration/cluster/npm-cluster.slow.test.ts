@@ -82,7 +82,7 @@ describe('npm run cluster', () => {
     ])
   })
 
-  it('starts with and without --tls in one folder, each time with its own data @nightly', async () => {
+  it('starts with and without --tls in one folder, each time with its own data', async () => {
     const port = await freeFirstPort()
     for (const [first, second] of [
       [[], ['--tls']],

@@ -89,7 +89,7 @@ describe.skipIf(isMissing(release, beforeKeptRecords, beforeSchemas))(
       }
     })
 
-    it('keeps a deleted key deleted after a step back to 0.4.0 with a saved index @nightly', async (test) => {
+    it('keeps a deleted key deleted after a step back to 0.4.0 with a saved index', async (test) => {
       builtRelease('0.4.0')
       const { cluster, steps } = await startRelease(test, [], beforeKeptRecords)
       const member = cluster.member(0)
@@ -126,7 +126,7 @@ describe.skipIf(isMissing(release, beforeKeptRecords, beforeSchemas))(
       expect(member.output).toMatch(/from-saved-index\W+false/)
     })
 
-    it('names the members that cannot check a schema, until they are upgraded @nightly', async (test) => {
+    it('names the members that cannot check a schema, until they are upgraded', async (test) => {
       builtRelease('0.3.0')
       const { cluster, steps } = await startRelease(test, [], beforeSchemas)
       const words = ['schema', 'set', '/n', '-', '--endpoints', cluster.member(0).clientUrl]

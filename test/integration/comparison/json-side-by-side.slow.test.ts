@@ -84,7 +84,7 @@ describe.skipIf(isMissing(etcd))(suiteName('JSON side by side with etcd', etcd),
   })
   afterAll(() => bed.cleanUp())
 
-  it('every response to random KV requests equals etcd’s @nightly', async () => {
+  it('every response to random KV requests equals etcd’s', async () => {
     // HashKV has no path before 3.5.
     const calls = operation.filter(({ method }) => method.startsWith('KV.'))
     const sequence = fc.array(calls, { minLength: 20, maxLength: 60, size: 'max' })

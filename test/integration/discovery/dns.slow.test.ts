@@ -54,7 +54,7 @@ test('answers reflect a put, and other names are forwarded', async () => {
   own.close()
 })
 
-test('a forwarding loop is detected, and that forwarder is not used @nightly', async () => {
+test('a forwarding loop is detected, and that forwarder is not used', async () => {
   const [first, second, third] = [await freePort(), await freePort(), await freePort()]
   const args = (port: number, ...forwarders: number[]): string[] => [
     `--listen-dns-urls=dns://127.0.0.1:${port}`,

@@ -125,7 +125,7 @@ test('instances that hang or die are removed, and healthy ones stay', async () =
   }
 })
 
-test.skipIf(!hasNetworks)('an instance that loses its network is removed @nightly', async () => {
+test.skipIf(!hasNetworks)('an instance that loses its network is removed', async () => {
   await cluster.ready()
   const leader = await cluster.leader()
   const member = cluster.other(leader)

@@ -47,7 +47,7 @@ test.skipIf(!hasScript)('closing its terminal stops a server (needs `script`)', 
 })
 
 test.skipIf(!hasScript)(
-  'a closed terminal also stops a server that only logs to it (needs `script`) @nightly',
+  'a closed terminal also stops a server that only logs to it (needs `script`)',
   async () => {
     const flags = (file: string): string => `--log-outputs stderr,stdout > ${file} 0<&-`
     const { terminal, log } = await startInTerminal('', flags)

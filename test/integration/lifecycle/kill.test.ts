@@ -115,7 +115,7 @@ describe('a member that dies under load', () => {
     await again.stop()
   })
 
-  it('exits with code 0 on SIGTERM during long reads, and ends them cleanly @nightly', async () => {
+  it('exits with code 0 on SIGTERM during long reads, and ends them cleanly', async () => {
     const node = await bed.startQuorate()
     const client = new GrpcClient(node.endpoint)
     for (let start = 0; start < 20_000; start += 100) {

@@ -59,7 +59,7 @@ async function contentsOf(client: GrpcClient): Promise<readonly string[]> {
 }
 
 describe('the commands of docs/backup.md', () => {
-  it('save a backup, and restore it to one member and to three @nightly', async () => {
+  it('save a backup, and restore it to one member and to three', async () => {
     const server = await shell.startServer('quorate --data-dir old.etcd')
     const client = shell.client()
     await fill(client)
@@ -134,7 +134,7 @@ describe('the commands of docs/backup.md', () => {
     expect(names.filter((name) => name.endsWith('.db'))).toHaveLength(1)
   })
 
-  it('save every revision across a kill -9, and restore to a time before a deletion @nightly', async () => {
+  it('save every revision across a kill -9, and restore to a time before a deletion', async () => {
     const server = await shell.startServer('quorate --data-dir old.etcd')
     const client = shell.client()
     const [, , command = ''] = migrationCommands(OUTSIDE)
@@ -185,7 +185,7 @@ describe.skipIf(isMissing(etcd, etcdctl))(suiteName('moving', etcd, etcdctl), ()
     client.close()
   })
 
-  it('copy a running cluster, follow it, and cut over @nightly', async () => {
+  it('copy a running cluster, follow it, and cut over', async () => {
     await shell.startServer('etcd --data-dir old.etcd', 9)
     await shell.startServer('quorate --data-dir new.etcd')
     const [old, client] = [shell.client(9), shell.client()]
@@ -215,7 +215,7 @@ describe.skipIf(isMissing(etcd, etcdctl))(suiteName('moving', etcd, etcdctl), ()
     client.close()
   })
 
-  it('import users with their passwords and permissions, and then require logins @nightly', async () => {
+  it('import users with their passwords and permissions, and then require logins', async () => {
     await shell.startServer('etcd --data-dir old.etcd', 9)
     await shell.startServer('quorate --data-dir new.etcd')
     const [old, client] = [shell.client(9), shell.client()]

@@ -17,7 +17,7 @@ const [go, maven, python] = [findGoModules(), findNamed('QUORATE_TEST_MAVEN'), f
 const bed = new TestBed()
 afterAll(() => bed.cleanUp())
 
-test('a Node program follows a deployment and its rollback @nightly', () =>
+test('a Node program follows a deployment and its rollback', () =>
   followSettingsPage(bed, 'js', (source, folder) => {
     mkdirSync(join(folder, 'node_modules'))
     symlinkSync(ROOT, join(folder, 'node_modules/quorate'))

@@ -55,7 +55,7 @@ describe.skipIf(isMissing(etcd))(suiteName('with etcd', etcd), () => {
   })
 })
 
-it('follows from a separate process, and takes over when the region is gone @nightly', async () => {
+it('follows from a separate process, and takes over when the region is gone', async () => {
   const source = await shell.startServer('quorate --data-dir source.etcd', SOURCE)
   const [from, to] = [shell.client(SOURCE), shell.client()]
   await put(from, 'before')

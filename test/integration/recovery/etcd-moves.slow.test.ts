@@ -62,7 +62,7 @@ describe.skipIf(isMissing(etcd))(suiteName('moving between this server and etcd'
     }
   })
 
-  test('imports the directory of a sole member that once joined as a learner @nightly', async () => {
+  test('imports the directory of a sole member that once joined as a learner', async () => {
     const [firstUrl, secondUrl] = [await peerUrl(), await peerUrl()]
     const first = await bed.startEtcd(programOf(etcd), {
       args: [...FAST, ...peerFlags('a', firstUrl), `--initial-cluster=a=${firstUrl}`],

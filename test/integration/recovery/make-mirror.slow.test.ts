@@ -38,7 +38,7 @@ for (const [from, to] of PAIRS) {
     const bed = new TestBed()
     afterAll(() => bed.cleanUp())
 
-    it('copies the existing keys page by page, and then every change in order @nightly', async () => {
+    it('copies the existing keys page by page, and then every change in order', async () => {
       const { source, destination } = await startPair(bed, from, to)
       await seed(source)
       const changes = watchAll(bed, destination)

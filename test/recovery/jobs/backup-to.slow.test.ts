@@ -88,7 +88,7 @@ test.concurrent('a member needs no login for its backup, and never starts over i
   ])
 })
 
-test.concurrent('the backup has the leases and the users that came after its first snapshot @nightly', async (test) => {
+test.concurrent('the backup has the leases and the users that came after its first snapshot', async (test) => {
   const args = ['--backup-to', newRepository(), '--restore-if-empty']
   const member = (await bed.startCluster({ test, size: 1, args })).member(0)
   await saved(member, 1)
@@ -163,7 +163,7 @@ test.concurrent('a new leader continues the backup without a new snapshot', asyn
   ])
 })
 
-test.concurrent('a founder may start for the first time after the others have begun the backup @nightly', async (test) => {
+test.concurrent('a founder may start for the first time after the others have begun the backup', async (test) => {
   const repository = newRepository()
   const cluster = await bed.startCluster({ test })
   await loseVolumes(cluster.members)
@@ -177,7 +177,7 @@ test.concurrent('a founder may start for the first time after the others have be
   expect(await keysOf(late)).toEqual(['a'])
 })
 
-test.concurrent('a stop that cannot save says so, and a restart continues at once @nightly', async (test) => {
+test.concurrent('a stop that cannot save says so, and a restart continues at once', async (test) => {
   const repository = newRepository()
   const member = (
     await bed.startCluster({ test, size: 1, args: ['--backup-to', repository] })
@@ -199,7 +199,7 @@ test.concurrent('a stop that cannot save says so, and a restart continues at onc
 test.for([
   ['warns if its backup lacks the new role', true],
   ['does not warn if its backup has the new role', false],
-] as const)('a fenced source that stops %s @nightly', async ([, isUnmounted], test) => {
+] as const)('a fenced source that stops %s', async ([, isUnmounted], test) => {
   const repository = newRepository()
   const cluster = await bed.startCluster({ test, size: 1, args: ['--backup-to', repository] })
   const source = cluster.member(0)
@@ -213,7 +213,7 @@ test.for([
   expect(/is incomplete: .*new role/.test(source.output)).toBe(isUnmounted)
 })
 
-test('a backup thread that keeps crashing shows in the metrics, and the server serves on @nightly', async () => {
+test('a backup thread that keeps crashing shows in the metrics, and the server serves on', async () => {
   // Only the build has the thread's file, so it crashes in a server from the sources.
   const server = await start({ dataDir: bed.temporaryDirectory(), backupTo: newRepository() })
   const [clientUrl = ''] = server.endpoints
@@ -287,7 +287,7 @@ test('a standby backs itself up across its promotion, and is then never created 
   await expect(startServer(ofSource)).rejects.toThrow(/was fenced .* --standby-of/)
 })
 
-test('a standby that has lost its volume becomes a standby again, and keeps its repository @nightly', async () => {
+test('a standby that has lost its volume becomes a standby again, and keeps its repository', async () => {
   const { startServer } = builtEmbed()
   const source = await stoppedWithTest(startServer())
   const backupTo = newRepository()
@@ -316,7 +316,7 @@ test('a standby that has lost its volume becomes a standby again, and keeps its 
   ])
 })
 
-test('a fenced source does not restore itself, and can follow its successor @nightly', async () => {
+test('a fenced source does not restore itself, and can follow its successor', async () => {
   const { startServer } = builtEmbed()
   const backupTo = newRepository()
   const startEmpty = (options: object) =>

@@ -54,7 +54,7 @@ test('a hung folder holds no thread of the pool, shows as failing, and may retur
   expect(await member.terminate()).toMatchObject({ code: 0 })
 })
 
-test('SIGTERM stops a member whose folder hangs, after its usual steps @nightly', async (test) => {
+test('SIGTERM stops a member whose folder hangs, after its usual steps', async (test) => {
   const repository = join(bed.temporaryDirectory(), 'backups')
   const member = (
     await bed.startCluster({ test, size: 1, args: ['--backup-to', repository] })

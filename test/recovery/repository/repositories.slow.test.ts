@@ -125,7 +125,7 @@ test.concurrent('a member without its mount writes nothing, also on a new volume
   ])
 })
 
-test.concurrent('the backup moves to a new repository when the operator claims it @nightly', async (test) => {
+test.concurrent('the backup moves to a new repository when the operator claims it', async (test) => {
   const [member, repository] = await startProduction(test)
   for (const name of readdirSync(repository)) rmSync(join(repository, name))
   const revision = await put(member, 'later')
@@ -162,7 +162,7 @@ test.concurrent('staging neither restores from, nor writes to, the repository of
   await comesBackWith(production, ['production'])
 })
 
-test.concurrent('a twin with the same token restores at new addresses, but not while the owner restarts @nightly', async (test) => {
+test.concurrent('a twin with the same token restores at new addresses, but not while the owner restarts', async (test) => {
   const [production, repository] = await startProduction(test)
   const twin = await emptyMember(test)
   twin.launch(flagsOf(twin, 'production', repository))
@@ -177,7 +177,7 @@ test.concurrent('a twin with the same token restores at new addresses, but not w
   expect(await keysOf(twin)).toEqual(['production'])
 })
 
-test.concurrent('a cluster from an old copy of the volume saves nothing, and serves only once it is disarmed @nightly', async (test) => {
+test.concurrent('a cluster from an old copy of the volume saves nothing, and serves only once it is disarmed', async (test) => {
   const [production, repository] = await startProduction(test)
   const copy = await emptyMember(test)
   await production.terminate()
@@ -197,7 +197,7 @@ test.concurrent('a cluster from an old copy of the volume saves nothing, and ser
   expect(await isFenced(copy)).toBe(false)
 })
 
-test.concurrent("a rehearsal with production's flags serves, but does not take its repository @nightly", async (test) => {
+test.concurrent("a rehearsal with production's flags serves, but does not take its repository", async (test) => {
   const [production, repository] = await startProduction(test)
   const rehearsal = await emptyMember(test)
   await restoreInto(rehearsal, repository)
@@ -208,7 +208,7 @@ test.concurrent("a rehearsal with production's flags serves, but does not take i
   await restorable(production)
 })
 
-test.concurrent('production gets its repository back from a rehearsal that ran while it was down @nightly', async (test) => {
+test.concurrent('production gets its repository back from a rehearsal that ran while it was down', async (test) => {
   const [production, repository] = await startProduction(test)
   await production.terminate()
   const rehearsal = await emptyMember(test)
@@ -230,7 +230,7 @@ test.concurrent('production gets its repository back from a rehearsal that ran w
 })
 
 test.concurrent.for(['at a start', 'under a running member'])(
-  'a backup does not go on in an old copy of its folder that appears %s @nightly',
+  'a backup does not go on in an old copy of its folder that appears %s',
   async (when, test) => {
     const [member, repository] = await startProduction(test)
     await member.terminate()
@@ -262,7 +262,7 @@ test.concurrent.for(['at a start', 'under a running member'])(
   },
 )
 
-test.concurrent('a disk that returns after a restore is not served, and the advised restore gets the newer data @nightly', async (test) => {
+test.concurrent('a disk that returns after a restore is not served, and the advised restore gets the newer data', async (test) => {
   const [member] = await startProduction(test)
   const { dataDirectory } = member
   await member.kill9()
@@ -285,7 +285,7 @@ test.concurrent('a disk that returns after a restore is not served, and the advi
   expect(await run(...restore)).toEqual([0, expect.stringContaining('with 2 keys')])
 })
 
-test.concurrent('an undo outlasts the loss of its cluster right after the start @nightly', async (test) => {
+test.concurrent('an undo outlasts the loss of its cluster right after the start', async (test) => {
   const [member, repository] = await startProduction(test)
   const bad = await put(member, 'bad')
   await saved(member, bad)
@@ -321,7 +321,7 @@ test.concurrent('a cluster keeps serving when a fresh copy takes its repository,
   await put(production, 'third')
 })
 
-test.concurrent('a cluster that has once restored itself serves and backs up a snapshot file @nightly', async (test) => {
+test.concurrent('a cluster that has once restored itself serves and backs up a snapshot file', async (test) => {
   const [member] = await startProduction(test)
   await comesBackWith(member, ['production'])
   const file = join(bed.temporaryDirectory(), 'backup.db')

@@ -124,7 +124,7 @@ test.concurrent('three members come back from a shared folder, again and again',
   expect(await keysOf(late)).toEqual([...keys, 'resumed'])
 })
 
-test.concurrent('one empty member waits for its silent peers, and then rejoins them @nightly', async (test) => {
+test.concurrent('one empty member waits for its silent peers, and then rejoins them', async (test) => {
   const repository = bed.temporaryDirectory()
   const cluster = await startCluster(test, () => repository)
   const id = await whole(cluster)
@@ -174,7 +174,7 @@ test.concurrent('members with their own folders restore the newest copy, and nev
   )
 })
 
-test.concurrent('members with their own folders come back with logins on @nightly', async (test) => {
+test.concurrent('members with their own folders come back with logins on', async (test) => {
   const disks = bed.temporaryDirectory()
   const cluster = await startCluster(test, (name) => join(disks, name))
   const [first, last] = [cluster.member(0), cluster.member(2)]
@@ -201,7 +201,7 @@ test.concurrent('members with their own folders come back with logins on @nightl
   })
 })
 
-test.concurrent('a second restore has higher revisions, even if the first saved nothing @nightly', async (test) => {
+test.concurrent('a second restore has higher revisions, even if the first saved nothing', async (test) => {
   const repository = bed.temporaryDirectory()
   const args = ['--backup-to', repository, '--restore-if-empty']
   const member = (await bed.startCluster({ test, size: 1, args })).member(0)
@@ -222,7 +222,7 @@ test.concurrent('a second restore has higher revisions, even if the first saved 
   expect(await restoreAndWrite()).toBeGreaterThan(first)
 })
 
-test.concurrent('members that were told to join restore, and wait for a late mount @nightly', async (test) => {
+test.concurrent('members that were told to join restore, and wait for a late mount', async (test) => {
   const repository = join(bed.temporaryDirectory(), 'backups')
   const cluster = await startCluster(test, () => repository)
   expect(cluster.log).toContain('founding an empty cluster, because the backup repository is empty')
@@ -239,7 +239,7 @@ test.concurrent('members that were told to join restore, and wait for a late mou
   expect(await keysOf(leader)).toEqual(['key'])
 })
 
-test.concurrent('a member that lists only itself is told to list the others @nightly', async (test) => {
+test.concurrent('a member that lists only itself is told to list the others', async (test) => {
   const repository = bed.temporaryDirectory()
   const cluster = await bed.startCluster({
     test,
@@ -263,7 +263,7 @@ test.concurrent('a member that lists only itself is told to list the others @nig
   }
 })
 
-test.concurrent('empty members join the one that the operator has restored @nightly', async (test) => {
+test.concurrent('empty members join the one that the operator has restored', async (test) => {
   const repository = bed.temporaryDirectory()
   const cluster = await startCluster(test, () => repository)
   const leader = await cluster.leader()

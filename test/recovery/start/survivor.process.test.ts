@@ -66,7 +66,7 @@ test('a stale survivor refuses, and the command that it prints restores the newe
   expect(await countAfter(stale, usual)).toBe('5')
 })
 
-test('a stale survivor starts without --backup-to, and then with both flags @nightly', async (context) => {
+test('a stale survivor starts without --backup-to, and then with both flags', async (context) => {
   const { repository, stale } = await lostCluster(context)
   const forced = [...stale.arguments, FORCE]
   const insisting = forced.filter((word) => word !== '--backup-to' && word !== repository)

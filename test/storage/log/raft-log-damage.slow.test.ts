@@ -230,7 +230,7 @@ function range(first: number, last: number): number[] {
 
 describe('one flipped bit', () => {
   test.each([0, ZEROS_BEHIND])(
-    'never causes a hole if it is in the log file, followed by %i zeros @nightly',
+    'never causes a hole if it is in the log file, followed by %i zeros',
     async (zerosBehind) => {
       const { directory, image } = await writtenLog()
       const [name, content] = logFileOf(image)

@@ -37,7 +37,7 @@ describe.skipIf(isMissing(etcd, etcdctl))(suiteName('a restore by etcdutl', etcd
     client.close()
   })
 
-  it('gives three members that form a cluster @nightly', async () => {
+  it('gives three members that form a cluster', async () => {
     const members = []
     for (const name of ['n1', 'n2', 'n3']) {
       members.push({ name, url: `http://127.0.0.1:${await freePort()}` })
@@ -83,22 +83,19 @@ describe.skipIf(isMissing(etcd, etcdctl))(suiteName('a restore by etcdutl', etcd
     expect(child.stderr).toContain('its cluster has 2 members')
   })
 
-  it.each(['etcdutl', 'quorate'])(
-    'stops being served once %s replaces member @nightly',
-    async (tool) => {
-      const machine = new Machine(bed)
-      const [dataDir, restored] = [machine.newPath('data'), machine.newPath('restored')]
-      restoreWithEtcd(programOf(etcdctl), older, '--data-dir', dataDir)
-      await machine.start({ dataDir, walDir: undefined, keys: ['a'] })
-      if (tool === 'etcdutl') restoreWithEtcd(programOf(etcdctl), newer, '--data-dir', restored)
-      else run(...serverCommand(), 'restore', newer, '--data-dir', restored)
-      rmSync(join(dataDir, 'member'), { recursive: true })
-      renameSync(join(restored, 'member'), join(dataDir, 'member'))
-      const site = { dataDir, walDir: undefined, keys: ['a', 'b'] }
-      expect(await machine.tryStart(site)).toBeUndefined()
-      expect(machine.output).toContain(`remove ${dataDir}/quorate to start from ${dataDir}/member`)
-      rmSync(join(dataDir, 'quorate'), { recursive: true })
-      await machine.start(site)
-    },
-  )
+  it.each(['etcdutl', 'quorate'])('stops being served once %s replaces member', async (tool) => {
+    const machine = new Machine(bed)
+    const [dataDir, restored] = [machine.newPath('data'), machine.newPath('restored')]
+    restoreWithEtcd(programOf(etcdctl), older, '--data-dir', dataDir)
+    await machine.start({ dataDir, walDir: undefined, keys: ['a'] })
+    if (tool === 'etcdutl') restoreWithEtcd(programOf(etcdctl), newer, '--data-dir', restored)
+    else run(...serverCommand(), 'restore', newer, '--data-dir', restored)
+    rmSync(join(dataDir, 'member'), { recursive: true })
+    renameSync(join(restored, 'member'), join(dataDir, 'member'))
+    const site = { dataDir, walDir: undefined, keys: ['a', 'b'] }
+    expect(await machine.tryStart(site)).toBeUndefined()
+    expect(machine.output).toContain(`remove ${dataDir}/quorate to start from ${dataDir}/member`)
+    rmSync(join(dataDir, 'quorate'), { recursive: true })
+    await machine.start(site)
+  })
 })

@@ -18,6 +18,8 @@ export interface Program {
 
 export type Found = { ok: true; program: Program } | { ok: false; reason: string }
 
+export type Need = { ok: true } | { ok: false; reason: string }
+
 export function findEtcd(): Found {
   return find('etcd', 'QUORATE_TEST_ETCD', ['--version'], /etcd Version: (\d+)\.(\d+)\.(\d+)/)
 }
@@ -55,6 +57,20 @@ export function findMaven(): Found {
   return find('mvn', 'QUORATE_TEST_MAVEN', ['--version'], /Apache Maven (\d+)\.(\d+)\.(\d+)/)
 }
 
+/** Finds a program in PATH, and accepts any version. */
+export function findProgram(name: string): Found {
+  const path = findInPath(name)
+  if (path === undefined) return { ok: false, reason: `no ${name} in PATH` }
+  return { ok: true, program: { path, version: [0, 0, 0], versionText: '' } }
+}
+
+/** A need other than a program. `reason` explains the skip if it is not met. */
+export function need(isMet: boolean, reason: string): Need {
+  return isMet ? { ok: true } : { ok: false, reason }
+}
+
+export const AS_ROOT = need(process.getuid?.() === 0, 'needs root')
+
 /** Finds a program only through this variable, and accepts any version. */
 export function findNamed(variable: string): Found {
   const path = process.env[variable] ?? ''
@@ -66,14 +82,14 @@ export function findNamed(variable: string): Found {
  * Returns the name of a suite that needs `found`, with the reason if it is skipped. Also prints the
  * reason, so that it shows in runs that list no test names.
  */
-export function suiteName(name: string, ...needs: readonly Found[]): string {
+export function suiteName(name: string, ...needs: readonly Need[]): string {
   const reasons = needs.flatMap((found) => (found.ok ? [] : [found.reason]))
   if (reasons.length === 0) return name
   console.warn(`skipped: ${name}: ${reasons.join('; ')}`)
   return `${name} (skipped: ${reasons.join('; ')})`
 }
 
-export function isMissing(...needs: readonly Found[]): boolean {
+export function isMissing(...needs: readonly Need[]): boolean {
   return needs.some((found) => !found.ok)
 }
 

@@ -17,7 +17,7 @@ async function quorate(endpoint: string, line: string): Promise<string> {
 }
 
 test.skipIf(isMissing(release))(
-  suiteName('a value that is no schema guards nothing, and doctor names it @nightly', release),
+  suiteName('a value that is no schema guards nothing, and doctor names it', release),
   { timeout: 900_000 },
   async () => {
     builtRelease('0.3.0')

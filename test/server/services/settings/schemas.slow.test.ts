@@ -178,7 +178,7 @@ test('schema set names a member that is down, which checks the schema once it is
   ])
 })
 
-test('a restored cluster and a promoted standby check the same schemas @nightly', async () => {
+test('a restored cluster and a promoted standby check the same schemas', async () => {
   const folder = await temporaryDirectory()
   const [backups, restored] = [join(folder, 'backups'), join(folder, 'restored')]
   expect(await quorate(`backup ${backups}`)).toEqual(SUCCESS)

@@ -18,7 +18,7 @@ test('the laws of repositories and restores hold in further drills', () => {
   expect(drills('--from', '2', '--count', `${count}`)).toEqual({ status: 0, stdout })
 })
 
-test('the drills find each known fault of repositories and restores @nightly', () => {
+test('the drills find each known fault of repositories and restores', () => {
   const { status, stdout } = drills('--mutants', '--count', '10')
   for (const { name } of RECOVERY_MUTANTS) expect(stdout).toContain(`${name}: caught by seed`)
   expect(status).toBe(0)
