@@ -16,8 +16,6 @@ export const LOOK_MS = 1000
 const IDLE_FILE_MS = 10_000
 /** Covers a slow write, and a change of leader. */
 const SLACK_MS = 3000
-/** Only for tests that have ended every writer: the second listing decides. */
-const IS_BRIEF = process.env['_QUORATE_TEST_BRIEF_WATCH'] === '1'
 
 export class WriterWatch {
   /** Only the files of these clusters count. */
@@ -30,7 +28,7 @@ export class WriterWatch {
   #hasLooked = false
 
   constructor(store: BackupStore, clusterIds: readonly string[], nowMs: number) {
-    this.#quietMs = IS_BRIEF ? 0 : IDLE_FILE_MS + 2 * store.writeIntervalMs + SLACK_MS
+    this.#quietMs = IDLE_FILE_MS + 2 * store.writeIntervalMs + SLACK_MS
     this.clusterIds = clusterIds
     this.#startMs = nowMs
     this.#changedMs = nowMs

@@ -24,7 +24,6 @@ import {
   restorable,
   saved,
 } from '../own-backup.ts'
-import { WITH_BRIEF_WATCH } from '../brief-watch.ts'
 
 const bed = new TestBed()
 afterAll(() => bed.cleanUp())
@@ -40,12 +39,7 @@ function startCluster(
   return bed.startCluster({
     test,
     args: ['--restore-if-empty', ...more],
-    commandOf: (name, command) => [
-      ...WITH_BRIEF_WATCH,
-      ...command,
-      '--backup-to',
-      repositoryOf(name),
-    ],
+    commandOf: (name, command) => [...command, '--backup-to', repositoryOf(name)],
   })
 }
 
