@@ -4,6 +4,7 @@
  */
 
 import { join } from 'node:path'
+import { appendInstalled } from './programs/search-path.mjs'
 import { checkNode, ensureBuild, ensureCompiled, ensurePackages, ROOT, SERVER } from './setup.mjs'
 import { useShippedNode } from './shipped-node.mjs'
 import { runTool } from './tool.mjs'
@@ -13,6 +14,7 @@ const SOURCES = ['src', 'test/sim', 'test/server/support', 'test/support']
 checkNode()
 ensurePackages(true)
 await useShippedNode()
+appendInstalled()
 ensureBuild()
 const output = ensureCompiled('test/chaos', SOURCES)
 const [first, ...others] = process.argv.slice(2)

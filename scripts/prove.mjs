@@ -1,6 +1,7 @@
 /** `npm run prove -- NAME [PART…] [options]`: runs other projects' checkers on this server. */
 
 import { join } from 'node:path'
+import { appendInstalled } from './programs/search-path.mjs'
 import { checkNode, ensureBuild, ensureCompiled, ensurePackages, SERVER } from './setup.mjs'
 import { useShippedNode } from './shipped-node.mjs'
 import { runTool } from './tool.mjs'
@@ -10,6 +11,7 @@ const SOURCES = ['src', 'test/interop', 'test/sim', 'test/server/support', 'test
 checkNode()
 ensurePackages(true)
 await useShippedNode()
+appendInstalled()
 ensureBuild()
 const output = ensureCompiled('test/prove', SOURCES)
 // The compiled tool is in dist-bench, so it cannot find the server relative to itself.

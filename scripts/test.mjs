@@ -1,30 +1,78 @@
 /**
- * `npm test -- [vitest arguments]`: runs the unit and process tiers, or the named files of any tier.
- * `--tier=NAME` as the first argument runs only that tier. test-setup.mjs prepares the run.
+ * `npm test -- [vitest arguments]`: runs the quick tests, or the named files of any tier.
+ * `--suite=NAME` as the first argument chooses another suite. test-setup.mjs builds the server.
  */
 
+import { EXCUSED_SKIPS } from './excused-skips.mjs'
+import { appendInstalled } from './programs/search-path.mjs'
+import { releaseChecks } from './release-checks.mjs'
 import { checkNode, ensurePackages, say } from './setup.mjs'
 import { useShippedNode } from './shipped-node.mjs'
+import { SkipReporter } from './skip-reporter.mjs'
 
-/** The default outside Linux. Most other files need its tools, signals or paths. */
+/** A complete suite installs the programs that its tests need, and fails if it skips a test. */
+const SUITES = {
+  quick: {
+    tiers: ['unit', 'smoke'],
+    lastLines: [
+      'Left out: the slow tests, of real clients, browsers, backups, upgrades and packages.',
+      '.ci/run installs the programs that they need, and runs them. See docs/development/testing.md.',
+    ],
+  },
+  unit: { tiers: ['unit'] },
+  slow: { tiers: ['slow'], usesShippedNode: true },
+  all: {
+    tiers: ['unit', 'smoke', 'slow'],
+    usesShippedNode: true,
+    isComplete: true,
+    lastLines: [
+      'Left to "npm run check:release", because they take hours:',
+      releaseChecks()
+        .map(({ name }) => name)
+        .join(' '),
+    ],
+  },
+  long: { tiers: ['long'], usesShippedNode: true, isComplete: true },
+}
+/** The quick tests outside Linux. Most other files need its tools, signals or paths. */
 const PORTABLE = ['test/desktop', 'test/embed', 'test/client/library/contract', 'test/config/']
 
 checkNode()
 ensurePackages(true)
 const args = process.argv.slice(2)
-const tier = args[0]?.startsWith('--tier=') ? args.shift().slice('--tier='.length) : undefined
-if (tier === 'slow') await useShippedNode()
-
-const { parseCLI } = await import('vitest/node')
-const { filter, options } = parseCLI(['vitest', 'run', ...args])
-const isChosen = filter.length > 0 || options.project !== undefined
-const tiers = tier === undefined ? (isChosen ? [] : ['unit', 'process']) : [tier]
-if (process.platform !== 'linux' && tier === undefined && !isChosen) {
-  say('running only the tests that do not need Linux; see docs/desktop.md')
-  args.unshift(...PORTABLE)
-}
-
+const suite = SUITES[args[0]?.startsWith('--suite=') ? args.shift().split('=')[1] : 'quick']
+if (suite.usesShippedNode) await useShippedNode({ isRequired: suite.isComplete })
+if (suite.isComplete) await import('./test-install.mjs')
+else appendInstalled()
 // Every Node process would spend 60 ms loading these certificates, and tests use only loopback.
 delete process.env.NODE_EXTRA_CA_CERTS
-process.argv.splice(2, Infinity, 'run', ...tiers.map((name) => `--project=*${name}`), ...args)
-await import('../node_modules/vitest/vitest.mjs')
+
+const { parseCLI, startVitest } = await import('vitest/node')
+const { filter, options } = parseCLI(['vitest', 'run', ...args])
+if (options.help) process.exit(0)
+const isChosen = filter.length > 0 || options.project !== undefined
+if (suite === SUITES.quick && !isChosen && process.platform !== 'linux') {
+  say('running only the tests that do not need Linux; see docs/desktop.md')
+  filter.push(...PORTABLE)
+}
+options.project ??= chosenTiers().map((tier) => `*${tier}`)
+// Vitest reports every test that -t does not match as skipped.
+const skipReporters = options.testNamePattern === undefined ? [new SkipReporter(isExcused)] : []
+const { reporter = ['default'], ...settings } = options
+const reporters = [...reporter, ...skipReporters]
+const vitest = await startVitest('test', filter, { ...settings, run: true, reporters })
+if (!isChosen) for (const line of suite.lastLines ?? []) console.log(line)
+await vitest.exit()
+
+/** A named folder does not include its long tests. */
+function chosenTiers() {
+  if (suite !== SUITES.quick || filter.length === 0) return suite.tiers
+  const namesLongTest = filter.some((path) => path.includes('.long'))
+  return namesLongTest ? [...SUITES.all.tiers, 'long'] : SUITES.all.tiers
+}
+
+/** A contributor without root can neither mount disks nor install Debian's packages. */
+function isExcused(reason) {
+  const isContributor = process.getuid?.() !== 0 && !process.env.CI
+  return !suite.isComplete || isContributor || EXCUSED_SKIPS.includes(reason)
+}

@@ -8,8 +8,8 @@ import { once } from 'node:events'
 import * as fs from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { installFromConda } from './conda-programs.mjs'
-import { inPath } from './debian-programs.mjs'
+import { installFromConda } from './programs/installer.mjs'
+import { inPath } from './programs/search-path.mjs'
 import { checkNode, ROOT, say } from './setup.mjs'
 
 const LINKER = 'x86_64-w64-mingw32-ld'
@@ -31,8 +31,7 @@ const env = { ...process.env, WINEPREFIX: at('prefix'), WINEDEBUG: '-all' }
 // Ctrl-C ends the children, and this process then cleans up.
 process.on('SIGINT', () => undefined)
 try {
-  const problem = installFromConda(at('node'), ['nodejs=22'], ['--platform=win-64', '--no-deps'])
-  if (problem !== undefined) throw new Error(`cannot fetch Node for Windows: ${problem}`)
+  installFromConda(at('node'), { name: 'nodejs=22', flags: ['--platform=win-64', '--no-deps'] })
   copyCheckout()
   setUpWine()
   process.exitCode = await runTests()

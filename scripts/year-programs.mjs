@@ -6,9 +6,10 @@
 
 import { execFileSync } from 'node:child_process'
 import { existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
-import { delimiter, join } from 'node:path'
-import { installFromConda } from './conda-programs.mjs'
-import { ensureDebianPrograms } from './debian-programs.mjs'
+import { join } from 'node:path'
+import { installPackages } from './programs/installer.mjs'
+import { PACKAGES } from './programs/list.mjs'
+import { allInPath, CACHE } from './programs/search-path.mjs'
 import { inspectNode } from './release/node-runtime.mjs'
 import { digestOf, fail, ROOT } from './setup.mjs'
 
@@ -16,9 +17,12 @@ const KEPT = join(ROOT, 'dist-bench')
 const STEP_LIMIT_MS = 600_000
 
 const [commit] = process.argv.slice(2)
-const oldCheckout = join(KEPT, `release-${commit.slice(0, 8)}`)
+const oldCheckout = join(CACHE, `release-${commit.slice(0, 8)}`)
 const node = shippableNode()
-const programs = { apiServer: apiServer(), prometheus: prometheus() }
+const programs = {
+  apiServer: process.env.QUORATE_TEST_KUBE_APISERVER || installed('kube-apiserver'),
+  prometheus: installed('prometheus'),
+}
 runScript(ROOT, 'scripts/old-build.mjs', commit, oldCheckout)
 const packaging = digestOf(['deploy/archive', 'scripts/release'], ['dist/.inputs'])
 const oldRelease = release('old', oldCheckout, commit)
@@ -50,24 +54,13 @@ function shippableNode() {
   return fail(`no Node in PATH can be packed into an archive:\n${reasons.join('\n')}`)
 }
 
-function apiServer() {
-  if (process.env.QUORATE_TEST_KUBE_APISERVER) return process.env.QUORATE_TEST_KUBE_APISERVER
-  const prefix = join(ROOT, 'node_modules', '.cache', 'kubernetes-server')
-  const path = join(prefix, 'bin', 'kube-apiserver')
-  if (existsSync(path)) return path
-  const problem = installFromConda(prefix, ['kubernetes-server'], ['--no-deps'])
-  if (problem === undefined) return path
-  return fail(`no kube-apiserver (${problem}); name one in QUORATE_TEST_KUBE_APISERVER`)
-}
-
-function prometheus() {
-  const [path] = allInPath('prometheus', ensureDebianPrograms())
-  return path ?? fail('no prometheus; put one in PATH')
-}
-
-function allInPath(name, extraFolder) {
-  const folders = [...(process.env.PATH ?? '').split(delimiter), extraFolder].filter(Boolean)
-  return folders.map((folder) => join(folder, name)).filter((path) => existsSync(path))
+function installed(program) {
+  try {
+    installPackages(PACKAGES.filter((entry) => entry.programs.includes(program)))
+  } catch (error) {
+    fail(`no ${program}: ${error.message}`)
+  }
+  return allInPath(program)[0]
 }
 
 /** Sends the script's output to standard error, because standard output carries the result. */

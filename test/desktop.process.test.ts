@@ -66,27 +66,21 @@ test.runIf(NPM)('npm start serves, stops with npm, and restarts without a warnin
   expect(second.output).not.toContain('open to other users')
 })
 
-// The slow tier covers the rest on Linux.
-const IS_DESKTOP = process.platform !== 'linux'
-
-test.runIf(IS_DESKTOP && NPM)('npm run cluster replicates a write', async () => {
+test.runIf(NPM)('npm run cluster replicates a write', async () => {
   const port = await freeFirstPort()
   await npmRun('cluster', port, await temporaryDirectory(), /all members are ready/)
   quorate(port, 'put', 'hello', 'world')
   expect(quorate(port + 30_000, 'get', 'hello')).toBe('hello\nworld\n')
 })
 
-test.runIf(IS_DESKTOP)(
-  "the built modules work, and leave their host's priority alone",
-  async () => {
-    const { startServer } = load('../dist/embed.js') as typeof EmbedModule
-    const { connect } = load('../dist/client.js') as typeof ClientModule
-    const priority = getPriority()
-    await using server = await startServer({ dataDir: await temporaryDirectory() })
-    const body = JSON.stringify({ name: 'ann', password: 'secret' })
-    const added = await fetch(`${server.endpoints[0]}/v3/auth/user/add`, { method: 'POST', body })
-    expect([added.status, getPriority()]).toEqual([200, priority])
-    await using db = await connect({ endpoints: server.endpoints })
-    expect(await db.put('hello', 'world')).toMatchObject({ revision: 2 })
-  },
-)
+test("the built modules work, and leave their host's priority alone", async () => {
+  const { startServer } = load('../dist/embed.js') as typeof EmbedModule
+  const { connect } = load('../dist/client.js') as typeof ClientModule
+  const priority = getPriority()
+  await using server = await startServer({ dataDir: await temporaryDirectory() })
+  const body = JSON.stringify({ name: 'ann', password: 'secret' })
+  const added = await fetch(`${server.endpoints[0]}/v3/auth/user/add`, { method: 'POST', body })
+  expect([added.status, getPriority()]).toEqual([200, priority])
+  await using db = await connect({ endpoints: server.endpoints })
+  expect(await db.put('hello', 'world')).toMatchObject({ revision: 2 })
+})

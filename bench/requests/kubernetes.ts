@@ -5,7 +5,7 @@
 
 import { setTimeout as sleep } from 'node:timers/promises'
 import { ApiServer } from '../../test/interop/kubernetes/api-server.ts'
-import { keptProgram } from '../../test/interop/kubernetes/programs.ts'
+import { findProgram } from '../../test/support/programs/programs.ts'
 import type { Options } from '../options.ts'
 import type { Target } from '../servers/server-process.ts'
 import { fixed, median, table } from '../report/table.ts'
@@ -18,18 +18,17 @@ export interface KubernetesSample {
   readonly rssBytes: number
 }
 
-/** Returns no samples if the API server has not been built. */
+/** Returns no samples if there is no API server. */
 export async function benchKubernetes(
   targets: readonly Target[],
   options: Options,
 ): Promise<KubernetesSample[]> {
-  const program = keptProgram('kube-apiserver')
-  if (program === undefined) {
-    console.error(
-      'no kube-apiserver: "npm test -- test/interop/kubernetes-api-server.test.ts" builds it with QUORATE_TEST_KUBERNETES=1',
-    )
+  const found = findProgram('kube-apiserver')
+  if (!found.ok) {
+    console.error(`${found.reason}: "npm run test:install" installs it`)
     return []
   }
+  const program = found.program.path
   return inTurns(targets, options, async (target, round) => {
     const sample = { target: target.label, round, ...(await measure(target, program, options)) }
     console.error(`round ${round}  ${target.label}: ${fixed(sample.cpuSeconds, 2)} s`)

@@ -1,12 +1,10 @@
 /** Schemas through the commands, on one server. */
 
-import { join } from 'node:path'
 import { beforeAll, expect, onTestFinished, test, vi } from 'vitest'
 import { CallError } from '../../src/client/client-call.ts'
 import { EtcdClient } from '../../src/client/etcd-client.ts'
 import { STATUS } from '../../src/rpc/status.ts'
 import { base64, JsonClient } from '../console/json-client.ts'
-import { ROOT } from '../docs/pages.ts'
 import { mustSucceed } from '../support/success.ts'
 import { useSettingsBed, type Printed } from './settings-bed.ts'
 
@@ -71,7 +69,7 @@ test('schema check finds a folder that a single put has broken', async () => {
 })
 
 test("--schema takes a Helm chart's schema", async () => {
-  const chart = join(ROOT, 'deploy/helm/quorate')
+  const chart = 'deploy/helm/quorate'
   const flag = ` --schema ${chart}/values.schema.json`
   expect(await quorate(`apply /helm/ ${chart}/values.yaml --yes${flag}`)).toMatchObject({ code: 0 })
   expect((await apply('/helm/', 'image: {tga: 1}', flag)).err).toContain('"tga"')

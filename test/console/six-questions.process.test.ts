@@ -3,20 +3,18 @@
  * and checks every page with axe. It saves a wide and a narrow screenshot of each.
  */
 
-import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import type { Locator } from 'playwright-core'
 import { afterAll, afterEach, beforeAll, describe, expect, test } from 'vitest'
 import type { Cluster, Member } from '../../src/embed.ts'
+import { ROOT } from '../docs/pages.ts'
 import { findChromium, isMissing, suiteName } from '../support/programs/programs.ts'
 import { builtEmbed } from './built-embed.ts'
 import { base64, JsonClient } from './json-client.ts'
 import { TestBrowser, type TestPage } from './test-page.ts'
 
 const chromium = findChromium()
-const isSkipped = process.env['QUORATE_TEST_CONSOLE_TOUR'] !== '1' || isMissing(chromium)
-/** Beside the run's own temp folder, which is deleted at its end. */
-const SCREENSHOTS = join(tmpdir(), '..', 'quorate-console-tour')
+const SCREENSHOTS = join(ROOT, 'dist-bench', 'console-tour')
 const WRITE_EVERY_MS = 50
 const WIDE = { width: 1100, height: 800 }
 const NARROW = { width: 390, height: 800 }
@@ -37,7 +35,7 @@ const PAGES = [
   ['past', '?folder=/config/staging/', 'keys at that time'],
 ] as const
 
-describe.skipIf(isSkipped)(suiteName('a tour of the console', chromium), () => {
+describe.skipIf(isMissing(chromium))(suiteName('a tour of the console', chromium), () => {
   let cluster: Cluster
   let leader: Member
   let served: Member

@@ -6,7 +6,7 @@ import { join } from 'node:path'
 import { describe, expect, test } from 'vitest'
 import { parse } from 'yaml'
 import { COMMANDS } from '../../src/cli/command-table.ts'
-import { findGoModules, goCommand } from '../support/programs/go.ts'
+import { findGo, goCommand } from '../support/programs/go.ts'
 import { isMissing, suiteName } from '../support/programs/programs.ts'
 import { configOf, membersOf, readDeployed, ROOT, yamlOf } from './files.ts'
 import { missingTool } from './tools.ts'
@@ -111,13 +111,13 @@ describe('the compose file', () => {
     }
   })
 
-  const missing = missingTool('docker', 'compose', 'version')
+  const missing = missingTool('docker-compose', 'version')
   test.skipIf(missing !== undefined)(`is accepted by docker compose${missing ?? ''}`, () => {
-    const args = ['compose', '-f', FILE, 'config', '--quiet']
-    execFileSync('docker', args, { cwd: ROOT, stdio: 'pipe' })
+    const args = ['-f', FILE, 'config', '--quiet']
+    execFileSync('docker-compose', args, { cwd: ROOT, stdio: 'pipe' })
   })
 
-  const modules = findGoModules()
+  const modules = findGo()
   test.skipIf(isMissing(modules))(
     suiteName('follows the Compose Specification', modules),
     { timeout: BUILD_LIMIT_MS },

@@ -8,8 +8,6 @@ export function missingTool(tool: string, ...args: string[]): string | undefined
     execFileSync(tool, args, { stdio: 'ignore' })
     return undefined
   } catch {
-    const reason = `no ${[tool, ...args].join(' ')} here`
-    console.warn(`skipped: ${reason}`)
-    return ` (skipped: ${reason})`
+    return ` (skipped: no ${tool} in PATH)`
   }
 }

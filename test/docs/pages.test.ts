@@ -2,7 +2,7 @@
 
 import { existsSync, readdirSync, readFileSync } from 'node:fs'
 import { dirname, join, normalize } from 'node:path'
-import { describe, expect, test } from 'vitest'
+import { expect, test } from 'vitest'
 import { codeWords, pageNames, readPage, ROOT } from './pages.ts'
 
 const COLUMNS = 100
@@ -50,27 +50,26 @@ function brokenLinks(page: string): readonly string[] {
   })
 }
 
-describe.each(pageNames())('%s', (page) => {
-  test('links only to files and headings that exist', () => {
-    expect(brokenLinks(page), `fix these links in ${page}`).toEqual([])
-  })
+const pagesExcept = (...names: string[]) => pageNames().filter((page) => !names.includes(page))
 
-  test.skipIf(page === CHANGELOG)('names only files, folders and scripts that exist', () => {
-    const paths = [...readPage(page).matchAll(PATH)].map(([path]) => path)
-    const commands = [...readPage(page).matchAll(/npm run ([\w:]+)/g)].map(([, name]) => name ?? '')
-    const sources = codeWords(readPage(page)).filter((word) => SOURCE.test(word))
-    const missing = [
-      ...sources.filter((name) => !SOURCES.some((path) => path.endsWith(`/${name}`))),
-      ...paths.filter((path) => !existsSync(join(ROOT, path))),
-      ...commands.filter((name) => !Object.hasOwn(scripts, name)).map((name) => `npm run ${name}`),
-    ]
-    expect(missing, `fix these names in ${page}: they do not exist`).toEqual([])
-  })
+test.each(pageNames())('%s links only to files and headings that exist', (page) => {
+  expect(brokenLinks(page), `fix these links in ${page}`).toEqual([])
+})
 
-  const isWide = WIDE_PAGES.includes(page)
-  test.skipIf(isWide)(`has no table wider than ${COLUMNS} columns`, () => {
-    const rows = readPage(page).split('\n')
-    const wide = rows.filter((line) => line.startsWith('|') && [...line].length > COLUMNS)
-    expect(wide.slice(0, 3), `shorten the rows of ${page}, or make the table a list`).toEqual([])
-  })
+test.each(pagesExcept(CHANGELOG))('%s names only paths and scripts that exist', (page) => {
+  const paths = [...readPage(page).matchAll(PATH)].map(([path]) => path)
+  const commands = [...readPage(page).matchAll(/npm run ([\w:]+)/g)].map(([, name]) => name ?? '')
+  const sources = codeWords(readPage(page)).filter((word) => SOURCE.test(word))
+  const missing = [
+    ...sources.filter((name) => !SOURCES.some((path) => path.endsWith(`/${name}`))),
+    ...paths.filter((path) => !existsSync(join(ROOT, path))),
+    ...commands.filter((name) => !Object.hasOwn(scripts, name)).map((name) => `npm run ${name}`),
+  ]
+  expect(missing, `fix these names in ${page}: they do not exist`).toEqual([])
+})
+
+test.each(pagesExcept(...WIDE_PAGES))(`%s has no table wider than ${COLUMNS} columns`, (page) => {
+  const rows = readPage(page).split('\n')
+  const wide = rows.filter((line) => line.startsWith('|') && [...line].length > COLUMNS)
+  expect(wide.slice(0, 3), `shorten the rows of ${page}, or make the table a list`).toEqual([])
 })

@@ -8,7 +8,7 @@ import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { Child } from '../support/processes/child-process.ts'
-import { findGoModules, goCommand } from '../support/programs/go.ts'
+import { findGo, goCommand } from '../support/programs/go.ts'
 import { isMissing, suiteName } from '../support/programs/programs.ts'
 import { TestBed } from '../support/processes/test-bed.ts'
 import { until } from '../support/until.ts'
@@ -18,7 +18,7 @@ const LIBRARY = 'go.etcd.io/etcd/client/v3@v3.5.33'
 const KEY = '/web/port'
 const BUILD_TIMEOUT_MS = 600_000
 
-const go = findGoModules()
+const go = findGo()
 
 describe.skipIf(isMissing(go))(suiteName("confd's calls", go), () => {
   const bed = new TestBed()

@@ -1,6 +1,6 @@
 /**
  * CoreDNS's etcd plugin reads this server's keys, and both must give the same DNS answers for
- * random entries and questions. QUORATE_TEST_COREDNS names the program.
+ * random entries and questions.
  */
 
 import { decode, encode, type Answer, type RecordType } from 'dns-packet'
@@ -14,11 +14,11 @@ import { DnsFrames, framed } from '../../src/discovery/dns/dns-frames.ts'
 import { Child } from '../support/processes/child-process.ts'
 import { freePort } from '../support/processes/free-port.ts'
 import { GrpcClient } from '../support/clients/grpc-client.ts'
-import { findNamed, isMissing, programOf, suiteName } from '../support/programs/programs.ts'
+import { findProgram, isMissing, programOf, suiteName } from '../support/programs/programs.ts'
 import { TestBed } from '../support/processes/test-bed.ts'
 import { until } from '../support/until.ts'
 
-const coredns = findNamed('QUORATE_TEST_COREDNS')
+const coredns = findProgram('coredns')
 
 const ZONE = 'skydns.local'
 const label = fc.constantFrom('a', 'b', 'c')

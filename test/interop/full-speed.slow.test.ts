@@ -15,14 +15,13 @@ import { cpSync } from 'node:fs'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
-import { reasonOf } from '../../src/base/reason.ts'
 import { CertificateFolder } from '../support/certificates.ts'
 import { Child } from '../support/processes/child-process.ts'
 import { freePort } from '../support/processes/free-port.ts'
-import { findGo, findGoModules } from '../support/programs/go.ts'
+import { findGo } from '../support/programs/go.ts'
 import { PATIENCE_MS } from '../support/patience.ts'
 import {
-  findNamed,
+  findProgram,
   isMissing,
   programOf,
   suiteName,
@@ -36,7 +35,7 @@ import { buildPrograms, CLIENT_3_4, fetchLibrary, NEWEST_CLIENT } from './go-mod
 const SOURCES = fileURLToPath(new URL('./full-speed', import.meta.url))
 const POM = fileURLToPath(new URL('./java/pom.xml', import.meta.url))
 /** For a cold download and build of a library. */
-const FETCH_MS = 150_000
+const FETCH_MS = 280_000
 
 /** The length of each run. Without it, only a few short phases run. */
 const SECONDS = Number(process.env['QUORATE_TEST_FULL_SPEED'] ?? 0)
@@ -60,30 +59,23 @@ type Command = readonly [program: string, ...args: string[]]
 interface RealClient {
   readonly name: string
   readonly needs: readonly Found[]
-  /** Returns the command, or the reason why its library is unavailable. */
-  readonly prepare: (folder: string) => Command | string
+  readonly prepare: (folder: string) => Command
 }
 
 function goClient(library: string): RealClient['prepare'] {
   return (folder) => {
     cpSync(join(SOURCES, 'main.go'), join(folder, 'main.go'))
-    try {
-      fetchLibrary(folder, library, FETCH_MS)
-    } catch (error) {
-      return `cannot download and compile ${library}: ${reasonOf(error)}`
-    }
+    fetchLibrary(folder, library, FETCH_MS)
     buildPrograms(folder, PATIENCE_MS)
     return [join(folder, 'bin/tutorial')]
   }
 }
 
-const maven = findNamed('QUORATE_TEST_MAVEN')
-const notAsked: Found[] =
-  SECONDS > 0 ? [] : [{ ok: false, reason: 'QUORATE_TEST_FULL_SPEED is not set' }]
+const maven = findProgram('mvn')
 
 const CLIENTS: readonly RealClient[] = [
   { name: 'the newest Go clientv3', needs: [findGo()], prepare: goClient(NEWEST_CLIENT) },
-  { name: 'Go clientv3 3.4', needs: [findGoModules()], prepare: goClient(CLIENT_3_4) },
+  { name: 'Go clientv3 3.4', needs: [findGo()], prepare: goClient(CLIENT_3_4) },
   {
     name: 'jetcd',
     needs: [maven],
@@ -104,7 +96,7 @@ const CLIENTS: readonly RealClient[] = [
   },
   {
     name: 'npm etcd3',
-    needs: notAsked,
+    needs: [],
     prepare: () => [process.execPath, join(SOURCES, 'node-client.mjs')],
   },
 ]
@@ -113,7 +105,7 @@ for (const { name, needs, prepare } of CLIENTS) {
   describe.skipIf(isMissing(...needs))(suiteName(`${name} at full speed`, ...needs), () => {
     const bed = new TestBed()
     let certificates: CertificateFolder
-    let command: Command | string
+    let command: Command
     beforeAll(() => {
       certificates = new CertificateFolder()
       command = prepare(bed.temporaryDirectory())
@@ -126,8 +118,7 @@ for (const { name, needs, prepare } of CLIENTS) {
     test.for(['http', 'https'])(
       'completes every call and keeps its one connection over %s',
       { timeout: RUN_LIMIT_MS + PATIENCE_MS },
-      async (scheme, { skip, annotate, onTestFinished }) => {
-        if (typeof command === 'string') return skip(command)
+      async (scheme, { annotate, onTestFinished }) => {
         onTestFinished(() => bed.killAll())
         const { caFile, certFile, keyFile } = certificates
         const url = `${scheme}://127.0.0.1:${await freePort()}`

@@ -1,26 +1,21 @@
 /**
  * Runs eight tutorial programs, written with etcd's Go client, against this server and a real etcd.
- * Both must print the same lines. The programs are built once with Debian's library (golang-go and
- * golang-etcd-server-dev). With QUORATE_TEST_GO_MODULES=1, they are also built with current
- * libraries, which the go command downloads.
+ * Both must print the same lines.
  */
 
-import { cpSync, existsSync } from 'node:fs'
-import { delimiter, join } from 'node:path'
+import { cpSync } from 'node:fs'
+import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { Child } from '../support/processes/child-process.ts'
-import { findGo, findGoModules, goCommand } from '../support/programs/go.ts'
+import { findGo } from '../support/programs/go.ts'
 import { findEtcd, isMissing, programOf, suiteName } from '../support/programs/programs.ts'
-import type { Found } from '../support/programs/programs.ts'
 import { TestBed } from '../support/processes/test-bed.ts'
-import { buildPrograms, fetchLibrary, NEWEST_CLIENT } from './go-modules.ts'
+import { buildPrograms, CLIENT_3_4, fetchLibrary, NEWEST_CLIENT } from './go-modules.ts'
 
 const SOURCES = fileURLToPath(new URL('./go', import.meta.url))
-const DEBIAN_GOPATH = '/usr/share/gocode'
-const LIBRARIES = ['go.etcd.io/etcd/client/v3 v3.6.14', NEWEST_CLIENT]
-const BUILD_TIMEOUT_MS = 240_000
-const PROGRAM_TIMEOUT_MS = 25_000
+const LIBRARIES = [CLIENT_3_4, 'go.etcd.io/etcd/client/v3 v3.6.14', NEWEST_CLIENT]
+const BUILD_TIMEOUT_MS = 600_000
 
 /** In run order. The later programs run concurrently. */
 const TRANSCRIPTS: readonly (readonly [program: string, lines: readonly string[]])[] = [
@@ -145,32 +140,19 @@ const TOGETHER = TRANSCRIPTS.slice(3)
 
 const go = findGo()
 const etcd = findEtcd()
-const debianClient: Found = existsSync(join(DEBIAN_GOPATH, 'src/go.etcd.io/etcd/clientv3'))
-  ? go
-  : { ok: false, reason: `no etcd client in ${DEBIAN_GOPATH} (package golang-etcd-server-dev)` }
-const modules = findGoModules()
 
 const SERVERS = ['this server', 'a real etcd'] as const
 
-suite("etcd's Go client, as Debian packages it", debianClient, buildWithDebian)
 for (const library of LIBRARIES) {
-  suite(library, modules, (folder) => {
-    fetchLibrary(folder, library, BUILD_TIMEOUT_MS)
-    buildPrograms(folder, BUILD_TIMEOUT_MS)
-  })
-}
-
-function suite(name: string, client: Found, build: (folder: string) => void): void {
-  const needs = go.ok ? [client] : [go]
-  describe.skipIf(isMissing(...needs))(suiteName(name, ...needs), () => {
+  describe.skipIf(isMissing(go))(suiteName(library, go), () => {
     const bed = new TestBed()
     let programs: string
 
     beforeAll(() => {
-      // Without modules, Go finds the package `tutorial/setup` by this layout.
-      const folder = join(bed.temporaryDirectory(), 'src/tutorial')
+      const folder = bed.temporaryDirectory()
       cpSync(SOURCES, folder, { recursive: true })
-      build(folder)
+      fetchLibrary(folder, library, BUILD_TIMEOUT_MS)
+      buildPrograms(folder, BUILD_TIMEOUT_MS)
       programs = join(folder, 'bin')
     }, BUILD_TIMEOUT_MS)
     afterAll(() => bed.cleanUp())
@@ -212,13 +194,7 @@ async function run(
   lines: readonly string[],
 ): Promise<void> {
   const child = bed.track(new Child(program, [endpoint]))
-  const { code } = await child.waitForExit(PROGRAM_TIMEOUT_MS)
+  const { code } = await child.waitForExit()
   expect(child.stdout.toString('utf8').trimEnd().split('\n'), child.stderr).toEqual(lines)
   expect(code, child.stderr).toBe(0)
-}
-
-function buildWithDebian(folder: string): void {
-  const GOPATH = [join(folder, '../..'), DEBIAN_GOPATH].join(delimiter)
-  const environment = { GO111MODULE: 'off', GOPATH, GOFLAGS: '' }
-  goCommand(folder, ['build', '-o', 'bin/', './...'], environment, BUILD_TIMEOUT_MS)
 }

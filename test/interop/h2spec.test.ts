@@ -1,7 +1,5 @@
 /**
- * Runs h2spec, an HTTP/2 conformance tester written in Go, against the native engine. It is opt-in:
- * QUORATE_TEST_H2SPEC must name the program (go install
- * github.com/summerwind/h2spec/cmd/h2spec@latest).
+ * Runs h2spec, an HTTP/2 conformance tester written in Go, against the native engine.
  *
  * Its requests have no content-type, so they are handled as HTTP and not as gRPC. They go to a path
  * that reads a POST to its end and refuses a GET at once, so that no case depends on a race between
@@ -14,12 +12,10 @@ import { execFile } from 'node:child_process'
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, describe, expect, it } from 'vitest'
-import { suiteName } from '../support/programs/programs.ts'
+import { findProgram, isMissing, programOf, suiteName } from '../support/programs/programs.ts'
 import { TestBed } from '../support/processes/test-bed.ts'
 
-const program = process.env['QUORATE_TEST_H2SPEC']
-const found = { ok: false, reason: 'QUORATE_TEST_H2SPEC is not set' } as const
-const name = 'h2spec against the native engine'
+const h2spec = findProgram('h2spec')
 
 const SECTIONS = [
   'generic',
@@ -66,28 +62,25 @@ function readReport(xml: string): Case[] {
 const isExpected = ({ section, title }: Case): boolean =>
   EXPECTED.some(([where, what]) => section === where && title.includes(what))
 
-describe.skipIf(program === undefined)(
-  program === undefined ? suiteName(name, found) : name,
-  () => {
-    const bed = new TestBed()
-    afterAll(() => bed.cleanUp())
+describe.skipIf(isMissing(h2spec))(suiteName('h2spec against the native engine', h2spec), () => {
+  const bed = new TestBed()
+  afterAll(() => bed.cleanUp())
 
-    it('fails only the cases with a documented reason', async () => {
-      const node = await bed.startQuorate({ args: ['--grpc-engine', 'native'] })
-      const [host = '', port = ''] = node.endpoint.split(':')
-      const report = join(bed.temporaryDirectory(), 'report.xml')
-      const target = ['-h', host, '-p', port, '-P', '/v3/kv/range']
-      const args = [...SECTIONS, ...target, '--strict', '-o', '1', '-j', report]
-      // h2spec exits with code 1 because of the expected failures.
-      await new Promise((resolve) =>
-        execFile(program ?? '', args, { timeout: TIMEOUT_MS }, resolve),
-      )
-      const cases = readReport(readFileSync(report, 'utf8'))
-      expect(cases).toHaveLength(CASES)
-      const failed = cases.filter((one) => one.failed)
-      expect(failed.filter((one) => !isExpected(one))).toEqual([])
-      expect(failed).toHaveLength(EXPECTED.length)
-      expect((await node.stop()).code).toBe(0)
-    })
-  },
-)
+  it('fails only the cases with a documented reason', async () => {
+    const node = await bed.startQuorate({ args: ['--grpc-engine', 'native'] })
+    const [host = '', port = ''] = node.endpoint.split(':')
+    const report = join(bed.temporaryDirectory(), 'report.xml')
+    const target = ['-h', host, '-p', port, '-P', '/v3/kv/range']
+    const args = [...SECTIONS, ...target, '--strict', '-o', '1', '-j', report]
+    // h2spec exits with code 1 because of the expected failures.
+    await new Promise((resolve) =>
+      execFile(programOf(h2spec).path, args, { timeout: TIMEOUT_MS }, resolve),
+    )
+    const cases = readReport(readFileSync(report, 'utf8'))
+    expect(cases).toHaveLength(CASES)
+    const failed = cases.filter((one) => one.failed)
+    expect(failed.filter((one) => !isExpected(one))).toEqual([])
+    expect(failed).toHaveLength(EXPECTED.length)
+    expect((await node.stop()).code).toBe(0)
+  })
+})

@@ -1,19 +1,16 @@
-/**
- * Runs common calls with jetcd, etcd's Java client. QUORATE_TEST_MAVEN names the `mvn` that fetches
- * it, and `java` comes from PATH.
- */
+/** Runs common calls with jetcd, etcd's Java client. */
 
 import { execFileSync } from 'node:child_process'
 import { cpSync } from 'node:fs'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { testTour } from '../support/clients/client-tour.ts'
-import { findNamed, programOf } from '../support/programs/programs.ts'
+import { findProgram, programOf } from '../support/programs/programs.ts'
 
 const SOURCES = fileURLToPath(new URL('./java', import.meta.url))
 const LIMIT_MS = 240_000
 
-const maven = findNamed('QUORATE_TEST_MAVEN')
+const maven = findProgram('mvn')
 
 testTour({
   name: "etcd's client for Java",

@@ -2,22 +2,18 @@
  * Runs a real Kubernetes API server on three members. Thousands of objects are written and watched
  * while a member is killed and restarted, and history is compacted. Every acknowledged write must
  * survive, and each watch must see every change once and in order. Then controllers run on it.
- *
- * Enable it with QUORATE_TEST_KUBERNETES=1. The first run builds the programs, which takes five to
- * thirty minutes.
  */
 
-import { afterAll, beforeAll, describe, expect, test } from 'vitest'
+import { afterAll, describe, expect, test } from 'vitest'
 import type { TestContext } from 'vitest'
 import { Child } from '../support/processes/child-process.ts'
 import type { ProcessCluster } from '../support/processes/cluster.ts'
 import { freePort } from '../support/processes/free-port.ts'
-import { isMissing, suiteName } from '../support/programs/programs.ts'
+import { findProgram, isMissing, programOf, suiteName } from '../support/programs/programs.ts'
 import { TestBed } from '../support/processes/test-bed.ts'
 import { until } from '../support/until.ts'
 import { ApiServer, type KubeObject } from './kubernetes/api-server.ts'
 import { ObjectWatch, revisionsOf } from './kubernetes/object-watch.ts'
-import { askedForKubernetes, BUILD_LIMIT_MS, kubernetesPrograms } from './kubernetes/programs.ts'
 
 const CONFIG_MAPS = 2000
 const PODS = 500
@@ -36,15 +32,12 @@ const COLLECTIONS = {
 } as const
 type Collection = keyof typeof COLLECTIONS
 
-const asked = askedForKubernetes()
+const apiServer = findProgram('kube-apiserver')
+const controllerManager = findProgram('kube-controller-manager')
+const needs = [apiServer, controllerManager]
 
-describe.skipIf(isMissing(asked))(suiteName('a Kubernetes API server', asked), () => {
+describe.skipIf(isMissing(...needs))(suiteName('a Kubernetes API server', ...needs), () => {
   const bed = new TestBed()
-  let programs: readonly string[]
-
-  beforeAll(() => {
-    programs = kubernetesPrograms('kube-apiserver', 'kube-controller-manager')
-  }, BUILD_LIMIT_MS)
   afterAll(() => bed.cleanUp())
 
   async function start(
@@ -53,7 +46,7 @@ describe.skipIf(isMissing(asked))(suiteName('a Kubernetes API server', asked), (
   ): Promise<{ cluster: ProcessCluster; server: ApiServer }> {
     const cluster = await bed.startCluster({ test: context })
     const urls = cluster.members.map(({ clientUrl }) => clientUrl)
-    const server = await ApiServer.start(programs[0]!, urls, flags)
+    const server = await ApiServer.start(programOf(apiServer).path, urls, flags)
     context.onTestFinished(() => server.stop())
     context.onTestFailed(() => console.error(server.log.split('\n').slice(-30).join('\n')))
     return { cluster, server }
@@ -116,7 +109,7 @@ describe.skipIf(isMissing(asked))(suiteName('a Kubernetes API server', asked), (
   test('lets controllers work', { timeout: LIMIT_MS }, async (context) => {
     const { cluster, server } = await start(context, [])
     const key = server.certificates.keyFile
-    const manager = new Child(programs[1]!, [
+    const manager = new Child(programOf(controllerManager).path, [
       ...[`--kubeconfig=${server.kubeconfig()}`, `--secure-port=${await freePort()}`],
       ...[
         '--bind-address=127.0.0.1',

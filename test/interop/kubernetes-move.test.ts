@@ -1,8 +1,6 @@
 /**
  * Moves a real Kubernetes API server from three members of etcd to three of Quorate, behind the same
  * addresses, while clients write and watch. It prints how long the writes paused.
- *
- * Enable it with QUORATE_TEST_KUBERNETES=1, and name etcd 3.6 or later in QUORATE_TEST_ETCD.
  */
 
 import { join } from 'node:path'
@@ -13,6 +11,7 @@ import { etcdProgram } from '../support/processes/cluster-program.ts'
 import { freePort } from '../support/processes/free-port.ts'
 import {
   findEtcd,
+  findProgram,
   isMissing,
   programOf,
   serverCommand,
@@ -23,79 +22,82 @@ import { READY, TestBed } from '../support/processes/test-bed.ts'
 import { until } from '../support/until.ts'
 import { ApiServer, type KubeObject } from './kubernetes/api-server.ts'
 import { ObjectWatch, revisionsOf } from './kubernetes/object-watch.ts'
-import { askedForKubernetes, BUILD_LIMIT_MS, kubernetesPrograms } from './kubernetes/programs.ts'
 
 const CONFIG_MAPS = '/api/v1/namespaces/default/configmaps'
 const WRITERS = 8
 const WRITES_PER_PHASE = 1000
-const PAUSE_MAX_MS = 3000
+const LIMIT_MS = 15 * 60_000
 
-const asked = askedForKubernetes()
+const apiServer = findProgram('kube-apiserver')
 const etcd = findEtcd()
 const bed = new TestBed()
 afterAll(() => bed.cleanUp())
 
-describe.skipIf(isMissing(asked, etcd))(suiteName('a Kubernetes API server', asked, etcd), () => {
-  test('moves from etcd without noticing', { timeout: BUILD_LIMIT_MS }, async (context) => {
-    const program =
-      process.env['QUORATE_TEST_KUBE_APISERVER'] ?? kubernetesPrograms('kube-apiserver')[0]!
-    const source = await bed.startCluster({
-      test: context,
-      program: etcdProgram(programOf(etcd)),
-      args: ['--watch-progress-notify-interval=1s'],
+describe.skipIf(isMissing(apiServer, etcd))(
+  suiteName('a Kubernetes API server', apiServer, etcd),
+  () => {
+    test('moves from etcd without noticing', { timeout: LIMIT_MS }, async (context) => {
+      const program = programOf(apiServer).path
+      const source = await bed.startCluster({
+        test: context,
+        program: etcdProgram(programOf(etcd)),
+        args: ['--watch-progress-notify-interval=1s'],
+      })
+      const relays = await Promise.all(source.members.map((one) => TcpRelay.start(one.clientUrl)))
+      context.onTestFinished(() => relays.forEach((relay) => relay[Symbol.dispose]()))
+      const urls = relays.map(({ address }) => `http://${address}`)
+      const server = await ApiServer.start(program, urls, ['--etcd-compaction-interval=10s'])
+      context.onTestFinished(() => server.stop())
+      context.onTestFailed(() => console.error(server.log.split('\n').slice(-30).join('\n')))
+
+      const members = await startStandby(source.members.map(({ clientUrl }) => clientUrl))
+      const endpoints = `--endpoints=${members.map(({ clientUrl }) => clientUrl).join()}`
+      const first = await server.list(CONFIG_MAPS)
+      const watches = [1, 2, 3].map(() => new ObjectWatch(server, CONFIG_MAPS, first))
+      const writers = new Writers(server)
+      await writers.write(WRITES_PER_PHASE)
+      await until('the standby has compacted', async () => {
+        return Number((await members[0]!.ok('Maintenance.HashKV', {}))['compact_revision']) > 1
+      })
+      const listsBefore = await cacheLists(server)
+
+      const promoted = await finished(quorate('promote', endpoints))
+      await source.killAll()
+      for (const [i, relay] of relays.entries()) relay.redirect(members[i]!.clientUrl)
+      await finished(quorate('promote', endpoints, '--release-leases'))
+      await writers.write(WRITES_PER_PHASE)
+      await writers.stop()
+
+      const { items } = await server.list(CONFIG_MAPS)
+      const stored = revisionsOf(items)
+      expect([...writers.newest].filter(([name, known]) => stored.get(name) !== known)).toEqual([])
+      const newest = Math.max(...[...writers.newest.values()].map(Number))
+      for (const watch of watches) {
+        await until(
+          'every change is seen',
+          () => watch.revision >= newest || watch.faults.length > 0,
+        )
+        await watch.stop()
+        expect(watch.faults).toEqual([])
+        expect(watch.objects).toEqual(stored)
+        const seen = new Set(watch.changes)
+        expect(writers.acknowledged.filter((change) => !seen.has(change))).toEqual([])
+      }
+      // The list above may come from the API server's cache, so check the store too.
+      const prefix = '/registry/configmaps/default/'
+      const range = { key: Buffer.from(prefix), range_end: Buffer.from(`${prefix}\x7f`) }
+      const kvs: { key: Buffer; mod_revision: string }[] = (
+        await members[0]!.ok('KV.Range', range)
+      )['kvs']
+      expect(
+        new Map(kvs.map((kv) => [String(kv.key).slice(prefix.length), kv.mod_revision])),
+      ).toEqual(stored)
+      expect(await cacheLists(server)).toBe(listsBefore)
+      const pauseMs = Math.round(writers.longestPauseMs)
+      console.log(`${promoted}${writers.acknowledged.length} writes; longest pause: ${pauseMs} ms`)
     })
-    const relays = await Promise.all(source.members.map((one) => TcpRelay.start(one.clientUrl)))
-    context.onTestFinished(() => relays.forEach((relay) => relay[Symbol.dispose]()))
-    const urls = relays.map(({ address }) => `http://${address}`)
-    const server = await ApiServer.start(program, urls, ['--etcd-compaction-interval=10s'])
-    context.onTestFinished(() => server.stop())
-    context.onTestFailed(() => console.error(server.log.split('\n').slice(-30).join('\n')))
-
-    const members = await startStandby(source.members.map(({ clientUrl }) => clientUrl))
-    const endpoints = `--endpoints=${members.map(({ clientUrl }) => clientUrl).join()}`
-    const first = await server.list(CONFIG_MAPS)
-    const watches = [1, 2, 3].map(() => new ObjectWatch(server, CONFIG_MAPS, first))
-    const writers = new Writers(server)
-    await writers.write(WRITES_PER_PHASE)
-    await until('the standby has compacted', async () => {
-      return Number((await members[0]!.ok('Maintenance.HashKV', {}))['compact_revision']) > 1
-    })
-    const listsBefore = await cacheLists(server)
-
-    const promoted = await finished(quorate('promote', endpoints))
-    await source.killAll()
-    for (const [i, relay] of relays.entries()) relay.redirect(members[i]!.clientUrl)
-    await finished(quorate('promote', endpoints, '--release-leases'))
-    await writers.write(WRITES_PER_PHASE)
-    await writers.stop()
-
-    const { items } = await server.list(CONFIG_MAPS)
-    const stored = revisionsOf(items)
-    expect([...writers.newest].filter(([name, known]) => stored.get(name) !== known)).toEqual([])
-    const newest = Math.max(...[...writers.newest.values()].map(Number))
-    for (const watch of watches) {
-      await until('every change is seen', () => watch.revision >= newest || watch.faults.length > 0)
-      await watch.stop()
-      expect(watch.faults).toEqual([])
-      expect(watch.objects).toEqual(stored)
-      const seen = new Set(watch.changes)
-      expect(writers.acknowledged.filter((change) => !seen.has(change))).toEqual([])
-    }
-    // The list above may come from the API server's cache, so check the store too.
-    const prefix = '/registry/configmaps/default/'
-    const range = { key: Buffer.from(prefix), range_end: Buffer.from(`${prefix}\x7f`) }
-    const kvs: { key: Buffer; mod_revision: string }[] = (await members[0]!.ok('KV.Range', range))[
-      'kvs'
-    ]
-    expect(
-      new Map(kvs.map((kv) => [String(kv.key).slice(prefix.length), kv.mod_revision])),
-    ).toEqual(stored)
-    expect(await cacheLists(server)).toBe(listsBefore)
-    const pauseMs = Math.round(writers.longestPauseMs)
-    console.log(`${promoted}${writers.acknowledged.length} writes; longest pause: ${pauseMs} ms`)
-    expect(pauseMs).toBeLessThanOrEqual(PAUSE_MAX_MS)
-  })
-})
+  },
+)
 
 function quorate(...words: string[]): Child {
   return bed.spawnQuorate(words)

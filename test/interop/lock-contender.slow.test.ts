@@ -3,7 +3,6 @@
 import { cpSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
-import { reasonOf } from '../../src/base/reason.ts'
 import { open, take, ttl, untilQueued } from '../client/library/support.ts'
 import { Child } from '../support/processes/child-process.ts'
 import { findGo } from '../support/programs/go.ts'
@@ -20,29 +19,22 @@ import { buildPrograms, fetchLibrary, NEWEST_CLIENT } from './go-modules.ts'
 
 const ROUNDS = 10
 /** For a cold download and build. The full-speed test compiles the same library. */
-const FETCH_MS = 150_000
+const FETCH_MS = 280_000
 const [etcd, etcdctl] = [findEtcd(), findEtcdctl()]
 const needs = [findGo(), etcd, etcdctl]
 
 describe.skipIf(isMissing(...needs))(suiteName('three kinds of clients', ...needs), () => {
   const bed = new TestBed()
   let folder: string
-  let problem: string | undefined
   afterAll(() => bed.cleanUp())
   beforeAll(() => {
     folder = bed.temporaryDirectory()
     cpSync(new URL('./lock-contender/main.go', import.meta.url), join(folder, 'main.go'))
-    try {
-      fetchLibrary(folder, NEWEST_CLIENT, FETCH_MS)
-    } catch (error) {
-      problem = `cannot download and compile ${NEWEST_CLIENT}: ${reasonOf(error)}`
-      return
-    }
+    fetchLibrary(folder, NEWEST_CLIENT, FETCH_MS)
     buildPrograms(folder, PATIENCE_MS)
   })
 
-  test.for(['Quorate', 'etcd'])('take turns and lose no write on %s', async (kind, { skip }) => {
-    skip(problem !== undefined, problem)
+  test.for(['Quorate', 'etcd'])('take turns and lose no write on %s', async (kind) => {
     const { endpoint } = await (kind === 'etcd'
       ? bed.startEtcd(programOf(etcd))
       : bed.startQuorate())

@@ -6,28 +6,24 @@
 import { fileURLToPath } from 'node:url'
 import { afterAll, describe, expect, test } from 'vitest'
 import { Child } from '../support/processes/child-process.ts'
-import { isMissing, suiteName, type Found } from '../support/programs/programs.ts'
+import { isMissing, suiteName } from '../support/programs/programs.ts'
+import { findPython, pythonWith } from '../support/programs/python.ts'
 import { TestBed } from '../support/processes/test-bed.ts'
 
 const SCRIPT = fileURLToPath(new URL('./python/patroni_nodes.py', import.meta.url))
-const packages = process.env['QUORATE_TEST_PATRONI'] ?? ''
-const patroni: Found =
-  packages === ''
-    ? { ok: false, reason: 'QUORATE_TEST_PATRONI names no folder with its packages' }
-    : { ok: true, program: { path: packages, version: [0, 0, 0], versionText: '' } }
+const PATRONI = 'patroni[etcd3,psycopg3]==4.*'
+const INSTALL_LIMIT_MS = 240_000
+const python = findPython()
 
-describe.skipIf(isMissing(patroni))(suiteName('Patroni', patroni), () => {
+describe.skipIf(isMissing(python))(suiteName('Patroni', python), () => {
   const bed = new TestBed()
   afterAll(() => bed.cleanUp())
 
   test('Patroni nodes agree on a primary across a leader change', async (test) => {
+    const own = pythonWith(bed.temporaryDirectory(), [PATRONI], INSTALL_LIMIT_MS)
     const cluster = await bed.startCluster({ test })
     const hosts = cluster.members.map(({ endpoint }) => endpoint).join(',')
-    const nodes = new Child('python3', [SCRIPT, hosts], {
-      env: { PYTHONPATH: packages },
-      stdin: '',
-      holdsStdin: true,
-    })
+    const nodes = new Child(own, [SCRIPT, hosts], { stdin: '', holdsStdin: true })
     bed.track(nodes)
     await nodes.waitForOutput(/waits/)
     await (await cluster.leader()).kill9()

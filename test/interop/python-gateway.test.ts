@@ -1,7 +1,4 @@
-/**
- * Runs common calls with OpenStack's Python client, which uses the JSON API.
- * QUORATE_TEST_PYTHON_SUITE names a python3 that has `pip`.
- */
+/** Runs common calls with OpenStack's Python client, which uses the JSON API. */
 
 import { fileURLToPath } from 'node:url'
 import { testTour } from '../support/clients/client-tour.ts'

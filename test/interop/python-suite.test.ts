@@ -1,7 +1,4 @@
-/**
- * Runs the Python client etcd3's own tests against three members. QUORATE_TEST_PYTHON_SUITE names a
- * python3 that has `pip`. The tests' dependencies are installed next to them.
- */
+/** Runs the Python client etcd3's own tests against three members. */
 
 import { execFileSync } from 'node:child_process'
 import { dirname, join } from 'node:path'

@@ -1,22 +1,19 @@
-/**
- * Runs the Rust client etcd-client's own tests. QUORATE_TEST_CARGO names the cargo that builds
- * them, which takes minutes the first time.
- */
+/** Runs the Rust client etcd-client's own tests. Their first build takes minutes. */
 
 import { cpSync, readFileSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
-import { fileURLToPath } from 'node:url'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { Child } from '../support/processes/child-process.ts'
 import { GrpcClient } from '../support/clients/grpc-client.ts'
-import { findNamed, isMissing, programOf, suiteName } from '../support/programs/programs.ts'
+import { CACHE } from '../support/programs/cache.ts'
+import { findProgram, isMissing, programOf, suiteName } from '../support/programs/programs.ts'
 import { TestBed } from '../support/processes/test-bed.ts'
 
 const CLIENT = 'etcd-client@=0.21.1'
 /** The protobuf compiler that the client's build needs. */
 const PROTOC = 'protoc-bin-vendored@=3.3.0'
-const BUILT = fileURLToPath(new URL('../../node_modules/.cache/etcd-client', import.meta.url))
-const LIMIT_MS = 60 * 60_000
+const BUILT = join(CACHE, 'rust-client')
+const LIMIT_MS = 20 * 60_000
 
 /** Grouped by the server that the tests need. The test that needs a host "node4" is skipped. */
 const RUNS = [
@@ -34,7 +31,7 @@ const RUNS = [
   },
 ] as const
 
-const cargo = findNamed('QUORATE_TEST_CARGO')
+const cargo = findProgram('cargo')
 
 describe.skipIf(isMissing(cargo))(suiteName('the suite of the Rust client', cargo), () => {
   const bed = new TestBed()

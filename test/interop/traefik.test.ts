@@ -9,11 +9,11 @@ import type { AddressInfo } from 'node:net'
 import { afterAll, describe, expect, test } from 'vitest'
 import { Child } from '../support/processes/child-process.ts'
 import { freePort } from '../support/processes/free-port.ts'
-import { findTraefik, isMissing, programOf, suiteName } from '../support/programs/programs.ts'
+import { findProgram, isMissing, programOf, suiteName } from '../support/programs/programs.ts'
 import { TestBed } from '../support/processes/test-bed.ts'
 import { until } from '../support/until.ts'
 
-const traefik = findTraefik()
+const traefik = findProgram('traefik')
 
 describe.skipIf(isMissing(traefik))(suiteName('Traefik', traefik), () => {
   const bed = new TestBed()

@@ -4,7 +4,7 @@ import { existsSync, readFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { expect, test } from 'vitest'
 import { ROOT } from '../docs/pages.ts'
-import { filesOf, tierOf } from '../support/tiers.ts'
+import { filesOf, SMOKE_FILES, tierOf } from '../support/tiers.ts'
 
 const IMPORT = /(?:^(?:import|export) (?!type )[^']*?from |^import |\bimport\()'([^']+)'/gm
 const FORBIDDEN_MODULE = /^(node:)?child_process$|^playwright/
@@ -55,7 +55,13 @@ test.each([
 
 test.each([
   ['test/raft/quorum.test.ts', 'unit'],
-  ['test/cli/commands.process.test.ts', 'process'],
-  ['test/integration/lease.test.ts', 'process'],
+  ['test/cli/commands.process.test.ts', 'slow'],
+  ['test/integration/lease.test.ts', 'slow'],
   ['test/integration/kill.slow.test.ts', 'slow'],
+  ['test/chaos/chaos.test.ts', 'smoke'],
+  ['test/interop/kubernetes-storage.long.test.ts', 'long'],
 ])('%s is in the %s tier', (path, tier) => expect(tierOf(path)).toBe(tier))
+
+test('every file in the list of smoke tests exists', () => {
+  expect(filesOf('smoke').toSorted()).toEqual(SMOKE_FILES.toSorted())
+})

@@ -2,11 +2,10 @@
 
 import { execFileSync } from 'node:child_process'
 import { cpSync, existsSync, mkdirSync, rmSync, writeFileSync } from 'node:fs'
-import { join, resolve } from 'node:path'
+import { join } from 'node:path'
+import { CACHE } from '../support/programs/cache.ts'
 import { goCommand } from '../support/programs/go.ts'
 
-/** Relative to the project's folder, where the proofs run. */
-const CACHE = resolve('node_modules/.cache/prove')
 const GO = { GO111MODULE: 'on', GOFLAGS: '-mod=mod -buildvcs=false' }
 const BUILD_LIMIT_MS = 2 * 60 * 60_000
 
@@ -16,7 +15,7 @@ export function go(folder: string, ...words: string[]): string {
 
 /** Returns a cached folder, which `fill` fills on first use. Put the version in the name. */
 export function cached(name: string, fill: (folder: string) => void): string {
-  const folder = join(CACHE, name)
+  const folder = join(CACHE, 'prove', name)
   const marker = join(folder, '.complete')
   if (existsSync(marker)) return folder
   console.log(`  preparing ${name}; later runs reuse it`)

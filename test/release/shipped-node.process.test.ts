@@ -22,7 +22,10 @@ async function checkout(major: number, micromamba = MICROMAMBA) {
   writeFileSync(join(root, 'micromamba'), micromamba, { mode: 0o755 })
   writeFileSync(join(root, 'run.mjs'), SCRIPT)
   return (variables = {}) => {
-    const options = { env: { PATH: root, ...variables }, encoding: 'utf8' } as const
+    const options = {
+      env: { PATH: root, XDG_CACHE_HOME: root, ...variables },
+      encoding: 'utf8',
+    } as const
     return spawnSync(process.execPath, [join(root, 'run.mjs'), '--flag'], options)
   }
 }
@@ -34,7 +37,7 @@ test('stays on a Node of the shipped release', async () => {
 
 test('fetches the shipped Node once, and runs the script on it unless told not to', async () => {
   const run = await checkout(99)
-  const moved = { status: 7, stdout: expect.stringMatching(/\/node-99\/\S+ --flag\n$/) }
+  const moved = { status: 7, stdout: expect.stringMatching(/\/nodejs-99\/\S+ --flag\n$/) }
   expect(run()).toMatchObject({ ...moved, stderr: expect.stringContaining('nodejs=99') })
   expect(run()).toMatchObject({ ...moved, stderr: expect.not.stringContaining('fetching') })
   expect(run({ QUORATE_TEST_THIS_NODE: '1' }).stdout).toBe('stayed\n')
@@ -44,5 +47,7 @@ test('says that it runs on another Node if the shipped one cannot be fetched', a
   const run = await checkout(99, '#!/bin/sh\necho offline >&2; exit 1')
   const { stdout, stderr } = run()
   expect(stdout).toBe('stayed\n')
-  expect(stderr).toContain(`${process.versions.node}, but releases ship 99: micromamba: offline`)
+  expect(stderr).toContain(
+    `${process.versions.node}, but releases ship 99: micromamba failed: offline`,
+  )
 })

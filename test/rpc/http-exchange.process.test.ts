@@ -112,67 +112,61 @@ describe.each(WIRES)('$protocol with the $engine engine', ({ protocol, engine })
       expect(await status('123456', { 'content-length': '6' })).toBe(413)
     })
 
-    test.runIf(security === 'plain')(
-      'a slow client applies backpressure to the handler, and loses nothing',
-      async () => {
-        let written = 0
-        const isHeldUp = deferred()
-        const target = await serve((_request, _body, response) => {
-          response.start(200, {})
-          const write = (): void => {
-            while (written < LARGE_BYTES) {
-              written += PIECE.length
-              if (!response.write(PIECE)) return isHeldUp.resolve()
-            }
-            response.end()
+    test('a slow client applies backpressure to the handler, and loses nothing', async () => {
+      let written = 0
+      const isHeldUp = deferred()
+      const target = await serve((_request, _body, response) => {
+        response.start(200, {})
+        const write = (): void => {
+          while (written < LARGE_BYTES) {
+            written += PIECE.length
+            if (!response.write(PIECE)) return isHeldUp.resolve()
           }
-          response.onDrain(write)
-          write()
-        })
-        const request = open(protocol, target, { path: '/' })
-        request.body.end()
-        const { stream } = await request.answer
-        await isHeldUp.promise
-        expect(written).toBeLessThan(LARGE_BYTES)
-        let received = 0
-        for await (const chunk of stream) received += (chunk as Buffer).length
-        expect(received).toBe(written)
-        request.destroy()
-      },
-    )
-
-    test.runIf(security === 'plain')(
-      'a slow handler applies backpressure to the client, and loses nothing',
-      async () => {
-        let received = 0
-        const resume = deferred()
-        const target = await serve((_request, body, response) => {
-          body.onMessage((bytes) => {
-            if (received === 0) {
-              body.pause()
-              void resume.promise.then(() => body.resume())
-            }
-            received += bytes.length
-          })
-          body.onEnd(() => {
-            sendReply(response, { status: 200, headers: {}, body: String(received) })
-          })
-        })
-        const request = open(protocol, target, { path: '/' })
-        let sent = 0
-        while (request.body.write(PIECE) || sent === 0) sent += PIECE.length
-        await vi.waitUntil(() => received > 0)
-        expect(received).toBeLessThan(LARGE_BYTES / 2)
-        resume.resolve()
-        for (sent += PIECE.length; sent < LARGE_BYTES; sent += PIECE.length) {
-          if (!request.body.write(PIECE)) await once(request.body, 'drain')
+          response.end()
         }
-        request.body.end()
-        const { stream } = await request.answer
-        expect(String(Buffer.concat((await stream.toArray()) as Buffer[]))).toBe(String(sent))
-        request.destroy()
-      },
-    )
+        response.onDrain(write)
+        write()
+      })
+      const request = open(protocol, target, { path: '/' })
+      request.body.end()
+      const { stream } = await request.answer
+      await isHeldUp.promise
+      expect(written).toBeLessThan(LARGE_BYTES)
+      let received = 0
+      for await (const chunk of stream) received += (chunk as Buffer).length
+      expect(received).toBe(written)
+      request.destroy()
+    })
+
+    test('a slow handler applies backpressure to the client, and loses nothing', async () => {
+      let received = 0
+      const resume = deferred()
+      const target = await serve((_request, body, response) => {
+        body.onMessage((bytes) => {
+          if (received === 0) {
+            body.pause()
+            void resume.promise.then(() => body.resume())
+          }
+          received += bytes.length
+        })
+        body.onEnd(() => {
+          sendReply(response, { status: 200, headers: {}, body: String(received) })
+        })
+      })
+      const request = open(protocol, target, { path: '/' })
+      let sent = 0
+      while (request.body.write(PIECE) || sent === 0) sent += PIECE.length
+      await vi.waitUntil(() => received > 0)
+      expect(received).toBeLessThan(LARGE_BYTES / 2)
+      resume.resolve()
+      for (sent += PIECE.length; sent < LARGE_BYTES; sent += PIECE.length) {
+        if (!request.body.write(PIECE)) await once(request.body, 'drain')
+      }
+      request.body.end()
+      const { stream } = await request.answer
+      expect(String(Buffer.concat((await stream.toArray()) as Buffer[]))).toBe(String(sent))
+      request.destroy()
+    })
 
     test('a handler is notified once when its client leaves', async () => {
       const gone: string[] = []

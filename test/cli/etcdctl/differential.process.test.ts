@@ -1,6 +1,6 @@
 /**
  * `quorate` prints the same bytes as etcdctl 3.7, and succeeds or fails with it. By default it is
- * compared with outputs recorded from etcdctl. If QUORATE_TEST_ETCDCTL names an etcdctl 3.7, with
+ * compared with outputs recorded from etcdctl. If PATH has an etcdctl 3.7, with
  * etcdutl beside it, the comparison also runs live; with QUORATE_TEST_WRITE_FIXTURES=1 that run
  * records the outputs again.
  */
@@ -19,15 +19,15 @@ import {
 import { QUORATE, runScript, type Outcome } from './script-runner.ts'
 import { SCRIPTS } from './scripts.ts'
 
-const etcdctl = onlyCurrent(findEtcdctl(), 'QUORATE_TEST_ETCDCTL')
-const etcd = onlyCurrent(findEtcd(), 'QUORATE_TEST_ETCD')
+const etcdctl = onlyCurrent(findEtcdctl(), 'etcdctl')
+const etcd = onlyCurrent(findEtcd(), 'etcd')
 const scripts = Object.entries(SCRIPTS)
 /** A live run starts a process for each of some hundred calls. */
 const LIVE = { timeout: 300_000 }
 
-function onlyCurrent(found: Found, variable: string): Found {
+function onlyCurrent(found: Found, name: string): Found {
   if (found.ok && found.program.version[1] === 7) return found
-  return { ok: false, reason: `${variable} does not name version 3.7` }
+  return { ok: false, reason: `no ${name} 3.7 in PATH` }
 }
 
 function recordingOf(name: string): string {

@@ -1,6 +1,5 @@
 /** Authentication with real clients: npm's etcd3, Python's aetcd, JSON, and certificates. */
 
-import { execFileSync } from 'node:child_process'
 import { request } from 'node:https'
 import { fileURLToPath } from 'node:url'
 import { Etcd3 } from 'etcd3'
@@ -10,13 +9,9 @@ import { Child } from '../../support/processes/child-process.ts'
 import { Etcdctl } from '../../support/programs/etcdctl.ts'
 import { freePort } from '../../support/processes/free-port.ts'
 import { GrpcClient } from '../../support/clients/grpc-client.ts'
-import {
-  findEtcdctl,
-  isMissing,
-  programOf,
-  suiteName,
-  type Found,
-} from '../../support/programs/programs.ts'
+import { findEtcdctl, isMissing, programOf, suiteName } from '../../support/programs/programs.ts'
+import { findPython, pythonWith } from '../../support/programs/python.ts'
+import { PATIENCE_MS } from '../../support/patience.ts'
 import { TestBed, type RunningServer } from '../../support/processes/test-bed.ts'
 
 const etcdctl = findEtcdctl()
@@ -119,8 +114,9 @@ describe('a server with users', () => {
     async () => {
       const [host = '', port = ''] = server.endpoint.split(':')
       const script = fileURLToPath(new URL('../../interop/python/auth.py', import.meta.url))
+      const own = pythonWith(bed.temporaryDirectory(), ['aetcd'], 2 * PATIENCE_MS)
       const streams = { stdin: '', holdsStdin: true }
-      const child = bed.track(new Child(programOf(python).path, [script, host, port], streams))
+      const child = bed.track(new Child(own, [script, host, port], streams))
       await child.waitForOutput(/^ann: red$/m)
       await invalidateAnnsTokens()
       child.write('\n')
@@ -196,21 +192,3 @@ describe.skipIf(isMissing(etcdctl))(suiteName('the name in a certificate', etcdc
     })
   }
 })
-
-/** Finds a Python that has aetcd (`pip install aetcd`). */
-function findPython(): Found {
-  const path = process.env['QUORATE_TEST_PYTHON'] ?? 'python3'
-  try {
-    const code = 'import aetcd, sys; print(*sys.version_info[:3])'
-    const [major = 0, minor = 0, patch = 0] = execFileSync(path, ['-c', code], {
-      encoding: 'utf8',
-      stdio: ['ignore', 'pipe', 'ignore'],
-    })
-      .split(' ')
-      .map(Number)
-    const version = [major, minor, patch] as const
-    return { ok: true, program: { path, version, versionText: version.join('.') } }
-  } catch {
-    return { ok: false, reason: `${path} has no aetcd and QUORATE_TEST_PYTHON is not set` }
-  }
-}

@@ -1,26 +1,20 @@
-/**
- * Runs the server under other versions of Node. QUORATE_TEST_NODES lists their paths, separated by
- * ":".
- */
+/** Runs the server under the other versions of Node that the README allows. */
 
-import { delimiter } from 'node:path'
 import { afterAll, describe, expect, test } from 'vitest'
 import { GrpcClient } from '../../support/clients/grpc-client.ts'
-import { isMissing, suiteName, type Found } from '../../support/programs/programs.ts'
+import { findProgram, isMissing, programOf, suiteName } from '../../support/programs/programs.ts'
 import { TestBed } from '../../support/processes/test-bed.ts'
 
-const nodes = (process.env['QUORATE_TEST_NODES'] ?? '').split(delimiter).filter((it) => it !== '')
-const found: Found =
-  nodes.length === 0
-    ? { ok: false, reason: 'QUORATE_TEST_NODES is not set' }
-    : { ok: true, program: { path: '', version: [0, 0, 0], versionText: '' } }
 const key = Buffer.from('key')
 
-describe.skipIf(isMissing(found))(suiteName('other versions of Node', found), () => {
+describe.for(['node-oldest', 'node-22', 'node-newest'])('%s', (name) => {
+  const found = findProgram(name)
   const bed = new TestBed()
   afterAll(() => bed.cleanUp())
 
-  test.each(nodes)('%s stores and reports writes, and prints no warnings', async (node) => {
+  const title = suiteName('stores and reports writes, and prints no warnings', found)
+  test.skipIf(isMissing(found))(title, async () => {
+    const node = programOf(found).path
     const dataDirectory = bed.temporaryDirectory()
     const first = await bed.startQuorate({ node, dataDirectory })
     const writer = new GrpcClient(first.endpoint)

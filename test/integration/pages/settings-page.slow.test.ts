@@ -6,14 +6,14 @@ import { join } from 'node:path'
 import { afterAll, describe, test } from 'vitest'
 import { ROOT } from '../../docs/pages.ts'
 import { buildPrograms, fetchLibrary, NEWEST_CLIENT } from '../../interop/go-modules.ts'
-import { findGoModules } from '../../support/programs/go.ts'
-import { findNamed, isMissing, programOf, suiteName } from '../../support/programs/programs.ts'
+import { findGo } from '../../support/programs/go.ts'
+import { findProgram, isMissing, programOf, suiteName } from '../../support/programs/programs.ts'
 import { findPython, pythonWith } from '../../support/programs/python.ts'
 import { TestBed } from '../../support/processes/test-bed.ts'
 import { followSettingsPage } from './settings-page.ts'
 
 const LIMIT_MS = 15 * 60_000
-const [go, maven, python] = [findGoModules(), findNamed('QUORATE_TEST_MAVEN'), findPython()]
+const [go, maven, python] = [findGo(), findProgram('mvn'), findPython()]
 const bed = new TestBed()
 afterAll(() => bed.cleanUp())
 

@@ -18,7 +18,7 @@ import {
   kubernetesSources,
   MODULE,
   VERSION,
-} from '../../interop/kubernetes/programs.ts'
+} from '../../interop/kubernetes/sources.ts'
 import { findGo } from '../../support/programs/go.ts'
 import { serverCommand, type Found } from '../../support/programs/programs.ts'
 import { cached, go } from '../downloads.ts'

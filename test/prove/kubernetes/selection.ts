@@ -2,7 +2,7 @@
 
 import { readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { kubernetesSources } from '../../interop/kubernetes/programs.ts'
+import { kubernetesSources } from '../../interop/kubernetes/sources.ts'
 
 /** Packages below Kubernetes' `test/integration`, with the tests that depend most on the store. */
 const DEFAULT_TESTS: Readonly<Record<string, readonly string[]>> = {

@@ -5,7 +5,7 @@ import { cpSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join, resolve } from 'node:path'
 import { Child } from '../../support/processes/child-process.ts'
 import { findGo } from '../../support/programs/go.ts'
-import { findJava, findMaven, programOf, type Found } from '../../support/programs/programs.ts'
+import { findProgram, programOf, type Found } from '../../support/programs/programs.ts'
 import { cached, copyModule } from '../downloads.ts'
 
 const RAFT_RELEASE = 'v3.7.0'
@@ -43,7 +43,7 @@ export interface TlcRun {
 }
 
 export function tlcNeeds(): Found[] {
-  return [findGo(), findJava(), findMaven()]
+  return [findGo(), findProgram('java'), findProgram('mvn')]
 }
 
 /** Returns TLC's output. */
@@ -61,7 +61,7 @@ export async function runTlc({
   const tlc = ['-cp', join(tools, `tlatools-${TOOLS_RELEASE}.jar`), 'tlc2.TLC']
   const flags = ['-checkpoint', '0', '-fpmem', '0.1', '-metadir', 'states', module]
   const options = [...JAVA_OPTIONS, ...(isShort ? ['-XX:TieredStopAtLevel=1'] : [])]
-  const child = new Child(programOf(findJava()).path, [...options, ...tlc, ...flags], {
+  const child = new Child(programOf(findProgram('java')).path, [...options, ...tlc, ...flags], {
     cwd: folder,
   })
   try {
@@ -83,7 +83,7 @@ function downloads(): string {
     copyModule(`go.etcd.io/raft/v3@${RAFT_RELEASE}`, join(folder, 'raft'))
     const artifact = `-Dartifact=de.hhu.stups:tlatools:${TOOLS_RELEASE}`
     const words = ['-q', '-B', 'dependency:copy', artifact, `-DoutputDirectory=${folder}`]
-    execFileSync(programOf(findMaven()).path, words, {
+    execFileSync(programOf(findProgram('mvn')).path, words, {
       cwd: folder,
       stdio: 'pipe',
       timeout: LIMIT_MS,

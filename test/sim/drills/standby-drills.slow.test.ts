@@ -2,7 +2,7 @@
 
 import { expect, test } from 'vitest'
 import type { StandbyPorts } from '../../../src/standby/ports.ts'
-import { IS_THOROUGH, TEST_FACTOR } from '../../support/test-factor.ts'
+import { TEST_FACTOR } from '../../support/test-factor.ts'
 import { runStandbyDrill, type Fault } from './standby-drill.ts'
 import type { Law } from './standby-laws.ts'
 
@@ -105,13 +105,10 @@ const FAULTS: [name: string, fault: Fault, laws: Law[]][] = [
   ],
 ]
 
-test.each(IS_THOROUGH ? FAULTS : FAULTS.slice(0, 2))(
-  'a drill fails if %s',
-  async (_name, fault, laws) => {
-    for (let seed = 1; seed <= TRIES_MAX; seed++) {
-      const { violation } = await runStandbyDrill(seed, fault)
-      if (violation !== undefined && laws.includes(violation.law)) return
-    }
-    expect.unreachable(`${TRIES_MAX} drills did not find the fault`)
-  },
-)
+test.each(FAULTS)('a drill fails if %s', async (_name, fault, laws) => {
+  for (let seed = 1; seed <= TRIES_MAX; seed++) {
+    const { violation } = await runStandbyDrill(seed, fault)
+    if (violation !== undefined && laws.includes(violation.law)) return
+  }
+  expect.unreachable(`${TRIES_MAX} drills did not find the fault`)
+})

@@ -19,7 +19,7 @@ import {
 } from '../../support/programs/programs.ts'
 import { builtRelease, findRelease } from '../../support/programs/releases.ts'
 import { TestBed, type RunningServer } from '../../support/processes/test-bed.ts'
-import { IS_THOROUGH, TEST_FACTOR } from '../../support/test-factor.ts'
+import { TEST_FACTOR } from '../../support/test-factor.ts'
 import { TEST_SEED } from '../../support/test-seed.ts'
 import { AS_NOBODY, Machine, restoreWithEtcd, run, type Site } from './machine.ts'
 import { Operator, steps, type Restore } from './steps.ts'
@@ -74,12 +74,9 @@ const LAYOUTS: Readonly<Record<string, Layout>> = {
 }
 
 const WAL_DIRS = ['no', 'an inside', 'an outside']
-const CASES = Object.keys(LAYOUTS)
-  .flatMap((layout) => WAL_DIRS.map((walDir) => ({ layout, walDir })))
-  .filter(
-    ({ layout, walDir }) =>
-      IS_THOROUGH || (layout === 'of the last release' && walDir === 'an inside'),
-  )
+const CASES = Object.keys(LAYOUTS).flatMap((layout) =>
+  WAL_DIRS.map((walDir) => ({ layout, walDir })),
+)
 
 describe.skipIf(isMissing(etcd, etcdctl, release))(
   suiteName('a data directory in the hands of an operator', etcd, etcdctl, release),

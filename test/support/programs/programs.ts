@@ -1,6 +1,6 @@
 /**
- * Finds the real etcd and etcdctl that integration tests compare with. They are optional: a skipped
- * test has the reason in its name.
+ * Finds the programs that tests run, in PATH. A test that lacks one is skipped, with the reason in
+ * its name, and that fails CI. scripts/programs/list.mjs says where each program comes from.
  */
 
 import { execFileSync } from 'node:child_process'
@@ -21,40 +21,16 @@ export type Found = { ok: true; program: Program } | { ok: false; reason: string
 export type Need = { ok: true } | { ok: false; reason: string }
 
 export function findEtcd(): Found {
-  return find('etcd', 'QUORATE_TEST_ETCD', ['--version'], /etcd Version: (\d+)\.(\d+)\.(\d+)/)
+  return findWithVersion('etcd', '--version')
 }
 
 export function findEtcdctl(): Found {
-  return find(
-    'etcdctl',
-    'QUORATE_TEST_ETCDCTL',
-    ['version'],
-    /etcdctl version: (\d+)\.(\d+)\.(\d+)/,
-  )
+  return findWithVersion('etcdctl', 'version')
 }
 
 /** The browser for the console's tests. */
 export function findChromium(): Found {
-  const pattern = /^\S+ (\d+)\.(\d+)\.(\d+)/
-  return find('chromium', 'QUORATE_TEST_CHROMIUM', ['--version'], pattern)
-}
-
-export function findTraefik(): Found {
-  const pattern = /Version: +(\d+)\.(\d+)\.(\d+)/
-  return find('traefik', 'QUORATE_TEST_TRAEFIK', ['version'], pattern)
-}
-
-/** SeaweedFS, the S3 server for the tests of backups. */
-export function findWeed(): Found {
-  return find('weed', 'QUORATE_TEST_WEED', ['version'], /^version \S+ (\d+)\.(\d+)()/)
-}
-
-export function findJava(): Found {
-  return find('java', 'QUORATE_TEST_JAVA', ['--version'], /^\S+ (\d+)\.?(\d*)\.?(\d*)/)
-}
-
-export function findMaven(): Found {
-  return find('mvn', 'QUORATE_TEST_MAVEN', ['--version'], /Apache Maven (\d+)\.(\d+)\.(\d+)/)
+  return findProgram('chromium')
 }
 
 /** Finds a program in PATH, and accepts any version. */
@@ -71,21 +47,10 @@ export function need(isMet: boolean, reason: string): Need {
 
 export const AS_ROOT = need(process.getuid?.() === 0, 'needs root')
 
-/** Finds a program only through this variable, and accepts any version. */
-export function findNamed(variable: string): Found {
-  const path = process.env[variable] ?? ''
-  if (path === '') return { ok: false, reason: `${variable} is not set` }
-  return { ok: true, program: { path, version: [0, 0, 0], versionText: '' } }
-}
-
-/**
- * Returns the name of a suite that needs `found`, with the reason if it is skipped. Also prints the
- * reason, so that it shows in runs that list no test names.
- */
+/** Returns the name of a suite or test, with the reason if it is skipped. */
 export function suiteName(name: string, ...needs: readonly Need[]): string {
   const reasons = needs.flatMap((found) => (found.ok ? [] : [found.reason]))
   if (reasons.length === 0) return name
-  console.warn(`skipped: ${name}: ${reasons.join('; ')}`)
   return `${name} (skipped: ${reasons.join('; ')})`
 }
 
@@ -116,18 +81,16 @@ export function serverCommand(): readonly [program: string, ...args: string[]] {
   return [process.execPath, entry, ...flags]
 }
 
-function find(name: string, variable: string, versionArgs: string[], pattern: RegExp): Found {
-  const named = process.env[variable]
-  const path = named !== undefined && named !== '' ? named : findInPath(name)
-  if (path === undefined) {
-    return { ok: false, reason: `no ${name} in PATH and ${variable} is not set` }
-  }
+function findWithVersion(name: string, versionArg: string): Found {
+  const found = findProgram(name)
+  if (!found.ok) return found
+  const { path } = found.program
   try {
-    const text = execFileSync(path, versionArgs, {
+    const text = execFileSync(path, [versionArg], {
       encoding: 'utf8',
       env: cleanEnvironment(),
     })
-    const match = pattern.exec(text)
+    const match = /version: (\d+)\.(\d+)\.(\d+)/i.exec(text)
     if (match === null) return { ok: false, reason: `${path} does not tell its version` }
     const version = [Number(match[1]), Number(match[2]), Number(match[3])] as const
     return { ok: true, program: { path, version, versionText: version.join('.') } }

@@ -2,11 +2,11 @@
 
 import { execFileSync } from 'node:child_process'
 import { join } from 'node:path'
-import { findNamed, programOf, type Found } from './programs.ts'
+import { findProgram, programOf, type Found } from './programs.ts'
 
 /** A python3 that has `pip`. */
 export function findPython(): Found {
-  return findNamed('QUORATE_TEST_PYTHON_SUITE')
+  return findProgram('python3')
 }
 
 /** Creates a Python environment with these packages in `folder`, and returns its path. */

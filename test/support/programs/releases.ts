@@ -4,6 +4,7 @@ import { execFileSync, spawnSync } from 'node:child_process'
 import { mkdirSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { fileURLToPath } from 'node:url'
+import { CACHE } from './cache.ts'
 import type { Found } from './programs.ts'
 
 export const RELEASES = {
@@ -11,11 +12,12 @@ export const RELEASES = {
   '0.4.0': { version: [0, 4, 0], commit: 'cedd3749d21fe9ad8ccb33b2a59edc775a20c488' },
   '0.5.0': { version: [0, 5, 0], commit: '52962a743e10299b41ff1bfca049d146b651cc9e' },
   '0.6.0': { version: [0, 6, 0], commit: 'eee99192e07719708974000b87cc942c948f6b9b' },
+  '0.7.0': { version: [0, 7, 0], commit: '81803e634248c1d5dcc9c9dbda93f2a95ac03b3c' },
 } as const
 
 export type ReleaseName = keyof typeof RELEASES
 
-export const LAST_RELEASE: ReleaseName = '0.6.0'
+export const LAST_RELEASE: ReleaseName = '0.7.0'
 
 const ROOT = fileURLToPath(new URL('../../..', import.meta.url))
 const BUILD_TIMEOUT_MS = 600_000
@@ -40,7 +42,6 @@ export function builtRelease(name = LAST_RELEASE): string {
   return folder
 }
 
-/** Outside node_modules, where the release's bundler would take its own sources for a package. */
 function folderOf(commit: string): string {
-  return join(ROOT, 'dist-bench', `release-${commit.slice(0, 8)}`)
+  return join(CACHE, `release-${commit.slice(0, 8)}`)
 }

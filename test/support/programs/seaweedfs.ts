@@ -7,10 +7,10 @@ import { CreateBucketCommand, PutObjectCommand, S3Client } from '@aws-sdk/client
 import { vi } from 'vitest'
 import { Child } from '../processes/child-process.ts'
 import { freePort } from '../processes/free-port.ts'
-import { findWeed, programOf } from './programs.ts'
+import { findProgram, programOf } from './programs.ts'
 import { until } from '../until.ts'
 
-export const WEED = findWeed()
+export const WEED = findProgram('weed')
 export const BUCKET = 'backups'
 export const KEYS = { accessKeyId: 'test-key', secretAccessKey: 'test-secret' }
 

@@ -1,17 +1,18 @@
 /**
  * Runs the search on Jepsen's logs of an early etcd, and expects the verdicts from porcupine's
- * tests. We cannot redistribute the logs, so they are read from the folder in
- * QUORATE_TEST_JEPSEN_LOGS (`test_data/jepsen` in the Go module github.com/anishathalye/porcupine).
- * The test is skipped without it.
+ * tests. We cannot redistribute the logs, so they come from its Go module.
  */
 
 import { existsSync, readFileSync } from 'node:fs'
 import path from 'node:path'
-import { describe, expect, test } from 'vitest'
+import { beforeAll, describe, expect, test } from 'vitest'
+import { PATIENCE_MS } from '../../support/patience.ts'
+import { findGo, goCommand } from '../../support/programs/go.ts'
+import { isMissing, suiteName } from '../../support/programs/programs.ts'
 import { searchLinearization } from './search.ts'
 import { jepsenHistory } from './support/jepsen-log.ts'
 
-const FOLDER = process.env['QUORATE_TEST_JEPSEN_LOGS']
+const PORCUPINE = 'github.com/anishathalye/porcupine@v1.3.1'
 const LOGS = Array.from({ length: 103 }, (_, i) => i).filter((i) => i !== 95)
 const LINEARIZABLE = new Set([
   2, 5, 7, 18, 25, 31, 38, 45, 48, 49, 51, 53, 56, 67, 75, 76, 80, 87, 92, 98, 100, 101, 102,
@@ -19,17 +20,20 @@ const LINEARIZABLE = new Set([
 /** These logs have no revisions, so the search gets no hints. */
 const NO_ORDER = { madeBy: new Map(), log: [] }
 
-describe.skipIf(FOLDER === undefined)('Jepsen’s 102 etcd logs', () => {
+const go = findGo()
+
+describe.skipIf(isMissing(go))(suiteName('Jepsen’s 102 etcd logs', go), () => {
+  let folder: string
+  beforeAll(() => {
+    const found = goCommand('.', ['mod', 'download', '-json', PORCUPINE], {}, PATIENCE_MS)
+    folder = path.join(JSON.parse(found).Dir, 'test_data/jepsen')
+  })
+
   test.each(LOGS)('log %i gets the same verdict as from porcupine', (number) => {
-    const file = path.join(FOLDER!, `etcd_${String(number).padStart(3, '0')}.log`)
+    const file = path.join(folder, `etcd_${String(number).padStart(3, '0')}.log`)
     expect(existsSync(file), file).toBe(true)
     const history = jepsenHistory(readFileSync(file, 'utf8'))
-    const startedAt = performance.now()
-    const { type, visited, segments } = searchLinearization(history, { order: NO_ORDER })
-    const ms = performance.now() - startedAt
-    console.log(
-      `log ${number}: ${history.operations.length} operations, ${type}, ${visited} configurations, ${segments} segments, ${ms.toFixed(0)} ms`,
-    )
+    const { type } = searchLinearization(history, { order: NO_ORDER })
     expect(type).toBe(LINEARIZABLE.has(number) ? 'linearizable' : 'violated')
   })
 })

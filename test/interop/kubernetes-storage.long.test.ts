@@ -1,7 +1,7 @@
 /**
  * Runs Kubernetes' own storage tests against this server. They come with the module
  * k8s.io/apiserver, which the go command downloads, and we replace the one file that starts an
- * etcd. The build takes minutes, so enable it with QUORATE_TEST_KUBERNETES=1.
+ * etcd.
  */
 
 import { chmodSync, copyFileSync, cpSync, readdirSync } from 'node:fs'
@@ -9,10 +9,10 @@ import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { afterAll, describe, expect, test } from 'vitest'
 import { Child } from '../support/processes/child-process.ts'
-import { goCommand } from '../support/programs/go.ts'
+import { findGo, goCommand } from '../support/programs/go.ts'
 import { isMissing, serverCommand, suiteName } from '../support/programs/programs.ts'
 import { TestBed } from '../support/processes/test-bed.ts'
-import { askedForKubernetes, VERSION } from './kubernetes/programs.ts'
+import { VERSION } from './kubernetes/sources.ts'
 
 const MODULE = 'k8s.io/apiserver'
 const STORAGE = 'pkg/storage/etcd3'
@@ -20,9 +20,9 @@ const LIMIT_MS = 40 * 60_000
 /** Fewer passes mean that some tests did not run. */
 const PASSED_MIN = 400
 
-const asked = askedForKubernetes()
+const go = findGo()
 
-describe.skipIf(isMissing(asked))(suiteName('Kubernetes storage', asked), () => {
+describe.skipIf(isMissing(go))(suiteName('Kubernetes storage', go), () => {
   const bed = new TestBed()
   afterAll(() => bed.cleanUp())
 

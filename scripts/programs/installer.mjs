@@ -1,0 +1,104 @@
+/** Installs the packages of list.mjs. Every function throws if an installation fails. */
+
+import { spawnSync } from 'node:child_process'
+import { existsSync, mkdirSync, readdirSync, renameSync, rmSync, symlinkSync } from 'node:fs'
+import { join } from 'node:path'
+import { say } from '../setup.mjs'
+import { PACKAGES } from './list.mjs'
+import { folderOf, inPath, linksOf, prepend } from './search-path.mjs'
+
+const TIME_LIMIT_MS = 15 * 60_000
+const SHOWN_LINES = 10
+const APT_OPTIONS = ['-qq', '-o', 'DPkg::Lock::Timeout=600']
+const IS_ROOT = process.getuid?.() === 0
+/** Each one puts a package's programs into `bin` in a new folder. */
+const INSTALLERS = { conda: installFromConda, 'debian-unpacked': unpackFromDebian, go: buildWithGo }
+
+/** Installs the packages that are missing, and puts their programs first in PATH. */
+export function installPackages(packages = PACKAGES) {
+  const wanted = packages.filter((entry) => entry.isPinned || !isInPath(entry))
+  installFromDebian(wanted.filter(({ from }) => from === 'debian').map(({ name }) => name))
+  for (const entry of wanted.filter(({ from }) => from !== 'debian')) {
+    if (!existsSync(linksOf(entry))) installInCache(entry)
+    prepend(entry)
+  }
+}
+
+function isInPath({ programs, suffix = '' }) {
+  return programs.length > 0 && programs.every((name) => inPath(name + suffix))
+}
+
+/** Only reports the missing packages if it has no way to install them. Their tests are then skipped. */
+function installFromDebian(names) {
+  const missing = names.filter((name) => !isDebianPackageInstalled(name))
+  if (missing.length === 0) return
+  if (!IS_ROOT || !inPath('apt-get')) {
+    return say(`left out, because they need root and apt-get: ${missing.join(' ')}`)
+  }
+  say(`installing Debian's ${missing.join(', ')}`)
+  run('apt-get', [...APT_OPTIONS, 'update'])
+  run('apt-get', [...APT_OPTIONS, 'install', '--no-install-recommends', ...missing])
+}
+
+function isDebianPackageInstalled(name) {
+  const query = ['--show', '--showformat=${db:Status-Status}', name]
+  return spawnSync('dpkg-query', query, { encoding: 'utf8' }).stdout === 'installed'
+}
+
+function installInCache(entry) {
+  const folder = folderOf(entry)
+  rmSync(folder, { recursive: true, force: true })
+  INSTALLERS[entry.from](folder, entry)
+
+  const links = `${linksOf(entry)}.partial`
+  mkdirSync(links)
+  for (const name of entry.programs) {
+    const program = join(folder, 'bin', name)
+    if (!existsSync(program)) throw new Error(`${entry.name} has no program ${name}`)
+    symlinkSync(program, join(links, name + (entry.suffix ?? '')))
+  }
+  renameSync(links, linksOf(entry))
+}
+
+export function installFromConda(folder, { name, flags = [] }) {
+  if (!inPath('micromamba')) throw new Error(`${name} comes from conda-forge: install micromamba`)
+  say(`installing conda-forge's ${name}`)
+  const options = ['--yes', '--quiet', '--override-channels', '--channel=conda-forge', ...flags]
+  run('micromamba', ['create', '--prefix', folder, ...options, name])
+}
+
+/** Newer distributions have a package for each program, so it takes all that have such a name. */
+function unpackFromDebian(folder, { name, programs }) {
+  if (!inPath('apt-get')) throw new Error(`there is no apt-get: put ${programs.join(', ')} in PATH`)
+  say(`unpacking Debian's ${name}`)
+  mkdirSync(folder, { recursive: true })
+  if (IS_ROOT) run('apt-get', [...APT_OPTIONS, 'update'])
+  run('apt-get', [...APT_OPTIONS, 'download', `^(${programs.join('|')})$`], folder)
+  for (const file of readdirSync(folder)) run('dpkg-deb', ['--extract', file, 'files'], folder)
+  symlinkSync('files/usr/bin', join(folder, 'bin'))
+}
+
+/** `go install` refuses etcd's modules, because they have `replace` directives. */
+function buildWithGo(folder, { name, programs, sources }) {
+  say(`building ${name}`)
+  mkdirSync(folder, { recursive: true })
+  run('go', ['mod', 'init', 'programs'], folder)
+  run('go', ['get', ...sources], folder)
+  for (const [index, program] of programs.entries()) {
+    const [path] = sources[index].split('@')
+    run('go', ['build', '-mod=mod', '-buildvcs=false', '-o', join('bin', program), path], folder)
+  }
+}
+
+function run(command, args, cwd) {
+  const { status, error, stderr } = spawnSync(command, args, {
+    cwd,
+    timeout: TIME_LIMIT_MS,
+    encoding: 'utf8',
+    stdio: ['ignore', 'ignore', 'pipe'],
+    env: { ...process.env, DEBIAN_FRONTEND: 'noninteractive' },
+  })
+  if (status === 0) return
+  const reason = error?.message ?? stderr.trim().split('\n').slice(-SHOWN_LINES).join('\n')
+  throw new Error(`${command} failed: ${reason}`)
+}

@@ -1,0 +1,68 @@
+/**
+ * Every program that the tests need besides Node. `npm run test:install` installs them. Client
+ * libraries are not listed: their tests fetch them with go, mvn, pip or cargo, as users do.
+ *
+ * - `programs`: the names that a package puts in PATH. It is not installed if they are there already.
+ * - `isPinned`: the tests need this version, so it is installed even if PATH has another.
+ * - `suffix`: is appended to the names, so that several versions can be in PATH.
+ */
+
+const ETCD_VERSION = 'v3.7.4'
+
+export const PACKAGES = [
+  // These are installed system-wide, which needs root. None of them starts a service.
+  { from: 'debian', name: 'bsdutils', programs: ['script'] },
+  { from: 'debian', name: 'chromium', programs: ['chromium'] },
+  { from: 'debian', name: 'curl', programs: ['curl'] },
+  { from: 'debian', name: 'default-jdk-headless', programs: ['javac'] },
+  { from: 'debian', name: 'e2fsprogs', programs: ['mkfs.ext4'] },
+  { from: 'debian', name: 'fish', programs: ['fish'] },
+  { from: 'debian', name: 'build-essential', programs: ['cc'] },
+  { from: 'debian', name: 'groff-base', programs: ['groff'] },
+  { from: 'debian', name: 'iproute2', programs: ['ip'] },
+  { from: 'debian', name: 'maven', programs: ['mvn'] },
+  { from: 'debian', name: 'openssl', programs: ['openssl'] },
+  { from: 'debian', name: 'python3-venv', programs: [] },
+  { from: 'debian', name: 'systemd', programs: ['systemd-analyze'] },
+  { from: 'debian', name: 'tzdata', programs: [] },
+  { from: 'debian', name: 'zsh', programs: ['zsh'] },
+
+  // Installing it would start a service, and conda-forge's package lacks promtool.
+  { from: 'debian-unpacked', name: 'prometheus', programs: ['prometheus', 'promtool'] },
+
+  { from: 'conda', name: 'actionlint', programs: ['actionlint'] },
+  { from: 'conda', name: 'coredns', programs: ['coredns'] },
+  { from: 'conda', name: 'docker-compose', programs: ['docker-compose'] },
+  { from: 'conda', name: 'go-nocgo', programs: ['go'] },
+  { from: 'conda', name: 'kubernetes-client', programs: ['kubectl'] },
+  { from: 'conda', name: 'kubernetes-helm', programs: ['helm'] },
+  {
+    from: 'conda',
+    name: 'kubernetes-server',
+    programs: ['kube-apiserver', 'kube-controller-manager', 'kube-scheduler'],
+  },
+  { from: 'conda', name: 'nodejs=20.19', programs: ['node'], suffix: '-oldest' },
+  { from: 'conda', name: 'nodejs=22', programs: ['node'], suffix: '-22' },
+  { from: 'conda', name: 'nodejs', programs: ['node'], suffix: '-newest' },
+  { from: 'conda', name: 'rust', programs: ['cargo', 'rustc'] },
+  { from: 'conda', name: 'seaweedfs>=4.18', programs: ['weed'], isPinned: true },
+  { from: 'conda', name: 'traefik=3', programs: ['traefik'], isPinned: true },
+
+  // Debian and conda-forge have only etcd 3.4. Each program is built from the source at its index.
+  {
+    from: 'go',
+    name: `etcd ${ETCD_VERSION}`,
+    programs: ['etcd', 'etcdctl', 'etcdutl'],
+    sources: ['server', 'etcdctl', 'etcdutl'].map(
+      (module) => `go.etcd.io/etcd/${module}/v3@${ETCD_VERSION}`,
+    ),
+    isPinned: true,
+  },
+  {
+    from: 'go',
+    name: 'h2spec v2.2.1',
+    programs: ['h2spec'],
+    sources: ['github.com/summerwind/h2spec/cmd/h2spec@v2.2.1+incompatible'],
+    isPinned: true,
+  },
+]
