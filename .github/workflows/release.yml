@@ -9,10 +9,31 @@ permissions:
   contents: read
 
 jobs:
+  package:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 5
+    steps:
+      - uses: actions/checkout@v4
+        with:
+          persist-credentials: false
+      - name: Check that the package can be published under this tag
+        run: |
+          version=$(node -p 'require("./package.json").version')
+          if [ "$GITHUB_REF_NAME" != "v$version" ]; then
+            echo "::error::the tag is $GITHUB_REF_NAME, but package.json has version $version"
+            exit 1
+          fi
+          if [ "$(node -p 'Boolean(require("./package.json").private)')" = true ]; then
+            echo '::error::the package is still private: see docs/development/releasing.md'
+            exit 1
+          fi
+
   check:
+    needs: package
     uses: ./.github/workflows/ci.yml
 
   build:
+    needs: package
     strategy:
       matrix:
         runner: [ubuntu-24.04, ubuntu-24.04-arm]
@@ -26,8 +47,6 @@ jobs:
         with:
           node-version: '24'
           check-latest: true
-      - name: Check that the tag names the package's version
-        run: test "$GITHUB_REF_NAME" = "v$(node -p 'require("./package.json").version')"
       - run: npm run release
       - uses: actions/upload-artifact@v4
         with:
