@@ -23,6 +23,7 @@ export const PACKAGES = [
   { from: 'debian', name: 'maven', programs: ['mvn'] },
   { from: 'debian', name: 'openssl', programs: ['openssl'] },
   { from: 'debian', name: 'python3-venv', programs: [] },
+  { from: 'debian', name: 'strace', programs: ['strace'] },
   { from: 'debian', name: 'systemd', programs: ['systemd-analyze'] },
   { from: 'debian', name: 'tzdata', programs: [] },
   { from: 'debian', name: 'zsh', programs: ['zsh'] },

@@ -266,7 +266,7 @@ test('the help and the manual page list every command', async () => {
 test.skipIf(!hasScript)(
   '--help fits all commands on a terminal, and lists the flags in a pipe',
   () => {
-    const help = `${QUORATE.join(' ')} --help`
+    const help = [...QUORATE, '--help'].map((word) => `"${word}"`).join(' ')
     const onTerminal = (line: string) =>
       String(spawnSync('script', ['-qec', line, '/dev/null']).stdout)
     const screen = onTerminal(help)

@@ -3,17 +3,14 @@
  * own library, must see every change, even while the cluster loses its leader.
  */
 
-import { cpSync } from 'node:fs'
-import { join } from 'node:path'
-import { fileURLToPath } from 'node:url'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { Child } from '../support/processes/child-process.ts'
-import { findGo, goCommand } from '../support/programs/go.ts'
+import { findGo } from '../support/programs/go.ts'
 import { isMissing, suiteName } from '../support/programs/programs.ts'
 import { TestBed } from '../support/processes/test-bed.ts'
 import { until } from '../support/until.ts'
+import { buildProgram } from './go-modules.ts'
 
-const SOURCES = fileURLToPath(new URL('./confd', import.meta.url))
 const LIBRARY = 'go.etcd.io/etcd/client/v3@v3.5.33'
 const KEY = '/web/port'
 const BUILD_TIMEOUT_MS = 600_000
@@ -25,17 +22,7 @@ describe.skipIf(isMissing(go))(suiteName("confd's calls", go), () => {
   let program: string
 
   beforeAll(() => {
-    const folder = bed.temporaryDirectory()
-    cpSync(SOURCES, folder, { recursive: true })
-    const environment = { GO111MODULE: 'on', GOFLAGS: '-mod=mod' }
-    for (const words of [
-      ['mod', 'init', 'confd'],
-      ['get', LIBRARY],
-      ['build', '-o', 'confd'],
-    ]) {
-      goCommand(folder, words, environment, BUILD_TIMEOUT_MS)
-    }
-    program = join(folder, 'confd')
+    program = buildProgram('confd', LIBRARY, bed.temporaryDirectory(), BUILD_TIMEOUT_MS)
   }, BUILD_TIMEOUT_MS)
   afterAll(() => bed.cleanUp())
 

@@ -14,11 +14,16 @@ import { DnsFrames, framed } from '../../src/discovery/dns/dns-frames.ts'
 import { Child } from '../support/processes/child-process.ts'
 import { freePort } from '../support/processes/free-port.ts'
 import { GrpcClient } from '../support/clients/grpc-client.ts'
-import { findProgram, isMissing, programOf, suiteName } from '../support/programs/programs.ts'
+import { findGo } from '../support/programs/go.ts'
+import { isMissing, suiteName } from '../support/programs/programs.ts'
 import { TestBed } from '../support/processes/test-bed.ts'
 import { until } from '../support/until.ts'
+import { buildProgram } from './go-modules.ts'
 
-const coredns = findProgram('coredns')
+/** conda-forge has only 1.8, which answers NXDOMAIN for a name that only lacks the type. */
+const COREDNS = 'github.com/coredns/coredns@v1.14.7'
+const BUILD_LIMIT_MS = 15 * 60_000
+const go = findGo()
 
 const ZONE = 'skydns.local'
 const label = fc.constantFrom('a', 'b', 'c')
@@ -44,12 +49,13 @@ const entry = fc
 const entries = fc.array(fc.tuple(labels, entry), { minLength: 1, maxLength: 6 })
 const TYPES: readonly RecordType[] = ['A', 'AAAA', 'SRV', 'TXT', 'CNAME', 'MX', 'PTR']
 
-describe.skipIf(isMissing(coredns))(suiteName('CoreDNS’s etcd plugin', coredns), () => {
+describe.skipIf(isMissing(go))(suiteName('CoreDNS’s etcd plugin', go), () => {
   const bed = new TestBed()
   let client: GrpcClient
   let ports: readonly number[]
 
   beforeAll(async () => {
+    const program = buildProgram('coredns', COREDNS, bed.temporaryDirectory(), BUILD_LIMIT_MS)
     const [ours, theirs] = [await freePort(), await freePort()]
     ports = [theirs, ours]
     const server = await bed.startQuorate({
@@ -58,10 +64,13 @@ describe.skipIf(isMissing(coredns))(suiteName('CoreDNS’s etcd plugin', coredns
     client = new GrpcClient(server.endpoint)
     const file = join(bed.temporaryDirectory(), 'Corefile')
     const endpoint = `endpoint ${server.clientUrl}`
-    writeFileSync(file, `${ZONE}:${theirs} {\n errors\n etcd {\n  ${endpoint}\n }\n}\n`)
-    bed.track(new Child(programOf(coredns).path, ['-conf', file]))
+    writeFileSync(
+      file,
+      `${ZONE}:${theirs} {\n bind 127.0.0.1\n errors\n etcd {\n  ${endpoint}\n }\n}\n`,
+    )
+    bed.track(new Child(program, ['-conf', file]))
     await until('CoreDNS answers', () => ask(theirs, ZONE, 'SOA').then(() => true))
-  })
+  }, BUILD_LIMIT_MS)
   afterAll(async () => {
     client.close()
     await bed.cleanUp()

@@ -1,6 +1,6 @@
 /** Builds Go programs with a release of etcd's client library from the module proxy. */
 
-import { readdirSync, readFileSync, writeFileSync } from 'node:fs'
+import { cpSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { goCommand } from '../support/programs/go.ts'
 
@@ -29,6 +29,20 @@ export function fetchLibrary(folder: string, library: string, timeoutMs: number)
   }
   writeFileSync(join(folder, 'go.mod'), `module tutorial\n\ngo 1.17\n\nrequire ${library}\n`)
   goCommand(folder, ['build', isOld ? `${module}/clientv3` : module], ENVIRONMENT, timeoutMs)
+}
+
+/** Builds the sources in the subfolder `name` with `module`, given as `path@version`. Returns the program. */
+export function buildProgram(
+  name: string,
+  module: string,
+  folder: string,
+  timeoutMs: number,
+): string {
+  cpSync(new URL(name, import.meta.url), folder, { recursive: true })
+  goCommand(folder, ['mod', 'init', name], ENVIRONMENT, timeoutMs)
+  goCommand(folder, ['mod', 'edit', `-require=${module}`], ENVIRONMENT, timeoutMs)
+  buildPrograms(folder, timeoutMs)
+  return join(folder, 'bin', name)
 }
 
 /** Writes the programs to `folder/bin`. */

@@ -29,7 +29,7 @@ describe.skipIf(isMissing(go))(suiteName('Kubernetes storage', go), () => {
   test('passes its own tests', { timeout: LIMIT_MS }, async () => {
     const folder = bed.temporaryDirectory()
     const sources = build(folder)
-    const environment = { QUORATE_COMMAND: serverCommand().join(' ') }
+    const environment = { QUORATE_COMMAND: serverCommand().join('\n') }
     const child = bed.track(
       new Child(join(folder, 'storage.test'), ['-test.v'], { cwd: sources, env: environment }),
     )

@@ -16,8 +16,14 @@ const PASSED_MIN = 60
 
 /** These tests look for members at port 2379, or by process name. */
 const ELSEWHERE = ['TestAlarms', 'test_compact', 'quorum', 'serializable', 'test_member_list']
-/** These tests need old versions of their packages. */
-const OLD = ['test_user_pwd_auth', 'test_lock_acquire', 'test_lock_contended', 'test_lock_double']
+/** These tests need old versions of their packages, or of etcdctl. */
+const OLD = [
+  'test_user_pwd_auth',
+  'test_lock_acquire',
+  'test_lock_contended',
+  'test_lock_double',
+  'test_snapshot',
+]
 
 const python = findPython()
 const etcdctl = findEtcdctl()

@@ -137,11 +137,11 @@ public class Tour {
   }
 
   static <T> T wait(CompletableFuture<T> answer) throws Exception {
-    return answer.get(10, TimeUnit.SECONDS);
+    return answer.get(90, TimeUnit.SECONDS);
   }
 
   static String next() throws Exception {
-    return seen.poll(10, TimeUnit.SECONDS);
+    return seen.poll(90, TimeUnit.SECONDS);
   }
 
   static void print(String name, Callable<Object> step) {

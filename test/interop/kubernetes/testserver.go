@@ -1,5 +1,5 @@
 // Package testserver replaces the one in k8s.io/apiserver, so that its storage tests run against
-// another server instead of an embedded etcd. QUORATE_COMMAND starts that server.
+// another server instead of an embedded etcd. QUORATE_COMMAND starts it, with a word on each line.
 package testserver
 
 import (
@@ -49,7 +49,7 @@ func RunEtcd(t testing.TB, cfg *embed.Config) *kubernetes.Client {
 
 // start returns the client URL once the server responds there.
 func start(t testing.TB, cfg *embed.Config) string {
-	words := strings.Fields(os.Getenv("QUORATE_COMMAND"))
+	words := strings.FieldsFunc(os.Getenv("QUORATE_COMMAND"), func(r rune) bool { return r == '\n' })
 	if len(words) == 0 {
 		t.Fatal("QUORATE_COMMAND is not set")
 	}

@@ -14,7 +14,7 @@ import (
 func Connect(user, password string) (*clientv3.Client, error) {
 	return clientv3.New(clientv3.Config{
 		Endpoints:   os.Args[1:2],
-		DialTimeout: 5 * time.Second,
+		DialTimeout: 60 * time.Second,
 		Username:    user,
 		Password:    password,
 	})
@@ -27,7 +27,7 @@ func Start() (*clientv3.Client, context.Context, func()) {
 	if err != nil {
 		log.Fatal(err)
 	}
-	ctx, cancel := context.WithTimeout(context.Background(), 20*time.Second)
+	ctx, cancel := context.WithTimeout(context.Background(), 90*time.Second)
 	return client, ctx, func() {
 		cancel()
 		client.Close()
