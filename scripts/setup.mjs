@@ -10,7 +10,6 @@ import {
   chmodSync,
   copyFileSync,
   existsSync,
-  mkdirSync,
   readdirSync,
   readFileSync,
   rmSync,
@@ -19,14 +18,13 @@ import {
 import { basename, dirname, join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { Worker } from 'node:worker_threads'
+import { withLock } from './build-lock.mjs'
 
 export const ROOT = join(dirname(fileURLToPath(import.meta.url)), '..')
 const DIST = join(ROOT, 'dist')
 export const SERVER = join(DIST, 'server', 'index.js')
 const MAX_SHOWN_LINES = 20
 const PROGRESS_INTERVAL_MS = 5000
-const LOCK_POLL_MS = 100
-const LOCK_TIMEOUT_MS = 5 * 60_000
 const BUNDLERS = ['bundle', 'client-package', 'console', 'licenses', 'types'].map(
   (name) => `scripts/${name}.mjs`,
 )
@@ -78,7 +76,9 @@ export function ensureBundles() {
  */
 export function ensureCompiled(project, sources, copies = []) {
   const output = join(ROOT, 'dist-bench', basename(project))
-  withLock(`${output}.lock`, () => compileIfStale(project, sources, copies, output))
+  const lock = `${output}.lock`
+  const isDone = withLock(lock, () => compileIfStale(project, sources, copies, output))
+  if (!isDone) fail(`another build holds ${lock}: delete it if none runs`)
   return output
 }
 
@@ -96,41 +96,6 @@ function compileIfStale(project, sources, copies, output) {
   if (problem !== undefined) fail(`the build of ${project} failed:\n${problem}`)
   for (const name of copies) copyFileSync(join(ROOT, name), join(output, name))
   writeFileSync(stamp, inputs)
-}
-
-/** Runs `work` in one process at a time. The file `lock` holds that process's pid. */
-function withLock(lock, work) {
-  mkdirSync(dirname(lock), { recursive: true })
-  for (let waitedMs = 0; !tryLock(lock); waitedMs += LOCK_POLL_MS) {
-    if (waitedMs >= LOCK_TIMEOUT_MS) fail(`another build holds ${lock}: delete it if none runs`)
-    Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, LOCK_POLL_MS)
-  }
-  try {
-    work()
-  } finally {
-    rmSync(lock, { force: true })
-  }
-}
-
-function tryLock(lock) {
-  const holder = readJson(lock)
-  if (holder !== undefined && hasExited(holder)) rmSync(lock, { force: true })
-  try {
-    writeFileSync(lock, String(process.pid), { flag: 'wx' })
-    return true
-  } catch (error) {
-    if (error.code === 'EEXIST') return false
-    throw error
-  }
-}
-
-function hasExited(pid) {
-  try {
-    process.kill(pid, 0)
-    return false
-  } catch (error) {
-    return error.code === 'ESRCH'
-  }
 }
 
 /** Makes all of dist from scratch. Only `npm run build` and npm's own hooks check the types. */
