@@ -24,7 +24,7 @@ import { get as getSecure } from 'node:https'
 import { createServer } from 'node:net'
 import { dirname, join, resolve } from 'node:path'
 import { createInterface } from 'node:readline'
-import { checkNode, ensureBuild, ensurePackages, fail, say, SERVER } from './setup.mjs'
+import { checkNode, ensureBuild, ensurePackages, fail, ROOT, say, SERVER } from './setup.mjs'
 
 const DEFAULT_PORT = 2379
 const PORT_STEPS = [0, 20_000, 30_000]
@@ -61,7 +61,8 @@ const members = PORT_STEPS.map((step, i) => ({
   directory: join(dataDirectory, `n${i + 1}${suffix}.etcd`),
 }))
 checkNode()
-ensurePackages(isSecure)
+// Certificates need only this dev package, which also works on a Node that cannot build.
+ensurePackages(isSecure && !existsSync(join(ROOT, 'node_modules', 'node-forge')))
 ensureBuild()
 await checkPorts()
 const certificates = isSecure ? await makeCertificates() : undefined

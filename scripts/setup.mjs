@@ -23,6 +23,7 @@ import { withLock } from './build-lock.mjs'
 export const ROOT = join(dirname(fileURLToPath(import.meta.url)), '..')
 const DIST = join(ROOT, 'dist')
 export const SERVER = join(DIST, 'server', 'index.js')
+const [MAJOR, MINOR] = process.versions.node.split('.').map(Number)
 const MAX_SHOWN_LINES = 20
 const PROGRESS_INTERVAL_MS = 5000
 const BUNDLERS = ['bundle', 'client-package', 'console', 'licenses', 'types'].map(
@@ -30,16 +31,29 @@ const BUNDLERS = ['bundle', 'client-package', 'console', 'licenses', 'types'].ma
 )
 const STAMP = join(DIST, '.inputs')
 
+/** Cached, because Node takes tens of milliseconds to report it. */
+let ownLibc
+
+/** Checks that this Node can run a built server. */
 export function checkNode() {
-  const [major, minor] = process.versions.node.split('.').map(Number)
-  if (major > 20 || (major === 20 && minor >= 19)) return
+  if (MAJOR > 20 || (MAJOR === 20 && MINOR >= 19)) return
   fail(`Quorate needs Node 20.19 or newer, and this is ${process.version}`)
+}
+
+/** The bundler supports fewer versions. On the others, npm silently omits its native package. */
+function checkNodeForBuild() {
+  if (MAJOR > 22 || (MAJOR === 22 && MINOR >= 12) || (MAJOR === 20 && MINOR >= 19)) return
+  fail(
+    `building Quorate needs Node 22.12 or newer, or Node 20 from 20.19 on, and this is ${process.version}`,
+  )
 }
 
 /** Runs `npm ci` when a locked package is missing. Dev packages count only if `withTools`. */
 export function ensurePackages(withTools) {
   if (packagesAreInstalled(withTools)) return
-  const args = ['ci', '--include=dev', '--loglevel=error', '--no-audit', '--no-fund']
+  if (withTools || !isBuilt()) checkNodeForBuild()
+  const included = ['--include=dev', '--include=optional']
+  const args = ['ci', ...included, '--loglevel=error', '--no-audit', '--no-fund']
   // Under npm, run that same npm with the current Node. On Windows, only a shell can start `npm`.
   const npm = process.env.npm_execpath
   const usable = npm !== undefined && /npm-cli\.c?js$/.test(npm)
@@ -100,6 +114,7 @@ function compileIfStale(project, sources, copies, output) {
 
 /** Makes all of dist from scratch. Only `npm run build` and npm's own hooks check the types. */
 export function build({ checksTypes = true } = {}) {
+  checkNodeForBuild()
   const inputs = digestsOfBuild()
   rmSync(DIST, { recursive: true, force: true })
   bundle(['server', 'console', 'package', ...(checksTypes ? ['check'] : [])], inputs)
@@ -154,12 +169,23 @@ function packagesAreInstalled(withTools) {
   if (wanted === undefined) return true
   if (installed === undefined) return false
   return Object.entries(wanted).every(([path, entry]) => {
-    // The lock also lists packages for other platforms, and tools may be omitted on purpose.
-    const required = !entry.optional && !entry.devOptional && (withTools || !entry.dev)
-    const found = installed[path]
-    if (found === undefined) return path === '' || !required
+    const found = existsSync(join(ROOT, path)) ? installed[path] : undefined
+    if (found === undefined) return path === '' || !isRequired(entry, withTools)
     return found.version === entry.version
   })
+}
+
+/** The server runs without its optional packages, but no tool runs without its native one. */
+function isRequired(entry, withTools) {
+  if (entry.optional || entry.devOptional) return withTools && isForThisMachine(entry)
+  return withTools || !entry.dev
+}
+
+function isForThisMachine({ os, cpu, libc }) {
+  if (!os?.includes(process.platform) || !cpu?.includes(process.arch)) return false
+  if (libc === undefined) return true
+  ownLibc ??= process.report.getReport().header.glibcVersionRuntime ? 'glibc' : 'musl'
+  return libc.includes(ownLibc)
 }
 
 function readJson(path) {
