@@ -10,7 +10,7 @@ import { benchControlPlane, controlPlaneTable } from './control-plane/scenario.t
 import { benchEtcdTool } from './etcd-tool/rows.ts'
 import { benchCatchUp, catchUpTable } from './lifecycle/catch-up.ts'
 import { benchFailOver, failOverTable } from './lifecycle/fail-over.ts'
-import { growthTables } from './growth/levels.ts'
+import { allLevelOff, growthTables } from './growth/levels.ts'
 import { benchGrowth } from './growth/scenario.ts'
 import { benchIdle, idleTable } from './footprint/idle.ts'
 import { benchJson, jsonTable } from './requests/json.ts'
@@ -120,6 +120,7 @@ const benchmarks: Readonly<
     if (options.isYear) return benchYear(options)
     if (options.churns.length > 0) {
       const samples = await benchGrowth(targets, options)
+      if (!samples.every(allLevelOff)) process.exitCode = 1
       return { samples, text: growthTables(samples) }
     }
     const samples = await benchSoak(targets, options)

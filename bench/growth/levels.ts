@@ -29,10 +29,31 @@ export const MEASURES = [
 export const TENTHS = 10
 const TOLERANCE = 0.05
 
-/** Compares the last three tenths with the three before them. The first four are the warm-up. */
+/** The width of each of the two windows, and so the distance between them. */
+export const WINDOW_TENTHS = 3
+
+/** Returns the medians of the last two windows. The tenths before them are the warm-up. */
+export function lastLevels(tenths: readonly number[]): { from: number; to: number } {
+  return {
+    from: median(tenths.slice(-2 * WINDOW_TENTHS, -WINDOW_TENTHS)),
+    to: median(tenths.slice(-WINDOW_TENTHS)),
+  }
+}
+
 export function levelsOff(tenths: readonly number[], slack: number): boolean {
-  const before = median(tenths.slice(-6, -3))
-  return median(tenths.slice(-3)) - before <= Math.max(slack, before * TOLERANCE)
+  const { from, to } = lastLevels(tenths)
+  return to - from <= Math.max(slack, from * TOLERANCE)
+}
+
+export function allLevelOff({ members }: GrowthSample): boolean {
+  return members.every((tenths) =>
+    MEASURES.every(({ key, slack }) =>
+      levelsOff(
+        tenths.map((resources) => resources[key]),
+        slack,
+      ),
+    ),
+  )
 }
 
 export function mediansOf(readings: readonly Resources[]): Resources {

@@ -1,7 +1,10 @@
-/** Judges whether measurements end level, by the rule of `soak --growth`. */
+/**
+ * Judges whether measurements end level. Under this light load, a tolerance that grows with the
+ * level would hide a fast leak: 5% of 200 MiB between the windows is 34 MiB an hour.
+ */
 
-import { levelsOff, TENTHS } from '../growth/levels.ts'
-import { fixed, median } from '../report/table.ts'
+import { lastLevels, TENTHS, WINDOW_TENTHS } from '../growth/levels.ts'
+import { fixed } from '../report/table.ts'
 import { judged, notRun, type Check } from './verdict.ts'
 
 export interface Reading {
@@ -23,6 +26,7 @@ export interface Measure {
 }
 
 const READINGS_MIN = 3
+const HOUR_MS = 3_600_000
 
 /** `series` has the readings of each member or client, by its name. */
 export function judgeLevel(
@@ -31,6 +35,8 @@ export function judgeLevel(
   period: Period,
 ): Check {
   const name = `level: ${title}`
+  const hoursApart = ((period.toMs - period.fromMs) / HOUR_MS) * (WINDOW_TENTHS / TENTHS)
+  const slopeOf = (rise: number): string => `${fixed(rise / hoursApart, 1)}/h`
   const figures: string[] = []
   let isLevel = true
   for (const [subject, readings] of series) {
@@ -38,13 +44,13 @@ export function judgeLevel(
     if (groups.some((values) => values.length < READINGS_MIN)) {
       return notRun(name, `${subject} has too few readings after the last restart`)
     }
-    const tenths = groups.map((values) => summary(values))
-    const [from, to] = [tenths.slice(-6, -3), tenths.slice(-3)].map((it) => fixed(median(it), 1))
-    const isRising = !levelsOff(tenths, slack)
-    figures.push(`${subject} ${from} → ${to}${isRising ? ' (still rising)' : ''}`)
+    const { from, to } = lastLevels(groups.map((values) => summary(values)))
+    const isRising = to - from > slack
+    const course = `${fixed(from, 1)} → ${fixed(to, 1)} at ${slopeOf(to - from)}`
+    figures.push(`${subject} ${course}${isRising ? ' (still rising)' : ''}`)
     if (isRising) isLevel = false
   }
-  const evidence = figures.join(', ')
+  const evidence = `${figures.join(', ')}; limit ${slopeOf(slack)}`
   return judged(name, isLevel ? [] : [evidence], series.size, evidence)
 }
 

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import { growthTables, levelsOff } from '../../../bench/growth/levels.ts'
+import { allLevelOff, growthTables, levelsOff } from '../../../bench/growth/levels.ts'
 
 const rising = (from: number, step: number): number[] =>
   Array.from({ length: 10 }, (_, tenth) => from + tenth * step)
@@ -22,4 +22,17 @@ it('the table gives each resource of each member its own verdict', () => {
   expect(text.split('\n').filter((line) => line.includes('NO'))).toEqual([
     expect.stringMatching(/^\| open files \| follower 1 \| +100 \|.* 190 \| +NO \|$/),
   ])
+})
+
+it.each(['memoryMiB', 'openFiles', 'diskMiB'])('a run fails if %s rises on one member', (key) => {
+  const member = (step: number) =>
+    rising(100, step).map((value) => ({
+      memoryMiB: 100,
+      openFiles: 100,
+      diskMiB: 100,
+      [key]: value,
+    }))
+  const run = { target: 'a', churn: 'keys', work: '9 keys', seconds: 1 }
+  expect(allLevelOff({ ...run, members: [member(0), member(0)] })).toBe(true)
+  expect(allLevelOff({ ...run, members: [member(0), member(10)] })).toBe(false)
 })

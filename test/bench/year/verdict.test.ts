@@ -1,4 +1,5 @@
 import { expect, it } from 'vitest'
+import { MEASURES } from '../../../bench/growth/levels.ts'
 import { judgeAlerts, type AlertRecord } from '../../../bench/year/alert-verdict.ts'
 import { judgeLevel, p99, type Reading } from '../../../bench/year/level-verdict.ts'
 import { attempted, hasPassed, judged } from '../../../bench/year/verdict.ts'
@@ -53,6 +54,22 @@ it.each([
   const check = judgeLevel(measure, series, { fromMs: 200, toMs: 300 })
   expect(check.outcome).toBe(outcome)
   expect(check.evidence.includes('(still rising), n3')).toBe(outcome === 'FAILED')
+})
+
+it.each([
+  [13, 'ok'],
+  [14, 'FAILED'],
+  [30, 'FAILED'],
+])('the soak reports a leak of %i MiB an hour from 200 MiB as %s', (perHour, outcome) => {
+  const hour = Array.from({ length: 60 }, (_, minute) => ({
+    atMs: minute * 60_000,
+    value: 200 + (perHour * minute) / 60,
+  }))
+  const memory = { ...MEASURES[0], summary: p99 }
+  const check = judgeLevel(memory, new Map([['n1', hour]]), { fromMs: 0, toMs: 3_600_000 })
+  expect(check.outcome).toBe(outcome)
+  expect(check.evidence).toContain(`at ${perHour}.0/h`)
+  expect(check.evidence).toContain('limit 13.3/h')
 })
 
 it('p99 leaves out the slowest hundredth', () => {
