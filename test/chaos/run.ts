@@ -16,6 +16,7 @@ import { writeBallast } from './edge/ballast.ts'
 import { complaints, finalHistory, historySoFar } from './final-states.ts'
 import { Referee, type AppliedFault } from './laws/referee.ts'
 import { Load } from './load.ts'
+import { logFlags } from './log-flags.ts'
 import type { Fault } from './ports.ts'
 import { Recorder } from './recorder.ts'
 import { ChaosSite } from './site.ts'
@@ -73,9 +74,9 @@ const FAULT_MS = [1000, 2500] as const
 const PLAIN = 0.4
 
 const CHECKPOINTS = [
-  ['200', '50'],
-  ['2000', '500'],
-  ['10000', '5000'],
+  { interval: 200, kept: 50 },
+  { interval: 2000, kept: 500 },
+  { interval: 10_000, kept: 5000 },
 ] as const
 
 export async function runOnce(plan: RunPlan): Promise<RunResult> {
@@ -111,10 +112,8 @@ class Run {
       plan.faults.some(({ rig }) => rig?.hasPlainLoad) ||
       new SeededRandom(plan.seed, 'profile').chance(PLAIN)
     this.#watches = new WatchRecorder(this.#recorder)
-    const draws = new SeededRandom(plan.seed, 'flags')
-    const [count, kept] = draws.pick(CHECKPOINTS)
     const isGiven = plan.faults.some(({ rig }) => rig?.flags?.includes('--snapshot-count'))
-    this.#flags = isGiven ? [] : ['--snapshot-count', count, '--snapshot-catchup-entries', kept]
+    this.#flags = isGiven ? [] : logFlags(plan.seed, CHECKPOINTS)
   }
 
   async run(): Promise<RunResult> {

@@ -17,7 +17,7 @@ const DISKS = 'disks'
 const IMAGES: Rig = { volume: async (member) => await Ext4Volume.make(member) }
 const SMALL_DISKS: Rig = { volume: async (member) => await TmpfsVolume.make(member, '256m') }
 /** Prevents LevelDB from rotating files during the run, so that only the newest writes are lost. */
-const NO_CHECKPOINTS = ['--snapshot-count', '100000', '--snapshot-catchup-entries', '5000']
+const NO_CHECKPOINTS = ['--snapshot-count', '100000']
 const FAILED_WITHIN_MS = 4000
 const ASK_AGAIN_MS = 20
 /** The target is one second. The rest allows for a busy machine. */

@@ -25,6 +25,7 @@ import { TestBed } from '../../support/processes/test-bed.ts'
 import { until } from '../../support/until.ts'
 import { finalHistory } from '../final-states.ts'
 import { Load } from '../load.ts'
+import { logFlags } from '../log-flags.ts'
 import { Recorder } from '../recorder.ts'
 import { WatchRecorder } from '../watch-recorder.ts'
 import { killAll, serversIn, stopAll } from './server-processes.ts'
@@ -50,7 +51,7 @@ export const MOMENTS = [
   'first-start',
   /** During the start after a cut. */
   'start',
-  /** While a member that was down installs a snapshot. */
+  /** While a member that was down catches up, from the log or from a snapshot. */
   'catching-up',
 ] as const
 
@@ -73,10 +74,10 @@ const CLIENTS = 8
 const ACKNOWLEDGED_LEAST = 50
 const PER_SECOND = 1000
 const READY_MS = 60_000
-const FLAGS = [
-  ['--snapshot-count', '60', '--snapshot-catchup-entries', '10'],
-  ['--snapshot-count', '300', '--snapshot-catchup-entries', '50'],
-  ['--snapshot-count', '10000', '--snapshot-catchup-entries', '5000'],
+const CHECKPOINTS = [
+  { interval: 60, kept: 10 },
+  { interval: 300, kept: 50 },
+  { interval: 10_000, kept: 5000 },
 ] as const
 
 export async function cutChain(plan: ChainPlan): Promise<ChainResult> {
@@ -154,11 +155,11 @@ class Chain {
 
   #options(): ClusterOptions {
     const { nodes, isWithoutSync = false, seed } = this.#plan
-    const flags = new SeededRandom(seed, 'flags').pick(FLAGS)
+    const flags = logFlags(seed, CHECKPOINTS)
     return {
       size: nodes,
       // The log uses synchronous writes, which strace cannot disable.
-      args: isWithoutSync ? [...flags, '--unsafe-no-fsync'] : [...flags],
+      args: isWithoutSync ? [...flags, '--unsafe-no-fsync'] : flags,
       ports: this.#ports,
       dataDirectoryOf: (name) => join(this.#volumes[Number(name.slice(1)) - 1]!.path, name),
       ...(isWithoutSync && { commandOf: (_name, command) => withoutSync(command) }),
