@@ -43,11 +43,15 @@ export interface Proof {
   readonly parts: readonly Part[]
 }
 
-/** A part without a passed result never holds, so a checker that skips everything is noticed. */
+const DECIDED_SHARE_MIN = 0.9
+
+/** A checker that skips everything, or that rarely reaches a verdict, proves nothing. */
 export function holds({ share }: Pick<Part, 'share'>, verdicts: readonly Verdict[]): boolean {
-  const passed = verdicts.filter((verdict) => verdict === 'passed').length
+  const countOf = (wanted: Verdict): number => verdicts.filter((one) => one === wanted).length
+  const passed = countOf('passed')
   if (passed === 0) return false
-  return share === undefined ? !verdicts.includes('failed') : passed >= share * verdicts.length
+  if (share !== undefined) return passed >= share * verdicts.length
+  return countOf('failed') === 0 && passed / (passed + countOf('undecided')) >= DECIDED_SHARE_MIN
 }
 
 /** For example "198 passed, 2 undecided". */
