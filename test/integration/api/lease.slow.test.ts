@@ -103,18 +103,6 @@ describe.concurrent('time', () => {
     expect(kvs).toMatchObject([{ key: bytes('key 7'), lease: '7' }])
     after.close()
   })
-
-  it('puts continue while hundreds of leases expire at once', async () => {
-    const client = await clientOfItsOwn()
-    const ids = Array.from({ length: 500 }, (_, i) => String(i + 1_000_000))
-    await Promise.all(ids.map((ID) => client.ok('Lease.LeaseGrant', { ID, TTL: 2 })))
-    const left = async (): Promise<number> =>
-      ((await client.ok('Lease.LeaseLeases', {}))['leases'] as Message[]).length
-    // The number of expiries between two puts depends on the machine. lease-loop.test.ts bounds it.
-    while ((await left()) > 0) {
-      await client.ok('KV.Put', { key: bytes('many'), value: bytes('v') })
-    }
-  })
 })
 
 describe.skipIf(isMissing(etcdctl))(suiteName('etcdctl lease', etcdctl), () => {
