@@ -68,7 +68,10 @@ const OWN_LINE =
 
 function comparableLine(line: string, rules: OutputRules): string {
   if (!rules.hasHashRevision && /"HashRevision"/i.test(line)) return ''
+  // etcdctl 3.7 draws its tables with box characters.
   return withNames(line, rules)
+    .replaceAll('│', '|')
+    .replaceAll('─', '-')
     .replace(OWN_LINE, '$1')
     .replace(/"Version" : "[\d.]+"/, 'VERSION')
     .replace(/took = .*/, 'TOOK')
