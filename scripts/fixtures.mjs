@@ -3,6 +3,7 @@
 import { execFileSync, spawnSync } from 'node:child_process'
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { CACHE } from './programs/search-path.mjs'
 import { checkNode, ensurePackages, fail, ROOT } from './setup.mjs'
 
 const USUAL = ['release-data', 'recovery-data', 'member-data', 'surface', 'transcript']
@@ -29,7 +30,7 @@ function buildRelease(name, version) {
   const found = spawnSync('git', ['rev-parse', '--verify', `${name}^{commit}`], { cwd: ROOT })
   if (found.status !== 0) fail(`this clone has no commit ${name}`)
   const commit = String(found.stdout).trim()
-  const folder = join(ROOT, 'dist-bench', `release-${commit.slice(0, 8)}`)
+  const folder = join(CACHE, `release-${commit.slice(0, 8)}`)
   const builder = join(ROOT, 'scripts', 'old-build.mjs')
   execFileSync(process.execPath, [builder, commit, folder], { stdio: 'inherit' })
   return {
