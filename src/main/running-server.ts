@@ -33,6 +33,7 @@ import { registerSharedCaNames } from '../server/monitoring/tls-metrics.ts'
 import { MemberServer } from '../server/server.ts'
 import { JOB_STOP_MS } from '../server/supervisor.ts'
 import { delay } from '../server/turn.ts'
+import { readForceFlag } from '../recovery/start/force-flag.ts'
 import { OriginSearch } from '../recovery/start/origin-search.ts'
 import { ownPeerUrls } from '../config/own-peer-urls.ts'
 import { Addresses } from './addresses.ts'
@@ -75,6 +76,7 @@ interface OpenParts {
 
 /** How long a server may take to stop after its disk has failed. */
 const ABANDON_LIMIT_MS = 200
+const ROLL_CALL_PAUSE_MS = 400
 
 const DATA_CODES = {
   'in-use': 'ERR_DATA_IN_USE',
@@ -346,26 +348,31 @@ class StartAttempt {
       resolve,
       newcomers: newcomers && {
         ask: newcomers.ask,
-        listen: (answer) => newcomers.listenForNewcomers(addresses, answer),
+        listen: (answer, describe) => newcomers.listenForNewcomers(addresses, answer, describe),
       },
       backup: async () => (await import('./backup-ports.ts')).backupPorts(addresses.asked),
       logger: this.#log.logger('server'),
     })
   }
 
-  #bootstrap(
+  async #bootstrap(
     config: Config,
     search: OriginSearch,
     storage: OpenedStorage,
     heap: HeapUsage,
   ): Promise<BootstrapResult> {
-    const { query, clock, random } = this.#surroundings
-    return bootstrap(storage, {
+    const { query, clock, random, memberFolder } = this.#surroundings
+    const logger = this.#log.logger('raft')
+    const force = await readForceFlag(config.forceNewCluster, await memberFolder?.(), logger)
+    const booted = await bootstrap(storage, {
       origin: () => search.find(),
       // A member that may rejoin need not have the ids that its settings derive.
       expected: config.rejoinAfterLoss ? undefined : identityBySettings(config),
       discovers: config.discovery !== undefined,
-      forceNewCluster: config.forceNewCluster,
+      forceNewCluster: force.applies,
+      announce: (cluster) => search.announce(cluster),
+      pause: () => delay(ROLL_CALL_PAUSE_MS),
+      peerUrls: config.initialAdvertisePeerUrls.map(({ href }) => href),
       checkSurvivor: survivorCheckOf(config, this.#surroundings),
       query,
       electionTicks: Math.ceil(config.electionTimeoutMs / config.heartbeatIntervalMs),
@@ -377,8 +384,10 @@ class StartAttempt {
       heap,
       random,
       clock,
-      logger: this.#log.logger('raft'),
+      logger,
     })
+    if (booted.ok) await force.recordStart()
+    return booted
   }
 
   #serverOptions(

@@ -8,7 +8,7 @@ import { performance } from 'node:perf_hooks'
 import type { Clock, Random } from '../base/ports.ts'
 import { reasonOf } from '../base/reason.ts'
 import type { ListenUrl } from '../peer/acceptor.ts'
-import { queryCluster } from '../peer/cluster-query.ts'
+import { queryCluster, type ClusterDescription } from '../peer/cluster-query.ts'
 import { listenForNewcomers, type NewcomerListenResult } from '../peer/newcomer-listener.ts'
 import type { NewcomerAnswer, NewcomerQuestion } from '../peer/newcomer-codec.ts'
 import { askAsNewcomer } from '../peer/newcomer-query.ts'
@@ -71,6 +71,7 @@ export interface NewcomerPorts {
   readonly listenForNewcomers: (
     addresses: Addresses,
     answer: (question: NewcomerQuestion) => Promise<NewcomerAnswer>,
+    describe: () => ClusterDescription | undefined,
   ) => Promise<NewcomerListenResult>
 }
 
@@ -114,11 +115,12 @@ export function realSurroundings(config: Config, log: Log): Surroundings {
     resolve: retryingLookup(log.logger('server')),
     newcomers: {
       ask: (url, question, timeoutMs) => askAsNewcomer(url, question, timeoutMs, CLOCK, dialer),
-      listenForNewcomers: async (addresses, answerNewcomer) =>
+      listenForNewcomers: async (addresses, answerNewcomer, describeCluster) =>
         listenForNewcomers({
           listenUrls: await peerAddresses(addresses),
           tls: addresses.config.peerTls,
           answerNewcomer,
+          describeCluster,
           clock: CLOCK,
           logger: log.logger('peer'),
         }),

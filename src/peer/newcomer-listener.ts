@@ -1,11 +1,12 @@
 /**
- * Listens on the peer URLs while this process does not yet know which member it is. It answers
- * newcomers, and tells members to retry.
+ * Listens on the peer URLs until this process takes part in a cluster. It answers newcomers and
+ * queries, and tells members to retry.
  */
 
 import type { Clock, Logger } from '../base/ports.ts'
 import { Acceptor, type ListenUrl } from './acceptor.ts'
 import { newClosedPeers } from './closed-peers.ts'
+import type { ClusterDescription } from './cluster-query.ts'
 import type { PeerConnection } from './connection.ts'
 import { PEER_DEFAULTS } from './limits.ts'
 import type { NewcomerAnswer, NewcomerQuestion } from './newcomer-codec.ts'
@@ -16,6 +17,7 @@ export interface NewcomerListenerOptions {
   /** For https URLs. */
   readonly tls: TlsSettings | undefined
   readonly answerNewcomer: (question: NewcomerQuestion) => Promise<NewcomerAnswer>
+  readonly describeCluster?: () => ClusterDescription | undefined
   readonly clock: Clock
   readonly logger: Logger
 }
@@ -44,7 +46,7 @@ export async function listenForNewcomers({
     closed: newClosedPeers(options.logger, options.clock),
     connections,
     isRemoved: () => false,
-    describeCluster: () => undefined,
+    describeCluster: () => options.describeCluster?.(),
     onAccepted: undefined,
   })
   if (!listening.ok) return listening

@@ -8,7 +8,12 @@ import type { NewcomerListener, NewcomerListenResult } from '../../peer/newcomer
 import type { Checkpoint } from '../../server/apply/checkpoint.ts'
 import { FoundingWitness, restoredHashOf } from '../../server/bootstrap/founding-witness.ts'
 import type { SearchResult } from '../../server/bootstrap/member-search.ts'
-import { resolveOrigin, type Origin, type QueryCluster } from '../../server/bootstrap/origin.ts'
+import {
+  resolveOrigin,
+  type Origin,
+  type QueryCluster,
+  type RemoteCluster,
+} from '../../server/bootstrap/origin.ts'
 import type { ResolveHost } from '../../server/bootstrap/peer-places.ts'
 import { Rejoin, type AskAsNewcomer } from '../../server/bootstrap/rejoin.ts'
 import type { Seed } from '../../server/bootstrap/seed.ts'
@@ -30,6 +35,7 @@ export interface OriginSearchPorts {
         /** Listens for other members' requests until this one has become a member. */
         readonly listen: (
           answer: (question: NewcomerQuestion) => Promise<NewcomerAnswer>,
+          describe: () => RemoteCluster | undefined,
         ) => Promise<NewcomerListenResult>
       }
     | undefined
@@ -47,6 +53,7 @@ export class OriginSearch {
   readonly #ports: OriginSearchPorts
   readonly #abort = new AbortController()
   #listener: NewcomerListener | undefined
+  #announced: RemoteCluster | undefined
   #origin: Promise<Origin> | undefined
 
   constructor(config: Config, ports: OriginSearchPorts) {
@@ -88,13 +95,29 @@ export class OriginSearch {
     const mayRejoin = config.rejoinAfterLoss && newcomers !== undefined
     if (seed === undefined && !mayRejoin) return resolveOrigin(config, ports)
     const { witness } = this
-    const opened = await newcomers?.listen(async (question) =>
-      question.type === 'founding' ? witness.answer(question) : NOT_READY,
-    )
-    if (opened?.ok === false) return opened
-    this.#listener = opened?.listener
+    const message = await this.#listen()
+    if (message !== undefined) return { ok: false, message }
     const ask = newcomers?.ask ?? (async () => undefined)
     return new Rejoin(config, { ...ports, ask, witness, seed }).resolve()
+  }
+
+  /** Describes the cluster to the members that ask, until `close`. Returns a sentence if it cannot. */
+  announce(cluster: RemoteCluster): Promise<string | undefined> {
+    this.#announced = cluster
+    return this.#listen()
+  }
+
+  async #listen(): Promise<string | undefined> {
+    if (this.#abort.signal.aborted) return 'startup was aborted'
+    if (this.#listener !== undefined) return undefined
+    const opened = await this.#ports.newcomers?.listen(
+      async (question) =>
+        question.type === 'founding' ? this.witness.answer(question) : NOT_READY,
+      () => this.#announced,
+    )
+    if (opened?.ok === false) return opened.message
+    this.#listener = opened?.listener
+    return undefined
   }
 
   async #startParts(config: Config): Promise<StartParts | undefined> {

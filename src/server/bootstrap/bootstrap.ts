@@ -26,9 +26,9 @@ import {
   type Checkpoint,
 } from '../apply/checkpoint.ts'
 import type { ClusterMember } from '../apply/membership.ts'
-import { removedMessage, standAlone, type Survivor } from './forced-cluster.ts'
+import { removedMessage, standAlone, type ForcePorts, type Survivor } from './forced-cluster.ts'
 import { FOUNDING_TERM, foundingEntries, unsettledEnd } from './founding-entries.ts'
-import type { ClusterIdentity, Origin, QueryCluster } from './origin.ts'
+import type { ClusterIdentity, Origin } from './origin.ts'
 import { membershipAtEnd } from '../apply/log-membership.ts'
 import { survivorAtEnd } from './log-revision.ts'
 import { RecountingBackend } from '../snapshot/recounting-backend.ts'
@@ -38,7 +38,7 @@ import { restoreState } from '../snapshot/restore-state.ts'
 import { withSavedStamps } from '../snapshot/saved-stamps.ts'
 import { withDamageAdvice } from '../../base/damage.ts'
 
-export interface BootstrapOptions {
+export interface BootstrapOptions extends ForcePorts {
   /** Called at most once, and only for a new directory: an existing one records its cluster. */
   readonly origin: () => Promise<Origin>
   /** This member's identity according to the settings. An existing directory overrides it. */
@@ -47,8 +47,6 @@ export interface BootstrapOptions {
   readonly discovers?: boolean
   /** Makes this the only member of its cluster. Has no effect on a new directory. */
   readonly forceNewCluster: boolean
-  /** Lets a forced start check whether other members are running. Without it, there is no check. */
-  readonly query?: QueryCluster
   /** Asked before a forced start removes other members. It refuses the start with a sentence. */
   readonly checkSurvivor?: ((survivor: Survivor) => Promise<string | undefined>) | undefined
   readonly electionTicks: number
@@ -200,7 +198,7 @@ async function restart(
   checkpoint: Checkpoint,
   options: BootstrapOptions,
 ): Promise<Loaded> {
-  const { logger, expected, discovers, forceNewCluster, query, checkSurvivor } = options
+  const { logger, expected, discovers, forceNewCluster, checkSurvivor } = options
   const found = checkpoint.installed
     ? await followInstalled(log, recoveredLog, checkpoint)
     : recoveredLog
@@ -217,9 +215,15 @@ async function restart(
     const check = loadCheck(options.heap, checkpoint.leases.length)
     return checkSurvivor(await survivorAtEnd(state, checkpoint, found.entries, logger, check))
   }
-  const alone = await standAlone(log, found, checkpoint, { query, refusal })
+  const alone = await standAlone(log, found, checkpoint, { ...options, refusal })
   if (!alone.ok) return alone
-  logStart(logger, 'forcing restart member', checkpoint, alone.log.hardState.commit)
+  if (!alone.isForced) {
+    logger.warn(
+      'ignoring --force-new-cluster, because the cluster is still running: remove the flag',
+    )
+  }
+  const event = alone.isForced ? 'forcing restart member' : 'restarting local member'
+  logStart(logger, event, checkpoint, alone.log.hardState.commit)
   return { ok: true, checkpoint, log: alone.log }
 }
 

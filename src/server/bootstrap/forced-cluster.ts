@@ -7,14 +7,15 @@ import type { Entry, MemberId } from '../../raft/types.ts'
 import { ConfChange_Type as ConfChangeType, encodeConfChange } from '../../codec/quoratepb.ts'
 import type { RaftLogStore, RecoveredLog } from '../../storage/ports.ts'
 import type { Checkpoint } from '../apply/checkpoint.ts'
-import { findRunning, type QueryCluster } from './origin.ts'
+import type { RemoteCluster } from './origin.ts'
+import { RollCall, type RollCallPorts } from './roll-call.ts'
 import type { KnownRepository } from '../apply/known-repositories.ts'
 import { membershipAtEnd } from '../apply/log-membership.ts'
 import type { ClusterMember, Membership } from '../apply/membership.ts'
 
 export type StoodAlone =
-  /** The log as it now is on disk. */
-  | { readonly ok: true; readonly log: RecoveredLog }
+  /** The log as it now is on disk. Nothing is forced if the cluster is still there. */
+  | { readonly ok: true; readonly log: RecoveredLog; readonly isForced: boolean }
   /** One sentence for the operator; nothing was written. */
   | { readonly ok: false; readonly message: string }
 
@@ -26,9 +27,16 @@ export interface Survivor {
   readonly repositories: readonly KnownRepository[]
 }
 
+export interface ForcePorts extends RollCallPorts {
+  /** Answers the other members' queries with `cluster` from now on. Returns a sentence if it cannot. */
+  readonly announce?: (cluster: RemoteCluster) => Promise<string | undefined>
+}
+
+/** Members that start together need a moment to find each other. */
+const FIRST_ROUNDS = 3
+
 /** The checks before other members are removed. */
-export interface ForceChecks {
-  readonly query: QueryCluster | undefined
+export interface ForceChecks extends ForcePorts {
   /** Returns a sentence to refuse the start. */
   readonly refusal: () => Promise<string | undefined>
 }
@@ -42,9 +50,9 @@ export async function standAlone(
   log: RaftLogStore,
   recovered: RecoveredLog,
   checkpoint: Checkpoint,
-  { query, refusal }: ForceChecks,
+  checks: ForceChecks,
 ): Promise<StoodAlone> {
-  const { memberId, clusterId, appliedIndex } = checkpoint
+  const { memberId, appliedIndex } = checkpoint
   const { hardState, entries } = recovered
   const last = { index: entries.at(-1)?.index ?? appliedIndex, term: hardState.term }
   const atEnd = membershipAtEnd(checkpoint, entries)
@@ -56,19 +64,42 @@ export async function standAlone(
     const message = `member ${memberId} has not been in its cluster yet, so it has no state to start a new one from`
     return { ok: false, message }
   }
-  const others = atEnd.members.filter(({ id }) => id !== memberId)
-  const running = query === undefined ? undefined : await findRunning(others, clusterId, query)
-  if (running !== undefined) return { ok: false, message: runningMessage(running) }
-  // A member that is already alone gives nothing up, so a flag left in its unit blocks no restart.
-  const refused = others.length === 0 ? undefined : await refusal()
-  if (refused !== undefined) return { ok: false, message: refused }
+  // A member that is already alone gives nothing up.
+  const objection =
+    atEnd.members.length > 1 ? await objectionTo(memberId, atEnd, checks) : undefined
+  if (objection === 'not-lost') return { ok: true, log: recovered, isForced: false }
+  if (objection !== undefined) return { ok: false, ...objection }
   const commit = forced.entries.at(-1)?.index ?? last.index
   const all = [...entries, ...forced.entries]
   const found = { ...recovered, entries: all, hardState: { ...hardState, commit } }
+  const message = await checks.announce?.(described(membershipAtEnd(checkpoint, all)))
+  if (message !== undefined) return { ok: false, message }
   if (forced.entries.length > 0 || commit > hardState.commit) {
     await log.append({ entries: forced.entries, hardState: found.hardState })
   }
-  return { ok: true, log: found }
+  return { ok: true, log: found, isForced: true }
+}
+
+/** A member answers before it asks. So of two that start together, at least one finds the other. */
+async function objectionTo(
+  self: MemberId,
+  membership: Membership,
+  checks: ForceChecks,
+): Promise<'not-lost' | { readonly message: string } | undefined> {
+  const failure = await checks.announce?.(described(membership))
+  if (failure !== undefined) return { message: failure }
+  const rollCall = new RollCall(self, membership, checks)
+  const first = await rollCall.take(FIRST_ROUNDS)
+  const refusal = first.type === 'nobody' ? await checks.refusal() : undefined
+  // Reading the backup may take long enough for another member to start.
+  const found = first.type === 'nobody' ? await rollCall.take(1) : first
+  if (found.type === 'cluster') return 'not-lost'
+  const message = found.type === 'some' ? runningMessage(found.running) : refusal
+  return message === undefined ? undefined : { message }
+}
+
+function described({ clusterId, members, removedIds }: Membership): RemoteCluster {
+  return { clusterId, members, removed: removedIds }
 }
 
 /** Explains why a removed member does not start. */
@@ -79,10 +110,7 @@ export function removedMessage({ memberId, clusterId }: Checkpoint): string {
   )
 }
 
-/**
- * etcd would go ahead here. We refuse, because running members stop permanently when they learn of
- * their removal, so a flag left in a service file could take down the whole new cluster.
- */
+/** etcd would go ahead here. We refuse, because the other member may have later writes. */
 function runningMessage({ id, peerUrls }: ClusterMember): string {
   return (
     `--force-new-cluster would remove member ${id}, which is running at ${peerUrls.join(',')}: ` +

@@ -65,7 +65,6 @@ export type OriginConfig = Pick<
 /** As in etcd, the check for already running members is brief. */
 const FOUNDING_TIMEOUT_MS = 1000
 const JOINING_TIMEOUT_MS = 10_000
-const RUNNING_TIMEOUT_MS = 1000
 /** Polling rounds between two log lines about the wait. */
 const LOG_ROUNDS = 120
 const START_EXISTING = 'start with --initial-cluster-state existing'
@@ -240,25 +239,6 @@ async function joinOf(
     return { ok: false, message: bootstrappedMessage(self.id) }
   }
   return { ok: true, type: 'joined', clusterId, memberId: paired.memberId, members }
-}
-
-/**
- * Returns one of `members` that responds as part of this cluster. The others may be running too.
- */
-export async function findRunning(
-  members: readonly ClusterMember[],
-  clusterId: string,
-  query: QueryCluster,
-): Promise<ClusterMember | undefined> {
-  const found = await Promise.all(
-    members.map(async (member) => {
-      const answers = await Promise.all(
-        member.peerUrls.map((url) => query(url, RUNNING_TIMEOUT_MS)),
-      )
-      return answers.some((answer) => answer.ok && answer.cluster.clusterId === clusterId)
-    }),
-  )
-  return members.find((_member, i) => found[i])
 }
 
 /** Returns this member's ids in a new cluster, or undefined if the settings do not define them. */

@@ -18,6 +18,7 @@ import { NO_MEMBER, type MemberId, type Message, type MsgSnap } from '../../raft
 import type { Entry, SnapshotMetadata } from '../../raft/types.ts'
 import type { StateStore } from '../../storage/ports.ts'
 import type { Applier } from '../apply/applier.ts'
+import { confChangeOf } from '../apply/log-entry.ts'
 import { membershipAtEnd } from '../apply/log-membership.ts'
 import type { ClusterMember } from '../apply/membership.ts'
 import type { ClusterTime } from './cluster-time.ts'
@@ -77,6 +78,7 @@ export class Peers implements TransportEvents {
   /** Identifies the last unapplied membership change that the transport knows of. */
   #lastChange = ''
   #hasConnected = false
+  #isRefused = false
   #peers: ReadonlyMap<MemberId, Peer> = new Map()
   /** Removed ids that have already been handled. */
   readonly #removed = new Set<MemberId>()
@@ -218,6 +220,12 @@ export class Peers implements TransportEvents {
    */
   #farewells(removed: readonly MemberId[]): Farewell[] {
     const untilMs = this.#ports.clock.nowMs() + FAREWELL_MS
+    // A member that was removed by force never gets that entry.
+    for (const { isForced, member } of this.#ports.raftNode.unappliedConfChanges.map(
+      confChangeOf,
+    )) {
+      if (isForced && member !== undefined) this.#removed.add(member.id)
+    }
     for (const id of removed) {
       if (this.#removed.has(id)) continue
       this.#removed.add(id)
@@ -272,7 +280,8 @@ export class Peers implements TransportEvents {
   }
 
   onMessage(message: Message): void {
-    this.#ports.raftNode.step(message)
+    // Members that were removed together must not elect a leader among themselves.
+    if (!this.#isRefused) this.#ports.raftNode.step(message)
   }
 
   onUnreachable(id: MemberId): void {
@@ -293,6 +302,7 @@ export class Peers implements TransportEvents {
   }
 
   onRemoved(): void {
+    this.#isRefused = true
     this.#ports.onRemoved()
   }
 

@@ -174,6 +174,19 @@ describe('the survivor of a cluster', () => {
     }
   })
 
+  test.each([
+    ['stays in a cluster that has a majority with it', 'http://p:1', true],
+    ['refuses to enter a running cluster from another address', 'http://copy:1', false],
+  ])('%s', async (_name, peerUrl, ok) => {
+    const disks = await history([put(4)], 3, 4)
+    const before = await disks.readLog()
+    const query = async () =>
+      ({ ok: true, cluster: { clusterId: CLUSTER_ID, members: [] } }) as const
+    const options = bootstrapOptions({ forceNewCluster: true, peerUrls: [peerUrl], query })
+    expect(await bootstrap(await disks.open(), options)).toMatchObject({ ok })
+    expect(await disks.readLog()).toEqual(before)
+  })
+
   test('becomes a voter if it was a learner, even before the first checkpoint', async () => {
     const demoted = FOUNDERS.slice(1).map((member, i) => addVoter(member.id, i + 1))
     const learner = {

@@ -1,0 +1,100 @@
+/** --force-new-cluster on more members than one, and for longer than one start. */
+
+import { rmSync } from 'node:fs'
+import { afterAll, describe, expect, it, type TestContext } from 'vitest'
+import { readyToServe, type ProcessCluster } from '../../support/processes/cluster.ts'
+import type { ClusterMember } from '../../support/processes/cluster-member.ts'
+import { TestBed } from '../../support/processes/test-bed.ts'
+import { untilEventually } from '../../support/until.ts'
+
+const FORCE = '--force-new-cluster'
+const SERVES = /ready to serve client requests/
+const WAITS_OR_SERVES = /waiting for a quorum|ready to serve client requests/
+
+const bed = new TestBed()
+afterAll(() => bed.cleanUp())
+
+const force = (member: ClusterMember) => member.launch([...member.arguments, FORCE])
+const stopAll = ({ members }: ProcessCluster) => Promise.all(members.map((one) => one.kill9()))
+
+async function stoppedCluster(test: TestContext, args: string[] = []): Promise<ProcessCluster> {
+  const cluster = await bed.startCluster({ test, args })
+  await cluster.settled()
+  await stopAll(cluster)
+  return cluster
+}
+
+async function expectOneCluster(cluster: ProcessCluster): Promise<void> {
+  await Promise.all(cluster.members.map((member) => readyToServe(member)))
+  for (const member of cluster.members) expect(await cluster.list(member)).toHaveLength(3)
+}
+
+describe.concurrent(FORCE, () => {
+  it('does nothing when it is left set on a survivor and on the members that joined it', async (test) => {
+    const cluster = await stoppedCluster(test, ['--rejoin-after-loss'])
+    for (const lost of cluster.members.slice(1)) rmSync(lost.dataDirectory, { recursive: true })
+    cluster.members.forEach(force)
+    await expectOneCluster(cluster)
+    await stopAll(cluster)
+
+    for (const member of cluster.members.slice(0, 2)) {
+      member.relaunch()
+      await member.waitForOutput(WAITS_OR_SERVES)
+      expect(member.output).not.toMatch(SERVES)
+      await member.kill9()
+    }
+    for (const member of cluster.members) member.relaunch()
+    await expectOneCluster(cluster)
+  })
+
+  it('works again after a start without it', async (test) => {
+    const cluster = await stoppedCluster(test, [FORCE])
+    const survivor = cluster.member(0)
+    survivor.launch(survivor.arguments.filter((flag) => flag !== FORCE))
+    await survivor.waitForOutput(WAITS_OR_SERVES)
+    await survivor.kill9()
+    force(survivor)
+    await readyToServe(survivor)
+    expect(await cluster.list(survivor)).toHaveLength(1)
+  })
+
+  it('leaves one cluster when all members start with it at once', async (test) => {
+    const cluster = await stoppedCluster(test)
+    cluster.members.forEach(force)
+    await untilEventually('every member serves or has exited', () =>
+      cluster.awake.every(({ output }) => SERVES.test(output)),
+    )
+    expect(cluster.awake).not.toEqual([])
+    for (const member of cluster.awake) {
+      expect(await cluster.list(member)).toHaveLength(cluster.awake.length)
+    }
+  })
+
+  it('keeps a member in a cluster whose majority runs', async (test) => {
+    const cluster = await bed.startCluster({ test })
+    await cluster.member(0).terminate()
+    force(cluster.member(0))
+    await expectOneCluster(cluster)
+  })
+
+  it.for([[[]], [[FORCE]]])(
+    'keeps the removed majority from serving when it returns with the flags %j',
+    async ([flags = []], test) => {
+      const cluster = await stoppedCluster(test)
+      const removed = cluster.members.slice(1)
+      force(cluster.member(0))
+      await readyToServe(cluster.member(0))
+      for (const member of removed) member.launch([...member.arguments, ...flags])
+      for (const member of removed) {
+        await member.exited()
+        expect(member.output).not.toMatch(SERVES)
+      }
+
+      // A supervisor restarts them, also while the survivor is down.
+      await cluster.member(0).kill9()
+      cluster.member(1).relaunch()
+      await cluster.member(1).waitForOutput(WAITS_OR_SERVES)
+      expect(cluster.member(1).output).not.toMatch(SERVES)
+    },
+  )
+})
