@@ -4,6 +4,7 @@ import { NO_MEMBER } from '../raft/types.ts'
 import { AlarmType } from '../codec/etcdserverpb.ts'
 import { errorText } from '../server/errors.ts'
 import type { MemberView } from '../server/member-view.ts'
+import { FirstContact } from './first-contact.ts'
 
 export type CheckName =
   | 'serializable_read'
@@ -13,6 +14,7 @@ export type CheckName =
   | 'standby'
   | 'state_disk'
   | 'commit'
+  | 'peers'
 
 /** /livez checks whether the process should keep running, /readyz whether it can serve. */
 export const LIVEZ_CHECKS: readonly CheckName[] = ['serializable_read']
@@ -25,6 +27,8 @@ export const READYZ_CHECKS: readonly CheckName[] = [
   'state_disk',
   'commit',
 ]
+/** /readyz runs these only with `?include=NAME`. */
+export const OPTIONAL_CHECKS: readonly CheckName[] = ['peers']
 /** etcd lacks these checks, so /readyz lists them only when they fail. */
 export const LOAD_CHECKS: readonly CheckName[] = ['state_disk', 'commit']
 
@@ -46,8 +50,11 @@ export class Health {
   readonly #standby: MemberView['standbyHealth']
   readonly #backlog: MemberView['backlog']
   readonly #commitWatch: MemberView['commitWatch']
+  readonly #firstContact: FirstContact
 
-  constructor({ applier, raftNode, readIndex, standbyHealth, backlog, commitWatch }: MemberView) {
+  constructor(view: MemberView) {
+    const { applier, raftNode, readIndex, standbyHealth, backlog, commitWatch } = view
+    this.#firstContact = new FirstContact(view)
     this.#backlog = backlog
     this.#commitWatch = commitWatch
     this.#standby = standbyHealth
@@ -96,6 +103,8 @@ export class Health {
         return this.#backlog.isBehind ? 'the state disk cannot keep up' : undefined
       case 'commit':
         return this.#commitWatch.isStalled ? 'the leader cannot commit its entries' : undefined
+      case 'peers':
+        return this.#firstContact.check()
       case 'non_learner':
         return this.#applier.isLearner ? 'not supported for learner' : undefined
     }

@@ -13,7 +13,14 @@ import {
 } from '../rpc/http-exchange.ts'
 import type { Membership } from '../server/apply/membership.ts'
 import { debugVariables } from './debug-variables.ts'
-import { LIVEZ_CHECKS, LOAD_CHECKS, READYZ_CHECKS, type CheckName, Health } from './health.ts'
+import {
+  LIVEZ_CHECKS,
+  LOAD_CHECKS,
+  OPTIONAL_CHECKS,
+  READYZ_CHECKS,
+  type CheckName,
+  Health,
+} from './health.ts'
 import type { CheckPath, Metrics } from '../server/monitoring/metrics.ts'
 import type { MemberView } from '../server/member-view.ts'
 import { plainTarget, readTarget } from './request-target.ts'
@@ -49,7 +56,7 @@ export class HttpApi {
       ['/metrics', () => this.#metricsReply()],
       ['/debug/vars', () => jsonReply(debugVariables(member.raftNode.status()))],
       ...this.#checkRoutes('livez', LIVEZ_CHECKS),
-      ...this.#checkRoutes('readyz', READYZ_CHECKS),
+      ...this.#checkRoutes('readyz', [...READYZ_CHECKS, ...OPTIONAL_CHECKS]),
     ])
   }
 
@@ -106,10 +113,7 @@ export class HttpApi {
   /** The path itself runs all its checks, and each check has its own subpath. */
   #checkRoutes(path: CheckPath, names: readonly CheckName[]): [string, Handler][] {
     return [
-      [
-        `/${path}`,
-        (query) => this.#checksReply(path, without(names, query.getAll('exclude')), query),
-      ],
+      [`/${path}`, (query) => this.#checksReply(path, chosen(names, query), query)],
       ...names.map((name): [string, Handler] => [
         `/${path}/${name}`,
         (query) => this.#checksReply(path, [name], query),
@@ -139,8 +143,10 @@ export class HttpApi {
   }
 }
 
-function without(names: readonly CheckName[], excluded: readonly string[]): CheckName[] {
-  return names.filter((name) => !excluded.includes(name))
+function chosen(names: readonly CheckName[], query: URLSearchParams): CheckName[] {
+  return names
+    .filter((name) => !OPTIONAL_CHECKS.includes(name) || query.getAll('include').includes(name))
+    .filter((name) => !query.getAll('exclude').includes(name))
 }
 
 function jsonReply(content: object): Reply {

@@ -32,6 +32,8 @@ class FakeMember {
   read: ReadOutcome = 'ready'
   isLearner = false
   reads = 0
+  nowMs = 0
+  connected: string[] = []
   readonly #api: HttpApi
 
   constructor() {
@@ -49,6 +51,8 @@ class FakeMember {
       readIndex: { wait },
       metrics: this.metrics,
       standbyHealth: {},
+      clock: { nowMs: () => this.nowMs },
+      peers: { activeSinceMs: (id: string) => (this.connected.includes(id) ? 0 : undefined) },
       backlog: this.backlog,
       commitWatch: this.commitWatch,
     }
@@ -256,6 +260,25 @@ describe('/livez and /readyz', () => {
     expect(await fake.brief(`/health?exclude=${name}`)).toEqual(HEALTHY)
     expect(await fake.brief('/health?serializable=true')).toEqual(HEALTHY)
     expect(await fake.brief('/livez')).toEqual([200, 'ok\n'])
+  })
+
+  test.each([
+    ['it has reached every voter', () => fake.connected.push('c3')],
+    ['it has waited for 45 seconds', () => (fake.nowMs = 45_000)],
+  ])('a new member fails the optional check of its peers until %s', async (_name, end) => {
+    for (const id of ['a1', 'b2', 'c3']) {
+      const member = { id, name: '', peerUrls: [id], clientUrls: [], isLearner: false }
+      fake.membership.apply({ type: 'add-voter', member })
+    }
+    fake.raft = { id: 'a1' }
+    fake.connected = ['b2']
+    const failure = expect.stringContaining('[-]peers failed: no connection yet to c3\n')
+    expect(await fake.brief('/readyz?include=peers')).toEqual([503, failure])
+    expect(await fake.brief('/readyz')).toEqual([200, 'ok\n'])
+    end()
+    expect(await fake.brief('/readyz?include=peers')).toEqual([200, 'ok\n'])
+    fake.connected = []
+    expect(await fake.brief('/readyz?include=peers')).toEqual([200, 'ok\n'])
   })
 
   test('a learner fails /readyz, but passes /livez and /health', async () => {
