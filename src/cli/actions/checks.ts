@@ -1,7 +1,9 @@
 /** `check perf` and `check datascale`, with etcdctl's workloads and thresholds. */
 
+import { memberIdIn } from '../../client/diagnosis/peer-metrics.ts'
 import { withClient, withEndpoint } from '../../client/endpoints.ts'
 import { readPage } from '../../client/page.ts'
+import { answerOf } from '../../client/redial.ts'
 import type { Invocation } from '../command-spec.ts'
 import { quote } from '../formats/go-text.ts'
 import { print, warn } from '../output.ts'
@@ -63,14 +65,14 @@ export function perfVerdict(
 export async function datascale(invocation: CheckInvocation): Promise<number> {
   const { clients, keys } = sizeOf(invocation)
   await requireEmptyPrefix(invocation)
-  const before = await residentBytes(invocation)
+  const before = await residentMemory(invocation)
   const workload = `${keys} key-value pairs, 1024 bytes per key-value, ${clients} concurrent clients`
   print([`Start data scale check for work load [${workload}].`])
   const load = { clients, count: keys, keyBytes: 512, valueBytes: 512 }
   const { errors, after } = await measure(invocation, load, async (result) => {
-    return { ...result, after: await residentBytes(invocation) }
+    return { ...result, after: await answerOf(before.memberId, () => residentMemory(invocation)) }
   })
-  const used = ((after - before) / 2 ** 20).toFixed(2)
+  const used = ((after.bytes - before.bytes) / 2 ** 20).toFixed(2)
   print(
     errors.size > 0 ? errorLines(errors) : [`PASS: Approximate system memory used : ${used} MB.`],
   )
@@ -121,11 +123,11 @@ async function cleanUp({ options: given, flags }: CheckInvocation): Promise<void
   }
 }
 
-async function residentBytes({ options }: CheckInvocation): Promise<number> {
+async function residentMemory({ options }: CheckInvocation) {
   const [endpoint = ''] = options.endpoints
   const { body } = await readPage(endpoint, '/metrics', options)
   const bytes = Number(/^process_resident_memory_bytes (\S+)/m.exec(body)?.[1])
-  if (bytes > 0) return bytes
+  if (bytes > 0) return { bytes, memberId: memberIdIn(body) }
   throw new Error(`the metrics of ${endpoint} do not include process_resident_memory_bytes`)
 }
 

@@ -1,6 +1,8 @@
 /** The `member` commands and `move-leader`. */
 
 import { askEach, withEndpoint } from '../../client/endpoints.ts'
+import type { EtcdClient } from '../../client/etcd-client.ts'
+import { redialUntil } from '../../client/redial.ts'
 import type { ClientMethod } from '../../client/stubs.ts'
 import * as pb from '../../codec/etcdserverpb.ts'
 import { shortId } from '../../server/short-id.ts'
@@ -78,23 +80,32 @@ function changeText(id: string | undefined, verb: string, header?: pb.ResponseHe
 }
 
 export async function moveLeader(invocation: Invocation<[id: string]>): Promise<void> {
-  const {
-    args: [targetId],
-    options,
-  } = invocation
+  const { options } = invocation
   const results = await askEach(options, false, (endpoint) =>
-    withEndpoint(options, endpoint, (client) => client.maintenance.status({})),
+    withEndpoint(options, endpoint, roleOf),
   )
-  const found = results.find((one) => one.ok && one.answer.leader === one.answer.header?.memberId)
-  if (!found?.ok) {
-    const reasons = results.map(
-      (one) => `${one.endpoint}: ${one.ok ? 'not the leader' : one.reason}`,
-    )
-    throw new Error(`the leader must be among --endpoints (${reasons.join('; ')})`)
+  const reachable = results.filter((one) => one.ok)
+  const leaders = reachable.filter(({ answer }) => answer.isLeader)
+  for (const { endpoint } of leaders.length > 0 ? leaders : reachable) {
+    const move = () =>
+      withEndpoint(options, endpoint, (client) => moveIfLeader({ ...invocation, client }))
+    if (await redialUntil(move, ({ isLeader }) => isLeader)) return
   }
-  const text = `Leadership transferred from ${shortId(found.answer.leader)} to ${shortId(targetId)}`
-  const request = { targetId }
-  await withEndpoint(options, found.endpoint, (client) =>
-    callAndPrint({ ...invocation, client }, pb.MaintenanceService.moveLeader, request, text),
-  )
+  const reasons = results.map((one) => `${one.endpoint}: ${one.ok ? 'not the leader' : one.reason}`)
+  throw new Error(`the leader must be among --endpoints (${reasons.join('; ')})`)
+}
+
+async function roleOf(client: EtcdClient) {
+  const { header, leader } = await client.maintenance.status({})
+  return { memberId: header?.memberId ?? '', isLeader: leader === header?.memberId }
+}
+
+/** Both calls share a connection, because a load balancer may send the next one elsewhere. */
+async function moveIfLeader(invocation: Invocation<[id: string]>) {
+  const role = await roleOf(invocation.client)
+  if (!role.isLeader) return role
+  const [targetId] = invocation.args
+  const text = `Leadership transferred from ${shortId(role.memberId)} to ${shortId(targetId)}`
+  await callAndPrint(invocation, pb.MaintenanceService.moveLeader, { targetId }, text)
+  return role
 }

@@ -4,11 +4,12 @@
  */
 
 import { hasCode } from '../../client/client-call.ts'
-import { peerFacts } from '../../client/diagnosis/peer-metrics.ts'
+import { memberIdIn, peerFacts } from '../../client/diagnosis/peer-metrics.ts'
 import { DialError } from '../../client/dial-errors.ts'
 import { askEach, type Asked } from '../../client/endpoints.ts'
 import type { ClientOptions } from '../../client/etcd-client.ts'
 import { readPage } from '../../client/page.ts'
+import { redialUntil } from '../../client/redial.ts'
 import { visible } from '../../config/texts.ts'
 import { STATUS } from '../../rpc/status.ts'
 import type { Invocation } from '../command-spec.ts'
@@ -51,8 +52,12 @@ function hasNoLeader(asked: Asked<Healthy>): boolean {
 
 async function explainNoLeader(endpoint: string, options: ClientOptions): Promise<void> {
   const { noLeader } = await import('../../client/diagnosis/member-rules.ts')
-  const page = await readPage(endpoint, '/metrics', options).catch(() => undefined)
-  const { problem, advice } = noLeader(endpoint, peerFacts(page?.body ?? '')?.missing ?? [])
+  const ask = async () => {
+    const { body } = await readPage(endpoint, '/metrics', options)
+    return { ...peerFacts(body), memberId: memberIdIn(body) }
+  }
+  const facts = await redialUntil(ask, ({ hasLeader }) => hasLeader !== true).catch(() => undefined)
+  const { problem, advice } = noLeader(endpoint, facts?.missing ?? [])
   for (const line of [problem, advice]) warn(visible(line))
 }
 

@@ -14,6 +14,7 @@ import { connectionReason, DialError } from '../../client/dial-errors.ts'
 import { withClient, withEndpoint } from '../../client/endpoints.ts'
 import type { ClientOptions } from '../../client/etcd-client.ts'
 import { readPage } from '../../client/page.ts'
+import { ANOTHER_SERVER, answerOf, type Signed } from '../../client/redial.ts'
 import { isRefusal } from '../../client/refusals.ts'
 import { findInvalidSchemas } from '../../client/schema-check.ts'
 import { standbyPhaseOf } from '../../client/standby-phase.ts'
@@ -100,15 +101,29 @@ async function find(member: pb.Member, given: Server[], options: ClientOptions):
   const known = given.find(({ memberId }) => memberId === member.id)
   if (known !== undefined) return known
   const tried = await Promise.all(
-    member.clientUrls.map(async (endpoint): Promise<Server> => {
+    member.clientUrls.map(async (endpoint) => {
       const same = given.find((one) => urlOf(one) === urlOf({ endpoint }))
-      const server = same ?? (await examine(endpoint, options))
-      if ((server.memberId ?? member.id) === member.id) return { ...server, memberId: member.id }
-      const status = { ok: false, reason: 'another server answers at that address' } as const
-      return { ...silentServer(endpoint), memberId: member.id, status }
+      if (same !== undefined && same.memberId === undefined) return same
+      return examine(endpoint, options, member.id)
     }),
   )
-  return tried.find(({ responds }) => responds) ?? tried[0] ?? silentServer('')
+  const found = tried.find(({ responds }) => responds) ?? (await findBehind(given, member, options))
+  return { ...(found ?? tried[0] ?? silentServer('')), memberId: member.id }
+}
+
+/** Any given endpoint may be a load balancer, and the only way to the member. */
+async function findBehind(given: Server[], { id }: pb.Member, options: ClientOptions) {
+  const tried = await Promise.all(
+    given
+      .filter(({ memberId }) => memberId !== undefined)
+      .map(async ({ endpoint, status }) => {
+        // The metrics cost more, but need no login.
+        const read = status.ok ? readStatus : readMetrics
+        const { ok } = await seen(answerOf<Signed>(id, () => read(endpoint, options)))
+        return ok ? examine(endpoint, options, id) : undefined
+      }),
+  )
+  return tried.find((server) => server?.memberId === id)
 }
 
 function silentServer(endpoint: string): Server {
@@ -116,17 +131,29 @@ function silentServer(endpoint: string): Server {
   return { endpoint, memberId: undefined, responds: false, ...unseen }
 }
 
-async function examine(endpoint: string, options: ClientOptions): Promise<Server> {
-  const asked = readStatus(endpoint, options)
-  const [status, isRefused, metrics, admitsAnyone] = await Promise.all([
+/** The status and the metrics are those of one member: the wanted one, or the first to answer. */
+async function examine(endpoint: string, options: ClientOptions, wanted?: string): Promise<Server> {
+  const asked = answerOf(wanted, () => readStatus(endpoint, options))
+  const metricsOf = (id: string | undefined) =>
+    seen(
+      answerOf(id, () => readMetrics(endpoint, options)),
+      'no metrics: ',
+    )
+  const [status, isRefused, firstMetrics, admitsAnyone] = await Promise.all([
     seen(asked),
     asked.then(
       () => false,
       (error: unknown) => isRefusal(error, 'from-server'),
     ),
-    seen(readMetrics(endpoint, options), 'no metrics: '),
+    metricsOf(wanted),
     seen(readAnonymously(endpoint, options)),
   ])
+  const isMixed =
+    status.ok && firstMetrics.ok && firstMetrics.value.memberId !== status.value.memberId
+  const metrics = isMixed ? await metricsOf(status.value.memberId) : firstMetrics
+  if (isRefused && !metrics.ok && metrics.reason.endsWith(ANOTHER_SERVER)) {
+    return { ...silentServer(endpoint), status: { ok: false, reason: ANOTHER_SERVER } }
+  }
   if (!status.ok && !isRefused && !metrics.ok) return { ...silentServer(endpoint), status }
   const { memberId } = status.ok ? status.value : metrics.ok ? metrics.value : {}
   return { endpoint, memberId, responds: true, status, metrics, admitsAnyone }
@@ -134,7 +161,8 @@ async function examine(endpoint: string, options: ClientOptions): Promise<Server
 
 async function withNewStatus(server: Server, options: ClientOptions): Promise<Server> {
   if (!server.status.ok) return server
-  return { ...server, status: await seen(readStatus(server.endpoint, options)) }
+  const asked = answerOf(server.memberId, () => readStatus(server.endpoint, options))
+  return { ...server, status: await seen(asked) }
 }
 
 async function readStatus(endpoint: string, options: ClientOptions): Promise<Status> {

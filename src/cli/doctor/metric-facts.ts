@@ -1,7 +1,7 @@
 /** Picks the doctor's facts from a page of Prometheus metrics. */
 
 import { SLOW_SYNC_MS, type MetricFacts } from '../../client/diagnosis/facts.ts'
-import { followerFacts, peerFacts } from '../../client/diagnosis/peer-metrics.ts'
+import { followerFacts, memberIdIn, peerFacts } from '../../client/diagnosis/peer-metrics.ts'
 
 const SYNCS = 'etcd_disk_wal_fsync_duration_seconds'
 const PEER_URLS = /^quorate_peer_url_info\{url="([^"]+)"\}/gm
@@ -23,7 +23,7 @@ export function metricFacts(page: string): MetricFacts & { readonly memberId: st
   const restorable = valueOf('quorate_backup_restorable')
   const isRestorable = restorable === undefined ? undefined : restorable === 1
   return {
-    memberId: /^etcd_server_id\{server_id="([\da-f]+)"/m.exec(page)?.[1]?.padStart(16, '0'),
+    memberId: memberIdIn(page),
     isQuorate: /^quorate_/m.test(page),
     release: /^quorate_build_info\{version="([^"]+)"/m.exec(page)?.[1],
     ...peers,

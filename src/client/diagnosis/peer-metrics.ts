@@ -22,6 +22,11 @@ export function peerFacts(page: string): PeerFacts | undefined {
   return { hasLeader: hasLeader === '1', missing: missing.toSorted() }
 }
 
+/** Returns the ID of the member that has served the page. */
+export function memberIdIn(page: string): string | undefined {
+  return /^etcd_server_id\{server_id="([\da-f]+)"/m.exec(page)?.[1]?.padStart(16, '0')
+}
+
 export function followerFacts(page: string): FollowerFacts[] {
   const gaining = samplesOf(page, 'quorate_follower_gaining').filter(({ value }) => value === '1')
   return samplesOf(page, 'quorate_follower_behind_seconds').map(
