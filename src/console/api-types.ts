@@ -395,6 +395,8 @@ export interface ServiceState {
 
 /** The latest slow requests, newest first. */
 export interface SlowResponse {
+  /** Behind a load balancer, each response may come from another member. */
+  readonly memberId: string
   readonly calls: readonly SlowCall[]
 }
 

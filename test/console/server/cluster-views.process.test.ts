@@ -144,7 +144,8 @@ test('a write that times out without a leader is listed among the slow requests'
   await Promise.all([other.kill(), leader.kill()])
   await expect.poll(() => client.call('ui/api/member', {}), PATIENT).toMatchObject({ leader: '' })
   await expect(client.put('/too/late', '')).rejects.toThrow(/deadline|timed out/)
-  const { calls } = (await client.call('ui/api/slow', {})) as SlowResponse
+  const { calls, memberId } = (await client.call('ui/api/slow', {})) as SlowResponse
+  expect(await client.call('ui/api/member', {})).toMatchObject({ memberId })
   expect(calls[0]).toMatchObject({
     about: { request: 'put', key: '/too/late', error: expect.any(String) },
     stages: { 'no-leader-ms': expect.any(Number) },

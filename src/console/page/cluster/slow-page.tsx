@@ -2,6 +2,8 @@
 
 import type { JSX } from 'preact'
 import type { SlowResponse, SlowCall } from '../../api-types.ts'
+import { member } from '../cluster-state.ts'
+import { nameOf } from '../frame/health.ts'
 import { isAdministrator } from '../own-permissions.ts'
 import { usePolled } from '../polled.ts'
 import { linkTo } from '../route.ts'
@@ -35,9 +37,11 @@ export function SlowPage(): JSX.Element {
 function Calls(): JSX.Element {
   const polled = usePolled<SlowResponse>('api/slow', POLL_MS).value
   const calls = polled.response?.calls
+  const id = polled.response?.memberId
+  const name = id && member.value ? nameOf(member.value, id) : '…'
   return (
     <>
-      <p class="quiet">{t('slowHelp')}</p>
+      <p class="quiet">{t('slowHelp', { name })}</p>
       <PollStatus of={polled} />
       {calls?.length === 0 && <p class="empty quiet">{t('nothingSlow')}</p>}
       {calls !== undefined && calls.length > 0 && (

@@ -57,8 +57,8 @@ export const t = translator({
   followers: ['Followers of {name}', '{name} 的跟随者'],
   without: ['No leader for {duration}.', '{duration}没有领导者。'],
   slowHelp: [
-    'Recent requests on this member that were slow or timed out. --warning-unary-request-duration sets the threshold.',
-    '此成员上最近耗时过长或超时的请求。--warning-unary-request-duration 决定何为过长。',
+    'Recent requests on {name} that were slow or timed out. --warning-unary-request-duration sets the threshold.',
+    '{name} 上最近耗时过长或超时的请求。--warning-unary-request-duration 决定何为过长。',
   ],
   slowHidden: [
     'Only administrators can see slow requests, because they contain key names.',
