@@ -15,17 +15,21 @@ RUN npm ci --ignore-scripts \
 RUN rm /opt/quorate/bin/quorate \
     && install deploy/archive/quorate /opt/quorate/bin/quorate \
     && ln -s /usr/local/bin/node /opt/quorate/lib/node \
-    && ln -s node_modules/quorate/dist /opt/quorate/lib/dist
+    && ln -s node_modules/quorate/dist /opt/quorate/lib/dist \
+    && install deploy/docker/entrypoint deploy/docker/etcdctl /opt/quorate/lib/
 
 FROM node:24-slim
 COPY --from=build /opt/quorate /opt/quorate
 ENV PATH=/opt/quorate/bin:$PATH
+# etcd's image has its programs at these paths.
+RUN ln -s /opt/quorate/bin/quorate /usr/local/bin/etcd \
+    && ln -s /opt/quorate/lib/etcdctl /usr/local/bin/etcdctl
 # The data directory is ./<name>.etcd.
 WORKDIR /data
-# A volume at /backups takes this folder's owner.
-RUN install -d -o node -g node /data /backups
+# A new volume takes its folder's owner. Files written for etcd use the first two.
+RUN install -d -o node -g node /etcd-data /var/lib/etcd /data /backups
 USER node
 VOLUME /data
 EXPOSE 2379 2380
 HEALTHCHECK --interval=10s --timeout=6s --start-period=60s CMD ["quorate", "health"]
-ENTRYPOINT ["quorate"]
+ENTRYPOINT ["/opt/quorate/lib/entrypoint"]

@@ -1,13 +1,14 @@
 /** Checks the Dockerfile and the compose file as far as is possible without a Docker engine. */
 
 import { execFileSync } from 'node:child_process'
-import { existsSync, readFileSync } from 'node:fs'
-import { join } from 'node:path'
+import { existsSync, readFileSync, writeFileSync } from 'node:fs'
+import { basename, join } from 'node:path'
 import { describe, expect, test } from 'vitest'
 import { parse } from 'yaml'
 import { COMMANDS } from '../../src/cli/command-table.ts'
 import { findGo, goCommand } from '../support/programs/go.ts'
 import { isMissing, suiteName } from '../support/programs/programs.ts'
+import { temporaryDirectory } from '../support/storage/storage.ts'
 import { configOf, membersOf, readDeployed, ROOT, yamlOf } from './files.ts'
 import { missingTool } from './tools.ts'
 
@@ -54,13 +55,25 @@ describe('the image', () => {
     expect(missing).toEqual([])
   })
 
-  test('runs the program and uses its health command', () => {
+  test.for([
+    [['--name', 'n 1'], 'quorate:--name:n 1:'],
+    [['get', 'etcd'], 'quorate:get:etcd:'],
+    [['etcd', '--name', 'n1'], 'etcd:--name:n1:'],
+    [['etcdctl', 'version'], 'etcdctl:version:'],
+    [['/bin/sh', '-c', 'etcd'], 'etcd:'],
+  ] as const)('runs the command %j as %s', async ([command, expected]) => {
+    const PATH = await temporaryDirectory()
+    for (const name of ['quorate', 'etcd', 'etcdctl']) {
+      writeFileSync(join(PATH, name), `#!/bin/sh\nprintf %s: ${name} "$@"`, { mode: 0o755 })
+    }
+    const entrypoint = join(ROOT, 'deploy/docker', basename(argumentsOf('ENTRYPOINT').join()))
+    expect(String(execFileSync(entrypoint, command, { env: { PATH } }))).toBe(expected)
+  })
+
+  test("uses the program's health command", () => {
     const { bin } = JSON.parse(readFileSync(join(ROOT, 'package.json'), 'utf8')) as { bin: object }
-    const [program = '', ...rest] = argumentsOf('ENTRYPOINT')
-    expect(rest).toEqual([])
-    expect(bin).toHaveProperty(program)
-    const [prober, command] = argumentsOf('HEALTHCHECK')
-    expect(prober).toBe(program)
+    const [prober = '', command] = argumentsOf('HEALTHCHECK')
+    expect(bin).toHaveProperty(prober)
     expect(Object.keys(COMMANDS)).toContain(command)
   })
 })
