@@ -67,6 +67,8 @@ spec:
         runAsNonRoot: true
         runAsUser: 1000
         fsGroup: 1000
+        # Otherwise every mount would open the data directory to the group.
+        fsGroupChangePolicy: OnRootMismatch
         seccompProfile: { type: RuntimeDefault }
       terminationGracePeriodSeconds: 10
       affinity:
@@ -134,7 +136,8 @@ spec:
             # A standby has to stay in the service when its source is gone. The check is always
             # excluded, because "quorate standby" can feed a cluster without standby.of.
             # state_disk is excluded because equally slow disks would take all members out.
-            httpGet: { path: '/readyz?exclude=standby&exclude=state_disk', port: metrics }
+            # peers holds up a rollout or a drain until a new pod has reached all the others.
+            httpGet: { path: '/readyz?exclude=standby&exclude=state_disk&include=peers', port: metrics }
             periodSeconds: 5
             timeoutSeconds: 5
           # A member reads its memory limit only when it starts.

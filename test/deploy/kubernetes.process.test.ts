@@ -30,7 +30,9 @@ test('members start together and find each other before they are ready', () => {
 })
 
 test('a standby stays in its service without its source, however it was set up', () => {
-  expect(container.readinessProbe.httpGet.path).toBe('/readyz?exclude=standby&exclude=state_disk')
+  expect(container.readinessProbe.httpGet.path).toContain(
+    '/readyz?exclude=standby&exclude=state_disk',
+  )
 })
 
 test('a node drain leaves a majority running', () => {

@@ -218,7 +218,7 @@ export class LocalKubernetes {
 }
 
 function isPreUpgradeJob({ metadata }: Manifest): boolean {
-  return metadata.annotations?.['helm.sh/hook'] === 'pre-upgrade'
+  return metadata.annotations?.['helm.sh/hook']?.includes('pre-upgrade') === true
 }
 
 /** Returns the standard output, or throws with all output. */

@@ -37,7 +37,8 @@ settings:
 disruptionBudget:
   enabled: true
 
-# Holds back "helm upgrade" while a member is down, because a restart would cost the majority.
+# Refuses an upgrade or a rollback while a member is down, because a restart would cost the
+# majority. Also refuses the changes that a running cluster cannot follow, such as tls.enabled.
 upgradeCheck:
   enabled: true
 

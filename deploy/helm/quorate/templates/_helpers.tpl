@@ -59,6 +59,8 @@ securityContext:
   runAsNonRoot: true
   runAsUser: 1000
   fsGroup: 1000
+  # Otherwise every mount would open the data directory to the group.
+  fsGroupChangePolicy: OnRootMismatch
   seccompProfile: { type: RuntimeDefault }
 {{- with .Values.serviceAccountName }}
 serviceAccountName: {{ quote . }}
@@ -143,4 +145,21 @@ resources:
 {{- if and $request (not $isSet) (not ($resources.limits | default dict).memory) -}}
 - { name: ETCD_MEMORY_BUDGET, value: {{ include "quorate.bytes" "128Mi" | max $request | quote }} }
 {{- end }}
+{{- end }}
+
+{{/* A job's resources. A quota refuses a pod that lacks one of its figures, so a job has all that a member has. */}}
+{{- define "quorate.jobResources" -}}
+{{- $member := include "quorate.resources" . | fromYaml }}
+{{- $requests := dict "cpu" "100m" "memory" "128Mi" }}
+{{- $limits := dict }}
+{{- if hasKey ($member.requests | default dict) "ephemeral-storage" }}{{ $_ := set $requests "ephemeral-storage" "64Mi" }}{{ end }}
+{{- range $name, $limit := dict "cpu" "500m" "memory" "256Mi" "ephemeral-storage" "64Mi" }}
+{{- if hasKey ($member.limits | default dict) $name }}{{ $_ := set $limits $name $limit }}{{ end }}
+{{- end }}
+{{- toJson (dict "requests" $requests "limits" $limits) }}
+{{- end }}
+
+{{/* Empty under "helm template", whose output may be applied by a tool that knows no hooks. */}}
+{{- define "quorate.runsHooks" -}}
+{{ if or .Release.IsUpgrade (lookup "apps/v1" "StatefulSet" .Release.Namespace "") }}true{{ end }}
 {{- end }}

@@ -97,6 +97,11 @@ spec:
             {{- with include "quorate.recoveryEnv" . | trim }}
             {{- nindent 12 . }}
             {{- end }}
+            {{- if include "quorate.managesUsers" . }}
+            - name: ROOT_PASSWORD
+              valueFrom:
+                secretKeyRef: { name: {{ include "quorate.passwordSecret" . | quote }}, key: root }
+            {{- end }}
             {{- range $variable, $value := .Values.settings }}
             - name: {{ $variable }}
               value: {{ include "quorate.text" $value | quote }}
@@ -114,6 +119,12 @@ spec:
               setInterval(() => {}, 1e9)
               console.log('no server runs in this pod, because the chart has maintenance=true')
           {{- else }}
+          {{- if include "quorate.managesUsers" . }}
+          command: [/bin/sh, -c]
+          args:
+            - |
+              {{- include "quorate.memberScript" . | replace "$" "$$" | nindent 14 }}
+          {{- end }}
           # Allows five minutes for the start before the liveness probe takes over.
           startupProbe:
             httpGet: { path: /livez, port: metrics }
@@ -130,7 +141,8 @@ spec:
             # A standby has to stay in the service when its source is gone. The check is always
             # excluded, because "quorate standby" can feed a cluster without standby.of.
             # state_disk is excluded because equally slow disks would take all members out.
-            httpGet: { path: '/readyz?exclude=standby&exclude=state_disk', port: metrics }
+            # peers holds up a rollout or a drain until a new pod has reached all the others.
+            httpGet: { path: '/readyz?exclude=standby&exclude=state_disk&include=peers', port: metrics }
             periodSeconds: 5
             timeoutSeconds: 5
           {{- if semverCompare ">=1.27-0" .Capabilities.KubeVersion.Version }}

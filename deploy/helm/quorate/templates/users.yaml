@@ -2,8 +2,9 @@
 until quorate health; do sleep 2; done
 has() { quorate "$1" get -- "$2" >/dev/null 2>&1; }
 
-has user root || quorate user add --new-user-password="$ETCDCTL_PASSWORD" root
-has role root || quorate role add root
+# The first member may add root at the same time.
+has user root || quorate user add --new-user-password="$ETCDCTL_PASSWORD" root || has user root
+has role root || quorate role add root || has role root
 quorate user grant-role root root
 {{- range $role, $permissions := .Values.auth.roles }}
 {{- $word := include "quorate.word" $role }}
@@ -23,49 +24,59 @@ quorate user grant-role -- {{ $word }} {{ include "quorate.word" . }}
 quorate auth enable
 {{- end }}
 
-{{- /* A standby has its source's users, and refuses changes. Idle pods would never answer. */}}
-{{- if and .Values.auth.enabled (not .Values.maintenance) (not (include "quorate.standbyOf" .)) }}
+{{- define "quorate.usersPod" -}}
 {{- $name := printf "%s-users" (include "quorate.name" .) -}}
+metadata:
+  {{- include "quorate.podMetadata" (list . $name false) | nindent 2 }}
+spec:
+  {{- include "quorate.pod" . | nindent 2 }}
+  restartPolicy: Never
+  containers:
+    - name: users
+      {{- include "quorate.container" . | nindent 6 }}
+      command: [/bin/sh, -ec]
+      # Kubernetes turns $$ into $.
+      args:
+        - |
+          {{- include "quorate.usersScript" . | replace "$" "$$" | nindent 10 }}
+      env:
+        {{- include "quorate.clientEnv" . | nindent 8 }}
+        {{- range $index, $user := keys .Values.auth.users | sortAlpha }}
+        {{- if not (get $.Values.auth.users $user).noPassword }}
+        - name: PASSWORD_{{ $index }}
+          valueFrom:
+            secretKeyRef: { name: {{ include "quorate.passwordSecret" $ | quote }}, key: {{ quote $user }} }
+        {{- end }}
+        {{- end }}
+      resources: {{ include "quorate.jobResources" . }}
+  {{- if .Values.tls.enabled }}
+      volumeMounts:
+        - { name: tls, mountPath: /tls, readOnly: true }
+  volumes:
+    - name: tls
+      secret: { secretName: {{ include "quorate.clientSecret" . | quote }} }
+  {{- end }}
+{{- end }}
+
+{{- if include "quorate.managesUsers" . }}
+{{- $name := printf "%s-users" (include "quorate.name" .) }}
+{{- $pod := include "quorate.usersPod" . -}}
 apiVersion: batch/v1
 kind: Job
 metadata:
+  {{- if include "quorate.runsHooks" . }}
   name: {{ $name }}
+  {{- else }}
+  # A job cannot be changed, so each version has its own name.
+  name: {{ $name }}-{{ sha256sum $pod | trunc 8 }}
+  {{- end }}
   labels: { app: {{ $name }} }
   annotations:
     helm.sh/hook: post-install,post-upgrade
     helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded
 spec:
   activeDeadlineSeconds: 900
+  ttlSecondsAfterFinished: 86400
   template:
-    metadata:
-      {{- include "quorate.podMetadata" (list . $name false) | nindent 6 }}
-    spec:
-      {{- include "quorate.pod" . | nindent 6 }}
-      restartPolicy: Never
-      containers:
-        - name: users
-          {{- include "quorate.container" . | nindent 10 }}
-          command: [/bin/sh, -ec]
-          # Kubernetes turns $$ into $.
-          args:
-            - |
-              {{- include "quorate.usersScript" . | replace "$" "$$" | nindent 14 }}
-          env:
-            {{- include "quorate.clientEnv" . | nindent 12 }}
-            {{- range $index, $user := keys .Values.auth.users | sortAlpha }}
-            {{- if not (get $.Values.auth.users $user).noPassword }}
-            - name: PASSWORD_{{ $index }}
-              valueFrom:
-                secretKeyRef: { name: {{ include "quorate.passwordSecret" $ | quote }}, key: {{ quote $user }} }
-            {{- end }}
-            {{- end }}
-          resources:
-            requests: { cpu: 100m, memory: 128Mi }
-      {{- if .Values.tls.enabled }}
-          volumeMounts:
-            - { name: tls, mountPath: /tls, readOnly: true }
-      volumes:
-        - name: tls
-          secret: { secretName: {{ include "quorate.clientSecret" . | quote }} }
-      {{- end }}
+    {{- $pod | nindent 4 }}
 {{- end }}

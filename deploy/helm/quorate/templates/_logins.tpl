@@ -1,0 +1,28 @@
+{{/* A standby has its source's users, and refuses changes. Idle pods would never answer. */}}
+{{- define "quorate.managesUsers" -}}
+{{ if and .Values.auth.enabled (not .Values.maintenance) (not (include "quorate.standbyOf" .)) }}true{{ end }}
+{{- end }}
+
+{{/*
+Starts a member. On an empty volume, the first pod also turns logins on, because a quota may keep the
+users job out. The file keeps that task across restarts. A refused login shows that they are on.
+*/}}
+{{- define "quorate.memberScript" -}}
+pending=$ETCD_DATA_DIR.logins-pending
+case $ETCD_NAME in *-0) [ -e "$ETCD_DATA_DIR" ] || touch "$pending" ;; esac
+(
+  export ETCDCTL_ENDPOINTS="$ETCD_ADVERTISE_CLIENT_URLS" ETCDCTL_USER=root ETCDCTL_PASSWORD="$ROOT_PASSWORD"
+  {{- if .Values.tls.enabled }}
+  export ETCDCTL_CACERT="$ETCD_PEER_TRUSTED_CA_FILE" ETCDCTL_CERT="$ETCD_CERT_FILE" ETCDCTL_KEY="$ETCD_KEY_FILE"
+  {{- end }}
+  while [ -e "$pending" ] && sleep 3 && kill -0 $$; do
+    quorate health || continue
+    quorate user add --new-user-password="$ROOT_PASSWORD" root
+    quorate role add root
+    quorate user grant-role root root
+    quorate auth enable 2>&1 | grep -q -e Enabled -e 'authentication failed' && rm "$pending"
+  done
+) >/dev/null 2>&1 &
+unset ROOT_PASSWORD
+exec quorate
+{{- end }}
