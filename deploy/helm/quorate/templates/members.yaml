@@ -100,7 +100,7 @@ spec:
             {{- if include "quorate.managesUsers" . }}
             - name: ROOT_PASSWORD
               valueFrom:
-                secretKeyRef: { name: {{ include "quorate.passwordSecret" . | quote }}, key: root }
+                secretKeyRef: { name: {{ include "quorate.passwordSecret" . | quote }}, key: root, optional: true }
             {{- end }}
             {{- range $variable, $value := .Values.settings }}
             - name: {{ $variable }}
