@@ -9,8 +9,8 @@ import { isMissing, suiteName } from '../support/programs/programs.ts'
 import { BUCKET, s3Environment, SeaweedFs, WEED } from '../support/programs/seaweedfs.ts'
 import { untilEventually } from '../support/until.ts'
 import { EVERYTHING } from './chart-values.ts'
-import { issueCertificates, LocalKubernetes, succeeds } from './local-kubernetes.ts'
-import { only, render, type Secrets } from './manifests.ts'
+import { LocalKubernetes, succeeds } from './local-kubernetes.ts'
+import { issueCertificates, only, render, type Secrets } from './manifests.ts'
 import { missingTool } from './tools.ts'
 
 const missing = missingTool('helm', 'version')
@@ -150,7 +150,7 @@ describe.skipIf(missing !== undefined)(`the chart${missing ?? ''}`, () => {
     await cluster.shell(pod, 'rm -r $ETCD_DATA_DIR && mv $ETCD_DATA_DIR.old $ETCD_DATA_DIR')
     await cluster.restart(pod)
 
-    await cluster.member(pod).waitForOutput(/so this data is not served/)
+    await cluster.member(pod).waitForOutput(/To keep this version, stop the other/)
     const [member] = only(manifests, 'StatefulSet').spec.template.spec.containers
     const passes = async ({ httpGet }: typeof member.livenessProbe) =>
       (await fetch(cluster.urlOf(pod, `http://0.0.0.0:2381${httpGet.path}`))).ok

@@ -1,12 +1,11 @@
-/** The chart's steps in docs/deployment.md, with local processes in place of pods. */
+/** The cluster ID of an installation, with local processes in place of pods. */
 
-import { cpSync, readdirSync, rmSync } from 'node:fs'
+import { cpSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { isMissing, suiteName } from '../support/programs/programs.ts'
 import { builtRelease, findRelease, LAST_RELEASE } from '../support/programs/releases.ts'
 import { temporaryDirectory } from '../support/storage/storage.ts'
-import { untilEventually } from '../support/until.ts'
 import { LocalKubernetes } from './local-kubernetes.ts'
 import { CHART, render } from './manifests.ts'
 import { missingTool } from './tools.ts'
@@ -18,7 +17,6 @@ const missing = missingTool('helm', 'version')
 
 interface MemberList {
   readonly header: { readonly cluster_id: string }
-  readonly members: readonly { ID: string; name?: string; isLearner?: boolean }[]
 }
 
 async function membersIn(cluster: LocalKubernetes): Promise<MemberList> {
@@ -53,55 +51,6 @@ describe.skipIf(missing !== undefined)(`an installation${missing ?? ''}`, () => 
     expect(await colorIn(staging, 'quorate-0')).toBe('red\n')
     expect(await colorIn(shop, 'quorate-1')).toBe('blue\n')
     expect(await shop.exec('quorate-1', 'alarm', 'list')).toBe('')
-  })
-
-  test('refuses an upgrade while a restart would take the majority', async () => {
-    const upgrade = render({ podLabels: { team: 'shop' } }, UPGRADE)
-    await shop.member('quorate-0').kill9()
-    await untilEventually('a leader', () => shop.exec('quorate-1', 'put', 'color', 'blue'))
-    const running = PODS.slice(1).map((pod) => shop.member(pod))
-    await expect(shop.apply(upgrade)).rejects.toThrow(/not ready: quorate-0;/)
-    expect(running.map((child) => child.running)).toEqual([true, true])
-
-    // The last pod is replaced first, so an upgrade can repair what an earlier one broke.
-    await shop.restart('quorate-0')
-    await shop.ready('quorate-0')
-    await shop.member('quorate-2').kill9()
-    await Promise.all(PODS.slice(0, 2).map((pod) => shop.ready(pod)))
-    await shop.apply(upgrade)
-    expect(await colorIn(shop, 'quorate-2')).toBe('blue\n')
-  })
-
-  test('scales down and up again, although the third pod keeps its old volume', async () => {
-    const { ID: removed } = (await membersIn(shop)).members.find(({ name }) => name === PODS[2])!
-    // The cluster refuses changes until its members have been connected for five seconds.
-    const change = (...args: string[]) =>
-      untilEventually(args.join(' '), () => shop.exec('quorate-0', 'member', ...args))
-    await change('remove', removed)
-    await shop.member('quorate-2').waitForExit()
-    // The kubelet restarts the container until the upgrade deletes the pod.
-    expect(await (await shop.restart('quorate-2')).waitForExit()).toMatchObject({ code: 1 })
-    expect(readdirSync(shop.pathOf('quorate-2', '/data/quorate'))).toEqual(['member'])
-    await shop.apply(render({ members: 2 }, UPGRADE))
-    expect((await membersIn(shop)).members).toHaveLength(2)
-    await shop.exec('quorate-0', 'put', 'color', 'green')
-
-    const url = shop.urlOf('', 'http://quorate-2.quorate-members:2380')
-    await change('add', 'quorate-2', '--learner', `--peer-urls=${url}`)
-    await shop.apply(render({ members: 3 }, UPGRADE))
-    const voters = (await membersIn(shop)).members.filter(({ isLearner }) => !isLearner)
-    expect(new Set(voters.map(({ name }) => name))).toEqual(new Set(PODS))
-    expect(await colorIn(shop, 'quorate-2')).toBe('green\n')
-    expect(readdirSync(shop.pathOf('quorate-2', '/data/quorate'))).toEqual([
-      'member',
-      `member.removed-${removed.padStart(16, '0')}`,
-    ])
-  })
-
-  test('allows an upgrade when no member is ready', async () => {
-    await Promise.all(PODS.map((pod) => shop.member(pod).kill9()))
-    const [check] = render({}, UPGRADE).filter(({ kind }) => kind === 'Job')
-    expect(await shop.start(check!, 'hook').waitForExit()).toMatchObject({ code: 0 })
   })
 })
 

@@ -4,8 +4,8 @@ import { readdirSync } from 'node:fs'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import type { Child } from '../support/processes/child-process.ts'
 import { EVERYTHING, ODD_PREFIX, PASSWORDS } from './chart-values.ts'
-import { issueCertificates, LocalKubernetes, succeeds } from './local-kubernetes.ts'
-import { NAMESPACE, only, render, type Manifest } from './manifests.ts'
+import { LocalKubernetes, succeeds } from './local-kubernetes.ts'
+import { issueCertificates, NAMESPACE, only, render, type Manifest } from './manifests.ts'
 import { missingTool } from './tools.ts'
 
 const missing = missingTool('helm', 'version')

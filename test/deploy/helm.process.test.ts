@@ -89,6 +89,18 @@ describe.skipIf(missing !== undefined)(`the chart${missing ?? ''}`, () => {
     expect(env.filter(({ name }) => name.endsWith('_TOKEN'))).toMatchObject([{ value: 'mine' }])
   })
 
+  test('gives each job every kind of limit that a member has, for a quota that demands them', () => {
+    const resources = { limits: { cpu: 2, memory: '1Gi' } }
+    const jobs = render({ ...EVERYTHING, resources }, { isUpgrade: true }).filter(
+      ({ kind }) => kind === 'Job',
+    )
+    const limited = { resources: { limits: { cpu: '500m', memory: '256Mi' } } }
+    expect(jobs.map(({ spec }) => spec.template.spec.containers[0])).toMatchObject([
+      limited,
+      limited,
+    ])
+  })
+
   test('omits the check before an upgrade when asked to', () => {
     const manifests = render({ upgradeCheck: { enabled: false } }, { isUpgrade: true })
     expect(manifests.map(({ kind }) => kind)).not.toContain('Job')

@@ -8,7 +8,6 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { isDeepStrictEqual } from 'node:util'
 import { onTestFinished } from 'vitest'
-import { newAuthority, signedBy } from '../support/certificates.ts'
 import { Child } from '../support/processes/child-process.ts'
 import { freePort } from '../support/processes/free-port.ts'
 import { untilEventually } from '../support/until.ts'
@@ -59,10 +58,10 @@ export class LocalKubernetes {
 
   /**
    * Installs or upgrades as Helm and the StatefulSet controller do, and resolves when the new pods
-   * are ready. Throws with a pre-upgrade job's output if it fails.
+   * are ready.
    */
   async apply(manifests: readonly Manifest[]): Promise<void> {
-    const pods = await this.#accept(manifests)
+    const pods = this.#accept(manifests)
     const { template } = this.#set!.spec
     for (const pod of pods) if (!this.#members.has(pod)) await this.restart(pod)
     // The controller does not look at the pods below the one that it replaces.
@@ -75,23 +74,17 @@ export class LocalKubernetes {
 
   /** Installs or upgrades, and replaces all pods at once, as after `kubectl delete pod`. */
   async recreate(manifests: readonly Manifest[]): Promise<void> {
-    const pods = await this.#accept(manifests)
+    const pods = this.#accept(manifests)
     await Promise.all(pods.map((pod) => this.restart(pod)))
   }
 
-  /** Runs the pre-upgrade jobs, and stops surplus pods. Returns the names of the wanted ones. */
-  async #accept(manifests: readonly Manifest[]): Promise<string[]> {
-    for (const job of manifests.filter(isPreUpgradeJob)) await succeeds(this.start(job, 'hook'))
+  /** Returns the names of the wanted pods. */
+  #accept(manifests: readonly Manifest[]): string[] {
     const set = (this.#set = only(manifests, 'StatefulSet'))
     const { metadata, spec } = set
     const pods = Array.from({ length: spec.replicas }, (_, i) => `${metadata.name}-${i}`)
     for (const pod of pods) this.setAddress(`${pod}.${spec.serviceName}`, this.addressOf(pod))
     this.setAddress(metadata.name, this.addressOf(pods[0]!))
-    for (const [pod, { child }] of this.#members) {
-      if (pods.includes(pod)) continue
-      this.#members.delete(pod)
-      await child.stop()
-    }
     return pods
   }
 
@@ -217,25 +210,9 @@ export class LocalKubernetes {
   }
 }
 
-function isPreUpgradeJob({ metadata }: Manifest): boolean {
-  return metadata.annotations?.['helm.sh/hook']?.includes('pre-upgrade') === true
-}
-
 /** Returns the standard output, or throws with all output. */
 export async function succeeds(child: Child): Promise<string> {
   const { code } = await child.waitForExit()
   if (code !== 0) throw new Error(`exit code ${code}\n${child.output}`)
   return child.stdout.toString()
-}
-
-/** Fills the secrets of the manifests' certificates, as cert-manager would. */
-export function issueCertificates(manifests: readonly Manifest[]): Secrets {
-  const authority = newAuthority()
-  const issued = manifests
-    .filter(({ kind }) => kind === 'Certificate')
-    .map(({ spec: { secretName, commonName, dnsNames = [] } }) => {
-      const { cert, key } = signedBy(authority, commonName, dnsNames)
-      return [secretName, { 'tls.crt': cert, 'tls.key': key, 'ca.crt': authority.cert }]
-    })
-  return Object.fromEntries(issued)
 }

@@ -2,6 +2,7 @@
 
 import { execFileSync } from 'node:child_process'
 import { join } from 'node:path'
+import { newAuthority, signedBy } from '../support/certificates.ts'
 import { parseDocuments, ROOT } from './files.ts'
 
 export const CHART = join(ROOT, 'deploy/helm/quorate')
@@ -128,4 +129,16 @@ export function expand(text: string, variables: Labels): string {
   return text.replace(/\$\$|\$\((\w+)\)/g, (match, name?: string) =>
     name === undefined ? '$' : (variables[name] ?? match),
   )
+}
+
+/** Fills the secrets of the manifests' certificates, as cert-manager would. */
+export function issueCertificates(manifests: readonly Manifest[]): Secrets {
+  const authority = newAuthority()
+  const issued = manifests
+    .filter(({ kind }) => kind === 'Certificate')
+    .map(({ spec: { secretName, commonName, dnsNames = [] } }) => {
+      const { cert, key } = signedBy(authority, commonName, dnsNames)
+      return [secretName, { 'tls.crt': cert, 'tls.key': key, 'ca.crt': authority.cert }]
+    })
+  return Object.fromEntries(issued)
 }
