@@ -15,6 +15,7 @@ case $ETCD_NAME in *-0) [ -e "$ETCD_DATA_DIR" ] || touch "$pending" ;; esac
   {{- if .Values.tls.enabled }}
   export ETCDCTL_CACERT="$ETCD_PEER_TRUSTED_CA_FILE" ETCDCTL_CERT="$ETCD_CERT_FILE" ETCDCTL_KEY="$ETCD_KEY_FILE"
   {{- end }}
+  export ETCDCTL_DIAL_TIMEOUT=30s ETCDCTL_COMMAND_TIMEOUT=30s
   while [ -n "$ROOT_PASSWORD" ] && [ -e "$pending" ] && sleep 3 && kill -0 $$; do
     quorate health || continue
     quorate user add --new-user-password="$ROOT_PASSWORD" root

@@ -1,8 +1,10 @@
 {{- define "quorate.usersScript" -}}
 until quorate health; do sleep 2; done
-has() { quorate "$1" get -- "$2" >/dev/null 2>&1; }
+export ETCDCTL_DIAL_TIMEOUT=30s ETCDCTL_COMMAND_TIMEOUT=30s
+has() { command quorate "$1" get -- "$2" >/dev/null 2>&1; }
+# The first member may add root at the same time, and turn logins on in the middle of a command.
+quorate() { command quorate "$@" || command quorate "$@"; }
 
-# The first member may add root at the same time.
 has user root || quorate user add --new-user-password="$ETCDCTL_PASSWORD" root || has user root
 has role root || quorate role add root || has role root
 quorate user grant-role root root
