@@ -6,9 +6,9 @@
 import { execFileSync } from 'node:child_process'
 import { createHash } from 'node:crypto'
 import fs from 'node:fs'
-import { homedir } from 'node:os'
 import { dirname, join } from 'node:path'
 import { Child } from '../../support/processes/child-process.ts'
+import { CACHE } from '../../support/programs/cache.ts'
 import { findProgram, programOf } from '../../support/programs/programs.ts'
 import { outputOf } from './sandbox.ts'
 
@@ -19,10 +19,7 @@ export interface Image {
   readonly WorkingDir: string
 }
 
-const CACHE = join(
-  process.env['XDG_CACHE_HOME'] ?? join(homedir(), '.cache'),
-  'quorate-tests/images',
-)
+const IMAGES = join(CACHE, 'images')
 const KEPT_MS = 24 * 60 * 60 * 1000
 const DOCKERFILE = 'deploy/docker/Dockerfile'
 const PROGRAMS = 'sh env install ln rm mv readlink sleep touch grep stat setpriv'.split(' ')
@@ -33,9 +30,9 @@ const text = (program: string, ...args: string[]) => String(execFileSync(program
 const pathOf = (name: string) => fs.realpathSync(programOf(findProgram(name)).path)
 
 export async function builtImage(checkout: string): Promise<Image> {
-  const folder = join(CACHE, hashOfInputs(checkout))
+  const folder = join(IMAGES, hashOfInputs(checkout))
   if (!fs.existsSync(folder)) {
-    fs.mkdirSync(CACHE, { recursive: true })
+    fs.mkdirSync(IMAGES, { recursive: true })
     removeUnused()
     const work = fs.mkdtempSync(`${folder}.part-`)
     try {
@@ -64,7 +61,7 @@ function hashOfInputs(checkout: string): string {
 }
 
 function removeUnused(): void {
-  for (const path of fs.readdirSync(CACHE).map((name) => join(CACHE, name))) {
+  for (const path of fs.readdirSync(IMAGES).map((name) => join(IMAGES, name))) {
     if (Date.now() - fs.statSync(path).mtimeMs > KEPT_MS) fs.rmSync(path, { recursive: true })
   }
 }

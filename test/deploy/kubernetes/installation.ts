@@ -106,7 +106,9 @@ export class Installation {
   }
 
   deletePods(pods: readonly string[]): Promise<void> {
-    return this.replacing(pods, () => this.kubectl('delete', 'pod', '--wait=false', ...pods))
+    // A rollout may be replacing one of them already.
+    const flags = ['--wait=false', '--ignore-not-found']
+    return this.replacing(pods, () => this.kubectl('delete', 'pod', ...flags, ...pods))
   }
 
   async loseVolumes(pods: readonly string[]): Promise<void> {
