@@ -197,7 +197,7 @@ export class EmbeddedMember {
       ownsProcess: false,
       keepsAlive: !isInMemory,
       pause: this.#pause,
-      ...(isInMemory && { prepareIfVacant: undefined, memberFolder: undefined }),
+      ...(isInMemory && { vacantDirectory: undefined, memberFolder: undefined }),
       openStorage: (onFatal: (error: Error) => void) => this.#disk.open(onFatal),
     }
     if (hasPeerPort) return own

@@ -5,6 +5,7 @@
  *   take ─► data directory, bootstrap ─► hand each socket to its listener
  */
 
+import { once } from 'node:events'
 import { lstat, rm } from 'node:fs/promises'
 import { connect, createServer, type AddressInfo, type Server, type Socket } from 'node:net'
 import { addressOf, comparableHost, isWildcard } from '../base/address.ts'
@@ -60,8 +61,9 @@ export class Addresses {
     for (const name of LISTEN_SETTINGS) {
       const urls: ServerUrl[] = []
       for (const url of config[name]) {
-        // http and https may share an address.
-        if ((url.port !== 0 || url.path !== undefined) && servers.has(addressOf(url))) {
+        // http and https may share an address, except for metrics.
+        const mayShare = name !== 'listenMetricsUrls' && (url.port !== 0 || url.path !== undefined)
+        if (mayShare && servers.has(addressOf(url))) {
           urls.push(url)
           continue
         }
@@ -69,8 +71,10 @@ export class Addresses {
         const server: Server = createServer((socket) =>
           accept(socket, withPort(url, portOf(server))),
         ).unref()
-        const code = await listen(server, url)
+        let code = await listen(server, url)
+        if (name === 'listenDnsUrls') code ??= await tryUdp(server.address() as AddressInfo)
         if (code !== undefined) {
+          server.close()
           await closeAll(servers)
           return bindFailure(url, code, LISTEN_FLAGS[name])
         }
@@ -156,6 +160,20 @@ function listenOnce(server: Server, url: ServerUrl): Promise<string | undefined>
       resolve(undefined)
     })
   })
+}
+
+/** DNS also needs the port for UDP, which it binds later. Returns the system's error code on failure. */
+async function tryUdp({ address, family, port }: AddressInfo): Promise<string | undefined> {
+  const { createSocket } = await import('node:dgram')
+  const socket = createSocket(family === 'IPv6' ? 'udp6' : 'udp4')
+  const code = once(socket, 'listening').then(
+    () => undefined,
+    (error: NodeJS.ErrnoException) => error.code ?? error.message,
+  )
+  socket.bind({ address, port, exclusive: true })
+  await code
+  await once(socket.close(), 'close')
+  return code
 }
 
 /** Anything else at the path may be a user's file, and must not be removed. */

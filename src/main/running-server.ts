@@ -2,8 +2,12 @@
  * A member with its disk, its peers and its sockets: how they are opened, and how they are closed.
  *
  *   take addresses ─► open data directory ─► bootstrap ─► connect peers ─► listen ─► catch up ─► serve
+ *
+ * Invariant: the ports, the folders and the certificates are known to work before the search for a
+ * cluster or the bootstrap begins, because both may change the membership.
  */
 
+import { readFileSync } from 'node:fs'
 import { setTimeout as elapse } from 'node:timers/promises'
 import type { HeapUsage } from '../base/ports.ts'
 import { HealthService } from '../codec/health.ts'
@@ -34,6 +38,8 @@ import { MemberServer } from '../server/server.ts'
 import { JOB_STOP_MS } from '../server/supervisor.ts'
 import { delay } from '../server/turn.ts'
 import { readForceFlag } from '../recovery/start/force-flag.ts'
+import type { StorageFailure } from '../storage/failure.ts'
+import { readTlsFiles } from '../tls/tls-files.ts'
 import { OriginSearch } from '../recovery/start/origin-search.ts'
 import { ownPeerUrls } from '../config/own-peer-urls.ts'
 import { Addresses } from './addresses.ts'
@@ -45,7 +51,7 @@ import { EarlyClients } from './early-clients.ts'
 import { connectionsMax } from './file-budget.ts'
 import { StartupProbes } from './startup-probes.ts'
 import { keyHeap } from './key-heap.ts'
-import { realSurroundings, type Surroundings } from './surroundings.ts'
+import { realSurroundings, type Surroundings, type VacantDirectory } from './surroundings.ts'
 
 export interface StartFailure {
   readonly ok: false
@@ -247,16 +253,19 @@ class StartAttempt {
     const search = this.#searchAt(addresses)
     this.#closers = [release, () => search.close()]
     // A seed needs a vacant directory, and so does a restore by hand after a refusal.
-    if (hasJobs(config) && (await this.#surroundings.prepareIfVacant?.())) {
-      const origin = await search.find()
-      if (!origin.ok) return { ...origin, code: 'ERR_CLUSTER' }
+    const vacant = hasJobs(config) ? await this.#surroundings.vacantDirectory?.() : undefined
+    if (vacant !== undefined) {
+      const failure = await searchWhileVacant(config, vacant, search)
+      if (failure !== undefined) return failure
       if (this.#isOver) return this.#interrupted
     }
     const opened = await this.#surroundings.openStorage((error) => this.#onFatal(error))
-    if (!opened.ok) return { ...opened, code: DATA_CODES[opened.error] }
+    if (!opened.ok) return dataFailure(opened)
     const { storage } = opened
     this.recoveredCheckpoint = storage.recoveredCheckpoint
     this.#closers.push(() => closeStorage(storage))
+    const unusable = checkSelfSigned(config)
+    if (unusable !== undefined) return unusable
     const booted = await this.#bootstrap(config, search, storage, heap)
     if (!booted.ok) return { ...booted, code: 'ERR_CLUSTER' }
     const { checkpoint, raw } = booted.member
@@ -421,6 +430,35 @@ class StartAttempt {
       },
     }
   }
+}
+
+async function searchWhileVacant(
+  config: Config,
+  directory: VacantDirectory,
+  search: OriginSearch,
+): Promise<StartFailure | undefined> {
+  const unfit = await directory.prepare()
+  const failure = unfit === undefined ? checkSelfSigned(config) : dataFailure(unfit)
+  if (failure !== undefined) return failure
+  const origin = await search.find()
+  if (!origin.ok) return { ...origin, code: 'ERR_CLUSTER' }
+  // The cluster now counts on this member, and sends it the data.
+  const held = origin.type === 'joined' ? await directory.abandonRestore() : undefined
+  return held && dataFailure(held)
+}
+
+/** Other TLS files are checked with the settings, but self-signed ones may not exist by then. */
+function checkSelfSigned({ selfSigned, clientTls, peerTls }: Config): StartFailure | undefined {
+  if (selfSigned.length === 0) return undefined
+  for (const settings of [clientTls, peerTls]) {
+    const files = settings && readTlsFiles(settings, (path) => readFileSync(path))
+    if (files?.ok === false) return { ok: false, code: 'ERR_TLS', message: files.message }
+  }
+  return undefined
+}
+
+function dataFailure(failure: StorageFailure): StartFailure {
+  return { ...failure, code: DATA_CODES[failure.error] }
 }
 
 function endsByItself({ kind, path }: MethodName): boolean {

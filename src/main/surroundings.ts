@@ -14,7 +14,7 @@ import type { NewcomerAnswer, NewcomerQuestion } from '../peer/newcomer-codec.ts
 import { askAsNewcomer } from '../peer/newcomer-query.ts'
 import type { Transport } from '../peer/ports.ts'
 import { TcpTransport } from '../peer/tcp-transport.ts'
-import { openDataDirectory } from '../storage/data-directory.ts'
+import { abandonRestore, openDataDirectory, tryDataDirectory } from '../storage/data-directory.ts'
 import { openStores } from '../storage/stores.ts'
 import { ensureSelfSigned } from '../tls/self-signed.ts'
 import { TlsDialer } from '../tls/tls-dialer.ts'
@@ -49,11 +49,8 @@ export interface Surroundings {
   readonly keepsAlive: boolean
   /** Present if the server can be paused. */
   readonly pause?: Pause
-  /**
-   * Whether the data directory holds no member yet. If so, it gets only the certificates that the
-   * search for the cluster needs. Undefined without a directory.
-   */
-  readonly prepareIfVacant: (() => Promise<boolean>) | undefined
+  /** Returns the data directory if it holds no member yet. Undefined without a directory. */
+  readonly vacantDirectory: (() => Promise<VacantDirectory | undefined>) | undefined
   /** Returns the folder of an opened member, for its own small files. Undefined without a directory. */
   readonly memberFolder: (() => Promise<string>) | undefined
   readonly openStorage: (onFatal: (error: Error) => void) => Promise<StorageResult>
@@ -63,6 +60,12 @@ export interface Surroundings {
   readonly resolve: ResolveHost
   /** Used by members without data to find their cluster. Undefined if data cannot be lost. */
   readonly newcomers: NewcomerPorts | undefined
+}
+
+export interface VacantDirectory {
+  /** Shows that it can take a member. It gets only the certificates that the search for the cluster needs. */
+  prepare(): Promise<StorageFailure | undefined>
+  abandonRestore(): Promise<StorageFailure | undefined>
 }
 
 export interface NewcomerPorts {
@@ -106,8 +109,7 @@ export function realSurroundings(config: Config, log: Log): Surroundings {
     random: RANDOM,
     ownsProcess: true,
     keepsAlive: true,
-    prepareIfVacant: async () =>
-      !(await holdsMember(config.dataDirectory)) && !(await makeCertificates(config, log)),
+    vacantDirectory: () => vacantDirectory(config, log),
     memberFolder: () => memberFolderIn(config.dataDirectory),
     openStorage: (onFatal) => openStorage(config, log, onFatal),
     openTransport: (local) => listenForPeers(local, dialer, log),
@@ -158,6 +160,18 @@ async function peerAddresses(addresses: Addresses): Promise<ListenUrl[]> {
     urls.push({ ...url, host: bindHost(url), taken: addresses.give(url) })
   }
   return urls
+}
+
+async function vacantDirectory(config: Config, log: Log): Promise<VacantDirectory | undefined> {
+  const { dataDirectory, walDirectory } = config
+  if (await holdsMember(dataDirectory)) return undefined
+  const logger = log.logger('storage')
+  return {
+    prepare: async () =>
+      (await tryDataDirectory(dataDirectory, logger, walDirectory)) ??
+      makeCertificates(config, log),
+    abandonRestore: () => abandonRestore(dataDirectory, logger),
+  }
 }
 
 /** Leaves nothing open when it fails. */

@@ -23,7 +23,13 @@ import { renewPairing } from './log/log-pairing.ts'
 import { linkLog, linkTarget, LOG } from './log/log-place.ts'
 import { findLog } from './log/log-search.ts'
 import { makeFolder } from './make-folder.ts'
-import { createMember, finishCreation, type InitialContents } from './member-creation.ts'
+import {
+  createMember,
+  finishCreation,
+  rehearseCreation,
+  removeLeftovers,
+  type InitialContents,
+} from './member-creation.ts'
 import {
   contentsOf,
   FORMAT,
@@ -98,6 +104,28 @@ export async function openDataDirectory(
   }
 }
 
+/** Shows that a vacant directory can take a member, and leaves it vacant. */
+export async function tryDataDirectory(
+  path: string,
+  logger: Logger,
+  logDisk?: string,
+): Promise<StorageFailure | undefined> {
+  try {
+    const places = await placesOf(path, logDisk)
+    await makeFolder(places.root)
+    const creation = { logger, logDisk: separateDisk(places) }
+    return (await checkVacant(places)) ?? (await rehearseCreation(places.root, creation))
+  } catch (error) {
+    return unwritable(resolve(path), error)
+  }
+}
+
+/** Removes an interrupted restore, which would keep an empty member from being created. */
+export function abandonRestore(path: string, logger: Logger): Promise<StorageFailure | undefined> {
+  const root = resolve(path)
+  return removeLeftovers(root, [RESTORING], logger).catch((error) => unwritable(root, error))
+}
+
 /**
  * Creates a data directory with initial contents. `path` must be absent or empty. No server can
  * start from it until everything is durable. If root creates it, it belongs to the owner of the
@@ -155,6 +183,16 @@ async function createEmpty(places: Places, logger: Logger): Promise<StorageFailu
     if ((await statOf(join(parent, RESTORING))) === undefined) continue
     return notOurs(root, 'a restore into it was interrupted; repeat it')
   }
+  const failure = await checkVacant(places)
+  if (failure !== undefined) return failure
+  // Like etcd, allow other files: a mounted volume often has some.
+  const others = await otherNames(places)
+  if (others.length > 0) logger.warn('data directory holds other files', { path: root, others })
+  return createMember(root, { logger, logDisk: separateDisk(places) })
+}
+
+async function checkVacant(places: Places): Promise<StorageFailure | undefined> {
+  const { root, member } = places
   const others = await otherNames(places)
   // A server pointed at `n1.etcd/member` would start empty, inside its own data directory.
   if (others.includes(FORMAT_FILE) || (await statOf(join(root, 'snap', 'db'))) !== undefined) {
@@ -163,9 +201,7 @@ async function createEmpty(places: Places, logger: Logger): Promise<StorageFailu
   if ((await readdir(root)).includes(MEMBER) && (await contentsOf(member)) === 'absent') {
     return foreign(`${member} is a file or a broken link: mount its disk, or remove it`)
   }
-  // Like etcd, allow other files: a mounted volume often has some.
-  if (others.length > 0) logger.warn('data directory holds other files', { path: root, others })
-  return createMember(root, { logger, logDisk: separateDisk(places) })
+  return undefined
 }
 
 function notOurs(root: string, why: string): StorageFailure {

@@ -63,12 +63,8 @@ export async function createMember(
   creation: Creation,
 ): Promise<StorageFailure | undefined> {
   const member = join(root, MEMBER)
-  for (const parent of [root, member]) {
-    for (const name of [UNFINISHED, RESTORING]) {
-      const holder = await removeUnfinished(join(parent, name), creation.logger)
-      if (holder !== undefined) return holder
-    }
-  }
+  const holder = await removeLeftovers(root, [UNFINISHED, RESTORING], creation.logger)
+  if (holder !== undefined) return holder
   const isInPlace = (await statOf(member)) !== undefined
   const unfinished = join(isInPlace ? member : root, creation.contents ? RESTORING : UNFINISHED)
   await mkdir(unfinished, { mode: 0o700 })
@@ -85,6 +81,38 @@ export async function createMember(
   await finishCreation(member)
   await syncPath(root)
   await syncPath(dirname(root))
+  return undefined
+}
+
+/** Builds an empty member where `createMember` would, and removes it instead of publishing it. */
+export async function rehearseCreation(
+  root: string,
+  creation: Pick<Creation, 'logger' | 'logDisk'>,
+): Promise<StorageFailure | undefined> {
+  const holder = await removeLeftovers(root, [UNFINISHED], creation.logger)
+  if (holder !== undefined) return holder
+  const member = join(root, MEMBER)
+  const unfinished = join((await statOf(member)) === undefined ? root : member, UNFINISHED)
+  await mkdir(unfinished, { mode: 0o700 })
+  try {
+    return await build(unfinished, creation)
+  } finally {
+    await removeMember(unfinished)
+  }
+}
+
+/** Removes the half-built members with these names. Fails if a process is still building one. */
+export async function removeLeftovers(
+  root: string,
+  names: readonly string[],
+  logger: Logger,
+): Promise<StorageFailure | undefined> {
+  for (const parent of [root, join(root, MEMBER)]) {
+    for (const name of names) {
+      const holder = await removeUnfinished(join(parent, name), logger)
+      if (holder !== undefined) return holder
+    }
+  }
   return undefined
 }
 

@@ -1,7 +1,8 @@
 import { spawn } from 'node:child_process'
+import { createSocket } from 'node:dgram'
 import { once } from 'node:events'
 import { existsSync, readdirSync, readFileSync } from 'node:fs'
-import { readFile, writeFile } from 'node:fs/promises'
+import { mkdir, readFile, writeFile } from 'node:fs/promises'
 import { get, request, type IncomingMessage } from 'node:http'
 import { connect as connectHttp2 } from 'node:http2'
 import { request as secureRequest } from 'node:https'
@@ -263,6 +264,59 @@ test('a member that cannot join closes its disk', async () => {
   expect(await start(joining)).toMatchObject({ code: 'ERR_CLUSTER' })
   expect(await start(joining)).toMatchObject({ code: 'ERR_CLUSTER' })
   await mustStart(configOf(directory))
+})
+
+describe.each([
+  ['without', false],
+  ['with', true],
+])('a member that has lost its data, %s a backup,', (_, hasBackup) => {
+  /** Stops the third member of a cluster. `restart` starts it with the directory `new`. */
+  async function afterLoss() {
+    const folder = await temporaryDirectory()
+    const [first, , third] = await startThree(folder)
+    await third!.stop()
+    const urlOf = (name: string): string => `unix://${join(folder, name)}.sock`
+    const usual = {
+      name: 'c',
+      'listen-peer-urls': urlOf('c'),
+      'initial-advertise-peer-urls': urlOf('c'),
+      'initial-cluster': ['a', 'b', 'c'].map((name) => `${name}=${urlOf(name)}`).join(),
+      'rejoin-after-loss': 'true',
+      ...(hasBackup && { 'backup-to': join(folder, 'backups') }),
+    }
+    return {
+      folder,
+      restart: (flags = {}) => start(configOf(join(folder, 'new'), { ...usual, ...flags })),
+      removed: () => first!.server.peers.describeCluster()?.removed,
+    }
+  }
+
+  test('keeps its voter until it can run', async () => {
+    const { folder, restart, removed } = await afterLoss()
+    const file = join(folder, 'file')
+    await writeFile(file, 'text')
+    const [dnsPort, port] = [await freePort(), await freePort()]
+    const udp = createSocket('udp4').bind(dnsPort, '127.0.0.1')
+    onTestFinished(() => void udp.close())
+    await once(udp, 'listening')
+    const tls = { 'auto-tls': 'true', 'listen-client-urls': 'https://127.0.0.1:0' }
+    const twice = `http://127.0.0.1:${port},https://127.0.0.1:${port}`
+    for (const [flags, code] of [
+      [{ 'data-dir': join(file, 'data') }, 'ERR_DATA_UNWRITABLE'],
+      [{ 'data-dir': join(folder, 'c', 'member') }, 'ERR_DATA_FOREIGN'],
+      [{ 'wal-dir': join(file, 'log') }, 'ERR_DATA_UNWRITABLE'],
+      [{ 'listen-dns-urls': `dns://127.0.0.1:${dnsPort}` }, 'EADDRINUSE'],
+      [{ ...tls, 'listen-metrics-urls': twice }, 'EADDRINUSE'],
+      [{ ...tls, 'trusted-ca-file': file }, 'ERR_TLS'],
+    ] as const) {
+      expect(await restart(flags)).toMatchObject({ code })
+      expect(removed(), JSON.stringify(flags)).toEqual([])
+    }
+    // With a backup, it could have repeated this restore, so it has to look for its cluster first.
+    if (hasBackup) await mkdir(join(folder, 'new', 'member.restoring'))
+    expect((await restart(tls)).ok).toBe(true)
+    await expect.poll(removed).toHaveLength(1)
+  })
 })
 
 describe('a disk that fails', () => {
