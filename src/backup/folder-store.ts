@@ -13,6 +13,7 @@ import {
   type StoredFile,
 } from './backup-store.ts'
 import { POOLED_CALLS, type FileCalls } from './file-calls.ts'
+import { checkMounted } from './missing-mount.ts'
 
 const PART = '.part'
 /** A partial file untouched for this long is abandoned: servers drop a stalled reader sooner. */
@@ -136,7 +137,13 @@ export class FolderStore implements BackupStore {
   }
 
   async #names(): Promise<readonly string[]> {
-    return (await this.#calls.readdir(this.location).catch(ignoreMissing))?.toSorted() ?? []
+    const read = async (): Promise<string[]> =>
+      (await this.#calls.readdir(this.location).catch(ignoreMissing))?.toSorted() ?? []
+    const names = await read()
+    if (names.length > 0) return names
+    checkMounted(this.location)
+    // The mount may have arrived since the first look.
+    return read()
   }
 }
 

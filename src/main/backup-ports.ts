@@ -1,7 +1,8 @@
 /** The real repository of --backup-to, for the start of a member without data. */
 
 import { openBackupStore } from '../backup/store-opening.ts'
-import type { BackupStore } from '../backup/backup-store.ts'
+import { schemeOf, type BackupStore } from '../backup/backup-store.ts'
+import { checkMounted } from '../backup/missing-mount.ts'
 import { SYSTEM_CLOCK } from '../backup/system-clock.ts'
 import { assert } from '../base/assert.ts'
 import type { Config } from '../config/config.ts'
@@ -17,7 +18,11 @@ export function backupPorts(asked: Config): BackupPorts {
   return {
     signature: signatureOf(asked),
     repository,
-    openStore: async () => (store ??= await openBackupStore(repository.location, options)),
+    openStore: async () => {
+      // A bare mount point need not be empty: it may hold an older backup.
+      if (schemeOf(repository.location) === undefined) checkMounted(repository.location)
+      return (store ??= await openBackupStore(repository.location, options))
+    },
     clock: SYSTEM_CLOCK,
   }
 }
