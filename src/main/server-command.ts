@@ -16,6 +16,7 @@ import { heapLimitBytes } from '../config/heap-limit.ts'
 import { BUDGET_BYTES_MIN, type MemoryBudget } from '../config/memory-budget.ts'
 import { enlargeThreadPool } from '../config/thread-pool.ts'
 import { HeapFullError } from '../server/heap-check.ts'
+import { isJournal, withPriority } from '../server/monitoring/journal.ts'
 import type { Log } from '../server/monitoring/logger.ts'
 import { notifySystemd } from '../server/monitoring/readiness.ts'
 import { firstSteps } from './first-steps.ts'
@@ -86,8 +87,12 @@ async function withCommands(text: string): Promise<string> {
 }
 
 function fail(message: string, exitCode: number): void {
-  process.stderr.write(`${message}\n`)
+  printError(message)
   process.exitCode = exitCode
+}
+
+function printError(message: string): void {
+  process.stderr.write(`${isJournal('stderr') ? withPriority('error', message) : message}\n`)
 }
 
 async function openServerLog(config: Config): Promise<Log | undefined> {
@@ -117,7 +122,7 @@ async function runServer(config: Config, log: Log, relaunch?: () => void): Promi
   const logger = log.logger('server')
   const exit = (message: string, error?: unknown): never => {
     logger.error(message, error instanceof Error ? { error } : {})
-    if (!logsErrorsToStderr(config)) process.stderr.write(`${message}\n`)
+    if (!logsErrorsToStderr(config)) printError(message)
     log.close()
     return process.exit(1)
   }

@@ -12,6 +12,7 @@ import { pino, type DestinationStream } from 'pino'
 import type { LogFields, Logger } from '../../base/ports.ts'
 import { reasonOf } from '../../base/reason.ts'
 import type { Config } from '../../config/config.ts'
+import { isJournal, withPriority } from './journal.ts'
 import { LogOutputs, type LogOutput, type StandardStream } from './log-outputs.ts'
 
 export type LogLevel = Config['logLevel']
@@ -62,7 +63,10 @@ export function openLog(options: LogOptions): OpenedLog {
     const audit =
       auditOutputs.length === 0
         ? undefined
-        : newLog('info', [...opened.open(auditOutputs)]).logger('audit')
+        : newLog(
+            'info',
+            writersOf(opened.open(auditOutputs), { ...options, format: 'json' }),
+          ).logger('audit')
     const reopen = (): void => {
       opened.reopen((error) => {
         const message = 'cannot reopen a log file; still writing to the old one'
@@ -185,10 +189,19 @@ function writersOf(outputs: ReadonlySet<LogOutput>, options: LogOptions): Destin
   return [...outputs].map((output) => {
     const isTerminal = output.stream !== undefined && options.isTerminal(output.stream)
     const isReadable = options.format === 'console' || (options.format === 'auto' && isTerminal)
-    if (!isReadable) return output
     const isColored = isTerminal && !options.noColor
-    return { write: (line) => output.write(readableLine(line, isColored)) }
+    const hasPriority = output.stream !== undefined && isJournal(output.stream)
+    return {
+      write: (line) => {
+        const text = isReadable ? readableLine(line, isColored) : line
+        output.write(hasPriority ? withPriority(levelOf(line), text) : text)
+      },
+    }
   })
+}
+
+function levelOf(line: string): string {
+  return /^{"level":"(\w+)"/.exec(line)?.[1] ?? ''
 }
 
 const COLORS: Readonly<Record<string, 'dim' | 'green' | 'yellow' | 'red'>> = {
