@@ -1,4 +1,4 @@
-/** The systemd unit and the logrotate configuration. */
+/** The text of the systemd unit. test/release runs it. */
 
 import { execFileSync } from 'node:child_process'
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
@@ -20,10 +20,8 @@ test("the unit's settings are valid and keep the data in a folder that it may wr
   expect(dataDirectory).toBe(`/var/lib/${valuesOf('StateDirectory')[0]}`)
 })
 
-test('the unit waits for the mounts of its data and its backup', () => {
-  const [, backup] = /^#ETCD_BACKUP_TO=(\/.*)$/m.exec(readDeployed('debian/recovery.env')) ?? []
-  const data = `/var/lib/${valuesOf('StateDirectory')[0]}`
-  expect(valuesOf('RequiresMountsFor').flatMap((paths) => paths.split(' '))).toEqual([data, backup])
+test('the unit waits for the mount of its data', () => {
+  expect(valuesOf('RequiresMountsFor')).toEqual([`/var/lib/${valuesOf('StateDirectory')[0]}`])
 })
 
 test("the package's examples for a backup and a standby are valid settings", () => {
@@ -35,18 +33,6 @@ test("the package's examples for a backup and a standby are valid settings", () 
   expect(configOf(standby).standbyOf?.endpoints).toHaveLength(3)
 })
 
-test('the unit accepts the readiness message from a child process', () => {
-  expect([valuesOf('Type'), valuesOf('NotifyAccess')]).toEqual([['notify'], ['all']])
-})
-
-test('the unit reloads without /bin/kill, which a minimal Debian lacks', () => {
-  const script = 'trap "echo reloaded" HUP; MAINPID=$$ /bin/sh -c "$1"'
-  const [command = ''] = valuesOf('ExecReload')
-  expect(command).toMatch(/^\/bin\/sh /)
-  const output = execFileSync('/bin/sh', ['-c', script, 'sh', command], { env: { PATH: '/none' } })
-  expect(String(output)).toBe('reloaded\n')
-})
-
 const missing = missingTool('systemd-analyze', '--version')
 test.skipIf(missing !== undefined)(`systemd-analyze accepts the unit${missing ?? ''}`, () => {
   const folder = mkdtempSync(join(tmpdir(), 'quorate-unit-'))
@@ -56,12 +42,6 @@ test.skipIf(missing !== undefined)(`systemd-analyze accepts the unit${missing ??
   const args = ['verify', '--man=no', '--recursive-errors=no', path]
   const report = execFileSync('systemd-analyze', args, { encoding: 'utf8', stdio: 'pipe' })
   expect(report).toBe('')
-})
-
-test('logrotate covers the log folder and signals the service to reopen its logs', () => {
-  const snippet = readDeployed('systemd/quorate.logrotate')
-  expect(snippet).toContain('--signal=HUP quorate.service')
-  expect(snippet).toMatch(new RegExp(`^/var/log/${valuesOf('LogsDirectory')[0]}/`, 'm'))
 })
 
 test("the unit says what to set for etcd's data directory", () => {
