@@ -1,9 +1,14 @@
 /** Types the README's commands into a shell that has a fresh clone and a network of its own. */
 
 import { expect, onTestFinished, test } from 'vitest'
-import { missingScratchRoot, NAMESPACES } from '../release/scratch-root.ts'
 import { Child } from '../support/processes/child-process.ts'
-import { findEtcdctl } from '../support/programs/programs.ts'
+import {
+  AS_ROOT,
+  findEtcdctl,
+  findProgram,
+  isMissing,
+  suiteName,
+} from '../support/programs/programs.ts'
 import { temporaryDirectory } from '../support/storage/storage.ts'
 import { pageNames, readPage, ROOT } from './pages.ts'
 
@@ -32,7 +37,8 @@ const LEFT_OUT = /^npm (test$|run bench)/
 
 const README = readPage('README.md')
 const etcdctl = findEtcdctl()
-const missing = missingScratchRoot() ?? (etcdctl.ok ? undefined : ` (${etcdctl.reason})`)
+const NEEDS = [AS_ROOT, findProgram('ip'), etcdctl]
+const NAMESPACES = ['--mount', '--net', '--pid', '--fork', '--kill-child']
 
 /** Returns each command, with the output that the page shows for it. */
 function commands(): { command: string; shown: string }[] {
@@ -46,8 +52,8 @@ function commands(): { command: string; shown: string }[] {
     .filter(({ command }) => !LEFT_OUT.test(command))
 }
 
-test.skipIf(missing !== undefined)(
-  `the README's commands run in order in a fresh clone${missing ?? ''}`,
+test.skipIf(isMissing(...NEEDS))(
+  suiteName("the README's commands run in order in a fresh clone", ...NEEDS),
   async () => {
     const env = {
       HOME: await temporaryDirectory(),

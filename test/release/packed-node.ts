@@ -1,16 +1,24 @@
 /**
- * The Node that the tests pack into a release: the one that runs npm. The slow tier itself may run
- * on conda-forge's, which cannot be packed.
+ * The Node that the tests pack into a release. They may themselves run on conda-forge's, which needs
+ * a shared library and cannot be packed, so the others in PATH count too.
  */
 
-import { execFileSync } from 'node:child_process'
+import { spawnSync } from 'node:child_process'
+import { delimiter, join } from 'node:path'
 
-const path = process.env['npm_node_execpath'] ?? process.execPath
-const print = (code: string): string => execFileSync(path, ['-p', code]).toString().trim()
-const isShared = print('process.config.variables.node_shared') === 'true'
+function print(node: string, code: string): string {
+  const { status, stdout } = spawnSync(node, ['-p', `String(${code})`], { encoding: 'utf8' })
+  return status === 0 ? stdout.trim() : ''
+}
+
+const inPath = (process.env['PATH'] ?? '').split(delimiter).map((folder) => join(folder, 'node'))
+const found = [process.execPath, ...inPath].find(
+  (node) => print(node, 'process.config.variables.node_shared') === 'false',
+)
+const path = found ?? process.execPath
 
 export const PACKED_NODE = {
   path,
-  version: print('process.versions.node'),
-  unfit: isShared ? ' (skipped: this Node needs libnode)' : undefined,
+  version: print(path, 'process.versions.node'),
+  unfit: found === undefined ? ' (skipped: every Node in PATH needs libnode)' : undefined,
 }

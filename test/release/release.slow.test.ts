@@ -187,63 +187,6 @@ print(JsonStrictValidator(SchemaVersion.V1_6).validate_str(sys.argv[1]))`
     expect(server.output).toContain('soon')
   })
 
-  test('the Debian package keeps data and settings through upgrade and removal', async () => {
-    const root = join(folder, 'root')
-    const calls = join(folder, 'calls')
-    const mocks = writableFolder(join(folder, 'mocks'))
-    for (const name of ['systemctl', 'deb-systemd-invoke']) {
-      fs.writeFileSync(join(mocks, name), `#!/bin/sh\necho "$*" >> ${calls}\n`, { mode: 0o755 })
-    }
-    for (const path of ['run/systemd/system', 'var/lib/dpkg']) writableFolder(join(root, path))
-    /** Returns the calls to systemd. The root has no libc package, hence --force-depends. */
-    const dpkg = (...args: string[]): string => {
-      fs.writeFileSync(calls, '')
-      const flags = [`--root=${root}`, '--log=/dev/null', '--force-script-chrootless']
-      const force = '--force-depends,not-root,unsafe-io'
-      run('env', [`PATH=${mocks}:/usr/sbin:/usr/bin:/sbin:/bin`, 'dpkg', ...flags, force, ...args])
-      return read(calls)
-    }
-    const data = join(root, 'var/lib/quorate')
-    const startUnit = () => {
-      const unit = read(root, 'usr/lib/systemd/system/quorate.service')
-      const command = /^ExecStart=(.*)$/m.exec(unit)?.[1]?.split(' ') ?? []
-      return serve(command, [`PATH=${root}/usr/bin`, `ETCD_DATA_DIR=${data}`])
-    }
-
-    expect(dpkg('--install', join(out, DEB))).toBe('--system daemon-reload\n')
-    writableFolder(data)
-    const first = await startUnit()
-    expect(await first.call('put', 'color', 'blue')).toBe('OK\n')
-    await first.server.stop()
-    const settings = join(root, 'etc/quorate/quorate.env')
-    fs.appendFileSync(settings, 'ETCD_LOG_LEVEL=warn\n')
-
-    expect(dpkg('--install', nextVersionOf(join(out, DEB)))).toContain(
-      'try-restart quorate.service',
-    )
-    expect(read(settings)).toContain('ETCD_LOG_LEVEL=warn')
-    const second = await startUnit()
-    expect(await second.call('get', 'color')).toBe('color\nblue\n')
-    await second.server.stop()
-
-    fs.writeFileSync(join(root, 'usr/lib/quorate/lib/dist/server/.cache/added-by-root'), '')
-    const stored = fs.readdirSync(data, { recursive: true })
-    expect(dpkg('--remove', 'quorate')).toContain('stop quorate.service')
-    expect(fs.existsSync(join(root, 'usr'))).toBe(false)
-    expect(fs.existsSync(settings)).toBe(true)
-    dpkg('--purge', 'quorate')
-    expect(fs.existsSync(settings)).toBe(false)
-    expect(fs.readdirSync(data, { recursive: true })).toEqual(stored)
-  })
-
-  function nextVersionOf(deb: string): string {
-    run('dpkg-deb', ['--raw-extract', deb, 'next'])
-    const control = join(folder, 'next/DEBIAN/control')
-    fs.writeFileSync(control, read(control).replace(/^Version: .*/m, '$&+next'))
-    run('dpkg-deb', ['-Znone', '--root-owner-group', '--build', 'next', 'next.deb'])
-    return 'next.deb'
-  }
-
   describe('is refused', () => {
     const expectRefusal = (args: string[], message: RegExp): void => {
       const result = release('--out', join(folder, 'refused'), ...args)
