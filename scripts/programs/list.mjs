@@ -12,19 +12,24 @@ const ETCD_VERSION = 'v3.7.4'
 export const PACKAGES = [
   // These are installed system-wide, which needs root. None of them starts a service.
   { from: 'debian', name: 'bsdutils', programs: ['script'] },
+  { from: 'debian', name: 'build-essential', programs: ['cc'] },
+  { from: 'debian', name: 'buildah', programs: ['buildah'] },
   { from: 'debian', name: 'chromium', programs: ['chromium'] },
   { from: 'debian', name: 'curl', programs: ['curl'] },
+  { from: 'debian', name: 'debootstrap', programs: ['debootstrap'] },
   { from: 'debian', name: 'default-jdk-headless', programs: ['javac'] },
   { from: 'debian', name: 'e2fsprogs', programs: ['mkfs.ext4'] },
   { from: 'debian', name: 'fish', programs: ['fish'] },
-  { from: 'debian', name: 'build-essential', programs: ['cc'] },
   { from: 'debian', name: 'groff-base', programs: ['groff'] },
   { from: 'debian', name: 'iproute2', programs: ['ip'] },
+  { from: 'debian', name: 'iptables', programs: ['iptables'] },
   { from: 'debian', name: 'maven', programs: ['mvn'] },
   { from: 'debian', name: 'openssl', programs: ['openssl'] },
+  { from: 'debian', name: 'procps', programs: ['pgrep'] },
   { from: 'debian', name: 'python3-venv', programs: [] },
   { from: 'debian', name: 'strace', programs: ['strace'] },
   { from: 'debian', name: 'systemd', programs: ['systemd-analyze'] },
+  { from: 'debian', name: 'systemd-container', programs: ['systemd-nspawn'] },
   { from: 'debian', name: 'tzdata', programs: [] },
   { from: 'debian', name: 'zsh', programs: ['zsh'] },
 
@@ -37,6 +42,7 @@ export const PACKAGES = [
   { from: 'conda', name: 'go-nocgo', programs: ['go'] },
   { from: 'conda', name: 'kubernetes-client', programs: ['kubectl'] },
   { from: 'conda', name: 'kubernetes-helm', programs: ['helm'] },
+  { from: 'conda', name: 'kubernetes-node', programs: ['kube-proxy'] },
   {
     from: 'conda',
     name: 'kubernetes-server',
