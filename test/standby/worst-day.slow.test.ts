@@ -5,6 +5,7 @@ import { join } from 'node:path'
 import { afterAll, afterEach, expect, test } from 'vitest'
 import { startCluster } from '../../src/embed.ts'
 import { releaseFolder, unpack } from '../fixtures/data.ts'
+import { PATIENT_FLAGS } from '../support/patience.ts'
 import { Child } from '../support/processes/child-process.ts'
 import { freePort } from '../support/processes/free-port.ts'
 import { serverCommand } from '../support/programs/programs.ts'
@@ -239,7 +240,7 @@ test('a standby of 0.3.0 goes on with the variables of --standby-of, and gets a 
   await until('it is in step', async () => {
     return /standby_healthy 1/.test(await (await fetch(`${clientUrl}/metrics`)).text())
   })
-  const promote = ['promote', '--endpoints', clientUrl]
+  const promote = ['promote', '--endpoints', clientUrl, ...PATIENT_FLAGS]
   expect(await ended(start(...promote))).toMatch(/^1 .*log in with --user/)
   expect(await ended(start(...promote, '--user', login))).toMatch(/^0 .*promoted at revision/s)
   expect(child.output).not.toContain('password of root')

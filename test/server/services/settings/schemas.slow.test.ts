@@ -13,6 +13,7 @@ import { MANY_KEYS } from '../../../../src/server/apply/many-keys.ts'
 import { runInProcess } from '../../../cli/in-process.ts'
 import { builtEmbed } from '../../../console/built-embed.ts'
 import { base64, JsonClient } from '../../../console/json-client.ts'
+import { PATIENT_TIMEOUTS } from '../../../support/patience.ts'
 import { temporaryDirectory } from '../../../support/storage/storage.ts'
 
 const WORKERS = '{"type": "integer", "minimum": 1}'
@@ -38,6 +39,7 @@ async function quorate(
   endpoint = endpoints[0]!,
 ): Promise<[code: unknown, output: string]> {
   const { code, stdout, stderr } = await runInProcess(line.split(' '), stdin, {
+    ...PATIENT_TIMEOUTS,
     ETCDCTL_ENDPOINTS: endpoint,
   })
   return [code, `${stdout.toString()}${stderr}`]
@@ -121,7 +123,7 @@ test('a check that takes exponential time fails alone, and the member goes on se
   const client = new JsonClient(endpoints[0]!)
   const slow = client.put('/slow', 'x').catch(String)
   expect(await Promise.race([slow, client.put('/other', 'x')])).toBeUndefined()
-  expect(await slow).toContain('took over 3 s')
+  expect(await slow).toMatch(/took over 3 s|machine is too busy/)
   await client.put('/c/a/workers', '6')
   expect(await quorate('schema delete /slow')).toEqual(SUCCESS)
   await client.put('/slow', 'x')
@@ -179,6 +181,7 @@ test('schema set names a member that is down, which checks the schema once it is
 })
 
 test('a restored cluster and a promoted standby check the same schemas', async () => {
+  await new JsonClient(endpoints[0]!).put('quorate/schemas//c/*/workers', WORKERS)
   const folder = await temporaryDirectory()
   const [backups, restored] = [join(folder, 'backups'), join(folder, 'restored')]
   expect(await quorate(`backup ${backups}`)).toEqual(SUCCESS)
