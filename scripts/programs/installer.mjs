@@ -3,6 +3,7 @@
 import { spawnSync } from 'node:child_process'
 import { existsSync, mkdirSync, readdirSync, renameSync, rmSync, symlinkSync } from 'node:fs'
 import { join } from 'node:path'
+import { withLock } from '../build-lock.mjs'
 import { say } from '../setup.mjs'
 import { PACKAGES } from './list.mjs'
 import { folderOf, inPath, linksOf, prepend } from './search-path.mjs'
@@ -19,7 +20,7 @@ export function installPackages(packages = PACKAGES) {
   const wanted = packages.filter((entry) => entry.isPinned || !isInPath(entry))
   installFromDebian(wanted.filter(({ from }) => from === 'debian').map(({ name }) => name))
   for (const entry of wanted.filter(({ from }) => from !== 'debian')) {
-    if (!existsSync(linksOf(entry))) installInCache(entry)
+    installOnce(entry)
     prepend(entry)
   }
 }
@@ -43,6 +44,13 @@ function installFromDebian(names) {
 function isDebianPackageInstalled(name) {
   const query = ['--show', '--showformat=${db:Status-Status}', name]
   return spawnSync('dpkg-query', query, { encoding: 'utf8' }).stdout === 'installed'
+}
+
+/** Another clone may be installing the same package. */
+function installOnce(entry) {
+  const lock = `${folderOf(entry)}.lock`
+  const install = () => existsSync(linksOf(entry)) || installInCache(entry)
+  if (!withLock(lock, install, TIME_LIMIT_MS)) throw new Error(`another run holds ${lock}`)
 }
 
 function installInCache(entry) {
