@@ -43,7 +43,8 @@ describe('the files of a backup folder', () => {
     expect(rightsOf(statSync(join(parent, 'new')))).toBe('700')
   })
 
-  test.runIf(process.getuid?.() === 0)("get a shared folder's group", async () => {
+  test("get a shared folder's group", async ({ skip }) => {
+    skip(process.getuid?.() !== 0, 'needs root')
     const folder = await temporaryDirectory()
     chownSync(folder, 0, OTHER_GROUP)
     chmodSync(folder, 0o770)

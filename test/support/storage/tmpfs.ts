@@ -16,6 +16,7 @@ export interface Tmpfs {
 
 /** Returns the mounted disk, or the reason for skipping the test. */
 export async function mountTmpfs(size: string): Promise<Tmpfs | string> {
+  if (process.getuid?.() !== 0) return 'needs root'
   const path = await temporaryDirectory()
   try {
     await run('mount', ['-t', 'tmpfs', '-o', `size=${size}`, 'tmpfs', path])
