@@ -16,7 +16,8 @@ const SUITES = {
     tiers: ['unit', 'smoke'],
     lastLines: [
       'Left out: the slow tests, of real clients, browsers, backups, upgrades and packages.',
-      '.ci/run installs the programs that they need, and runs them. See docs/development/testing.md.',
+      '.ci/run runs every test; "npm run test:install" only installs missing programs, such as etcd.',
+      'See docs/development/testing.md.',
     ],
   },
   unit: { tiers: ['unit'] },
