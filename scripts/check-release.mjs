@@ -8,7 +8,7 @@ import { fail, ROOT, say } from './setup.mjs'
 
 const USAGE = `Usage: npm run check:release -- [options] [names]
 
-Runs the named checks, or all of them, which takes about a day on two idle cores. It needs root.
+Runs the named checks, or all of them, which takes many hours. It needs root and an idle machine.
 It continues after a failure, and exits with 1 if any check failed.
 
   --list           print each check's name and commands, and run nothing
