@@ -1,24 +1,50 @@
 /**
- * The event loop's lag since the last scrape, measured by how late the member's ticks are. prom-client
- * would wake the process every 10 ms for it. Its gauges include those 10 ms, so these do too.
+ * The event loop's lag since the last scrape, as prom-client defines it: the intervals of a timer that
+ * is due every 10 ms. A real timer would add a tenth to the CPU time of a lightly loaded member. So the
+ * end of each turn works out when it would have fired: on time while the loop was idle, or else now.
  */
 
-import { createHistogram } from 'node:perf_hooks'
+import { createHistogram, performance } from 'node:perf_hooks'
 import type { Registry } from 'prom-client'
 import { registerGauge } from './plain-metric.ts'
 
-const BASE_MS = 10
+const INTERVAL_MS = 10
 const FIGURES = ['min', 'max', 'mean', 'stddev', 'p50', 'p90', 'p99'] as const
 
 type Figures = Record<(typeof FIGURES)[number], number>
 
+export interface EventLoop {
+  nowMs(): number
+  /** The total time that the loop has waited for events. */
+  idleMs(): number
+  /** Calls the listener once, without waking the loop for it. */
+  afterTurn(listener: () => void): void
+}
+
+const NODE_LOOP: EventLoop = {
+  nowMs: () => performance.now(),
+  idleMs: () => performance.nodeTiming.idleTime,
+  afterTurn: (listener) => setImmediate(listener).unref(),
+}
+
 export class LoopLag {
   readonly #micros = createHistogram({ figures: 2 })
-  #lastMs = 0
+  readonly #loop: EventLoop
+  #firedAtMs: number
+  /** The time that the loop had been busy for, at the end of the last turn. */
+  #busyMs: number
+  #tickDueMs = Infinity
 
+  constructor(loop = NODE_LOOP) {
+    this.#loop = loop
+    this.#firedAtMs = loop.nowMs()
+    this.#busyMs = this.#firedAtMs - loop.idleMs()
+    loop.afterTurn(this.#onTurnEnd)
+  }
+
+  /** A process that is frozen while it waits for events looks idle. Only a late tick reveals that. */
   onTick(lateMs: number): void {
-    this.#lastMs = lateMs
-    this.#micros.record(Math.round((BASE_MS + Math.max(0, lateMs)) * 1000))
+    this.#tickDueMs = Math.min(this.#tickDueMs, this.#loop.nowMs() - lateMs)
   }
 
   /** Replaces prom-client's gauges. */
@@ -34,9 +60,25 @@ export class LoopLag {
     }
   }
 
+  readonly #onTurnEnd = (): void => {
+    const nowMs = this.#loop.nowMs()
+    const busyMs = nowMs - this.#loop.idleMs()
+    const idleUntilMs = Math.min(nowMs - (busyMs - this.#busyMs), this.#tickDueMs)
+    while (this.#firedAtMs + INTERVAL_MS <= idleUntilMs) this.#fire(this.#firedAtMs + INTERVAL_MS)
+    if (this.#firedAtMs + INTERVAL_MS <= nowMs) this.#fire(nowMs)
+    this.#busyMs = busyMs
+    this.#tickDueMs = Infinity
+    this.#loop.afterTurn(this.#onTurnEnd)
+  }
+
+  #fire(atMs: number): void {
+    this.#micros.record(Math.round((atMs - this.#firedAtMs) * 1000))
+    this.#firedAtMs = atMs
+  }
+
   #take(): Figures {
     const micros = this.#micros
-    if (micros.count === 0) this.onTick(this.#lastMs)
+    if (micros.count === 0) micros.record(INTERVAL_MS * 1000)
     const { min, max, mean, stddev } = micros
     const [p50, p90, p99] = [micros.percentile(50), micros.percentile(90), micros.percentile(99)]
     micros.reset()

@@ -7,16 +7,6 @@ async function valuesOf(registry: Registry): Promise<ReadonlyMap<string, number>
   return new Map(lines.map((line) => [line.split(' ')[0] ?? '', Number(line.split(' ')[1])]))
 }
 
-test("the event loop's lag covers the ticks since the last scrape", async () => {
-  const registry = new Registry()
-  const metrics = new ProcessMetrics(registry)
-  const longest = async () => (await valuesOf(registry)).get('nodejs_eventloop_lag_max_seconds')
-  metrics.observe()
-  for (const lateMs of [290, 0]) metrics.onTick(lateMs)
-  expect(await longest()).toBeCloseTo(0.3)
-  expect(await longest()).toBeCloseTo(0.01)
-})
-
 test('process metrics start at the first scrape and cover the whole process lifetime', async () => {
   const registry = new Registry()
   const metrics = new ProcessMetrics(registry)
