@@ -13,7 +13,7 @@ import { parseCommandLine, type Config } from '../config/config.ts'
 import { EXPOSED, exposedUrls } from '../config/exposure.ts'
 import type { Environment } from '../config/given-settings.ts'
 import { heapLimitBytes } from '../config/heap-limit.ts'
-import { BUDGET_BYTES_MIN, type MemoryBudget } from '../config/memory-budget.ts'
+import { BUDGET_BYTES_MIN, heapBytesForKeys, type MemoryBudget } from '../config/memory-budget.ts'
 import { enlargeThreadPool } from '../config/thread-pool.ts'
 import { HeapFullError } from '../server/heap-check.ts'
 import { isJournal, withPriority } from '../server/monitoring/journal.ts'
@@ -45,8 +45,17 @@ export async function runServerCommand(
       fail(parsed.message, parsed.exitCode)
       return
     case 'run': {
-      const relaunch = hasReadPipe ? undefined : relaunchFor(parsed.config.memory, presets)
-      if (relaunch !== undefined && !hasPreloads(process.env, process.execArgv)) {
+      const { env, execArgv } = process
+      const missing = missingSettings(
+        env,
+        presets,
+        execArgv,
+        parsed.config.memory,
+        heapLimitBytes(),
+      )
+      const isWanted = Object.keys(missing).length > 0 && !hasReadPipe
+      const relaunch = isWanted ? prepareRelaunch({ ...env, ...presets, ...missing }) : undefined
+      if (relaunch !== undefined && !shouldPutOffRelaunch(parsed.config, missing)) {
         // A signal that has arrived must reach its listener first.
         await new Promise((resolve) => setImmediate(resolve))
         relaunch()
@@ -60,11 +69,11 @@ export async function runServerCommand(
   }
 }
 
-function relaunchFor(budget: MemoryBudget, presets: Environment): (() => void) | undefined {
-  const { env, execArgv } = process
-  const missing = missingSettings(env, presets, execArgv, budget, heapLimitBytes())
-  if (Object.keys(missing).length === 0) return undefined
-  return prepareRelaunch({ ...env, ...presets, ...missing })
+/** A relaunch runs preloaded modules twice. That is worth it only if the heap would fill before the quota. */
+function shouldPutOffRelaunch({ quotaBackendBytes }: Config, missing: Environment): boolean {
+  const isHeapTooSmall =
+    'NODE_OPTIONS' in missing && heapLimitBytes() < heapBytesForKeys(quotaBackendBytes)
+  return hasPreloads(process.env, process.execArgv) && !isHeapTooSmall
 }
 
 const MORE_HELP = `Without a command, quorate runs a server.

@@ -84,11 +84,19 @@ test.runIf(process.platform === 'linux')(
       preload,
       `process.env.NODE_OPTIONS = process.env.NODE_OPTIONS.split(' --max-old')[0]`,
     )
-    for (const heapMib of [32, 48]) {
+    const afterLoading = /limited by Node's heap[^]*may take 312 MiB/
+    const atOnce = /^(?![^]*limited by Node's heap)[^]*may take 312 MiB/
+    for (const [heapMib, quotaBytes, relaunch] of [
+      [32, 2 ** 20, afterLoading],
+      [48, 2 ** 20, afterLoading],
+      [256, 2 ** 31, atOnce],
+    ] as const) {
       const NODE_OPTIONS = `-r ${preload} --max-semi-space-size=1 --max-old-space-size=${heapMib}`
       const [program, ...words] = serverCommand()
-      const server = bed.track(new Child(program, [...words, ...args], { env: { NODE_OPTIONS } }))
-      await server.waitForOutput(/limited by Node's heap[^]*may take 312 MiB[^]*ready to serve/)
+      const flags = [...words, ...args, `--quota-backend-bytes=${quotaBytes}`]
+      const server = bed.track(new Child(program, flags, { env: { NODE_OPTIONS } }))
+      await server.waitForOutput(/may take 312 MiB[^]*ready to serve/)
+      expect(server.output).toMatch(relaunch)
       await server.kill9()
     }
   },

@@ -16,6 +16,7 @@ const PROGRAM = join(ROOT, 'dist/server/index.js')
 const URLS = ['listen-client', 'advertise-client', 'listen-peer', 'initial-advertise-peer'].map(
   (name) => `--${name}-urls=unix://${name.split('-').at(-1)}:1`,
 )
+const SMALL_QUOTA = '--quota-backend-bytes=16777216'
 const NEW_PIDS = ['--map-root-user', '--pid', '--fork', '--kill-child', '--mount-proc']
 const hasNamespaces = spawnSync('unshare', [...NEW_PIDS, 'true']).status === 0
 const canRelaunch = 'execve' in process
@@ -75,7 +76,13 @@ describe.runIf(process.platform === 'linux')('on Linux', () => {
     ['undefined', 'has', `require('node:fs').access('.', () => {})`],
   ])("the server records a pool size of %s if libuv's pool %s started", async (size, _, code) => {
     const report = `process.on('exit', () => console.log(String(process.env.UV_THREADPOOL_SIZE)))`
-    const server = await serve([process.execPath, '-r', script(`${code};${report}`), PROGRAM])
+    const server = await serve([
+      process.execPath,
+      '-r',
+      script(`${code};${report}`),
+      PROGRAM,
+      SMALL_QUOTA,
+    ])
     await server.stop()
     expect(String(server.stdout)).toBe(`${size}\n`)
   })
@@ -93,8 +100,14 @@ describe.runIf(process.platform === 'linux')('on Linux', () => {
     expect(await filesAfter(300)).toEqual(await filesAfter(400))
   })
 
-  test('a preloaded module runs once', async () => {
-    const server = await serve([process.execPath, '-r', script(`console.log('ran')`), PROGRAM])
+  test('a preloaded module runs once if the heap is large enough for the quota', async () => {
+    const server = await serve([
+      process.execPath,
+      '-r',
+      script(`console.log('ran')`),
+      PROGRAM,
+      SMALL_QUOTA,
+    ])
     await server.stop()
     expect(String(server.stdout)).toBe('ran\n')
   })
