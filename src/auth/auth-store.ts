@@ -73,6 +73,11 @@ export class AuthStore {
   readonly #roles = new Map<string, RoleState>()
   /** A cache by user name, filled on demand. */
   readonly #permissions = new Map<string, PermissionsResult>()
+  /**
+   * For a user whose password was set again with the same hash: its first `credentialRevision`. Only
+   * this process's open watches depend on it, so it is not part of the replicated state.
+   */
+  readonly #samePasswordSince = new Map<string, number>()
   #observer: AuthObserver | undefined
   #enabled = false
   #revision = 0
@@ -134,6 +139,12 @@ export class AuthStore {
     return permissions
   }
 
+  /** Like `permissionsOf`, for a call that is already open. It outlasts its token, but not its password. */
+  lastingPermissionsOf({ user, authRevision }: AuthenticatedUser): PermissionsResult {
+    const hasPassword = authRevision >= (this.#samePasswordSince.get(user) ?? Infinity)
+    return this.permissionsOf({ user, authRevision: hasPassword ? this.#revision : authRevision })
+  }
+
   /** Returns an error unless the caller is a known user with current credentials. */
   problemWithIdentity({ user, authRevision }: AuthenticatedUser): AuthError | undefined {
     if (!this.#enabled) return undefined
@@ -189,6 +200,7 @@ export class AuthStore {
   deleteUser(name: string): AuthError | undefined {
     if (this.#enabled && name === ROOT_USER) return 'invalid-auth-management'
     if (!this.#users.delete(name)) return 'user-not-found'
+    this.#samePasswordSince.delete(name)
     this.#changed()
     this.#observer?.onCredentialsRevoked(name)
     return undefined
@@ -200,6 +212,7 @@ export class AuthStore {
     const hash = user.noPassword ? '' : passwordHash
     const credentialRevision = this.#revision + 1
     this.#users.set(name, { ...user, passwordHash: hash, credentialRevision })
+    this.#comparePassword(user)
     this.#changed()
     this.#observer?.onCredentialsRevoked(name)
     return undefined
@@ -287,6 +300,7 @@ export class AuthStore {
     this.#users.clear()
     this.#roles.clear()
     this.#fill(state)
+    for (const user of before.values()) this.#comparePassword(user)
     this.#observer?.onChanged()
     if (wasEnabled && !state.enabled) this.#observer?.onCredentialsRevoked(undefined)
     for (const { name, credentialRevision } of before.values()) {
@@ -301,6 +315,14 @@ export class AuthStore {
     this.#permissions.clear()
     for (const user of users) this.#users.set(user.name, user)
     for (const role of roles) this.#roles.set(role.name, role)
+  }
+
+  /** Takes the user's former state. Hashes are salted, so only an empty one can recur by chance. */
+  #comparePassword({ name, passwordHash, credentialRevision }: UserState): void {
+    const since = this.#samePasswordSince
+    const isSame = passwordHash !== '' && this.#users.get(name)?.passwordHash === passwordHash
+    if (isSame) since.set(name, since.get(name) ?? credentialRevision)
+    else since.delete(name)
   }
 
   #computePermissions(name: string): PermissionsResult {

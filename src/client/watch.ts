@@ -108,8 +108,10 @@ export async function* watchAndResume(
         const { response } = answer
         const { created, canceled, header, events } = response
         // A server cancels a watch whose login has expired, or that began before auth was enabled.
-        if (canceled && response.compactRevision === 0 && mayLogIn) {
+        // Only a refusal to create it after a new login is final.
+        if (canceled && response.compactRevision === 0 && (mayLogIn || !created)) {
           answer.renewLogin()
+          if (!mayLogIn) throw new CallError(STATUS.UNAVAILABLE, cancellationOf(response).message)
           mayLogIn = false
           break
         }

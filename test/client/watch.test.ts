@@ -41,3 +41,19 @@ test.each<[string, ResumableWatch, pb.WatchResponseInput[], number[]]>([
   expect(starts).toEqual(expected)
   expect(revisions).toEqual(watch.startRevision === undefined ? [60] : [7, 60])
 })
+
+test.each([
+  ['resumes a quiet watch that is cancelled again and again', [{ created: true }, { canceled: true }], 4],
+  ['reports a watch that is refused twice in a row', [{ created: true, canceled: true }], 2],
+])('%s', async (_, responses, expected) => {
+  let attempts = 0
+  const endpoints = await mockMember((_method, stream) => {
+    const all = ++attempts < 4 ? responses : [{ created: true }, eventsAt(60)]
+    stream.respond()
+    stream.end(Buffer.concat(all.map(pb.encodeWatchResponse).map(frameOf)))
+  })
+  for await (const { response } of watchAndResume(operator({ endpoints }), [{ after: 7 }], {})) {
+    if (response.canceled || response.events.length > 0) break
+  }
+  expect(attempts).toBe(expected)
+})

@@ -54,7 +54,7 @@ export function problemWithKeys(
 export function mayStillRead(auth: AuthStore, identity: Identity, range: KeyRange): boolean {
   if (!auth.enabled || identity.type === 'server') return true
   if (identity.type === 'invalid-token') return false
-  const found = auth.permissionsOf(identity)
+  const found = auth.lastingPermissionsOf(identity)
   return found.ok && found.permissions.allow('read', range)
 }
 

@@ -97,14 +97,6 @@ export class PeerCalls {
     return hash === asked.hash ? { verdict: 'equal' } : { verdict: 'differs', hash }
   }
 
-  /** Also false if the member is unreachable or does not know this request. */
-  async knowsAuth(member: MemberId): Promise<boolean> {
-    const answer = await this.#ask(member, { case: 'capabilities', value: {} })
-    return answer?.ok === true && answer.response?.case === 'capabilities'
-      ? answer.response.value.auth
-      : false
-  }
-
   /** Returns the member's wall clock, or undefined if it is unreachable or does not report it. */
   async wallTime(member: MemberId): Promise<number | undefined> {
     const answer = await this.#ask(member, { case: 'capabilities', value: {} })

@@ -164,15 +164,9 @@ function newAuthentication(
   options: MemberOptions,
   watch: WatchService,
 ): Authentication {
-  const { applier, peers, headers } = parts
-  const { auth, store, membership } = applier
-  const membersWithoutAuth = async (): Promise<string[]> => {
-    const others = membership.members.filter(({ id }) => id !== headers.memberId)
-    const known = await Promise.all(others.map(({ id }) => peers.calls.knowsAuth(id)))
-    return others.filter((_member, i) => known[i] !== true).map(({ id, name }) => name || id)
-  }
+  const { applier } = parts
+  const { auth, store } = applier
   const ports = {
-    membersWithoutAuth,
     appliedIndex: () => applier.appliedIndex,
     onPermissionsChanged: () => watch.onPermissionsChanged(),
   }

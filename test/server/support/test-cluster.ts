@@ -9,7 +9,6 @@
 import { afterEach, beforeEach, vi } from 'vitest'
 import type { MemberOptions } from '../../../src/config/server-options.ts'
 import type { MemberServer } from '../../../src/server/server.ts'
-import { decodePeerRequest } from '../../../src/codec/quoratepb.ts'
 import { MemoryNetwork, type MemoryScheduler } from '../../../src/peer/memory-network.ts'
 import type { Transport, TransportEvents } from '../../../src/peer/ports.ts'
 import type { MemberId, Message } from '../../../src/raft/types.ts'
@@ -144,8 +143,6 @@ export class TestMember {
   onMessage: (message: Message) => Message | undefined = (message) => message
   /** Delays or fails the reads of old entries. */
   beforeLogRead = (): Promise<void> => Promise.resolve()
-  /** Rejects the capabilities call, as version 0.1.0 does. */
-  isOld = false
   isStarted = false
   #current: TestServer | undefined
   readonly #seed: number
@@ -219,12 +216,7 @@ export class TestMember {
       },
       onUnreachable: (id) => events.onUnreachable(id),
       onAbsent: (id) => events.onAbsent(id),
-      onCall: async (from, request) => {
-        const isNew = decodePeerRequest(request).request?.case === 'capabilities'
-        if (this.isOld && isNew)
-          throw new Error('a member asks for what this version does not know')
-        return events.onCall(from, request)
-      },
+      onCall: (from, request) => events.onCall(from, request),
       onSnapshot: (message, checkpoint, bytes) => events.onSnapshot(message, checkpoint, bytes),
       onForeign: (id) => events.onForeign(id),
       onRemoved: () => {

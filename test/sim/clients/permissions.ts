@@ -132,8 +132,7 @@ export class Permissions {
     if (answer.type === 'answered') return 'done'
     if (answer.type === 'unreachable') return 'not-done'
     if (answer.type !== 'refused') return 'unknown'
-    const isCertain = failureOf(answer.message) !== undefined || /not capable/.test(answer.message)
-    return isCertain ? 'not-done' : 'unknown'
+    return failureOf(answer.message) === undefined ? 'unknown' : 'not-done'
   }
 
   #anyone(): SimMember | undefined {

@@ -44,8 +44,6 @@ export interface AuthServiceParts extends LoginParts {
   readonly readIndex: { wait(): Promise<ReadOutcome> }
   readonly passwords: Passwords
   readonly audit: AuditLog
-  /** Returns the names of members that are unreachable or do not support authentication. */
-  readonly membersWithoutAuth: () => Promise<readonly string[]>
 }
 
 interface Answer {
@@ -133,7 +131,15 @@ export class AuthService {
     { name, password, hashedPassword }: AuthUserChangePasswordRequest,
     call: ClientCall,
   ): Promise<Answer> {
-    const passwordHash = await this.#hash(password, hashedPassword)
+    const { auth, passwords } = this.#parts
+    const fresh = await this.#hash(password, hashedPassword)
+    const stored = auth.user(name)?.passwordHash ?? ''
+    // An unchanged password keeps its hash, so that the user's watches go on. A new cost still applies.
+    const isUnchanged =
+      password !== '' &&
+      costOf(stored) === costOf(fresh) &&
+      (await passwords.matches(password, stored))
+    const passwordHash = isUnchanged ? stored : fresh
     return this.#change({ case: 'passwordChange', value: { name, passwordHash } }, call)
   }
 
@@ -181,26 +187,9 @@ export class AuthService {
 
   async #change(request: AuthRequest, call: ClientCall): Promise<Answer> {
     const { proposer, headers } = this.#parts
-    await this.#checkMembers()
     const outcome = await proposer.propose(request, call)
     if (!outcome.ok) throw etcdError(outcome.error)
     return { header: headers.at(outcome.revision) }
-  }
-
-  /**
-   * A 0.1.0 member exits on an auth entry, which it cannot read. So the first such entry is
-   * proposed only if the cluster has no such member. Later entries need no check.
-   */
-  async #checkMembers(): Promise<void> {
-    const { auth, membersWithoutAuth } = this.#parts
-    if (!auth.isUntouched) return
-    const names = await membersWithoutAuth()
-    if (names.length === 0) return
-    throw new StatusError(
-      STATUS.FAILED_PRECONDITION,
-      `etcdserver: not capable: users require every member to be reachable and to run a version that ` +
-        `supports them; start or upgrade ${names.join(', ')} first`,
-    )
   }
 
   async #readAsAdministrator(call: ClientCall): Promise<ResponseHeaderInput> {
@@ -229,4 +218,8 @@ export class AuthService {
   #header(): ResponseHeaderInput {
     return this.#parts.headers.at(this.#parts.store.currentRevision)
   }
+}
+
+function costOf(hash: string): string | undefined {
+  return hash.split('$')[2]
 }

@@ -19,7 +19,7 @@ import { SimpleTokens } from './simple-tokens.ts'
 
 export interface AuthenticationParts extends Pick<
   AuthServiceParts,
-  'auth' | 'proposer' | 'store' | 'headers' | 'readIndex' | 'membersWithoutAuth' | 'audit'
+  'auth' | 'proposer' | 'store' | 'headers' | 'readIndex' | 'audit'
 > {
   readonly appliedIndex: () => number
   /** The log's last index when this process started. */

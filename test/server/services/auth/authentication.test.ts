@@ -15,10 +15,11 @@ fakeTimers()
 const DENIED = 'rpc error: code = PermissionDenied desc = etcdserver: permission denied'
 const TTL_MS = 300_000
 
+let salt = 0
 /** Fake hashes: plain text, computed at once. */
 const passwords = {
-  hash: async (password: string) => `hash of ${password}`,
-  matches: async (password: string, hash: string | undefined) => hash === `hash of ${password}`,
+  hash: async (password: string) => `hash ${salt++} of ${password}`,
+  matches: async (password: string, hash = '') => hash.endsWith(` of ${password}`),
   stop: () => undefined,
 }
 
@@ -169,6 +170,28 @@ describe('an open watch', () => {
     expect(reasons(watches)).toEqual([DENIED, DENIED, ''])
   })
 
+  test.each(['the log', 'a snapshot'])(
+    'goes on when its password is set again unchanged, and its member learns that from %s',
+    async (source) => {
+      const { users, watches, member } = await watching()
+      const { cluster } = users
+      const token = await users.logIn('ann')
+      if (source === 'a snapshot') cluster.isolate(member)
+      const set = (name: string, password: string) =>
+        users.change('UserChangePassword', { name, password, hashedPassword: '' })
+      for (const password of ['ann', 'ann']) await set('ann', password)
+      for (const password of ['bob', 'new', 'new']) await set('bob', password)
+      const leader = await cluster.run(cluster.leader())
+      for (let i = 0; i < 30; i++) await users.put(leader, `a${i}`, users.root)
+      cluster.heal()
+      await cluster.until(() => watches[2]!.events.length === 30)
+      await cluster.settle()
+      expect(reasons(watches)).toEqual(['', DENIED, ''])
+      expect(watches[0]!.events).toHaveLength(30)
+      expect(await cluster.refusal(users.get(leader, 'a', token))).toMatch(/invalid auth token/)
+    },
+  )
+
   test('sends a slow client nothing more, not even earlier events', async () => {
     const { users, watches, member } = await watching()
     const [slow] = watches
@@ -217,20 +240,16 @@ describe('an open watch', () => {
   })
 })
 
-test('adding the first user is rejected until all members support users, and the error names the others', async () => {
+test('logins can be enabled while a member is down, and it demands them once it is back', async () => {
   const cluster = await TestCluster.start({ options: { passwords } })
-  const [away, old] = await cluster.followers()
-  const leader = await cluster.leader()
-  const add = (name: string): Promise<object> =>
-    leader.test.call('Auth.UserAdd', { name, password: 'x', hashedPassword: '' })
-  old!.isOld = true
-  expect(await cluster.refusal(add('root'))).toMatch(`start or upgrade ${old!.name} first`)
-  old!.isOld = false
+  const [away] = await cluster.followers()
+  const { test: leader } = await cluster.leader()
   await cluster.run(away!.stop())
-  expect(await cluster.refusal(add('root'))).toMatch(`start or upgrade ${away!.name} first`)
+  await cluster.run(
+    leader.call('Auth.UserAdd', { name: 'root', password: 'x', hashedPassword: '' }),
+  )
+  await cluster.run(leader.call('Auth.UserGrantRole', { user: 'root', role: 'root' }))
+  await cluster.run(leader.call('Auth.AuthEnable', {}))
   await cluster.restart(away!)
-  await cluster.run(add('root'))
-  // From then on, the members are no longer asked.
-  await cluster.run(away!.stop())
-  await cluster.run(add('ann'))
+  expect(await cluster.refusal(away!.test.call('Auth.UserList', {}))).toMatch('user name is empty')
 })
