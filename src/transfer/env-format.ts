@@ -12,9 +12,10 @@ import {
   type FileEntry,
 } from './file-keys.ts'
 import { lineFinder } from './file-text.ts'
+import { IN_VALUE, refuseOddSpace, withOddSpaceHint } from './odd-spaces.ts'
 
 const NAME = /^[\p{L}\p{N}_.-]+$/u
-const ASSIGNMENT = /^\s*(?:export\s+)?([^\s=]+)\s*=([ \t]*)/
+const ASSIGNMENT = /^\s*(?:export\s+)?([^\s=]+)\s*=(\s*)/
 const COMMENT = /^\s*(?:#|$)/
 const UNQUOTED = /^[\w@%+=:,./-]*$/
 const ESCAPES: Readonly<Record<string, string>> = { n: '\n', r: '\r', t: '\t' }
@@ -31,7 +32,7 @@ export function readEnv(text: string): FileKeys {
     const line = lineAt(at)
     if (COMMENT.test(row)) continue
     const [start = '', name = '', blanks = ''] = ASSIGNMENT.exec(row) ?? []
-    if (!NAME.test(name)) throw new FileError('expected NAME=value', line)
+    if (!NAME.test(name)) throw new FileError(withOddSpaceHint('expected NAME=value', text), line)
     let value = `${blanks}${row.slice(start.length)}`.split(/[ \t]#/, 1)[0]?.trim() ?? ''
     if (/^["'`]/.test(value)) {
       const open = at + start.length
@@ -40,7 +41,7 @@ export function readEnv(text: string): FileKeys {
       value = text.slice(open + 1, at - 1)
       if (text[open] === '"')
         value = value.replace(/\\([nrt"\\$`])/g, (_, one: string) => ESCAPES[one] ?? one)
-    }
+    } else refuseOddSpace(value, IN_VALUE, line)
     keys.add(encodeParsed(name, line), encodeParsed(value, line), line)
   }
   return keys

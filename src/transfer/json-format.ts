@@ -3,6 +3,7 @@
 import { printParseErrorCode, visit } from 'jsonc-parser'
 import { encodeParsed, FileError, type FileKeys, type FileReadOptions } from './file-keys.ts'
 import { isConsoleExport, keysOfDump } from './key-dumps.ts'
+import { withOddSpaceHint } from './odd-spaces.ts'
 import { keysOfTree, TreeBuilder } from './value-tree.ts'
 
 export function readJson(text: string, options: FileReadOptions): FileKeys {
@@ -23,7 +24,7 @@ export function readJson(text: string, options: FileReadOptions): FileKeys {
       onLiteralValue: scalar,
       onError: (code, _offset, _length, row) => {
         const words = printParseErrorCode(code).replace(/\B[A-Z]/g, ' $&')
-        throw new FileError(`invalid JSON: ${words.toLowerCase()}`, row + 1)
+        throw new FileError(withOddSpaceHint(`invalid JSON: ${words.toLowerCase()}`, text), row + 1)
       },
     },
     { allowTrailingComma: true, allowEmptyContent: true },

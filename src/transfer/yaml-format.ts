@@ -14,6 +14,7 @@ import {
   type FileReadOptions,
 } from './file-keys.ts'
 import { lineFinder } from './file-text.ts'
+import { IN_NAME, IN_VALUE, ODD_SPACE, refuseOddSpace, withOddSpaceHint } from './odd-spaces.ts'
 import { checkDocumentCount, isCondition, mergeProfiles } from './spring-profiles.ts'
 import {
   keysOfTree,
@@ -29,6 +30,8 @@ import { withLenientBrackets } from './yaml-brackets.ts'
 const { EVENT_ID } = yaml
 /** These tags change nothing, because every value is stored as it was typed. */
 const NEUTRAL_TAG = /^(?:!|!!(?:str|int|float|bool|null|timestamp|map|seq))?$/
+/** Matches where a name may stand: first in its line, list item or bracket. */
+const NAME_START = /(?<=(?:^|[[{,])[ \t-]*)/my
 const SCHEMA = yaml.FAILSAFE_SCHEMA.withTags(yaml.realMapTag, yaml.binaryTag, yaml.mergeTag)
 
 export function readYaml(text: string, { profiles }: FileReadOptions): FileKeys {
@@ -62,7 +65,17 @@ export function writeYaml(entries: readonly FileEntry[]): string {
     typeof node === 'string'
       ? (toText(node) ?? toArray(node))
       : new Map([...node].map(([name, value]) => [dumpable(name), dumpable(value)]))
-  return yaml.dump(dumpable(nested(entries)), { schema: SCHEMA, lineWidth: -1, noRefs: true })
+  const options = { schema: SCHEMA, lineWidth: -1, noRefs: true, transform: quoteOddNames }
+  return yaml.dump(dumpable(nested(entries)), options)
+}
+
+function quoteOddNames(documents: yaml.Document[]): void {
+  yaml.visit(documents, (node) => {
+    for (const { key } of node.kind === 'mapping' ? node.items : []) {
+      if (key.kind === 'scalar' && IN_NAME.test(key.value))
+        key.style = yaml.SCALAR_STYLE.DOUBLE_QUOTED
+    }
+  })
 }
 
 function treesOf(source: string): readonly Tree[] {
@@ -90,6 +103,8 @@ function treesOf(source: string): readonly Tree[] {
       const typed = yaml.getScalarValue(text, event)
       const value = tag === '!!binary' ? binaryOf(typed, line) : encodeParsed(typed, line)
       const isPlain = event.style === yaml.SCALAR_STYLE.PLAIN && tag === ''
+      if (isPlain && ODD_SPACE.test(typed))
+        checkSpaces(text, event.valueStart, event.valueEnd, line)
       node = { type: 'scalar', value, isPlain, line }
       builder.add(node)
     } else {
@@ -98,6 +113,11 @@ function treesOf(source: string): readonly Tree[] {
     if (anchor !== '') anchors.set(anchor, node)
   }
   return builder.roots
+}
+
+function checkSpaces(text: string, start: number, end: number, line: number): void {
+  NAME_START.lastIndex = start
+  refuseOddSpace(text.slice(start, end), NAME_START.test(text) ? IN_NAME : IN_VALUE, line)
 }
 
 /** The events' offsets refer to the returned text. */
@@ -114,6 +134,6 @@ function eventsOf(source: string): { text: string; events: readonly yaml.Event[]
     }))
   } catch (error) {
     if (!(error instanceof yaml.YAMLException)) throw error
-    throw new FileError(error.reason, error.mark && error.mark.line + 1)
+    throw new FileError(withOddSpaceHint(error.reason, source), error.mark && error.mark.line + 1)
   }
 }
