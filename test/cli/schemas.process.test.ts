@@ -68,6 +68,15 @@ test('schema check finds a folder that a single put has broken', async () => {
   })
 })
 
+test('a schema file may have comments and trailing commas, and is stored as strict JSON', async () => {
+  const file = '// Ports\n{"type": "string", /* or */ "enum": ["a//b,]", "/*c*/",], // last\n}'
+  await mustSucceed(quorate('schema set /commented/* -', file))
+  const stored = JSON.parse((await quorate('schema get /commented/*')).out)
+  expect(stored).toEqual({ type: 'string', enum: ['a//b,]', '/*c*/'] })
+  for (const broken of ['{"type": "string",,}', '{} /* open'])
+    expect((await quorate('schema set /commented/* -', broken)).err).toContain('is invalid')
+})
+
 test("--schema takes a Helm chart's schema", async () => {
   const chart = 'deploy/helm/quorate'
   const flag = ` --schema ${chart}/values.schema.json`

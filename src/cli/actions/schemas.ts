@@ -10,9 +10,9 @@ import { findInvalidSchemas, remoteCheck, schemaProblems } from '../../client/sc
 import { decodeKeyValue } from '../../codec/mvccpb.ts'
 import { MissingMember_Reason as Reason, SettingsService } from '../../codec/settingspb.ts'
 import { visible } from '../../config/texts.ts'
-import { textOfFile } from '../../transfer/file-text.ts'
 import type { Invocation } from '../command-spec.ts'
 import { checkFolders, storedRule } from '../files/folder-schemas.ts'
+import { schemaOfFile } from '../files/schema-file.ts'
 import { print, warn } from '../output.ts'
 import { keyOfText, textOfKey } from '../raw-text.ts'
 import { withWarnings } from '../revert/check-warnings.ts'
@@ -30,7 +30,7 @@ export async function setSchema({
   input,
 }: Invocation<readonly [string, string]>): Promise<number> {
   const file = path === '-' ? await input.rest() : await readFile(path)
-  const schema = { key: keyOf(pattern), value: Buffer.from(textOfFile(file, false).trim()) }
+  const schema = { key: keyOf(pattern), value: Buffer.from(schemaOfFile(file)) }
   const settings = client.service(SettingsService)
   // etcd would store the key and check nothing, so ask first.
   const { problems, warnings } = await settings.check({ values: [schema] }).catch(explainAbsence)

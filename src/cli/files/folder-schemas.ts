@@ -11,12 +11,12 @@ import { folderSchemas } from '../../client/schema-check.ts'
 import { visible } from '../../config/texts.ts'
 import type { Bytes } from '../../transfer/byte-text.ts'
 import { byKey, FileKeys, nameOf, type FileEntry } from '../../transfer/file-keys.ts'
-import { textOfFile } from '../../transfer/file-text.ts'
 import { rangeOf } from '../actions/request.ts'
 import { warn } from '../output.ts'
 import { textOfKey } from '../raw-text.ts'
 import { SHOWN } from '../revert/tally.ts'
 import type { FolderValidator } from './folder-validator.ts'
+import { schemaOfFile } from './schema-file.ts'
 
 export interface FolderRule {
   /** The schema's pattern or file, in quotes. */
@@ -82,7 +82,7 @@ async function fileRule(folder: Key, path: string): Promise<FolderRule> {
   const { FolderValidator } = await import('./folder-validator.ts')
   const name = JSON.stringify(path)
   try {
-    const validator = new FolderValidator(textOfFile(await readFile(path), false))
+    const validator = new FolderValidator(schemaOfFile(await readFile(path)))
     for (const warning of validator.warnings) warn(`Warning: ${name}: ${visible(warning)}`)
     return { name, validator, prefix: folder, folderOf: () => folder }
   } catch (error) {
