@@ -11,11 +11,16 @@ export const KEEP_ALIVE_MS = 13_000
 
 export interface TunableSocket {
   setNoDelay(isOn: boolean): unknown
-  setKeepAlive(isOn: boolean, afterMs?: number): unknown
+  setKeepAlive(isOn: boolean, afterMs?: number, intervalMs?: number): unknown
 }
 
 /** Has no effect on a Unix socket. */
 export function setTcpOptions(socket: TunableSocket): void {
-  socket.setNoDelay(true)
-  socket.setKeepAlive(true, KEEP_ALIVE_MS)
+  try {
+    socket.setNoDelay(true)
+    // Only new releases of Node take the interval.
+    socket.setKeepAlive(true, KEEP_ALIVE_MS, KEEP_ALIVE_MS)
+  } catch {
+    // The peer may have reset the connection, which its next read reports.
+  }
 }

@@ -7,7 +7,7 @@
  * each repeat spreads the ten probes over about two minutes, as in Go.
  */
 
-import { KEEP_ALIVE_MS, type TunableSocket } from '../base/tcp-options.ts'
+import { KEEP_ALIVE_MS, setTcpOptions, type TunableSocket } from '../base/tcp-options.ts'
 
 const TICK_MS = 1000
 const GROUPS = KEEP_ALIVE_MS / TICK_MS + 1
@@ -34,9 +34,15 @@ export class KeepAlivePacer {
 
   #tick(): void {
     for (const socket of this.#groups[this.#ticks++ % GROUPS] ?? []) {
-      socket.setKeepAlive(false)
-      // This keeps the delay. Setting it again would send an overdue probe at once.
-      socket.setKeepAlive(true)
+      try {
+        socket.setKeepAlive(false)
+        // This keeps the delay. Setting it again would send an overdue probe at once.
+        socket.setKeepAlive(true)
+      } catch {
+        // libuv rejects the missing delay. A Node that reports this can set the interval itself.
+        this.delete(socket)
+        setTcpOptions(socket)
+      }
     }
   }
 }

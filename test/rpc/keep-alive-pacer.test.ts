@@ -21,3 +21,21 @@ test.runIf(process.platform === 'linux')(
     expect(vi.getTimerCount()).toBe(0)
   },
 )
+
+test.runIf(process.platform === 'linux')(
+  'leaves the interval to Node if it throws for a missing delay, and survives a socket that always throws',
+  () => {
+    vi.useFakeTimers()
+    onTestFinished(() => void vi.useRealTimers())
+    const pacer = new KeepAlivePacer()
+    const strict = vi.fn((isOn: boolean, afterMs?: number) => {
+      if (isOn && afterMs === undefined) throw new Error('setKeepAlive EINVAL')
+    })
+    const broken = (): never => {
+      throw new Error('setKeepAlive EBADF')
+    }
+    for (const setKeepAlive of [strict, broken]) pacer.add({ setNoDelay: vi.fn(), setKeepAlive })
+    vi.advanceTimersByTime(2 * 14_000)
+    expect(strict.mock.calls).toEqual([[false], [true], [true, 13_000, 13_000]])
+  },
+)
