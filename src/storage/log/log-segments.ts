@@ -24,7 +24,7 @@ import { reasonOf } from '../../base/reason.ts'
 import { SerialQueue } from '../../base/serial-queue.ts'
 import type { Entry } from '../../raft/types.ts'
 import type { Files } from '../files.ts'
-import type { DiskSpace } from '../free-space.ts'
+import { UNLIMITED_SPACE, type DiskSpace } from '../free-space.ts'
 import { PageWriter } from '../leveldb/page-writer.ts'
 import { decodeBlock, type StoredBlock } from './log-block.ts'
 import { LogIndex, type BlockRun } from './log-index.ts'
@@ -69,7 +69,7 @@ export class LogSegments {
   readonly #queue = new SerialQueue()
   /** The offset of the block that was appended last. */
   #lastStart = 0
-  #space: DiskSpace | undefined
+  #space: DiskSpace | undefined = UNLIMITED_SPACE
   /** The next segment, once it is ready. */
   #next: LogSegment | undefined
   #preparing: Promise<void> | undefined
@@ -111,7 +111,7 @@ export class LogSegments {
     return this.#newest.isDirect
   }
 
-  /** See RaftLogStore.diskSpace. A failed query returns the last reading. */
+  /** See RaftLogStore.diskSpace. A failed query returns the last reading, or else no limit. */
   async diskSpace(): Promise<DiskSpace | undefined> {
     this.#space = await this.#files.diskSpace?.(this.#directory).catch(() => this.#space)
     return this.#space

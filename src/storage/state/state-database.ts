@@ -222,22 +222,11 @@ export class StateDatabase {
    * needed. `newestKey` is the stored key of the last put, or undefined if nothing was written
    * since opening. No record write may be in flight: LevelDB would group it with the barrier and
    * skip the barrier.
-   *
-   * compactRange reports no errors. If it fails to create a log file, the old one stays in use, so
-   * we check for a new one. Any other error is sticky and fails the next write, so we make one: a
-   * delete of an absent key right after the newest key, where it overlaps no table.
    */
   async barrier(newestKey: Uint8Array | undefined): Promise<void> {
     if (newestKey === undefined) return
     this.#records.links?.onWrite()
-    const before = await this.#logFile()
-    await flushMemtable(this.records)
-    if ((await this.#logFile()) === before)
-      throw new Error(`LevelDB created no new log file after ${before}`)
-    let key = newestKey
-    do key = Buffer.concat([key, Buffer.of(0)])
-    while (this.records.getSync(key) !== undefined)
-    await this.records.del(key)
+    await this.#flushOrReject(this.records, this.#directory, newestKey)
   }
 
   /**
@@ -256,7 +245,7 @@ export class StateDatabase {
    * and would then return an older checkpoint.
    */
   settleCopies(): Promise<void> {
-    return flushMemtable(this.#copies.db)
+    return this.#flushOrReject(this.#copies.db, join(this.#directory, CHECKPOINT), COPY_KEYS[0]!)
   }
 
   /**
@@ -370,8 +359,21 @@ export class StateDatabase {
     }
   }
 
-  async #logFile(): Promise<string | undefined> {
-    return newestLogFile(await this.#files.names(this.#directory))
+  /**
+   * compactRange reports no errors. If it fails to create a log file, the old one stays in use, so
+   * we check for a new one. Any other error is sticky and fails the next write, so we make one: a
+   * delete of an absent key right after `newestKey`, where it overlaps no table of older keys.
+   */
+  async #flushOrReject(db: LevelDatabase, directory: string, newestKey: Uint8Array): Promise<void> {
+    const logFile = async () => newestLogFile(await this.#files.names(directory))
+    const before = await logFile()
+    await flushMemtable(db)
+    if ((await logFile()) === before)
+      throw new Error(`LevelDB created no new log file after ${before}`)
+    let key = newestKey
+    do key = Buffer.concat([key, Buffer.of(0)])
+    while (db.getSync(key) !== undefined)
+    await db.del(key)
   }
 }
 

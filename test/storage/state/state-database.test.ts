@@ -42,16 +42,18 @@ describe('the databases of a state', () => {
   })
 
   test.each([
-    ['which the next write reports', failAtBarriers, 'Input/output error'],
-    ['which reports no error', skipBarriers, 'created no new log file after'],
-  ])('no checkpoint is written after a failed barrier, %s', async (_how, spoil, reason) => {
+    ['records, which the next write reports', '', failAtBarriers, 'Input/output error', 'one'],
+    ['records, which reports no error', '', skipBarriers, 'created no new log file', 'one'],
+    ['copies, which the next write reports', 'checkpoint', failAtBarriers, 'Input/output', 'two'],
+    ['copies, which reports no error', 'checkpoint', skipBarriers, 'no new log file', 'two'],
+  ])('a checkpoint stops at a failed flush of its %s', async (_how, inner, spoil, reason, kept) => {
     const directory = join(await temporaryDirectory(), 'state')
     let isFailing = false
     const files = {
       ...REAL_FILES,
       openLevel: async (path: string, options: Parameters<typeof REAL_FILES.openLevel>[1]) => {
         const opened = await REAL_FILES.openLevel(path, options)
-        if (opened.ok && path === directory) spoil(opened.db, () => isFailing)
+        if (opened.ok && path === join(directory, inner)) spoil(opened.db, () => isFailing)
         return opened
       },
     }
@@ -69,7 +71,7 @@ describe('the databases of a state', () => {
     expect(fatal[0]).toContain(reason)
     await store.close()
     const again = await mustOpenState(directory)
-    expect(Buffer.from(again.checkpoint ?? []).toString()).toBe('one')
+    expect(Buffer.from(again.checkpoint ?? []).toString()).toBe(kept)
     await again.store.close()
   })
 
