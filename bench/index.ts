@@ -36,6 +36,7 @@ import { benchStorm } from './storm/scenario.ts'
 import { findTargets } from './servers/targets.ts'
 import { benchTxn, txnCases } from './requests/txn.ts'
 import { benchWatchFanout, watchFanoutTable } from './watch/watch-fanout.ts'
+import { benchWatchLag, watchLagTable } from './watch/watch-lag.ts'
 import { benchYear } from './year/scenario.ts'
 
 interface Result {
@@ -98,6 +99,10 @@ const benchmarks: Readonly<
   async 'watch-fanout'(targets, options) {
     const samples = await benchWatchFanout(targets, options)
     return { samples, text: watchFanoutTable(targets, options, samples) }
+  },
+  async 'watch-lag'(targets, options) {
+    const samples = await benchWatchLag(targets, options)
+    return { samples, text: watchLagTable(targets, options, samples) }
   },
   async kubernetes(targets, options) {
     const samples = await benchKubernetes(targets, options)
@@ -169,6 +174,7 @@ const defaults: Readonly<Record<string, readonly string[]>> = {
   'catch-up': ['--fill', '300', '--rate', '100', '--value-bytes', '20000', '--seconds', '20'],
   'fail-over': ['--nodes', '3', '--rounds', '50'],
   'watch-fanout': ['--clients', '1,100,1000'],
+  'watch-lag': ['--clients', '128', '--value-bytes', '100000', '--seconds', '20'],
 }
 
 const reportFile = 'bench/report.html'

@@ -86,13 +86,13 @@ npm run bench -- ordinary-day      a light load on three members with TLS, login
 npm run bench -- etcd-tool         the rows that etcd's own benchmark tool drives
 npm run bench -- put | range | list | txn | lease | responsive | watch-fanout | size |
                  backup | soak | kubernetes | json | continuous | control-plane | storm |
-                 idle | fail-over | catch-up [options]
+                 idle | fail-over | catch-up | watch-lag [options]
 
   --clients 1,32,256     numbers of clients to measure (watch-fanout: of watchers)
   --rounds 3             runs per server, alternating (fail-over: 50 fail-overs each)
   --nodes 1              members of each cluster (put, range, lease, idle, continuous --short;
                          fail-over: 3)
-  --tls                  clients and peers use TLS (etcd-tool, put, range, txn, lease)
+  --tls                  clients and peers use TLS (etcd-tool, put, range, txn, lease, watch-lag)
   --short                (continuous) measure only --backup-to; (ordinary-day) only a new cluster
   --seconds 5            length of one measurement (soak: 1500; storm: 10; control-plane: 10, four times for each rate)
   --warm-up 3            unmeasured seconds before it (four times as long for a single client)

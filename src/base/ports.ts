@@ -60,9 +60,14 @@ export interface Backend extends Partial<Prefetcher> {
   discard(key: Uint8Array): void
   /**
    * Records with start <= key < end in key order, in batches of bounded size, as they are at the
-   * time of the first batch. Writes made while the scan runs may or may not be seen.
+   * time of the first batch. Writes made while the scan runs may or may not be seen. With
+   * `grownBytes`, the batches may grow to that size while the scan goes on.
    */
-  scan(start: Uint8Array, end: Uint8Array): AsyncIterable<readonly BackendRecord[]>
+  scan(
+    start: Uint8Array,
+    end: Uint8Array,
+    grownBytes?: number,
+  ): AsyncIterable<readonly BackendRecord[]>
   /**
    * Reads all records, or those from `start` on, in key order and in bounded batches, as fast as
    * possible. For a restore with exclusive use of the backend: the caller must not write during the

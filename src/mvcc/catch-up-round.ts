@@ -13,6 +13,9 @@
  *
  * Between two steps, the caller awaits `prefetch` if the round `isCold`.
  *
+ * A watcher whose stream is full leaves the round. It refills its queue from the round's batch
+ * (queue-refill.ts), and joins again if it has finished that before the next batch arrives.
+ *
  * A commit between the last step and the end is harmless: the next round delivers it.
  *
  * Invariant: a watcher that is still in the round has been offered everything up to `#position`.
@@ -20,6 +23,7 @@
 
 import { assert } from '../base/assert.ts'
 import type { HistoricChange } from './history.ts'
+import type { QueueRefill } from './queue-refill.ts'
 import type { RecentRevisions, RevisionEvents } from './recent-revisions.ts'
 import { FIRST_ROUND_RECORDS, prefetchRound } from './record-reader.ts'
 import type { Revision } from './revision.ts'
@@ -31,10 +35,10 @@ import { WatcherGroup } from './watcher-group.ts'
 
 /** Revisions plus offers per step: a millisecond or two. */
 const STEP_WORK_MAX = 4000
-/** Sending a full queue counts as this much. */
-const FLUSH_WORK = 1000
 
 export class CatchUpRound {
+  /** Called when a watcher joins again. */
+  onJoin: () => void = () => undefined
   readonly #store: Store
   readonly #recent: RecentRevisions
   readonly #members: Set<Watcher>
@@ -46,6 +50,9 @@ export class CatchUpRound {
   /** Complete revisions that have been read but not yet delivered. */
   #read: RevisionEvents[]
   #readAt: number
+  /** The complete revisions of the latest batch, delivered or not. */
+  readonly #batch = new Map<number, RevisionEvents>()
+  readonly #refill: QueueRefill
   /** The revision that the next batch may continue. */
   #partial: { readonly revision: number; readonly events: WatchEvent[] } | undefined
   #historyIsRead: boolean
@@ -60,11 +67,13 @@ export class CatchUpRound {
   constructor(
     store: Store,
     recent: RecentRevisions,
+    refill: QueueRefill,
     watchers: readonly Watcher[],
     { first, last }: { readonly first: number; readonly last: number },
   ) {
     this.#store = store
     this.#recent = recent
+    this.#refill = refill
     this.#members = new Set(watchers)
     this.#group = new WatcherGroup()
     for (const watcher of watchers) this.#group.add(watcher)
@@ -99,12 +108,14 @@ export class CatchUpRound {
   /** Reads the missed changes from the store, and pins them until the round ends. */
   history(): AsyncGenerator<readonly HistoricChange[]> {
     this.#pin = this.#store.pin(this.#first)
-    return this.#store.history(this.#first, this.#historyEnd)
+    return this.#store.history(this.#first, this.#historyEnd, this.#refill.batchBytes)
   }
 
   /** Adds a batch. Its last revision may be incomplete until the next batch or `endHistory`. */
   push(batch: readonly HistoricChange[]): void {
+    this.#batch.clear()
     for (const { revision, change } of batch) {
+      this.#refill.onAvailable(change.record.length)
       if (this.#partial !== undefined && this.#partial.revision !== revision.main)
         this.#endPartial()
       this.#partial ??= { revision: revision.main, events: [] }
@@ -149,15 +160,29 @@ export class CatchUpRound {
       if (this.isCold) return true
       const next = this.#next()
       if (next === undefined) return false
-      const refused: Watcher[] = []
-      work += deliverRevision(this.#group, next, this.#store, (watcher) => refused.push(watcher))
-      for (const watcher of refused) {
-        if (work < STEP_WORK_MAX) this.#flushAndOffer(watcher, next)
-        else this.#refused(watcher, next.revision)
-        work += FLUSH_WORK
-      }
+      work += deliverRevision(this.#group, next, this.#store, (watcher) =>
+        this.#refused(watcher, next.revision),
+      )
       this.#position = next.revision
     }
+    return true
+  }
+
+  /** Returns the revision if it is in the latest batch. */
+  batched(revision: number): RevisionEvents | undefined {
+    return this.#batch.get(revision)
+  }
+
+  /** Takes a watcher whose next revision has been read, but not yet delivered. Returns false for any other. */
+  join(watcher: Watcher): boolean {
+    if (watcher.next <= this.#position || watcher.next > (this.#partial?.revision ?? 0))
+      return false
+    // Its previous values would not be prefetched.
+    if (watcher.options.withPrevious && this.#prefetchEnd === 0) return false
+    watcher.state = 'feeding'
+    this.#members.add(watcher)
+    this.#group.add(watcher)
+    this.onJoin()
     return true
   }
 
@@ -193,21 +218,7 @@ export class CatchUpRound {
     return read
   }
 
-  /**
-   * One batch of history can fill a queue. If that ended the round, even the fastest client would get
-   * only one queue for each scan of the store, which steady writes can outrun.
-   */
-  #flushAndOffer(watcher: Watcher, events: RevisionEvents): void {
-    watcher.stream.flush()
-    if (!this.#members.has(watcher)) return
-    const group = new WatcherGroup()
-    group.add(watcher)
-    deliverRevision(group, events, this.#store, () => this.#refused(watcher, events.revision))
-  }
-
   #refused(watcher: Watcher, revision: number): void {
-    // A flush cancels the watches that have lost their permission.
-    if (!this.#members.has(watcher)) return
     this.remove(watcher)
     watcher.next = revision
     watcher.stream.stall(watcher)
@@ -220,6 +231,7 @@ export class CatchUpRound {
     if (revision < expected)
       assert(false, 'history arrives in revision order', { revision, expected })
     this.#read.push(this.#partial)
+    this.#batch.set(revision, this.#partial)
     this.#partial = undefined
   }
 }

@@ -20,10 +20,11 @@ export async function* historyOf(
   first: number,
   last: number,
   onBatch: () => void,
+  grownBytes?: number,
 ): AsyncGenerator<readonly HistoricChange[]> {
   const start = encodeRevisionParts(first, 0, false)
   const end = encodeRevisionParts(last + 1, 0, false)
-  for await (const batch of backend.scan(start, end)) {
+  for await (const batch of backend.scan(start, end, grownBytes)) {
     onBatch()
     yield batch.filter(({ value }) => !isRevisionMark(value)).map(toChange)
   }

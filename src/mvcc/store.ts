@@ -293,10 +293,14 @@ export class Store {
   }
 
   /** Reads the changes with first <= main <= last, in order. The caller must pin `first`. */
-  history(first: number, last: number): AsyncGenerator<readonly HistoricChange[]> {
+  history(
+    first: number,
+    last: number,
+    grownBytes?: number,
+  ): AsyncGenerator<readonly HistoricChange[]> {
     this.#checkNotCompacted(first)
     this.writeSweeps()
-    return historyOf(this.#backend, first, last, this.#generationCheck())
+    return historyOf(this.#backend, first, last, this.#generationCheck(), grownBytes)
   }
 
   pin(revision: number): Pin {

@@ -9,7 +9,8 @@
  *
  * Synced watchers are notified on each commit, and only watchers of changed keys cost time. The
  * caller of `beginRound` feeds watchers that are behind from history. A full stream costs no extra
- * memory: its watchers keep their position and resume when it drains. A watcher whose next revision
+ * memory: its watchers keep their position and resume when it drains, at once if their next revisions
+ * are in memory (queue-refill.ts). A watcher whose next revision
  * is compacted is cancelled with the compacted revision. Synced watchers of keys that a sweep
  * deletes are deferred until it is written (deferred-watchers.ts).
  *
@@ -20,6 +21,7 @@
 import { assert } from '../base/assert.ts'
 import type { Commit, Store } from './store.ts'
 import { CatchUpRound } from './catch-up-round.ts'
+import { QueueRefill } from './queue-refill.ts'
 import { CommittedRevision, RecentRevisions } from './recent-revisions.ts'
 import { deliverRevision } from './watch-delivery.ts'
 import { WATCH_LIMITS, type WatchLimits } from './watch-limits.ts'
@@ -43,6 +45,7 @@ export class WatchHub {
   readonly #streams: Set<WatchStream>
   readonly #awaiting: Set<WatchStream>
   readonly #host: StreamHost
+  readonly #refill: QueueRefill
   #round: CatchUpRound | undefined
   #deferred: DeferredWatchers | undefined
   #onStarving: () => void
@@ -61,6 +64,11 @@ export class WatchHub {
     this.#streams = new Set()
     this.#awaiting = new Set()
     this.#host = this.#makeHost()
+    this.#refill = new QueueRefill(store, limits, (revision) =>
+      revision > this.#revision
+        ? undefined
+        : (this.#recent.get(revision) ?? this.#round?.batched(revision)),
+    )
     this.#round = undefined
     this.#deferred = undefined
     this.#onStarving = () => undefined
@@ -131,6 +139,7 @@ export class WatchHub {
     assert(revision === this.#revision + 1, 'the hub receives every revision')
     for (const sweep of sweeps) this.#defer(sweep)
     const committed = new CommittedRevision(commit)
+    this.#refill.onAvailable(committed.recordBytes)
     this.#deferred?.push(committed, sweeps)
     if (sweeps.length === 0) this.#recent.push(committed)
     else this.#recent = this.#emptyRecent(revision)
@@ -202,7 +211,10 @@ export class WatchHub {
       this.#starving.delete(watcher)
       watcher.state = 'feeding'
     }
-    this.#round = new CatchUpRound(this.#store, this.#recent, members, { first: lead.next, last })
+    this.#round = new CatchUpRound(this.#store, this.#recent, this.#refill, members, {
+      first: lead.next,
+      last,
+    })
     return this.#round
   }
 
@@ -245,6 +257,7 @@ export class WatchHub {
         this.#events += events
       },
       admit: (watcher) => this.#admit(watcher),
+      resume: (watchers) => this.#resume(watchers),
       remove: (watcher) => this.#remove(watcher),
       awaitRevision: (stream, awaits) => {
         if (awaits) this.#awaiting.add(stream)
@@ -255,8 +268,14 @@ export class WatchHub {
   }
 
   #admit(watcher: Watcher): void {
-    if (watcher.state === 'ended') this.#watcherCount++
+    this.#watcherCount++
     this.#file(watcher)
+  }
+
+  #resume(watchers: readonly Watcher[]): void {
+    for (const watcher of this.#refill.run(watchers)) {
+      if (this.#round?.join(watcher) !== true) this.#file(watcher)
+    }
   }
 
   /** Sets the watcher's state from its position: cancelled as compacted, synced or starving. */

@@ -32,8 +32,10 @@ export interface StreamHost {
   hasRoom(bytes: number): boolean
   /** Reports a change, positive or negative, in the amount queued. */
   onQueued(bytes: number, events: number): void
-  /** Registers a new watcher, or resumes one whose stream has drained. */
+  /** Registers a new watcher. */
   admit(watcher: Watcher): void
+  /** Takes the stalled watchers of a stream that has room again. It may fill the queue at once. */
+  resume(watchers: readonly Watcher[]): void
   remove(watcher: Watcher): void
   /** Turns calls of the stream's `onRevision` on or off. */
   awaitRevision(stream: WatchStream, awaits: boolean): void
@@ -41,8 +43,6 @@ export interface StreamHost {
 }
 
 export class WatchStream {
-  /** The sender sets this. It drains the queue now, as far as the client is reading. */
-  flush: () => void = () => undefined
   readonly #hub: StreamHost
   /** Called when the queue stops being empty. */
   readonly #onOutput: () => void
@@ -307,7 +307,7 @@ export class WatchStream {
     if (this.#stalled.size === 0 || this.bytes * 2 > this.#bytesMax) return
     const watchers = [...this.#stalled]
     this.#stalled.clear()
-    for (const watcher of watchers) this.#hub.admit(watcher)
+    this.#hub.resume(watchers)
   }
 
   #answerProgress(): void {

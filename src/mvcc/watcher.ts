@@ -27,7 +27,7 @@ export type WatcherState = 'synced' | 'deferred' | 'starving' | 'feeding' | 'sta
 
 /** The methods of a WatchStream that the hub calls for one of its watchers. */
 export interface WatcherStream {
-  flush(): void
+  readonly bytes: number
   offer(watcher: Watcher, events: EncodedEvents, revision: number): boolean
   stall(watcher: Watcher): void
   endCompacted(watcher: Watcher, compactRevision: number): void

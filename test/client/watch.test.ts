@@ -43,7 +43,11 @@ test.each<[string, ResumableWatch, pb.WatchResponseInput[], number[]]>([
 })
 
 test.each([
-  ['resumes a quiet watch that is cancelled again and again', [{ created: true }, { canceled: true }], 4],
+  [
+    'resumes a quiet watch that is cancelled again and again',
+    [{ created: true }, { canceled: true }],
+    4,
+  ],
   ['reports a watch that is refused twice in a row', [{ created: true, canceled: true }], 2],
 ])('%s', async (_, responses, expected) => {
   let attempts = 0

@@ -45,8 +45,12 @@ export class RecountingBackend implements Backend {
     this.#state.discard(key)
   }
 
-  scan(start: Uint8Array, end: Uint8Array): AsyncIterable<readonly BackendRecord[]> {
-    return this.#state.scan(start, end)
+  scan(
+    start: Uint8Array,
+    end: Uint8Array,
+    grownBytes?: number,
+  ): AsyncIterable<readonly BackendRecord[]> {
+    return this.#state.scan(start, end, grownBytes)
   }
 
   async *readAll(start?: Uint8Array): AsyncIterable<readonly BackendRecord[]> {

@@ -5,6 +5,9 @@ import type { WatchHub } from '../../mvcc/watch-hub.ts'
 import { Job } from '../job.ts'
 import { nextTurn } from '../turn.ts'
 
+/** The longest that a round keeps its scan open while all its streams are full. */
+const PATIENCE_MS = 100
+
 export class WatchFeeder {
   readonly #hub: WatchHub
   /** Resolves once pending sweeps have written their records, so that history is complete. */
@@ -14,15 +17,20 @@ export class WatchFeeder {
     () => this.#run(),
     () => this.#hub.hasStarving,
   )
+  #endWait: () => void = () => undefined
 
   constructor(hub: WatchHub, recorded: () => Promise<void> = () => Promise.resolve()) {
     this.#hub = hub
     this.#recorded = recorded
-    hub.onStarving(() => this.#job.schedule())
+    hub.onStarving(() => {
+      this.#endWait()
+      this.#job.schedule()
+    })
   }
 
   /** Resolves once no history is being read. No round starts until `resume`. */
   pause(): Promise<void> {
+    this.#endWait()
     return this.#job.pause()
   }
 
@@ -32,6 +40,7 @@ export class WatchFeeder {
 
   /** Resolves when history is no longer being read. */
   stop(): Promise<void> {
+    this.#endWait()
     return this.#job.stop()
   }
 
@@ -54,11 +63,29 @@ export class WatchFeeder {
       for await (const batch of round.history()) {
         round.push(batch)
         await this.#step(round)
+        while (round.isEmpty && (await this.#awaitJoin(round))) await this.#step(round)
         if (round.isEmpty || this.#job.isHalted) return
       }
       round.endHistory()
     }
     await this.#step(round)
+  }
+
+  /**
+   * A new scan takes many turns, in which steady writes would outrun even the fastest client. So the
+   * clients get time to read the batch: one turn, and more while no other watcher waits. Returns whether one has.
+   */
+  async #awaitJoin(round: CatchUpRound): Promise<boolean> {
+    let timer: NodeJS.Timeout | undefined
+    await new Promise<void>((resolve) => {
+      round.onJoin = resolve
+      this.#endWait = () => void nextTurn().then(resolve)
+      if (this.#hub.hasStarving || this.#job.isHalted) this.#endWait()
+      else timer = setTimeout(resolve, PATIENCE_MS)
+    })
+    clearTimeout(timer)
+    this.#endWait = () => undefined
+    return !round.isEmpty && !this.#job.isHalted
   }
 
   async #step(round: CatchUpRound): Promise<void> {

@@ -92,10 +92,14 @@ export class StateReads {
     if (!this.has('detached')) await this.between(work, () => true)
   }
 
-  async *scan(start: Uint8Array, end: Uint8Array): AsyncGenerator<readonly BackendRecord[]> {
+  async *scan(
+    start: Uint8Array,
+    end: Uint8Array,
+    grownBytes?: number,
+  ): AsyncGenerator<readonly BackendRecord[]> {
     yield* await this.#open.begin(
       () => this.#flush(),
-      () => this.#iterate(storedBound(start), storedBound(end)),
+      () => this.#iterate(storedBound(start), storedBound(end), grownBytes),
     )
   }
 
@@ -204,9 +208,9 @@ export class StateReads {
     return scan
   }
 
-  #iterate(start: Buffer, end: Buffer): LevelRecordView {
+  #iterate(start: Buffer, end: Buffer, grownBytes?: number): LevelRecordView {
     const { records } = this.#source.database
-    const stored = new IteratedRecords(records, start, end, this.#host)
+    const stored = new IteratedRecords(records, start, end, this.#host, grownBytes)
     return this.#view('scan', stored, [], keyFromBytes(start, 1))
   }
 

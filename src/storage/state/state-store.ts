@@ -191,9 +191,13 @@ export class LevelStateStore implements StateStore {
     return freeBytes < keptBytes
   }
 
-  scan(start: Uint8Array, end: Uint8Array): AsyncGenerator<readonly BackendRecord[]> {
+  scan(
+    start: Uint8Array,
+    end: Uint8Array,
+    grownBytes?: number,
+  ): AsyncGenerator<readonly BackendRecord[]> {
     this.#checkLive()
-    return this.#live.reads.scan(start, end)
+    return this.#live.reads.scan(start, end, grownBytes)
   }
 
   readAll(start?: Uint8Array): AsyncGenerator<readonly BackendRecord[]> {

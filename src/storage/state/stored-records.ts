@@ -10,6 +10,8 @@ import type { TableScan } from '../leveldb/table-scan.ts'
 
 const BATCH_RECORDS = 1000
 const BATCH_BYTES = 256 * 1024
+/** A growing scan samples the size of its records first. */
+const GROWING_RECORDS = { first: 4, max: 4000 }
 
 type Batch = readonly BackendRecord[]
 type Entries = readonly (readonly [storedKey: Uint8Array, stored: Uint8Array])[]
@@ -27,14 +29,26 @@ export class IteratedRecords implements StoredRecords {
   readonly #host: Pick<ViewHost, 'decode'>
   /** The next batch, prefetched while the current one is in use. */
   #ahead: Promise<Entries> | undefined
+  readonly #isGrowing: boolean
+  /** The limit on the records of the next batch. An iterator's limit on bytes is fixed. */
+  #count: number
 
-  constructor(db: LevelDatabase, start: Buffer, end: Buffer, host: Pick<ViewHost, 'decode'>) {
+  /** For `grownBytes`, see Backend.scan. */
+  constructor(
+    db: LevelDatabase,
+    start: Buffer,
+    end: Buffer,
+    host: Pick<ViewHost, 'decode'>,
+    grownBytes = 0,
+  ) {
+    this.#isGrowing = grownBytes > BATCH_BYTES
+    this.#count = this.#isGrowing ? GROWING_RECORDS.first : BATCH_RECORDS
     this.#snapshot = db.snapshot()
     this.#iterator = db.iterator({
       gte: start,
       lt: end,
       snapshot: this.#snapshot,
-      highWaterMarkBytes: BATCH_BYTES,
+      highWaterMarkBytes: Math.max(BATCH_BYTES, grownBytes),
       fillCache: false,
     })
     this.#host = host
@@ -42,7 +56,8 @@ export class IteratedRecords implements StoredRecords {
   }
 
   async next(): Promise<Batch> {
-    const entries = await (this.#ahead ?? this.#iterator.nextv(BATCH_RECORDS))
+    const entries = await (this.#ahead ?? this.#iterator.nextv(this.#count))
+    if (this.#isGrowing) this.#count = countAfter(entries)
     this.#ahead = entries.length === 0 ? undefined : this.#readAhead()
     return entries.map(([storedKey, stored]) => {
       return { key: storedKey.subarray(1), value: this.#host.decode(storedKey, stored) }
@@ -56,10 +71,16 @@ export class IteratedRecords implements StoredRecords {
 
   /** An error surfaces when the entries are awaited, which never happens after close(). */
   #readAhead(): Promise<Entries> {
-    const entries = this.#iterator.nextv(BATCH_RECORDS)
+    const entries = this.#iterator.nextv(this.#count)
     entries.catch(() => undefined)
     return entries
   }
+}
+
+/** Doubles the batch, so that a reader which stops early wastes about as much as it has used. */
+function countAfter(entries: Entries): number {
+  const bytes = entries.reduce((sum, [, stored]) => sum + stored.length, 1)
+  return Math.min(Math.ceil(entries.length * Math.max(2, BATCH_BYTES / bytes)), GROWING_RECORDS.max)
 }
 
 /** Reads all tables with a scan that `fix` has pinned. */

@@ -80,7 +80,6 @@ export class WatchCall {
     }
     const gathers = client.metadata('quorate-gather') === 'true'
     this.stream = gathers ? parts.hub.open(wakeLater, wake) : parts.hub.open(wake)
-    this.stream.flush = () => this.flush()
     // A half-close ends nothing: the client has no more requests, but keeps listening.
     requests.onEnd(() => undefined)
     engine.onDrain(() => this.#onDrain())

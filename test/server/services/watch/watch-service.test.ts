@@ -88,8 +88,8 @@ class Client extends Caller implements RequestStream<Uint8Array>, ResponseStream
   halfClose(): void {
     this.#onEnd()
   }
-  drain(): void {
-    this.reads = true
+  drain(reads = true): void {
+    this.reads = reads
     this.#onDrain()
   }
   take(): WatchResponse[] {
@@ -413,4 +413,58 @@ test('a watch without a key watches the zero byte', async () => {
   setting.put('1', ['zzz'])
   await turns(2)
   expect(valuesOf(client.take())).toEqual(['1'])
+})
+
+describe('under more writes in each turn than a queue holds', () => {
+  const VALUE = 'x'.repeat(100_000)
+
+  /** Like a TLS socket, which takes one write in each callback. */
+  function readAll(client: Client): void {
+    for (let count = -1; count < client.received.length;) {
+      count = client.received.length
+      client.drain(false)
+    }
+  }
+
+  test('a client that reads gets all events of a turn at once, beside one that has stopped', async () => {
+    const setting = new Setting()
+    const [fast, stopped] = [new Client(setting.service), new Client(setting.service)]
+    for (const client of [fast, stopped]) {
+      client.reads = false
+      client.create()
+    }
+    for (let turn = 0; turn < 10; turn++) {
+      for (let i = 0; i < 20; i++) setting.put(VALUE)
+      readAll(fast)
+      expect(valuesOf(fast.take())).toHaveLength(20)
+      expect(setting.hub.waitingBytes).toBeLessThan(512 * 1024)
+      await turns(1)
+    }
+  })
+
+  test('a client that is far behind catches up in one scan of the store', async () => {
+    const setting = new Setting()
+    for (let i = 0; i < 200; i++) setting.put(VALUE)
+    const scans = vi.spyOn(setting.store, 'history')
+    const client = new Client(setting.service)
+    client.reads = false
+    client.create({ startRevision: 2 })
+    while (setting.hub.slowCount > 0) {
+      await turns(1)
+      readAll(client)
+    }
+    expect(valuesOf(client.take())).toHaveLength(200)
+    expect(scans).toHaveBeenCalledOnce()
+  })
+
+  test('a hundred clients get only a few times the written bytes at once, and the rest later', async () => {
+    const setting = new Setting()
+    const clients = Array.from({ length: 100 }, () => new Client(setting.service))
+    for (const client of clients) client.create()
+    for (let i = 0; i < 20; i++) setting.put(VALUE)
+    for (const client of clients) client.drain()
+    const queued = 2 * clients.length
+    expect(setting.service.sentEvents - queued).toBeLessThan(10 * 20)
+    while (setting.service.sentEvents < 20 * clients.length) await turns(1)
+  })
 })
