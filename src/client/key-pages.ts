@@ -6,7 +6,7 @@ import type { RangeRequestInput, RangeResponse } from '../codec/etcdserverpb.ts'
 import { decodeKeyValue, type KeyValue } from '../codec/mvccpb.ts'
 
 const PAGE_BYTES = 1_000_000
-const FIRST_KEYS = 100
+export const FIRST_KEYS = 100
 const KEYS_MAX = 2000
 
 /** Keys in ascending order. Pages may have any size, including zero. */
@@ -59,7 +59,7 @@ export async function* keyPages(
 }
 
 /** At most doubles the limit, because the next values may be much larger. */
-function nextLimit(kvs: readonly Uint8Array[]): number {
+export function nextLimit(kvs: readonly Uint8Array[]): number {
   const bytes = kvs.reduce((sum, { length }) => sum + length, 0)
   const fitting = Math.floor((kvs.length * PAGE_BYTES) / Math.max(bytes, 1))
   return Math.max(1, Math.min(fitting, kvs.length * 2, KEYS_MAX))

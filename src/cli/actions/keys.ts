@@ -168,14 +168,15 @@ export async function compaction({
 /** Returns a line for the key and a line for the value of each encoded KeyValue. */
 export function pairLines(
   records: readonly (Uint8Array | undefined)[],
-  { hex }: OutputFlags,
+  flags: OutputFlags,
 ): Line[] {
   return records.flatMap((record): Line[] => {
     if (record === undefined) return []
     const { key, value } = decodeKeyValue(record)
-    const pair = [keyToBytes(key), value]
-    return hex
-      ? pair.map((bytes) => Buffer.from(bytes).toString('hex').replaceAll(/../g, '\\x$&'))
-      : pair
+    return [keyToBytes(key), value].map((bytes) => bytesLine(bytes, flags))
   })
+}
+
+export function bytesLine(bytes: Uint8Array, { hex }: OutputFlags): Line {
+  return hex ? Buffer.from(bytes).toString('hex').replaceAll(/../g, '\\x$&') : bytes
 }

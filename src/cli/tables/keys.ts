@@ -73,6 +73,17 @@ export const KEY_COMMANDS = {
     flagBeatsVariable: true,
     load: async () => (await keys()).get,
   },
+  ls: {
+    summary: 'List the keys and folders directly below a prefix',
+    details: 'Prints one full name on each line. The name of a folder ends with a slash.',
+    args: [{ ...KEY, syntax: '[prefix]', help: 'a folder, such as /config/; without it, the top level' }],
+    flags: [
+      { syntax: '--rev <revision>', help: 'read at this revision', parse: parseRevision },
+      CONSISTENCY,
+    ],
+    formats: ['simple', 'json'],
+    load: async () => (await import('../actions/folder-list.ts')).ls,
+  },
   del: {
     summary: 'Delete a key or a range of keys, and print their number',
     args: [KEY, RANGE_END],

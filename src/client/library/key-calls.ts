@@ -6,7 +6,7 @@ import type { AnyKey } from '../cluster-address.ts'
 import { createdAt, ownerRequest } from '../locks/wait-queue.ts'
 import { sleep } from '../signals.ts'
 import { asText } from './key-text.ts'
-import { list } from './listing.ts'
+import { list, ls } from './listing.ts'
 import { guardOf, type WriteGuard } from './lock-guard.ts'
 import {
   firstKeyOf,
@@ -25,7 +25,7 @@ const RACE_ATTEMPTS = 100
 
 type KeyCalls = Pick<
   Client<AnyKey>,
-  'get' | 'list' | 'put' | 'delete' | 'deleteAll' | 'txn' | 'update' | 'transact' | 'holder'
+  'get' | 'list' | 'ls' | 'put' | 'delete' | 'deleteAll' | 'txn' | 'update' | 'transact' | 'holder'
 >
 
 export function keyCalls(requests: Requests): KeyCalls {
@@ -33,6 +33,7 @@ export function keyCalls(requests: Requests): KeyCalls {
   return {
     get: (key, options) => get(requests, key, options),
     list: (prefix, options) => list(requests, prefix, options),
+    ls: (prefix, options) => ls(requests, prefix, options),
     update: (key, change, options) =>
       update(requests, asText(key), change, guardOf(names, options)),
     transact: (work, options) => transact(requests, work, guardOf(names, options)),

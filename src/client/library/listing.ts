@@ -1,14 +1,15 @@
-/** The library's `list`. */
+/** The library's `list` and `ls`. */
 
 import { ZERO_KEY } from '../../base/key.ts'
 import * as pb from '../../codec/etcdserverpb.ts'
 import { decodeKeyValue } from '../../codec/mvccpb.ts'
 import type { AnyKey } from '../cluster-address.ts'
+import { walkFolder } from '../folder-walk.ts'
 import { keyPages, type KeyPages } from '../key-pages.ts'
 import { keyOf } from './key-text.ts'
 import { storedKeyOf, wholeNumber } from './messages.ts'
 import type { Requests } from './requests.ts'
-import type { KeyListing, ListOptions } from './types.ts'
+import type { FolderListing, KeyListing, ListOptions, ReadOptions } from './types.ts'
 
 const { KEY, CREATE, MOD } = pb.RangeRequest_SortTarget
 const TARGETS = { key: KEY, createRevision: CREATE, modRevision: MOD }
@@ -46,6 +47,26 @@ export async function list(
         for (const record of page) {
           requests.throwIfStopped(signal)
           yield storedKeyOf(requests.names, record)
+        }
+      }
+    },
+  }
+}
+
+export async function ls(requests: Requests, prefix: AnyKey = '', options: ReadOptions = {}): Promise<FolderListing> {
+  const { names } = requests
+  const walk = await walkFolder(
+    (request) => requests.range(request, options),
+    names.key(prefix),
+    wholeNumber('revision', options.revision ?? 0, 0),
+  )
+  return {
+    revision: walk.revision,
+    async *[Symbol.asyncIterator]() {
+      for await (const page of walk.pages()) {
+        for (const { key, isFolder } of page) {
+          requests.throwIfStopped(options.signal)
+          yield { ...names.named(key), isFolder }
         }
       }
     },

@@ -34,6 +34,7 @@ export function namespaceCalls(requests: Requests, parts: SharedParts): ClientNa
   return warningOfExtras<ClientNamespace<AnyKey>>({
     get: async (key, options) => db.get(key, checked(options, READ)),
     list: async (prefix, options) => db.list(prefix, checked(options, LIST)),
+    ls: async (prefix, options) => db.ls(prefix, checked(options, READ)),
     put: async (key, value, options) => db.put(key, value, checked(options, [...WRITE, 'lease'])),
     delete: async (key, options) => db.delete(key, checked(options, [...WRITE, 'prefix'])),
     deleteAll: async (options) => db.deleteAll(checked(options, WRITE)),

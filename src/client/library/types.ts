@@ -61,6 +61,17 @@ export interface KeyListing extends AsyncIterable<StoredKey> {
   readonly more: boolean
 }
 
+/** A key, or a folder with its final `/`. */
+export interface FolderItem extends NamedKey {
+  readonly isFolder: boolean
+}
+
+/** One level of a folder, fetched in pages while you iterate. */
+export interface FolderListing extends AsyncIterable<FolderItem> {
+  /** All pages are read at this revision. */
+  readonly revision: number
+}
+
 export interface WriteOptions<Key = string> extends AbortOptions {
   /** The server applies the write only while this lock is held. */
   readonly lock?: { readonly key: Key; readonly token: number } | undefined
@@ -185,6 +196,8 @@ export type LockedWork<Result> = (lock: HeldLock) => Result | Promise<Result>
 export interface ClientNamespace<Key = string> {
   get(key: Key, options?: ReadOptions): Promise<StoredKey | undefined>
   list(prefix: Key, options?: ListOptions<Key>): Promise<KeyListing>
+  /** Lists the keys and folders directly below the prefix, by their full names. */
+  ls(prefix?: Key, options?: ReadOptions): Promise<FolderListing>
   put(
     key: Key,
     value: string | Uint8Array,

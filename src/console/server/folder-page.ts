@@ -4,8 +4,8 @@
  */
 
 import type { FolderResponse, FolderEntry } from '../api-types.ts'
-import { endOfPrefix } from '../../base/key-range.ts'
-import { keyFromText, type Key } from '../../base/key.ts'
+import type { Key } from '../../base/key.ts'
+import { childOf, keyAfter, SLASH } from '../../client/folder-walk.ts'
 import type { KeyVersion } from '../../mvcc/store.ts'
 import type { Yield } from '../../server/reads/sliced-reads.ts'
 import { base64 } from './prefix.ts'
@@ -26,7 +26,7 @@ export async function folderPage(
   yieldTurn: Yield,
 ): Promise<FolderResponse> {
   const { prefix, revision, isPartial } = keys
-  const separator = request.key('separator') || keyFromText('/')
+  const separator = request.key('separator') || SLASH
   const limit = request.limit('limit', ENTRIES, ENTRIES_MAX)
   const withDetails = request.flag('withDetails')
   const count = keys.count(prefix)
@@ -36,22 +36,16 @@ export async function folderPage(
   let bytes = 0
   let version = firstFrom(request.key('after'))
   while (version !== undefined && entries.length < limit && bytes < PAGE_BYTES) {
-    const folder = folderOf(version.key, prefix, separator)
-    const details = withDetails && folder === undefined ? keys.details(version) : undefined
-    if (folder === undefined)
-      entries.push({ key: base64(version.key), ...(details && { details }) })
-    else entries.push({ key: base64(folder), count: keys.count(folder) })
+    const child = childOf(version.key, prefix, separator)
+    const key = base64(child.key)
+    const details = withDetails && !child.isFolder ? keys.details(version) : undefined
+    if (child.isFolder) entries.push({ key, count: keys.count(child.key) })
+    else entries.push({ key, ...(details && { details }) })
     const size = details?.size ?? 0
     bytes += size
     if (entries.length % SLICE_ENTRIES === 0 || size > LONG_VALUE_BYTES) await yieldTurn()
-    version = firstFrom(folder === undefined ? (`${version.key}\0` as Key) : endOfPrefix(folder))
+    version = firstFrom(keyAfter(child))
   }
   const next = version === undefined ? null : base64(version.key)
   return { revision, count, isPartial, entries, next }
-}
-
-/** Up to the next separator; one that comes first belongs to the name, as in `/registry/pods`. */
-function folderOf(key: Key, prefix: Key, separator: Key): Key | undefined {
-  const at = key.indexOf(separator, prefix.length + 1)
-  return at === -1 ? undefined : (key.slice(0, at + separator.length) as Key)
 }

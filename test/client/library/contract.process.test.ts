@@ -215,6 +215,18 @@ for (const { name, needs, start } of SERVERS) {
       expect(warnings).toEqual([])
     })
 
+    test('lists one level of a folder in a namespace, at one revision', async () => {
+      const db = (await open({ endpoints })).namespace('/ls/')
+      const many = Array.from({ length: 150 }, (_, i) => `app/big/${i}`)
+      await Promise.all([...many, 'app/big', 'app/z/y/x', 'top'].map((key) => db.put(key, 'v')))
+      const [top, listing] = [await db.ls(), await db.ls('app/')]
+      await db.put('app/later', '')
+      const items = []
+      for (const one of [top, listing])
+        for await (const { key, isFolder } of one) items.push(`${key} ${isFolder}`)
+      expect(items).toEqual(['app/ true', 'top false', 'app/big false', 'app/big/ true', 'app/z/ true'])
+    })
+
     test.each([
       ['/tenant/', '/tenant0'],
       [Buffer.of(0xf0, 0xff), Buffer.of(0xf1)],

@@ -1,0 +1,44 @@
+/** `ls`. */
+
+import { once } from 'node:events'
+import { keyToBytes } from '../../base/key.ts'
+import { walkFolder, type FolderChild } from '../../client/folder-walk.ts'
+import type { Invocation } from '../command-spec.ts'
+import { print } from '../output.ts'
+import { keyOfText } from '../raw-text.ts'
+import { bytesLine } from './keys.ts'
+
+export interface LsFlags {
+  readonly rev?: number
+  readonly consistency: string
+}
+
+/** Prints each page as it arrives, so that a folder of any size takes little memory. */
+export async function ls({
+  args: [prefix = ''],
+  flags,
+  client,
+}: Invocation<readonly [string?], LsFlags>): Promise<void> {
+  const serializable = flags.consistency === 's'
+  const walk = await walkFolder(
+    (request) => client.kv.range({ ...request, serializable }),
+    keyOfText(prefix),
+    flags.rev,
+  )
+  const { stdout } = process
+  const isJson = flags.writeOut === 'json'
+  if (isJson) stdout.write(`{"revision":${walk.revision},"entries":[`)
+  let count = 0
+  for await (const page of walk.pages()) {
+    if (isJson) stdout.write(page.map((one) => (count++ === 0 ? '' : ',') + jsonOf(one)).join(''))
+    else print(page.map(({ key }) => bytesLine(keyToBytes(key), flags)))
+    if (stdout.writableNeedDrain) await once(stdout, 'drain')
+  }
+  if (isJson) print([']}'])
+}
+
+/** `key` is base64, as in the other commands, because a name need not be text. */
+function jsonOf({ key, isFolder }: FolderChild): string {
+  const bytes = Buffer.from(keyToBytes(key))
+  return JSON.stringify({ name: bytes.toString(), key: bytes.toString('base64'), folder: isFolder })
+}

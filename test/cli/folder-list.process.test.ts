@@ -1,0 +1,30 @@
+import { beforeAll, expect, test } from 'vitest'
+import { mustSucceed } from '../support/success.ts'
+import { useSettingsBed } from './settings-bed.ts'
+
+const { quorate } = useSettingsBed()
+
+beforeAll(async () => {
+  for (const key of ['/app/db/host', '/app/db/port', '/app/größe', 'plain'])
+    await mustSucceed(quorate(`put ${key} secret`))
+})
+
+test.each([
+  ['ls', '/app/\nplain\n'],
+  ['ls /app/', '/app/db/\n/app/größe\n'],
+  ['ls /app', '/app/db/\n/app/größe\n'],
+  ['ls /app/db/ --rev 2', '/app/db/host\n'],
+  ['ls /none/', ''],
+])('%s prints one level', async (command, out) => {
+  expect(await quorate(command)).toMatchObject({ code: 0, out, err: '' })
+})
+
+test('ls -w json prints the revision and each entry', async () => {
+  expect(JSON.parse((await quorate('ls -w json')).out)).toEqual({
+    revision: 5,
+    entries: [
+      { name: '/app/', key: btoa('/app/'), folder: true },
+      { name: 'plain', key: btoa('plain'), folder: false },
+    ],
+  })
+})
