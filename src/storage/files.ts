@@ -3,15 +3,13 @@
  * simulator adds crashes, failures and lost writes to that.
  */
 
-import { close, open as openCallback, write } from 'node:fs'
-import { readdir, readFile, rename, rm } from 'node:fs/promises'
+import { open, readdir, readFile, rename, rm } from 'node:fs/promises'
 import { dirname } from 'node:path'
-import { promisify } from 'node:util'
 
 import { ProcessDiskWatch, type DiskWatch } from './disk-watch.ts'
 import { diskSpace, type DiskSpace } from './free-space.ts'
 import { syncPath, syncTree } from './fsync.ts'
-import { openAppender, SYNC, type LevelAppender } from './leveldb/level-appender.ts'
+import { openAppender, SYNC, type LevelAppender, type OverwritableFile } from './leveldb/level-appender.ts'
 import { extendLogFile, findDamage } from './leveldb/level-files.ts'
 import { readValues, type ValueRange } from './leveldb/level-reader.ts'
 import { directoryBytes, openLevel, trimInfoLog } from './leveldb/level.ts'
@@ -24,15 +22,6 @@ import { TableScan } from './leveldb/table-scan.ts'
 import { isNotFound } from './failure.ts'
 import { readPieces, writeAtomically } from './whole-file.ts'
 import type { ViewHost } from './open-reads.ts'
-
-/** A small file that is repeatedly overwritten in place, without a sync. */
-export interface OverwritableFile {
-  /** The time since the last `rewrite`. A file in memory has none, so that a simulation repeats exactly. */
-  sinceWriteMs?(): number
-  /** Calls back when the write returns. Do not change `bytes` until then. */
-  rewrite(bytes: Uint8Array, done: (error: Error | null) => void): void
-  close(): Promise<void>
-}
 
 export interface Files {
   /** See level.ts. */
@@ -115,16 +104,11 @@ export const REAL_FILES: Files = {
   remove: (path) => rm(path, { recursive: true, force: true }),
   read: (path) => readFile(path).catch(() => undefined),
   openOverwritable: async (path) => {
-    const open = promisify(openCallback)
-    const descriptor = await open(path, 'r+', 0o600).catch(() => open(path, 'w+', 0o600))
-    let writtenMs = -Infinity
+    const file = await open(path, 'r+', 0o600).catch(() => open(path, 'w+', 0o600))
     return {
-      sinceWriteMs: () => performance.now() - writtenMs,
-      rewrite: (bytes, done) => {
-        writtenMs = performance.now()
-        write(descriptor, bytes, 0, bytes.length, 0, (error) => done(error))
-      },
-      close: () => promisify(close)(descriptor),
+      fd: file.fd,
+      rewrite: async (bytes) => void (await file.write(bytes, 0, bytes.length, 0)),
+      close: () => file.close(),
     }
   },
   writeAtomically,

@@ -13,12 +13,27 @@ import { join } from 'node:path'
 import { LastPages, PAGE_BYTES } from './last-pages.ts'
 import { newestLogFile } from './level-files.ts'
 import { putRecord } from './level-log.ts'
-import { PADDING_BYTES } from './page-write.ts'
+import { NO_FILE, PADDING_BYTES } from './page-write.ts'
 import type { PageWriter } from './page-writer.ts'
 
 export interface AppendedFile {
   readonly name: string
   readonly isDirect: boolean
+}
+
+/** A small file that is repeatedly overwritten in place, without a sync. */
+export interface OverwritableFile {
+  /** A file in memory has none. */
+  readonly fd?: number
+  rewrite(bytes: Uint8Array): Promise<void>
+  close(): Promise<void>
+}
+
+export interface AppendOptions {
+  /** See RaftLogStore.append. */
+  readonly mayBlock?: boolean
+  /** Overwrites that file once the entry is synced. */
+  readonly mark?: { readonly file: OverwritableFile; readonly bytes: Uint8Array }
 }
 
 export interface LevelAppender {
@@ -29,9 +44,9 @@ export interface LevelAppender {
   readonly isDirect?: boolean
   /**
    * Resolves when the entry is written and synced. Do not change `value` until then. One call at a
-   * time, with increasing `sequence`. For `mayBlock`, see RaftLogStore.append.
+   * time, with increasing `sequence`.
    */
-  put(sequence: number, key: Uint8Array, value: Uint8Array, mayBlock?: boolean): Promise<void>
+  put(sequence: number, key: Uint8Array, value: Uint8Array, options?: AppendOptions): Promise<void>
   close(): Promise<void>
 }
 
@@ -137,9 +152,9 @@ class FileAppender implements LevelAppender {
     return this.#pages.end
   }
 
-  put(sequence: number, key: Uint8Array, value: Uint8Array, mayBlock = false): Promise<void> {
+  put(sequence: number, key: Uint8Array, value: Uint8Array, options: AppendOptions = {}): Promise<void> {
     const pieces = putRecord(this.#pages.end, sequence, key, value)
-    this.#writing = this.#write(pieces, 0, value.length < LONG_BYTES, mayBlock)
+    this.#writing = this.#write(pieces, 0, value.length < LONG_BYTES, options)
     return this.#writing
   }
 
@@ -148,7 +163,7 @@ class FileAppender implements LevelAppender {
     pieces: readonly Buffer[],
     from: number,
     isShort: boolean,
-    mayBlock: boolean,
+    options: AppendOptions,
   ): Promise<void> {
     const next = this.#pages.append(pieces, from)
     const { start, end, length } = this.#pages
@@ -157,10 +172,13 @@ class FileAppender implements LevelAppender {
     const isExtending = start + length > this.#durableSize
     if (isExtending) this.#durableSize = start + length
     const needsSync = isExtending || this.#sync === 'after-write'
-    const write = { fd: this.#file.fd, position: start, length, isPadded, needsSync }
-    const written = this.#writer.write(write, mayBlock)
+    const mark = next === pieces.length ? options.mark : undefined
+    if (mark !== undefined) this.#writer.memory.mark.set(mark.bytes)
+    const markFd = mark?.file.fd ?? NO_FILE
+    const write = { fd: this.#file.fd, position: start, length, isPadded, needsSync, markFd }
+    const written = this.#writer.write(write, options.mayBlock === true)
     if (next === pieces.length) return written
-    return written.then(() => this.#write(pieces, next, isShort, mayBlock))
+    return written.then(() => this.#write(pieces, next, isShort, options))
   }
 
   /** Waits for the write in flight, which could otherwise hit a reused file descriptor. */

@@ -1,12 +1,12 @@
 /**
  * One write of whole pages to a log file, from memory that two threads share.
  *
- *     pages, 16 MiB | zeros, 256 KiB | the write's fields | asked, done
+ *     pages, 16 MiB | zeros, 256 KiB | the write's fields | asked, done | the durable mark
  *
  * append-worker.ts loads this file, so it imports nothing from the project.
  */
 
-import { fdatasync, fdatasyncSync, writev, writevSync } from 'node:fs'
+import { fdatasync, fdatasyncSync, writeSync, writev, writevSync } from 'node:fs'
 import { promisify } from 'node:util'
 
 /** A longer entry takes several writes. The system maps only the part that has been used. */
@@ -17,8 +17,11 @@ const PAGES_BYTES = 16 * 1024 * 1024
  */
 export const PADDING_BYTES = 256 * 1024
 const FIELDS_AT = PAGES_BYTES + PADDING_BYTES
-const FIELD_COUNT = 5
+const FIELD_COUNT = 6
 const COUNTS_AT = FIELDS_AT + 8 * FIELD_COUNT
+const MARK_AT = COUNTS_AT + 8
+export const MARK_BYTES = 28
+export const NO_FILE = -1
 /** The positions in `counts` of the number of writes that were handed over, and completed. */
 export const ASKED = 0
 export const DONE = 1
@@ -31,6 +34,8 @@ export interface PageWrite {
   readonly isPadded: boolean
   /** Whether fdatasync follows the write. */
   readonly needsSync: boolean
+  /** The file that gets `mark` after that, or NO_FILE. */
+  readonly markFd: number
 }
 
 /** Returns zeros that start at a page boundary: V8 maps pages for a growable buffer. */
@@ -44,14 +49,16 @@ export class LogPageMemory {
   readonly pages: Buffer
   readonly zeros: Buffer
   readonly counts: Int32Array
+  readonly mark: Buffer
   readonly #fields: Float64Array
   readonly #empty: Buffer
 
-  constructor(shared = alignedMemory(COUNTS_AT + 8)) {
+  constructor(shared = alignedMemory(MARK_AT + MARK_BYTES)) {
     this.shared = shared
     this.pages = Buffer.from(shared, 0, PAGES_BYTES)
     this.zeros = Buffer.from(shared, PAGES_BYTES, PADDING_BYTES)
     this.counts = new Int32Array(shared, COUNTS_AT, 2)
+    this.mark = Buffer.from(shared, MARK_AT, MARK_BYTES)
     this.#fields = new Float64Array(shared, FIELDS_AT, FIELD_COUNT)
     this.#empty = Buffer.from(shared, 0, 0)
   }
@@ -64,6 +71,7 @@ export class LogPageMemory {
     fields[2] = write.length
     fields[3] = Number(write.isPadded)
     fields[4] = Number(write.needsSync)
+    fields[5] = write.markFd
   }
 
   load(): PageWrite {
@@ -74,6 +82,7 @@ export class LogPageMemory {
       length: fields[2] ?? 0,
       isPadded: fields[3] === 1,
       needsSync: fields[4] === 1,
+      markFd: fields[5] ?? NO_FILE,
     }
   }
 
@@ -83,6 +92,7 @@ export class LogPageMemory {
       written += writevSync(write.fd, this.#rest(write, written), write.position + written)
     }
     if (write.needsSync) fdatasyncSync(write.fd)
+    if (write.markFd !== NO_FILE) writeSync(write.markFd, this.mark, 0, MARK_BYTES, 0)
   }
 
   async writeInPool(write: PageWrite): Promise<void> {
@@ -92,6 +102,7 @@ export class LogPageMemory {
       written += (await promisify(writev)(write.fd, rest, write.position + written)).bytesWritten
     }
     if (write.needsSync) await promisify(fdatasync)(write.fd)
+    if (write.markFd !== NO_FILE) await promisify(writev)(write.markFd, [this.mark], 0)
   }
 
   /**

@@ -102,15 +102,19 @@ export class LogReplay {
     assert(block.sequence === this.#nextSequence, 'blocks are added without gaps')
     assert(block.previousChecksum === this.#checksum, 'a block continues the chain of checksums')
     const first = block.entries[0]
-    if (block.reset) this.#lastIndex = block.compacted
+    this.#lastIndex = this.lastIndexWith(block)
     if (block.compacted > this.#compacted) this.#compacted = block.compacted
-    if (first !== undefined) this.#lastIndex = first.index + block.entries.length - 1
-    this.#lastIndex = Math.max(this.#lastIndex, this.#compacted)
     this.#hardState = block.hardState
     this.#checksum = checksum
     this.#nextSequence = block.sequence + 1
     const lastIndex = first === undefined ? 0 : this.#lastIndex
     this.#blocks.push({ sequence: block.sequence, checksum, lastIndex })
+  }
+
+  /** Returns the log's last index once the block is added. */
+  lastIndexWith({ entries, reset, compacted }: StoredBlock): number {
+    const lastIndex = entries.at(-1)?.index ?? (reset ? compacted : this.#lastIndex)
+    return Math.max(lastIndex, compacted, this.#compacted)
   }
 
   /** Live entries up to `index` are no longer needed. */

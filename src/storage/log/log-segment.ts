@@ -10,7 +10,7 @@
 
 import { assert } from '../../base/assert.ts'
 import type { Files } from '../files.ts'
-import type { AppendedFile, LevelAppender } from '../leveldb/level-appender.ts'
+import type { AppendedFile, AppendOptions, LevelAppender } from '../leveldb/level-appender.ts'
 import type { LevelDatabase } from '../leveldb/level.ts'
 import type { PageWriter } from '../leveldb/page-writer.ts'
 import { asBuffer, readUint64, writeUint64 } from '../uint64.ts'
@@ -148,12 +148,12 @@ export class LogSegment {
   }
 
   /** Resolves when the block is on disk. */
-  append(sequence: number, bytes: Buffer, mayBlock: boolean): Promise<void> {
+  append(sequence: number, bytes: Buffer, options: AppendOptions): Promise<void> {
     assert(this.#appender !== undefined, 'a segment takes blocks after startAppending')
     assert(sequence > this.#lastSequence, 'the blocks of a segment ascend')
     this.#bytes += bytes.length
     this.#lastSequence = sequence
-    return this.#appender.put(sequence, blockKey(sequence), bytes, mayBlock)
+    return this.#appender.put(sequence, blockKey(sequence), bytes, options)
   }
 
   /** May be called more than once. Resolves when everything is closed. */

@@ -25,6 +25,7 @@ import { SerialQueue } from '../../base/serial-queue.ts'
 import type { Entry } from '../../raft/types.ts'
 import type { Files } from '../files.ts'
 import { UNLIMITED_SPACE, type DiskSpace } from '../free-space.ts'
+import type { AppendOptions } from '../leveldb/level-appender.ts'
 import { PageWriter } from '../leveldb/page-writer.ts'
 import { decodeBlock, type StoredBlock } from './log-block.ts'
 import { LogIndex, type BlockRun } from './log-index.ts'
@@ -118,11 +119,11 @@ export class LogSegments {
   }
 
   /** Resolves when the block is on disk. One call at a time, in order. */
-  append(sequence: number, bytes: Buffer, mayBlock = false): Promise<void> {
+  append(sequence: number, bytes: Buffer, options: AppendOptions = {}): Promise<void> {
     const { logSegmentBytes } = this.#files
     if (this.#newest.bytes >= logSegmentBytes) this.#rotate()
     this.#lastStart = this.#newest.end
-    const appended = this.#newest.append(sequence, bytes, mayBlock)
+    const appended = this.#newest.append(sequence, bytes, options)
     if (this.#newest.bytes >= logSegmentBytes / 2) this.#prepareNext()
     return appended
   }

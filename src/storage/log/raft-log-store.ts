@@ -6,7 +6,7 @@
  *   durable-mark     a file beside them (durable-marker.ts)
  *
  * Invariant: open() either returns every entry whose append resolved, or fails. Exception: the
- * marker lags by 10 ms, so damage to the newest writes may go unnoticed.
+ * marker is not synced, so after a power loss, damage to the newest writes may go unnoticed.
  *
  * Compaction advances the anchor and moves the segments entirely before it to the tail. If there are
  * any, the anchor is synced first, because the old anchor needs their blocks. Otherwise it is not
@@ -18,11 +18,12 @@ import { join } from 'node:path'
 import { assert } from '../../base/assert.ts'
 import type { Logger } from '../../base/ports.ts'
 import type { Entry } from '../../raft/types.ts'
-import { DurableMarker, MARKER_NAME, readMarker } from './durable-marker.ts'
+import { encodeMark, MARKER_NAME, readMarker } from './durable-marker.ts'
 import { FailStop } from '../fail-stop.ts'
 import { REAL_FILES } from '../files.ts'
 import type { Files } from '../files.ts'
 import type { DiskSpace } from '../free-space.ts'
+import type { OverwritableFile } from '../leveldb/level-appender.ts'
 import type { LevelDatabase, OpenedLevel } from '../leveldb/level.ts'
 import { BlockEncoder, decodeAnchor, decodeBlock, encodeAnchor, FIRST_ANCHOR } from './log-block.ts'
 import type { LogAnchor, StoredBlock } from './log-block.ts'
@@ -67,9 +68,11 @@ export async function openRaftLogStore(
     { files, logger, onFailure, isSynced: !unsafeNoFsync },
     directory,
   )
+  let marker: OverwritableFile | undefined
   const refuse = async (failure: StorageFailure): Promise<StorageFailure> => {
     await segments.close()
     await db.close()
+    await marker?.close()
     return failure
   }
   try {
@@ -82,11 +85,9 @@ export async function openRaftLogStore(
     // The recovered blocks are durable now: LevelDB has rewritten them as synced tables.
     await segments.retireBefore(replay.anchor.sequence)
     await segments.dropTail(replay.compacted)
-    const marker = await DurableMarker.open(files, markerPath, (error) =>
-      onFailure('writing the durable mark of', error),
-    )
+    marker = await files.openOverwritable(markerPath)
     const { nextSequence, lastIndex, checksum } = replay
-    marker.record({ sequence: nextSequence - 1, lastIndex, checksum })
+    await marker.rewrite(encodeMark({ sequence: nextSequence - 1, lastIndex, checksum }))
     const store = new LevelRaftLogStore(db, segments, marker, replay, failStop, onFailure)
     return { ok: true, store, recovered }
   } catch (error) {
@@ -194,7 +195,7 @@ async function checkMarker(
 class LevelRaftLogStore implements RaftLogStore {
   readonly #db: LevelDatabase
   readonly #segments: LogSegments
-  readonly #marker: DurableMarker
+  readonly #marker: OverwritableFile
   readonly #replay: LogReplay
   readonly #failStop: FailStop
   readonly #onFailure: LogFailure
@@ -205,7 +206,7 @@ class LevelRaftLogStore implements RaftLogStore {
   constructor(
     db: LevelDatabase,
     segments: LogSegments,
-    marker: DurableMarker,
+    marker: OverwritableFile,
     replay: LogReplay,
     failStop: FailStop,
     onFailure: LogFailure,
@@ -298,7 +299,10 @@ class LevelRaftLogStore implements RaftLogStore {
     if (this.#failStop.failed) return this.#failStop.never()
     assert(this.#appending === undefined, 'one append to the raft log at a time')
     const { bytes, checksum } = this.#encoder.encode(block)
-    this.#appending = this.#segments.append(block.sequence, bytes, mayBlock).then(
+    const { sequence } = block
+    const lastIndex = this.#replay.lastIndexWith(block)
+    const mark = { file: this.#marker, bytes: encodeMark({ sequence, lastIndex, checksum }) }
+    this.#appending = this.#segments.append(sequence, bytes, { mayBlock, mark }).then(
       () => this.#onDurable(block, checksum),
       (error: unknown) => this.#fail('writing to', error),
     )
@@ -310,8 +314,6 @@ class LevelRaftLogStore implements RaftLogStore {
     if (this.#failStop.failed) return this.#failStop.never()
     this.#replay.add(block, checksum)
     this.#segments.onDurable(block)
-    const { lastIndex } = this.#replay
-    this.#marker.record({ sequence: block.sequence, lastIndex, checksum })
   }
 
   /** Runs the step after all earlier ones. */

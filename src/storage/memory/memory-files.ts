@@ -64,7 +64,10 @@ export class MemoryFiles {
       openAppender: async (path, sync) => {
         const db = openAt(path)
         return {
-          put: (_sequence, key, value) => db.put(key, value, { sync }),
+          put: async (_sequence, key, value, { mark } = {}) => {
+await db.put(key, value, { sync })
+await mark?.file.rewrite(mark.bytes)
+},
           close: () => db.close(),
         }
       },

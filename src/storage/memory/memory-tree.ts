@@ -69,10 +69,7 @@ export class MemoryTree<Database extends MemoryDatabase> {
       },
       read: async (path) => files.get(path),
       openOverwritable: async (path) => ({
-        rewrite: (bytes, done) => {
-          files.set(path, Buffer.from(bytes))
-          queueMicrotask(() => done(null))
-        },
+        rewrite: async (bytes) => void files.set(path, Buffer.from(bytes)),
         close: async () => undefined,
       }),
       writeAtomically: async (path, pieces) => {

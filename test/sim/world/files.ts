@@ -8,7 +8,7 @@
  *                a rename is either durable or not done
  */
 
-import type { Files, OverwritableFile } from '../../../src/storage/files.ts'
+import type { Files } from '../../../src/storage/files.ts'
 import type { LevelDatabase } from '../../../src/storage/leveldb/level.ts'
 import { decodeAnchor } from '../../../src/storage/log/log-block.ts'
 import { readUint64 } from '../../../src/storage/uint64.ts'
@@ -126,7 +126,10 @@ export class SimFiles {
           throw new Error(`${directory} is not there alone`)
         const handle = handleOn(directory, disk)
         return {
-          put: (_sequence, key, value) => handle.put(key, value, { sync: isSynced }),
+          put: async (_sequence, key, value, { mark } = {}) => {
+await handle.put(key, value, { sync: isSynced })
+await mark?.file.rewrite(mark.bytes)
+},
           close: () => handle.close(),
         }
       },
@@ -142,10 +145,9 @@ export class SimFiles {
         })
       },
       read: async () => this.#marks.at(-1),
-      openOverwritable: async (): Promise<OverwritableFile> => ({
-        rewrite: (bytes, done) => {
+      openOverwritable: async () => ({
+        rewrite: async (bytes) => {
           this.#marks = [...this.#marks.slice(-4), Buffer.from(bytes)]
-          queueMicrotask(() => done(null))
         },
         close: async () => undefined,
       }),

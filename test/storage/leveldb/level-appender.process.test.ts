@@ -17,6 +17,7 @@ import { crc32 } from 'node:zlib'
 import fc from 'fast-check'
 import { describe, expect, onTestFinished, test, vi } from 'vitest'
 
+import { REAL_FILES } from '../../../src/storage/files.ts'
 import {
   DIRECT_FILE_SYSTEMS,
   openAppender as openWith,
@@ -127,7 +128,7 @@ test.each([false, true])('reports a full disk (blocking: %s)', async (mayBlock) 
   await rm(path)
   await symlink('/dev/full', path)
   const appender = await openAppender(directory, 'never')
-  const written = appender.put(1, Buffer.from('key'), Buffer.from('value'), mayBlock)
+  const written = appender.put(1, Buffer.from('key'), Buffer.from('value'), { mayBlock })
   await expect(written).rejects.toThrow('ENOSPC')
   await appender.close()
 })
@@ -136,7 +137,7 @@ test.each([false, true])('writes an entry of 40 MiB (blocking: %s)', async (mayB
   const directory = await newDatabase()
   const appender = await openAppender(directory, SYNC)
   const value = Buffer.alloc(40 * 1024 * 1024, 'large ')
-  await appender.put(1, Buffer.from('large'), value, mayBlock)
+  await appender.put(1, Buffer.from('large'), value, { mayBlock })
   await appender.close()
   expect(await entriesIn(directory)).toEqual([entry('large', value)])
 })
@@ -235,7 +236,7 @@ test.runIf(takesDirect).each([false, true])(
     const appender = await openAppender(directory, SYNC, writer)
     // The fifth entry ends in the same page as the fourth.
     for (const [i, bytes] of [5, 900_000, 200_000, 5000, 5].entries()) {
-      await appender.put(i + 1, Buffer.from(`${i}`), Buffer.alloc(bytes), mayBlock)
+      await appender.put(i + 1, Buffer.from(`${i}`), Buffer.alloc(bytes), { mayBlock })
     }
     await appender.close()
     const syncs = write.mock.calls.map(([{ needsSync }]) => needsSync)
@@ -249,7 +250,7 @@ test.runIf(process.platform === 'linux')('appends with one system call', async (
     Number(/syscw: (\d+)/.exec(readFileSync('/proc/thread-self/io', 'utf8'))?.[1])
   await appender.put(1, Buffer.from('1'), Buffer.from('value'))
   const before = writeCalls()
-  const written = appender.put(2, Buffer.from('2'), Buffer.from('value'), true)
+  const written = appender.put(2, Buffer.from('2'), Buffer.from('value'), { mayBlock: true })
   expect(writeCalls() - before).toBe(1)
   await written
   await appender.close()
@@ -284,14 +285,20 @@ describe.runIf(canBlockPool)('while the thread pool is blocked', () => {
 test.each([
   ['leave the pool once the thread runs', WORKER, true],
   ['stay in the pool if the thread cannot start', new URL('file:///missing-worker.js'), false],
-])('writes %s', async (_, file, hasThread) => {
+])('writes and their marks %s', async (_, file, hasThread) => {
   const directory = await newDatabase()
   const writer = newWriter(file)
   const inPool = vi.spyOn(writer.memory, 'writeInPool')
   const appender = await openAppender(directory, SYNC, writer)
   let count = 0
-  do await appender.put(++count, Buffer.from(`${count}`), Buffer.from('value'))
-  while (hasThread ? inPool.mock.calls.length === count : count < 200)
+  const markPath = join(directory, 'mark')
+  const markFile = await REAL_FILES.openOverwritable(markPath)
+  do {
+    const mark = { file: markFile, bytes: Buffer.alloc(28, ++count) }
+    await appender.put(count, Buffer.from(`${count}`), Buffer.from('value'), { mark })
+    expect(await REAL_FILES.read(markPath)).toEqual(mark.bytes)
+  } while (hasThread ? inPool.mock.calls.length === count : count < 200)
+  await markFile.close()
   await appender.close()
   expect(inPool).toHaveBeenCalledTimes(hasThread ? count - 1 : count)
   expect(await entriesIn(directory)).toHaveLength(count)

@@ -58,12 +58,10 @@ async function writtenLog(): Promise<Written> {
   return { directory, image, markers }
 }
 
-/** The marker is written after the append, so wait for it. */
 async function markerWithSequence(directory: string, sequence: number): Promise<Buffer> {
-  for (;;) {
-    const marker = (await imageOf(directory)).get(MARKER)
-    if (marker?.length === 28 && marker.readUInt32BE(12) === sequence) return marker
-  }
+  const marker = (await imageOf(directory)).get(MARKER)!
+  expect(marker.readUInt32BE(12)).toBe(sequence)
+  return marker
 }
 
 const ALL = plain(entriesFrom(1, BLOCKS * ENTRIES_PER_BLOCK, 1, 40))
