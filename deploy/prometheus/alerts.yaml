@@ -1,5 +1,5 @@
 # Alerts for Prometheus (rule_files). They expect one scrape job per cluster, with "quorate" in its
-# name and every member as a target. docs/deployment.md explains what to do about each.
+# name and every member as a target. "runbook" names the section of the manual that says what to do.
 
 groups:
   - name: quorate
@@ -10,6 +10,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: '{{ $labels.instance }} is not responding'
+          runbook: docs/outages.md#a-member-does-not-start
 
       # A pod that is pending or gone is no target, so it has no "up" at all.
       - alert: QuorateMemberMissing
@@ -20,6 +21,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: '{{ $labels.job }} has more members than the {{ $value }} that Prometheus finds'
+          runbook: docs/outages.md#a-member-does-not-start
 
       - alert: QuorateClusterGone
         expr: >-
@@ -29,6 +31,7 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: 'Prometheus finds nothing to scrape for {{ or $labels.job "Quorate" }}'
+          runbook: docs/outages.md#a-member-does-not-start
 
       - alert: QuorateMajorityAtRisk
         expr: >-
@@ -40,6 +43,7 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: '{{ $labels.job }} has lost its majority: nothing can be written'
+          runbook: docs/outages.md#the-majority-is-lost
 
       - alert: QuorateNoLeader
         expr: etcd_server_has_leader == 0
@@ -47,6 +51,7 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: '{{ $labels.instance }} has no leader'
+          runbook: docs/outages.md#the-majority-is-lost
 
       - alert: QuorateLeaderChanges
         expr: increase(etcd_server_leader_changes_seen_total[15m]) > 4
@@ -54,6 +59,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: '{{ $labels.instance }} has seen {{ $value | humanize }} leaders in 15 minutes'
+          runbook: docs/outages.md#the-cluster-is-slow
 
       # The value is the share of the last five minutes in which the member was gaining.
       - alert: QuorateMemberBehind
@@ -64,6 +70,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: '{{ or $labels.name $labels.server_id }} stays behind its leader, and is {{ if lt $value 0.5 }}not {{ end }}catching up'
+          runbook: docs/outages.md#the-cluster-is-slow
 
       - alert: QuorateSlowDisk
         expr: histogram_quantile(0.99, rate(etcd_disk_wal_fsync_duration_seconds_bucket[5m])) > 0.1
@@ -71,6 +78,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: 'the disk of {{ $labels.instance }} takes {{ $value | humanizeDuration }} for a sync'
+          runbook: docs/outages.md#the-cluster-is-slow
 
       - alert: QuorateSlowNetwork
         expr: histogram_quantile(0.99, rate(etcd_network_peer_round_trip_time_seconds_bucket[5m])) > 0.15
@@ -78,6 +86,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: '{{ $labels.instance }} and {{ $labels.To }} have a round trip of {{ $value | humanizeDuration }}'
+          runbook: docs/outages.md#the-cluster-is-slow
 
       - alert: QuorateSpaceLow
         expr: etcd_mvcc_db_total_size_in_use_in_bytes / (etcd_server_quota_backend_bytes > 0) > 0.9
@@ -85,6 +94,7 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: '{{ $labels.instance }} has used {{ $value | humanizePercentage }} of its quota'
+          runbook: docs/outages.md#the-quota-is-full
 
       - alert: QuorateKeyMemoryLow
         expr: quorate_key_memory_bytes / quorate_key_memory_limit_bytes > 0.8
@@ -92,12 +102,14 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: '{{ $labels.instance }} has used {{ $value | humanizePercentage }} of its memory for keys and leases'
+          runbook: docs/outages.md#keys-fill-the-memory
 
       - alert: QuorateAlarm
         expr: max by (job, alarm_type) (etcd_debugging_server_alarms) > 0
         labels: { severity: critical }
         annotations:
           summary: '{{ $labels.job }} has a {{ $labels.alarm_type }} alarm and refuses writes'
+          runbook: docs/outages.md#outages
 
       - alert: QuorateOverloaded
         expr: nodejs_eventloop_lag_p99_seconds > 0.1 and on (job, instance) etcd_server_id
@@ -105,6 +117,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: '{{ $labels.instance }} needs more CPU time than one core has'
+          runbook: docs/outages.md#the-cluster-is-slow
 
       - alert: QuorateOpenFiles
         expr: os_fd_used / os_fd_limit > 0.8
@@ -112,18 +125,21 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: '{{ $labels.instance }} uses {{ $value | humanizePercentage }} of its file descriptors'
+          runbook: docs/outages.md#the-cluster-is-slow
 
       - alert: QuorateConnectionsRefused
         expr: increase(quorate_connections_closed_total{job=~".*quorate.*", limit=~"(max|peer)-connections"}[10m]) > 0
         labels: { severity: warning }
         annotations:
           summary: '{{ $labels.instance }} refuses connections at its limit {{ $labels.limit }}'
+          runbook: docs/outages.md#the-cluster-is-slow
 
       - alert: QuorateBackupHole
         expr: quorate_backup_holes > 0
         labels: { severity: warning }
         annotations:
           summary: 'the continuous backup at {{ $labels.instance }} has a period that cannot be restored'
+          runbook: docs/outages.md#the-backup-fails
 
       - alert: QuorateBackupBehind
         # A member that is down hands its backup to the next leader.
@@ -135,6 +151,7 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: 'the continuous backup at {{ $labels.instance }} is behind or not running'
+          runbook: docs/outages.md#the-backup-fails
 
       - alert: QuorateBackupFailing
         expr: >-
@@ -145,6 +162,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: 'the backups of {{ $labels.instance }} keep failing'
+          runbook: docs/outages.md#the-backup-fails
 
       - alert: QuorateBackupNotRestorable
         # The answer moves with the leadership.
@@ -153,6 +171,7 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: "a restore of {{ $labels.job }} would not work; the leader's log says why"
+          runbook: docs/outages.md#the-backup-fails
 
       - alert: QuorateBackupContested
         expr: max by (job) (quorate_backup_contested) == 1
@@ -160,6 +179,7 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: 'another version of {{ $labels.job }} has its backup repository, and may be running'
+          runbook: docs/outages.md#the-backup-is-contested
 
       - alert: QuorateBackupStale
         # Release 0.3.0 does not report its interval, so it is allowed a day.
@@ -170,6 +190,7 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: '{{ $labels.instance }} has no recent snapshot'
+          runbook: docs/outages.md#the-backup-fails
 
       - alert: QuorateBackupStopped
         expr: >-
@@ -180,6 +201,7 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: 'no process of {{ $labels.job }} is making backups'
+          runbook: docs/outages.md#the-backup-fails
 
       - alert: QuorateStandbyBehind
         expr: quorate_standby_lag_seconds > 60 or quorate_standby_lag_revisions > quorate_standby_compaction_margin_revisions + 1000
@@ -187,12 +209,14 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "the standby of {{ $labels.instance }} is behind, and the source's compaction may overtake it"
+          runbook: docs/outages.md#a-standby-is-unhealthy
 
       - alert: QuorateStandbyBroken
         expr: quorate_standby_broken == 1
         labels: { severity: critical }
         annotations:
           summary: 'the standby {{ $labels.instance }} can no longer follow its source'
+          runbook: docs/outages.md#a-standby-is-unhealthy
 
       - alert: QuorateStandbyUnverified
         expr: quorate_standby_comparison_age_seconds > 3600
@@ -200,6 +224,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: 'the standby of {{ $labels.instance }} has not been shown equal to its source for {{ $value | humanizeDuration }}'
+          runbook: docs/outages.md#a-standby-is-unhealthy
 
       - alert: QuorateStandbyStopped
         # Only the command counts outages. The second line is for a target that is gone.
@@ -210,3 +235,4 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: '"quorate standby" at {{ $labels.instance }} is not running'
+          runbook: docs/outages.md#a-standby-is-unhealthy

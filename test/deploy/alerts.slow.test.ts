@@ -6,7 +6,7 @@ import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { temporaryDirectory } from '../support/storage/storage.ts'
 import { CASES, CHART_CASES, HEALTHY, LONG, PLAIN_CASES, type AlertCase } from './alert-cases.ts'
-import { readDeployed, yamlOf } from './files.ts'
+import { yamlOf } from './files.ts'
 import { only, render, type Manifest } from './manifests.ts'
 import { missingTool } from './tools.ts'
 
@@ -52,10 +52,9 @@ async function expectCases(rules: Rules, cases: readonly AlertCase[]): Promise<v
   expect(status, output.join('').replaceAll(/.*\n +SUCCESS\n+/g, '')).toBe(0)
 }
 
-test('every alert has a case in which it fires, and a row in the docs', () => {
+test('every alert has a case in which it fires', () => {
   const fired = CASES.flatMap(({ fires }) => fires.map((alert) => `Quorate${alert}`))
   expect(new Set(fired)).toEqual(new Set(names))
-  expect(readDeployed('../docs/deployment.md').match(/(?<=^\| `)Quorate\w+/gm)).toEqual(names)
 })
 
 const noPromtool = missingTool('promtool', '--version')

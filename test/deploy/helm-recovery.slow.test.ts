@@ -57,7 +57,7 @@ async function expectRecovery(
   return cluster
 }
 
-/** Follows "Restore by hand" in docs/deployment.md. */
+/** Follows "All data is lost" in docs/outages.md. */
 async function inMaintenance(
   cluster: LocalKubernetes,
   values: object,
@@ -72,7 +72,7 @@ async function inMaintenance(
 
 /** Runs the block of "Undo to a time" in these pods. */
 async function undo(cluster: LocalKubernetes, pods: string[], time: Date): Promise<void> {
-  const block = blockIn('docs/deployment.md', 'Undo to a time', 'sh')
+  const block = blockIn('docs/outages.md', 'Undo to a time', 'sh')
   const recorder = String.raw`kubectl() { printf '%s\t%s\0' "$2" "$6"; }`
   const script = `${recorder}\n${block.replace(/(?<=--at )\S+/, time.toISOString())}`
   for (const call of execFileSync('sh', ['-c', script], { encoding: 'utf8' }).split('\0')) {

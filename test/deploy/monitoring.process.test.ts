@@ -74,8 +74,3 @@ describe.skipIf(missing !== undefined)(`promtool${missing ?? ''}`, () => {
     checkRules(JSON.stringify({ groups: [{ name: 'panels', rules }] }))
   })
 })
-
-test('the alerts name the page that explains them', () => {
-  const [page = ''] = /docs\/\S+\.md/.exec(readDeployed('prometheus/alerts.yaml')) ?? []
-  expect(readDeployed(`../${page}`)).toContain('\n## Alerts\n')
-})

@@ -3,7 +3,7 @@
 import { existsSync, readdirSync, readFileSync } from 'node:fs'
 import { dirname, join, normalize } from 'node:path'
 import { expect, test } from 'vitest'
-import { codeWords, pageNames, readPage, ROOT } from './pages.ts'
+import { codeWords, headingAt, pageNames, readPage, ROOT } from './pages.ts'
 
 const COLUMNS = 100
 /** The changelog may name files that no longer exist. */
@@ -27,17 +27,6 @@ const { scripts } = JSON.parse(readFileSync(join(ROOT, 'package.json'), 'utf8'))
   readonly scripts: Readonly<Record<string, string>>
 }
 
-/** Returns the anchors that GitHub generates for the page's headings. */
-function anchorsOf(page: string): readonly string[] {
-  const headings = [...readPage(page).matchAll(/^#+ (.+)$/gm)].map(([, title]) => title ?? '')
-  return headings.map((title) =>
-    title
-      .toLowerCase()
-      .replace(/[^\p{L}\p{N} _-]/gu, '')
-      .replaceAll(' ', '-'),
-  )
-}
-
 /** Returns the relative links whose file or heading does not exist. */
 function brokenLinks(page: string): readonly string[] {
   const links = [...readPage(page).matchAll(/\]\(([^)\s]+)\)/g)].map(([, link]) => link ?? '')
@@ -46,7 +35,7 @@ function brokenLinks(page: string): readonly string[] {
     const [file = '', anchor] = link.split('#')
     const target = file === '' ? page : normalize(join(dirname(page), file))
     if (!existsSync(join(ROOT, target))) return true
-    return anchor !== undefined && !anchorsOf(target).includes(anchor)
+    return anchor !== undefined && headingAt(target, anchor) === undefined
   })
 }
 

@@ -51,3 +51,17 @@ export function blockIn(page: string, title: string, language: string): string {
   if (block === undefined) throw new Error(`${page} has no ${language} block under "${title}"`)
   return block
 }
+
+/** Returns the heading for which GitHub generates `anchor`. */
+export function headingAt(page: string, anchor: string): string | undefined {
+  return readPage(page)
+    .match(/(?<=^#+ ).+$/gm)
+    ?.find((title) => anchorOf(title) === anchor)
+}
+
+function anchorOf(title: string): string {
+  return title
+    .toLowerCase()
+    .replace(/[^\p{L}\p{N} _-]/gu, '')
+    .replaceAll(' ', '-')
+}

@@ -43,7 +43,7 @@ upgradeCheck:
   enabled: true
 
 # Runs the pods without a server, so that you can run "quorate restore" in one. Delete the pods
-# after you turn it on or off: see "Restore by hand" in docs/deployment.md.
+# after you turn it on or off: see docs/outages.md#maintenance-mode.
 maintenance: false
 
 # TLS for clients and between members. Choose before the first start: members keep their peer URLs.

@@ -22,6 +22,7 @@ export async function doctor({ options, flags }: Invocation): Promise<number> {
   } else {
     print(linesOf(diagnosis).map(visible))
     // Scripts compare the standard output, so the rest goes to standard error.
+    if (diagnosis.health !== 'healthy') warn('For the steps of a repair, see docs/outages.md.')
     if (diagnosis.backup !== undefined) warn(backupSummaryText(diagnosis.backup))
     if (facts.members.ok) warn(stepLines(production).map(visible).join('\n'))
   }

@@ -61,6 +61,7 @@ test('doctor explains an alarm, and lists the checks that it could not make', as
   const output = async () => String((await runInProcess(['doctor', ...flags])).stdout)
   await expect.poll(output).toMatch(/^CRITICAL: The NOSPACE alarm is active for \w+\.\n  Writes/)
   expect(await output()).toMatch(/\nNot checked:\n  compaction: .*\n  disk \(/)
+  expect((await runInProcess(['doctor', ...flags])).stderr).toContain('docs/outages.md')
 })
 
 test('doctor reads the certificates, and sees that one is required', async () => {
@@ -85,6 +86,7 @@ test('doctor names the missing steps to production, and still exits with 0', asy
   const { code, stdout, stderr } = await runInProcess(command)
   expect(code).toBe(0)
   expect(String(stdout)).toMatch(/No problems found in the other checks\.\n$/)
+  expect(stderr).not.toContain('docs/outages.md')
   expect(stderr.match(/(?<=missing: )\w+/g)).toEqual([
     'members',
     'tls',

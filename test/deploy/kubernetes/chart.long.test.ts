@@ -84,10 +84,10 @@ async function expectRefusal(
   expect((await shop.statefulSet()).metadata.generation).toBe(generation)
 }
 
-/** Runs the commands under a heading of docs/deployment.md. */
+/** Runs the commands under a heading of docs/outages.md. */
 async function follow(shop: Installation, heading: string): Promise<void> {
   const recorder = String.raw`kubectl() { printf '%s\t' "$@"; printf '\0'; }`
-  const script = `${recorder}\n${blockIn('docs/deployment.md', heading, 'sh')}`
+  const script = `${recorder}\n${blockIn('docs/outages.md', heading, 'sh')}`
   for (const call of String(execFileSync('sh', ['-c', script]))
     .split('\t\0')
     .slice(0, -1)) {
@@ -218,7 +218,7 @@ describe.skipIf(isMissing(...NEEDS))(
       await shop.loseVolumes(PODS.slice(1))
       await shop.upgrade({ maintenance: true })
       await shop.deletePods(PODS)
-      await follow(shop, 'A lost majority')
+      await follow(shop, 'A lost majority in the chart')
       await shop.upgrade({ maintenance: false }, '--no-hooks')
       await shop.deletePods(PODS)
       expect(await shop.commonData()).toContain(BLUE)
