@@ -1,4 +1,9 @@
-/** The options of the TCP sockets that we accept and dial. docs/limits.md compares them with etcd's. */
+/**
+ * The options of the TCP sockets that we accept and dial.
+ *
+ * For comparison, etcd 3.6.5 probes after 30 s of silence and gives up after 135 s. Its clients use
+ * the system's default, which is 2 h on Linux.
+ */
 
 /** The accept backlog. As in Go, the system's limit applies: 4096 on Linux. */
 export const BACKLOG = 65_535

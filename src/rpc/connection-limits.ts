@@ -1,4 +1,17 @@
-/** The limits that close a client connection when exceeded. docs/limits.md lists their values. */
+/**
+ * The limits that close a client connection when exceeded. docs/limits.md lists their values.
+ *
+ * Each limit must lie above what real clients do with their default settings:
+ * - Handshakes: grpc-go gives up by itself after 20 s, and Go's HTTP client after 10 s of TLS.
+ * - Headers: Envoy forwards 100 fields at most.
+ * - Idle connections: nginx closes its own after 60 s, Go after 90 s, and Envoy after 1 h.
+ * - Pings: grpc-go allows no keepalive time below 10 s, and jetcd pings every 30 s.
+ * - JSON bodies: base64 with line breaks turns 1.5 MiB into 2.1 MiB.
+ * - WebSocket messages: watch and lease requests hold only a key or an ID.
+ *
+ * etcd allows 120 s for an HTTP/2 handshake, and has no timeouts for HTTP/1. It lets excess
+ * connections wait, while we refuse them so that clients move on.
+ */
 
 import { ClosedConnections } from '../base/closed-connections.ts'
 import type { Logger } from '../base/ports.ts'

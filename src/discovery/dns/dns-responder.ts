@@ -3,6 +3,14 @@
  *
  *     in a zone of ours ── ZoneAnswers, from the keys
  *     elsewhere ────────── the forwarder, or REFUSED
+ *
+ * With answers cached as bytes, nearly all the CPU time of a UDP answer goes to Node and the
+ * kernel: an echo server in Node is hardly faster.
+ *
+ * The limits of DNS must lie above what resolvers do. Unbound keeps up to 10 connections per
+ * thread, and sends up to 200 questions on each. dnsmasq has up to 150 questions in flight. A
+ * question has one additional record for EDNS, or two with a signature. glibc and Go wait 5 s
+ * before they retry.
  */
 
 import {
