@@ -82,11 +82,29 @@ const stormNames = STORMS.map(({ name }) => name)
 
 export const usage = `npm run bench [-- [all] [--report] [options]]
 npm run bench -- report FILE       draw the report from the output of "all --json FILE"
-npm run bench -- ordinary-day      a light load on three members with TLS, logins and a backup
-npm run bench -- etcd-tool         the rows that etcd's own benchmark tool drives
-npm run bench -- put | range | list | txn | lease | responsive | watch-fanout | size |
-                 backup | soak | kubernetes | json | continuous | control-plane | storm |
-                 idle | fail-over | catch-up | watch-lag [options]
+npm run bench -- NAME [options]    run one of these:
+
+  ordinary-day   a light load on three members with TLS, logins and a backup
+  etcd-tool      the rows that etcd's own benchmark tool drives
+  put            256-byte values to random keys out of 100,000
+  range          a linearizable get, a serializable get, and a prefix of 100 keys
+  txn            a compare that holds with a put, and a mix of four gets to one put
+  list           10,000 objects of 10 KiB in pages of 500, beside 1,000 watches
+  lease          keep-alives of 10,000 leases
+  watch-fanout   events of one key to 1, 100 and 1,000 watchers
+  watch-lag      how far one watcher falls behind 128 clients that put 100 kB
+  responsive     put latency during five kinds of request that each cover 200,000 keys
+  size           memory, disk and restart time with 1,000,000 keys
+  backup         a snapshot of 1,000,000 keys during puts, and its restore
+  continuous     puts during a continuous backup, and its restore
+  fail-over      the next write after the leader of three gets SIGKILL or SIGTERM
+  catch-up       a member returns, all restart, and one joins, behind limited links
+  soak           memory over 25 minutes of mixed load, or growth under churn
+  idle           memory and CPU time of an idle server
+  json           puts and gets through the JSON API
+  kubernetes     the first two minutes of an API server, if it has been built
+  control-plane  three members under a Kubernetes-like mix
+  storm          what overload and faults cost a bystander
 
   --clients 1,32,256     numbers of clients to measure (watch-fanout: of watchers)
   --rounds 3             runs per server, alternating (fail-over: 50 fail-overs each)

@@ -1,6 +1,9 @@
 /**
  * Measures running clusters with etcd's `benchmark` program, load by load. They take short turns,
  * because the speed of a shared machine changes by a third within a minute.
+ *
+ * Work that a server puts off until after its turn counts in its CPU time, but not against its
+ * rate, and may slow the next server's turn.
  */
 
 import { reasonOf } from '../../src/base/reason.ts'

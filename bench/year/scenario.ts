@@ -1,4 +1,14 @@
-/** soak --year: an operator's year on a production set-up. See docs/development/benchmarks.md. */
+/**
+ * soak --year: an operator's year on a production set-up. See docs/development/benchmarks.md.
+ *
+ * Unlike in docs/production.md, machines are folders and loopback addresses, the archive replaces
+ * the Debian package, and the benchmark replaces systemd. All clients need a certificate, because
+ * `kube-apiserver` has no other way to log in.
+ *
+ * The backup's alert always takes over three minutes, so a short run may compact revisions that the
+ * backup lacks, and allows `QuorateBackupHole`. The backup's size is not judged, because it keeps a
+ * day.
+ */
 
 import { rmSync } from 'node:fs'
 import type { Options } from '../options.ts'

@@ -1,4 +1,17 @@
-/** Collects the lines of all members, and leaves out messages that repeat an earlier one. */
+/**
+ * Collects the lines of all members, and leaves out messages that repeat an earlier one.
+ *
+ * A trace has no pre-vote requests and grants, reads, forwarded proposals, transfers, heartbeat
+ * responses, or contents of entries. A pre-candidate is a follower, and a refused pre-vote is a
+ * refused vote. The response to a message of an older term, which accepts index 0, is written as a
+ * rejection.
+ *
+ * `QuorateTrace.tla` replays the lines, because etcd's own trace module takes one trace per run and
+ * has no place for our actions. Every step must keep `LogInv`, `LogMatchingInv`,
+ * `MoreThanOneLeaderInv` and `ElectionSafetyInv`. The other invariants are too strict for long runs
+ * with stale members. For example, `LeaderCompletenessInv` fails if a deposed leader lacks an older
+ * entry that its successor has committed.
+ */
 
 import { NO_MEMBER, type ConfChange, type Entry, type MemberId } from '../../../src/raft/types.ts'
 import type { Message, MsgSnap } from '../../../src/raft/types.ts'

@@ -9,6 +9,15 @@
  *
  * A history starts with an empty store at revision 1, and contains every call that may have changed
  * it.
+ *
+ * A recorder follows these rules:
+ * - Take `calledAt` before you send anything, and `returnedAt` after you have read the response.
+ * - Use the outcome 'failed' only for calls that certainly had no effect. Timeouts, broken
+ *   connections and calls that are still open at the end are 'unknown'.
+ * - Give every put a unique value, which identifies its writer.
+ * - Record a resumed watch as a new one, with the start revision that it requested.
+ * - If there is a quota, record the operator's alarm calls too.
+ * - On real processes, open the watches that `write-log.ts` needs before the first write.
  */
 
 export interface History {

@@ -1,4 +1,22 @@
-/** Builds etcd's robustness suite, with our Go files added to the downloaded copy. */
+/**
+ * Builds etcd's robustness suite, with our Go files added to the downloaded copy.
+ *
+ * The suite gets five changes:
+ * - It reads the journal of `member-hooks.ts` instead of etcd's WAL.
+ * - It picks the fault that has run least often instead of a random one.
+ * - Its search first tries the unanswered writes in the order of the log.
+ * - Its peer proxy discards its errors.
+ * - Its report copies a running member's directory again if a file disappears during the copy.
+ *
+ * These faults do not run:
+ *
+ * - `beforeStartDBTxn`, `afterStartDBTxn` and `defragBeforeRename` have no counterpart in LevelDB.
+ * - `beforeApplyOneConfChange` needs a restart that replays a membership change. Here, the
+ *   traffic's first compaction takes a checkpoint after those entries.
+ * - The `compact…` failpoints and the loss of unsynced writes need the suite's LazyFS scenarios.
+ *   Chaos and the simulator test lost writes.
+ * - Downgrades and mixed versions need an older etcd release.
+ */
 
 import { createHash } from 'node:crypto'
 import { cpSync, readFileSync, writeFileSync } from 'node:fs'
