@@ -10,6 +10,9 @@
  *
  * That wait is counted in ticks, and a later pause does not restart it. So however often the leader
  * pauses, it expires a lease after running for an election timeout, plus one confirmation.
+ *
+ * Lateness is measured against the planned tick, on the real clock. The slow ticks of an idle
+ * member earn no allowance, and neither do `advance()` and `pause()` of an embedded server.
  */
 
 import type { Clock } from '../base/ports.ts'

@@ -10,6 +10,9 @@
  * The evidence may be wrong, late, or known to only one member. It changes when a member campaigns,
  * never the votes needed to win. It cannot depose a working leader either, because members that
  * still hear the leader ignore the pre-votes. So this is off when pre-vote is off.
+ *
+ * Rejected: skipping the pre-vote, or passing the evidence on in messages. Either would let one
+ * mistaken member end the term of a healthy leader.
  */
 
 import type { RaftState } from './raft-state.ts'

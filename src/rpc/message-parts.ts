@@ -1,6 +1,9 @@
 /**
  * A message made of several buffers, so that a large response need not be concatenated: allocating
  * megabytes costs as much as sending them. It is read once, from front to back.
+ *
+ * Rejected: sharing a response among clients that request the same page. While anything is being
+ * written, hardly any two such requests have the same revision.
  */
 
 import { assert } from '../base/assert.ts'

@@ -1,4 +1,9 @@
-/** Yielding: long work is cut into slices, and the event loop serves others in between. */
+/**
+ * Yielding: long work is cut into slices, and the event loop serves others in between.
+ *
+ * On two cores, Node's option `--v8-pool-size=0` shortens the longest wait during a large deletion
+ * by a fifth. A program cannot set that option for itself.
+ */
 
 import { nextTurn } from '../storage/next-turn.ts'
 import type { StateStore } from '../storage/ports.ts'

@@ -5,6 +5,12 @@
  *
  * Each connection may always have one upload. So a client that stalls in the middle of its uploads
  * slows other writers down, but cannot stop them.
+ *
+ * Pausing the socket instead of withholding credit would also stop the client's lease renewals.
+ *
+ * Streams start with a window of 1 MiB, which most requests fit into. So the first time that an
+ * upload must wait, its connection's initial window drops to 16 KiB. From then on, a longer request
+ * on that connection costs one more round trip.
  */
 
 import { FairQueue } from '../../base/fair-queue.ts'

@@ -3,6 +3,9 @@
  * writes them from its own settings, which may name members differently from the others'. They are
  * therefore not committed until a leader is elected, whose entries replace everyone else's
  * (src/raft/raft-log.ts).
+ *
+ * The names cannot be left out of those entries, because earlier releases write them. Nor can
+ * different names be refused reliably: when two members start at once, only one may see the other.
  */
 
 import { ConfChange_Type as ConfChangeType, encodeConfChange } from '../../codec/quoratepb.ts'

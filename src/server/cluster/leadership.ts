@@ -1,6 +1,9 @@
 /**
  * The one place where a leader gives up the leadership. An operator or a stop asks for it, or a
  * detector reports a reason. This class chooses the successor, transfers or resigns, and backs off.
+ *
+ * A stopping leader waits until its successor has committed. Shutting down takes more CPU time than
+ * the transfer, and would delay the new leader's first writes when members share a machine.
  */
 
 import { assert } from '../../base/assert.ts'

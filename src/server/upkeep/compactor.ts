@@ -6,6 +6,9 @@
  * The index compaction changes nothing on disk, and ends with a checkpoint. Records may be deleted
  * only after that: replay from an older checkpoint would need them to give keys the same
  * create_revision and version.
+ *
+ * `Defragment` verifies the replaced tables in `links/unchecked` before it frees them. It does not
+ * wait for an export that still links old tables, and logs a warning instead.
  */
 
 import type { Clock, Logger, Random } from '../../base/ports.ts'

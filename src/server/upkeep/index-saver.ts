@@ -2,6 +2,12 @@
  * Keeps an image of the key index on disk (index-image.ts), so that startup time depends on the
  * changes since then and not on the size of the store. The image is optional: without it, startup
  * reads every record.
+ *
+ * Keys keep changing while the index is saved, so a start replays the records after the revision at
+ * which saving began, and then repeats any unfinished index compaction. It ignores the file if the
+ * checkpoint records a later one as finished, because the tombstones that it would need may be
+ * gone. So an index compaction saves the index before it finishes. If it cannot, because the disk
+ * is full or a large deletion is being written, it finishes anyway, and the save follows later.
  */
 
 import type { Clock, Logger } from '../../base/ports.ts'

@@ -1,6 +1,10 @@
 /**
  * Keeps all tables of one version of an open database readable for an export, with hard links. They
  * hold at most the disk space of that version.
+ *
+ * An export first moves the newest records into a table. If the disk is too full for that, it
+ * writes nothing and reads through LevelDB's iterator. It then keeps its snapshot, as it does on a
+ * file system without hard links, and the compactor waits for it.
  */
 
 import { mkdir } from 'node:fs/promises'

@@ -1,6 +1,10 @@
 /**
  * LevelDB starts a new manifest only when it opens a database, and gets cannot wait for that. In the
  * meantime they go to a stand-in: a second database with links to the same tables.
+ *
+ * The manifests grow with each checkpoint and table. A checkpoint opens both databases again once
+ * they take 2 MiB, and twice as much as after the last time. `dbSize` counts neither them nor
+ * LevelDB's `LOG`, which a checkpoint empties at 1 MiB.
  */
 
 import { copyFile, mkdir, stat, writeFile } from 'node:fs/promises'

@@ -9,6 +9,10 @@
  * There are two databases because records are written in key order, so their tables never overlap
  * and need no merging. A table that also held a checkpoint copy would overlap all of them, and
  * LevelDB would rewrite them again and again.
+ *
+ * Rejected: smaller memtables and tables. Writes stall after a compaction, while LevelDB merges
+ * tables. A smaller memtable changes nothing. Tables of 2 MiB shorten the stalls by a third, but a
+ * store of 2 GiB would then have more of them than stay open.
  */
 
 import { join } from 'node:path'
