@@ -16,15 +16,7 @@
  *
  * Without forced collections, a member full of keys is killed. Without the faster growth, a 20 kB
  * put takes a fifth more CPU time.
- *
- * Rejected: collecting before the bound. In 512 MiB that saves no memory, and costs 6% of the CPU
- * time at a light load.
- *
- * Rejected: turning TurboFan off in a small budget. It saves neither memory nor CPU time.
- *
- * Rejected: tuning other V8 flags. The size of the young generation, the number of GC threads,
- * earlier compilation and the limits of inlining either make no measurable difference, or help one
- * workload and hurt another.
+ * Collecting before the bound would save no memory, and cost 6% of the CPU time at a light load.
  */
 
 import { getHeapStatistics, setFlagsFromString } from 'node:v8'

@@ -14,7 +14,7 @@ const FENCE_WARNING =
   'accept writes now: stop this one, or run "quorate promote" again'
 const SUPERSEDED_WARNING =
   'Warning: this cluster accepts writes again, although another version of its data owns its backup. ' +
-  'It has no backup until you claim that place, or give it another --backup-to'
+  'It has no backup until you claim that repository, or give it another --backup-to'
 
 export function listAlarms(invocation: Invocation): Promise<void> {
   return callAndPrint(invocation, alarm, {}, ({ alarms }) => alarms.map(alarmText))
