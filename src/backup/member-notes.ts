@@ -31,6 +31,8 @@ export interface MemberNote {
   readonly signature?: Signature
   readonly role?: ClusterRole
   readonly repositoryId?: string
+  /** `signature` with the last value of each flag that has been dropped. Releases up to 0.7.0 lack it. */
+  readonly fullSignature?: Signature
 }
 
 /** A note's JSON, in which the repository has its earlier name. */

@@ -18,7 +18,7 @@ const PEER_FLAGS = [
   'initial-cluster',
   'listen-peer-urls',
 ]
-const ANY_PEER_URL = 'http://127.0.0.1:0'
+export const ANY_PEER_URL = 'http://127.0.0.1:0'
 
 /** The scheme is https when `texts` give the server a certificate. */
 export function clientUrlOf(host: string, port: number, texts: Texts): string {

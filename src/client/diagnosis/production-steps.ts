@@ -56,7 +56,10 @@ function backup(facts: ClusterFacts): Progress {
   if (seen.some(({ hasOwnRepository }) => hasOwnRepository))
     return missing('the members do not share one folder or bucket')
   if (seen.some(({ needsSameUrls }) => needsSameUrls))
-    return missing('with the default cluster token, --restore-if-empty needs the same peer URLs')
+    return missing(
+      'with the default cluster token, --restore-if-empty needs the same peer URLs; ' +
+        'after you set a new --initial-cluster-token, run "quorate backup REPO --claim"',
+    )
   const summary = backupSummary(facts)
   if (summary === undefined) return unknown('a server does not report its backup')
   switch (summary.state) {

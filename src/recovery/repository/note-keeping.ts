@@ -2,20 +2,35 @@
 
 import type { BackupStore } from '../../backup/backup-store.ts'
 import { headOf, type Catalog } from '../../backup/chain/catalog.ts'
-import { removeNote, writeNote, type MemberNote } from '../../backup/member-notes.ts'
+import { latestNote, removeNote, writeNote, type MemberNote } from '../../backup/member-notes.ts'
 import type { RepositoryOwner } from '../../backup/ownership.ts'
 import { leaveRestoreNote } from '../../backup/restore-note.ts'
 import type { OwnFacts } from '../ports.ts'
 import type { Survey } from './repository-survey.ts'
+import { completedSignature, hasSigned, signatureIn } from './signature.ts'
 
 export function leaveNote(
   store: BackupStore,
   facts: OwnFacts,
   repositoryId: string,
+  former: MemberNote | undefined,
 ): Promise<void> {
   const { clusterId, memberId, name, members, appliedIndex, signature, role } = facts
   const note = { clusterId, memberId, name, members, appliedIndex, signature, role, repositoryId }
-  return writeNote(store, note)
+  const fullSignature = completedSignature(signature, signatureIn(former))
+  return writeNote(store, { ...note, fullSignature })
+}
+
+/** Returns the last note under this member's name, in its cluster or in one that it has replaced. */
+export function formerNote(
+  notes: readonly MemberNote[],
+  { clusterId, name, signature }: OwnFacts,
+  { formerOwners }: RepositoryOwner,
+): MemberNote | undefined {
+  const own = notes.filter(
+    (note) => note.name === name && (note.clusterId === clusterId || hasSigned([note], signature)),
+  )
+  return [clusterId, ...formerOwners].map((id) => latestNote(own, id)).find(Boolean)
 }
 
 /**

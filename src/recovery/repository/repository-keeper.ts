@@ -5,7 +5,7 @@
  *     follower   standing ─► the leader has reported its repository ─► note
  */
 
-import type { ClusterRole } from '../../backup/member-notes.ts'
+import type { ClusterRole, MemberNote } from '../../backup/member-notes.ts'
 import type { RepositoryOwner } from '../../backup/ownership.ts'
 import { assert } from '../../base/assert.ts'
 import { reasonOf } from '../../base/reason.ts'
@@ -13,7 +13,7 @@ import { SerialQueue } from '../../base/serial-queue.ts'
 import { versionOf, type OtherMember, type OwnFacts } from '../ports.ts'
 import { encodeOffer, offerOf } from '../restore/offer.ts'
 import { targetOf } from '../restore/restore-texts.ts'
-import { leaveNote, pruneNotes } from './note-keeping.ts'
+import { formerNote, leaveNote, pruneNotes } from './note-keeping.ts'
 import { rememberedRepositoryId } from './old-memory.ts'
 import {
   knownRepository,
@@ -74,6 +74,7 @@ export class RepositoryKeeper {
   #renewed = { subject: '', isWriter: false, atMs: 0 }
   readonly #noteWrites = new SerialQueue()
   #notedRole: ClusterRole | undefined
+  #formerNote: MemberNote | undefined
   /** The repository is free, and the leader takes it first. */
   #awaitsLeader = false
 
@@ -198,6 +199,7 @@ export class RepositoryKeeper {
         ? await this.ownership.join(survey.owner, facts)
         : await this.ownership.acquire(survey, facts, rivals, beganMs)
     if (owner === undefined) return PENDING
+    this.#formerNote = formerNote(survey.notes, facts, owner) ?? this.#formerNote
     if (isDue) {
       await this.#leaveNote(owner.id)
       this.#renewed = { subject: subjectOf(facts, owner), isWriter: facts.isWriter, atMs: beganMs }
@@ -213,7 +215,7 @@ export class RepositoryKeeper {
     const { store, member } = this.#parts
     return this.#noteWrites.run(async () => {
       const facts = await member.facts()
-      await leaveNote(store, facts, repositoryId)
+      await leaveNote(store, facts, repositoryId, this.#formerNote)
       this.#notedRole = facts.role
     })
   }

@@ -9,7 +9,7 @@ import type { MemberNote } from '../../backup/member-notes.ts'
 import { CLAIM_TAG, NO_TAG, type RepositoryOwner } from '../../backup/ownership.ts'
 import { hasTag, type KnownRepository } from '../../server/apply/known-repositories.ts'
 import type { OtherMember, OwnFacts } from '../ports.ts'
-import { hasSigned } from './signature.ts'
+import { completedSignature, hasSigned, signatureIn } from './signature.ts'
 
 export interface Evidence {
   /** Read before the repository, which must then have all that these record. */
@@ -146,9 +146,8 @@ function standingByOwner(
 function hasOtherToken({ facts, peers, notes }: Evidence, { id, owner }: RepositoryOwner): boolean {
   if (owner !== facts.clusterId || peers.some(({ backup }) => backup?.placeId === id)) return false
   const signed = notes.filter((note) => note.clusterId === owner && note.repositoryId === id)
-  const { signature } =
-    signed.find(({ memberId }) => memberId === facts.memberId) ?? signed[0] ?? {}
-  return signature !== undefined && signature.token !== facts.signature.token
+  const noted = signatureIn(signed.find(({ memberId }) => memberId === facts.memberId) ?? signed[0])
+  return noted !== undefined && completedSignature(facts.signature, noted).token !== noted.token
 }
 
 /** Whether the repository lacks the cluster's number, or a file that ends at its position or later. */

@@ -4,8 +4,10 @@ import type { MemberNote, Signature } from '../../backup/member-notes.ts'
 import { haveCommonUrl } from '../../base/address.ts'
 import type { Config } from '../../config/config.ts'
 import { FLAGS } from '../../config/flags.ts'
+import { ANY_PEER_URL } from '../../config/short-address.ts'
 
 export const DEFAULT_TOKEN = FLAGS['initial-cluster-token'].default
+const DEFAULT_URLS = [FLAGS['initial-advertise-peer-urls'].default, ANY_PEER_URL]
 
 /** Takes the settings as given, because a port 0 is bound to another port at each start. */
 export function signatureOf(
@@ -21,8 +23,21 @@ export function signatureOf(
  */
 export function hasSigned(notes: readonly MemberNote[], own: Signature): boolean {
   const isNamed = own.token !== DEFAULT_TOKEN
-  return notes.some(({ signature }) => {
-    if (signature?.token !== own.token) return false
-    return isNamed || haveCommonUrl(signature.peerUrls, own.peerUrls)
+  return notes.some(({ signature, fullSignature }) => {
+    const signatures = [signature, fullSignature].filter((one) => one !== undefined)
+    if (!signatures.some(({ token }) => token === own.token)) return false
+    return isNamed || signatures.some(({ peerUrls }) => haveCommonUrl(peerUrls, own.peerUrls))
   })
+}
+
+export function signatureIn(note: MemberNote | undefined): Signature | undefined {
+  return note?.fullSignature ?? note?.signature
+}
+
+/** Operators drop the --initial-* flags once a cluster exists, so an absent flag keeps its noted value. */
+export function completedSignature(own: Signature, noted = own): Signature {
+  return {
+    token: own.token === DEFAULT_TOKEN ? noted.token : own.token,
+    peerUrls: haveCommonUrl(own.peerUrls, DEFAULT_URLS) ? noted.peerUrls : own.peerUrls,
+  }
 }

@@ -10,6 +10,7 @@ import { latestNote } from '../../backup/member-notes.ts'
 import type { ChosenState } from '../../backup/restore-note.ts'
 import type { NewestState, SavedState, Survey } from '../repository/repository-survey.ts'
 import { commandText, flagsFor, type RepositoryName } from '../repository/repository-texts.ts'
+import { signatureIn } from '../repository/signature.ts'
 import type { Doubt } from './restore-choice.ts'
 
 /** The remedies differ between a cluster that is gone and one that still runs. */
@@ -89,7 +90,7 @@ export function foreignText(
   remedies: RestoreRemedies,
 ): string {
   const { clusterId } = state.plan
-  const token = latestNote(notes, clusterId)?.signature?.token
+  const token = signatureIn(latestNote(notes, clusterId))?.token
   const former = token === undefined ? '' : ` (its token was ${shellWord(token)})`
   return (
     `${location} belongs to cluster ${clusterId}, which had another --initial-cluster-token or other ` +
