@@ -8,6 +8,10 @@
  * The last two are bids. A bid owns nothing, because the former owner may still run. It lapses when
  * the backup grows beyond END, the time at which it ended then.
  *
+ * A cluster saves nothing while it watches, so it shows with beacons that it is running:
+ *
+ *     .quorate-owner-CLUSTER-TAG.watching
+ *
  * Invariant: of two writers that take a number at once, at most one goes on. Each creates its file,
  * then lists, and withdraws if it finds another new one. This needs no conditional write.
  */
@@ -48,7 +52,7 @@ export interface Ownership {
   /** Only a bid that is later than the owner. */
   readonly bid: Bid | undefined
   readonly nextNumber: number
-  /** The names of all owner files and bids. */
+  /** The names of all owner files, bids and beacons. */
   readonly names: readonly string[]
 }
 
@@ -58,6 +62,7 @@ export const OWNER_PREFIX = '.quorate-owner-'
 const START = String.raw`^\.quorate-owner-(\d{9,15})-([0-9a-f]{16})`
 const OWNER_NAME = new RegExp(String.raw`${START}-([0-9a-f]{16})-(\w+)$`)
 const BID_NAME = new RegExp(String.raw`${START}-(\d{1,15})\.(restored|waiting)$`)
+const BEACON_NAME = /^\.quorate-owner-([0-9a-f]{16})-\w+\.watching$/
 const EMPTY = Buffer.alloc(0)
 
 /** Returns an id for a repository, or a tag. */
@@ -192,6 +197,25 @@ export async function placeBid(
     store,
     names.filter((name) => BID_NAME.test(name)),
   )
+}
+
+/** Replaces the cluster's beacons among `names`. The next owner removes the last one. */
+export async function leaveBeacon(
+  store: SmallFiles,
+  { names }: Ownership,
+  clusterId: string,
+  tag: string,
+): Promise<void> {
+  await store.write(`${OWNER_PREFIX}${clusterId}-${tag}.watching`, EMPTY)
+  await removeAll(
+    store,
+    names.filter((name) => watcherOf(name) === clusterId),
+  )
+}
+
+/** Returns the cluster of a beacon, and undefined for any other name. */
+export function watcherOf(name: string): string | undefined {
+  return BEACON_NAME.exec(name)?.[1]
 }
 
 /** Returns the bid unless it has lapsed. */

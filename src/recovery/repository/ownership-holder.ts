@@ -9,6 +9,7 @@ import type { BackupStore } from '../../backup/backup-store.ts'
 import type { Position } from '../../backup/chain/position.ts'
 import {
   CLAIM_TAG,
+  leaveBeacon,
   nextOwner,
   ownershipOf,
   placeBid,
@@ -42,10 +43,13 @@ export class Unsettled extends Error {
   override readonly name = 'Unsettled'
 }
 
+const BEACON_MS = 4000
+
 export class OwnershipHolder {
   readonly #parts: HolderParts
   #owner: RepositoryOwner | undefined
   #watch: WriterWatch | undefined
+  #nextBeaconMs = -Infinity
   #claimedId: string | undefined
 
   constructor(parts: HolderParts) {
@@ -119,20 +123,25 @@ export class OwnershipHolder {
   /** Resolves with true once none of the rivals has written for long enough. */
   async #outlast(
     rivals: readonly string[],
-    { catalog, owner }: Survey,
+    survey: Survey,
     { clusterId }: OwnFacts,
     beganMs: number,
   ): Promise<boolean> {
-    const { store, clock, member } = this.#parts
+    const { store, clock, member, newToken = randomToken } = this.#parts
+    const { catalog, owner } = survey
     if (rivals.length === 0) return true
     if (this.#watch?.clusterIds.join() !== rivals.join()) this.#watch = undefined
     const isFirst = this.#watch === undefined
-    const watch = (this.#watch ??= new WriterWatch(store, rivals, beganMs))
+    const watch = (this.#watch ??= new WriterWatch(store, rivals, beganMs, clusterId))
     const result = watch.onListing(catalog.names, beganMs, clock.nowMs())
     if (result === 'live') {
       await this.#record({ placeId: owner?.id ?? NO_REPOSITORY_ID, isContested: true })
       // The next check finds the standing that follows from this.
       throw new Unsettled()
+    }
+    if (result === 'watching' && beganMs >= this.#nextBeaconMs) {
+      await leaveBeacon(store, survey, clusterId, newToken())
+      this.#nextBeaconMs = beganMs + BEACON_MS
     }
     if (result === 'watching' && isFirst) {
       if (!rivals.includes(clusterId))

@@ -133,7 +133,9 @@ function standingByOwner(
   const { number = 0, savedTimeMs = 0, isContested = false } = known ?? {}
   const isOwner = owner.owner === facts.clusterId
   // Files that the cluster has no record of may be those of the original, if this is a copy.
-  const unrecordedMs = (headOf(catalog, facts.clusterId)?.last.end.timeMs ?? 0) - savedTimeMs
+  const head = headOf(catalog, facts.clusterId)
+  const recordedMs = savedTimeMs || (head?.timelines[0]?.ranges[0]?.from.timeMs ?? 0)
+  const unrecordedMs = (head?.last.end.timeMs ?? 0) - recordedMs
   const isLastWriter = isHolder || unrecordedMs <= (isContested ? 0 : UNRECORDED_MS)
   if (isOwner && number > 0 && isLastWriter) return { kind: 'own' }
   if (isContested) return { kind: 'contested', sign: 'writer' }

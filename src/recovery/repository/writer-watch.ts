@@ -6,7 +6,7 @@
 
 import type { BackupStore } from '../../backup/backup-store.ts'
 import { parseChainName } from '../../backup/chain/chain-names.ts'
-import { parseOwnerFile } from '../../backup/ownership.ts'
+import { parseOwnerFile, watcherOf } from '../../backup/ownership.ts'
 
 export type WatchResult = 'watching' | 'live' | 'quiet'
 
@@ -18,16 +18,19 @@ const IDLE_FILE_MS = 10_000
 const SLACK_MS = 3000
 
 export class WriterWatch {
-  /** Only the files of these clusters count. */
+  /** The clusters that may still write there. */
   readonly clusterIds: readonly string[]
   /** The longest pause between two files of a running backup. */
   readonly #quietMs: number
   readonly #startMs: number
+  readonly #ownId: string | undefined
   readonly #known = new Set<string>()
   #changedMs: number
   #hasLooked = false
 
-  constructor(store: BackupStore, clusterIds: readonly string[], nowMs: number) {
+  /** `ownId` is the cluster that watches. A member without data has none. */
+  constructor(store: BackupStore, clusterIds: readonly string[], nowMs: number, ownId?: string) {
+    this.#ownId = ownId
     this.#quietMs = IDLE_FILE_MS + 2 * store.writeIntervalMs + SLACK_MS
     this.clusterIds = clusterIds
     this.#startMs = nowMs
@@ -43,15 +46,27 @@ export class WriterWatch {
    * appearing, because a former leader may still add its last few.
    */
   onListing(names: Iterable<string>, beganMs: number, endedMs: number): WatchResult {
-    const watched = [...names].filter((name) => this.clusterIds.includes(writerOf(name)))
+    const watched = [...names].filter((name) => this.#isSignOfLife(name))
     const added = watched.filter((name) => !this.#known.has(name))
     for (const name of added) this.#known.add(name)
     const isFirst = !this.#hasLooked
     this.#hasLooked = true
-    if (isFirst && !watched.some((name) => parseChainName(name))) return 'quiet'
+    if (isFirst && watched.every((name) => this.#isOwnNumber(name))) return 'quiet'
     if (added.length === 0) return beganMs - this.#changedMs >= this.#quietMs ? 'quiet' : 'watching'
     this.#changedMs = endedMs
     return !isFirst && beganMs - this.#startMs >= this.#quietMs ? 'live' : 'watching'
+  }
+
+  /** A member without data yields to any cluster that watches, and a running cluster to its rivals. */
+  #isSignOfLife(name: string): boolean {
+    const watcher = watcherOf(name)
+    if (watcher === undefined) return this.clusterIds.includes(writerOf(name))
+    if (this.#ownId === undefined) return true
+    return watcher !== this.#ownId && this.clusterIds.includes(watcher)
+  }
+
+  #isOwnNumber(name: string): boolean {
+    return this.#ownId !== undefined && parseOwnerFile(name)?.owner === this.#ownId
   }
 }
 

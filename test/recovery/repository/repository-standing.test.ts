@@ -220,6 +220,7 @@ test("a restore by hand with a former owner's id inherits the repository, but th
 test('a new leader watches first if the backup goes on well beyond its recorded position', async () => {
   const found = (more: Partial<KnownRepository>, isHolder = false) =>
     standing({ repositories: [known(more)], owner: owner(), hasBackup: true, isHolder })
+  expect(await found({ savedTimeMs: 0 })).toBe('own')
   expect(await found({ savedTimeMs: NINE - 10_000 })).toBe('own')
   expect(await found({ savedTimeMs: NINE - 30_000 })).toBe('free after a watch')
   expect(await found({ savedTimeMs: NINE - 30_000 }, true)).toBe('own')

@@ -13,6 +13,7 @@
 
 import { parseChainName } from '../../../../src/backup/chain/chain-names.ts'
 import { decodeLog } from '../../../../src/backup/chain/log-format.ts'
+import { watcherOf } from '../../../../src/backup/ownership.ts'
 import { usersIn } from '../../../../src/server/etcd-files/snapshot-users.ts'
 import { digestOf, Generation, Line, usersRankOf, type SavedPoint } from './generation.ts'
 import type { Machine } from './machine.ts'
@@ -114,7 +115,7 @@ export class RecoveryLaws implements SiteEvents {
     const { generation } = machine.volume
     const file = parseChainName(name)
     if (generation && file && bytes) this.owners.onSaved(generation, repository, name)
-    if (this.#rehearsals.has(site)) return undefined
+    if (this.#rehearsals.has(site) || watcherOf(name) !== undefined) return undefined
     const owner = this.#owners.get(repository) ?? site
     this.#owners.set(repository, owner)
     if (owner !== site)

@@ -41,7 +41,7 @@ export const RECOVERY_MUTANTS: readonly (Mutant & { readonly seed: number })[] =
     seed: 67,
     bug: 'an empty twin restores, and takes the repository of the running original',
     file: 'recovery/repository/writer-watch.ts',
-    was: "if (isFirst && !watched.some((name) => parseChainName(name))) return 'quiet'",
+    was: "if (isFirst && watched.every((name) => this.#isOwnNumber(name))) return 'quiet'",
     is: "return 'quiet'",
   },
   {
