@@ -11,10 +11,12 @@ export interface MemberCalls extends MemberPolls, TailCalls {
   facts(): OwnFacts
   /** Like `facts`, after a linearizable read. Undefined without a quorum. */
   confirmedFacts(): Promise<OwnFacts | undefined>
+  /** Returns the time of a revision, if the member knows it. */
+  timeOf(revision: number): number | undefined
   /** Records the member's repository in the cluster. This and the next two resolve with whether they could. */
   useRepository(use: Partial<PlaceUse>): Promise<boolean>
-  /** Records the loss of that repository, and fences a cluster that has not begun to serve. */
-  onReplaced(repositoryId: string): Promise<boolean>
+  /** Records the loss of that repository, and fences a cluster that lacks writes and has not begun to serve. */
+  onReplaced(repositoryId: string, lacksWrites: boolean): Promise<boolean>
   liftFence(): Promise<boolean>
   /** Asks the other members that have started. */
   peers(): Promise<OtherMember[]>

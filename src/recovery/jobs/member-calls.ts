@@ -45,8 +45,9 @@ export function memberCalls(parts: MemberCallParts): MemberCalls {
     facts: () => factsOf(parts),
     confirmedFacts: async () =>
       (await server.view.readIndex.wait()) === 'ready' ? factsOf(parts) : undefined,
+    timeOf: (revision) => server.view.applier.stamps.timeOf(revision),
     useRepository: (use) => useRepository(parts, use),
-    onReplaced: (repositoryId) => onReplaced(parts, repositoryId),
+    onReplaced: (repositoryId, lacksWrites) => onReplaced(parts, repositoryId, lacksWrites),
     liftFence: () => setFence(parts, false),
     peers: () => peersOf(server),
     log: (level, text) => logger[level](text),
@@ -104,12 +105,16 @@ function useRepository(
 }
 
 /** The leader decides once for each loss. A follower that starts waits for that decision. */
-async function onReplaced(parts: MemberCallParts, placeId: string): Promise<boolean> {
+async function onReplaced(
+  parts: MemberCallParts,
+  placeId: string,
+  lacksWrites: boolean,
+): Promise<boolean> {
   const { server, isWriter, isStarting } = parts
   if (server.view.applier.repositories.isContested) return true
   if (!isWriter()) return !isStarting()
   const isPeerServing = (await peersOf(server)).some(({ backup }) => backup?.isStarting === false)
-  if (isStarting() && !isPeerServing && !(await setFence(parts, true))) return false
+  if (lacksWrites && isStarting() && !isPeerServing && !(await setFence(parts, true))) return false
   return useRepository(parts, { placeId, isContested: true })
 }
 

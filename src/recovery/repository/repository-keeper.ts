@@ -13,6 +13,7 @@ import { SerialQueue } from '../../base/serial-queue.ts'
 import { versionOf, type OtherMember, type OwnFacts } from '../ports.ts'
 import { encodeOffer, offerOf } from '../restore/offer.ts'
 import { targetOf } from '../restore/restore-texts.ts'
+import { changesOfCopy } from './copy-changes.ts'
 import { formerNote, leaveNote, pruneNotes } from './note-keeping.ts'
 import { rememberedRepositoryId } from './old-memory.ts'
 import {
@@ -181,9 +182,11 @@ export class RepositoryKeeper {
     const expectedId = await this.#expectedId(facts)
     const isRenewed = this.#renewed.subject === subjectOf(facts, survey.owner)
     const own = { reached: before.repositories, isHolder: isRenewed && facts.isWriter }
-    const standing = standingIn({ ...survey, ...own, facts, expectedId, peers })
+    const changes = await changesOfCopy(this.#parts, survey, facts)
+    const isCopyIdle = changes === 'none'
+    const standing = standingIn({ ...survey, ...own, facts, expectedId, peers, isCopyIdle })
     if (standing.kind !== 'own' && standing.kind !== 'free')
-      return this.#refuse(standing, facts, survey, expectedId)
+      return this.#refuse(standing, facts, survey, changes !== 'expiries', expectedId)
     const isOwned = survey.owner?.owner === facts.clusterId
     assert(isOwned || standing.kind === 'free', 'an own repository names this cluster as its owner')
 
@@ -230,12 +233,13 @@ export class RepositoryKeeper {
     refusal: RepositoryRefusal,
     facts: OwnFacts,
     { newest, owner }: Survey,
+    lacksWrites: boolean,
     usedId = owner?.id ?? '',
   ): Promise<RepositoryState> {
     const { repository, member } = this.#parts
     const isContested = refusal.kind === 'contested'
     const isReplaced = isContested && refusal.sign === 'successor'
-    if (isReplaced && !(await member.onReplaced(usedId))) throw new Unsettled()
+    if (isReplaced && !(await member.onReplaced(usedId, lacksWrites))) throw new Unsettled()
     const state = newest.kind === 'saved' ? targetOf(newest) : undefined
     const reason = repositoryRefusalText(refusal, repository, facts, state)
     return { kind: 'failing', reason, isContested }

@@ -23,6 +23,8 @@ export interface Evidence {
   readonly expectedId: string | undefined
   /** This member has taken the owner's number in its present turn as the leader. */
   readonly isHolder: boolean
+  /** A copy of the volumes has taken a number, and has saved nothing that this cluster lacks. */
+  readonly isCopyIdle: boolean
   readonly peers: readonly OtherMember[]
   readonly owner: RepositoryOwner | undefined
   readonly notes: readonly MemberNote[]
@@ -65,6 +67,7 @@ export function standingIn(evidence: Evidence): Standing {
   // An unknown id may be that of a claim. A known one is that of a repository which the cluster has left.
   if (isOther && known?.id === owner.id) return { kind: 'behind', sign: 'other' }
   if (hasOtherToken(evidence, owner)) return { kind: 'contested', sign: 'token' }
+  if (evidence.isCopyIdle) return { kind: 'free', rivals: [owner.owner] }
   const sign = lossOf(evidence, owner, known)
   if (sign !== undefined) return { kind: 'contested', sign }
   if (isOther) return { kind: 'behind', sign: 'other' }

@@ -1,7 +1,7 @@
 /** A leader's checks of its repository, with the calls of a member whose proposals apply at once. */
 
 import { expect, test } from 'vitest'
-import { readNotes } from '../../../src/backup/member-notes.ts'
+import { readNotes, writeNote } from '../../../src/backup/member-notes.ts'
 import { nextOwner, readOwnership, takeRepository } from '../../../src/backup/ownership.ts'
 import { AlarmRequest_AlarmAction as AlarmAction } from '../../../src/codec/etcdserverpb.ts'
 import { memberCalls, type MemberCallParts } from '../../../src/recovery/jobs/member-calls.ts'
@@ -11,6 +11,7 @@ import {
 } from '../../../src/recovery/repository/repository-keeper.ts'
 import { KnownRepositories } from '../../../src/server/apply/known-repositories.ts'
 import type { MemberServer } from '../../../src/server/server.ts'
+import { ChainFiles, NINE } from '../../backup/chain-files.ts'
 import { MemoryStore, WriteOnceStore } from '../../backup/memory-store.ts'
 import { recordingLogger } from '../../server/support/doubles.ts'
 
@@ -31,7 +32,8 @@ function newCluster(store = new MemoryStore()) {
   }
   const view = {
     applier: {
-      ...{ repositories, standby, store: { currentRevision: 1 } },
+      ...{ repositories, standby, store: { currentRevision: 2 }, appliedIndex: 1 },
+      ...{ auth: { revision: 1, enabled: false }, stamps: { timeOf: () => NINE } },
       membership: { members: MEMBERS, get: () => MEMBERS[0] },
       alarms: { list: () => state.alarms },
     },
@@ -56,7 +58,11 @@ function newCluster(store = new MemoryStore()) {
   }
 }
 
-async function takeByCopy(store: MemoryStore): Promise<void> {
+/** The copy saves revision 2, which the cluster itself has written at nine. */
+async function takeByCopy(store: MemoryStore, writtenMs = NINE + 1): Promise<void> {
+  const files = new ChainFiles(store)
+  await files.snapshot()
+  await files.latePut(1000, 'key', writtenMs)
   const seen = await readOwnership(store)
   await takeRepository(store, seen, nextOwner(seen, IDENTITY.clusterId, 'copy', ''))
 }
@@ -79,6 +85,26 @@ test.for([
     expect(state.alarms).toEqual([])
   },
 )
+
+test('a cluster takes its repository back from a copy that has saved only shared revisions', async () => {
+  const { store, state, start } = newCluster()
+  await start().check()
+  await takeByCopy(store, NINE)
+  const keeper = start()
+  expect((await keeper.check()).state).toEqual({ kind: 'pending' })
+  state.nowMs += 60_000
+  expect((await keeper.check()).state).toMatchObject({ kind: 'ready' })
+  expect(state.alarms).toEqual([])
+})
+
+test('a cluster is fenced by a survivor that has dropped the other members', async () => {
+  const { store, state, start } = newCluster()
+  await start().check()
+  await takeByCopy(store, NINE)
+  await writeNote(store, { ...IDENTITY, name: 'peer', members: ['peer'], appliedIndex: 2 })
+  await start().check()
+  expect(state.alarms).toHaveLength(1)
+})
 
 test('a leader renews its number twice a day', async () => {
   const { store, state, start } = newCluster()

@@ -70,6 +70,7 @@ async function standing(found: Case): Promise<string> {
     reached: repositories,
     expectedId: repositories.find(({ members }) => members.includes('a'))?.id,
     isHolder: false,
+    isCopyIdle: false,
     peers: [],
     owner: undefined,
     notes: [],
