@@ -157,6 +157,11 @@ export class MemberServer {
     this.#parts.services.standby.promoter = promoter
   }
 
+  /** Makes the response to a promotion or a fence wait until the backup has the cluster's new role. */
+  noteRoleWith(note: () => Promise<void>): void {
+    this.#parts.services.noteRole = note
+  }
+
   /** Adds the state of this member's backup to its reports. */
   reportBackupWith(report: () => BackupReport): void {
     this.#parts.reports.backupOf = report

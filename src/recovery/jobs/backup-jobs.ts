@@ -55,6 +55,8 @@ const STATUS_MS = 500
 const SILENT_MS = 15_000
 /** Leaves the supervisor time to end the job. */
 const KILL_AFTER_MS = JOB_STOP_MS - 200
+/** A repository that hangs holds up each half of a promotion for this long. */
+const ROLE_NOTE_MS = 2000
 const CHECKING = { kind: 'checking' } as const
 
 export function backupJobs(parts: MemberJobParts): SupervisedJob[] {
@@ -107,7 +109,15 @@ class BackupJobs {
     this.#member = memberCalls({ ...parts, ...phase, location, tails: this.#tails })
     server.view.onCommit((commit) => this.#tails.onCommit(commit))
     server.reportBackupWith(() => this.#report())
+    server.noteRoleWith(() => this.#noteRole())
     this.#registerMetrics()
+  }
+
+  async #noteRole(): Promise<void> {
+    let timer: NodeJS.Timeout | undefined
+    const timeUp = new Promise((resolve) => (timer = setTimeout(resolve, ROLE_NOTE_MS)))
+    await Promise.race([this.#running?.calls.noteRole().catch(() => undefined), timeUp])
+    clearTimeout(timer)
   }
 
   #isWriter(): boolean {

@@ -108,7 +108,7 @@ export class LeaderBackup {
       if (hasMoved()) return 'moved'
       const timeUp = clock.sleep(this.#deadlineMs - clock.nowMs(), end.signal)
       // A cluster that has just been fenced has a new role to note, but may have no file to save.
-      const noted = this.#keeper.admit(repositoryId, undefined).catch(() => undefined)
+      const noted = this.#keeper.noteRole()
       await Promise.race([Promise.all([backup.finish(), noted]), timeUp])
       return 'stopped'
     }

@@ -18,6 +18,10 @@ export class MemberBackup {
     return this.#keeper.check()
   }
 
+  noteRole(): Promise<void> {
+    return this.#keeper.noteRole()
+  }
+
   /** Keeps the backup until `stopLeading`. Resolves with a phrase if it lacks something then. */
   lead(): Promise<string | undefined> {
     assert(this.#leader === undefined, 'a member keeps one backup at a time')

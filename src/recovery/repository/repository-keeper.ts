@@ -124,6 +124,13 @@ export class RepositoryKeeper {
     throw new Error(this.problem ?? `the owner of ${repository.location} has changed`)
   }
 
+  /** Notes a new role at once. After a failure, the next check or file tries again. */
+  async noteRole(): Promise<void> {
+    const held = this.ownership.owner
+    if (held === undefined || (await this.isRoleNoted())) return
+    await this.admit(held.id, undefined).catch(() => undefined)
+  }
+
   async isRoleNoted(): Promise<boolean> {
     return (await this.#parts.member.facts()).role === this.#notedRole
   }

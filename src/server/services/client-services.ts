@@ -90,6 +90,8 @@ export class ClientServices {
   readonly access: KeyAccess
   readonly standby: StandbyService
   readonly settings: SettingsService
+  /** Undefined without --backup-to. */
+  noteRole: (() => Promise<void>) | undefined
   readonly #schemaGuard: SchemaGuard
   readonly #kv: KvService
   readonly #lease: LeaseService
@@ -117,8 +119,9 @@ export class ClientServices {
     this.#lease = newLease(parts, options, access)
     this.#recipes = newRecipes(parts, this.#kv, this.#lease, access)
     this.cluster = newCluster(parts, options, requestTimeoutMs)
-    this.#maintenance = newMaintenance(parts, options)
-    this.standby = new StandbyService(parts)
+    const noteRole = async (): Promise<void> => this.noteRole?.()
+    this.#maintenance = newMaintenance(parts, options, noteRole)
+    this.standby = new StandbyService({ ...parts, noteRole })
     this.#history = new HistoryService({ ...parts, access })
   }
 
@@ -260,13 +263,18 @@ function newCluster(
   return new ClusterService(ports, { maxLearners, timeoutMs })
 }
 
-function newMaintenance(parts: ServiceParts, options: MemberOptions): MaintenanceService {
+function newMaintenance(
+  parts: ServiceParts,
+  options: MemberOptions,
+  noteRole: () => Promise<void>,
+): MaintenanceService {
   const { leadership, metrics } = parts
   const { quotaBackendBytes, logger, clock } = options
   return new MaintenanceService({
     ...parts,
     logger,
     quotaBackendBytes,
+    noteRole,
     measureHash: measureSeconds(clock, metrics.hash),
     measureHashRevision: measureSeconds(clock, metrics.hashRevision),
     measureSnapshot: measureSeconds(clock, metrics.disk.snapshot),

@@ -63,6 +63,8 @@ export interface MaintenanceParts {
   readonly quotaBackendBytes: number
   readonly reads: SlicedReads
   readonly standbyHealth: Pick<StandbyHealth, 'figures'>
+  /** Resolves once the backup has the cluster's role, or has failed to get it in time. */
+  readonly noteRole: () => Promise<void>
   readonly measureHash: Measure
   readonly measureHashRevision: Measure
   readonly measureSnapshot: Measure
@@ -136,6 +138,7 @@ export class MaintenanceService {
       caller,
     )
     if (!outcome.ok) throw etcdError(outcome.error)
+    if (request.alarm === AlarmType.CORRUPT) await this.#parts.noteRole()
     return { header: headers.at(outcome.revision), ...outcome.response }
   }
 

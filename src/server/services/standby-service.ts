@@ -37,6 +37,8 @@ export interface StandbyServiceParts {
   readonly readIndex: Pick<ReadIndex, 'wait'>
   readonly spaceGuard: SpaceGuard
   readonly time: Pick<ClusterTime, 'nowMs'>
+  /** Resolves once the backup has the cluster's role, or has failed to get it in time. */
+  readonly noteRole: () => Promise<void>
 }
 
 /** Runs a step of `quorate promote`. It rejects with a sentence for the operator. */
@@ -134,6 +136,7 @@ export class StandbyService {
       caller,
     )
     if (!outcome.ok) throw etcdError(outcome.error)
+    if (request.case === 'promote') await this.#parts.noteRole()
     return outcome.response
   }
 

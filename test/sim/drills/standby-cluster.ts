@@ -56,6 +56,7 @@ export class DrillCluster {
     this.service = new StandbyService({
       applier: this.applier,
       time: this.time,
+      noteRole: async () => undefined,
       readIndex: { wait: async () => 'ready' },
       proposer: { propose: async (request: never) => this.apply(request) },
       spaceGuard: {
