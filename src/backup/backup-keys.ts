@@ -10,7 +10,8 @@ import type { AddHistory, EtcdState } from '../server/etcd-files/etcd-state.ts'
 import { nextTurn } from '../server/turn.ts'
 import { kindOfBackup, MISSING, withSnapshotAt } from './backup-location.ts'
 import type { StoreOptions } from './backup-store.ts'
-import { choosePoint } from './chain/point-choice.ts'
+import { clockStepAround } from './chain/clock-steps.ts'
+import { choosePoint, type ChosenPoint } from './chain/point-choice.ts'
 import { readSnapshot, type PointSink } from './chain/point-reader.ts'
 import type { BackupTarget } from './chain/restore-plan.ts'
 import type { StampRun } from './ports.ts'
@@ -26,6 +27,8 @@ export interface BackupKeys {
 }
 
 export interface ChangesOptions extends BackupKeysOptions {
+  /** Leaves out the changes that are certainly older. */
+  readonly sinceMs?: number | undefined
   readonly limit?: number | undefined
   /** 0 means whole values. */
   readonly maxValueBytes: number
@@ -96,11 +99,29 @@ export async function readBackupChanges(
     // Only the last revision may go on in the next batch.
     for (const revision of stamps.keys()) if (stamps.size > 1) stamps.delete(revision)
   }
-  const state = await readState(location, options, { ...options, add, onRevision }, true)
+  const { point, ...state } = await readState(
+    location,
+    options,
+    { ...options, add, onRevision },
+    true,
+  )
+  const sinceMs = certainSinceMs(point, options)
   const dated = changes
     .slice(-limit)
     .map((one) => ({ ...one, timeMs: one.timeMs || (snapshotMs ?? 0) }))
+    .filter(({ timeMs }) => timeMs === 0 || timeMs >= sinceMs)
   return { changes: dated.toReversed(), compactRevision: state.compactedRevision }
+}
+
+/** Returns 0 if the times of the changes do not show which are older. */
+function certainSinceMs(point: ChosenPoint | undefined, { sinceMs, warn }: ChangesOptions): number {
+  if (sinceMs === undefined) return 0
+  const lineage = point?.catalog.lineages.find(({ timelines }) =>
+    timelines.includes(point.timeline),
+  )
+  if (clockStepAround(lineage?.timelines ?? [], sinceMs, Date.now()) === undefined) return sinceMs
+  warn?.('a clock was set back, so some times are wrong; the list includes older changes')
+  return 0
 }
 
 /** A revision without a stamp is only known to have been written by `boundMs`. */
@@ -131,13 +152,13 @@ async function readState(
   options: BackupKeysOptions,
   sink: PointSink,
   isFromStart = false,
-): Promise<EtcdState> {
+): Promise<EtcdState & { readonly point?: ChosenPoint }> {
   try {
     const kind = await kindOfBackup(location)
     if (kind === 'missing') throw new Error(MISSING)
     if (kind === 'file') return await readFile(location, options, sink)
     const point = await choosePoint(await openBackupStore(location, options), options)
-    return await point.read(sink, isFromStart)
+    return { ...(await point.read(sink, isFromStart)), point }
   } catch (error) {
     throw new Error(`cannot read ${location}: ${reasonOf(error)}`, { cause: error })
   }

@@ -143,3 +143,52 @@ describe('a refusal', () => {
     expect(await plan({ revision: 2 })).toMatchObject({ kind: 'plan' })
   })
 })
+
+describe('after a clock was set back', () => {
+  /** Each list is a timeline, and each number the start of a minute of contact with one revision. */
+  async function planAt(minute: number, timelines: readonly (readonly number[])[]) {
+    const store = new MemoryStore()
+    let revision = 1
+    for (const [index, starts] of timelines.entries()) {
+      const chain = { ...CHAIN, chainId: `0000000${index}` }
+      await beginTimeline(store, await readCatalog(store), chain, revision, {
+        reason: 'clock',
+        detail: '',
+      })
+      const files = new ChainFiles(store, { chain, revision, timeMs: NINE + starts[0]! * MINUTE })
+      await files.snapshot()
+      for (const start of starts) {
+        const outageMs = NINE + start * MINUTE - files.position.timeMs
+        if (outageMs > 0) await files.outage(outageMs)
+        await files.put(MINUTE, 'key')
+      }
+      revision = files.position.revision
+    }
+    const target = { timeMs: NINE + minute * MINUTE, nowMs: NINE + 100 * MINUTE }
+    const outcome = planRestore(await readCatalog(store), target)
+    return outcome.kind === 'plan' ? outcome.timeline : outcome.kind
+  }
+
+  const [EARLY, LATE, CORRECTED] = [
+    [0, 10, 50],
+    [30, 60],
+    [-900, 60],
+  ]
+  const [FAST, FUTURE] = [
+    [0, 10, 9000],
+    [20, 9000],
+  ]
+  test.for([
+    ['before the step has a state', 5, [EARLY, LATE], 1],
+    ['after the step has a state', 60.5, [EARLY, LATE], 2],
+    ['that occurred twice is refused', 30.5, [EARLY, LATE], 'clock-step'],
+    ['that a slow clock skipped is refused', 5, [EARLY, CORRECTED], 'clock-step'],
+    ['at which the clock may have been slow is refused', 55, [EARLY, CORRECTED], 'clock-step'],
+    ['at which the clock may have been fast is refused', 20, [FAST, LATE], 'clock-step'],
+    ['after a visit to the future has a state', 40, [FAST, LATE], 2],
+    ['between two visits to the future has a state', 20.5, [FAST, FUTURE, LATE], 2],
+    ['before two steps is refused', 5, [EARLY, LATE, CORRECTED], 'clock-step'],
+  ] as const)('a time %s', async ([, minute, timelines, expected]) => {
+    expect(await planAt(minute, timelines)).toBe(expected)
+  })
+})

@@ -39,6 +39,11 @@ export function refusalText(
     case 'too-early':
       // Rounds up, so that the time works with --at.
       return `it begins at ${timeText(refusal.firstMs + 999)}, after ${timeText(refusal.targetMs)}`
+    case 'clock-step':
+      return (
+        `a clock was set back, so the state at ${timeText(refusal.targetMs)} is uncertain; use --rev, or add ` +
+        `--history ${refusal.before} to trust the clock before that, or --history ${refusal.after} to trust it afterwards`
+      )
     case 'gap': {
       const between = `from ${timeText(refusal.fromMs)} to ${timeText(refusal.toMs)}`
       return `it has a hole ${between}; ${adviceText(catalog, refusal.before)}`

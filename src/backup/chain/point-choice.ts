@@ -29,7 +29,7 @@ export async function choosePoint(
   listed?: Catalog,
 ): Promise<ChosenPoint> {
   const catalog = listed ?? (await readCatalog(store))
-  const planned = planRestore(catalog, target)
+  const planned = planRestore(catalog, { nowMs: Date.now(), ...target })
   const outcome = planned.kind === 'search' ? await searchSnapshots(store, planned) : planned
   const plan = outcome.kind === 'broken' ? outcome.attempt : outcome
   if (plan.kind !== 'plan') throw await errorOf(store, catalog, plan)

@@ -17,11 +17,11 @@ import { Ledger } from './ledger.ts'
 import { stampsOf, type LogEntry } from './log-format.ts'
 import { ChainDamage, LogReader } from './log-reader.ts'
 import type { Position } from './position.ts'
-import type { Target } from './restore-plan.ts'
+import type { ReadEnd, Target } from './restore-plan.ts'
 import type { Chain, Snapshot } from './restorable-ranges.ts'
 
 /** Without a revision or a time, it is the end of the chain. */
-export interface Point extends Target {
+export interface Point extends ReadEnd {
   /** The snapshots to start from, best first. The next one stands in for a damaged one. */
   readonly bases: readonly Snapshot[]
   /** Undefined to read the snapshot alone. */
@@ -51,6 +51,8 @@ export interface PointSink {
 
 /** A lease's TTL is logged after its first key, but no later than this. */
 const TTL_DELAY_MS = 60_000
+/** Of two clocks that differ by no more than this, the one that gives the earlier state counts. */
+const SKEW_MS = 60_000
 const BATCH_RECORDS = 1024
 
 /** Returns the state without alarms. Throws a ChainDamage if the point cannot be reached. */
@@ -193,12 +195,18 @@ class Replay {
   revisionMs: number
   readUntilMs: number
   readonly #compactedRevision: number
-  readonly #target: Target
+  readonly #target: ReadEnd
   readonly #sink: PointSink
   readonly #ledger: Ledger | undefined
   #batch: BackendRecord[] = []
 
-  constructor(base: Position, compacted: number, target: Target, sink: PointSink, ledger?: Ledger) {
+  constructor(
+    base: Position,
+    compacted: number,
+    target: ReadEnd,
+    sink: PointSink,
+    ledger?: Ledger,
+  ) {
     this.revision = base.revision
     this.revisionMs = base.timeMs
     this.readUntilMs = base.timeMs
@@ -225,6 +233,7 @@ class Replay {
         const [, , stampMs = Infinity] = stamp ?? []
         const revisionMs = Math.min(entry.time, stampMs)
         if (this.revision === last || revisionMs > timeMs) return entries.slice(index)
+        if (stamp && this.#isStampedLater(stampMs, entry.time)) return entries.slice(index)
         this.revisionMs = revisionMs
         this.readUntilMs = Math.max(this.readUntilMs, revisionMs)
         this.#sink.onRevision?.(this.revision + 1, entry.time, stamp)
@@ -239,6 +248,15 @@ class Replay {
     // A record keeps its whole file in memory.
     await this.flush()
     return []
+  }
+
+  /** A writer whose clock is behind the cluster's seems to receive a revision before it was written. */
+  #isStampedLater(stampMs: number, receivedMs: number): boolean {
+    if (stampMs <= (this.#target.askedMs ?? Infinity)) return false
+    if (stampMs - receivedMs <= SKEW_MS) return true
+    throw new Error(
+      `the members' clocks disagree on the time of revision ${this.revision + 1}; use --rev`,
+    )
   }
 
   flush(): Promise<void> {

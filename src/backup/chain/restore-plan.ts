@@ -4,6 +4,7 @@
  */
 
 import type { ChainId } from './chain-names.ts'
+import type { ClockStep } from './clock-steps.ts'
 import type { Reason } from './timeline-names.ts'
 import type { Position } from './position.ts'
 import type { Snapshot } from './restorable-ranges.ts'
@@ -24,6 +25,13 @@ export interface BackupTarget extends Target {
   readonly family?: string | undefined
   /** A timeline's number. Needed if several have the target. */
   readonly timeline?: number | undefined
+  /** The present time. Without it, no file counts as dated in the future. */
+  readonly nowMs?: number | undefined
+}
+
+export interface ReadEnd extends Target {
+  /** The time that the user asked for. The backup may end earlier, at `timeMs`. */
+  readonly askedMs?: number | undefined
 }
 
 /** The files that give a state. As far as their names show, none is missing. */
@@ -39,7 +47,7 @@ export interface RestorePlan extends ChainId {
    */
   readonly log: readonly string[] | undefined
   /** Reading stops here. */
-  readonly until: Target
+  readonly until: ReadEnd
   /** For a target that is a time, only reading finds the revision, and this is the first possible. */
   readonly revision: number
   /** The time of the state. Undefined if only reading finds it. */
@@ -88,6 +96,7 @@ export type Refusal =
       readonly revision: number
       readonly before: SavedRevision | undefined
     }
+  | ({ readonly kind: 'clock-step'; readonly targetMs: number } & ClockStep)
   | { readonly kind: 'too-early'; readonly targetMs: number; readonly firstMs: number }
   | {
       readonly kind: 'gap'

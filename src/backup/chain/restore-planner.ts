@@ -8,6 +8,7 @@
 import { assert } from '../../base/assert.ts'
 import { familyOf, type Catalog, type Timeline, type Lineage } from './catalog.ts'
 import { pointFile } from './chain-names.ts'
+import { clockStepAround } from './clock-steps.ts'
 import { walkLog } from './log-walk.ts'
 import { isBeyond, type Position } from './position.ts'
 import type {
@@ -15,6 +16,7 @@ import type {
   BrokenPlan,
   Disagreement,
   PlanWarning,
+  ReadEnd,
   Refusal,
   RestorePlan,
   RivalTimeline,
@@ -56,7 +58,7 @@ export function planRestore(
   assert(lineage !== undefined, 'a family has a lineage')
 
   if (target.revision !== undefined) return planRevision(lineage, target.revision, target.timeMs)
-  if (target.timeMs !== undefined) return planTime(lineage, target.timeMs)
+  if (target.timeMs !== undefined) return planTime(lineage, target.timeMs, target.nowMs)
   return planNewest(lineage.timelines, lineage.last)
 }
 
@@ -223,7 +225,13 @@ function lackingRevision(timelines: readonly Timeline[], revision: number): Rest
   return { kind: 'no-revision', revision, before: before && lastRevisionOf(timelines, before) }
 }
 
-function planTime({ timelines }: Lineage, targetMs: number): RestorePlan | Refusal {
+function planTime(
+  { timelines }: Lineage,
+  targetMs: number,
+  nowMs = Infinity,
+): RestorePlan | Refusal {
+  const step = clockStepAround(timelines, targetMs, nowMs)
+  if (step !== undefined) return { kind: 'clock-step', targetMs, ...step }
   const ranges = rangesIn(timelines)
   const started = ranges.filter(({ from }) => from.timeMs <= targetMs)
   const range = started.findLast(({ kind }) => kind !== 'plain')
@@ -258,7 +266,7 @@ function planTimeWithin(
     ({ from, to }) => from.timeMs < targetMs && targetMs <= to.timeMs,
   )
   return planInRange(timelines, range, {
-    until: { timeMs: targetMs },
+    until: { timeMs: targetMs, askedMs: targetMs },
     revision: range.from.revision,
     // The revisions written during an outage may have been logged later, with their own times.
     timeMs: outage === undefined ? targetMs : undefined,
@@ -280,7 +288,7 @@ function planAfter(
     return { kind: 'gap', fromMs: gap.from.timeMs, toMs: gap.to.timeMs, before }
   }
   return planInRange(timelines, range, {
-    until: { timeMs: stateMs },
+    until: { timeMs: stateMs, askedMs: targetMs },
     revision: range.from.revision,
     timeMs: stateMs,
     warnings: targetMs - stateMs > STALE_MS ? [{ kind: 'stale', targetMs, stateMs }] : [],
@@ -289,7 +297,7 @@ function planAfter(
 
 /** The fields of a plan that describe its state, as opposed to its files. */
 interface Goal {
-  readonly until: Target
+  readonly until: ReadEnd
   readonly revision: number
   readonly timeMs: number | undefined
   readonly warnings: readonly PlanWarning[]

@@ -1,6 +1,7 @@
 /** Records one chain: follows the source, polls its leases, and writes the log. */
 
 import { FeedBreak } from '../../client/revision-feed.ts'
+import { CLOCK_TOLERANCE_MS } from '../../server/apply/revision-stamps.ts'
 import type { SmallFiles } from '../backup-store.ts'
 import { checksumOf } from '../chain/chain-check.ts'
 import type { ChainId } from '../chain/chain-names.ts'
@@ -35,8 +36,6 @@ export interface RecorderStart {
 const MANY_LEASES = 2000
 /** A snapshot waits for the log to reach it for this many polls, of at least a second each. */
 const CATCH_UP_POLLS = 30
-/** The log's times never go back: they stand still for a clock that is behind by up to this much. */
-const STANDSTILL_MS = 60_000
 
 /** The pause between two looks at the log, while a stop waits for it. */
 const FINISH_PAUSE_MS = 10
@@ -51,9 +50,9 @@ const BREAK_REASONS = {
   'other-cluster': OTHER_CLUSTER.reason,
 } as const
 
-/** Returns a break if continuing from `position` would give revisions a wrong time. */
+/** The log's times stand still for a clock that is a little behind. A larger step is a break. */
 export function clockBreak(position: Position, wallMs: number): Break | undefined {
-  if (wallMs >= position.timeMs - STANDSTILL_MS) return undefined
+  if (wallMs >= position.timeMs - CLOCK_TOLERANCE_MS) return undefined
   return { reason: 'clock', detail: 'the clock has been set back' }
 }
 

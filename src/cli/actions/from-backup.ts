@@ -60,11 +60,13 @@ export async function* changesInBackup(
   flags: FromFlags & { readonly since?: number },
 ): AsyncGenerator<Omit<ChangesResponse, 'header'>, void> {
   const { changes, compactRevision } = await reading(flags, (options) =>
-    readBackupChanges(from, keyRange(query.key, query.rangeEnd), { ...options, ...query }),
+    readBackupChanges(from, keyRange(query.key, query.rangeEnd), {
+      ...options,
+      ...query,
+      sinceMs: flags.since,
+    }),
   )
-  const since = flags.since ?? 0
-  const recent = changes.filter(({ timeMs }) => timeMs === 0 || timeMs >= since)
-  yield { changes: recent, more: false, compactRevision }
+  yield { changes, more: false, compactRevision }
 }
 
 function reading<Result>(

@@ -5,6 +5,7 @@
 
 import type { Clock, Logger } from '../../base/ports.ts'
 import type { MemberId } from '../../raft/types.ts'
+import { CLOCK_TOLERANCE_MS } from '../apply/revision-stamps.ts'
 import { inBackground } from '../job.ts'
 
 const POLL_MS = 10_000
@@ -37,6 +38,7 @@ export class ClusterTime {
   readonly #readings = new Map<MemberId, Reading>()
   /** Added to the wall clock. */
   #correctionMs = 0
+  #lastWallMs = 0
 
   constructor(ports: ClusterTimePorts) {
     this.#ports = ports
@@ -44,7 +46,15 @@ export class ClusterTime {
 
   /** Whole Unix milliseconds. */
   nowMs(): number {
-    return Math.floor(this.#ports.wallMs() + this.#correctionMs)
+    return Math.floor(this.#wallMs() + this.#correctionMs)
+  }
+
+  /** Stands still after a small step back, so that no write is dated before a moment that has passed. */
+  #wallMs(): number {
+    const wallMs = this.#ports.wallMs()
+    const backMs = this.#lastWallMs - wallMs
+    if (backMs < 0 || backMs > CLOCK_TOLERANCE_MS) this.#lastWallMs = wallMs
+    return this.#lastWallMs
   }
 
   /** Runs on every heartbeat. */
@@ -77,8 +87,8 @@ export class ClusterTime {
 
   /** Moves the time just far enough that no majority is ahead of it or behind it. */
   #correct(otherCount: number): void {
-    const { clock, wallMs, logger } = this.#ports
-    const ownMs = wallMs() - clock.nowMs()
+    const { clock, logger } = this.#ports
+    const ownMs = this.#wallMs() - clock.nowMs()
     if (this.#correctionMs === 0 && !this.#isContradicted(ownMs)) return
     const leads = [...this.#readings.values()]
       .flatMap(({ offsetMs }) => (offsetMs === undefined ? [] : [offsetMs - ownMs]))

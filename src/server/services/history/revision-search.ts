@@ -5,7 +5,8 @@
  *     revision    7      8      9      10
  *     time        9:40   9:41   9:43   9:44       at 9:42:  8 is the last before, 9 the first after
  *
- * They leave a gap where times are unknown, and they cross where a clock was set back.
+ * They leave a gap where times are unknown, and they cross where a clock was set back. A time that
+ * is out of order with another may be the wrong one, so it is no bound either.
  */
 
 import { RevisionAtResponse_Result as Result } from '../../../codec/historypb.ts'
@@ -45,6 +46,22 @@ export function findRevision(
   const earliest = before?.last ?? 1
   const latest = after === undefined ? current : after.first - 1
   if (earliest > latest) return found(Result.AMBIGUOUS, Math.max(latest, compacted), earliest)
+  const overtaken =
+    before &&
+    firstRun(
+      earlier.filter(([, , , untilMs]) => untilMs > before.timeMs),
+      (run) => run.timeMs > before.timeMs && run.timeMs <= timeMs,
+    )
+  const undercut =
+    after &&
+    lastRun(
+      later.filter(([, , fromMs]) => fromMs < after.timeMs),
+      (run) => run.first > after.last && run.timeMs < after.timeMs,
+    )
+  if ((overtaken ?? undercut) !== undefined) {
+    const from = Math.max(overtaken?.last ?? earliest, compacted)
+    return found(Result.AMBIGUOUS, from, undercut === undefined ? latest : undercut.first - 1)
+  }
   if (earliest === latest && latest >= compacted) return found(Result.FOUND, latest, latest)
   const known = firstRun(later, (run) => run.last >= Math.max(compacted, latest) && isLater(run))
   if (latest < compacted) return found(Result.COMPACTED, latest, latest, known?.timeMs)

@@ -22,7 +22,10 @@ test.each([
   ['after revisions without a time', [_, _, 30, 40], -1, 35, [FOUND, 4, 4]],
   ['in compacted data without times', [_, _, _, 40], 3, 20, [UNKNOWN, 3, 4]],
   ['where a clock was set back', [10, 100, 40, 110], -1, 50, [AMBIGUOUS, 2, 4]],
-  ['after a clock was set back', [10, 100, 40, 110], -1, 105, [FOUND, 4, 4]],
+  ['after a write under a slow clock', [10, 100, 40, 110], -1, 105, [AMBIGUOUS, 3, 4]],
+  ['before a write under a fast clock', [10, 100, 40, 110], -1, 20, [AMBIGUOUS, 2, 3]],
+  ['before a clock was wrong', [10, 20, 100, 40], -1, 15, [FOUND, 2, 2]],
+  ['after a clock was corrected', [10, 100, 40, 110], -1, 115, [FOUND, 5, 5]],
   ['after a stamp in the future', [10, 1e6, 30, 40], -1, 35, [FOUND, 4, 4]],
   ['around a stamp in the future', [10, 1e6, 30], -1, 20, [UNKNOWN, 2, 3]],
 ] as const)('searches for a time %s', (_name, seconds, compactedRevision, at, expected) => {
