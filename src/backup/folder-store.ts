@@ -22,6 +22,7 @@ const ABANDONED_MS = 600_000
 const RENEWED_SIZES = 1000
 const GROUP_RIGHTS = 0o070
 const STICKY = 0o1000
+const REFUSALS = ['EACCES', 'EPERM', 'EROFS', 'ENOSYS', 'ENOTSUP']
 
 export class FolderStore implements BackupStore {
   readonly location: string
@@ -72,7 +73,7 @@ export class FolderStore implements BackupStore {
   write(name: string, bytes: Uint8Array): Promise<void> {
     return this.withScratch(name, async (path) => {
       await checkFreeSpace(this.location, bytes.length, this.#calls)
-      await this.#calls.writeFile(path, bytes, { mode: 0o600, flush: true })
+      await this.#calls.writeFile(path, bytes, { mode: 0o600, flush: true }).catch(advise('create'))
       await this.store(name, path)
     })
   }
@@ -85,13 +86,14 @@ export class FolderStore implements BackupStore {
     try {
       return await use(path)
     } finally {
-      await this.#calls.rm(path, { force: true })
+      // A failure here would hide the first one. `removeAbandoned` tries again.
+      await this.#calls.rm(path, { force: true }).catch(() => undefined)
     }
   }
 
   async store(name: string, scratchPath: string): Promise<void> {
     await followFolder(scratchPath, this.location, this.#calls)
-    await this.#calls.rename(scratchPath, this.locationOf(name))
+    await this.#calls.rename(scratchPath, this.locationOf(name)).catch(advise('rename'))
     this.#sizes.delete(name)
     await this.#calls.syncPath(this.location)
   }
@@ -104,7 +106,7 @@ export class FolderStore implements BackupStore {
   }
 
   async remove(name: string): Promise<boolean> {
-    await this.#calls.rm(this.locationOf(name), { force: true })
+    await this.#calls.rm(this.locationOf(name), { force: true }).catch(advise('remove'))
     return true
   }
 
@@ -138,7 +140,9 @@ export class FolderStore implements BackupStore {
 
   async #names(): Promise<readonly string[]> {
     const read = async (): Promise<string[]> =>
-      (await this.#calls.readdir(this.location).catch(ignoreMissing))?.toSorted() ?? []
+      (
+        await this.#calls.readdir(this.location).catch(advise('list')).catch(ignoreMissing)
+      )?.toSorted() ?? []
     const names = await read()
     if (names.length > 0) return names
     checkMounted(this.location)
@@ -164,6 +168,15 @@ async function followFolder(path: string, folder: string, calls: FileCalls): Pro
     await calls.chmod(path, 0o640)
   } catch {
     // The process is not in that group, or the file system has no rights. The file stays private.
+  }
+}
+
+/** Adds the way out to the error of an operation that the folder refuses. */
+function advise(verb: string): (error: NodeJS.ErrnoException) => never {
+  return (error) => {
+    if (REFUSALS.includes(error.code ?? ''))
+      error.message += `; let this user ${verb} files there, or use another folder or a bucket`
+    throw error
   }
 }
 

@@ -16,17 +16,27 @@ const REFUSALS: Readonly<Record<string, string>> = {
   SignatureDoesNotMatch: `the secret key does not match the access key; ${CHECK_KEYS}`,
   ExpiredToken: BAD_TOKEN,
   InvalidToken: BAD_TOKEN,
-  AccessDenied: "access is denied; check the credentials and the bucket's policy",
   AuthorizationHeaderMalformed: WRONG_REGION,
   PermanentRedirect: WRONG_REGION,
   RequestTimeTooSkewed: "this machine's clock differs too much from the server's",
   PreconditionFailed: 'the file was replaced during the download',
 }
 
+/** The permission and the request that each verb needs. */
+const NEEDS = {
+  list: ['s3:ListBucket', 'ListObjectsV2'],
+  read: ['s3:GetObject', 'GetObject'],
+  write: ['s3:PutObject', 'PutObject'],
+  remove: ['s3:DeleteObject', 'DeleteObject'],
+} as const
+
+export type S3Verb = keyof typeof NEEDS
+
+const UNSUPPORTED = ['MethodNotAllowed', 'NotImplemented']
 /** The last two are those of R2's bucket locks and of Google Cloud's retention policies. */
 const DENIALS = [
   'AccessDenied',
-  'MethodNotAllowed',
+  ...UNSUPPORTED,
   'ObjectLockedByBucketPolicy',
   'RetentionPolicyNotMet',
 ]
@@ -34,10 +44,10 @@ const DENIALS = [
 /** Thrown for a successful response that lacks what every S3 server sends. */
 export class NotS3Error extends Error {}
 
-/** `action` is a phrase such as `read s3://bucket/file`. A missing file gets the code ENOENT, and a denial EACCES. */
-export function s3Failure(action: string, server: string, cause: unknown): Error {
-  const reason = cause instanceof Error ? explain(cause, server) : reasonOf(cause)
-  const error = new Error(`cannot ${action}: ${reason}`, { cause })
+/** A missing file gets the code ENOENT, and a denial EACCES. */
+export function s3Failure(verb: S3Verb, url: string, server: string, cause: unknown): Error {
+  const reason = cause instanceof Error ? explain(cause, verb, server) : reasonOf(cause)
+  const error = new Error(`cannot ${verb} ${url}: ${reason}`, { cause })
   if (isDenied(cause)) return Object.assign(error, { code: 'EACCES' })
   return isMissingFile(cause) ? Object.assign(error, { code: 'ENOENT' }) : error
 }
@@ -68,7 +78,7 @@ function statusOf(error: unknown): number | undefined {
   return (error as Partial<S3ServiceException> | undefined)?.$metadata?.httpStatusCode
 }
 
-function explain(error: NodeJS.ErrnoException, server: string): string {
+function explain(error: NodeJS.ErrnoException, verb: S3Verb, server: string): string {
   const { name, code = '' } = error
   const [message = ''] = error.message.split('\n')
   const status = statusOf(error)
@@ -76,6 +86,11 @@ function explain(error: NodeJS.ErrnoException, server: string): string {
   const hasErrorCode = !name.startsWith('Unknown') && message !== 'UnknownError'
   if (name === 'CredentialsProviderError') return explainCredentials(message)
   if (error instanceof S3ServiceException && hasErrorCode) {
+    const [permission, request] = NEEDS[verb]
+    if (name === 'AccessDenied')
+      return `access is denied; check that the credentials and the bucket's policy allow ${permission}`
+    if (UNSUPPORTED.includes(name))
+      return `${server} does not support ${request} (${name}: ${message}); use another server, or a folder`
     return REFUSALS[name] ?? `${server} responded with ${name}: ${message}`
   }
   if (/CERT|SELF_SIGNED|UNABLE_TO_VERIFY/.test(code)) {

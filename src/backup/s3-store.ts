@@ -1,6 +1,6 @@
 /** Keeps backup files under a prefix of an S3 bucket. Large files pass through the local disk. */
 
-import { createReadStream, createWriteStream } from 'node:fs'
+import { createWriteStream } from 'node:fs'
 import { dirname } from 'node:path'
 import type { Readable } from 'node:stream'
 import { pipeline } from 'node:stream/promises'
@@ -13,7 +13,6 @@ import {
   paginateListObjectsV2,
   type S3Client,
 } from '@aws-sdk/client-s3'
-import { Upload } from '@aws-sdk/lib-storage'
 import {
   removeAbandonedTemporaryFiles,
   withTemporaryFile,
@@ -30,7 +29,15 @@ import {
   type StoreOptions,
 } from './backup-store.ts'
 import { connectS3, type S3Connection, type S3Options } from './s3-client.ts'
-import { isDenied, isMissingFile, isUnavailable, NotS3Error, s3Failure } from './s3-errors.ts'
+import {
+  isDenied,
+  isMissingFile,
+  isUnavailable,
+  NotS3Error,
+  s3Failure,
+  type S3Verb,
+} from './s3-errors.ts'
+import { S3Uploads, type UploadSource } from './s3-uploads.ts'
 
 const LOCATION = /^s3:\/\/([\w.-]+)(?:\/(.*))?$/is
 /** S3 reports only when an upload began, so allow for a very slow one. */
@@ -47,6 +54,7 @@ export class S3Store implements BackupStore {
   /** Requests cost money, and every file is another request at a restore. */
   readonly writeIntervalMs = 5000
   readonly #client: S3Client
+  readonly #uploads: S3Uploads
   readonly #server: string
   readonly #bucket: string
   /** Empty, or ends in "/". */
@@ -70,6 +78,7 @@ export class S3Store implements BackupStore {
     }
     this.location = location
     this.#client = client
+    this.#uploads = new S3Uploads(client)
     this.#server = server
     this.#bucket = bucket
     this.#scratchFolder = options.scratchFolder
@@ -136,7 +145,7 @@ export class S3Store implements BackupStore {
   }
 
   store(name: string, scratchPath: string): Promise<void> {
-    return this.#upload(name, createReadStream(scratchPath, { highWaterMark: 1024 * 1024 }))
+    return this.#upload(name, scratchPath)
   }
 
   withFile<Result>(name: string, use: FileUser<Result>): Promise<Result> {
@@ -194,11 +203,9 @@ export class S3Store implements BackupStore {
     return withTemporaryFile(use, this.#scratchFolder)
   }
 
-  /** Sends a large body in parts of 5 MiB, four at a time, and retries each part on its own. */
-  async #upload(name: string, Body: Uint8Array | Readable): Promise<void> {
+  async #upload(name: string, source: UploadSource): Promise<void> {
     try {
-      const upload = new Upload({ client: this.#client, params: { ...this.#object(name), Body } })
-      if ((await upload.done()).ETag === undefined) throw new NotS3Error()
+      await this.#uploads.send(this.#object(name), source)
     } catch (error) {
       throw this.#failure('write', name, error)
     }
@@ -244,7 +251,7 @@ export class S3Store implements BackupStore {
     return key.slice(this.#prefix.length)
   }
 
-  #failure(verb: string, name: string, error: unknown): Error {
-    return s3Failure(`${verb} ${this.locationOf(name)}`, this.#server, error)
+  #failure(verb: S3Verb, name: string, error: unknown): Error {
+    return s3Failure(verb, this.locationOf(name), this.#server, error)
   }
 }

@@ -3,6 +3,7 @@
 import { chmodSync, chownSync, statSync, truncateSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { describe, expect, test } from 'vitest'
+import { POOLED_CALLS } from '../../src/backup/file-calls.ts'
 import { FolderStore } from '../../src/backup/folder-store.ts'
 import { temporaryDirectory } from '../support/storage/storage.ts'
 
@@ -77,4 +78,20 @@ describe('the listing of a backup folder', () => {
     expect(await store.read('file-2499')).toHaveLength(4)
     expect([await countCut(), await countCut()]).toEqual([1001, 1500])
   })
+})
+
+test.for([
+  ['readdir', 'list'],
+  ['writeFile', 'create'],
+  ['rename', 'rename'],
+  ['rm', 'remove'],
+] as const)('the error has the way out if a folder refuses %s', async ([call, verb]) => {
+  const refuse = () => Promise.reject(Object.assign(new Error('no'), { code: 'EPERM' }))
+  const store = new FolderStore(await temporaryDirectory(), { ...POOLED_CALLS, [call]: refuse })
+  const use = async (): Promise<void> => {
+    await store.write('file', TEXT)
+    await store.list()
+    await store.remove('file')
+  }
+  await expect(use()).rejects.toThrow(`no; let this user ${verb} files there`)
 })

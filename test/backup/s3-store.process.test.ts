@@ -296,11 +296,13 @@ describe('an S3 store', () => {
   test('aborts an upload when a part is refused', async () => {
     const { requests } = await serve((response, { method, url = '' }) => {
       if (method === 'POST') return response.end('<Result><UploadId>u1</UploadId></Result>')
-      return url.includes('partNumber=2') ? refuse(response, 403, 'AccessDenied') : accept(response)
+      return url.includes('partNumber=2')
+        ? refuse(response, 400, 'InvalidDigest')
+        : accept(response)
     })
     const store = await openBackupStore(LOCATION)
     const path = await newFile('x'.repeat(6 * 1024 * 1024))
-    await expect(store.store('f', path)).rejects.toThrow('access is denied')
+    await expect(store.store('f', path)).rejects.toThrow('InvalidDigest')
     expect(requests.map(({ method }) => method)).toEqual(['POST', 'PUT', 'PUT', 'DELETE'])
   })
 
