@@ -8,7 +8,7 @@ import { createReadStream } from 'node:fs'
 import { stat } from 'node:fs/promises'
 import { PutObjectCommand, type PutObjectCommandInput, type S3Client } from '@aws-sdk/client-s3'
 import { Upload } from '@aws-sdk/lib-storage'
-import { isDenied, NotS3Error } from './s3-errors.ts'
+import { isDenied, isUnavailable, NotS3Error } from './s3-errors.ts'
 
 /** The bytes, or the path of a local file. */
 export type UploadSource = Uint8Array | string
@@ -41,14 +41,17 @@ export class S3Uploads {
           return
         } catch (error) {
           if (isDenied(error)) denial ??= error
-          // The file exists, so only an upload without the header can replace it.
-          else if (!isConditional || (error as Error).name !== 'PreconditionFailed')
-            throw denial ?? error
+          else if (!isConditional || !refusesCondition(error)) throw error
         }
       }
     }
     throw denial
   }
+}
+
+/** The file exists, or the server does not know the header. */
+function refusesCondition(error: unknown): boolean {
+  return (error as Error).name === 'PreconditionFailed' || isUnavailable(error)
 }
 
 /** The SDK sends a file of one part with a single request. */

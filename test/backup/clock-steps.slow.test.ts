@@ -30,7 +30,8 @@ test('no command takes a write under a slow clock for an early one', async (test
   const member = (await bed.startCluster(options)).member(0)
   const write = async (value: string): Promise<void> => {
     const request = { key: Buffer.from('key'), value: Buffer.from(value) }
-    await saved(member, Number((await member.ok('KV.Put', request)).header.revision))
+    const { header } = await member.ok('KV.Put', request)
+    await saved(member, Number(header.revision))
   }
   await write('good')
   setClock(-1)

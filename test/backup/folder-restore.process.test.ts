@@ -158,6 +158,15 @@ describe('restore FOLDER', () => {
     ])
   })
 
+  test('leaves out a later revision that a slow writer has dated early, or refuses', async () => {
+    const { folder, chain } = await newFolder()
+    await chain.latePut(MINUTE, 'd', NINE + 4.5 * MINUTE)
+    await chain.latePut(MINUTE, 'e', NINE + 60 * MINUTE)
+    expect(await revisionAt(folder, '09:04:10')).toBe('restored revision 4')
+    expect(await revisionAt(folder, '09:10:00')).toContain('disagree on the time of revision 6')
+    expect(await revisionAt(folder, '10:00:00')).toContain('restored revision 6')
+  })
+
   test('prints the time of the state that it read for a time in an outage of the backup', async () => {
     const { folder, chain } = await newFolder()
     await chain.leases(MINUTE, [])

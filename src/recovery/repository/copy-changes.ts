@@ -33,12 +33,12 @@ export async function changesOfCopy(
   const head = headOf(catalog, facts.clusterId)
   if (head === undefined) return 'none'
   if (!continuesFrom(head, known)) return 'writes'
-  return changesAfter(known.savedRevision, head.last, parts, facts).catch(() => 'writes')
+  return changesAfter(known.savedRevision, head.last, parts, facts).catch(() => 'writes' as const)
 }
 
 /** A survivor with --force-new-cluster has replaced the other members, even before its first write. */
 function hasOtherMembers({ notes }: Survey, { clusterId, members }: OwnFacts): boolean {
-  return (latestNote(notes, clusterId)?.members ?? members).join() !== members.join()
+  return (latestNote(notes, clusterId)?.members ?? members).length !== members.length
 }
 
 async function hasNewerUsers({ member }: HolderParts, { newest }: Survey): Promise<boolean> {

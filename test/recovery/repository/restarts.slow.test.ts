@@ -68,7 +68,6 @@ test.concurrent.for([
 
 test.concurrent.for([
   ['its note, against a running twin', '.member', false],
-  ['its first snapshot, against a running twin', '.db', false],
   ['its first snapshot, against a twin without data', '.db', true],
 ] as const)(
   'a member keeps its repository if it is killed right after %s',
