@@ -51,7 +51,7 @@ export interface PointSink {
 
 /** A lease's TTL is logged after its first key, but no later than this. */
 const TTL_DELAY_MS = 60_000
-/** Of two clocks that differ by no more than this, the one that gives the earlier state counts. */
+/** A stamp overrules the writer's clock if it is later by no more than this. */
 const SKEW_MS = 60_000
 const BATCH_RECORDS = 1024
 

@@ -29,7 +29,7 @@ export async function changesOfCopy(
   if (owner?.owner !== facts.clusterId || known === undefined || known.isContested) return undefined
   if (known.number === 0 || owner.number <= known.number || isOwnNumber(owner, known))
     return undefined
-  if (hasOtherMembers(survey, facts) || (await hasNewerUsers(parts, survey))) return 'writes'
+  if (hasOtherMembers(survey, facts) || (await mayHaveNewerUsers(parts, survey))) return 'writes'
   const head = headOf(catalog, facts.clusterId)
   if (head === undefined) return 'none'
   if (!continuesFrom(head, known)) return 'writes'
@@ -41,8 +41,9 @@ function hasOtherMembers({ notes }: Survey, { clusterId, members }: OwnFacts): b
   return (latestNote(notes, clusterId)?.members ?? members).length !== members.length
 }
 
-async function hasNewerUsers({ member }: HolderParts, { newest }: Survey): Promise<boolean> {
+async function mayHaveNewerUsers({ member }: HolderParts, { newest }: Survey): Promise<boolean> {
   if (newest.kind !== 'saved') return newest.kind !== 'none'
+  if (newest.damage !== undefined) return true
   const own = decodeUsersVersion(await member.usersVersion())
   return own === undefined || (newest.usersOrder ?? 0) > orderOfUsers(own)
 }

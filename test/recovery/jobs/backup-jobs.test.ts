@@ -26,6 +26,7 @@ function leaderJob() {
       clock: { nowMs: () => 0 },
     },
     metrics: { registry: new Registry() },
+    noteRoleWith: () => undefined,
     reportBackupWith: (given: () => BackupReport) => (seen.report = given),
     observeLeading: (given: () => void) => (seen.onLeading = given),
   }

@@ -106,6 +106,16 @@ test('a cluster is fenced by a survivor that has dropped the other members', asy
   expect(state.alarms).toHaveLength(1)
 })
 
+test("a cluster is fenced if it cannot read a copy's last file", async () => {
+  const { store, state, start } = newCluster()
+  await start().check()
+  await takeByCopy(store, NINE)
+  const idle = await new ChainFiles(store, { revision: 2, timeMs: NINE + 1000 }).leases(1000, [])
+  await store.write(idle, Buffer.from('damaged'))
+  await start().check()
+  expect(state.alarms).toHaveLength(1)
+})
+
 test('a leader renews its number twice a day', async () => {
   const { store, state, start } = newCluster()
   const keeper = start()
