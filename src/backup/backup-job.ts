@@ -119,7 +119,9 @@ export class BackupJob {
     await withNewSnapshot(options, async ({ path, summary, rollback }) => {
       const { revision, bytes } = summary.state
       const cause = rollback ?? clockBreak(catalog, clusterId, timeMs)
-      if (cause !== undefined || needsRecords(store, catalog, clusterId)) {
+      // Without records, a listing would have to decrypt the snapshots.
+      const hasKey = ((await store.keys?.held()) ?? []).length > 0
+      if (cause !== undefined || hasKey || needsRecords(store, catalog, clusterId)) {
         await adoptOldFiles(store, catalog)
         const { chainId } =
           last !== undefined && cause === undefined

@@ -18,6 +18,8 @@ export interface BackupStore {
   readonly location: string
   /** The shortest reasonable time between two small writes. */
   readonly writeIntervalMs: number
+  /** Only the layer in `encryption` has it. */
+  readonly keys?: StoreKeys | undefined
   /** Returns the path or URL of a file, for messages. */
   locationOf(name: string): string
   /** Lists the complete files whose names start with `prefix`, by name. A missing folder has none. */
@@ -39,15 +41,31 @@ export interface BackupStore {
   removeAbandoned(isOwn: (name: string) => boolean): Promise<void>
 }
 
+export interface StoreKeys {
+  /** Returns the start of each public key that the newest state needs, as of the last listing. */
+  needed(): readonly string[]
+  /** Returns the public keys of this process. Rejects if their file cannot be read. */
+  held(): Promise<readonly string[]>
+  /** Whether the key has changed since the newest snapshot. */
+  isChanging(): boolean
+  /** Rejects unless this process has every key that is needed. */
+  check(): Promise<void>
+}
+
 /** The part of a store that the log needs. */
 export type SmallFiles = Pick<BackupStore, 'list' | 'read' | 'write' | 'remove' | 'locationOf'>
 
 export interface StoreOptions {
   /** The URL of an S3-compatible server. It overrides the `AWS_*` variables. */
   readonly s3Endpoint?: string | undefined
-  /** An S3 store passes snapshots through this folder. The default is the system's temporary one. */
+  /** S3 and encryption pass snapshots through this folder. The default is the system's temporary one. */
   readonly scratchFolder?: string | undefined
   readonly readLimit?: ReadLimit | undefined
+  readonly backupKeyFile?: string | undefined
+  /** The caller is a server's main thread, which leaves the cipher to another. */
+  readonly needsCipherThread?: boolean
+  /** Gets the public key of each file that is read: "none" for plain text, or undefined if it is unknown. */
+  readonly onKeyOf?: (name: string, keyName: string | undefined) => void
 }
 
 /** Returns the size above which `read` refuses a file, because it would take too much memory. */

@@ -41,6 +41,8 @@ export async function restoreEmpty(
   logger: Logger,
 ): Promise<Restored> {
   const highest = highestRevision(await readCatalog(store))
+  // A repository without its key only seems to have nothing left.
+  await store.keys?.check()
   const { bumpRevision = bumpBeyond(highest, NO_DATA.revision) } = options
   const identity = options.identityOf(` empty ${bumpRevision}`)
   const history = { ...options, file: store.location, bumpRevision, identityOf: () => identity }

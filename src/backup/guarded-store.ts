@@ -23,6 +23,7 @@ export function guardedStore(
   return {
     location: store.location,
     writeIntervalMs: store.writeIntervalMs,
+    keys: store.keys,
     locationOf: (name) => store.locationOf(name),
     list: (prefix) => store.list(prefix),
     has: (name) => store.has(name),

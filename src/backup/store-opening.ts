@@ -2,12 +2,28 @@
 
 import { UsageError } from '../base/usage-error.ts'
 import { schemeOf, type BackupStore, type StoreOptions } from './backup-store.ts'
+import { EncryptingStore, keyringOf } from './encryption/encrypting-store.ts'
 import { FolderStore } from './folder-store.ts'
 
 /** Opens a folder, which the first write creates, or `s3://bucket/prefix`. Sends no request. */
 export async function openBackupStore(
   location: string,
-  { s3Endpoint, scratchFolder, readLimit }: StoreOptions = {},
+  options: StoreOptions = {},
+): Promise<BackupStore> {
+  return withEncryption(await openRawStore(location, options), options)
+}
+
+export async function withEncryption(
+  raw: BackupStore,
+  options: StoreOptions,
+): Promise<BackupStore> {
+  return new EncryptingStore(raw, await keyringOf(options), options.onKeyOf)
+}
+
+/** Like `openBackupStore`, for the files as they are stored. */
+export async function openRawStore(
+  location: string,
+  { s3Endpoint, scratchFolder, readLimit }: StoreOptions,
 ): Promise<BackupStore> {
   const scheme = schemeOf(location)
   if (scheme === undefined) return new FolderStore(location, undefined, readLimit)

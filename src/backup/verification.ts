@@ -9,12 +9,13 @@ import type { Timeline } from './chain/catalog.ts'
 import { checkLog, summarize } from './chain/chain-check.ts'
 import { readLog } from './chain/point-reader.ts'
 import { hasLog, type RestorableRange } from './chain/restorable-ranges.ts'
+import { KeyProblem } from './encryption/cipher.ts'
 
 export interface Verified {
   /** The newest state, unless there are problems. */
   readonly revision: number
   readonly keys: number
-  /** One sentence for each damaged or missing file. */
+  /** One sentence for each file that is damaged, missing, or for another key. */
   readonly problems: readonly string[]
 }
 
@@ -57,8 +58,9 @@ async function verifyRange(
       base = { at: { ...at, revision: summary.state.revision }, keys: summary.keys }
     } catch (error) {
       check = earlier
+      if (error instanceof KeyProblem) failed(error)
       // A running backup may have pruned it since the listing.
-      if ((await store.list(name)).length > 0)
+      else if ((await store.list(name)).length > 0)
         problems.push(`${store.locationOf(name)}: ${reasonOf(error)}`)
     }
   }

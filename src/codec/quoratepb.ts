@@ -3146,6 +3146,7 @@ export interface BackupReport {
   readonly restorability: BackupReport_Restorability
   readonly isStarting: boolean
   readonly isContested: boolean
+  readonly publicKeys: readonly string[]
 }
 
 export interface BackupReportInput {
@@ -3160,6 +3161,7 @@ export interface BackupReportInput {
   restorability?: BackupReport_Restorability | undefined
   isStarting?: boolean | undefined
   isContested?: boolean | undefined
+  publicKeys?: readonly string[] | undefined
 }
 
 export function readBackupReport(reader: Reader): BackupReport {
@@ -3174,6 +3176,7 @@ export function readBackupReport(reader: Reader): BackupReport {
   let restorability: BackupReport_Restorability = 0
   let isStarting = false
   let isContested = false
+  const publicKeys: string[] = []
   while (reader.pos < reader.end) {
     const tag = reader.tag()
     switch (tag) {
@@ -3210,6 +3213,9 @@ export function readBackupReport(reader: Reader): BackupReport {
       case 0x60:
         isContested = reader.bool()
         break
+      case 0x6a:
+        publicKeys.push(reader.string())
+        break
       default:
         reader.skip(tag)
     }
@@ -3226,6 +3232,7 @@ export function readBackupReport(reader: Reader): BackupReport {
     restorability,
     isStarting,
     isContested,
+    publicKeys,
   }
 }
 
@@ -3242,6 +3249,7 @@ export function sizeOfBackupReport(message: BackupReportInput): number {
     restorability,
     isStarting,
     isContested,
+    publicKeys,
   } = message
   let size = 0
   if (location !== undefined && location.length !== 0) {
@@ -3277,6 +3285,9 @@ export function sizeOfBackupReport(message: BackupReportInput): number {
   if (isContested === true) {
     size += 1 + 1
   }
+  if (publicKeys !== undefined) {
+    for (const value of publicKeys) size += 1 + sizeOfString(value)
+  }
   return size
 }
 
@@ -3293,8 +3304,16 @@ export function writeBackupReport(buffer: Buffer, end: number, message: BackupRe
     restorability,
     isStarting,
     isContested,
+    publicKeys,
   } = message
   let pos = end
+  if (publicKeys !== undefined) {
+    for (let i = publicKeys.length - 1; i >= 0; i--) {
+      const value = publicKeys[i]!
+      pos = writeString(buffer, pos, value)
+      buffer[--pos] = 0x6a
+    }
+  }
   if (isContested === true) {
     buffer[--pos] = 1
     buffer[--pos] = 0x60

@@ -7,6 +7,8 @@ export interface BackupSettings {
   /** A folder, or s3://bucket/prefix. */
   readonly location: string
   readonly s3Endpoint: string
+  /** Empty if there is none. */
+  readonly backupKeyFile: string
   readonly restoresIfEmpty: boolean
   readonly everyMs: number
   readonly retention: Readonly<Record<'revisionsMs' | 'hourly' | 'daily' | 'weekly', number>>
@@ -23,6 +25,7 @@ export function backupSettingsOf(settings: Settings): BackupSettings | undefined
   return {
     location,
     s3Endpoint: settings['backup-s3-endpoint'],
+    backupKeyFile: settings['backup-key-file'],
     restoresIfEmpty,
     everyMs: settings['backup-every'],
     retention: {

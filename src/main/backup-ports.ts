@@ -13,7 +13,8 @@ import { signatureOf } from '../recovery/repository/signature.ts'
 export function backupPorts(asked: Config): BackupPorts {
   const { backup: repository, dataDirectory } = asked
   assert(repository !== undefined, 'the member has --backup-to')
-  const options = { ...repository, scratchFolder: process.env['TMPDIR'] || dataDirectory }
+  const scratchFolder = process.env['TMPDIR'] || dataDirectory
+  const options = { ...repository, scratchFolder, needsCipherThread: true }
   let store: BackupStore | undefined
   return {
     signature: signatureOf(asked),

@@ -11,7 +11,7 @@ import { BLOCKING_CALLS } from '../backup/file-calls.ts'
 import { FolderStore } from '../backup/folder-store.ts'
 import { answerCalls, callsOver } from '../backup/port-calls.ts'
 import { remoteSource } from '../backup/remote-source.ts'
-import { openBackupStore } from '../backup/store-opening.ts'
+import { openBackupStore, withEncryption } from '../backup/store-opening.ts'
 import { SYSTEM_CLOCK } from '../backup/system-clock.ts'
 import { NO_PROGRESS } from '../base/progress.ts'
 import { SerialQueue } from '../base/serial-queue.ts'
@@ -56,10 +56,11 @@ async function serve(data: ThreadData): Promise<void> {
   await rm(scratchFolder, { recursive: true, force: true })
   const readLimit = (name: string): number =>
     parseChainName(name)?.kind === 'revisions' ? data.memory.longestResponseBytes : NOTE_BYTES_MAX
+  const options = { ...settings, scratchFolder, readLimit }
   const store =
     schemeOf(location) === undefined
-      ? new QueuedFolder(location, BLOCKING_CALLS, readLimit)
-      : await openBackupStore(location, { ...settings, scratchFolder, readLimit })
+      ? await withEncryption(new QueuedFolder(location, BLOCKING_CALLS, readLimit), options)
+      : await openBackupStore(location, options)
   const client = new EtcdClient({
     ...localClientOptions((port) => parentPort?.postMessage(port, [port])),
     // A backup that is behind reads a watch in place of the tail, so the two have one share.

@@ -1,6 +1,7 @@
 /** Carries out what `planRestore` has chosen. */
 
-import { checkSnapshot } from '../../server/etcd-files/snapshot-check.ts'
+import { checkSnapshot, type CheckedSnapshot } from '../../server/etcd-files/snapshot-check.ts'
+import { isNotFound } from '../../storage/failure.ts'
 import type { BackupStore } from '../backup-store.ts'
 import { timelineIn, type Catalog } from './catalog.ts'
 import { ChainDamage } from './log-reader.ts'
@@ -30,7 +31,7 @@ export async function searchSnapshots(
 ): Promise<RestorePlan | Refusal> {
   for (const plan of candidates) {
     for (const { name, at } of plan.snapshots) {
-      const found = await store.withFile(name, checkSnapshot).catch(() => undefined)
+      const found = await checkStored(store, name)
       if (found === undefined || found.revision < revision) continue
       // Later snapshots are compacted at least as far.
       if (found.compactedRevision > revision) return otherwise
@@ -40,6 +41,16 @@ export async function searchSnapshots(
     }
   }
   return otherwise
+}
+
+/** Returns undefined for a file that is damaged or gone. Rejects if the store fails, or lacks its key. */
+async function checkStored(store: BackupStore, name: string): Promise<CheckedSnapshot | undefined> {
+  try {
+    return await store.withFile(name, (path) => checkSnapshot(path).catch(() => undefined))
+  } catch (error) {
+    if (!isNotFound(error)) throw error
+    return undefined
+  }
 }
 
 /**

@@ -237,7 +237,9 @@ export class ContinuousBackup {
     if (sourceRevision > 0) this.#leastBehind = Math.min(this.#leastBehind, revisionsBehind)
     const isFarBehind = revisionsBehind - this.#leastBehind > FAR_BEHIND_REVISIONS
     const isRequested = this.#requests > this.#servedRequests
-    return hasOldUsers || isFarBehind || isRequested ? 'insufficient' : 'sufficient'
+    // Until the next snapshot, the newest state needs the former key too.
+    const hasOldKey = this.#parts.store.keys?.isChanging() === true
+    return hasOldUsers || hasOldKey || isFarBehind || isRequested ? 'insufficient' : 'sufficient'
   }
 
   /** Continues the cluster's last timeline, which another writer may have begun, or says why not. */

@@ -7,7 +7,7 @@ export type LogState =
   | 'false-start'
   /** The store refuses it, and a snapshot would take the room that it needs. */
   | 'blocked'
-  /** The users have changed, a snapshot was requested, or it is far behind. */
+  /** The users or the key have changed, a snapshot was requested, or it is far behind. */
   | 'insufficient'
   | 'sufficient'
 

@@ -1,6 +1,6 @@
 /** `quorate backup FOLDER --list` and `--verify`. */
 
-import { schemeOf, type BackupStore } from '../../backup/backup-store.ts'
+import { schemeOf, type BackupStore, type StoreOptions } from '../../backup/backup-store.ts'
 import {
   keyOf,
   readCatalog,
@@ -18,6 +18,8 @@ import {
   outagesOf,
   type RestorableRange,
 } from '../../backup/chain/restorable-ranges.ts'
+import { KeyCensus } from '../../backup/encryption/key-census.ts'
+import { openBackupStore } from '../../backup/store-opening.ts'
 import { verifyTimeline } from '../../backup/verification.ts'
 import { counted, keysText, sizeText } from '../../base/amounts.ts'
 import { readingProgress } from '../../base/progress.ts'
@@ -68,7 +70,10 @@ export async function list(store: BackupStore, isJson: boolean): Promise<void> {
   }
 }
 
-export async function verify(store: BackupStore): Promise<void> {
+export async function verify(location: string, options: StoreOptions): Promise<void> {
+  const census = new KeyCensus()
+  const store = await openBackupStore(location, { ...options, onKeyOf: census.onKeyOf })
+  const heldKeys = (await store.keys?.held()) ?? []
   const catalog = await catalogOf(store)
   let failures = 0
   for (const timeline of timelinesOf(catalog)) {
@@ -81,6 +86,7 @@ export async function verify(store: BackupStore): Promise<void> {
     print(results.map((text) => `history ${timeline.number}: ${text}`))
     failures += problems.length
   }
+  for (const line of await census.lines(store, catalog.names, heldKeys)) print([line])
   for (const text of disagreementsIn(catalog)) {
     warn(text)
     failures++

@@ -19,6 +19,7 @@ import { claim, ownedBy } from './backup-owner.ts'
 import { list, verify } from './backup-reports.ts'
 import { dropTimeline } from './timeline-drop.ts'
 import { withInterruption } from './interruption.ts'
+import { storeOptionsOf } from './store-options.ts'
 
 interface Flags extends StoreOptions {
   readonly continuous?: boolean
@@ -52,11 +53,13 @@ export async function backup(invocation: Invocation<[folder: string], Flags>): P
   if (flags.yes === true && flags.dropHistory === undefined) {
     throw new UsageError('--yes needs --drop-history')
   }
-  const store = await openBackupStore(args[0], flags)
+  if (flags.verify === true) return verify(args[0], storeOptionsOf(flags))
+  const store = await openBackupStore(args[0], storeOptionsOf(flags))
   if (flags.list === true) return list(store, isJson)
-  if (flags.verify === true) return verify(store)
   if (flags.claim === true) return claim(store, client)
   if (flags.dropHistory !== undefined) return dropTimeline(invocation, store, flags.dropHistory)
+  // A backup that keeps running would retry a mistyped name for ever.
+  await store.keys?.held()
   const retention = {
     hourly: flags.keepHourly,
     daily: flags.keepDaily,

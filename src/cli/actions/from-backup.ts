@@ -17,6 +17,7 @@ import { warn } from '../output.ts'
 import { Progress } from '../progress.ts'
 import { warnIfBeforeFirstWrite } from '../time-argument.ts'
 import type { FromFlags } from './request.ts'
+import { storeOptionsOf } from './store-options.ts'
 
 interface PointFlags extends FromFlags {
   readonly rev?: number
@@ -70,7 +71,7 @@ export async function* changesInBackup(
 }
 
 function reading<Result>(
-  { rev = 0, at: timeMs, history: timeline, clusterId, s3Endpoint }: PointFlags,
+  { rev = 0, at: timeMs, history: timeline, clusterId, ...flags }: PointFlags,
   read: (options: BackupKeysOptions) => Promise<Result>,
 ): Promise<Result> {
   return new Progress().during((progress) =>
@@ -79,7 +80,7 @@ function reading<Result>(
       timeMs,
       timeline,
       clusterId,
-      s3Endpoint,
+      ...storeOptionsOf(flags),
       onRead: readingProgress(progress, 'reading'),
       warn: (text) => warn(visible(text)),
     }),

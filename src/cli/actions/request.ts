@@ -62,12 +62,15 @@ export interface FromFlags {
   readonly history?: number
   readonly clusterId?: string
   readonly s3Endpoint?: string
+  readonly backupKeyFile?: string
 }
 
 /** Returns the backup that a command reads in place of the cluster, if any. */
-export function backupOf({ from, history, clusterId, s3Endpoint }: FromFlags): string | undefined {
+export function backupOf(flags: FromFlags): string | undefined {
+  const { from, history, clusterId, s3Endpoint, backupKeyFile } = flags
   if (from !== undefined) return from
   if (history !== undefined) throw new UsageError('--history needs --from')
+  if (backupKeyFile !== undefined) throw new UsageError('--backup-key-file needs --from')
   if ((clusterId ?? s3Endpoint) === undefined) return undefined
   throw new UsageError('--cluster-id and --s3-endpoint need --from')
 }

@@ -28,6 +28,7 @@ import { print, warn } from '../output.ts'
 import { Progress } from '../progress.ts'
 import { shellWord } from '../revert/revert-text.ts'
 import { showTime, warnIfBeforeFirstWrite } from '../time-argument.ts'
+import { storeOptionsOf } from './store-options.ts'
 
 interface Flags extends StoreOptions {
   readonly name: string
@@ -66,8 +67,10 @@ interface Destination {
 const MARK_MISMATCH = '--mark-compacted is required with --bump-revision, and disallowed without it'
 
 /** `snapshot restore` prints nothing on standard output, like etcdutl. */
-export const snapshotRestore: Action = ({ args: [file], flags }: Restore) =>
-  restoreFile(file, file, flags, process.stderr)
+export const snapshotRestore: Action = ({ args: [path], flags }: Restore) =>
+  withSnapshotAt(path, storeOptionsOf(flags), (file) =>
+    restoreFile(path, file, flags, process.stderr),
+  )
 
 export const restore: Action = async ({ args: [location], flags }: Restore) => {
   const kind = await kindOfBackup(location)
@@ -79,7 +82,7 @@ export const restore: Action = async ({ args: [location], flags }: Restore) => {
   }
   if (flags.history !== undefined)
     return fail(`--history needs a folder, and ${location} is not one`, 2)
-  return withSnapshotAt(location, flags, (file) =>
+  return withSnapshotAt(location, storeOptionsOf(flags), (file) =>
     restoreFile(location, file, flags, process.stdout),
   )
 }
@@ -127,7 +130,7 @@ async function restorePoint(location: string, flags: Flags): Promise<number> {
   const destination = await destinationOf(flags)
   if (typeof destination === 'string') return fail(destination, 2)
   const { restoreFolder } = await import('../../backup/folder-restore.ts')
-  const store = await openBackupStore(location, flags)
+  const store = await openBackupStore(location, storeOptionsOf(flags))
   const options = { ...destination, revision, timeMs, clusterId, timeline, bumpRevision, isCopy }
   if (timeMs !== undefined && revision === undefined) showTime('--at', timeMs)
   const restored = await new Progress().during((progress) =>
@@ -176,7 +179,8 @@ async function restoreNothing(location: string, flags: Flags): Promise<number> {
   if (typeof destination === 'string') return fail(destination, 2)
   const { restoreEmpty } = await import('../../backup/empty-restore.ts')
   const options = { ...destination, bumpRevision: flags.bumpRevision }
-  const restored = await restoreEmpty(await openBackupStore(location, flags), options, LOGGER)
+  const store = await openBackupStore(location, storeOptionsOf(flags))
+  const restored = await restoreEmpty(store, options, LOGGER)
   if (!restored.ok) return fail(restored.message, 1)
   print([summaryOf(restored, destination)])
   showOthers(
@@ -206,6 +210,7 @@ function showOthers(state: readonly string[], destination: Destination, flags: F
     const renamed = (path?: string): string | undefined => path && withName(path, flags.name, name)
     const own = Object.entries({
       '--s3-endpoint': flags.s3Endpoint,
+      '--backup-key-file': storeOptionsOf(flags).backupKeyFile,
       '--name': name,
       '--data-dir': renamed(flags.dataDir),
       '--wal-dir': renamed(flags.walDir),

@@ -2,6 +2,8 @@
 
 import { fstatSync } from 'node:fs'
 import { rename, rm } from 'node:fs/promises'
+import { withSnapshotAt } from '../../backup/backup-location.ts'
+import type { StoreOptions } from '../../backup/backup-store.ts'
 import { sizeText } from '../../base/amounts.ts'
 import { crc32c } from '../../base/crc32c.ts'
 import { readingProgress } from '../../base/progress.ts'
@@ -19,6 +21,7 @@ import { printReport } from '../formats/report.ts'
 import { print } from '../output.ts'
 import { Progress } from '../progress.ts'
 import { textOfBytes } from '../raw-text.ts'
+import { storeOptionsOf } from './store-options.ts'
 
 const HEADINGS = ['HASH', 'REVISION', 'TOTAL KEYS', 'TOTAL SIZE', 'VERSION']
 
@@ -61,9 +64,14 @@ async function refuseSpecialFile(path: string): Promise<void> {
   throw new Error(`cannot save to ${path}: it is ${kind}; name a regular file`)
 }
 
-export async function status({ args: [path], flags }: Invocation<[file: string]>): Promise<void> {
-  const summary = await new Progress().during(async (progress) =>
-    withSnapshot(path, progress, (file) => summarize(new DatabaseReader(file))),
+export async function status({
+  args: [path],
+  flags,
+}: Invocation<[file: string], StoreOptions>): Promise<void> {
+  const summary = await new Progress().during((progress) =>
+    withSnapshotAt(path, storeOptionsOf(flags), async (plain) =>
+      withSnapshot(plain, progress, (file) => summarize(new DatabaseReader(file))),
+    ),
   )
   const { hash, revision, totalKey, totalSize, version } = summary
   const row = [hash.toString(16), String(revision), String(totalKey), sizeText(totalSize), version]

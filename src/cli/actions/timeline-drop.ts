@@ -25,6 +25,7 @@ export async function dropTimeline(
     }
   }
   const catalog = await readCatalog(store)
+  await explained(() => store.keys?.check())
   const plan = await explained(() => planDrop(catalog, number))
   const saved = plan.timelines.flatMap((timeline) => timeline.saved ?? [])
   if (saved.length > 0) {

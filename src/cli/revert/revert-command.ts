@@ -88,6 +88,7 @@ function commandLine(invocation: RevertInvocation, revision: number, from?: stri
     ...(from === undefined ? [] : ['--from', from]),
     ...(from && flags.clusterId ? ['--cluster-id', flags.clusterId] : []),
     ...(from && flags.s3Endpoint ? ['--s3-endpoint', flags.s3Endpoint] : []),
+    ...(from && flags.backupKeyFile ? ['--backup-key-file', flags.backupKeyFile] : []),
   ])
 }
 

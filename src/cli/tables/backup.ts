@@ -1,8 +1,8 @@
-/** The command that makes, lists, verifies and drops backups. */
+/** The command that makes, lists, verifies and drops backups, and the one that creates their key. */
 
 import type { CommandSpec, FlagSpec } from '../command-spec.ts'
 import { parsePeriod, parseWholeNumber } from '../value-parsers.ts'
-import { S3_ENDPOINT } from './shared.ts'
+import { BACKUP_KEY_FILE, S3_ENDPOINT } from './shared.ts'
 
 function keepFlag(period: string, count: number): FlagSpec {
   const help = `number of ${period} backups to keep`
@@ -27,7 +27,7 @@ export const BACKUP: CommandSpec = {
     },
     {
       syntax: '--verify',
-      help: 'read every file, and check that each timeline restores',
+      help: 'read every file, check that each timeline restores, and show which keys are needed',
       conflicts: ['continuous', 'every', 'list'],
     },
     {
@@ -56,6 +56,7 @@ export const BACKUP: CommandSpec = {
       parse: parsePeriod,
     },
     S3_ENDPOINT,
+    BACKUP_KEY_FILE,
     {
       syntax: '--listen-metrics-url <url>',
       help: 'serve /metrics at this URL, including the last backup time',
@@ -69,4 +70,14 @@ export const BACKUP: CommandSpec = {
   formats: [],
   isExtension: true,
   load: async () => (await import('../actions/backup.ts')).backup,
+}
+
+export const BACKUP_KEY: CommandSpec = {
+  summary: 'Create a key that encrypts backups',
+  details: 'The file is for --backup-key-file, and has the format of age-keygen.',
+  args: [{ syntax: '<file>', help: 'the new key file', kind: 'file' }],
+  formats: [],
+  isOffline: true,
+  isExtension: true,
+  load: async () => (await import('../actions/backup-key.ts')).backupKey,
 }

@@ -2,9 +2,9 @@
 
 import type { CommandTable } from '../command-spec.ts'
 import { parseInt64, parseWholeNumber } from '../value-parsers.ts'
-import { BACKUP } from './backup.ts'
+import { BACKUP, BACKUP_KEY } from './backup.ts'
 import { RESTORE, SNAPSHOT_FILE, SNAPSHOT_RESTORE } from './restore.ts'
-import { sourceFlags, TABULAR } from './shared.ts'
+import { BACKUP_KEY_FILE, sourceFlags, TABULAR } from './shared.ts'
 import { PROMOTE, STANDBY } from './standby.ts'
 
 const snapshots = () => import('../actions/snapshots.ts')
@@ -26,6 +26,7 @@ export const DATA_COMMANDS: CommandTable = {
       status: {
         summary: "Print a snapshot's hash, revision, key count and size",
         args: [SNAPSHOT_FILE],
+        flags: [BACKUP_KEY_FILE],
         formats: TABULAR,
         isOffline: true,
         load: async () => (await snapshots()).status,
@@ -34,6 +35,7 @@ export const DATA_COMMANDS: CommandTable = {
     },
   },
   backup: BACKUP,
+  'backup-key': BACKUP_KEY,
   restore: RESTORE,
   import: {
     summary: 'Move a running cluster here, with its leases and users',

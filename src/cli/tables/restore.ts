@@ -3,7 +3,7 @@
 import type { CommandSpec, FlagSpec, ValueSpec } from '../command-spec.ts'
 import { parseTimeFlag, TIME_FORMS } from '../time-argument.ts'
 import { parseClusterId, parseNonEmpty, parseRevision, parseWholeNumber } from '../value-parsers.ts'
-import { S3_ENDPOINT } from './shared.ts'
+import { BACKUP_KEY_FILE, S3_ENDPOINT } from './shared.ts'
 
 const actions = () => import('../actions/restore.ts')
 
@@ -25,6 +25,7 @@ export const REPOSITORY_FLAGS: readonly FlagSpec[] = [
     parse: parseClusterId,
   },
   S3_ENDPOINT,
+  BACKUP_KEY_FILE,
 ]
 
 /** For the commands that read from a backup instead of the cluster. */
@@ -87,7 +88,7 @@ export const SNAPSHOT_RESTORE: CommandSpec = {
     'The snapshot may come from Quorate or from etcd. Run this once for each member of the new ' +
     'cluster, with the same file and the same --initial-cluster.',
   args: [SNAPSHOT_FILE],
-  flags: [...MEMBER_FLAGS, { ...BUMP, default: 0 }, ...FILE_FLAGS],
+  flags: [...MEMBER_FLAGS, { ...BUMP, default: 0 }, ...FILE_FLAGS, BACKUP_KEY_FILE],
   isOffline: true,
   load: async () => (await actions()).snapshotRestore,
 }

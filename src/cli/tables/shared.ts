@@ -1,7 +1,7 @@
 /** Arguments, flags and lists of formats that several tables use. */
 
 import type { FlagSpec, Format, ValueSpec } from '../command-spec.ts'
-import { parseEndpoints } from '../value-parsers.ts'
+import { parseEndpoints, parseNonEmpty } from '../value-parsers.ts'
 
 /** Every response can be printed in these formats. */
 export const BASIC: readonly Format[] = ['simple', 'json', 'protobuf']
@@ -35,6 +35,13 @@ export const CONSISTENCY: FlagSpec = {
 export const S3_ENDPOINT: FlagSpec = {
   syntax: '--s3-endpoint <url>',
   help: 'the server for s3://bucket/prefix (default: AWS_ENDPOINT_URL, or Amazon S3)',
+}
+
+export const BACKUP_KEY_FILE: FlagSpec = {
+  syntax: '--backup-key-file <file>',
+  help: 'age keys of an encrypted backup (default: ETCDCTL_BACKUP_KEY_FILE, or ETCD_BACKUP_KEY_FILE)',
+  kind: 'file',
+  parse: parseNonEmpty,
 }
 
 /** For commands that call a second cluster. `other` names the cluster at --endpoints. */

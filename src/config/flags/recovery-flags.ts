@@ -27,6 +27,10 @@ export const RECOVERY_FLAGS = {
     description: 'URL of an S3-compatible server for --backup-to',
     parse: anyText,
   },
+  'backup-key-file': {
+    ...FILE,
+    description: 'age keys for --backup-to; the first encrypts, and all decrypt',
+  },
   'backup-every': { ...PERIOD, default: '1h', description: 'time between two snapshots' },
   'backup-keep-revisions': {
     ...PERIOD,

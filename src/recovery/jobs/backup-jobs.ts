@@ -90,6 +90,7 @@ class BackupJobs {
   #isClosed = false
   #isStarting = true
   #state: RepositoryState | undefined
+  #publicKeys: readonly string[] = []
   /** The facts at the last good check, and the time of the next. Undefined if one is due now. */
   #nextCheck: { readonly version: string; readonly atMs: number } | undefined
   #seen: { appliedIndex: number; isWriter: boolean; version: string } | undefined
@@ -159,6 +160,7 @@ class BackupJobs {
       const checking = Promise.race([this.#backup().calls.check(), aborted])
       const result = await checking.finally(() => clearTimeout(hung))
       if (result === undefined) return
+      this.#publicKeys = result.publicKeys
       this.#state = result.state ?? this.#state
       if (this.#state?.kind === 'failing') throw new Error(this.#state.reason)
       if (this.#state?.kind === 'ready') {
@@ -284,6 +286,7 @@ class BackupJobs {
       lagMs: this.#isWriter() ? Math.round(this.#lagMs()) : 0,
       restorability: this.#restorability(),
       isStarting: this.#isStarting,
+      publicKeys: [...this.#publicKeys],
       isContested: state?.kind === 'failing' && state.isContested,
     }
   }

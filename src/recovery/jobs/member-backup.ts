@@ -1,8 +1,17 @@
 /** All of a member's work on its repository. A server runs it in a thread, and the drills run it directly. */
 
+import type { BackupStore } from '../../backup/backup-store.ts'
+import { KeyProblem } from '../../backup/encryption/cipher.ts'
+import { guardedStore } from '../../backup/guarded-store.ts'
 import { assert } from '../../base/assert.ts'
+import { reasonOf } from '../../base/reason.ts'
 import { LeaderBackup, type BackupParts, type LeaderStatus } from './leader-backup.ts'
 import { RepositoryKeeper, type RepositoryCheck } from '../repository/repository-keeper.ts'
+
+export interface MemberCheck extends RepositoryCheck {
+  /** Those of --backup-key-file. */
+  readonly publicKeys: readonly string[]
+}
 
 export class MemberBackup {
   readonly #parts: BackupParts
@@ -11,11 +20,20 @@ export class MemberBackup {
 
   constructor(parts: BackupParts) {
     this.#parts = parts
-    this.#keeper = new RepositoryKeeper(parts)
+    this.#keeper = new RepositoryKeeper({ ...parts, store: withoutKeyProblems(parts.store) })
   }
 
-  check(): Promise<RepositoryCheck> {
-    return this.#keeper.check()
+  async check(): Promise<MemberCheck> {
+    const { keys } = this.#parts.store
+    const check = await this.#keeper.check()
+    const publicKeys = (await keys?.held().catch(() => undefined)) ?? []
+    try {
+      if (check.state?.kind === 'ready') await keys?.check()
+      return { ...check, publicKeys }
+    } catch (error) {
+      const state = { kind: 'failing', reason: reasonOf(error), isContested: false } as const
+      return { ...check, state, publicKeys }
+    }
   }
 
   noteRole(): Promise<void> {
@@ -36,4 +54,17 @@ export class MemberBackup {
   leaderStatus(): LeaderStatus | undefined {
     return this.#leader?.status
   }
+}
+
+/**
+ * Ownership and the fence go by names and notes, and must work without the key. The keeper reads the
+ * last log file only for the version of its users, which it can do without.
+ */
+function withoutKeyProblems(store: BackupStore): BackupStore {
+  const read = (name: string): Promise<Buffer> =>
+    store.read(name).catch((error: unknown) => {
+      if (!(error instanceof KeyProblem)) throw error
+      return Buffer.alloc(0)
+    })
+  return { ...guardedStore(store, async () => undefined), read }
 }

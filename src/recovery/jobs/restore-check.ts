@@ -1,5 +1,6 @@
 /** The leader's regular question whether a restore would work. It reads names, and one log file. */
 
+import { isDeepStrictEqual } from 'node:util'
 import type { BackupStore } from '../../backup/backup-store.ts'
 import type { BackupClock } from '../../backup/ports.ts'
 import { assert } from '../../base/assert.ts'
@@ -8,7 +9,7 @@ import type { BackupReport } from '../../codec/quoratepb.ts'
 import { surveyRepository } from '../repository/repository-survey.ts'
 import type { RepositoryName } from '../repository/repository-texts.ts'
 import type { MemberPort } from '../ports.ts'
-import { restoreProblem, type RestoreProblem } from './restore-problem.ts'
+import { keyProblem, restoreProblem, type RestoreProblem } from './restore-problem.ts'
 
 export type RestoreVerdict =
   /** Something has changed since the last answer, or a problem may still pass by itself. */
@@ -35,9 +36,11 @@ const CHECKING = { kind: 'checking' } as const
 export class RestoreCheck {
   readonly #parts: RestoreCheckParts
   readonly #reports = new Map<string, BackupReport>()
+  readonly #memberKeys = new Map<string, readonly string[]>()
+  #hasWarnedOfPlainText = false
   #verdict: RestoreVerdict = CHECKING
-  /** The verdict is about this chain and these members. */
-  #subject = { chainId: '', members: '' }
+  /** The verdict is about this chain, these members and these keys. */
+  #subject = { chainId: '', members: '', keys: '' }
   /** The problem of the last look, and the time since which there has been any. */
   #problem: { readonly cause: RestoreProblem['cause']; readonly sinceMs: number } | undefined
 
@@ -51,14 +54,15 @@ export class RestoreCheck {
   }
 
   async run(signal: AbortSignal): Promise<void> {
-    const { clock, member } = this.#parts
+    const { clock, member, store } = this.#parts
     for (let dueMs = 0; !signal.aborted; await clock.sleep(POLL_MS, signal)) {
       const chainId = this.#parts.chainId()
       if (chainId === undefined) continue
       const members = (await member.facts()).members.join()
-      if (chainId !== this.#subject.chainId || members !== this.#subject.members) {
+      const subject = { chainId, members, keys: store.keys?.needed().join() ?? '' }
+      if (!isDeepStrictEqual(subject, this.#subject)) {
         if (this.#verdict.kind === 'restorable') this.#verdict = CHECKING
-        this.#subject = { chainId, members }
+        this.#subject = subject
       } else if (clock.nowMs() < dueMs) continue
       const problem = await this.#look().catch((error: unknown): RestoreProblem => ({
         cause: 'unreadable',
@@ -74,11 +78,32 @@ export class RestoreCheck {
     const peers = await member.peers()
     const survey = await surveyRepository(store)
     const facts = await member.facts()
-    for (const name of this.#reports.keys()) {
-      if (!facts.members.includes(name)) this.#reports.delete(name)
+    for (const known of [this.#reports, this.#memberKeys]) {
+      for (const name of known.keys()) if (!facts.members.includes(name)) known.delete(name)
     }
-    for (const { name, backup } of peers) if (backup?.placeId) this.#reports.set(name, backup)
-    return restoreProblem({ repository, facts, survey, reports: this.#reports })
+    for (const { name, backup } of peers) {
+      if (backup?.placeId) this.#reports.set(name, backup)
+      if (backup?.isStarting === false) this.#memberKeys.set(name, backup.publicKeys)
+    }
+    await store.keys?.check()
+    await this.#warnOfPlainText()
+    const outlook = { repository, facts, survey, reports: this.#reports }
+    return (
+      keyProblem(outlook, store.keys?.needed() ?? [], this.#memberKeys) ?? restoreProblem(outlook)
+    )
+  }
+
+  /** Nothing stops a leader without a key in a repository that has never been encrypted. */
+  async #warnOfPlainText(): Promise<void> {
+    const { store, member } = this.#parts
+    const [holder] = [...this.#memberKeys].find(([, keys]) => keys.length > 0) ?? []
+    if (holder === undefined || this.#hasWarnedOfPlainText) return
+    if (((await store.keys?.held()) ?? []).length > 0) return
+    this.#hasWarnedOfPlainText = true
+    void member.log(
+      'warn',
+      `the backup is in plain text: ${holder} has --backup-key-file, but this member lacks it`,
+    )
   }
 
   #conclude(problem: RestoreProblem | undefined): void {

@@ -14,6 +14,7 @@ import { doubtText, runningRemedies, unusableText } from '../restore/restore-tex
 
 type Cause =
   | 'unreadable'
+  | 'missing-key'
   | 'damaged-note'
   | Exclude<NewestState['kind'], 'saved'>
   | 'damaged-file'
@@ -78,6 +79,22 @@ export function restoreProblem(outlook: Outlook): RestoreProblem | undefined {
   if (doubt !== undefined)
     return { cause: doubt.kind, reason: doubtText(repository, doubt, { timeline }, remedies) }
   return settingsProblem(outlook)
+}
+
+/** Any member that shares the repository may be the one that restores. See `StoreKeys` for the keys. */
+export function keyProblem(
+  { facts, survey }: Outlook,
+  needed: readonly string[],
+  memberKeys: ReadonlyMap<string, readonly string[]>,
+): RestoreProblem | undefined {
+  for (const { name, clusterId } of survey.notes) {
+    const held = clusterId === facts.clusterId ? memberKeys.get(name) : undefined
+    const missing = held && needed.find((start) => !held.some((key) => key.startsWith(start)))
+    if (missing === undefined) continue
+    const reason = `${name} lacks the key ${missing}...; add it to that member's --backup-key-file`
+    return { cause: 'missing-key', reason }
+  }
+  return undefined
 }
 
 /** The leader's own survey is more recent than the report of a member that shares its repository. */

@@ -35,7 +35,8 @@ export function survivorPorts(
   memberFolder: string | undefined,
 ): SurvivorPorts {
   return {
-    openStore: () => openBackupStore(repository.location, repository),
+    openStore: () =>
+      openBackupStore(repository.location, { ...repository, needsCipherThread: true }),
     readMemory: async () => memberFolder && textOf(join(memberFolder, MEMORY_FILE)),
   }
 }

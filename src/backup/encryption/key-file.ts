@@ -1,0 +1,83 @@
+/** Reads the file of --backup-key-file: age's identities, one on each line. No message quotes it. */
+
+import { closeSync, fstatSync, openSync, readSync } from 'node:fs'
+import { reasonOf } from '../../base/reason.ts'
+import { KeyProblem, NO_KEY, type BackupKey, type Cipher } from './cipher.ts'
+
+export interface KeySet {
+  /** It encrypts. Undefined if the file turns encryption off. */
+  readonly first: BackupKey | undefined
+  readonly all: readonly BackupKey[]
+}
+
+const FILE_BYTES_MAX = 64 * 1024
+
+export class KeyFile {
+  readonly path: string
+  readonly #cipher: Cipher
+  #contents: Contents | undefined
+  #parsed: { readonly text: string; readonly keys: KeySet } | undefined
+
+  constructor(path: string, cipher: Cipher) {
+    this.path = path
+    this.#cipher = cipher
+  }
+
+  /** Reads the file each time, because a restore would have only the keys that are in it now. */
+  async keys(): Promise<KeySet> {
+    if (/AGE-SECRET-KEY-(PQ-)?1/.test(this.path))
+      throw new KeyProblem('--backup-key-file takes the name of a file, and not the key itself')
+    try {
+      if (this.#contents?.isPipe !== true) this.#contents = contentsOf(this.path)
+      const { text } = this.#contents
+      if (this.#parsed?.text !== text) this.#parsed = { text, keys: await this.#parse(text) }
+      return this.#parsed.keys
+    } catch (error) {
+      throw new KeyProblem(`cannot use the key file ${this.path}: ${reasonOf(error)}`)
+    }
+  }
+
+  async #parse(text: string): Promise<KeySet> {
+    const all: BackupKey[] = []
+    let isOff = false
+    for (const [index, line] of text.split('\n').entries()) {
+      // This also drops a carriage return and a byte order mark.
+      const secret = line.trim()
+      if (secret === '' || secret.startsWith('#')) continue
+      if (secret === NO_KEY) {
+        if (all.length > 0) throw new Error(`"${NO_KEY}" must come before the keys`)
+        isOff = true
+        continue
+      }
+      const publicKey = await this.#cipher.publicKeyOf(secret)
+      if (publicKey === undefined)
+        throw new Error(`line ${index + 1} is not a secret key as age-keygen writes it`)
+      all.push({ secret, publicKey })
+    }
+    if (all.length === 0) throw new Error('it has no key; "quorate backup-key FILE" creates one')
+    return { first: isOff ? undefined : all[0], all }
+  }
+}
+
+interface Contents {
+  readonly text: string
+  /** It can be read only once. */
+  readonly isPipe: boolean
+}
+
+function contentsOf(path: string): Contents {
+  const file = openSync(path, 'r')
+  try {
+    const buffer = Buffer.allocUnsafe(FILE_BYTES_MAX)
+    let length = 0
+    for (let count = -1; count !== 0; length += count) {
+      if (length === buffer.length) throw new Error('it is too large for a file of keys')
+      count = readSync(file, buffer, length, buffer.length - length, null)
+    }
+    // Windows PowerShell redirects output as UTF-16.
+    const encoding = length >= 2 && buffer.readUInt16LE() === 0xfeff ? 'utf16le' : 'utf8'
+    return { text: buffer.toString(encoding, 0, length), isPipe: !fstatSync(file).isFile() }
+  } finally {
+    closeSync(file)
+  }
+}
