@@ -6,6 +6,8 @@
 # For a continuous backup in the volume "backups":
 #
 #   ETCD_BACKUP_TO=/backups docker compose -f deploy/docker/compose.yaml up
+#
+# compose.encrypted.yaml encrypts it.
 
 x-member: &member
   image: quorate
@@ -24,6 +26,7 @@ x-settings: &settings
   # These come from your shell or from a .env file, if they are set there.
   ETCD_BACKUP_TO:
   ETCD_BACKUP_S3_ENDPOINT:
+  ETCD_BACKUP_KEY_FILE:
   ETCD_RESTORE_IF_EMPTY:
   ETCD_STANDBY_OF:
   ETCD_STANDBY_USER:

@@ -130,6 +130,18 @@ describe('the compose file', () => {
     execFileSync('docker-compose', args, { cwd: ROOT, stdio: 'pipe' })
   })
 
+  test.skipIf(missing !== undefined)(`gives every member the backup key${missing ?? ''}`, () => {
+    const args = ['-f', FILE, '-f', 'deploy/docker/compose.encrypted.yaml', 'config']
+    const env = { ...process.env, BACKUP_KEY: '/keys/backup.key', ETCD_BACKUP_TO: '/backups' }
+    const merged = parse(execFileSync('docker-compose', args, { cwd: ROOT, env, encoding: 'utf8' }))
+    expect(merged.secrets['backup-key'].file).toBe(env.BACKUP_KEY)
+    for (const [name] of services) {
+      const { environment, secrets } = merged.services[name]
+      const { backup } = configOf(variablesOf(environment))
+      expect(backup?.backupKeyFile).toBe(`/run/secrets/${secrets[0].source}`)
+    }
+  })
+
   const modules = findGo()
   test.skipIf(isMissing(modules))(
     suiteName('follows the Compose Specification', modules),

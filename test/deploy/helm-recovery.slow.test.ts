@@ -3,6 +3,7 @@
 import { execFileSync } from 'node:child_process'
 import { rmSync } from 'node:fs'
 import { describe, expect, onTestFinished, test } from 'vitest'
+import { OLD } from '../backup/encryption/key-files.ts'
 import { blockIn } from '../docs/pages.ts'
 import { newAuthority, signedBy } from '../support/certificates.ts'
 import { isMissing, suiteName } from '../support/programs/programs.ts'
@@ -82,8 +83,11 @@ async function undo(cluster: LocalKubernetes, pods: string[], time: Date): Promi
 }
 
 describe.skipIf(missing !== undefined)(`the chart${missing ?? ''}`, () => {
-  test('restores three members from a shared claim when all volumes are lost', async () => {
-    await expectRecovery({ backup: SHARED }, PODS)
+  test('restores three members from an encrypted shared claim when all volumes are lost', async () => {
+    const secrets = { key: { 'backup.key': OLD.secret } }
+    const cluster = await expectRecovery({ backup: { ...SHARED, keySecret: 'key' } }, PODS, secrets)
+    const report = await cluster.shell('quorate-0', 'quorate backup "$ETCD_BACKUP_TO" --verify')
+    expect(report).toContain('plain text: no files')
   })
 
   test('undoes a write in maintenance, and the other members join the restored one', async () => {

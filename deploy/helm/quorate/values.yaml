@@ -82,6 +82,8 @@ backup:
   # A secret with variables such as AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY and AWS_REGION. Leave it
   # empty if serviceAccountName has a cloud role.
   credentialsSecret: ''
+  # A secret whose entry "backup.key" encrypts the backups. Keep a copy outside Kubernetes.
+  keySecret: ''
   # A ReadWriteMany claim of yours, which all members mount at the path in "to".
   existingClaim: ''
   # The time between two snapshots, and how many are kept.

@@ -16,6 +16,9 @@
 {{- with .s3Endpoint }}
 - { name: ETCD_BACKUP_S3_ENDPOINT, value: {{ quote . }} }
 {{- end }}
+{{- if .keySecret }}
+- { name: ETCD_BACKUP_KEY_FILE, value: /backup-key/backup.key }
+{{- end }}
 {{- if .restoreIfEmpty }}
 - { name: ETCD_RESTORE_IF_EMPTY, value: 'true' }
 {{- end }}
@@ -48,10 +51,16 @@
 - { name: tls, path: /tls, source: { secret: { secretName: {{ include "quorate.memberSecret" . | quote }} } } }
 {{- end }}
 {{- with .Values.backup }}
-{{- if hasPrefix "s3://" (.to | default "") }}
-{{- /* "quorate restore" in a pod downloads snapshots here. The server uses its data directory. */}}
+{{- $isS3 := hasPrefix "s3://" (.to | default "") }}
+{{- if and .to .keySecret }}
+{{- /* A missing secret fails the backup, and must not keep a member from starting. */}}
+- { name: backup-key, path: /backup-key, source: { secret: { secretName: {{ quote .keySecret }}, optional: true } } }
+{{- end }}
+{{- if or $isS3 (and .to .keySecret) }}
+{{- /* "quorate restore" in a pod downloads and decrypts snapshots here. The server uses its data directory. */}}
 - { name: tmp, path: /tmp, source: { emptyDir: {} } }
-{{- else if .to }}
+{{- end }}
+{{- if and .to (not $isS3) }}
 {{- if not (and .existingClaim (hasPrefix "/" .to)) }}
 {{- fail "backup.to must be s3://bucket/prefix, or an absolute path together with backup.existingClaim" }}
 {{- end }}

@@ -41,16 +41,29 @@ spec:
             - { name: metrics, containerPort: 2381 }
           env:
             {{- include "quorate.clientEnv" . | nindent 12 }}
+            {{- if .Values.backup.keySecret }}
+            - { name: ETCDCTL_BACKUP_KEY_FILE, value: /backup-key/backup.key }
+            {{- end }}
           resources:
             {{- toYaml .Values.backup.resources | nindent 12 }}
           volumeMounts:
             - { name: backups, mountPath: /backups }
+            {{- if .Values.backup.keySecret }}
+            - { name: backup-key, mountPath: /backup-key, readOnly: true }
+            - { name: tmp, mountPath: /tmp }
+            {{- end }}
             {{- if .Values.tls.enabled }}
             - { name: tls, mountPath: /tls, readOnly: true }
             {{- end }}
       volumes:
         - name: backups
           persistentVolumeClaim: { claimName: {{ $name }} }
+        {{- with .Values.backup.keySecret }}
+        - name: backup-key
+          secret: { secretName: {{ quote . }} }
+        - name: tmp
+          emptyDir: {}
+        {{- end }}
         {{- if .Values.tls.enabled }}
         - name: tls
           secret: { secretName: {{ include "quorate.clientSecret" . | quote }} }
