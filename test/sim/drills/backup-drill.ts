@@ -6,6 +6,7 @@
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import type { BackupStore } from '../../../src/backup/backup-store.ts'
 import type { BackupTarget } from '../../../src/backup/chain/restore-plan.ts'
 import { MemoryStore } from '../../backup/memory-store.ts'
 import { SeededRandom } from '../../support/seeded-random.ts'
@@ -20,6 +21,7 @@ import {
   type Served,
   type Site,
 } from './backup-process.ts'
+import { DrillKeys } from './drill-keys.ts'
 import { EMPTY, ModelCluster } from './model-cluster.ts'
 
 export interface DrillResult {
@@ -47,9 +49,10 @@ const STORMY_DAYS = 60
 const FOUNDED = '00000000000000c1'
 const KEPT_REVISIONS = 30
 
-export async function runBackupDrill(seed: number): Promise<DrillResult> {
+export async function runBackupDrill(seed: number, isEncrypted = false): Promise<DrillResult> {
   const drill = new BackupDrill(seed)
   const { world, scratch, lines, laws, counts } = drill
+  if (isEncrypted) drill.keys = await DrillKeys.create(scratch)
   // The library yields with setImmediate, which must not let virtual time pass meanwhile.
   const { setImmediate } = globalThis
   Object.assign(globalThis, { setImmediate: (run: () => void) => queueMicrotask(run) })
@@ -60,6 +63,7 @@ export async function runBackupDrill(seed: number): Promise<DrillResult> {
     problem = error instanceof LawBreach ? error.message : String((error as Error).stack)
   } finally {
     Object.assign(globalThis, { setImmediate })
+    await drill.keys?.close()
     rmSync(scratch, { recursive: true, force: true })
   }
   const days = Math.floor(world.nowMs / DAY_MS)
@@ -79,6 +83,7 @@ class BackupDrill implements Site {
   readonly counts: Record<string, number> = {}
   cluster = new ModelCluster(FOUNDED, EMPTY)
   isDiskFull = false
+  keys: DrillKeys | undefined
   #backup: BackupProcess
   #hasClients = true
 
@@ -92,12 +97,16 @@ class BackupDrill implements Site {
     this.laws.states.set(0, { cluster: this.cluster, state: EMPTY, atMs: 0 })
   }
 
+  open(raw: BackupStore): BackupStore {
+    return this.keys?.open(raw) ?? raw
+  }
+
   log(text: string): void {
     this.lines.push(`day ${(this.world.nowMs / DAY_MS).toFixed(2)}: ${text}`)
   }
 
   onStored(name: string, bytes: Buffer, served: Served | undefined): void {
-    this.laws.onStored(name, bytes, served)
+    this.laws.onStored(name, this.keys?.plainTextOf(name, bytes) ?? bytes, served)
   }
 
   async run(): Promise<void> {
@@ -107,6 +116,7 @@ class BackupDrill implements Site {
       const disaster = this.random.weighted(DISASTERS)
       this.counts[disaster] = (this.counts[disaster] ?? 0) + 1
       this.log(`${disaster}, at revision ${this.cluster.state.revision}`)
+      this.keys?.rotate()
       await this[disaster]()
       await this.#pass(this.random.exponential(2))
     }

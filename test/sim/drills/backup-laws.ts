@@ -103,7 +103,7 @@ export class BackupLaws {
     }
     const options = { bumpRevision: undefined, ...target, dataDirectory: '', identityOf }
     const restored = await restoreFolder(
-      this.#site.repository,
+      this.#site.open(this.#site.repository),
       { ...options, isDryRun: !leavesNote },
       SILENT,
       build,
@@ -143,10 +143,12 @@ export class BackupLaws {
     const names = [...repository.files.keys()]
     const snapshots = names.filter((name) => name.endsWith('.db')).length
     const logs = names.filter((name) => /\.(revisions|silence)$/.test(name)).length
-    const others = names.length - snapshots - logs
+    const marks = names.filter((name) => name.startsWith('.quorate-keys-')).length
+    const others = names.length - snapshots - logs - marks
     const limits = {
       snapshots: [snapshots, hourly + daily + weekly + (isPlain ? 0 : 10)],
       'log files': [logs, (1.125 * revisionsMs + 3 * EVERY_MS) / POLL_MS / 2],
+      'key marks': [marks, 2],
       'other files': [others, snapshots + this.counts.breaks + 1],
     }
     for (const [kind, [count = 0, limit = 0]] of Object.entries(limits)) {
@@ -189,7 +191,7 @@ export class BackupLaws {
 
   /** Tries each timeline that has passed the revision, which also puts law 3 to the test. */
   async #hasState(state: State): Promise<boolean> {
-    const { lineages } = await readCatalog(this.#site.repository)
+    const { lineages } = await readCatalog(this.#site.open(this.#site.repository))
     const { revision } = state
     let isFound = false
     for (const { number, end, ranges } of lineages.flatMap(({ timelines }) => timelines)) {

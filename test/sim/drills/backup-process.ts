@@ -2,6 +2,7 @@
 
 import { writeFileSync } from 'node:fs'
 import { BackupJob } from '../../../src/backup/backup-job.ts'
+import type { BackupStore } from '../../../src/backup/backup-store.ts'
 import { ContinuousBackup } from '../../../src/backup/continuous/continuous-backup.ts'
 import type { BackupClock, BackupSource } from '../../../src/backup/ports.ts'
 import type { Retention } from '../../../src/backup/retention.ts'
@@ -29,6 +30,8 @@ export interface Site {
   readonly isPlain: boolean
   cluster: ModelCluster
   isDiskFull: boolean
+  /** Adds the drill's keys, if it has any. */
+  open(raw: BackupStore): BackupStore
   log(text: string): void
   /** `served` is the state in the process's last snapshot. */
   onStored(name: string, bytes: Buffer, served: Served | undefined): void
@@ -81,7 +84,12 @@ export class BackupProcess {
     const { retention, random, isPlain } = this.#site
     const { signal } = this.#stop
     const parts = {
-      ...{ source: this.#source(), store: this.#store(), clock: this.#clock, retention },
+      ...{
+        source: this.#source(),
+        store: this.#site.open(this.#store()),
+        clock: this.#clock,
+        retention,
+      },
       report: (text: string) => this.#site.log(`  ${text}`),
       newId: () =>
         random

@@ -24,7 +24,10 @@ const BACKUP: DrillKind = {
   mutants: BACKUP_MUTANTS,
   async run(seed, locate) {
     const url = locate(new URL('backup-drill.js', import.meta.url))
-    const result = await ((await import(url.href)) as typeof BackupDrill).runBackupDrill(seed)
+    const result = await ((await import(url.href)) as typeof BackupDrill).runBackupDrill(
+      seed,
+      values.encrypted,
+    )
     return { ...result, time: result.days }
   },
 }
@@ -34,7 +37,10 @@ const RECOVERY: DrillKind = {
   mutants: RECOVERY_MUTANTS,
   async run(seed, locate) {
     const url = locate(new URL('recovery/recovery-drill.js', import.meta.url))
-    const result = await ((await import(url.href)) as typeof RecoveryDrill).runRecoveryDrill(seed)
+    const result = await ((await import(url.href)) as typeof RecoveryDrill).runRecoveryDrill(
+      seed,
+      values.encrypted,
+    )
     return { ...result, time: result.seconds }
   },
 }
@@ -42,6 +48,7 @@ const RECOVERY: DrillKind = {
 const HELP = `npm run sim -- drills [options]
 
   --recovery     run recovery drills instead of backup drills
+  --encrypted    give the backups a key, and change it at each disaster
   --count N      the number of drills (default 100)
   --from SEED    the first seed (default 1)
   --seed SEED    run one drill, and print its events
@@ -51,6 +58,7 @@ Exit code 1 if a drill fails, or a mutant survives.`
 const { values } = parseArgs({
   options: {
     recovery: { type: 'boolean', default: false },
+    encrypted: { type: 'boolean', default: false },
     count: { type: 'string', default: '100' },
     from: { type: 'string', default: '1' },
     seed: { type: 'string' },

@@ -1,5 +1,6 @@
 /** One run of a member's process. It starts in the order of `src/main/running-server.ts`, without sockets. */
 
+import type { BackupStore } from '../../../../src/backup/backup-store.ts'
 import { assert } from '../../../../src/base/assert.ts'
 import type { Logger } from '../../../../src/base/ports.ts'
 import type { EtcdClient } from '../../../../src/client/etcd-client.ts'
@@ -187,7 +188,7 @@ export class MemberRun {
   #startJobs(server: MemberServer): Promise<void> {
     const { process, config, logger } = this.#parts
     const settings = this.#settings
-    const storeFor = (thread: DrillProcess): MountedStore => this.#storeFor(thread)
+    const storeFor = (thread: DrillProcess): BackupStore => this.#storeFor(thread)
     const jobs = backupJobs({
       server,
       settings,
@@ -218,8 +219,8 @@ export class MemberRun {
     this.serving = { server, client }
   }
 
-  #storeFor(process: DrillProcess): MountedStore {
+  #storeFor(process: DrillProcess): BackupStore {
     const { stage, mount, onChange } = this.#parts
-    return new MountedStore(stage, mount, process, onChange)
+    return stage.open(new MountedStore(stage, mount, process, onChange))
   }
 }

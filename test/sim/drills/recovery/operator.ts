@@ -116,7 +116,7 @@ export class Operator {
     const build = buildInMemory(async (built) => void (data = built))
     const logger = this.#stage.logger('restore')
     const restored = await restoreFolder(
-      mount.repository,
+      this.#stage.open(mount.repository),
       { ...options, ...target, isDryRun },
       logger,
       build,

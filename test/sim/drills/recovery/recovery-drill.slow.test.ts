@@ -23,3 +23,11 @@ test('the drills find each known fault of repositories and restores', () => {
   for (const { name } of RECOVERY_MUTANTS) expect(stdout).toContain(`${name}: caught by seed`)
   expect(status).toBe(0)
 })
+
+test('the laws hold for encrypted backups whose key changes', () => {
+  const stdout = expect.stringMatching(`^drills ${TEST_FACTOR}, failed 0, `)
+  expect(drills('--encrypted', '--from', '2', '--count', `${TEST_FACTOR}`)).toEqual({
+    status: 0,
+    stdout,
+  })
+})

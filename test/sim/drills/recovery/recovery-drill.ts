@@ -6,6 +6,7 @@
 import { rmSync } from 'node:fs'
 import { installGlobals } from '../../world/virtual-globals.ts'
 import { LawBreach } from '../backup-laws.ts'
+import { DrillKeys } from '../drill-keys.ts'
 import { DEFAULT_TOKEN, DISASTERS, type Scene } from './disasters.ts'
 import { LossProbe } from './loss-probe.ts'
 import { Operator } from './operator.ts'
@@ -66,12 +67,13 @@ const DISASTERS_PER_DRILL = 4
 const PATIENCE_SECONDS = 45
 const OPERATOR_STEPS = 8
 
-export async function runRecoveryDrill(seed: number): Promise<RecoveryResult> {
+export async function runRecoveryDrill(seed: number, isEncrypted = false): Promise<RecoveryResult> {
   // A start loads these on demand, and virtual time would pass while it waits for the files.
   await import('../../../../src/recovery/restore/backup-seed.ts')
   await import('../../../../src/recovery/start/founding-check.ts')
   const stage = new Stage(seed)
   const { world, lines, counts } = stage
+  if (isEncrypted) stage.keys = await DrillKeys.create(stage.scratch)
   const restoreGlobals = installGlobals(world)
   world.onError = (_owner, error) => stage.fail(error)
   let problem: string | undefined
@@ -81,6 +83,7 @@ export async function runRecoveryDrill(seed: number): Promise<RecoveryResult> {
     problem = error instanceof LawBreach ? error.message : String((error as Error).stack)
   } finally {
     restoreGlobals()
+    await stage.keys?.close()
     rmSync(stage.scratch, { recursive: true, force: true })
   }
   const seconds = Math.round(world.nowMs / 1000)
@@ -103,6 +106,7 @@ async function drill(stage: Stage): Promise<void> {
     const name = random.weighted<keyof typeof DISASTERS>(LAYOUTS[layout])
     stage.count(name)
     stage.log(`disaster: ${name}`)
+    stage.keys?.rotate()
     await DISASTERS[name](scene)
     await calmDown(scene)
   }

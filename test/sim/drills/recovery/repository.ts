@@ -1,6 +1,6 @@
 /** A backup repository, and the mount through which one machine sees it. */
 
-import { readFileSync } from 'node:fs'
+import { readFileSync, writeFileSync } from 'node:fs'
 import { REPOSITORY_RECORD } from '../../../../src/backup/repository-record.ts'
 import { MemoryStore } from '../../../backup/memory-store.ts'
 import type { DrillProcess } from './process.ts'
@@ -119,8 +119,15 @@ export class MountedStore extends MemoryStore {
     // No check can stop a file whose mount goes away while it is written. It is not part of the backup.
     const isStray = wasMounted && repository === this.#mount.point
     if (isStray) this.#checked = undefined
-    else this.#onChange({ ...file, repository })
+    else this.#report({ ...file, repository })
     await repository.write(file.name, file.bytes)
+  }
+
+  /** The laws judge the plain text. */
+  #report(change: RepositoryChange & { readonly bytes: Buffer }): void {
+    const bytes = this.#stage.keys?.plainTextOf(change.name, change.bytes) ?? change.bytes
+    if (change.path !== undefined && bytes !== change.bytes) writeFileSync(change.path, bytes)
+    this.#onChange({ ...change, bytes })
   }
 
   async #reach(): Promise<Repository> {

@@ -3,10 +3,12 @@
 import { mkdtempSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import type { BackupStore } from '../../../../src/backup/backup-store.ts'
 import type { LogFields, Logger } from '../../../../src/base/ports.ts'
 import { SeededRandom } from '../../../support/seeded-random.ts'
 import { World } from '../../world/world.ts'
 import { LawBreach } from '../backup-laws.ts'
+import type { DrillKeys } from '../drill-keys.ts'
 import { DrillProcess } from './process.ts'
 
 /** These lines would bury the events of a drill. */
@@ -28,6 +30,7 @@ export class Stage {
   /** Rejects at the first failure. A check cannot throw, because the product may catch that. */
   readonly failed: Promise<never>
   fail: (error: unknown) => void = () => undefined
+  keys: DrillKeys | undefined
 
   constructor(seed: number) {
     this.world = new World(seed)
@@ -39,6 +42,11 @@ export class Stage {
 
   get nowMs(): number {
     return this.world.nowMs
+  }
+
+  /** Adds the drill's keys, if it has any. */
+  open(raw: BackupStore): BackupStore {
+    return this.keys?.open(raw) ?? raw
   }
 
   breach(law: number, text: string): void {
