@@ -19,6 +19,7 @@ import { benchLease, leaseCases } from './requests/lease.ts'
 import { describeMachine, machineLines } from './report/machine.ts'
 import { parseOptions, usage } from './options.ts'
 import { benchOrdinaryDay, ordinaryDayTable } from './ordinary-day/scenario.ts'
+import { benchEncryption, encryptionTable } from './backup/encryption.ts'
 import { benchOwnBackup, ownBackupTable } from './backup/own-backup.ts'
 import type { Options } from './options.ts'
 import { printProfiles } from './report/profile-summary.ts'
@@ -80,6 +81,10 @@ const benchmarks: Readonly<
   async backup(targets, options) {
     const samples = await benchBackup(targets, options)
     return { samples, text: backupTable(targets, samples) }
+  },
+  async encryption(targets, options) {
+    const cases = await benchEncryption(targets[0]!, options)
+    return { samples: cases.flat(), text: encryptionTable(cases) }
   },
   async continuous(targets, options) {
     const own = await benchOwnBackup(targets[0]!, options)
@@ -161,6 +166,7 @@ const defaults: Readonly<Record<string, readonly string[]>> = {
   list: ['--clients', '32', '--keys', '10000', '--value-bytes', '10240'],
   size: ['--keys', '1000000', '--rounds', '1'],
   backup: ['--keys', '1000000', '--rounds', '1'],
+  encryption: ['--only', 'quorate', '--keys', '72000', '--value-bytes', '8000'],
   continuous: [
     ...['--only', 'quorate', '--keys', '1000000', '--clients', '256,32'],
     ...['--seconds', '8', '--warm-up', '0.3', '--rounds', '5'],

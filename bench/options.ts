@@ -97,6 +97,7 @@ npm run bench -- NAME [options]    run one of these:
   size           memory, disk and restart time with 1,000,000 keys
   backup         a snapshot of 1,000,000 keys during puts, and its restore
   continuous     puts during a continuous backup, and its restore
+  encryption     a backup and a restore of 60 and 600 MB, with and without a key
   fail-over      the next write after the leader of three gets SIGKILL or SIGTERM
   catch-up       a member returns, all restart, and one joins, behind limited links
   soak           memory over 25 minutes of mixed load, or growth under churn
