@@ -4,7 +4,7 @@ import { closeSync, fstatSync, openSync, readSync } from 'node:fs'
 import { reasonOf } from '../../base/reason.ts'
 import { KeyProblem, NO_KEY, type BackupKey, type Cipher } from './cipher.ts'
 
-export interface KeySet {
+export interface BackupKeyList {
   /** It encrypts. Undefined if the file turns encryption off. */
   readonly first: BackupKey | undefined
   readonly all: readonly BackupKey[]
@@ -16,7 +16,7 @@ export class KeyFile {
   readonly path: string
   readonly #cipher: Cipher
   #contents: Contents | undefined
-  #parsed: { readonly text: string; readonly keys: KeySet } | undefined
+  #parsed: { readonly text: string; readonly keys: BackupKeyList } | undefined
 
   constructor(path: string, cipher: Cipher) {
     this.path = path
@@ -24,7 +24,7 @@ export class KeyFile {
   }
 
   /** Reads the file each time, because a restore would have only the keys that are in it now. */
-  async keys(): Promise<KeySet> {
+  async keys(): Promise<BackupKeyList> {
     if (/AGE-SECRET-KEY-(PQ-)?1/.test(this.path))
       throw new KeyProblem('--backup-key-file takes the name of a file, and not the key itself')
     try {
@@ -37,7 +37,7 @@ export class KeyFile {
     }
   }
 
-  async #parse(text: string): Promise<KeySet> {
+  async #parse(text: string): Promise<BackupKeyList> {
     const all: BackupKey[] = []
     let isOff = false
     for (const [index, line] of text.split('\n').entries()) {

@@ -9,7 +9,7 @@ import { LeaderBackup, type BackupParts, type LeaderStatus } from './leader-back
 import { RepositoryKeeper, type RepositoryCheck } from '../repository/repository-keeper.ts'
 
 export interface MemberCheck extends RepositoryCheck {
-  /** Those of --backup-key-file. */
+  /** The keys of --backup-key-file. */
   readonly publicKeys: readonly string[]
 }
 
