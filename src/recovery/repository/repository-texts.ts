@@ -9,6 +9,7 @@ import type { RepositoryRefusal } from './repository-standing.ts'
 export interface RepositoryName {
   readonly location: string
   readonly s3Endpoint: string
+  readonly backupKeyFile?: string
 }
 
 const SIGNS = {
@@ -65,9 +66,11 @@ export function locationKeyOf({ location }: Pick<RepositoryName, 'location'>): s
 /** Returns a command on the repository, in quotes. */
 export function commandText(
   command: 'backup' | 'restore',
-  { location, s3Endpoint }: RepositoryName,
+  { location, s3Endpoint, backupKeyFile = '' }: RepositoryName,
   ...flags: readonly string[]
 ): string {
   const endpoint = s3Endpoint === '' ? [] : ['--s3-endpoint', s3Endpoint]
-  return `"${['quorate', command, location, ...endpoint, ...flags].map(shellWord).join(' ')}"`
+  const key = backupKeyFile === '' ? [] : ['--backup-key-file', backupKeyFile]
+  const words = ['quorate', command, location, ...endpoint, ...key, ...flags]
+  return `"${words.map(shellWord).join(' ')}"`
 }
