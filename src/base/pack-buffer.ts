@@ -25,7 +25,7 @@ export class PackBuffer {
   }
 
   append(bytes: Uint8Array): void {
-    this.#reserve(bytes.length)
+    this.reserve(bytes.length)
     // `fill` costs more per call, but `set` copies shared memory byte by byte.
     if (bytes.length < LONG_BYTES) this.#memory.set(bytes, this.size)
     else this.#memory.fill(bytes, this.size, this.size + bytes.length)
@@ -55,17 +55,18 @@ export class PackBuffer {
   }
 
   #byte(value: number): void {
-    this.#reserve(1)
+    this.reserve(1)
     this.#memory[this.size++] = value
   }
 
   #head(type: number, length: number): void {
-    this.#reserve(5)
+    this.reserve(5)
     this.#memory[this.size] = type
     this.size = this.#memory.writeUInt32BE(length, this.size + 1)
   }
 
-  #reserve(count: number): void {
+  /** Makes room for this many more bytes. */
+  reserve(count: number): void {
     if (this.size + count <= this.#memory.length) return
     const length = Math.max(Math.ceil(1.5 * (this.size + count)), LONG_BYTES)
     const larger = Buffer.from(this.#allocate(length), 0, length)

@@ -22,7 +22,7 @@ import type { MemoryBudget } from '../config/memory-budget.ts'
 import { MemberBackup } from '../recovery/jobs/member-backup.ts'
 import type { MemberCalls } from '../recovery/ports.ts'
 import { textOf } from '../storage/paths.ts'
-import { paceGarbageCollection } from './garbage-pacer.ts'
+import { paceGarbageCollection, releaseBuffersEarly } from './garbage-pacer.ts'
 
 /** Limits the files of a repository that hold no revisions. A member's note has under a kilobyte for each member. */
 const NOTE_BYTES_MAX = 1024 * 1024
@@ -51,7 +51,10 @@ async function serve(data: ThreadData): Promise<void> {
     Atomics.notify(data.pulse, 0)
   }
   beat()
-  if (data.ownsProcess) paceGarbageCollection(data.memory)
+  if (data.ownsProcess) {
+    paceGarbageCollection(data.memory)
+    releaseBuffersEarly()
+  }
   parentPort?.on('message', beat)
   await rm(scratchFolder, { recursive: true, force: true })
   const readLimit = (name: string): number =>

@@ -39,6 +39,7 @@ const PAUSE = { minMs: 8, maxMs: 1000, bytes: 2 * MIB }
 const NARROW = { boundBytes: 32 * MIB, bytes: 16 * 1024 }
 /** The load is heavy once this much is allocated in each of several periods, unlike at a start. */
 const HEAVY = { bytes: 6 * MIB, periodMs: 200, count: 5 }
+const RELEASE = { everyMs: 5000, bytes: 4 * MIB }
 
 export type Collection = 'scavenge' | 'full' | undefined
 type Budget = Pick<MemoryBudget, 'garbageBytes' | 'freeBytes'>
@@ -135,6 +136,20 @@ export function paceGarbageCollection(budget: Budget): void {
     void collectIncrementally().finally(() => (isMarking = false))
   }
   look()
+}
+
+/**
+ * Frees the buffers of a burst within seconds, where the pacer would keep them until it reaches its
+ * bound. It suits a thread with a small heap, whose full GC takes a few milliseconds.
+ */
+export function releaseBuffersEarly(): void {
+  let floorBytes = Infinity
+  setInterval(() => {
+    const { external_memory: bytes } = getHeapStatistics()
+    const hasGrown = bytes - floorBytes >= RELEASE.bytes
+    floorBytes = hasGrown ? bytes : Math.min(floorBytes, bytes)
+    if (hasGrown) void collectIncrementally()
+  }, RELEASE.everyMs).unref()
 }
 
 /**

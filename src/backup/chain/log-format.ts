@@ -6,6 +6,7 @@
 
 import { createHash } from 'node:crypto'
 import { Packr } from 'msgpackr'
+import { assert } from '../../base/assert.ts'
 import { PackBuffer } from '../../base/pack-buffer.ts'
 import type { PackedRevisions, StampRun } from '../ports.ts'
 
@@ -57,12 +58,19 @@ export class LogFormatError extends Error {
 const VERSION = 1
 const HEAD = Buffer.from(`quorate revisions ${VERSION}\n`)
 const HASH_BYTES = 32
+/** Exceeds everything before the entries, so that `finish` need not copy them. */
+const START_ROOM = 512
 const packer = new Packr({ useRecords: false, variableMapSize: true })
 
 /** Collects the entries of one file. It encodes each at once, because the source reuses its memory. */
 export class LogEncoder {
   readonly #entries = new PackBuffer()
   #count = 0
+
+  constructor(expectedBytes = 0) {
+    this.#entries.reserve(START_ROOM + expectedBytes)
+    this.#entries.size = START_ROOM
+  }
 
   /** The number of entries. */
   get count(): number {
@@ -71,7 +79,7 @@ export class LogEncoder {
 
   /** The bytes of the entries. */
   get size(): number {
-    return this.#entries.size
+    return this.#entries.size - START_ROOM
   }
 
   add(entry: NewEntry): void {
@@ -86,15 +94,17 @@ export class LogEncoder {
     output.append(revisions.bytes)
   }
 
-  /** Returns the whole file. */
+  /** Returns the whole file. Call it once. */
   finish(name: string, usersVersion: string): Buffer {
     const start = new PackBuffer()
     start.append(HEAD)
     startMap(start, { name, usersVersion }, 'entries', this.#count)
-    const parts = [start.bytes, this.#entries.bytes]
-    const hash = createHash('sha256')
-    for (const part of parts) hash.update(part)
-    return Buffer.concat([...parts, hash.digest()])
+    const output = this.#entries
+    const at = START_ROOM - start.size
+    assert(at >= 0, "a log file's start fits before its entries")
+    output.bytes.set(start.bytes, at)
+    output.append(createHash('sha256').update(output.bytes.subarray(at)).digest())
+    return output.bytes.subarray(at)
   }
 }
 

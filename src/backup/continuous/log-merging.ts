@@ -2,7 +2,7 @@
 
 import type { SmallFiles } from '../backup-store.ts'
 import { logFile } from '../chain/chain-names.ts'
-import { decodeLog, encodeLog, LogFormatError, type LogBody } from '../chain/log-format.ts'
+import { decodeLog, LogEncoder, LogFormatError } from '../chain/log-format.ts'
 import type { Chain } from '../chain/restorable-ranges.ts'
 import { FILE_BYTES, SMALL_SHARE } from './log-writer.ts'
 
@@ -62,7 +62,9 @@ async function merge(store: SmallFiles, files: Files, onDamage: OnDamage): Promi
   const first = files[0]
   const last = files.at(-1)
   if (first === undefined || last === undefined || first === last) return
-  const bodies: LogBody[] = []
+  const encoder = new LogEncoder(files.reduce((sum, { bytes }) => sum + bytes, 0))
+  let usersVersion = ''
+  let soundCount = 0
   for (let at = 0; at < files.length; at += READS_AT_ONCE) {
     const reads = files.slice(at, at + READS_AT_ONCE).map(async ({ name }) => {
       try {
@@ -73,11 +75,13 @@ async function merge(store: SmallFiles, files: Files, onDamage: OnDamage): Promi
         return []
       }
     })
-    bodies.push(...(await Promise.all(reads)).flat())
+    for (const body of (await Promise.all(reads)).flat()) {
+      for (const entry of body.entries) encoder.add(entry)
+      usersVersion = body.usersVersion
+      soundCount++
+    }
   }
-  if (bodies.length < files.length) return
+  if (soundCount < files.length) return
   const { name } = logFile({ ...first, to: last.to })
-  const usersVersion = bodies.at(-1)?.usersVersion ?? ''
-  const entries = bodies.flatMap((body) => body.entries)
-  await store.write(name, encodeLog({ name, usersVersion, entries }))
+  await store.write(name, encoder.finish(name, usersVersion))
 }

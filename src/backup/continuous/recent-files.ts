@@ -1,10 +1,12 @@
 /** Remembers a writer's newest small log files, so that merging them downloads nothing. */
 
-import type { BackupStore, SmallFiles } from '../backup-store.ts'
+import { schemeOf, type BackupStore, type SmallFiles } from '../backup-store.ts'
 import { FILE_BYTES, SMALL_SHARE } from './log-writer.ts'
 
 /** Keeps as many bytes as one merged file has. */
 export function withRecentFiles(store: BackupStore, fileBytes = FILE_BYTES): SmallFiles {
+  // The kernel caches a folder's files.
+  if (schemeOf(store.location) === undefined) return store
   const recent = new Map<string, Buffer>()
   let bytes = 0
   const forget = (name: string): void => {

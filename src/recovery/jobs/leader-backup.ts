@@ -36,6 +36,8 @@ const FINISH_MS = 4000
 const POLL_MS = 100
 const MOVE_CHECK_MS = 1000
 const POSITION_MS = 500
+/** A position costs every member as much as a put, so the next one waits this much longer. */
+const POSITION_PAUSE_MS = 1500
 const CHECKING = { kind: 'checking' } as const
 
 export class LeaderBackup {
@@ -139,7 +141,9 @@ export class LeaderBackup {
     for (let recorded: Position | undefined; !end.aborted; await clock.sleep(POSITION_MS, end)) {
       const stored = backup.status.log?.recorder?.stored
       if (stored === undefined || stored === recorded) continue
-      if (await this.#keeper.ownership.recordSaved(repositoryId, stored)) recorded = stored
+      if (!(await this.#keeper.ownership.recordSaved(repositoryId, stored))) continue
+      recorded = stored
+      await clock.sleep(POSITION_PAUSE_MS, end)
     }
   }
 

@@ -72,12 +72,12 @@ export class OwnershipHolder {
     const { owner } = trustsRecord
       ? ownershipOf(await readIntactRecord(store), [])
       : await readOwnership(store)
-    // These are read after the owner, so they know every tag that the cluster has used.
-    const known = knownRepository(await member.facts(), held.id)
     if (owner?.id !== held.id || owner.owner !== held.owner || owner.number < held.number)
       return trustsRecord ? this.confirm(held, false) : undefined
-    const isOwn = owner.tag === held.tag || (known !== undefined && isOwnNumber(owner, known))
-    return isOwn ? owner : undefined
+    if (owner.tag === held.tag) return owner
+    // These are read after the owner, so they know every tag that the cluster has used.
+    const known = knownRepository(await member.facts(), held.id)
+    return known !== undefined && isOwnNumber(owner, known) ? owner : undefined
   }
 
   /** Records in the cluster how far its backup has got. Resolves with false if it could not. */
