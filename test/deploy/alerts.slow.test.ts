@@ -4,11 +4,11 @@ import { spawnSync } from 'node:child_process'
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
+import { findProgram, isMissing, suiteName } from '../support/programs/programs.ts'
 import { temporaryDirectory } from '../support/storage/storage.ts'
 import { CASES, CHART_CASES, HEALTHY, LONG, PLAIN_CASES, type AlertCase } from './alert-cases.ts'
 import { yamlOf } from './files.ts'
 import { only, render, type Manifest } from './manifests.ts'
-import { missingTool } from './tools.ts'
 
 type Rules = Pick<Manifest['spec'], 'groups'>
 
@@ -57,14 +57,17 @@ test('every alert has a case in which it fires', () => {
   expect(new Set(fired)).toEqual(new Set(names))
 })
 
-const noPromtool = missingTool('promtool', '--version')
-const missing = noPromtool ?? missingTool('helm', 'version')
+const PROMTOOL = findProgram('promtool')
+const HELM = findProgram('helm')
 
-test.skipIf(noPromtool !== undefined)(`the plain alerts fire as expected${noPromtool ?? ''}`, () =>
+test.skipIf(isMissing(PROMTOOL))(suiteName('the plain alerts fire as expected', PROMTOOL), () =>
   expectCases(plain, [...CASES, ...PLAIN_CASES]),
 )
 
-test.skipIf(missing !== undefined)(`the chart's alerts fire as expected${missing ?? ''}`, () => {
-  const values = { backup: { enabled: true }, monitoring: { podMonitor: true, alerts: true } }
-  return expectCases(only(render(values), 'PrometheusRule').spec, [...CASES, ...CHART_CASES])
-})
+test.skipIf(isMissing(PROMTOOL, HELM))(
+  suiteName("the chart's alerts fire as expected", PROMTOOL, HELM),
+  () => {
+    const values = { backup: { enabled: true }, monitoring: { podMonitor: true, alerts: true } }
+    return expectCases(only(render(values), 'PrometheusRule').spec, [...CASES, ...CHART_CASES])
+  },
+)

@@ -7,10 +7,9 @@ import { describe, expect, test } from 'vitest'
 import { parse } from 'yaml'
 import { COMMANDS } from '../../src/cli/command-table.ts'
 import { findGo, goCommand } from '../support/programs/go.ts'
-import { isMissing, suiteName } from '../support/programs/programs.ts'
+import { findProgram, isMissing, suiteName } from '../support/programs/programs.ts'
 import { temporaryDirectory } from '../support/storage/storage.ts'
 import { configOf, membersOf, readDeployed, ROOT, yamlOf } from './files.ts'
-import { missingTool } from './tools.ts'
 
 interface Compose {
   readonly services: Readonly<
@@ -124,8 +123,8 @@ describe('the compose file', () => {
     }
   })
 
-  const missing = missingTool('docker-compose', 'version')
-  test.skipIf(missing !== undefined)(`is accepted by docker compose${missing ?? ''}`, () => {
+  const compose = findProgram('docker-compose')
+  test.skipIf(isMissing(compose))(suiteName('is accepted by docker compose', compose), () => {
     const args = ['-f', FILE, 'config', '--quiet']
     execFileSync('docker-compose', args, { cwd: ROOT, stdio: 'pipe' })
   })

@@ -4,10 +4,10 @@ import { execFileSync } from 'node:child_process'
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { describe, expect, test } from 'vitest'
+import { findProgram, isMissing, suiteName } from '../support/programs/programs.ts'
 import { EVERYTHING } from './chart-values.ts'
 import { configOf, membersOf, ROOT, yamlOf } from './files.ts'
 import { CHART, only, render, variablesOf, type Manifest } from './manifests.ts'
-import { missingTool } from './tools.ts'
 
 const REGENERATE = 'run "npm run generate:deploy"'
 
@@ -20,9 +20,9 @@ test("the chart has the package's version and the current alerts", () => {
   expect(yamlOf('helm/quorate/files/alerts.yaml'), REGENERATE).toEqual(alerts)
 })
 
-const missing = missingTool('helm', 'version')
+const HELM = findProgram('helm')
 
-describe.skipIf(missing !== undefined)(`the chart${missing ?? ''}`, () => {
+describe.skipIf(isMissing(HELM))(suiteName('the chart', HELM), () => {
   const configOfMember = (manifests: readonly Manifest[], pod: string) =>
     configOf(variablesOf(only(manifests, 'StatefulSet').spec.template.spec.containers[0], pod))
 

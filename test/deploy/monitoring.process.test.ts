@@ -9,8 +9,8 @@ import { afterAll, describe, expect, test } from 'vitest'
 import { registerOpenFiles } from '../../src/server/monitoring/open-files.ts'
 import { PeerMetrics } from '../../src/server/monitoring/peer-metrics.ts'
 import { newMemoryServer } from '../support/members/memory-server.ts'
+import { findProgram, isMissing, suiteName } from '../support/programs/programs.ts'
 import { readDeployed, yamlOf } from './files.ts'
-import { missingTool } from './tools.ts'
 
 interface Alerts {
   readonly groups: readonly { readonly rules: readonly { readonly expr: string }[] }[]
@@ -52,8 +52,8 @@ test('every panel uses metrics that exist', () => {
   expect(targets.flatMap(({ expr }) => unknownIn(expr))).toEqual([])
 })
 
-const missing = missingTool('promtool', '--version')
-describe.skipIf(missing !== undefined)(`promtool${missing ?? ''}`, () => {
+const PROMTOOL = findProgram('promtool')
+describe.skipIf(isMissing(PROMTOOL))(suiteName('promtool', PROMTOOL), () => {
   const folder = mkdtempSync(join(tmpdir(), 'quorate-prometheus-'))
   afterAll(() => rmSync(folder, { recursive: true }))
 

@@ -1,52 +1,17 @@
-/** The chart, the alerts and a failed start of docs/production.md. The Debian recipes' test runs its other steps. */
+/** The alerts and a failed start of docs/production.md. Its other steps run under systemd and Kubernetes. */
 
 import { execFileSync, spawnSync } from 'node:child_process'
-import { readFileSync, symlinkSync, writeFileSync } from 'node:fs'
+import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { expect, test } from 'vitest'
+import { expect, onTestFinished, test } from 'vitest'
 import { blockIn } from '../docs/pages.ts'
-import { SELDOM } from '../support/patience.ts'
+import { serverArguments, TestBed } from '../support/processes/test-bed.ts'
+import { findProgram, isMissing, suiteName } from '../support/programs/programs.ts'
 import { temporaryDirectory } from '../support/storage/storage.ts'
-import { parseDocuments, readDeployed, ROOT } from './files.ts'
-import { LocalKubernetes, succeeds } from './local-kubernetes.ts'
-import { issueCertificates, only, type Manifest } from './manifests.ts'
-import { missingTool } from './tools.ts'
+import { readDeployed } from './files.ts'
 
 const PAGE = 'docs/production.md'
-/** Each command leaves what it would send to Kubernetes in a file that is named after its verb. */
-const RECORDERS = `
-kubectl() { echo "$@" > "$1"; }
-helm() { verb=$1; shift; command helm template "$@" > "$verb"; }
-`
-
-const noHelm = missingTool('helm', 'version')
-const noPromtool = missingTool('promtool', '--version')
-
-test.skipIf(noHelm !== undefined)(`the page's chart lacks no step${noHelm ?? ''}`, async () => {
-  const cwd = await temporaryDirectory()
-  symlinkSync(join(ROOT, 'deploy'), join(cwd, 'deploy'))
-  writeFileSync(join(cwd, 'production.yaml'), blockIn(PAGE, 'With the chart', 'yaml'))
-  const script = RECORDERS + blockIn(PAGE, 'With the chart', 'sh')
-  execFileSync('bash', ['-ec', script], { cwd, env: { PATH: process.env['PATH'], HOME: cwd } })
-  const sent = (verb: string) => readFileSync(join(cwd, verb), 'utf8').trim()
-
-  const manifests = parseDocuments<Manifest>(sent('install'))
-  const [secret = '', ...literals] = sent('create').split(' ').slice(3)
-  const passwords = Object.fromEntries(literals.map((flag) => flag.split('=').slice(1)))
-  const secrets = { [secret]: passwords, ...issueCertificates(manifests) }
-  const cluster = LocalKubernetes.forTest({ namespace: 'default', secrets })
-  await cluster.apply(manifests)
-  await succeeds(cluster.start(only(manifests, 'Job'), 'users'))
-
-  const [, pod = '', , ...command] = sent('exec').split(' ')
-  const doctor = async () => {
-    const child = cluster.start(only(manifests, 'StatefulSet'), pod, command)
-    await child.waitForExit()
-    return child.stderr
-  }
-  await expect.poll(doctor, SELDOM).toContain('done: members, tls, compaction, backup, logins\n')
-  expect(manifests.map(({ kind }) => kind)).toContain('PrometheusRule')
-})
+const PROMTOOL = findProgram('promtool')
 
 test('a member whose start has failed can still found the cluster', () => {
   const sudo = 'sudo() { case $1 in tee) cat ;; systemctl) return 1 ;; esac; }\n'
@@ -57,22 +22,21 @@ test('a member whose start has failed can still found the cluster', () => {
 })
 
 test('a member that waits for a backup names the setting that makes it wait', async () => {
-  const cluster = LocalKubernetes.forTest()
-  const member = cluster.run(['quorate'], {
-    ETCD_DATA_DIR: cluster.pathOf('n1', '/data'),
-    ETCD_LISTEN_CLIENT_URLS: cluster.urlOf('n1', 'http://0.0.0.0:2379'),
-    ETCD_ADVERTISE_CLIENT_URLS: cluster.urlOf('n1', 'http://0.0.0.0:2379'),
-    ETCD_LISTEN_PEER_URLS: cluster.urlOf('n1', 'http://0.0.0.0:2380'),
+  const bed = new TestBed()
+  onTestFinished(() => bed.cleanUp())
+  const { args } = await serverArguments(bed.temporaryDirectory())
+  const env = {
     ETCD_INITIAL_CLUSTER_STATE: 'existing',
     ETCD_BACKUP_TO: await temporaryDirectory(),
     ETCD_RESTORE_IF_EMPTY: 'true',
-  })
+  }
+  const member = bed.spawnQuorate(args, { env })
   await member.waitForOutput(/waiting for a backup.*\n/)
   expect(member.output).toMatch(/waiting for a backup.*--initial-cluster-state existing/)
 })
 
-test.skipIf(noPromtool !== undefined)(
-  `Prometheus loads the page's alerts${noPromtool ?? ''}`,
+test.skipIf(isMissing(PROMTOOL))(
+  suiteName("Prometheus loads the page's alerts", PROMTOOL),
   async () => {
     const cwd = await temporaryDirectory()
     writeFileSync(join(cwd, 'alerts.yaml'), readDeployed('prometheus/alerts.yaml'))

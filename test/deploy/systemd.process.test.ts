@@ -5,8 +5,8 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'
+import { findProgram, isMissing, suiteName } from '../support/programs/programs.ts'
 import { configOf, readDeployed } from './files.ts'
-import { missingTool } from './tools.ts'
 
 const unit = readDeployed('systemd/quorate.service')
 
@@ -33,16 +33,19 @@ test("the package's examples for a backup and a standby are valid settings", () 
   expect(configOf(standby).standbyOf?.endpoints).toHaveLength(3)
 })
 
-const missing = missingTool('systemd-analyze', '--version')
-test.skipIf(missing !== undefined)(`systemd-analyze accepts the unit${missing ?? ''}`, () => {
-  const folder = mkdtempSync(join(tmpdir(), 'quorate-unit-'))
-  onTestFinished(() => rmSync(folder, { recursive: true }))
-  const path = join(folder, 'quorate.service')
-  writeFileSync(path, unit)
-  const args = ['verify', '--man=no', '--recursive-errors=no', path]
-  const report = execFileSync('systemd-analyze', args, { encoding: 'utf8', stdio: 'pipe' })
-  expect(report).toBe('')
-})
+const SYSTEMD_ANALYZE = findProgram('systemd-analyze')
+test.skipIf(isMissing(SYSTEMD_ANALYZE))(
+  suiteName('systemd-analyze accepts the unit', SYSTEMD_ANALYZE),
+  () => {
+    const folder = mkdtempSync(join(tmpdir(), 'quorate-unit-'))
+    onTestFinished(() => rmSync(folder, { recursive: true }))
+    const path = join(folder, 'quorate.service')
+    writeFileSync(path, unit)
+    const args = ['verify', '--man=no', '--recursive-errors=no', path]
+    const report = execFileSync('systemd-analyze', args, { encoding: 'utf8', stdio: 'pipe' })
+    expect(report).toBe('')
+  },
+)
 
 test("the unit says what to set for etcd's data directory", () => {
   expect(unit).toMatch(/^# +User=etcd\n# +ReadWritePaths=\/var\/lib\/etcd$/m)

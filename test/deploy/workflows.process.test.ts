@@ -3,18 +3,21 @@ import { readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { parse } from 'yaml'
+import { findProgram, isMissing, suiteName } from '../support/programs/programs.ts'
 import { temporaryDirectory } from '../support/storage/storage.ts'
 import { ROOT } from './files.ts'
-import { missingTool } from './tools.ts'
 
 const FOLDER = '.github/workflows'
 
-const missing = missingTool('actionlint', '--version')
-test.skipIf(missing !== undefined)(`actionlint accepts the workflows${missing ?? ''}`, () => {
-  const files = readdirSync(join(ROOT, FOLDER)).map((name) => join(FOLDER, name))
-  const result = spawnSync('actionlint', files, { cwd: ROOT, encoding: 'utf8' })
-  expect(result).toMatchObject({ status: 0, stdout: '' })
-})
+const ACTIONLINT = findProgram('actionlint')
+test.skipIf(isMissing(ACTIONLINT))(
+  suiteName('actionlint accepts the workflows', ACTIONLINT),
+  () => {
+    const files = readdirSync(join(ROOT, FOLDER)).map((name) => join(FOLDER, name))
+    const result = spawnSync('actionlint', files, { cwd: ROOT, encoding: 'utf8' })
+    expect(result).toMatchObject({ status: 0, stdout: '' })
+  },
+)
 
 test.each([
   [{ version: '1.2.3' }, 0, ''],

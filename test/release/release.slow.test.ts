@@ -5,10 +5,9 @@ import * as fs from 'node:fs'
 import { dirname, join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest'
 import { ROOT } from '../deploy/files.ts'
-import { missingTool } from '../deploy/tools.ts'
 import { Child } from '../support/processes/child-process.ts'
 import { freePort } from '../support/processes/free-port.ts'
-import { isMissing, suiteName } from '../support/programs/programs.ts'
+import { findProgram, isMissing, suiteName } from '../support/programs/programs.ts'
 import { findPython, pythonWith } from '../support/programs/python.ts'
 import { READY } from '../support/processes/test-bed.ts'
 import { PACKED_NODE } from './packed-node.ts'
@@ -24,7 +23,9 @@ const DEB = `quorate_${version.replaceAll('-', '~')}_${ARCH}.deb`
 const PIP_TIMEOUT_MS = 300_000
 const AS_NOBODY = ['setpriv', '--reuid=65534', '--regid=65534', '--clear-groups']
 
-const unfit = PACKED_NODE.unfit ?? missingTool('dpkg-deb', '--version')
+const { unfit } = PACKED_NODE
+const DPKG = findProgram('dpkg-deb')
+const isSkipped = unfit !== undefined || isMissing(DPKG)
 
 // The run's scratch folder is closed to other users, and its file system may not run programs.
 const folder = fs.mkdtempSync('/tmp/quorate-release-test-')
@@ -76,7 +77,7 @@ function writableFolder(path: string): string {
   return path
 }
 
-describe.skipIf(unfit !== undefined)(`a release${unfit ?? ''}`, () => {
+describe.skipIf(isSkipped)(suiteName(`a release${unfit ?? ''}`, DPKG), () => {
   const installed = join(folder, 'with blanks', NAME)
 
   let progress = ''

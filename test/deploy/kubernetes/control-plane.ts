@@ -4,8 +4,11 @@ import { once } from 'node:events'
 import { writeFileSync } from 'node:fs'
 import type { IncomingMessage } from 'node:http'
 import { request } from 'node:https'
+import { connect, createServer } from 'node:net'
 import { join } from 'node:path'
+import { pipeline } from 'node:stream'
 import { text } from 'node:stream/consumers'
+import type { TestContext } from 'vitest'
 import { newAuthority, signedBy } from '../../support/certificates.ts'
 import { PATIENCE_MS } from '../../support/patience.ts'
 import type { Child } from '../../support/processes/child-process.ts'
@@ -18,8 +21,14 @@ export const NODE_ADDRESS = '10.1.0.1'
 const DNS_CACHE_SECONDS = 30
 /** Only a Unix socket reaches into the sandbox. `kubectl proxy` cuts off responses on a busy machine. */
 const RELAY = `net
-  .createServer((near) => stream.pipeline(near, net.connect(6443, '127.0.0.1'), near, () => {}))
-  .listen(process.argv[1])`
+  .createServer((near) => stream.pipeline(near, net.connect(process.argv[2], '127.0.0.1'), near, () => {}))
+  .listen(process.argv[1], () => console.log('listening'))`
+/** The API server accepts any object of these kinds. Their operators do not run. */
+const CUSTOM_KINDS = {
+  Certificate: 'cert-manager.io',
+  PodMonitor: 'monitoring.coreos.com',
+  PrometheusRule: 'monitoring.coreos.com',
+}
 
 export class ControlPlane {
   readonly folder: string
@@ -50,6 +59,7 @@ export class ControlPlane {
     await this.#until('the API server', () =>
       this.api('GET', '/api/v1/namespaces/default/services/kubernetes'),
     )
+    for (const [kind, group] of Object.entries(CUSTOM_KINDS)) await this.#define(kind, group)
     await this.api('POST', '/api/v1/nodes', { metadata: { name: NODE } })
     const status = {
       addresses: [{ type: 'InternalIP', address: NODE_ADDRESS }],
@@ -84,6 +94,32 @@ export class ControlPlane {
     return JSON.parse(answer)
   }
 
+  /** Lets pods reach a test's own server on loopback, and returns its URL for them. */
+  async expose(url: string, test: TestContext): Promise<string> {
+    const { port } = new URL(url)
+    const path = join(this.folder, port)
+    const outside = createServer((near) =>
+      pipeline(near, connect(Number(port), '127.0.0.1'), near, () => undefined),
+    )
+    test.onTestFinished(() => void outside.close())
+    await once(outside.listen(path), 'listening')
+    await this.sandbox
+      .start([process.execPath, '--eval', RELAY, port, path])
+      .waitForOutput(/^listening/)
+    return `http://${NODE_ADDRESS}:${port}`
+  }
+
+  async #define(kind: string, group: string): Promise<void> {
+    const plural = `${kind.toLowerCase()}s`
+    const openAPIV3Schema = { type: 'object', 'x-kubernetes-preserve-unknown-fields': true }
+    const versions = [{ name: 'v1', served: true, storage: true, schema: { openAPIV3Schema } }]
+    await this.api('POST', '/apis/apiextensions.k8s.io/v1/customresourcedefinitions', {
+      metadata: { name: `${plural}.${group}` },
+      spec: { group, scope: 'Namespaced', names: { kind, plural }, versions },
+    })
+    await this.#until(plural, () => this.api('GET', `/apis/${group}/v1/${plural}`))
+  }
+
   /** Returns the path of the kubeconfig. */
   #startApiServer(): string {
     const authority = this.#authority
@@ -112,7 +148,7 @@ export class ControlPlane {
       'service-account-key-file': key,
       'service-account-signing-key-file': key,
     })
-    this.#daemon([process.execPath, '--eval', RELAY, join(this.folder, 'api')], {})
+    this.#daemon([process.execPath, '--eval', RELAY, join(this.folder, 'api'), '6443'], {})
     return kubeconfig
   }
 

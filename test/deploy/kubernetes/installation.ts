@@ -2,16 +2,20 @@
 
 import { expect, type TestContext } from 'vitest'
 import { PATIENCE_MS, PATIENT_FLAGS } from '../../support/patience.ts'
+import type { Child } from '../../support/processes/child-process.ts'
 import { untilEventually } from '../../support/until.ts'
-import { CHART, type Secrets } from '../manifests.ts'
+import { CHART, issueCertificates, render, type Secrets } from '../manifests.ts'
 import type { ControlPlane } from './control-plane.ts'
 import type { Kubelet } from './kubelet.ts'
-import type { Listed, Pod, StatefulSet } from './objects.ts'
+import type { StatefulSet } from './objects.ts'
 import type { PodWorker } from './pod-worker.ts'
 import { outputOf } from './sandbox.ts'
 
 export const ROLLOUT_MS = 4 * PATIENCE_MS
 export const IMAGE = { image: { repository: 'quorate', tag: 'new' } }
+export const PODS = ['quorate-0', 'quorate-1', 'quorate-2']
+/** The key and value that `install` writes. */
+export const BLUE = 'color\nblue\n'
 
 let count = 0
 
@@ -33,7 +37,9 @@ export class Installation {
     await this.plane.api('POST', '/api/v1/namespaces', {
       metadata: { name: this.namespace, labels },
     })
-    test.onTestFinished(async () => void (await this.kubectl('delete', 'statefulset,job', '--all')))
+    test.onTestFinished(
+      async () => void (await this.kubectl('delete', 'statefulset,deployment,job', '--all')),
+    )
     test.onTestFailed(() => {
       for (const { pod, log } of this.workers.slice(-5))
         console.error(pod.metadata.name, log.slice(-3000))
@@ -50,6 +56,17 @@ export class Installation {
     const found = this.workers.findLast(({ pod }) => pod.metadata.name === name)
     if (found === undefined) throw new Error(`no pod named ${name}`)
     return found
+  }
+
+  /** Returns the latest process of a pod's container. */
+  container(pod: string): Child {
+    return this.pod(pod).runs.at(-1)!
+  }
+
+  /** Returns the names of the members' pods. */
+  async members(): Promise<string[]> {
+    const { replicas } = (await this.statefulSet()).spec
+    return Array.from({ length: replicas }, (_, index) => `quorate-${index}`)
   }
 
   kubectl(...args: string[]): Promise<string> {
@@ -73,6 +90,12 @@ export class Installation {
     )
   }
 
+  async install(values: object = {}, chart = CHART): Promise<void> {
+    await this.helm('install', values, [], chart)
+    await this.rolledOut()
+    await this.quorate('quorate-0', 'put', 'color', 'blue')
+  }
+
   upgrade(values: object, ...flags: string[]): Promise<string> {
     return this.helm('upgrade', values, ['--reuse-values', ...flags])
   }
@@ -87,6 +110,18 @@ export class Installation {
   async createSecrets(secrets: Secrets): Promise<void> {
     for (const [name, stringData] of Object.entries(secrets))
       await this.create('secrets', name, { stringData })
+  }
+
+  /** Stands in for cert-manager. */
+  async issueCertificates(values: object): Promise<Secrets> {
+    const secrets = issueCertificates(render(values, { namespace: this.namespace }))
+    await this.createSecrets(secrets)
+    return secrets
+  }
+
+  async createSharedClaim(name: string): Promise<void> {
+    const spec = { accessModes: ['ReadWriteMany'], resources: { requests: { storage: '1Gi' } } }
+    await this.create('persistentvolumeclaims', name, { spec })
   }
 
   /** Stands in for `kubectl exec`. */
@@ -144,13 +179,16 @@ export class Installation {
   /** Writes through every pod, and returns the keys and values that all of them then have. */
   async commonData(): Promise<string> {
     await this.rolledOut()
-    const path = `/api/v1/namespaces/${this.namespace}/pods?labelSelector=app=quorate`
-    const pods = (await this.plane.api<Listed<Pod>>('GET', path)).items.map(
-      ({ metadata }) => metadata.name,
-    )
+    const pods = await this.members()
+    // A busy machine may cause an election. A put that times out and is applied late changes no value.
     const inEach = (ask: (pod: string) => string[]) =>
-      Promise.all(pods.map((pod) => this.quorate(pod, ...ask(pod))))
-    await inEach((pod) => ['put', 'last-writer', pod])
+      Promise.all(
+        pods.map((pod) =>
+          untilEventually(`a response of ${pod}`, () => this.quorate(pod, ...ask(pod))),
+        ),
+      )
+    const now = new Date().toISOString()
+    await inEach((pod) => ['put', `written-by-${pod}`, now])
     const [first = '', ...others] = await inEach(() => ['get', '--prefix', ''])
     for (const other of others) expect(other).toBe(first)
     return first

@@ -1,7 +1,7 @@
 /** Gives a pod its address, its image as a read-only root, its volumes and its variables. */
 
 import { execFileSync } from 'node:child_process'
-import { appendFileSync, mkdirSync, statSync, writeFileSync } from 'node:fs'
+import { appendFileSync, mkdirSync, rmSync, statSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import type { Child } from '../../support/processes/child-process.ts'
 import { expand, variablesOf, type Secrets } from '../manifests.ts'
@@ -18,6 +18,11 @@ export interface PodSandbox {
 }
 
 let podCount = 0
+
+/** This folder has a script for each running pod, which runs its arguments in the pod as `env` would. */
+export function execScriptsOf(plane: ControlPlane, namespace: string): string {
+  return join(plane.folder, 'exec', namespace)
+}
 
 export async function createPodSandbox(
   plane: ControlPlane,
@@ -44,10 +49,16 @@ export async function createPodSandbox(
   ]
   const words = [...(container.command ?? image.Entrypoint), ...(container.args ?? [])]
   const own = words.map((word) => expand(word, variables))
+  const scripts = execScriptsOf(plane, metadata.namespace)
+  const quoted = [...sandbox.entry, ...inside].map((word) => `'${word.replaceAll("'", `'"'"'`)}'`)
+  fill(scripts, { [metadata.name]: `exec nsenter ${quoted.join(' ')} "$@"` })
   return {
     address,
     start: (command = own) => sandbox.start([...inside, ...command]),
-    close: () => sandbox.close(),
+    close: () => {
+      rmSync(join(scripts, metadata.name), { force: true })
+      return sandbox.close()
+    },
   }
 }
 

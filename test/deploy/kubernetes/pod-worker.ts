@@ -65,14 +65,25 @@ export class PodWorker {
     if (probe === undefined) return
     let failures = Infinity
     while ((await withTimeout(child.exited, 1000 * probe.periodSeconds)) === 'timeout') {
-      failures = (await this.#passes(probe)) ? 0 : failures + 1
+      failures = (await this.passes('readinessProbe')) ? 0 : failures + 1
       if (isReady === failures < probe.failureThreshold) continue
       isReady = !isReady
       await this.#report('Running', isReady)
     }
   }
 
-  async #passes({ httpGet, timeoutSeconds }: LiveProbe): Promise<boolean> {
+  /** Reads a page from the metrics port, whatever its status. */
+  page(path: string): Promise<string> {
+    return this.#plane.sandbox.run([
+      'curl',
+      '--max-time',
+      '30',
+      `http://${this.sandbox.address}:2381${path}`,
+    ])
+  }
+
+  async passes(probe: `${'startup' | 'liveness' | 'readiness'}Probe`): Promise<boolean> {
+    const { httpGet, timeoutSeconds } = this.pod.spec.containers[0][probe] as LiveProbe
     const port = this.pod.spec.containers[0].ports.find(({ name }) => name === httpGet.port)
     const url = `http://${this.sandbox.address}:${port?.containerPort}${httpGet.path}`
     const curl = this.#plane.sandbox.start([

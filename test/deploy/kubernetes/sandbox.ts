@@ -33,19 +33,16 @@ export class Sandbox {
     return this.#holder.pid
   }
 
-  start(command: readonly string[], stdin = ''): Child {
+  /** The arguments with which nsenter runs a command in the sandbox. */
+  get entry(): string[] {
     // Another process may have its ID by now.
     if (!this.#holder.running) throw new Error('the sandbox is closed')
     // Linux shares the CPU among sessions, much as the kubelet does among containers.
-    const args = [
-      `--target=${this.pid}`,
-      '--net',
-      '--mount',
-      'setsid',
-      ...DIES_WITH_PARENT,
-      ...command,
-    ]
-    const child = new Child('nsenter', args, { env: this.#env, stdin })
+    return [`--target=${this.pid}`, '--net', '--mount', 'setsid', ...DIES_WITH_PARENT]
+  }
+
+  start(command: readonly string[], stdin = ''): Child {
+    const child = new Child('nsenter', [...this.entry, ...command], { env: this.#env, stdin })
     this.#running.add(child)
     void child.exited.then(() => this.#running.delete(child))
     return child

@@ -1,8 +1,7 @@
-/** The plain Kubernetes manifest: its objects fit each other, and its members form a cluster. */
+/** The plain Kubernetes manifest: its objects fit each other. */
 
 import { expect, test } from 'vitest'
 import { configOf, membersOf, yamlOf } from './files.ts'
-import { LocalKubernetes } from './local-kubernetes.ts'
 import { only, variablesOf, type Manifest } from './manifests.ts'
 
 const manifests = yamlOf<Manifest>('kubernetes/quorate.yaml')
@@ -58,18 +57,5 @@ test('the container and the services name the ports that the server listens on',
   for (const { kind, spec } of manifests) {
     if (kind !== 'Service') continue
     for (const { name, port } of spec.ports) expect(listened).toMatchObject({ [name]: port })
-  }
-})
-
-test('the pods form a cluster and pass their probes', async () => {
-  const cluster = LocalKubernetes.forTest()
-  await cluster.apply(manifests)
-  for (const pod of pods) {
-    for (const probe of ['startupProbe', 'livenessProbe', 'readinessProbe'] as const) {
-      const { path, port } = container[probe].httpGet
-      const number = container.ports.find(({ name }) => name === port)?.containerPort
-      const response = await fetch(cluster.urlOf(pod, `http://0.0.0.0:${number}${path}`))
-      expect(response.status).toBe(200)
-    }
   }
 })

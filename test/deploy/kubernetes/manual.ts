@@ -1,0 +1,86 @@
+/** Runs the manual's commands for the chart, as an operator types them. */
+
+import { mkdirSync, existsSync, symlinkSync } from 'node:fs'
+import { join } from 'node:path'
+import { parse } from 'yaml'
+import { blockIn, sectionOf } from '../../docs/pages.ts'
+import { PATIENT_TIMEOUTS } from '../../support/patience.ts'
+import { untilEventually } from '../../support/until.ts'
+import { ROOT } from '../files.ts'
+import { IMAGE, type Installation } from './installation.ts'
+import { execScriptsOf } from './pod-sandbox.ts'
+
+export const TLS = ['--endpoints=https://localhost:2379', '--cacert=/tls/ca.crt']
+export const PRODUCTION = {
+  ...parse(blockIn('docs/production.md', 'With the chart', 'yaml')),
+  ...IMAGE,
+}
+
+/** Runs a script in a folder that has `deploy`. `kubectl exec` is a stand-in, because it needs a kubelet. */
+export function shell(
+  { plane, namespace }: Installation,
+  script: string,
+  stdin?: string,
+): Promise<string> {
+  const folder = join(plane.folder, namespace)
+  if (!existsSync(folder)) {
+    mkdirSync(folder)
+    symlinkSync(join(ROOT, 'deploy'), join(folder, 'deploy'))
+  }
+  const timeouts = Object.entries(PATIENT_TIMEOUTS).map((pair) => pair.join('='))
+  const setup = `
+    cd "${folder}"
+    export HELM_NAMESPACE=${namespace}
+    kubectl() {
+      if [ "$1 $3" = 'exec --' ]; then sh "${execScriptsOf(plane, namespace)}/$2" ${timeouts.join(' ')} "\${@:4}"
+      else command kubectl --namespace=${namespace} "$@"; fi
+    }\n`
+  return plane.sandbox.run(['bash', '-eo', 'pipefail', '-c', setup + script], stdin)
+}
+
+/** Returns the first shell block with `text` under a heading of docs/outages.md. */
+export function stepsOf(heading: string, text = 'kubectl'): string {
+  const blocks = sectionOf('docs/outages.md', heading).match(/(?<=```sh\n)[^`]*/g)
+  const found = blocks?.find((block) => block.includes(text))
+  if (found === undefined) throw new Error(`no block with "${text}" under "${heading}"`)
+  return found
+}
+
+/** Runs a script with the manual's `quorate` function. */
+export function connected(shop: Installation, password: string, script: string): Promise<string> {
+  const [definition] = stepsOf('Connect')
+    .replace('PASSWORD', password)
+    .split(/(?<=^\})/m)
+  return shell(shop, `${definition}\n${script}`)
+}
+
+export async function inMaintenance(
+  shop: Installation,
+  work: () => Promise<unknown>,
+): Promise<void> {
+  const pods = await shop.members()
+  await shell(shop, stepsOf('Maintenance mode', 'maintenance=true'))
+  await untilEventually('idle pods', () =>
+    pods
+      .map((pod) => shop.container(pod))
+      .every(({ running, output }) => running && output.includes('no server runs')),
+  )
+  const idle = pods.map((pod) => shop.container(pod))
+  await work()
+  if (idle.some(({ running }) => !running)) throw new Error('a pod has exited during maintenance')
+  await shop.replacing(pods, () => shell(shop, stepsOf('Maintenance mode', 'maintenance=false')))
+}
+
+/** Returns the values of docs/production.md, and creates what they refer to. Root's password is "one". */
+export async function prepareProduction(shop: Installation): Promise<object> {
+  await shop.issueCertificates(PRODUCTION)
+  await shop.createSecrets({ passwords: { root: 'one', app: 'two' } })
+  await shop.createSharedClaim('backups')
+  shop.login = [...TLS, '--user=root:one']
+  return PRODUCTION
+}
+
+export async function refusesStrangers(shop: Installation): Promise<boolean> {
+  const answer = await shop.exec('quorate-0', 'quorate', ...TLS, 'get', 'color').catch(String)
+  return answer.includes('user name is empty')
+}
