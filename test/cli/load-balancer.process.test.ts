@@ -1,16 +1,15 @@
 /** Commands whose endpoint sends each new connection to the next member. */
 
-import { once } from 'node:events'
-import { connect, createServer, type AddressInfo } from 'node:net'
-import { pipeline } from 'node:stream'
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest'
 import { clientOptions } from '../../src/cli/client-options.ts'
 import { gatherFacts } from '../../src/cli/doctor/gather.ts'
 import { PATIENCE_MS, PATIENT_FLAGS } from '../support/patience.ts'
 import type { ProcessCluster } from '../support/processes/cluster.ts'
-import type { ClusterMember } from '../support/processes/cluster-member.ts'
+import { NOBODY, type ClusterMember } from '../support/processes/cluster-member.ts'
 import { freePort } from '../support/processes/free-port.ts'
+import { TcpRelay } from '../support/processes/tcp-relay.ts'
 import { TestBed } from '../support/processes/test-bed.ts'
+import { until } from '../support/until.ts'
 import { runInProcess } from './in-process.ts'
 
 const bed = new TestBed()
@@ -26,15 +25,19 @@ afterAll(async () => {
   await bed.cleanUp()
 })
 
-async function balancerOf(members: readonly ClusterMember[]): Promise<string> {
-  let turn = 0
-  const server = createServer((socket) => {
-    const { port, hostname } = new URL(members[turn++ % members.length]!.clientUrl)
-    pipeline(socket, connect(Number(port), hostname), socket, () => undefined)
-  }).listen(0, '127.0.0.1')
-  onTestFinished(() => void server.close())
-  await once(server, 'listening')
-  return `127.0.0.1:${(server.address() as AddressInfo).port}`
+/** Appends a member's endpoint to `scraped` each time that its metrics are requested. */
+async function balancerOf(
+  members: readonly ClusterMember[],
+  scraped: string[] = [],
+): Promise<string> {
+  const current = (): ClusterMember => members[(relay.connections - 1) % members.length]!
+  const relay = await TcpRelay.start(() => Number(new URL(current().clientUrl).port))
+  onTestFinished(() => relay.close())
+  relay.server.on('connection', (socket) => {
+    const { endpoint } = current()
+    socket.once('data', (request) => request.includes('GET /metrics') && scraped.push(endpoint))
+  })
+  return relay.address
 }
 
 async function serversBehind(members: readonly ClusterMember[]) {
@@ -74,4 +77,32 @@ test('move-leader fails if the leader is not behind the balancer', async () => {
   const followers = await cluster.followers()
   const { stderr } = await run(followers, 'move-leader', (await followers[0]!.status()).id)
   expect(stderr).toContain('the leader must be among --endpoints')
+})
+
+test('health names the peers that the leaderless member misses, although the next member has a leader', async (context) => {
+  // A survivor of another cluster stands in for a member that is cut off.
+  const pair = await bed.startCluster({ test: context, size: 2 })
+  await pair.member(1).kill9()
+  const survivor = pair.member(0)
+  await until('no leader', async () => (await survivor.status()).leader === NOBODY)
+  const { stdout, stderr } = await run([survivor, await cluster.leader()], 'health')
+  expect(String(stdout)).toContain('is unhealthy: RAFT NO LEADER')
+  expect(stderr).toContain('There is no connection to m2.')
+})
+
+test('check datascale reads the memory of the same member before and after its load', async (context) => {
+  // Clusters of one have the least work with the 10,000 puts, and no elections.
+  const lone = async () => (await bed.startCluster({ test: context, size: 1 })).member(0)
+  const scraped: string[] = []
+  const endpoint = await balancerOf(await Promise.all([lone(), lone()]), scraped)
+  const { stdout, stderr } = await runInProcess([
+    'check',
+    'datascale',
+    '--endpoints',
+    endpoint,
+    ...PATIENT_FLAGS,
+  ])
+  expect(String(stdout), stderr).toContain('PASS: Approximate system memory used')
+  // The balancer offers the other member first.
+  expect(scraped).toEqual([scraped[0], expect.not.stringMatching(scraped[0]!), scraped[0]])
 })
