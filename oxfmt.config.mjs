@@ -5,7 +5,6 @@ export default {
   sortPackageJson: false,
   ignorePatterns: [
     'test/**/testdata',
-    'bench/report.html',
     // Their test compares them with what the generator writes.
     'src/codec/*pb.ts',
     // Helm templates are not YAML until they are rendered.

@@ -6,6 +6,8 @@
  * not counted but shares the cores.
  */
 
+import { SlowLink } from '../../test/support/processes/slow-link.ts'
+import { TcpRelay } from '../../test/support/processes/tcp-relay.ts'
 import { canSlowDisk, withSlowDisk } from '../etcd-tool/slow-disk.ts'
 import type { Options } from '../options.ts'
 import { ServerCluster } from '../servers/server-cluster.ts'
@@ -13,7 +15,6 @@ import type { Target } from '../servers/server-process.ts'
 import { count, fixed, table } from '../report/table.ts'
 import { inTurns } from '../turns.ts'
 import { highestRate, nextRate, P99_LIMIT_MS, type Step } from './rates.ts'
-import { SlowLinks } from './slow-links.ts'
 import { Traffic } from './traffic.ts'
 
 export interface ControlPlaneSample {
@@ -35,15 +36,19 @@ export function benchControlPlane(
 ): Promise<ControlPlaneSample[]> {
   if (!canSlowDisk()) throw new Error('control-plane needs strace, to slow down the syncs')
   return inTurns(targets, options, async (target) => {
-    const links = new SlowLinks(LINK_MS)
+    const relays: TcpRelay[] = []
     let cluster: ServerCluster | undefined
     try {
       const slowed = withSlowDisk(target, SYNC_MS)
-      cluster = await ServerCluster.start(slowed, options.dataDir, MEMBERS, (to) => links.open(to))
+      cluster = await ServerCluster.start(slowed, options.dataDir, MEMBERS, async (port) => {
+        const relay = await TcpRelay.through(new SlowLink(LINK_MS), port)
+        relays.push(relay)
+        return relay.listensAt.port
+      })
       return [{ target: target.label, steps: await measure(cluster, target.label, options) }]
     } finally {
       await cluster?.stop()
-      links.close()
+      for (const relay of relays) relay.close()
     }
   })
 }

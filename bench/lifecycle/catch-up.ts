@@ -4,6 +4,8 @@
  */
 
 import { setTimeout as sleep } from 'node:timers/promises'
+import { SlowLink } from '../../test/support/processes/slow-link.ts'
+import { TcpRelay } from '../../test/support/processes/tcp-relay.ts'
 import { callOnce } from '../load-generator/call.ts'
 import { GrpcConnection } from '../load-generator/connection.ts'
 import { bytesField, varintField } from '../load-generator/protobuf.ts'
@@ -15,7 +17,6 @@ import type { Place, Target } from '../servers/server-process.ts'
 import { Cgroups } from '../storm/cgroup.ts'
 import { Cleanup } from '../storm/cleanup.ts'
 import { Bystander, type Writes } from './bystander.ts'
-import { LimitedLink } from './limited-link.ts'
 
 export interface CatchUpSample extends Writes {
   readonly target: string
@@ -52,7 +53,7 @@ class CatchUpRun {
   readonly #options: Options
   readonly #cleanup = new Cleanup()
   readonly #bystander: Bystander
-  readonly #links: LimitedLink[] = []
+  readonly #links: SlowLink[] = []
   readonly #places: Place[] = []
   readonly #members: ServerProcess[] = []
   readonly #samples: CatchUpSample[] = []
@@ -73,7 +74,6 @@ class CatchUpRun {
     } finally {
       this.#bystander.stop()
       await Promise.all(this.#members.map((member) => member.stop()))
-      for (const link of this.#links) link.close()
       this.#cleanup.run()
     }
   }
@@ -169,8 +169,10 @@ class CatchUpRun {
 
   async #addPlace(): Promise<Place> {
     const own = await newPlace(`bench${this.#places.length + 1}`, this.#options.dataDir)
-    const link = new LimitedLink(own.peerPort)
-    const place = { ...own, relayPort: await link.listen() }
+    const link = new SlowLink()
+    const relay = await TcpRelay.through(link, own.peerPort)
+    this.#cleanup.add(() => relay.close())
+    const place = { ...own, relayPort: relay.listensAt.port }
     this.#links.push(link)
     this.#places.push(place)
     return place

@@ -3,7 +3,8 @@
 import { mkdtempSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { freePort } from '../../test/support/processes/free-port.ts'
-import { SlowLinks } from '../control-plane/slow-links.ts'
+import { SlowLink } from '../../test/support/processes/slow-link.ts'
+import { TcpRelay } from '../../test/support/processes/tcp-relay.ts'
 import type { Options } from '../options.ts'
 import { ServerCluster } from '../servers/server-cluster.ts'
 import { newPlace, ServerProcess, type Place, type Target } from '../servers/server-process.ts'
@@ -55,9 +56,9 @@ export async function deploy(
 
 async function distant(place: Place, { roundTripMs }: Options, cleanup: Cleanup): Promise<Place> {
   if (roundTripMs === undefined) return place
-  const links = new SlowLinks(roundTripMs / 2)
-  cleanup.add(() => links.close())
-  return { ...place, relayPort: await links.open(place.peerPort) }
+  const relay = await TcpRelay.through(new SlowLink(roundTripMs / 2), place.peerPort)
+  cleanup.add(() => relay.close())
+  return { ...place, relayPort: relay.listensAt.port }
 }
 
 function limited(target: Target, { memoryMib, milliCores }: Options, cleanup: Cleanup): string[] {

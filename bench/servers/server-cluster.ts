@@ -1,7 +1,7 @@
 /** A cluster under measurement: member processes on one machine, all with etcd's default settings. */
 
-import { setTimeout as sleep } from 'node:timers/promises'
 import { assert } from '../../src/base/assert.ts'
+import { until } from '../../test/support/until.ts'
 import { callOnce } from '../load-generator/call.ts'
 import { GrpcConnection } from '../load-generator/connection.ts'
 import { readField } from '../load-generator/protobuf.ts'
@@ -9,7 +9,6 @@ import { newPlace, ServerProcess } from './server-process.ts'
 import type { Endpoint, Place, Server, Target, Usage } from './server-process.ts'
 
 const leaderTimeoutMs = 30_000
-const askAgainMs = 10
 
 export class ServerCluster implements Server {
   readonly members: readonly ServerProcess[]
@@ -80,19 +79,12 @@ export class ServerCluster implements Server {
         .flatMap(({ endpoints }) => endpoints)
         .map(({ host, port, certificate }) => GrpcConnection.connect(host, port, certificate)),
     )
+    const agreed = async () => {
+      const views = await Promise.all(connections.map(viewOf))
+      return this.members.find((_, i) => views.every(({ leader }) => leader === views[i]!.member))
+    }
     try {
-      const endAt = performance.now() + leaderTimeoutMs
-      while (performance.now() < endAt) {
-        const views = await Promise.all(connections.map(viewOf))
-        const [first] = views
-        assert(first !== undefined, 'a cluster has members')
-        const leads = views.findIndex(({ member }) => member === first.leader)
-        if (leads >= 0 && views.every(({ leader }) => leader === first.leader)) {
-          return this.members[leads]!
-        }
-        await sleep(askAgainMs)
-      }
-      throw new Error('the members do not agree on a leader')
+      return await until('one leader', agreed, leaderTimeoutMs)
     } finally {
       for (const connection of connections) connection.close()
     }

@@ -3,12 +3,11 @@
  * data directory on a real disk. Linux reports its resource usage.
  */
 
-import { spawn } from 'node:child_process'
-import type { ChildProcess } from 'node:child_process'
-import { once } from 'node:events'
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import path from 'node:path'
+import { Child, withTimeout } from '../../test/support/processes/child-process.ts'
 import { freePort } from '../../test/support/processes/free-port.ts'
+import { memberFlags } from '../../test/support/processes/member-flags.ts'
 import type { ServerCertificate } from './certificate.ts'
 
 /** A server program to compare. */
@@ -59,7 +58,7 @@ export interface Usage {
   readonly rssBytes: number
 }
 
-const readyText = 'ready to serve client requests'
+const readyText = /ready to serve client requests/
 const readyTimeoutMs = 30_000
 const stopTimeoutMs = 20_000
 /** Linux reports process times in these ticks on every common architecture (USER_HZ). */
@@ -74,11 +73,11 @@ export class ServerProcess implements Server {
   readonly #target: Target
   readonly #place: Place
   readonly #flags: readonly string[]
-  #child: ChildProcess
-  #log = ''
+  #child: Child
+  #earlierLog = ''
   /** Kills the server when this process exits. */
   readonly #onExit = (): void => {
-    this.#child.kill('SIGKILL')
+    this.#child.signal('SIGKILL')
     rmSync(this.#place.dataDir, { recursive: true, force: true })
   }
 
@@ -112,17 +111,17 @@ export class ServerProcess implements Server {
   }
 
   get pid(): number {
-    return this.#child.pid!
+    return this.#child.pid
   }
 
   /** The end of its output. */
   get log(): string {
-    return this.#log
+    return (this.#earlierLog + this.#child.output).slice(-keptLogBytes)
   }
 
   /** The exit code or signal, once the process has exited. */
   get exit(): number | string | undefined {
-    return this.#child.exitCode ?? this.#child.signalCode ?? undefined
+    return this.#child.exit
   }
 
   usage(): Usage {
@@ -130,19 +129,19 @@ export class ServerProcess implements Server {
   }
 
   signal(signal: 'SIGSTOP' | 'SIGCONT'): void {
-    this.#child.kill(signal)
+    this.#child.signal(signal)
   }
 
   /** Kills the process without waiting. The caller removes its data. */
   abandon(): void {
     process.off('exit', this.#onExit)
-    this.#child.kill('SIGKILL')
+    this.#child.signal('SIGKILL')
   }
 
   /** Resolves when the process logs that it is ready. Stops the process if it never does. */
   async ready(): Promise<void> {
     try {
-      await this.#untilReady()
+      await this.#child.waitForOutput(readyText, readyTimeoutMs)
     } catch (error) {
       await this.stop()
       throw error
@@ -158,57 +157,26 @@ export class ServerProcess implements Server {
   /** Stops the process, by force if it takes too long, and keeps its data for `restart`. */
   async end(signal: 'SIGTERM' | 'SIGKILL'): Promise<void> {
     if (this.exit !== undefined) return
-    const exited = once(this.#child, 'exit')
-    this.#child.kill(signal)
-    const force = setTimeout(() => this.#child.kill('SIGKILL'), stopTimeoutMs)
-    await exited
-    clearTimeout(force)
+    this.#child.signal(signal)
+    if ((await withTimeout(this.#child.exited, stopTimeoutMs)) === 'timeout')
+      await this.#child.kill9()
   }
 
   /** Restarts the stopped process on its data, and resolves when it is ready. */
   async restart(): Promise<void> {
-    this.#log = ''
     this.respawn()
     await this.ready()
   }
 
   /** Like `restart`, but does not wait. */
   respawn(): void {
+    this.#earlierLog = this.log
     this.#child = this.#spawn()
   }
 
-  #spawn(): ChildProcess {
+  #spawn(): Child {
     const [program, ...leading] = this.#target.command
-    const child = spawn(program!, [...leading, ...this.#flags], {
-      stdio: ['ignore', 'pipe', 'pipe'],
-      env: environment,
-    })
-    const onOutput = (chunk: Buffer): void => {
-      this.#log = (this.#log + chunk.toString()).slice(-keptLogBytes)
-    }
-    child.stdout.on('data', onOutput)
-    child.stderr.on('data', onOutput)
-    return child
-  }
-
-  #untilReady(): Promise<void> {
-    return new Promise((resolve, reject) => {
-      const fail = (reason: string): void => reject(new Error(`${reason}; it said:\n${this.#log}`))
-      const timer = setTimeout(() => fail('the server was not ready in time'), readyTimeoutMs)
-      const onOutput = (): void => {
-        if (!this.#log.includes(readyText)) return
-        clearTimeout(timer)
-        resolve()
-      }
-      this.#child.stdout!.on('data', onOutput)
-      this.#child.stderr!.on('data', onOutput)
-      this.#child.once('error', (error) => fail(error.message))
-      this.#child.once('exit', (code, signal) => {
-        clearTimeout(timer)
-        fail(`the server exited with ${code ?? signal}`)
-      })
-      onOutput()
-    })
+    return new Child(program!, [...leading, ...this.#flags], { env: environment, keptReads: 100 })
   }
 }
 
@@ -228,14 +196,10 @@ function flags(
 ): string[] {
   const url = (port: number): string => `${certificate ? 'https' : 'http'}://127.0.0.1:${port}`
   const peerUrl = ({ peerPort, relayPort = peerPort }: Place): string => url(relayPort)
-  const client = url(place.port)
+  const dataDirectory = path.join(place.dataDir, 'data')
+  const urls = { clientUrl: url(place.port), peerUrl: peerUrl(place) }
   return [
-    `--name=${place.name}`,
-    `--data-dir=${path.join(place.dataDir, 'data')}`,
-    `--listen-client-urls=${client}`,
-    `--advertise-client-urls=${client}`,
-    `--listen-peer-urls=${url(place.peerPort)}`,
-    `--initial-advertise-peer-urls=${peerUrl(place)}`,
+    ...memberFlags({ name: place.name, dataDirectory, ...urls }, url(place.peerPort)).flat(),
     `--initial-cluster=${members.map((member) => `${member.name}=${peerUrl(member)}`).join(',')}`,
     `--quota-backend-bytes=${quotaBytes}`,
     ...(certificate ? tlsFlags(certificate) : []),

@@ -1,17 +1,17 @@
 import { expect, onTestFinished, test } from 'vitest'
-import { SlowLinks } from '../../../bench/control-plane/slow-links.ts'
 import { Traffic } from '../../../bench/control-plane/traffic.ts'
 import { startServer } from '../../../src/embed.ts'
+import { SlowLink } from '../../support/processes/slow-link.ts'
+import { TcpRelay } from '../../support/processes/tcp-relay.ts'
 
 test('the mix runs through a slow link, and a lost server fails the step', async () => {
   const server = await startServer()
-  const links = new SlowLinks(1)
+  const relay = await TcpRelay.through(new SlowLink(1), Number(new URL(server.endpoints[0]!).port))
   onTestFinished(async () => {
-    links.close()
+    relay.close()
     await server.stop()
   })
-  const port = await links.open(Number(new URL(server.endpoints[0]!).port))
-  const traffic = await Traffic.open([{ host: '127.0.0.1', port }], 120)
+  const traffic = await Traffic.open([relay.listensAt], 120)
   onTestFinished(() => traffic.close())
 
   expect(await traffic.run(200, 0.25)).toMatchObject({ problem: undefined })
@@ -19,6 +19,6 @@ test('the mix runs through a slow link, and a lost server fails the step', async
   const response = await fetch(`${server.endpoints[0]}/v3/kv/range`, { method: 'POST', body })
   expect(await response.json()).toMatchObject({ count: '120', header: { revision: '171' } })
 
-  links.close()
+  relay.close()
   expect((await traffic.run(200, 0.25)).problem).toContain('status 14')
 })

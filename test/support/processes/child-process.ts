@@ -18,17 +18,19 @@ export interface ExitResult {
 }
 
 export interface SpawnOptions {
-  readonly env?: Readonly<Record<string, string>>
+  readonly env?: Readonly<NodeJS.ProcessEnv>
   readonly cwd?: string
   readonly stdin?: string | Buffer
   /** Keeps standard input open after `stdin` is written, for `write`. */
   readonly holdsStdin?: boolean
+  /** Keeps only about this many of the latest reads of its output, for a process that runs long. */
+  readonly keptReads?: number
 }
 
 const NEWLINE = 10
 
 /** Returns the environment without ETCD_ and ETCDCTL_ variables, which would set flags. */
-export function cleanEnvironment(extra: Readonly<Record<string, string>> = {}): NodeJS.ProcessEnv {
+export function cleanEnvironment(extra: Readonly<NodeJS.ProcessEnv> = {}): NodeJS.ProcessEnv {
   const env: NodeJS.ProcessEnv = {}
   for (const [name, value] of Object.entries(process.env)) {
     if (!/^(ETCD|ETCDCTL|QUORATE)_/.test(name)) env[name] = value
@@ -57,8 +59,8 @@ export class Child {
       env: cleanEnvironment(options.env),
       ...(options.cwd === undefined ? {} : { cwd: options.cwd }),
     })
-    this.#collect(this.#process.stdout, this.#stdout)
-    this.#collect(this.#process.stderr, this.#stderr)
+    this.#collect(this.#process.stdout, this.#stdout, options.keptReads)
+    this.#collect(this.#process.stderr, this.#stderr, options.keptReads)
     if (options.stdin !== undefined) {
       this.#process.stdin?.on('error', () => undefined) // the process may end without reading
       if (options.holdsStdin === true) this.#process.stdin?.write(options.stdin)
@@ -82,6 +84,11 @@ export class Child {
     const pid = this.#process.pid
     if (pid === undefined) throw new Error(`${this.command} did not start`)
     return pid
+  }
+
+  /** The exit code or signal, once the process has exited. Output may still arrive. */
+  get exit(): number | string | undefined {
+    return this.#process.exitCode ?? this.#process.signalCode ?? undefined
   }
 
   get running(): boolean {
@@ -153,11 +160,12 @@ export class Child {
     throw new Error(`no ${String(pattern)} in the output (${result})\n${this.tail()}`)
   }
 
-  #collect(stream: NodeJS.ReadableStream | null, into: Buffer[]): void {
+  #collect(stream: NodeJS.ReadableStream | null, into: Buffer[], keptReads = Infinity): void {
     const begun: Buffer[] = []
     const tell = (lines: readonly Buffer[]): void => {
       into.push(...lines)
       this.#all.push(...lines)
+      for (const reads of [into, this.#all]) while (reads.length > keptReads) reads.shift()
       for (const listener of this.#outputListeners) listener()
     }
     stream?.on('data', (chunk: Buffer) => {

@@ -7,6 +7,7 @@ import type { ClientCertificates } from '../certificates.ts'
 import { Child } from './child-process.ts'
 import type { ExitResult } from './child-process.ts'
 import { freePort } from './free-port.ts'
+import { memberFlags } from './member-flags.ts'
 import type { CallResult, Message } from '../clients/grpc-client.ts'
 import { GrpcClient } from '../clients/grpc-client.ts'
 import { PATIENCE_MS } from '../patience.ts'
@@ -143,14 +144,7 @@ export class ClusterMember {
   launch(more: readonly string[]): void {
     if (this.isRunning) throw new Error(`${this.name} already runs`)
     if (this.#child !== undefined) this.#logs.push(this.#currentLog())
-    const placed = [
-      ['--name', this.name],
-      ['--data-dir', this.dataDirectory],
-      ['--listen-client-urls', this.clientUrl],
-      ['--advertise-client-urls', this.clientUrl],
-      ['--listen-peer-urls', this.#listenPeerUrl ?? this.peerUrl],
-      ['--initial-advertise-peer-urls', this.peerUrl],
-    ]
+    const placed = memberFlags(this, this.#listenPeerUrl)
     this.#arguments = more
     const [program, ...first] = this.#command
     const child = new Child(program, [...first, ...placed.flat(), ...more], {

@@ -1,12 +1,15 @@
-/** A TCP relay on loopback that counts its connections, and that a test can cut or freeze. */
+/** A TCP relay on loopback that counts its connections, and that a test can cut, freeze or slow down. */
 
 import { once } from 'node:events'
 import { connect, createServer, type AddressInfo, type Socket } from 'node:net'
+import type { Writable } from 'node:stream'
+import type { SlowLink } from './slow-link.ts'
 
 export class TcpRelay {
   readonly server = createServer({ noDelay: true }, (socket) => this.#relay(socket))
   /** Maps each socket to the one that gets its bytes. */
-  readonly #sinks = new Map<Socket, Socket>()
+  readonly #sinks = new Map<Socket, Writable>()
+  #link: SlowLink | undefined
   #listensAt = { host: '', port: 0 }
   #targetPort: () => number
   #connections = 0
@@ -24,6 +27,12 @@ export class TcpRelay {
     const relay = new TcpRelay(typeof target === 'string' ? () => portOf(target) : target)
     await once(relay.server.listen(at), 'listening')
     relay.#listensAt = { host: at.host, port: (relay.server.address() as AddressInfo).port }
+    return relay
+  }
+
+  static async through(link: SlowLink, targetPort: number): Promise<TcpRelay> {
+    const relay = await TcpRelay.start(() => targetPort)
+    relay.#link = link
     return relay
   }
 
@@ -90,11 +99,11 @@ export class TcpRelay {
     this.#connections++
     if (this.#state === 'cut') return void client.destroy()
     const server = connect({ port: this.#targetPort(), host: '127.0.0.1', noDelay: true })
-    this.#forward(client, server)
-    this.#forward(server, client)
+    this.#forward(client, this.#link?.into(server, 'there') ?? server)
+    this.#forward(server, this.#link?.into(client, 'back') ?? client)
   }
 
-  #forward(source: Socket, sink: Socket): void {
+  #forward(source: Socket, sink: Writable): void {
     this.#sinks.set(source, sink)
     source.on('error', () => undefined)
     source.once('close', () => this.#state === 'frozen' || this.#passClose(source, sink))
@@ -102,10 +111,10 @@ export class TcpRelay {
   }
 
   /** Only an orderly close waits for the bytes in flight. */
-  #passClose(source: Socket, sink: Socket): void {
+  #passClose(source: Socket, sink: Writable): void {
     this.#sinks.delete(source)
     if (source.errored) sink.destroy()
-    else sink.destroySoon()
+    else sink.end(() => sink.destroy())
   }
 
   #closeAll(): void {

@@ -15,6 +15,7 @@ import { Child } from './child-process.ts'
 import type { ExitResult, SpawnOptions } from './child-process.ts'
 import { ProcessCluster, type ClusterOptions } from './cluster.ts'
 import { freePort } from './free-port.ts'
+import { memberFlags } from './member-flags.ts'
 import type { Program } from '../programs/programs.ts'
 import { serverCommand } from '../programs/programs.ts'
 
@@ -159,12 +160,10 @@ export async function serverArguments(
   const clientUrl = `http://${endpoint}`
   const peerUrl = `http://127.0.0.1:${await freePort()}`
   const defaults: readonly (readonly [string, string])[] = [
-    ['--name', 'default'],
-    ['--data-dir', dataDirectory],
-    ['--listen-client-urls', clientUrl],
-    ['--advertise-client-urls', clientUrl],
-    ['--listen-peer-urls', peerUrl],
-    ['--initial-advertise-peer-urls', 'http://localhost:2380'],
+    ...memberFlags(
+      { name: 'default', dataDirectory, clientUrl, peerUrl: 'http://localhost:2380' },
+      peerUrl,
+    ),
     ['--initial-cluster', 'default=http://localhost:2380'],
   ]
   const kept = defaults.filter(
