@@ -123,8 +123,8 @@ describe('the compose file', () => {
     }
   })
 
-  const compose = findProgram('docker-compose')
-  test.skipIf(isMissing(compose))(suiteName('is accepted by docker compose', compose), () => {
+  const program = findProgram('docker-compose')
+  test.skipIf(isMissing(program))(suiteName('is accepted by docker compose', program), () => {
     const args = ['-f', FILE, 'config', '--quiet']
     execFileSync('docker-compose', args, { cwd: ROOT, stdio: 'pipe' })
   })
