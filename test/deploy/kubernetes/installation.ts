@@ -7,7 +7,7 @@ import { untilEventually } from '../../support/until.ts'
 import { CHART, issueCertificates, render, type Secrets } from '../manifests.ts'
 import type { ControlPlane } from './control-plane.ts'
 import type { Kubelet } from './kubelet.ts'
-import type { StatefulSet } from './objects.ts'
+import type { Pod, StatefulSet } from './objects.ts'
 import type { PodWorker } from './pod-worker.ts'
 import { outputOf } from './sandbox.ts'
 
@@ -137,7 +137,14 @@ export class Installation {
   async replacing(pods: readonly string[], act: () => Promise<unknown>): Promise<void> {
     const old = pods.map((name) => this.pod(name))
     await act()
-    await untilEventually('new pods', () => pods.every((name) => !old.includes(this.pod(name))))
+    for (const name of pods) {
+      await untilEventually(`a new ${name}`, async () => {
+        const path = `/api/v1/namespaces/${this.namespace}/pods/${name}`
+        const { uid, deletionTimestamp } = (await this.plane.api<Pod>('GET', path)).metadata
+        const worker = this.pod(name)
+        return !old.includes(worker) && worker.pod.metadata.uid === uid && !deletionTimestamp
+      })
+    }
   }
 
   deletePods(pods: readonly string[]): Promise<void> {

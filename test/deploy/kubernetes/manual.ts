@@ -1,10 +1,9 @@
 /** Runs the manual's commands for the chart, as an operator types them. */
 
-import { mkdirSync, existsSync, symlinkSync } from 'node:fs'
+import { existsSync, mkdirSync, symlinkSync } from 'node:fs'
 import { join } from 'node:path'
 import { parse } from 'yaml'
 import { blockIn, sectionOf } from '../../docs/pages.ts'
-import { PATIENT_TIMEOUTS } from '../../support/patience.ts'
 import { untilEventually } from '../../support/until.ts'
 import { ROOT } from '../files.ts'
 import { IMAGE, type Installation } from './installation.ts'
@@ -27,15 +26,16 @@ export function shell(
     mkdirSync(folder)
     symlinkSync(join(ROOT, 'deploy'), join(folder, 'deploy'))
   }
-  const timeouts = Object.entries(PATIENT_TIMEOUTS).map((pair) => pair.join('='))
+  // `kubectl delete` sometimes waits forever when a new pod takes the deleted one's name.
   const setup = `
     cd "${folder}"
     export HELM_NAMESPACE=${namespace}
     kubectl() {
-      if [ "$1 $3" = 'exec --' ]; then sh "${execScriptsOf(plane, namespace)}/$2" ${timeouts.join(' ')} "\${@:4}"
+      if [ "$1 $3" = 'exec --' ]; then sh "${execScriptsOf(plane, namespace)}/$2" "\${@:4}"
+      elif [ $1 = delete ]; then command kubectl --namespace=${namespace} "$@" --wait=false
       else command kubectl --namespace=${namespace} "$@"; fi
     }\n`
-  return plane.sandbox.run(['bash', '-eo', 'pipefail', '-c', setup + script], stdin)
+  return plane.sandbox.run(['bash', '-ec', setup + script], stdin)
 }
 
 /** Returns the first shell block with `text` under a heading of docs/outages.md. */
@@ -59,7 +59,7 @@ export async function inMaintenance(
   work: () => Promise<unknown>,
 ): Promise<void> {
   const pods = await shop.members()
-  await shell(shop, stepsOf('Maintenance mode', 'maintenance=true'))
+  await shop.replacing(pods, () => shell(shop, stepsOf('Maintenance mode', 'maintenance=true')))
   await untilEventually('idle pods', () =>
     pods
       .map((pod) => shop.container(pod))

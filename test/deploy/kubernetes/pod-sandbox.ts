@@ -19,7 +19,7 @@ export interface PodSandbox {
 
 let podCount = 0
 
-/** This folder has a script for each running pod, which runs its arguments in the pod as `env` would. */
+/** This folder has a script for each running pod, which runs its arguments in the pod. */
 export function execScriptsOf(plane: ControlPlane, namespace: string): string {
   return join(plane.folder, 'exec', namespace)
 }

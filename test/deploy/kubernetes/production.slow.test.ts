@@ -2,6 +2,7 @@
 
 import { expect, it } from 'vitest'
 import { blockIn } from '../../docs/pages.ts'
+import { PATIENT_FLAGS } from '../../support/patience.ts'
 import { untilEventually } from '../../support/until.ts'
 import { BLUE } from './installation.ts'
 import { PRODUCTION, refusesStrangers, shell, stepsOf, TLS } from './manual.ts'
@@ -18,7 +19,10 @@ describeInKubernetes('the chart with the production values', [], (namespaceFor) 
       .split(/^(?=kubectl exec)/m)
     const password = await shell(shop, `{ ${install} } >&2; printf $ROOT`)
     await untilEventually('a healthy cluster', async () => {
-      const report = await shell(shop, `ROOT=${password}; ${doctor} 2>&1 || true`)
+      const report = await shell(
+        shop,
+        `ROOT=${password}; ${doctor} ${PATIENT_FLAGS.join(' ')} 2>&1 || true`,
+      )
       expect(report).toContain('done: members, tls, compaction, backup, logins\n')
       return true
     })
