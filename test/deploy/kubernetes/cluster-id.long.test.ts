@@ -47,13 +47,7 @@ describeInKubernetes('an installation', RELEASES, (namespaceFor) => {
 
     // The address that DNS gives for staging's pod now leads to the shop's.
     const [from, to] = [staging, shop].map((one) => one.pod('quorate-1').sandbox.address)
-    const rule = [
-      'PREROUTING',
-      '--table=nat',
-      `--destination=${from}`,
-      '--jump=DNAT',
-      `--to-destination=${to}`,
-    ]
+    const rule = `PREROUTING -t nat -d ${from} -j DNAT --to-destination ${to}`.split(' ')
     await shop.plane.sandbox.run(['iptables', '--insert', ...rule])
     await staging.container('quorate-0').stop()
     await shop.container('quorate-1').waitForOutput(/wrong-cluster/)
