@@ -42,7 +42,7 @@ export async function walkFolder(
   const revision = wantedRevision || (first.header?.revision ?? 0)
 
   async function* pages(): AsyncGenerator<readonly FolderChild[]> {
-    for (let page = first; ; ) {
+    for (let page = first; ;) {
       const children = page.kvs.map((record) => childOf(decodeKeyValue(record).key, prefix))
       yield children.filter(({ key }, at) => key !== children[at - 1]?.key)
       const last = children.at(-1)

@@ -9,7 +9,12 @@ import { dirname } from 'node:path'
 import { ProcessDiskWatch, type DiskWatch } from './disk-watch.ts'
 import { diskSpace, type DiskSpace } from './free-space.ts'
 import { syncPath, syncTree } from './fsync.ts'
-import { openAppender, SYNC, type LevelAppender, type OverwritableFile } from './leveldb/level-appender.ts'
+import {
+  openAppender,
+  SYNC,
+  type LevelAppender,
+  type OverwritableFile,
+} from './leveldb/level-appender.ts'
 import { extendLogFile, findDamage } from './leveldb/level-files.ts'
 import { readValues, type ValueRange } from './leveldb/level-reader.ts'
 import { directoryBytes, openLevel, trimInfoLog } from './leveldb/level.ts'

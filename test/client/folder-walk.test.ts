@@ -14,7 +14,11 @@ async function walk(keys: readonly string[], prefix: string, pageKeys = Infinity
     const all = sorted.filter((one) => one >= key! && (rangeEnd === '\0' || one < rangeEnd!))
     const kvs = all.slice(0, Math.min(limit!, pageKeys)).map((one) => encodeKeyValue({ key: one }))
     fetched += kvs.length
-    return { header: { revision: 7 }, kvs, more: kvs.length < all.length } as unknown as RangeResponse
+    return {
+      header: { revision: 7 },
+      kvs,
+      more: kvs.length < all.length,
+    } as unknown as RangeResponse
   }
   const names: string[] = []
   for await (const page of (await walkFolder(range, prefix as Key)).pages())
@@ -24,15 +28,22 @@ async function walk(keys: readonly string[], prefix: string, pageKeys = Infinity
 
 test('names each child once and in order, wherever the pages end', async () => {
   const unit = fc.constantFrom('/', '/', '0', 'a', '\0', '\xff')
-  const keyLists = fc.uniqueArray(fc.string({ unit, minLength: 1, maxLength: 5 }), { minLength: 20 })
+  const keyLists = fc.uniqueArray(fc.string({ unit, minLength: 1, maxLength: 5 }), {
+    minLength: 20,
+  })
   const prefixes = fc.string({ unit, maxLength: 2 })
   await fc.assert(
-    fc.asyncProperty(keyLists, prefixes, fc.integer({ min: 1, max: 5 }), async (keys, prefix, size) => {
-      const children = keys
-        .filter((key) => key.startsWith(prefix))
-        .map((key) => prefix + key.slice(prefix.length).replace(/^(.+?\/).*/, '$1'))
-      expect((await walk(keys, prefix, size)).names).toEqual([...new Set(children)].toSorted())
-    }),
+    fc.asyncProperty(
+      keyLists,
+      prefixes,
+      fc.integer({ min: 1, max: 5 }),
+      async (keys, prefix, size) => {
+        const children = keys
+          .filter((key) => key.startsWith(prefix))
+          .map((key) => prefix + key.slice(prefix.length).replace(/^(.+?\/).*/, '$1'))
+        expect((await walk(keys, prefix, size)).names).toEqual([...new Set(children)].toSorted())
+      },
+    ),
     { seed: 1 },
   )
 })

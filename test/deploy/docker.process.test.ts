@@ -129,7 +129,7 @@ describe('the compose file', () => {
     execFileSync('docker-compose', args, { cwd: ROOT, stdio: 'pipe' })
   })
 
-  test.skipIf(missing !== undefined)(`gives every member the backup key${missing ?? ''}`, () => {
+  test.skipIf(isMissing(program))(suiteName('gives every member the backup key', program), () => {
     const args = ['-f', FILE, '-f', 'deploy/docker/compose.encrypted.yaml', 'config']
     const env = { ...process.env, BACKUP_KEY: '/keys/backup.key', ETCD_BACKUP_TO: '/backups' }
     const merged = parse(execFileSync('docker-compose', args, { cwd: ROOT, env, encoding: 'utf8' }))

@@ -76,7 +76,9 @@ export const KEY_COMMANDS = {
   ls: {
     summary: 'List the keys and folders directly below a prefix',
     details: 'Prints one full name on each line. The name of a folder ends with a slash.',
-    args: [{ ...KEY, syntax: '[prefix]', help: 'a folder, such as /config/; without it, the top level' }],
+    args: [
+      { ...KEY, syntax: '[prefix]', help: 'a folder, such as /config/; without it, the top level' },
+    ],
     flags: [
       { syntax: '--rev <revision>', help: 'read at this revision', parse: parseRevision },
       CONSISTENCY,

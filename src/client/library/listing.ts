@@ -53,7 +53,11 @@ export async function list(
   }
 }
 
-export async function ls(requests: Requests, prefix: AnyKey = '', options: ReadOptions = {}): Promise<FolderListing> {
+export async function ls(
+  requests: Requests,
+  prefix: AnyKey = '',
+  options: ReadOptions = {},
+): Promise<FolderListing> {
   const { names } = requests
   const walk = await walkFolder(
     (request) => requests.range(request, options),

@@ -152,7 +152,12 @@ class FileAppender implements LevelAppender {
     return this.#pages.end
   }
 
-  put(sequence: number, key: Uint8Array, value: Uint8Array, options: AppendOptions = {}): Promise<void> {
+  put(
+    sequence: number,
+    key: Uint8Array,
+    value: Uint8Array,
+    options: AppendOptions = {},
+  ): Promise<void> {
     const pieces = putRecord(this.#pages.end, sequence, key, value)
     this.#writing = this.#write(pieces, 0, value.length < LONG_BYTES, options)
     return this.#writing

@@ -65,9 +65,9 @@ export class MemoryFiles {
         const db = openAt(path)
         return {
           put: async (_sequence, key, value, { mark } = {}) => {
-await db.put(key, value, { sync })
-await mark?.file.rewrite(mark.bytes)
-},
+            await db.put(key, value, { sync })
+            await mark?.file.rewrite(mark.bytes)
+          },
           close: () => db.close(),
         }
       },

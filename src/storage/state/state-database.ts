@@ -40,7 +40,7 @@ const CHECKPOINT = 'checkpoint'
  * it.
  */
 export const INDEX_FILE = 'index'
-const COPY_KEYS: readonly Buffer[] = [Buffer.from([1]), Buffer.from([2])]
+const COPY_KEYS = [Buffer.from([1]), Buffer.from([2])] as const
 /** The positions that `writeCopy` accepts. */
 export const COPY_POSITIONS = [0, 1] as const
 /** The interval of all records. */
@@ -249,7 +249,7 @@ export class StateDatabase {
    * and would then return an older checkpoint.
    */
   settleCopies(): Promise<void> {
-    return this.#flushOrReject(this.#copies.db, join(this.#directory, CHECKPOINT), COPY_KEYS[0]!)
+    return this.#flushOrReject(this.#copies.db, join(this.#directory, CHECKPOINT), COPY_KEYS[0])
   }
 
   /**

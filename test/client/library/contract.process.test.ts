@@ -224,7 +224,13 @@ for (const { name, needs, start } of SERVERS) {
       const items = []
       for (const one of [top, listing])
         for await (const { key, isFolder } of one) items.push(`${key} ${isFolder}`)
-      expect(items).toEqual(['app/ true', 'top false', 'app/big false', 'app/big/ true', 'app/z/ true'])
+      expect(items).toEqual([
+        'app/ true',
+        'top false',
+        'app/big false',
+        'app/big/ true',
+        'app/z/ true',
+      ])
     })
 
     test.each([

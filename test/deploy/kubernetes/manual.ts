@@ -26,13 +26,11 @@ export function shell(
     mkdirSync(folder)
     symlinkSync(join(ROOT, 'deploy'), join(folder, 'deploy'))
   }
-  // `kubectl delete` sometimes waits forever when a new pod takes the deleted one's name.
   const setup = `
     cd "${folder}"
     export HELM_NAMESPACE=${namespace}
     kubectl() {
       if [ "$1 $3" = 'exec --' ]; then sh "${execScriptsOf(plane, namespace)}/$2" "\${@:4}"
-      elif [ $1 = delete ]; then command kubectl --namespace=${namespace} "$@" --wait=false
       else command kubectl --namespace=${namespace} "$@"; fi
     }\n`
   return plane.sandbox.run(['bash', '-ec', setup + script], stdin)

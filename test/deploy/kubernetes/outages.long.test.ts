@@ -1,6 +1,7 @@
 /** The repairs of docs/outages.md. production.slow.test.ts replaces a lost member. */
 
 import { expect, it } from 'vitest'
+import { OLD } from '../../backup/encryption/key-files.ts'
 import { isMissing, suiteName } from '../../support/programs/programs.ts'
 import { BUCKET, s3Environment, SeaweedFs, WEED } from '../../support/programs/seaweedfs.ts'
 import { untilEventually } from '../../support/until.ts'
@@ -76,11 +77,14 @@ describeInKubernetes('the chart in an outage', [], (namespaceFor) => {
     expect(await shop.commonData()).toContain(BLUE)
   })
 
-  it('restores three members from a shared claim when all volumes are lost', async (test) => {
+  it('restores three members from an encrypted shared claim when all volumes are lost', async (test) => {
     const shop = await namespaceFor(test)
     await shop.createSharedClaim('backups')
-    await shop.install({ backup: SHARED })
+    await shop.createSecrets({ key: { 'backup.key': OLD.secret } })
+    await shop.install({ backup: { ...SHARED, keySecret: 'key' } })
     await expectRestoreAfterLoss(shop)
+    const report = await shop.exec(FIRST, 'quorate', 'backup', SHARED.to, '--verify')
+    expect(report).toContain('plain text: no files')
   })
 
   it('undoes a write in maintenance, and the other members join the restored one', async (test) => {

@@ -109,7 +109,7 @@ export const STORAGE_MUTANTS: readonly Mutant[] = [
     name: 'failed-barrier-untold',
     bug: 'a checkpoint is saved although the records below it could not be made durable',
     file: 'storage/state/state-database.ts',
-    was: '    await this.records.del(key)\n',
+    was: '    await db.del(key)\n',
     is: '',
     profile: 'bad-disks',
   },

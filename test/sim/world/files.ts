@@ -127,9 +127,9 @@ export class SimFiles {
         const handle = handleOn(directory, disk)
         return {
           put: async (_sequence, key, value, { mark } = {}) => {
-await handle.put(key, value, { sync: isSynced })
-await mark?.file.rewrite(mark.bytes)
-},
+            await handle.put(key, value, { sync: isSynced })
+            await mark?.file.rewrite(mark.bytes)
+          },
           close: () => handle.close(),
         }
       },

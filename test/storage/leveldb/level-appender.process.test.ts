@@ -98,7 +98,9 @@ describe.each(['with-write', 'after-write', 'never'] as const)(
               const sequence = expected.length + 1
               const key = String(sequence).padStart(6, '0')
               const value = Buffer.alloc(bytes, `value ${sequence} `)
-              await appender.put(sequence, Buffer.from(key), value, sequence % 2 === 0)
+              await appender.put(sequence, Buffer.from(key), value, {
+                mayBlock: sequence % 2 === 0,
+              })
               expected.push(entry(key, value))
             }
             await appender.close()
