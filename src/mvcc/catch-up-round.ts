@@ -77,7 +77,8 @@ export class CatchUpRound {
     this.#members = new Set(watchers)
     this.#group = new WatcherGroup()
     for (const watcher of watchers) this.#group.add(watcher)
-    this.#historyEnd = Math.min(last, recent.first - 1)
+    // Steady writes drop the oldest recent revisions during the scan, so it does not stop at them.
+    this.#historyEnd = first < recent.first ? last : first - 1
     this.#first = first
     this.#position = first - 1
     this.#read = []

@@ -10,7 +10,7 @@ import type { RevisionEvents } from './recent-revisions.ts'
 import type { Store } from './store.ts'
 import { deliverRevision } from './watch-delivery.ts'
 import type { WatchLimits } from './watch-limits.ts'
-import type { Watcher } from './watcher.ts'
+import type { Watcher, WatcherStream } from './watcher.ts'
 import { WatcherGroup } from './watcher-group.ts'
 
 /** Sending a value this many times takes about as long as writing it. */
@@ -45,15 +45,16 @@ export class QueueRefill {
   }
 
   /** Takes the stalled watchers of one stream. Returns those that have not stalled again. */
-  run(watchers: readonly Watcher[]): readonly Watcher[] {
+  run(stream: WatcherStream, watchers: readonly Watcher[]): readonly Watcher[] {
     // If only some were refilled, they would leave the others no room.
     if (this.#credit <= 0 || !watchers.every((one) => this.#canRefill(one))) return watchers
-    const { stream } = watchers[0]!
     const open = new Set(watchers)
     const group = new WatcherGroup()
     for (const watcher of watchers) group.add(watcher)
     const bytesBefore = stream.bytes
     const first = watchers.reduce((least, { next }) => Math.min(least, next), Infinity)
+    // Only a round prefetches previous values from a slow disk.
+    const mayBeCold = this.#store.isDiskSlow && watchers.some(({ options }) => options.withPrevious)
     let next = first
     const stall = (watcher: Watcher): void => {
       open.delete(watcher)
@@ -63,7 +64,7 @@ export class QueueRefill {
     }
     for (; open.size > 0; next++) {
       const events = this.#find(next)
-      if (events === undefined) break
+      if (events === undefined || (mayBeCold && this.#readsPrevious(events))) break
       deliverRevision(group, events, this.#store, stall)
     }
     this.#credit -= stream.bytes - bytesBefore + VISIT_BYTES * (next - first + watchers.length)
@@ -71,10 +72,11 @@ export class QueueRefill {
     return [...open]
   }
 
-  /** Only a round prefetches previous values from a slow disk. */
-  #canRefill({ next, options }: Watcher): boolean {
-    const { compactedRevision, isDiskSlow } = this.#store
-    if (next < compactedRevision || (options.withPrevious && isDiskSlow)) return false
-    return this.#find(next) !== undefined
+  #canRefill({ next }: Watcher): boolean {
+    return next >= this.#store.compactedRevision && this.#find(next) !== undefined
+  }
+
+  #readsPrevious({ events }: RevisionEvents): boolean {
+    return events.some((event) => event.unreadPrevious(this.#store) !== undefined)
   }
 }

@@ -20,6 +20,7 @@
 
 import { assert } from '../base/assert.ts'
 import type { Commit, Store } from './store.ts'
+import { ApplyPace } from './apply-pace.ts'
 import { CatchUpRound } from './catch-up-round.ts'
 import { QueueRefill } from './queue-refill.ts'
 import { CommittedRevision, RecentRevisions } from './recent-revisions.ts'
@@ -46,6 +47,7 @@ export class WatchHub {
   readonly #awaiting: Set<WatchStream>
   readonly #host: StreamHost
   readonly #refill: QueueRefill
+  readonly #pace = new ApplyPace()
   #round: CatchUpRound | undefined
   #deferred: DeferredWatchers | undefined
   #onStarving: () => void
@@ -100,6 +102,11 @@ export class WatchHub {
     return this.#watcherCount - this.#syncedWatchers.size
   }
 
+  /** See apply-pace.ts. */
+  takeTurn(): number {
+    return this.#pace.takeTurn(this.slowCount)
+  }
+
   /** Whether any watcher needs a catch-up round. */
   get hasStarving(): boolean {
     return this.#starving.size > 0
@@ -140,6 +147,7 @@ export class WatchHub {
     for (const sweep of sweeps) this.#defer(sweep)
     const committed = new CommittedRevision(commit)
     this.#refill.onAvailable(committed.recordBytes)
+    this.#pace.onWritten(committed.recordBytes)
     this.#deferred?.push(committed, sweeps)
     if (sweeps.length === 0) this.#recent.push(committed)
     else this.#recent = this.#emptyRecent(revision)
@@ -257,13 +265,16 @@ export class WatchHub {
         this.#events += events
       },
       admit: (watcher) => this.#admit(watcher),
-      resume: (watchers) => this.#resume(watchers),
+      resume: (stream, watchers) => this.#resume(stream, watchers),
       remove: (watcher) => this.#remove(watcher),
       awaitRevision: (stream, awaits) => {
         if (awaits) this.#awaiting.add(stream)
         else this.#awaiting.delete(stream)
       },
-      onClosed: (stream) => void this.#streams.delete(stream),
+      onClosed: (stream) => {
+        this.#streams.delete(stream)
+        this.#pace.onClosed(stream)
+      },
     }
   }
 
@@ -272,8 +283,9 @@ export class WatchHub {
     this.#file(watcher)
   }
 
-  #resume(watchers: readonly Watcher[]): void {
-    for (const watcher of this.#refill.run(watchers)) {
+  #resume(stream: WatchStream, watchers: readonly Watcher[]): void {
+    this.#pace.onDrained(stream)
+    for (const watcher of this.#refill.run(stream, watchers)) {
       if (this.#round?.join(watcher) !== true) this.#file(watcher)
     }
   }

@@ -35,7 +35,7 @@ export interface StreamHost {
   /** Registers a new watcher. */
   admit(watcher: Watcher): void
   /** Takes the stalled watchers of a stream that has room again. It may fill the queue at once. */
-  resume(watchers: readonly Watcher[]): void
+  resume(stream: WatchStream, watchers: readonly Watcher[]): void
   remove(watcher: Watcher): void
   /** Turns calls of the stream's `onRevision` on or off. */
   awaitRevision(stream: WatchStream, awaits: boolean): void
@@ -307,7 +307,7 @@ export class WatchStream {
     if (this.#stalled.size === 0 || this.bytes * 2 > this.#bytesMax) return
     const watchers = [...this.#stalled]
     this.#stalled.clear()
-    this.#hub.resume(watchers)
+    this.#hub.resume(this, watchers)
   }
 
   #answerProgress(): void {

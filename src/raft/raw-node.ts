@@ -300,8 +300,9 @@ export class RawNode {
    * With `mayDelayCommit`, followers that have all entries get the commit index only with the next
    * entries or after sendDelayedCommit(). It is never delayed for a membership change, or for a follower
    * whose proposal or read waits for it. Raft knows nothing about their watches.
+   * `applyBytes` lowers the limit on this Ready's committed entries.
    */
-  ready(mayDelayCommit = false): Ready {
+  ready(mayDelayCommit = false, applyBytes = Infinity): Ready {
     const raft = this.#raft
     if (!raft.log.writing && !this.#mustWrite()) this.#releasePromises()
     raft.flush(mayDelayCommit)
@@ -311,9 +312,10 @@ export class RawNode {
     raft.messages = []
     raft.readStates = []
     raft.refusedProposals = []
-    const committedEntries = this.#hasCommitted()
-      ? raft.log.beginApply(this.#maxCommittedBytes, this.#applyLimit)
-      : []
+    const committedEntries =
+      applyBytes > 0 && this.#hasCommitted()
+        ? raft.log.beginApply(Math.min(this.#maxCommittedBytes, applyBytes), this.#applyLimit)
+        : []
     const snapshot = this.#takeSnapshot()
     const snapshotsToSend = this.#takeSnapshotsDue()
     // An object literal with spreads would cost more than the rest of the turn.

@@ -64,6 +64,8 @@ export interface RaftNodeEvents {
   onAdvanced(): void
   /** Runs before a Ready is taken, to submit the requests collected during this turn. */
   onBeforeReady(): void
+  /** Limits the committed entries of the next Ready. Above 0, it gets at least one. */
+  applyBytes?(): number
 }
 
 export interface RaftNodePorts extends BlockWriterPorts {
@@ -281,7 +283,10 @@ export class RaftNode {
   schedule(): void {
     if (this.#scheduled || this.#stopped) return
     this.#scheduled = true
-    setImmediate(() => this.#run())
+    setImmediate(() => {
+      this.#scheduled = false
+      this.#run()
+    })
   }
 
   /** Takes no more Readys; resolves when the write in flight is done. */
@@ -293,7 +298,6 @@ export class RaftNode {
   }
 
   #run(): void {
-    this.#scheduled = false
     if (this.#stopped) return
     // Do this first, so that proposals waiting for a leader go into the first block of its term.
     this.#onSoftState(this.#raw.leader, this.#raw.role)
@@ -302,7 +306,7 @@ export class RaftNode {
     this.#intake.advance(this.isLeader)
     this.#writer.updateDelay()
     if (!this.#raw.hasReady()) return
-    const ready = this.#raw.ready(this.#commitDelay.isLikely)
+    const ready = this.#raw.ready(this.#commitDelay.isLikely, this.#events?.applyBytes?.())
     if (ready.softState !== undefined)
       this.#onSoftState(ready.softState.leader, ready.softState.role)
     if (ready.messages.length > 0) this.#events?.onMessages(ready.messages)

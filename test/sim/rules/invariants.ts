@@ -105,8 +105,8 @@ export class Invariants {
     let commit = 0
     const sightings = new RareLogEvents(this.#census)
     sightings.watch(raw)
-    raw.ready = (mayDelayCommit) => {
-      const result = ready(delaysCommits && mayDelayCommit)
+    raw.ready = (mayDelayCommit, applyBytes) => {
+      const result = ready(delaysCommits && mayDelayCommit, applyBytes)
       this.#onReady(raw, owner, result)
       this.promises.onReady(raw, owner.name, result)
       reads.onReady(owner.name, result)

@@ -1,0 +1,51 @@
+/**
+ * Shortens the turns while a watcher is catching up. A connection gets one HTTP/2 window in each turn,
+ * and Go's client widens its window of 64 KiB only as long as that raises its rate. The member never
+ * waits for a watcher: it applies the same entries, in more turns.
+ */
+
+import type { WatcherStream } from './watcher.ts'
+
+/** The share of a turn for each such stream, so that a thousand of them do not hold up the writers. */
+const WINDOW_BYTES = 64 * 1024
+/** A stream has stopped if it has not drained its queue while this much was written. */
+const STOPPED_BYTES = 64 * 1024 * 1024
+
+export class ApplyPace {
+  /** The value of `#writtenBytes` when each stream last drained its full queue, oldest first. */
+  readonly #readers = new Map<WatcherStream, number>()
+  #writtenBytes = 0
+  /** Written bytes that no turn has accounted for. A large value takes the shares of several. */
+  #owedBytes = 0
+
+  onWritten(bytes: number): void {
+    this.#writtenBytes += bytes
+    this.#owedBytes += bytes
+  }
+
+  onDrained(stream: WatcherStream): void {
+    this.#readers.delete(stream)
+    this.#readers.set(stream, this.#writtenBytes)
+  }
+
+  onClosed(stream: WatcherStream): void {
+    this.#readers.delete(stream)
+  }
+
+  /** Returns the bytes of entries that this turn should apply, while `slowCount` watchers are behind. */
+  takeTurn(slowCount: number): number {
+    const share = this.#shareOf(slowCount)
+    this.#owedBytes = Math.max(0, this.#owedBytes - share)
+    return Math.max(0, share - this.#owedBytes)
+  }
+
+  #shareOf(slowCount: number): number {
+    if (slowCount === 0) return Infinity
+    for (const [stream, drainedAt] of this.#readers) {
+      if (this.#writtenBytes - drainedAt < STOPPED_BYTES) break
+      this.#readers.delete(stream)
+    }
+    const count = Math.min(this.#readers.size, slowCount)
+    return count === 0 ? Infinity : count * WINDOW_BYTES
+  }
+}

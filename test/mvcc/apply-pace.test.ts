@@ -1,0 +1,40 @@
+import { expect, test } from 'vitest'
+import { ApplyPace } from '../../src/mvcc/apply-pace.ts'
+import type { WatcherStream } from '../../src/mvcc/watcher.ts'
+
+const WINDOW = 64 * 1024
+
+function paceWith(readers: number): { pace: ApplyPace; streams: WatcherStream[] } {
+  const pace = new ApplyPace()
+  const streams = Array.from({ length: readers }, () => ({}) as WatcherStream)
+  for (const stream of streams) pace.onDrained(stream)
+  return { pace, streams }
+}
+
+test.each([
+  [1, 0, Infinity],
+  [0, 5, Infinity],
+  [1, 5, WINDOW],
+  [1000, 1000, 1000 * WINDOW],
+])(
+  'with %i reading streams and %i watchers behind, a turn applies %d bytes',
+  (readers, slow, bytes) => {
+    expect(paceWith(readers).pace.takeTurn(slow)).toBe(bytes)
+  },
+)
+
+test('a large value takes the shares of several turns', () => {
+  const { pace } = paceWith(1)
+  pace.onWritten(3 * WINDOW)
+  expect([1, 2, 3].map(() => pace.takeTurn(1))).toEqual([0, 0, WINDOW])
+})
+
+test('a stream that has stopped or closed no longer shortens the turns', () => {
+  const { pace, streams } = paceWith(2)
+  pace.onWritten(2 ** 26)
+  expect(pace.takeTurn(2)).toBe(Infinity)
+  pace.onDrained(streams[0]!)
+  expect(pace.takeTurn(2)).toBe(WINDOW)
+  pace.onClosed(streams[0]!)
+  expect(pace.takeTurn(1)).toBe(Infinity)
+})
