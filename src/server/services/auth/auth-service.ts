@@ -134,10 +134,10 @@ export class AuthService {
     const { auth, passwords } = this.#parts
     const fresh = await this.#hash(password, hashedPassword)
     const stored = auth.user(name)?.passwordHash ?? ''
-    // An unchanged password keeps its hash, so that the user's watches go on. A new cost still applies.
+    // An unchanged password keeps its hash, so that the user's watches go on. A higher cost still applies.
     const isUnchanged =
       password !== '' &&
-      costOf(stored) === costOf(fresh) &&
+      costOf(stored) >= costOf(fresh) &&
       (await passwords.matches(password, stored))
     const passwordHash = isUnchanged ? stored : fresh
     return this.#change({ case: 'passwordChange', value: { name, passwordHash } }, call)
@@ -220,6 +220,6 @@ export class AuthService {
   }
 }
 
-function costOf(hash: string): string | undefined {
-  return hash.split('$')[2]
+function costOf(hash: string): number {
+  return Number(hash.split('$')[2] ?? 0)
 }
