@@ -7,10 +7,9 @@
  */
 
 import { utimesSync } from 'node:fs'
-import { sizeText } from '../base/amounts.ts'
 import type { ProgressPort } from '../base/progress.ts'
 import { reasonOf } from '../base/reason.ts'
-import { schemeOf, type BackupStore } from './backup-store.ts'
+import { savedText, schemeOf, type BackupStore } from './backup-store.ts'
 import { headOf, listWithRecords, readCatalog, type Catalog } from './chain/catalog.ts'
 import { checksumOf } from './chain/chain-check.ts'
 import { randomId } from './chain/chain-names.ts'
@@ -137,7 +136,7 @@ export class BackupJob {
       if (rollback !== undefined) {
         warn?.(`warning: ${rollback.detail}; the backup starts a new history`)
       }
-      report(`saved ${store.locationOf(name)}: revision ${revision}, ${sizeText(bytes)}`, 'info')
+      report(savedText(store, name, revision, bytes), 'info')
     })
   }
 

@@ -94,10 +94,13 @@ export function registerRestorable(
   })
 }
 
-/** Shows the conditions that put a restore at risk. */
+/** Shows the conditions that put a restore or the backup's secrecy at risk. */
 export function registerBackupRisks(
   registry: Registry,
-  risks: () => Record<'hasOwnRepository' | 'needsSameUrls' | 'isContested', boolean>,
+  risks: () => Record<
+    'hasOwnRepository' | 'needsSameUrls' | 'isContested' | 'hasKey' | 'isEncrypted',
+    boolean
+  >,
 ): void {
   const gauge = (name: string, help: string, isSet: () => boolean): void => {
     const collect = (): void => metric.set(Number(isSet()))
@@ -117,5 +120,15 @@ export function registerBackupRisks(
     'quorate_backup_needs_same_urls',
     'Whether --restore-if-empty works only at the same peer URLs, because the token is the default.',
     () => risks().needsSameUrls,
+  )
+  gauge(
+    'quorate_backup_has_key',
+    'Whether this member has read a key from its --backup-key-file.',
+    () => risks().hasKey,
+  )
+  gauge(
+    'quorate_backup_encrypted',
+    'Whether this member leads, and the newest state of its backup is encrypted.',
+    () => risks().isEncrypted,
   )
 }

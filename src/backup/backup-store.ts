@@ -27,6 +27,8 @@ export interface BackupStore {
   has(name: string): Promise<boolean>
   /** Reads a small file. A missing file rejects with the code ENOENT. */
   read(name: string): Promise<Buffer>
+  /** Reads the first bytes of a file that is not empty. Only a store whose `withFile` downloads has it. */
+  readStart?(name: string, bytes: number): Promise<Buffer>
   /** Writes or replaces a small file. Resolves once it is durable, and `bytes` may be reused. */
   write(name: string, bytes: Uint8Array): Promise<void>
   /** Lends `use` a local path at which it can create a large file for `store`. */
@@ -48,6 +50,8 @@ export interface StoreKeys {
   held(): Promise<readonly string[]>
   /** Whether the key has changed since the newest snapshot. */
   isChanging(): boolean
+  /** Whether the newest snapshot and the log after it are all encrypted. */
+  isEncrypted(): boolean
   /** Rejects unless this process has every key that is needed. */
   check(): Promise<void>
 }
@@ -75,6 +79,17 @@ export function checkReadSize(path: string, bytes: number, limitBytes = Infinity
   if (bytes <= limitBytes) return
   const sizes = `it has ${sizeText(bytes)}, and this member reads at most ${sizeText(limitBytes)}`
   throw new Error(`cannot read ${path}: ${sizes}; if it is damaged, move it away`)
+}
+
+/** Describes the snapshot that has just been stored. */
+export function savedText(
+  store: BackupStore,
+  name: string,
+  revision: number,
+  bytes: number,
+): string {
+  const saved = `saved ${store.locationOf(name)}: revision ${revision}, ${sizeText(bytes)}`
+  return store.keys?.isEncrypted() === true ? `${saved}, encrypted` : saved
 }
 
 /** Whether a write has failed because the repository is read-only or full, as opposed to out of reach. */

@@ -129,6 +129,22 @@ export class S3Store implements BackupStore {
     return Buffer.concat(chunks)
   }
 
+  async readStart(name: string, bytes: number): Promise<Buffer> {
+    try {
+      const command = new GetObjectCommand({ ...this.#object(name), Range: `bytes=0-${bytes - 1}` })
+      const { Body } = await this.#client.send(command)
+      let start = Buffer.alloc(0)
+      for await (const chunk of Body as AsyncIterable<Buffer>) {
+        start = Buffer.concat([start, chunk])
+        // A server may ignore the range.
+        if (start.length > bytes) break
+      }
+      return start.subarray(0, bytes)
+    } catch (error) {
+      throw this.#failure('read', name, error)
+    }
+  }
+
   /** A bucket that forbids overwrites also refuses the retry of a write whose response was lost. */
   async write(name: string, bytes: Uint8Array): Promise<void> {
     try {

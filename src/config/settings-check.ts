@@ -113,6 +113,8 @@ export function warningsAbout(settings: Settings): readonly string[] {
       'unsafe-no-fsync: a crash of the machine loses writes, and the member may not start again',
     )
   }
+  if (settings['backup-key-file'] !== '' && settings['backup-to'] === '')
+    doubts.push('--backup-key-file has no effect without --backup-to')
   const requestBytes = settings['max-request-bytes']
   if (requestBytes > MAX_REQUEST_BYTES) {
     doubts.push(`max-request-bytes ${requestBytes} is lowered to the maximum, ${MAX_REQUEST_BYTES}`)

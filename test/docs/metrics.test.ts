@@ -38,6 +38,8 @@ registerBackupRisks(registry, () => ({
   hasOwnRepository: false,
   needsSameUrls: false,
   isContested: false,
+  hasKey: false,
+  isEncrypted: false,
 }))
 registerSharedCaNames(registry, () => 0)
 registerLoadGauges(

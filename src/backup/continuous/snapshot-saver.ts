@@ -5,8 +5,7 @@
  *                        └─────────────────────┴─► otherwise it begins a new timeline
  */
 
-import { sizeText } from '../../base/amounts.ts'
-import type { BackupStore } from '../backup-store.ts'
+import { savedText, type BackupStore } from '../backup-store.ts'
 import { headOf, readCatalog, readChain } from '../chain/catalog.ts'
 import { checkLog, summarize, type SnapshotSummary } from '../chain/chain-check.ts'
 import { pointFile, type ChainId } from '../chain/chain-names.ts'
@@ -104,7 +103,7 @@ export class SnapshotSaver {
         record({ chain, position: at, records: summary.lastRecords, usersVersion })
         if (old !== undefined) await this.#abandon(old, failed)
       }
-      const saved = `saved ${store.locationOf(name)}: revision ${revision}, ${sizeText(bytes)}`
+      const saved = savedText(store, name, revision, bytes)
       report(failed === undefined ? `${saved}, matches the revisions before it` : saved, 'info')
     })
   }

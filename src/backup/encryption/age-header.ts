@@ -15,13 +15,18 @@ export const KEY_STANZA = 'quorate-key'
 const FIRST_LINE = 'age-encryption.org/v1\n'
 const KEY_LINE = new RegExp(`^-> ${KEY_STANZA} (age1[a-z0-9]{1,80})$`, 'm')
 /** A header has 250 bytes, or 1,700 with a post-quantum key. */
-const HEADER_BYTES_MAX = 16 * 1024
+export const HEADER_BYTES_MAX = 16 * 1024
 
 export interface AgeHeader {
   /** Undefined if another program has written the file. */
   readonly keyName: string | undefined
   /** False if it has no end, for which the package would search the whole file in memory. */
   readonly isComplete: boolean
+}
+
+/** A shorter file may be the rest of an encrypted one as well as of a plain one. */
+export function showsFormat(fileBytes: number): boolean {
+  return fileBytes >= FIRST_LINE.length
 }
 
 /** Returns undefined for a file in any other format. */

@@ -1,9 +1,10 @@
 /** Opens a local snapshot, whether it is encrypted or not. */
 
+import { statSync } from 'node:fs'
 import { dirname } from 'node:path'
 import { reasonOf } from '../../base/reason.ts'
 import type { FileUser } from '../backup-store.ts'
-import { ageHeaderAt } from './age-header.ts'
+import { ageHeaderAt, showsFormat } from './age-header.ts'
 import { missingKey, NO_KEY } from './cipher.ts'
 import type { Keyring } from './keyring.ts'
 
@@ -24,7 +25,7 @@ export async function withDecryptedFile<Result>(
   { use, onDamage, onKey }: FileReaders<Result>,
 ): Promise<Result> {
   const header = ageHeaderAt(path)
-  onKey?.(header === undefined ? NO_KEY : header.keyName)
+  if (showsFormat(statSync(path).size)) onKey?.(header === undefined ? NO_KEY : header.keyName)
   if (header === undefined) return use(path)
   if (keyring === undefined) throw missingKey(location, header.keyName, undefined)
   const { all } = await keyring.file.keys()

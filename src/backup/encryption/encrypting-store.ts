@@ -7,7 +7,7 @@
  */
 
 import type { BackupStore, FileUser, StoredFile, StoreKeys, StoreOptions } from '../backup-store.ts'
-import { ageHeaderOf } from './age-header.ts'
+import { ageHeaderOf, showsFormat } from './age-header.ts'
 import { missingKey, nameOfKey, NO_KEY, type BackupKey } from './cipher.ts'
 import { withDecryptedFile } from './decrypted-file.ts'
 import { idOfKey, KeyMark } from './key-mark.ts'
@@ -31,6 +31,7 @@ export class EncryptingStore implements BackupStore {
     needed: () => this.#mark.ids.filter((id) => id !== NO_KEY),
     held: async () => (await this.#keyring?.file.keys())?.all.map(nameOfKey) ?? [],
     isChanging: () => this.#mark.ids.length > 1,
+    isEncrypted: () => !this.#mark.ids.includes(NO_KEY),
     check: async () => void (await this.#writingKey()),
   }
 
@@ -67,7 +68,8 @@ export class EncryptingStore implements BackupStore {
   async read(name: string): Promise<Buffer> {
     const stored = await this.#inner.read(name)
     const header = ageHeaderOf(stored)
-    this.#onKeyOf?.(name, header === undefined ? NO_KEY : header.keyName)
+    if (showsFormat(stored.length))
+      this.#onKeyOf?.(name, header === undefined ? NO_KEY : header.keyName)
     if (header === undefined) return stored
     if (this.#keyring === undefined)
       throw missingKey(this.locationOf(name), header.keyName, undefined)
@@ -89,7 +91,8 @@ export class EncryptingStore implements BackupStore {
   async write(name: string, bytes: Uint8Array): Promise<void> {
     if (!holdsData(name)) return this.#inner.write(name, bytes)
     const key = await this.#writingKey()
-    if (!this.#mark.ids.includes(idOfKey(key))) await this.#addToMark(key)
+    const lacksMark = key !== undefined && !this.#mark.exists
+    if (lacksMark || !this.#mark.ids.includes(idOfKey(key))) await this.#addToMark(key)
     if (key === undefined || this.#keyring === undefined) return this.#inner.write(name, bytes)
     const stored = this.#unconfirmed.get(bytes) ?? (await this.#keyring.cipher.encrypt(bytes, key))
     this.#unconfirmed.set(bytes, stored)
@@ -149,7 +152,9 @@ export class EncryptingStore implements BackupStore {
     const findMissing = (): string | undefined =>
       this.keys.needed().find((id) => !all.some((key) => idOfKey(key) === id))
     // A follower's last listing may be an hour old.
-    if (!this.#mark.isKnown || findMissing() !== undefined) await this.#mark.refresh()
+    const isDoubted = findMissing() !== undefined
+    if (!this.#mark.isKnown || isDoubted) await this.#mark.refresh()
+    await this.#mark.infer(isDoubted)
     const missing = findMissing()
     if (missing === undefined) return first
     throw missingKey(this.location, `${missing}...`, this.#keyring?.file.path)

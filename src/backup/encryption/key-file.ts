@@ -54,7 +54,10 @@ export class KeyFile {
         throw new Error(`line ${index + 1} is not a secret key as age-keygen writes it`)
       all.push({ secret, publicKey })
     }
-    if (all.length === 0) throw new Error('it has no key; "quorate backup-key FILE" creates one')
+    if (all.length === 0)
+      throw new Error(
+        `it has no key; put the backup's key back, or if it never had one, run "quorate backup-key FILE"`,
+      )
     return { first: isOff ? undefined : all[0], all }
   }
 }

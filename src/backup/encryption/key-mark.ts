@@ -2,16 +2,18 @@
  * An empty file whose name lists the keys of a repository's newest snapshot and of the log after it.
  * The highest number counts, so it works in a bucket that forbids removals.
  *
- *     no mark                              plain text
+ *     no mark                              the newest files decide
  *     .quorate-keys-000000001-age1…-none   a writer has begun to encrypt
  *     .quorate-keys-000000002-age1…        it has saved a snapshot since
  */
 
 import { SerialQueue } from '../../base/serial-queue.ts'
-import { removeAll, type SmallFiles, type StoredFile } from '../backup-store.ts'
+import { removeAll, type BackupStore, type StoredFile } from '../backup-store.ts'
 import { NO_KEY, type BackupKey } from './cipher.ts'
+import { newestKeys } from './newest-keys.ts'
 
 const PREFIX = '.quorate-keys-'
+const DATA_PREFIX = 'quorate-'
 const NAME = /^\.quorate-keys-(\d{9})-([a-z\d-]+)$/
 const ID_LENGTH = 20
 
@@ -21,13 +23,17 @@ export function idOfKey(key: BackupKey | undefined): string {
 }
 
 export class KeyMark {
-  readonly #store: SmallFiles
+  readonly #store: BackupStore
   readonly #queue = new SerialQueue()
   /** Oldest first. Undefined until the first listing. */
   #names: readonly string[] | undefined
   #writes = 0
+  /** The ids that the newest files have shown since the last mark was seen. */
+  #inferred: readonly string[] | undefined
+  /** A catalog's listing, which saves `infer` its own. */
+  #dataFiles: readonly StoredFile[] | undefined
 
-  constructor(store: SmallFiles) {
+  constructor(store: BackupStore) {
     this.#store = store
   }
 
@@ -35,8 +41,12 @@ export class KeyMark {
     return this.#names !== undefined
   }
 
+  get exists(): boolean {
+    return (this.#names ?? []).length > 0
+  }
+
   get ids(): readonly string[] {
-    return NAME.exec(this.#names?.at(-1) ?? '')?.[2]?.split('-') ?? [NO_KEY]
+    return NAME.exec(this.#names?.at(-1) ?? '')?.[2]?.split('-') ?? this.#inferred ?? [NO_KEY]
   }
 
   /** Every catalog lists the marks among its records, so following them costs no request. */
@@ -45,7 +55,17 @@ export class KeyMark {
     const files = await this.#store.list(prefix)
     if (PREFIX.startsWith(prefix) && writes === this.#writes)
       this.#names = files.map(({ name }) => name).filter((name) => NAME.test(name))
+    if (this.exists) this.#inferred = this.#dataFiles = undefined
+    else if (prefix === DATA_PREFIX && this.#inferred === undefined) this.#dataFiles = files
     return files
+  }
+
+  /** Without a mark, takes the ids from the newest files. It looks once, unless `isDoubted`. */
+  async infer(isDoubted: boolean): Promise<void> {
+    if (this.exists || (this.#inferred !== undefined && !isDoubted)) return
+    const files = this.#dataFiles ?? (await this.#store.list(DATA_PREFIX))
+    this.#inferred = (await newestKeys(this.#store, files)).map((key) => key.slice(0, ID_LENGTH))
+    this.#dataFiles = undefined
   }
 
   async refresh(): Promise<void> {

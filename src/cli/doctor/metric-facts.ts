@@ -22,6 +22,7 @@ export function metricFacts(page: string): MetricFacts & { readonly memberId: st
   const lagSeconds = valueOf('quorate_backup_lag_seconds')
   const restorable = valueOf('quorate_backup_restorable')
   const isRestorable = restorable === undefined ? undefined : restorable === 1
+  const isEncrypted = valueOf('quorate_backup_encrypted') === 1
   return {
     memberId: memberIdIn(page),
     isQuorate: /^quorate_/m.test(page),
@@ -38,7 +39,8 @@ export function metricFacts(page: string): MetricFacts & { readonly memberId: st
     sharedCaNameCount: valueOf('quorate_tls_shared_ca_names'),
     standbyLagSeconds: valueOf('quorate_standby_lag_seconds'),
     syncs: count === undefined || fast === undefined ? undefined : { count, slow: count - fast },
-    backup: lagSeconds === undefined ? undefined : { lagSeconds, isRestorable },
+    backup: lagSeconds === undefined ? undefined : { lagSeconds, isRestorable, isEncrypted },
+    hasBackupKey: valueOf('quorate_backup_has_key') === 1,
     hasOwnRepository: valueOf('quorate_backup_own_place') === 1,
     isContested: valueOf('quorate_backup_contested') === 1,
     needsSameUrls: valueOf('quorate_backup_needs_same_urls') === 1,

@@ -10,8 +10,12 @@ export type BackupSummary =
   /** No member has --backup-to. */
   | { readonly state: 'none' }
   /** The leader has not answered yet, or runs release 0.4.0, which does not ask. */
-  | { readonly state: 'unchecked'; readonly ageSeconds?: number }
-  | { readonly state: 'restorable' | 'refused'; readonly ageSeconds: number }
+  | { readonly state: 'unchecked'; readonly ageSeconds?: number; readonly encrypted?: true }
+  | {
+      readonly state: 'restorable' | 'refused'
+      readonly ageSeconds: number
+      readonly encrypted?: true
+    }
 
 /** Returns undefined for etcd, and unless the facts show it. */
 export function backupSummary({ servers }: ClusterFacts): BackupSummary | undefined {
@@ -21,8 +25,9 @@ export function backupSummary({ servers }: ClusterFacts): BackupSummary | undefi
   const backup = backups.find(({ isRestorable }) => isRestorable !== undefined) ?? backups[0]
   if (backup !== undefined) {
     const ageSeconds = Math.round(backup.lagSeconds)
-    if (backup.isRestorable === undefined) return { state: 'unchecked', ageSeconds }
-    return { state: backup.isRestorable ? 'restorable' : 'refused', ageSeconds }
+    const details = backup.isEncrypted ? ({ ageSeconds, encrypted: true } as const) : { ageSeconds }
+    if (backup.isRestorable === undefined) return { state: 'unchecked', ...details }
+    return { state: backup.isRestorable ? 'restorable' : 'refused', ...details }
   }
   if (seen.some(({ jobs }) => jobs?.some(({ name }) => name === 'backup')))
     return { state: 'unchecked' }
@@ -33,7 +38,7 @@ export function backupSummary({ servers }: ClusterFacts): BackupSummary | undefi
 export function backupSummaryText(summary: BackupSummary): string {
   if (summary.state === 'none') return 'No backup: the members have no --backup-to.'
   const age = summary.state === 'restorable' ? `${summary.ageSeconds} s ago, ` : ''
-  return `Backup: ${age}${STATES[summary.state]}.`
+  return `Backup: ${age}${STATES[summary.state]}${summary.encrypted ? ', encrypted' : ''}.`
 }
 
 const STATES = {

@@ -100,6 +100,7 @@ export interface MetricFacts {
   readonly isContested?: boolean
   /** It has --restore-if-empty and the default token. */
   readonly needsSameUrls?: boolean
+  readonly hasBackupKey?: boolean
 }
 
 export interface FollowerFacts {
@@ -116,6 +117,7 @@ export interface BackupFacts {
   readonly lagSeconds: number
   /** Undefined until the leader has checked. */
   readonly isRestorable: boolean | undefined
+  readonly isEncrypted?: boolean
 }
 
 /** A background job of a member, such as its backup. */

@@ -16,8 +16,8 @@ export function jobs(facts: ClusterFacts): Verdict[] {
   const members = facts.servers.flatMap((server) => {
     const { metrics } = server
     if (!metrics.ok) return []
-    const { jobs: reported = [], backup } = metrics.value
-    return { name: serverName(facts, server), jobs: reported, backup }
+    const { jobs: reported = [], backup, hasBackupKey } = metrics.value
+    return { name: serverName(facts, server), jobs: reported, backup, hasBackupKey }
   })
   const failures = members.flatMap(({ name, jobs: reported, backup }) => {
     const failing = reported.filter(({ failingMs }) => failingMs > 0)
@@ -29,13 +29,32 @@ export function jobs(facts: ClusterFacts): Verdict[] {
   })
   if (facts.servers.some(({ metrics }) => metrics.ok && metrics.value.isContested))
     failures.unshift(CONTESTED)
-  const without = members.filter((member) => !member.jobs.some(({ name }) => name === 'backup'))
-  if (without.length === 0 || without.length === members.length) return failures
-  const uneven = warning(
-    `Some members have --backup-to, but not ${listed(without.map(({ name }) => name))}.`,
-    'Only the leader makes the backup, so give every member the flag.',
-  )
-  return [...failures, uneven]
+  const writers = members.filter((member) => member.jobs.some(({ name }) => name === 'backup'))
+  const holders = writers.filter(({ hasBackupKey }) => hasBackupKey)
+  return [
+    ...failures,
+    ...uneven(
+      members,
+      writers,
+      '--backup-to',
+      'Only the leader makes the backup, so give every member the flag.',
+    ),
+    ...uneven(
+      writers,
+      holders,
+      'a backup key',
+      'A leader without it writes plain text or no backup, so give every member --backup-key-file.',
+    ),
+  ]
+}
+
+type Members = readonly { readonly name: string }[]
+
+/** Warns if only some of the members have a setting. */
+function uneven(all: Members, having: Members, setting: string, advice: string): Verdict[] {
+  const without = all.filter((member) => !having.includes(member)).map(({ name }) => name)
+  if (without.length === 0 || having.length === 0) return []
+  return [warning(`Some members have ${setting}, but not ${listed(without)}.`, advice)]
 }
 
 function failureOf(member: string, job: JobFacts, isRefused: boolean): Verdict {

@@ -312,6 +312,8 @@ class BackupJobs {
     registerBackupRisks(metrics.registry, () => ({
       hasOwnRepository: this.#hasOwnRepository(),
       isContested: this.#report().isContested,
+      hasKey: this.#publicKeys.length > 0,
+      isEncrypted: this.#isWriter() && this.#leader?.isEncrypted === true,
       needsSameUrls: restart !== undefined && signature.token === DEFAULT_TOKEN,
     }))
   }

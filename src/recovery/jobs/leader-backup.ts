@@ -22,6 +22,7 @@ export interface LeaderStatus {
   /** Undefined until the repository has been checked. */
   readonly backup: BackupStatus | undefined
   readonly verdict: RestoreVerdict
+  readonly isEncrypted?: boolean | undefined
   /** The first reason why the backup is failing. */
   readonly problem: string | undefined
 }
@@ -64,7 +65,8 @@ export class LeaderBackup {
     const isDoubtful = checked.kind === 'restorable' && (!isWhole || failure !== undefined)
     const verdict = isDoubtful ? CHECKING : checked
     const refusal = verdict.kind === 'refused' ? verdict.reason : undefined
-    return { backup, verdict, problem: failure ?? refusal }
+    const isEncrypted = this.#parts.store.keys?.isEncrypted()
+    return { backup, verdict, isEncrypted, problem: failure ?? refusal }
   }
 
   /** Lets `run` end once it has saved all that the member has, or has tried for a few seconds. */

@@ -18,6 +18,7 @@ import {
   stubS3Environment,
   WEED,
 } from '../../support/programs/seaweedfs.ts'
+import { untilEventually } from '../../support/until.ts'
 
 const bed = new TestBed()
 afterAll(() => bed.cleanUp())
@@ -82,6 +83,28 @@ test('does not call a revision missing if it is inside an encrypted snapshot', a
   const words = ['get', 'color', '--from', repository, '--rev', '3']
   expect(await run(...words)).toEqual(KEY_REFUSAL)
   expect(await run(...words, ...key('new'))).toEqual(success('secret-green'))
+})
+
+test('a copy without the hidden files still needs the key', async () => {
+  const { folder, repository, key } = fixture()
+  const backup = ['backup', repository, '--endpoints', (await bed.startQuorate()).endpoint]
+  for (const name of readdirSync(repository))
+    if (name.startsWith('.')) rmSync(join(repository, name))
+  expect(await run(...backup, '--claim')).toEqual(success(/./))
+  const empty = ['restore', repository, '--empty', '--data-dir', join(folder, 'a')]
+  for (const words of [backup, empty]) {
+    expect(await run(...words)).toEqual(KEY_REFUSAL)
+    expect(await run(...words, ...key('old'))).toEqual(KEY_REFUSAL)
+  }
+  expect(await run(...backup, ...key('new'))).toEqual(success(/saved .*B, encrypted\n/))
+})
+
+test('--verify does not count an emptied file as plain text', async () => {
+  const { repository, snapshot, key } = fixture()
+  for (const path of [snapshot, ...filesIn(repository, '.revisions').slice(-1)]) truncateSync(path)
+  expect(await run('backup', repository, '--verify', ...key('both'))).toEqual(
+    failure('plain text: 3 files'),
+  )
 })
 
 test('lists the timelines without the key, but drops none', async () => {
@@ -173,6 +196,11 @@ test.skipIf(isMissing(WEED))(suiteName('a member encrypts its backup in S3', WEE
     success('OK'),
   )
   await saved({ name: 'the member', ...server }, 2)
+  await untilEventually('doctor calls the backup encrypted', async () => {
+    const [, output] = await run('doctor', '--endpoints', server.endpoint)
+    return output.includes('restorable, encrypted.')
+  })
+  expect(server.child.output).toMatch(/saved s3:.*B, encrypted/)
   await server.stop()
   const { stdout } = await runInProcess(['backup', location, '--verify', ...key], '', env)
   expect(String(stdout)).toMatch(/revision 2 with 1 key.*plain text: no files/s)
@@ -181,6 +209,9 @@ test.skipIf(isMissing(WEED))(suiteName('a member encrypts its backup in S3', WEE
   for (const { name } of await raw.list())
     expect(String(await raw.read(name))).not.toContain('secret-')
   expect(await run('restore', location, '--dry-run')).toEqual(KEY_REFUSAL)
+  stubS3Environment(s3.endpoint)
+  for (const { name } of await raw.list('.')) await raw.remove(name)
+  expect(await run('restore', location, '--empty', '--dry-run')).toEqual(KEY_REFUSAL)
 })
 
 test.skipIf(isMissing(RELEASE))(

@@ -176,3 +176,31 @@ test('adds no file and no request without a key', async () => {
   expect(Object.fromEntries(raw.files)).toEqual({ [LOG]: SECRET, 'a.db': SECRET })
   for (const request of requests) expect(request).not.toHaveBeenCalled()
 })
+
+const snapshotOn = (day: number): string => `quorate-00000000000000c1-2026030${day}T090000Z.db`
+
+test('without a mark, the newest file that shows its format decides', async () => {
+  const raw = await newRaw()
+  await raw.write(snapshotOn(1), Buffer.alloc(100))
+  await raw.write(snapshotOn(2), await AGE_CIPHER.encrypt(SECRET, OLD))
+  await raw.write(snapshotOn(3), Buffer.alloc(0))
+  const store = await open(raw)
+  await expect(store.write(LOG, SECRET)).rejects.toThrow(KeyProblem)
+  await raw.write(snapshotOn(4), Buffer.alloc(100))
+  await store.write(LOG, SECRET)
+  expect(await raw.list('.')).toEqual([])
+})
+
+test.for([
+  ['is allowed', async () => Buffer.alloc(100)],
+  ['is denied', () => Promise.reject(Object.assign(new Error('denied'), { code: 'EACCES' }))],
+] as const)('asks a plain bucket once for the start of a snapshot, which %s', async ([, read]) => {
+  const raw = Object.assign(await newRaw(), { readStart: vi.fn<() => Promise<Buffer>>(read) })
+  for (const day of [1, 2]) await raw.write(snapshotOn(day), Buffer.alloc(100))
+  const download = vi.spyOn(raw, 'read')
+  const store = await open(raw)
+  await store.write(LOG, SECRET)
+  await save(store, snapshotOn(3))
+  expect(raw.readStart.mock.calls).toEqual([[snapshotOn(2), expect.any(Number)]])
+  expect(download).not.toHaveBeenCalled()
+})

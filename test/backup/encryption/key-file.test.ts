@@ -23,7 +23,7 @@ test.for([
 })
 
 test.for([
-  ['nothing', '', 'it has no key'],
+  ['nothing', '', "it has no key; put the backup's key back"],
   ['a public key', OLD.publicKey, 'line 1 is not a secret key'],
   ['a key that is cut short', `#\n${OLD.secret.slice(0, -1)}`, 'line 2 is not a secret key'],
   ['"none" after a key', `${OLD.secret}\nnone`, 'must come before'],

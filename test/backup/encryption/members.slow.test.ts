@@ -52,6 +52,8 @@ test.concurrent('members turn encryption on and change the key one at a time, an
   await restart(first, OLD)
   await cluster.moveLeaderTo(last)
   await logs(last, `the backup is in plain text: ${first.name} has --backup-key-file`)
+  const doctor = await bed.runQuorate(['doctor', '--endpoints', last.endpoint])
+  expect(doctor.child.output).toContain('Some members have a backup key, but not')
   await restart(second, OLD)
   await cluster.moveLeaderTo(first)
   await saved(first, await put(first, 'secret-1'))

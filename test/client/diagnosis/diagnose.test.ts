@@ -257,6 +257,15 @@ test.for<[string, Check[], facts.ClusterFacts]>([
   expect(unchecked.map(({ check }) => check)).toEqual(checks)
 })
 
+test('warns while only some members have a backup key', () => {
+  const jobs = [{ name: 'backup', failingMs: 0 }]
+  const findingsWith = (...keys: boolean[]) =>
+    diagnose(cluster(...keys.map((hasBackupKey) => ({ metrics: { jobs, hasBackupKey } })))).findings
+  expect(findingsWith(false, true, true)).toMatchObject([{ check: 'jobs', severity: 'warning' }])
+  expect(findingsWith(true, true, true)).toEqual([])
+  expect(findingsWith(false, false, false)).toEqual([])
+})
+
 test('a cluster whose status cannot be read is not called healthy', () => {
   expect(diagnose(cluster({ status: 'permission denied' })).health).toBe('unknown')
 })
