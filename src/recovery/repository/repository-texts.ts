@@ -45,7 +45,7 @@ export function repositoryRefusalText(
     `${contest} To run both, ${ownRepository}. To keep this version, stop the other, and ${claim}; if the other ` +
     'has saved writes, the backup may not be restorable until you run the --drop-history command that the ' +
     'leader then logs. To keep the other, stop this cluster and keep its data directories, which may have writes that no other ' +
-    `copy has; if the other is gone too, move them aside, and run ${commandText('restore', repository, ...flags)}`
+    `copy has; if the other is gone too, move the member folder out of each, and run ${commandText('restore', repository, ...flags)}`
   )
 }
 

@@ -10,16 +10,16 @@ import { readOwnership } from '../../backup/ownership.ts'
 import { openBackupStore } from '../../backup/store-opening.ts'
 import { reasonOf } from '../../base/reason.ts'
 import type { BackupSettings } from '../../config/backup-settings.ts'
-import type { Config } from '../../config/config.ts'
 import type { Survivor } from '../../server/bootstrap/forced-cluster.ts'
+import { MEMBER } from '../../storage/member-folder.ts'
 import { textOf } from '../../storage/paths.ts'
 import { MEMORY_FILE, rememberedRepositoryId } from '../repository/old-memory.ts'
 import { commandText, locationKeyOf } from '../repository/repository-texts.ts'
+import { restoreFlagsOf, type StartSettings } from '../restore/restore-flags.ts'
 
-export type SurvivorSettings = Pick<
-  Config,
-  'name' | 'dataDirectory' | 'walDirectory' | 'initialClusterToken'
-> & { readonly initialAdvertisePeerUrls: readonly { readonly href: string }[] }
+export type SurvivorSettings = StartSettings & {
+  readonly initialAdvertisePeerUrls: readonly { readonly href: string }[]
+}
 
 export interface SurvivorPorts {
   readonly openStore: () => Promise<BackupStore>
@@ -58,11 +58,16 @@ export async function refusalToForce(
     )
   }
   if (newest === undefined || newest.end.revision <= revision) return undefined
-  const folders = [member.dataDirectory, member.walDirectory].filter(Boolean).join(' and ')
+  // The member's user may be unable to create the directories themselves again.
+  const data = [join(member.dataDirectory, MEMBER), member.walDirectory]
+    .filter(Boolean)
+    .join(' and the contents of ')
+  const state = ['--cluster-id', newest.clusterId, '--history', String(newest.number)]
+  const restore = commandText('restore', repository, ...state, ...memberFlags(member))
   return (
     `--force-new-cluster would lose writes: this member ends at revision ${revision}, but its backup ` +
     `in ${repository.location} has revision ${newest.end.revision}. To keep them, use a more current ` +
-    `survivor, or move ${folders} aside and run ${restoreCommand(newest, member, repository)}. To give ` +
+    `survivor, or move ${data} to another folder, and run ${restore}. To give ` +
     `them up, ${insist}; the backup then has two histories, which ` +
     `${commandText('backup', repository, '--drop-history', 'N')} settles`
   )
@@ -87,21 +92,16 @@ async function newestTimeline(
   throw new Error('it is not the repository that this member has used, so check its mount')
 }
 
-/** Like the forced start, the restore gives a cluster of this member alone. */
-function restoreCommand(
-  timeline: Timeline,
-  member: SurvivorSettings,
-  repository: RepositorySettings,
-): string {
+/** Like the forced start, the restore gives a cluster of this member alone, which the others may rejoin. */
+function memberFlags(member: SurvivorSettings): string[] {
+  if (member.rejoinAfterLoss && member.initialCluster.ok) return restoreFlagsOf(member)
   const { name, dataDirectory, walDirectory, initialClusterToken } = member
   const urls = member.initialAdvertisePeerUrls.map(({ href }) => href)
-  const flags = [
-    ...['--cluster-id', timeline.clusterId, '--history', String(timeline.number)],
+  return [
     ...['--name', name, '--data-dir', dataDirectory],
     ...(walDirectory === undefined ? [] : ['--wal-dir', walDirectory]),
     ...['--initial-advertise-peer-urls', urls.join()],
     ...['--initial-cluster', urls.map((url) => `${name}=${url}`).join()],
     ...['--initial-cluster-token', initialClusterToken],
   ]
-  return commandText('restore', repository, ...flags)
 }

@@ -1,3 +1,4 @@
+import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import type { BackupStore } from '../../../src/backup/backup-store.ts'
 import { writeRepositoryRecord } from '../../../src/backup/repository-record.ts'
@@ -9,6 +10,9 @@ import { MemoryStore } from '../../backup/memory-store.ts'
 const MEMBER = {
   ...{ name: 'n1', dataDirectory: 'n1.etcd', walDirectory: 'n1.wal', initialClusterToken: 'shop' },
   initialAdvertisePeerUrls: [{ href: 'http://a:2380' }, { href: 'http://b:2380' }],
+  initialCluster: { ok: false, message: 'not given' } as const,
+  discovery: undefined,
+  rejoinAfterLoss: false,
 }
 const REPOSITORY = {
   location: 's3://bucket/shop',
@@ -42,7 +46,8 @@ test('refuses a survivor one revision behind, with both ways to go on', async ()
   expect(refusal).toContain('ends at revision 2, but its backup in s3://bucket/shop has revision 3')
   expect(refusal).toContain('start once without --backup-to and --restore-if-empty')
   expect(refusal).toContain(
-    'n1.etcd and n1.wal aside and run "quorate restore s3://bucket/shop --s3-endpoint http://s3:9000 ' +
+    `move ${join('n1.etcd', 'member')} and the contents of n1.wal to another folder, ` +
+      'and run "quorate restore s3://bucket/shop --s3-endpoint http://s3:9000 ' +
       `--cluster-id ${CHAIN.clusterId} --history 1 --name n1 --data-dir n1.etcd --wal-dir n1.wal ` +
       '--initial-advertise-peer-urls http://a:2380,http://b:2380 ' +
       '--initial-cluster n1=http://a:2380,n1=http://b:2380 --initial-cluster-token shop"',

@@ -1,7 +1,7 @@
 /** --force-new-cluster on a member with --backup-to. */
 
 import { execFileSync } from 'node:child_process'
-import { renameSync } from 'node:fs'
+import { renameSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, expect, test, type TestContext } from 'vitest'
 import { runInProcess } from '../../cli/in-process.ts'
@@ -44,6 +44,12 @@ async function refusalOf(member: ClusterMember, flags: readonly string[]): Promi
   return (JSON.parse(line ?? '') as { readonly msg: string }).msg
 }
 
+function restoreAsAdvised({ dataDirectory }: ClusterMember, refusal: string): void {
+  const [, command] = /run "quorate (restore .*?)"/.exec(refusal) ?? []
+  renameSync(join(dataDirectory, 'member'), `${dataDirectory}.old`)
+  execFileSync('sh', ['-c', `"$@" ${command}`, 'sh', ...serverCommand()], { stdio: 'pipe' })
+}
+
 async function countAfter(member: ClusterMember, flags: readonly string[]): Promise<string> {
   member.launch(flags)
   await readyToServe(member)
@@ -60,10 +66,18 @@ test('a stale survivor refuses, and the command that it prints restores the newe
   // A member that had removed the others would not compare again.
   expect(await refusalOf(stale, [...usual, FORCE])).toContain('ends at revision 3')
 
-  const [, command] = /run "quorate (restore .*?)"/.exec(refusal) ?? []
-  renameSync(stale.dataDirectory, `${stale.dataDirectory}.old`)
-  execFileSync('sh', ['-c', `"$@" ${command}`, 'sh', ...serverCommand()], { stdio: 'pipe' })
+  restoreAsAdvised(stale, refusal)
   expect(await countAfter(stale, usual)).toBe('5')
+})
+
+test('with --restore-if-empty, an empty member joins the survivor after that command', async (context) => {
+  const { stale, current } = await lostCluster(context)
+  const usual = [...stale.arguments, '--restore-if-empty']
+  restoreAsAdvised(stale, await refusalOf(stale, [...usual, FORCE]))
+  stale.launch(usual)
+  await readyToServe(stale)
+  rmSync(current.dataDirectory, { recursive: true })
+  expect(await countAfter(current, [...current.arguments, '--restore-if-empty'])).toBe('5')
 })
 
 test('a stale survivor starts without --backup-to, and then with both flags', async (context) => {
