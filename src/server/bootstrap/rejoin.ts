@@ -140,7 +140,7 @@ export class Rejoin {
   async #returnTo(running: readonly Report[], founded: Founding): Promise<Origin | undefined> {
     const { query } = this.#ports
     const { peerUrls = [] } = founded.members.find(({ id }) => id === founded.memberId) ?? {}
-    let strangers = 0
+    let isKnown = false
     this.#hasFoundCluster = false
     for (const { url } of running) {
       const described = await query(url, QUERY_TIMEOUT_MS)
@@ -148,10 +148,8 @@ export class Rejoin {
       const { cluster } = described
       this.#hasFoundCluster = true
       const former = await this.#formerIn(cluster, founded.memberId, peerUrls)
-      if (former === undefined) {
-        strangers++
-        continue
-      }
+      if (former === undefined) continue
+      isKnown = true
       if (cluster.clusterId !== founded.clusterId && this.#hasOtherHost(cluster, former.id)) {
         this.#logRefusal(url, former.id, NAMESAKE)
         continue
@@ -171,7 +169,8 @@ export class Rejoin {
       if (!after.ok) continue // a retry replaces the member that was just added
       return joined(after.cluster, answer.memberId)
     }
-    const isUnknown = strangers > 0 && strangers === running.length
+    // A member that describes no cluster has no say, since it may be empty too.
+    const isUnknown = this.#hasFoundCluster && !isKnown
     return isUnknown ? { ok: false, message: this.#unknownMessage(peerUrls) } : undefined
   }
 

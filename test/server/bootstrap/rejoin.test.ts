@@ -48,6 +48,8 @@ class Processes {
   removed: readonly string[] = []
   /** The membership that a lagging member reports. */
   readonly lagging = new Map<string, readonly ClusterMember[]>()
+  /** The URLs of processes that respond, but have no cluster to describe. */
+  readonly empty = new Set<string>()
   readonly readmissions: ReadmissionQuestion[] = []
   readmit: (request: ReadmissionQuestion) => NewcomerAnswer = () => {
     return { type: 'refused', reason: 'etcdserver: no leader' }
@@ -102,6 +104,7 @@ class Processes {
 
   #describe(url: string): ClusterAnswer {
     if (!this.witnesses.has(url)) return { ok: false, reason: 'connection refused' }
+    if (this.empty.has(url)) return { ok: false, reason: 'not ready' }
     const { removed } = this
     const members = this.lagging.get(url) ?? this.members
     return { ok: true, cluster: { clusterId: CLUSTER_ID, members, removed } }
@@ -292,6 +295,20 @@ test("an unknown member's error explains how to add it", async () => {
       'c is not a member of the running cluster: add this member with ' +
       'etcdctl member add c --learner --peer-urls=http://10.0.0.3:2380',
   })
+})
+
+test('an unknown member gets that error while another empty member waits too', async () => {
+  const processes = new Processes()
+  processes.atWork('a')
+  processes.members = processes.members.slice(0, 1)
+  processes.empty.add(urlOf('b')).add(urlOf('c'))
+  const state = '--initial-cluster-state=existing'
+  const origins = await Promise.all([
+    processes.start('b', 5, state),
+    processes.start('c', 5, state),
+  ])
+  const refusal = { ok: false, message: expect.stringContaining('is not a member') }
+  expect(origins).toEqual([refusal, refusal])
 })
 
 test('a member set to join an existing cluster never founds one', async () => {
