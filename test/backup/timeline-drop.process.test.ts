@@ -9,6 +9,7 @@ import type { ChainId } from '../../src/backup/chain/chain-names.ts'
 import { noteName, type Reason } from '../../src/backup/chain/timeline-names.ts'
 import { planRestore } from '../../src/backup/chain/restore-planner.ts'
 import { FolderStore } from '../../src/backup/folder-store.ts'
+import { claimRepository } from '../../src/backup/ownership.ts'
 import { dropTimelines, planDrop } from '../../src/backup/timeline-drop.ts'
 import { beginTimeline } from '../../src/backup/timeline-start.ts'
 import { temporaryDirectory } from '../support/storage/storage.ts'
@@ -76,6 +77,15 @@ describe('backup --drop-history', () => {
     expect(await newest()).toBe('revision 5')
     expect((await quorate('backup', folder, '--verify')).code).toBe(0)
     expect((await readCatalog(store)).notes.map(({ clusterId }) => clusterId)).toContain(REHEARSAL)
+  })
+
+  test('--verify does not ask for it once a claim has settled the choice', async () => {
+    const { folder, store, production, newest } = await newFolder()
+    await addTimeline(store, REHEARSAL, 'restored', 'x')
+    await claimRepository(store, CHAIN.clusterId)
+    await production.put(MINUTE, 'd')
+    expect(await newest()).toBe('revision 5')
+    expect(await quorate('backup', folder, '--verify')).toMatchObject({ code: 0 })
   })
 
   test('reopens the timeline that the dropped one had closed, for good', async () => {
