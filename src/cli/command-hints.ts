@@ -8,7 +8,7 @@ const HINTS = {
   'write a key with "quorate put KEY VALUE"': 'add create edit mk set update write',
   'folders need not be created: write a key with "quorate put FOLDER/KEY VALUE"': 'mkdir setdir',
   'read a key with "quorate get KEY"': 'cat read show',
-  'list keys with "quorate get PREFIX --prefix --keys-only"': 'dir find keys list ls scan tree',
+  'list keys with "quorate get PREFIX --prefix --keys-only"': 'dir find keys list scan tree',
   'delete a key with "quorate del KEY", or a folder with --prefix': 'delete remove rm rmdir unset',
   'go back with "quorate revert KEY --at TIME"': 'rollback undelete undo',
   'list changes with "quorate history KEY"': 'blame changes log',

@@ -57,7 +57,7 @@ test('put stores empty input as an empty value, and --ignore-value ignores a giv
 
 test.for([
   ['set', 'quorate put'],
-  ['ls', '--prefix --keys-only'],
+  ['list', '--prefix --keys-only'],
   ['rm', 'quorate del'],
   ['undo', 'quorate revert'],
   ['console', '/ui/'],
