@@ -77,8 +77,9 @@ export class CatchUpRound {
     this.#members = new Set(watchers)
     this.#group = new WatcherGroup()
     for (const watcher of watchers) this.#group.add(watcher)
-    // Steady writes drop the oldest recent revisions during the scan, so it does not stop at them.
-    this.#historyEnd = first < recent.first ? last : first - 1
+    // Writes will drop recent revisions during the scan if those are crowded, so it reads them too.
+    const isOutrun = first < recent.first && recent.isCrowded
+    this.#historyEnd = isOutrun ? last : Math.min(last, recent.first - 1)
     this.#first = first
     this.#position = first - 1
     this.#read = []

@@ -76,6 +76,11 @@ export class RecentRevisions {
     return this.#first
   }
 
+  /** Whether the revisions take over half of either limit. */
+  get isCrowded(): boolean {
+    return 2 * this.#bytes > this.#bytesMax || 2 * (this.#next - this.#first) > this.#ring.length
+  }
+
   push(revision: CommittedRevision): void {
     assert(revision.revision === this.#next, 'revisions are consecutive')
     if (this.#next - this.#first === this.#ring.length) this.#drop()

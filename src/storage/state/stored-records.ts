@@ -56,7 +56,7 @@ export class IteratedRecords implements StoredRecords {
   }
 
   async next(): Promise<Batch> {
-    const entries = await (this.#ahead ?? this.#iterator.nextv(this.#count))
+    const entries = await (this.#ahead ?? this.#readFirst())
     if (this.#isGrowing) this.#count = countAfter(entries)
     this.#ahead = entries.length === 0 ? undefined : this.#readAhead()
     return entries.map(([storedKey, stored]) => {
@@ -69,6 +69,13 @@ export class IteratedRecords implements StoredRecords {
     await this.#snapshot.close()
   }
 
+  /** A sample is no batch of its own, so that a watcher gets a short history in one response. */
+  async #readFirst(): Promise<Entries> {
+    const entries = await this.#iterator.nextv(this.#count)
+    if (!this.#isGrowing || entries.length === 0 || bytesOf(entries) >= BATCH_BYTES) return entries
+    return [...entries, ...(await this.#iterator.nextv(countAfter(entries)))]
+  }
+
   /** An error surfaces when the entries are awaited, which never happens after close(). */
   #readAhead(): Promise<Entries> {
     const entries = this.#iterator.nextv(this.#count)
@@ -79,8 +86,12 @@ export class IteratedRecords implements StoredRecords {
 
 /** Doubles the batch, so that a reader which stops early wastes about as much as it has used. */
 function countAfter(entries: Entries): number {
-  const bytes = entries.reduce((sum, [, stored]) => sum + stored.length, 1)
+  const bytes = Math.max(1, bytesOf(entries))
   return Math.min(Math.ceil(entries.length * Math.max(2, BATCH_BYTES / bytes)), GROWING_RECORDS.max)
+}
+
+function bytesOf(entries: Entries): number {
+  return entries.reduce((sum, [, stored]) => sum + stored.length, 0)
 }
 
 /** Reads all tables with a scan that `fix` has pinned. */

@@ -75,6 +75,15 @@ describe('the databases of a state', () => {
     await again.store.close()
   })
 
+  test('a growing scan starts with a usual batch, and doubles it up to its limit', async () => {
+    const { store } = await mustOpenState(join(await temporaryDirectory(), 'state'))
+    for (let i = 1000; i < 1400; i++) store.put(bytes(`${i}`), Buffer.alloc(10_000))
+    const counts: number[] = []
+    for await (const batch of store.scan(bytes('1'), bytes('2'), 1e6)) counts.push(batch.length)
+    await store.close()
+    expect(counts).toEqual([31, 62, 100, 100, 100, 7])
+  })
+
   test('a missing or empty checkpoint database is refused', async () => {
     const directory = join(await temporaryDirectory(), 'state')
     const { store } = await mustOpenState(directory)
