@@ -13,9 +13,9 @@ import type { WatchLimits } from './watch-limits.ts'
 import type { Watcher, WatcherStream } from './watcher.ts'
 import { WatcherGroup } from './watcher-group.ts'
 
-/** Sending a value this many times takes about as long as writing it. */
+/** Enough for a few watchers of every key, with previous values. */
 const CREDIT_PER_BYTE = 8
-/** Looking at a revision or a watcher costs as much as sending this many bytes. */
+/** Looking at a revision or a watcher is charged as this many bytes. */
 const VISIT_BYTES = 256
 
 export class QueueRefill {

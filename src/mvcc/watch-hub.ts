@@ -102,7 +102,7 @@ export class WatchHub {
     return this.#watcherCount - this.#syncedWatchers.size
   }
 
-  /** See apply-pace.ts. */
+  /** Returns the bytes of entries that the next Ready may apply (apply-pace.ts). Call it once for each. */
   takeTurn(): number {
     return this.#pace.takeTurn(this.slowCount)
   }

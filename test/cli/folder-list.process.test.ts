@@ -1,4 +1,4 @@
-import { beforeAll, expect, test } from 'vitest'
+import { beforeAll, expect, onTestFinished, test, vi } from 'vitest'
 import { mustSucceed } from '../support/success.ts'
 import { useSettingsBed } from './settings-bed.ts'
 
@@ -17,6 +17,12 @@ test.each([
   ['ls /none/', ''],
 ])('%s prints one level', async (command, out) => {
   expect(await quorate(command)).toMatchObject({ code: 0, out, err: '' })
+})
+
+test('a flag of ls beats its variable', async () => {
+  vi.stubEnv('ETCDCTL_WRITE_OUT', 'json')
+  onTestFinished(() => void vi.unstubAllEnvs())
+  expect(await quorate('ls -w simple')).toMatchObject({ code: 0, out: '/app/\nplain\n' })
 })
 
 test('ls -w json prints the revision and each entry', async () => {

@@ -165,7 +165,7 @@ async function restorePoint(location: string, flags: Flags): Promise<number> {
     '--bump-revision': exact.bumpRevision,
   })
   if (isCopy === true)
-    warn('this is a copy: start it without --backup-to, or with a place of its own')
+    warn('this is a copy: start it without --backup-to, or with a repository of its own')
   showOthers(
     [location, ...wordsOf(point), ...(isCopy === true ? ['--copy'] : [])],
     destination,

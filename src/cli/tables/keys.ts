@@ -84,6 +84,7 @@ export const KEY_COMMANDS = {
       CONSISTENCY,
     ],
     formats: ['simple', 'json'],
+    isExtension: true,
     load: async () => (await import('../actions/folder-list.ts')).ls,
   },
   del: {
