@@ -1,15 +1,18 @@
 /**
- * Shortens the turns while a watcher is catching up. A connection gets one HTTP/2 window in each turn,
+ * Shortens the turns while a watcher is catching up. A connection gets at most one HTTP/2 window in each turn,
  * and Go's client widens its window of 64 KiB only as long as that raises its rate. The member never
  * waits for a watcher: it applies the same entries, in more turns.
  */
 
 import type { WatcherStream } from './watcher.ts'
 
-/** The share of a turn for each such stream, so that a thousand of them do not hold up the writers. */
-const WINDOW_BYTES = 64 * 1024
-/** A stream has stopped if it has not drained its queue while this much was written. */
-const STOPPED_BYTES = 64 * 1024 * 1024
+/**
+ * A turn applies this much for each such stream, so that a thousand of them do not hold up the writers.
+ * It is far below a window, because a busy client takes several short turns to reopen one.
+ */
+const SHARE_BYTES = 8 * 1024
+/** Short turns do not help a stream that has not drained its queue while this much was written. */
+const TOO_SLOW_BYTES = 2 * 1024 * 1024
 
 export class ApplyPace {
   /** The value of `#writtenBytes` when each stream last drained its full queue, oldest first. */
@@ -42,10 +45,10 @@ export class ApplyPace {
   #shareOf(slowCount: number): number {
     if (slowCount === 0) return Infinity
     for (const [stream, drainedAt] of this.#readers) {
-      if (this.#writtenBytes - drainedAt < STOPPED_BYTES) break
+      if (this.#writtenBytes - drainedAt < TOO_SLOW_BYTES) break
       this.#readers.delete(stream)
     }
     const count = Math.min(this.#readers.size, slowCount)
-    return count === 0 ? Infinity : count * WINDOW_BYTES
+    return count === 0 ? Infinity : count * SHARE_BYTES
   }
 }

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest'
 import { ApplyPace } from '../../src/mvcc/apply-pace.ts'
 import type { WatcherStream } from '../../src/mvcc/watcher.ts'
 
-const WINDOW = 64 * 1024
+const SHARE = 8 * 1024
 
 function paceWith(readers: number): { pace: ApplyPace; streams: WatcherStream[] } {
   const pace = new ApplyPace()
@@ -14,8 +14,8 @@ function paceWith(readers: number): { pace: ApplyPace; streams: WatcherStream[] 
 test.each([
   [1, 0, Infinity],
   [0, 5, Infinity],
-  [1, 5, WINDOW],
-  [1000, 1000, 1000 * WINDOW],
+  [1, 5, SHARE],
+  [1000, 1000, 1000 * SHARE],
 ])(
   'with %i reading streams and %i watchers behind, a turn applies %d bytes',
   (readers, slow, bytes) => {
@@ -25,16 +25,16 @@ test.each([
 
 test('a large value takes the shares of several turns', () => {
   const { pace } = paceWith(1)
-  pace.onWritten(3 * WINDOW)
-  expect([1, 2, 3].map(() => pace.takeTurn(1))).toEqual([0, 0, WINDOW])
+  pace.onWritten(3 * SHARE)
+  expect([1, 2, 3].map(() => pace.takeTurn(1))).toEqual([0, 0, SHARE])
 })
 
-test('a stream that has stopped or closed no longer shortens the turns', () => {
+test('a slow or closed stream no longer shortens the turns', () => {
   const { pace, streams } = paceWith(2)
-  pace.onWritten(2 ** 26)
+  pace.onWritten(2 ** 21)
   expect(pace.takeTurn(2)).toBe(Infinity)
   pace.onDrained(streams[0]!)
-  expect(pace.takeTurn(2)).toBe(WINDOW)
+  expect(pace.takeTurn(2)).toBe(SHARE)
   pace.onClosed(streams[0]!)
   expect(pace.takeTurn(1)).toBe(Infinity)
 })
