@@ -1,3 +1,4 @@
+import { setImmediate as nextTurn } from 'node:timers/promises'
 import { expect, onTestFinished, test } from 'vitest'
 
 import { memoryBudgetOf } from '../../../../src/config/memory-budget.ts'
@@ -20,3 +21,22 @@ test.each([1, 8, 32])(
     expect(written - events.length).toBeLessThanOrEqual(clients)
   },
 )
+
+test('a watcher that takes four turns for each event keeps up with 32 writers', async () => {
+  const member = { test: await TestServer.start() }
+  onTestFinished(() => member.test.server.stop())
+  const client = new WatchClient(member)
+  client.onEvent = () => (client.reads = false)
+  const value = 'v'.repeat(100_000)
+  let written = 0
+  const writers = Array.from({ length: 32 }, async () => {
+    while (written < 600) await put(member, `key${written++}`, value)
+  })
+  for (let turn = 0; written < 600; turn++) {
+    await nextTurn()
+    if (turn % 4 === 0) client.drain()
+  }
+  const missing = written - client.events.length
+  await Promise.all(writers)
+  expect(missing).toBeLessThanOrEqual(3 * writers.length)
+})
