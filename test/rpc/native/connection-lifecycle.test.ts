@@ -274,12 +274,13 @@ describe('ping acknowledgements', () => {
     return { clock, socket, deadlines, fireTimer, call, ping, acked }
   }
 
-  test('delays one if the client pings after every small response', () => {
+  test.each([1, 20])('delays one that follows %i responses, also after a pause', (count) => {
     const { clock, fireTimer, call, ping, acked } = pinging()
-    call('a')
+    clock.nowMs += 1000
+    for (let i = 0; i < count; i++) call('a'.repeat(900))
     ping(2)
     expect(acked()).toEqual([1])
-    clock.nowMs += 40
+    clock.nowMs += 70
     fireTimer()
     expect(acked()).toEqual([1, 2])
   })
@@ -294,17 +295,10 @@ describe('ping acknowledgements', () => {
     expect(deadlines.count).toBe(0)
   })
 
-  test('delays none after a pause, after much data, or after no data', () => {
-    const { clock, call, ping, acked } = pinging()
-    clock.nowMs += 10
-    call('a')
+  test('does not delay one that follows no data', () => {
+    const { ping, acked } = pinging()
     ping(2)
     expect(acked()).toEqual([1, 2])
-    for (let i = 0; i < 20; i++) call('a'.repeat(900))
-    ping(3)
-    expect(acked()).toEqual([1, 2, 3])
-    ping(4)
-    expect(acked()).toEqual([1, 2, 3, 4])
   })
 
   test('leaves no timer behind when the connection closes', () => {
