@@ -140,19 +140,23 @@ export class CatchUpRound {
   /** Prefetches the previous values that the next few revisions need. */
   async prefetch(): Promise<void> {
     const cold: Revision[] = []
+    const events: WatchEvent[] = []
     for (let ahead = 0; cold.length < FIRST_ROUND_RECORDS && ahead < STEP_WORK_MAX; ahead++) {
       const next = this.#peek(ahead)
       if (next === undefined) break
       for (const event of next.events) {
         const isWanted = this.#group.matching(event.key).some(({ options }) => options.withPrevious)
         const previous = isWanted ? event.unreadPrevious(this.#store) : undefined
-        if (previous !== undefined) cold.push(previous)
+        if (previous === undefined) continue
+        cold.push(previous)
+        events.push(event)
       }
       this.#prefetchedRevision = next.revision
     }
     for (let at = 0; at < cold.length; at += FIRST_ROUND_RECORDS) {
       await prefetchRound(this.#store, cold.slice(at, at + FIRST_ROUND_RECORDS))
     }
+    for (const event of events) event.isPrefetched = true
   }
 
   /** Delivers some revisions. Returns true if there may be more. */

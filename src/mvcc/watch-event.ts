@@ -25,6 +25,8 @@ export type EncodedEvents = readonly Uint8Array[]
 export class WatchEvent {
   readonly key: Key
   readonly type: 'put' | 'delete'
+  /** Whether the previous value has been brought into the page cache. */
+  isPrefetched = false
   readonly #revision: number
   readonly #change: Change
   readonly #isFromHistory: boolean
@@ -65,10 +67,11 @@ export class WatchEvent {
     return this.#withPrevious
   }
 
-  /** Returns the record that `withPrevious` would read now, if any. */
+  /** Returns the record that `withPrevious` may have to read from the disk, if any. */
   unreadPrevious(store: PreviousVersions): Revision | undefined {
     const isGone = this.#revision - 1 < store.compactedRevision
-    return isGone || this.#withPrevious !== undefined ? undefined : this.#previous(store)
+    const isRead = this.isPrefetched || this.#withPrevious !== undefined
+    return isGone || isRead ? undefined : this.#previous(store)
   }
 
   #previous(store: PreviousVersions): Revision | undefined {

@@ -147,6 +147,15 @@ describe('the main thread does not wait for the disk', () => {
   })
 })
 
+test('a watcher whose queue keeps filling prefetches each previous value once', async () => {
+  const count = 30
+  for (let i = 0; i <= count; i++) await put('large', 'v'.repeat(100_000))
+  await chill()
+  const watcher = new WatchClient({ test: server }, { startRevision: KEYS + 3, prevKv: true })
+  await turnsUntil(() => watcher.previousValues.length === count)
+  expect([disk.prefetchedCount, disk.blockingCount]).toEqual([count, 0])
+})
+
 test('a disk that answers at once is read in place', async () => {
   disk.isSlow = false
   holdDisk()

@@ -13,6 +13,8 @@ export class ColdDisk {
   blockingCount = 0
   /** Reads on other threads that have not completed. */
   inFlightCount = 0
+  /** Records that were read on other threads. */
+  prefetchedCount = 0
   readonly #cached = new Set<string>()
 
   /** Empties the cache, and makes the disk slow. */
@@ -49,6 +51,7 @@ export class ColdDisk {
     }
     const getMany = async (keys: Uint8Array[]): Promise<(Uint8Array | undefined)[]> => {
       const values = await db.getMany(keys)
+      this.prefetchedCount += keys.length
       this.inFlightCount++
       await new Promise<void>((finish) => this.schedule(finish))
       this.inFlightCount--
