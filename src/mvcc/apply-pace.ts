@@ -1,6 +1,6 @@
 /**
  * Shortens the turns while a watcher is catching up. A connection gets at most one HTTP/2 window in each turn,
- * and Go's client widens its window of 64 KiB only as long as that raises its rate. The member never
+ * and that starts at 64 KiB. Some clients, such as grpc-js, never widen it. The member never
  * waits for a watcher: it applies the same entries, in more turns.
  */
 
@@ -12,7 +12,12 @@ import type { WatcherStream } from './watcher.ts'
  */
 const SHARE_BYTES = 8 * 1024
 /** Short turns do not help a stream that has not drained its queue while this much was written. */
-const TOO_SLOW_BYTES = 2 * 1024 * 1024
+const TOO_SLOW_BYTES = 4 * 1024 * 1024
+/**
+ * Turns may be long for other reasons. However few there are, the member applies its backlog at a rate
+ * that would clear it in this time, and a small one as fast as one of this size.
+ */
+const BACKLOG = { clearMs: 500, minBytes: 8 * 1024 * 1024 }
 
 export class ApplyPace {
   /** The value of `#writtenBytes` when each stream last drained its full queue, oldest first. */
@@ -20,6 +25,7 @@ export class ApplyPace {
   #writtenBytes = 0
   /** Written bytes that no turn has accounted for. A large value takes the shares of several. */
   #owedBytes = 0
+  #turnMs = 0
 
   onWritten(bytes: number): void {
     this.#writtenBytes += bytes
@@ -36,8 +42,10 @@ export class ApplyPace {
   }
 
   /** Returns the bytes of entries that this turn should apply, while `slowCount` watchers are behind. */
-  takeTurn(slowCount: number): number {
-    const share = this.#shareOf(slowCount)
+  takeTurn(slowCount: number, unappliedBytes: number, nowMs: number): number {
+    const minRate = Math.max(unappliedBytes, BACKLOG.minBytes) / BACKLOG.clearMs
+    const share = Math.max(this.#shareOf(slowCount), minRate * (nowMs - this.#turnMs))
+    this.#turnMs = nowMs
     this.#owedBytes = Math.max(0, this.#owedBytes - share)
     return Math.max(0, share - this.#owedBytes)
   }

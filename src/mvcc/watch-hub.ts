@@ -103,8 +103,8 @@ export class WatchHub {
   }
 
   /** Returns the bytes of entries that the next Ready may apply (apply-pace.ts). Call it once for each. */
-  takeTurn(): number {
-    return this.#pace.takeTurn(this.slowCount)
+  takeTurn(unappliedBytes: number, nowMs: number): number {
+    return this.#pace.takeTurn(this.slowCount, unappliedBytes, nowMs)
   }
 
   /** Whether any watcher needs a catch-up round. */

@@ -212,7 +212,7 @@ export class MemberServer {
     raftNode.listen({
       onBeforeReady: () => readIndex.flush(),
       onMessages: (messages) => this.peers.send(messages),
-      applyBytes: () => this.#parts.watchHub.takeTurn(),
+      applyBytes: (unappliedBytes, nowMs) => this.#parts.watchHub.takeTurn(unappliedBytes, nowMs),
       onCommitted: (entries) => committed.apply(entries),
       onReadStates: (states) => readIndex.onReadStates(states),
       onRefused: (forwardIds) => proposer.onRefused(forwardIds),

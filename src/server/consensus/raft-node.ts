@@ -65,7 +65,7 @@ export interface RaftNodeEvents {
   /** Runs before a Ready is taken, to submit the requests collected during this turn. */
   onBeforeReady(): void
   /** Limits the committed entries of the next Ready. Above 0, it gets at least one. */
-  applyBytes?(): number
+  applyBytes?(unappliedBytes: number, nowMs: number): number
 }
 
 export interface RaftNodePorts extends BlockWriterPorts {
@@ -306,7 +306,8 @@ export class RaftNode {
     this.#intake.advance(this.isLeader)
     this.#writer.updateDelay()
     if (!this.#raw.hasReady()) return
-    const ready = this.#raw.ready(this.#commitDelay.isLikely, this.#events?.applyBytes?.())
+    const limit = this.#events?.applyBytes?.(this.#raw.unappliedBytes, this.#ports.clock.nowMs())
+    const ready = this.#raw.ready(this.#commitDelay.isLikely, limit)
     if (ready.softState !== undefined)
       this.#onSoftState(ready.softState.leader, ready.softState.role)
     if (ready.messages.length > 0) this.#events?.onMessages(ready.messages)
