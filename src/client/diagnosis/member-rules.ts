@@ -61,7 +61,7 @@ export function reachability(facts: ClusterFacts): Verdict[] {
       `${name === endpoint ? name : `${name} (${endpoint})`} cannot be reached from here: ${status.reason}.`,
       isAnyUp
         ? 'Check that it runs and that this machine may connect to it. Replace a member that is lost.'
-        : 'Check that the server runs, and that --endpoints and the TLS flags are right.',
+        : 'Check that the server runs, and that --endpoints and the TLS flags are right. Its log says if it is waiting for a quorum.',
     )
   })
   const unserved = [...silent, ...servers.flatMap((server) => refusals(facts, server))]

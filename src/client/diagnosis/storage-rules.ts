@@ -109,7 +109,8 @@ export function compaction({ servers }: ClusterFacts): Verdict[] {
 const ALARM_ADVICE: Readonly<Record<string, string>> = {
   NOSPACE:
     'Writes that need space fail. Run "quorate compaction REVISION", "quorate defrag --cluster" and then ' +
-    '"quorate alarm disarm". You cannot revert to a revision before the compaction.',
+    '"quorate alarm disarm". You cannot revert to a revision before the compaction. If current values fill the quota, ' +
+    'delete keys first, or raise --quota-backend-bytes.',
   CORRUPT:
     "A member's data differs from the others'. Remove that member, add a new one, and then run " +
     '"quorate alarm disarm".',
