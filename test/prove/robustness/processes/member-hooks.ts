@@ -40,10 +40,6 @@ const PLACES: readonly Place[] = [
 const FAILPOINTS = PLACES.flatMap(({ before, after }) => [before ?? [], after ?? []].flat())
 /** Its `add` sees each block once the write is synced, and again when a start recovers it. */
 const LOG_CLASS = 'LogReplay'
-/**
- * The suite cuts a member off for a few seconds to force a snapshot. A leader would hold its log for
- * that member, unless it counts as stalled.
- */
 const LAG_CLASS = 'FollowerLags'
 
 export const HOOKS_FILE = fileURLToPath(import.meta.url)
@@ -96,9 +92,24 @@ function withJournal(add: Method): Method {
   }
 }
 
+/**
+ * The suite cuts a member off for a few seconds to force a snapshot. A leader would hold its log for
+ * that member, unless it counts as stalled. A snapshot's receiver keeps its hold, or it would need one after another.
+ */
+function stallUntilSnapshot(prototype: Prototype): void {
+  const receivers = new Set<unknown>()
+  wrap(prototype, 'stalledMs', () => (id) => (receivers.has(id) ? 0 : Infinity))
+  wrap(prototype, 'onSnapshot', (onSnapshot) => {
+    return function (id) {
+      receivers.add(id)
+      return onSnapshot.call(this, id)
+    }
+  })
+}
+
 export function hookClass(name: string, prototype: Prototype): void {
   if (name === LOG_CLASS) wrap(prototype, 'add', withJournal)
-  if (name === LAG_CLASS) wrap(prototype, 'stalledMs', () => () => Infinity)
+  if (name === LAG_CLASS) stallUntilSnapshot(prototype)
   for (const place of PLACES) {
     if (place.owner === name) wrap(prototype, place.method, (one) => withFailpoints(one, place))
   }
