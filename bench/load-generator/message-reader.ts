@@ -4,8 +4,10 @@ import { messagePrefixBytes } from './request.ts'
 
 export class MessageReader {
   readonly #onMessage: (bytes: Buffer, start: number, end: number) => void
-  /** The start of an incomplete message. */
-  #partial = Buffer.alloc(0)
+  /** The chunks of an incomplete message. They are joined once, because etcd sends up to 1,000 revisions in one. */
+  #chunks: Buffer[] = []
+  /** The bytes that complete the message, or its prefix. */
+  #missingBytes = 0
 
   /** The bytes are valid during the call only. */
   constructor(onMessage: (bytes: Buffer, start: number, end: number) => void) {
@@ -13,11 +15,14 @@ export class MessageReader {
   }
 
   push(bytes: Buffer, start: number, end: number): void {
-    if (this.#partial.length === 0) {
+    if (this.#chunks.length === 0) {
       this.#keep(bytes, this.#read(bytes, start, end), end)
       return
     }
-    const joined = Buffer.concat([this.#partial, bytes.subarray(start, end)])
+    this.#chunks.push(Buffer.from(bytes.subarray(start, end)))
+    this.#missingBytes -= end - start
+    if (this.#missingBytes > 0) return
+    const joined = Buffer.concat(this.#chunks)
     this.#keep(joined, this.#read(joined, 0, joined.length), joined.length)
   }
 
@@ -34,6 +39,8 @@ export class MessageReader {
   }
 
   #keep(bytes: Buffer, start: number, end: number): void {
-    this.#partial = start === end ? Buffer.alloc(0) : Buffer.from(bytes.subarray(start, end))
+    this.#chunks = start === end ? [] : [Buffer.from(bytes.subarray(start, end))]
+    const length = end - start < messagePrefixBytes ? 0 : bytes.readUInt32BE(start + 1)
+    this.#missingBytes = messagePrefixBytes + length - (end - start)
   }
 }
