@@ -4,7 +4,7 @@
  * waits for a watcher: it applies the same entries, in more turns.
  */
 
-import type { WatcherStream } from './watcher.ts'
+import type { Watcher, WatcherStream } from './watcher.ts'
 
 /**
  * A turn applies this much for each such stream, so that a thousand of them do not hold up the writers.
@@ -19,9 +19,16 @@ const TOO_SLOW_BYTES = 4 * 1024 * 1024
  */
 const BACKLOG = { clearMs: 500, minBytes: 8 * 1024 * 1024 }
 
+interface Drain {
+  /** The total at that time. */
+  readonly writtenBytes: number
+  /** The watchers that had stalled. */
+  readonly watchers: readonly Watcher[]
+}
+
 export class ApplyPace {
-  /** The value of `#writtenBytes` when each stream last drained its full queue, oldest first. */
-  readonly #readers = new Map<WatcherStream, number>()
+  /** The last time that each stream drained its full queue. */
+  readonly #readers = new Map<WatcherStream, Drain>()
   #writtenBytes = 0
   /** Written bytes that no turn has accounted for. A large value takes the shares of several. */
   #owedBytes = 0
@@ -32,9 +39,8 @@ export class ApplyPace {
     this.#owedBytes += bytes
   }
 
-  onDrained(stream: WatcherStream): void {
-    this.#readers.delete(stream)
-    this.#readers.set(stream, this.#writtenBytes)
+  onDrained(stream: WatcherStream, watchers: readonly Watcher[]): void {
+    this.#readers.set(stream, { writtenBytes: this.#writtenBytes, watchers })
   }
 
   onClosed(stream: WatcherStream): void {
@@ -52,11 +58,15 @@ export class ApplyPace {
 
   #shareOf(slowCount: number): number {
     if (slowCount === 0) return Infinity
-    for (const [stream, drainedAt] of this.#readers) {
-      if (this.#writtenBytes - drainedAt < TOO_SLOW_BYTES) break
-      this.#readers.delete(stream)
+    let count = 0
+    for (const [stream, { writtenBytes, watchers }] of this.#readers) {
+      if (this.#writtenBytes - writtenBytes >= TOO_SLOW_BYTES) this.#readers.delete(stream)
+      else if (watchers.some(isBehind)) count++
     }
-    const count = Math.min(this.#readers.size, slowCount)
     return count === 0 ? Infinity : count * SHARE_BYTES
   }
+}
+
+function isBehind({ state }: Watcher): boolean {
+  return state !== 'synced' && state !== 'ended'
 }

@@ -284,7 +284,7 @@ export class WatchHub {
   }
 
   #resume(stream: WatchStream, watchers: readonly Watcher[]): void {
-    this.#pace.onDrained(stream)
+    this.#pace.onDrained(stream, watchers)
     for (const watcher of this.#refill.run(stream, watchers)) {
       if (this.#round?.join(watcher) !== true) this.#file(watcher)
     }

@@ -1,13 +1,14 @@
 import { expect, test } from 'vitest'
 import { ApplyPace } from '../../src/mvcc/apply-pace.ts'
-import type { WatcherStream } from '../../src/mvcc/watcher.ts'
+import type { Watcher, WatcherStream } from '../../src/mvcc/watcher.ts'
 
 const SHARE = 8 * 1024
+const BEHIND = [{ state: 'stalled' } as Watcher]
 
 function paceWith(readers: number): { pace: ApplyPace; streams: WatcherStream[] } {
   const pace = new ApplyPace()
   const streams = Array.from({ length: readers }, () => ({}) as WatcherStream)
-  for (const stream of streams) pace.onDrained(stream)
+  for (const stream of streams) pace.onDrained(stream, BEHIND)
   return { pace, streams }
 }
 
@@ -33,7 +34,7 @@ test('a slow or closed stream no longer shortens the turns', () => {
   const { pace, streams } = paceWith(2)
   pace.onWritten(2 ** 22)
   expect(pace.takeTurn(2, 0, 0)).toBe(Infinity)
-  pace.onDrained(streams[0]!)
+  pace.onDrained(streams[0]!, BEHIND)
   expect(pace.takeTurn(2, 0, 0)).toBe(SHARE)
   pace.onClosed(streams[0]!)
   expect(pace.takeTurn(1, 0, 0)).toBe(Infinity)

@@ -40,3 +40,18 @@ test('a watcher that takes four turns for each event keeps up with 32 writers', 
   await Promise.all(writers)
   expect(missing).toBeLessThanOrEqual(3 * writers.length)
 })
+
+test('a stopped watcher beside a fast one does not cost the writers more turns', async () => {
+  const member = { test: await TestServer.start() }
+  onTestFinished(() => member.test.server.stop())
+  const [fast, stopped] = [new WatchClient(member), new WatchClient(member)]
+  stopped.reads = false
+  const value = 'v'.repeat(100_000)
+  const write = () => Promise.all(Array.from({ length: 64 }, (_, i) => put(member, `k${i}`, value)))
+  await write()
+  const writing = write()
+  let turns = 0
+  for (; fast.events.length < 128; turns++) await nextTurn()
+  await writing
+  expect(turns).toBeLessThan(200)
+})
