@@ -20,7 +20,7 @@ const TOO_SLOW_BYTES = 4 * 1024 * 1024
 const BACKLOG = { clearMs: 500, minBytes: 8 * 1024 * 1024 }
 
 interface Drain {
-  /** The total at that time. */
+  /** All bytes that had been written by then. */
   readonly writtenBytes: number
   /** The watchers that had stalled. */
   readonly watchers: readonly Watcher[]
