@@ -13,11 +13,10 @@ import type { Watcher, WatcherStream } from './watcher.ts'
 const SHARE_BYTES = 8 * 1024
 /** Short turns do not help a stream that has not drained its queue while this much was written. */
 const TOO_SLOW_BYTES = 4 * 1024 * 1024
-/**
- * Turns may be long for other reasons. However few there are, the member applies its backlog at a rate
- * that would clear it in this time, and a small one as fast as one of this size.
- */
-const BACKLOG = { clearMs: 500, minBytes: 8 * 1024 * 1024 }
+/** Turns may be long for other reasons, so the share is at least the rate that clears the backlog in this time. */
+const BACKLOG_MS = 500
+/** A smaller backlog counts as this size, which gives a floor of 16 MiB a second. */
+const BACKLOG_BYTES_MIN = 8 * 1024 * 1024
 
 interface Drain {
   /** All bytes that had been written by then. */
@@ -32,7 +31,7 @@ export class ApplyPace {
   #writtenBytes = 0
   /** Written bytes that no turn has accounted for. A large value takes the shares of several. */
   #owedBytes = 0
-  #turnMs = 0
+  #lastTurnAtMs = 0
 
   onWritten(bytes: number): void {
     this.#writtenBytes += bytes
@@ -49,9 +48,9 @@ export class ApplyPace {
 
   /** Returns the bytes of entries that this turn should apply, while `slowCount` watchers are behind. */
   takeTurn(slowCount: number, unappliedBytes: number, nowMs: number): number {
-    const minRate = Math.max(unappliedBytes, BACKLOG.minBytes) / BACKLOG.clearMs
-    const share = Math.max(this.#shareOf(slowCount), minRate * (nowMs - this.#turnMs))
-    this.#turnMs = nowMs
+    const minBytesPerMs = Math.max(unappliedBytes, BACKLOG_BYTES_MIN) / BACKLOG_MS
+    const share = Math.max(this.#shareOf(slowCount), minBytesPerMs * (nowMs - this.#lastTurnAtMs))
+    this.#lastTurnAtMs = nowMs
     this.#owedBytes = Math.max(0, this.#owedBytes - share)
     return Math.max(0, share - this.#owedBytes)
   }
