@@ -1,12 +1,14 @@
 /** Reaches a particular member through an endpoint that may be a load balancer. */
 
-import { setTimeout as pause } from 'node:timers/promises'
+import { SerialQueue } from '../base/serial-queue.ts'
 
 /** With five members picked at random, one search in 600,000 fails. */
 const ATTEMPTS_MAX = 60
 /** An endpoint that has led to only one member this many times is taken for that member's own. */
 const SAME_MEMBER_MAX = 16
-const JITTER_MS = 10
+
+/** Searches at one endpoint take turns. In step with a round robin, each would always meet the same member. */
+const searches = new Map<string, SerialQueue>()
 
 export const ANOTHER_SERVER = 'another server answers at that address'
 
@@ -16,31 +18,38 @@ export interface Signed {
 }
 
 /**
- * Repeats `ask`, which must open a new connection each time, until its answer is the wanted one.
- * Returns undefined if none is.
+ * Repeats `ask`, which must open a new connection to the endpoint each time, until its answer is the
+ * wanted one. Returns undefined if none is.
  */
 export async function redialUntil<Answer extends Signed>(
+  endpoint: string,
   ask: () => Promise<Answer>,
   isWanted: (answer: Answer) => boolean,
 ): Promise<Answer | undefined> {
-  const met = new Set<string | undefined>()
-  for (let count = 0; count < (met.size > 1 ? ATTEMPTS_MAX : SAME_MEMBER_MAX); count++) {
-    const answer = await ask()
-    if (isWanted(answer)) return answer
-    met.add(answer.memberId)
-    // Callers that dial in step with a round robin would each meet the same member every time.
-    await pause(Math.random() * JITTER_MS)
-  }
-  return undefined
+  // The first attempt does not queue, so that the timeouts of a silent endpoint do not add up.
+  const first = await ask()
+  if (isWanted(first)) return first
+  const queue = searches.get(endpoint) ?? new SerialQueue()
+  searches.set(endpoint, queue)
+  return queue.run(async () => {
+    const met = new Set([first.memberId])
+    for (let count = 1; count < (met.size > 1 ? ATTEMPTS_MAX : SAME_MEMBER_MAX); count++) {
+      const answer = await ask()
+      if (isWanted(answer)) return answer
+      met.add(answer.memberId)
+    }
+    return undefined
+  })
 }
 
 /** Returns the answer of this member, or throws. Without an ID, any member will do. */
 export async function answerOf<Answer extends Signed>(
+  endpoint: string,
   memberId: string | undefined,
   ask: () => Promise<Answer>,
 ): Promise<Answer> {
   if (memberId === undefined) return ask()
-  const answer = await redialUntil(ask, (one) => (one.memberId ?? memberId) === memberId)
+  const answer = await redialUntil(endpoint, ask, (one) => (one.memberId ?? memberId) === memberId)
   if (answer === undefined) throw new Error(ANOTHER_SERVER)
   return answer
 }

@@ -65,12 +65,14 @@ export function perfVerdict(
 export async function datascale(invocation: CheckInvocation): Promise<number> {
   const { clients, keys } = sizeOf(invocation)
   await requireEmptyPrefix(invocation)
-  const before = await residentMemory(invocation)
+  const [endpoint = ''] = invocation.options.endpoints
+  const readMemory = () => residentMemory(endpoint, invocation)
+  const before = await readMemory()
   const workload = `${keys} key-value pairs, 1024 bytes per key-value, ${clients} concurrent clients`
   print([`Start data scale check for work load [${workload}].`])
   const load = { clients, count: keys, keyBytes: 512, valueBytes: 512 }
   const { errors, after } = await measure(invocation, load, async (result) => {
-    return { ...result, after: await answerOf(before.memberId, () => residentMemory(invocation)) }
+    return { ...result, after: await answerOf(endpoint, before.memberId, readMemory) }
   })
   const used = ((after.bytes - before.bytes) / 2 ** 20).toFixed(2)
   print(
@@ -123,8 +125,7 @@ async function cleanUp({ options: given, flags }: CheckInvocation): Promise<void
   }
 }
 
-async function residentMemory({ options }: CheckInvocation) {
-  const [endpoint = ''] = options.endpoints
+async function residentMemory(endpoint: string, { options }: CheckInvocation) {
   const { body } = await readPage(endpoint, '/metrics', options)
   const bytes = Number(/^process_resident_memory_bytes (\S+)/m.exec(body)?.[1])
   if (bytes > 0) return { bytes, memberId: memberIdIn(body) }

@@ -89,7 +89,7 @@ export async function moveLeader(invocation: Invocation<[id: string]>): Promise<
   for (const { endpoint } of leaders.length > 0 ? leaders : reachable) {
     const move = () =>
       withEndpoint(options, endpoint, (client) => moveIfLeader({ ...invocation, client }))
-    if (await redialUntil(move, ({ isLeader }) => isLeader)) return
+    if (await redialUntil(endpoint, move, ({ isLeader }) => isLeader)) return
   }
   const reasons = results.map((one) => `${one.endpoint}: ${one.ok ? 'not the leader' : one.reason}`)
   throw new Error(`the leader must be among --endpoints (${reasons.join('; ')})`)

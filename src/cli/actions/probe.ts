@@ -56,7 +56,8 @@ async function explainNoLeader(endpoint: string, options: ClientOptions): Promis
     const { body } = await readPage(endpoint, '/metrics', options)
     return { ...peerFacts(body), memberId: memberIdIn(body) }
   }
-  const facts = await redialUntil(ask, ({ hasLeader }) => hasLeader !== true).catch(() => undefined)
+  const search = redialUntil(endpoint, ask, ({ hasLeader }) => hasLeader !== true)
+  const facts = await search.catch(() => undefined)
   const { problem, advice } = noLeader(endpoint, facts?.missing ?? [])
   for (const line of [problem, advice]) warn(visible(line))
 }

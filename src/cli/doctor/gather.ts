@@ -119,7 +119,7 @@ async function findBehind(given: Server[], { id }: pb.Member, options: ClientOpt
       .map(async ({ endpoint, status }) => {
         // The metrics cost more, but need no login.
         const read = status.ok ? readStatus : readMetrics
-        const { ok } = await seen(answerOf<Signed>(id, () => read(endpoint, options)))
+        const { ok } = await seen(answerOf<Signed>(endpoint, id, () => read(endpoint, options)))
         return ok ? examine(endpoint, options, id) : undefined
       }),
   )
@@ -133,10 +133,10 @@ function silentServer(endpoint: string): Server {
 
 /** The status and the metrics are those of one member: the wanted one, or the first to answer. */
 async function examine(endpoint: string, options: ClientOptions, wanted?: string): Promise<Server> {
-  const asked = answerOf(wanted, () => readStatus(endpoint, options))
+  const asked = answerOf(endpoint, wanted, () => readStatus(endpoint, options))
   const metricsOf = (id: string | undefined) =>
     seen(
-      answerOf(id, () => readMetrics(endpoint, options)),
+      answerOf(endpoint, id, () => readMetrics(endpoint, options)),
       'no metrics: ',
     )
   const [status, isRefused, firstMetrics, admitsAnyone] = await Promise.all([
@@ -161,7 +161,8 @@ async function examine(endpoint: string, options: ClientOptions, wanted?: string
 
 async function withNewStatus(server: Server, options: ClientOptions): Promise<Server> {
   if (!server.status.ok) return server
-  const asked = answerOf(server.memberId, () => readStatus(server.endpoint, options))
+  const { endpoint, memberId } = server
+  const asked = answerOf(endpoint, memberId, () => readStatus(endpoint, options))
   return { ...server, status: await seen(asked) }
 }
 
