@@ -10,7 +10,14 @@ import type { SecureContext } from 'node:tls'
 import type { Logger } from '../base/ports.ts'
 import { SerialQueue } from '../base/serial-queue.ts'
 import { SharedRun } from '../base/shared-run.ts'
-import { readTlsFiles, type FileSetting, type TlsFiles, type TlsMaterial } from './tls-files.ts'
+import {
+  cachedReader,
+  readTlsFiles,
+  type FileSetting,
+  type ReadFile,
+  type TlsFiles,
+  type TlsMaterial,
+} from './tls-files.ts'
 import type { TlsSettings } from './tls-settings.ts'
 
 export type OpenedFiles =
@@ -69,12 +76,7 @@ export class RenewedFiles {
   static open(settings: TlsSettings, logger: RenewalLogger): OpenedFiles {
     const files = new RenewedFiles(settings, logger)
     files.#version = versionOf(files.#paths.map(fileVersionSync))
-    const contents = new Map<string, Buffer>()
-    files.#loaded = load(settings, (path) => {
-      const bytes = contents.get(path) ?? readFileSync(path)
-      contents.set(path, bytes)
-      return bytes
-    })
+    files.#loaded = load(settings, cachedReader(readFileSync))
     return files.#loaded.ok ? { ok: true, files } : files.#loaded
   }
 
@@ -143,7 +145,7 @@ export class RenewedFiles {
   }
 }
 
-function load(settings: TlsSettings, contentOf: (path: string) => Buffer): Loaded | Failed {
+function load(settings: TlsSettings, contentOf: ReadFile): Loaded | Failed {
   const rebuild = (): TlsFiles => readTlsFiles(settings, contentOf)
   const material = rebuild()
   return material.ok ? { ok: true, material, rebuild } : material

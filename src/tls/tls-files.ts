@@ -33,8 +33,19 @@ export type TlsFiles =
 /** Needed for session resumption. */
 const SESSION_CONTEXT = createHash('sha256').update('quorate').digest('hex').slice(0, 32)
 
-/** `readFile` throws on failure. The certificate is optional, since a client may have none. */
-export function readTlsFiles(settings: TlsSettings, readFile: ReadFile): TlsFiles {
+/** Reads each path only once. Several settings may name one file, and must see the same version of it. */
+export function cachedReader(readFile: ReadFile): ReadFile {
+  const contents = new Map<string, string | Buffer>()
+  return (path) => {
+    const content = contents.get(path) ?? readFile(path)
+    contents.set(path, content)
+    return content
+  }
+}
+
+/** `reader` throws on failure. The certificate is optional, since a client may have none. */
+export function readTlsFiles(settings: TlsSettings, reader: ReadFile): TlsFiles {
+  const readFile = cachedReader(reader)
   const { certFile, trustedCaFile, crlFile, minVersion, maxVersion, cipherSuites } = settings
   try {
     const names = cipherSuites.length === 0 ? Object.keys(TLS_CIPHERS) : cipherSuites

@@ -57,6 +57,12 @@ test('certificates and the key may be in one file, in any order', async () => {
   }
 })
 
+test('takes the certificate and the key from one version of a file that is being renewed', () => {
+  const versions = [leaf, signedBy(intermediate, 'renewed')].map(({ cert, key }) => cert + key)
+  const settings = { ...SETTINGS, certFile: 'both.pem', keyFile: 'both.pem' }
+  expect(refusal(readTlsFiles(settings, () => versions.shift()!))).toBeUndefined()
+})
+
 test.each(['pkcs1', 'pkcs8'] as const)('reads a key in %s format', (type) => {
   const { privateKey } = generateKeyPairSync('rsa', {
     modulusLength: 2048,
