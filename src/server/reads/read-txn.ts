@@ -19,10 +19,15 @@ export function isReadOnly(request: TxnRequest): boolean {
   return [...request.success, ...request.failure].every((op) => op.request?.case === 'requestRange')
 }
 
-/** True if a read-only transaction may be served from local state, without a quorum. */
-export function isSerializable(request: TxnRequest): boolean {
-  return [...request.success, ...request.failure].every(
-    (op) => op.request?.case === 'requestRange' && op.request.value.serializable,
+/**
+ * True if a read-only transaction may be served from local state, without a quorum. Only a range
+ * can ask for that, so a transaction of compares alone is linearizable, unlike in etcd.
+ */
+export function isSerializable({ success, failure }: TxnRequest): boolean {
+  const ops = [...success, ...failure]
+  return (
+    ops.length > 0 &&
+    ops.every(({ request }) => request?.case === 'requestRange' && request.value.serializable)
   )
 }
 
