@@ -1638,6 +1638,7 @@ export interface ConfChange {
   readonly proposer: string
   readonly maxLearners: number
   readonly isForced: boolean
+  readonly checkedVoters: readonly string[]
 }
 
 export interface ConfChangeInput {
@@ -1647,6 +1648,7 @@ export interface ConfChangeInput {
   proposer?: string | undefined
   maxLearners?: number | undefined
   isForced?: boolean | undefined
+  checkedVoters?: readonly string[] | undefined
 }
 
 export function readConfChange(reader: Reader): ConfChange {
@@ -1656,6 +1658,7 @@ export function readConfChange(reader: Reader): ConfChange {
   let proposer = ''
   let maxLearners = 0
   let isForced = false
+  const checkedVoters: string[] = []
   while (reader.pos < reader.end) {
     const tag = reader.tag()
     switch (tag) {
@@ -1680,15 +1683,18 @@ export function readConfChange(reader: Reader): ConfChange {
       case 0x30:
         isForced = reader.bool()
         break
+      case 0x3a:
+        checkedVoters.push(reader.string())
+        break
       default:
         reader.skip(tag)
     }
   }
-  return { type, member, requestId, proposer, maxLearners, isForced }
+  return { type, member, requestId, proposer, maxLearners, isForced, checkedVoters }
 }
 
 export function sizeOfConfChange(message: ConfChangeInput): number {
-  const { type, member, requestId, proposer, maxLearners, isForced } = message
+  const { type, member, requestId, proposer, maxLearners, isForced, checkedVoters } = message
   let size = 0
   if (type !== undefined && type !== 0) {
     size += 1 + sizeOfInt(type)
@@ -1708,12 +1714,22 @@ export function sizeOfConfChange(message: ConfChangeInput): number {
   if (isForced === true) {
     size += 1 + 1
   }
+  if (checkedVoters !== undefined) {
+    for (const value of checkedVoters) size += 1 + sizeOfString(value)
+  }
   return size
 }
 
 export function writeConfChange(buffer: Buffer, end: number, message: ConfChangeInput): number {
-  const { type, member, requestId, proposer, maxLearners, isForced } = message
+  const { type, member, requestId, proposer, maxLearners, isForced, checkedVoters } = message
   let pos = end
+  if (checkedVoters !== undefined) {
+    for (let i = checkedVoters.length - 1; i >= 0; i--) {
+      const value = checkedVoters[i]!
+      pos = writeString(buffer, pos, value)
+      buffer[--pos] = 0x3a
+    }
+  }
   if (isForced === true) {
     buffer[--pos] = 1
     buffer[--pos] = 0x30

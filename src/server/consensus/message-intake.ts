@@ -6,6 +6,7 @@
  * and one whose CPU applies entries more slowly than they arrive.
  */
 
+import { decodeConfChange } from '../../codec/quoratepb.ts'
 import type { RawNode } from '../../raft/raw-node.ts'
 import { NO_MEMBER, type Message, type MsgApp, type MsgProp } from '../../raft/types.ts'
 import { HeldAppends } from './held-appends.ts'
@@ -67,10 +68,19 @@ export class MessageIntake {
     return isWaiting && term >= this.#raw.term
   }
 
-  /** A membership change passes, so that an operator can replace the member. */
+  /** A membership change needs no room, so that an operator can replace the member. */
   #mustRefuse({ entries }: MsgProp): boolean {
-    const bytes = entries.reduce((sum, { data }) => sum + data.length, 0)
-    const hasRoom = this.#backlog.hasRoomFor(bytes)
-    return !hasRoom && entries[0]?.type !== 'EntryConfChange'
+    if (entries[0]?.type === 'EntryConfChange') return this.#hasStaleCheck(entries[0].data)
+    return !this.#backlog.hasRoomFor(entries.reduce((sum, { data }) => sum + data.length, 0))
+  }
+
+  /**
+   * Whether the voters have changed since the proposer checked the quorum. It checks again after a
+   * refusal. Releases up to 0.8.0 name no voters.
+   */
+  #hasStaleCheck(confChange: Uint8Array): boolean {
+    const { checkedVoters } = decodeConfChange(confChange)
+    const voters = this.#raw.status().voters.toSorted()
+    return checkedVoters.length > 0 && checkedVoters.join() !== voters.join()
   }
 }

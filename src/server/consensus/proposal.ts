@@ -13,7 +13,7 @@
 import { AssertionError } from '../../base/assert.ts'
 import { NO_MEMBER, type EntryType } from '../../raft/types.ts'
 import type { Caller } from '../caller.ts'
-import type { Outcome } from '../errors.ts'
+import type { ErrorName, Outcome } from '../errors.ts'
 
 export type ProposalState =
   /** It is being handed to Raft. This state does not outlast the call that sets it. */
@@ -48,6 +48,9 @@ export interface OutcomeListener {
   onOutcome(outcome: Outcome<object>): void
 }
 
+/** Checks a proposal against the current state. Returns its data, or the reason to refuse it. */
+export type Recheck = () => Uint8Array | ErrorName
+
 export class Proposal {
   readonly requestId: number
   readonly lane: Lane
@@ -65,6 +68,8 @@ export class Proposal {
   /** When to stop waiting for the member that it went to, which no longer leads. */
   giveUpMs = Infinity
   readonly listener: OutcomeListener
+  /** Runs before a held proposal is offered again. */
+  recheck: Recheck | undefined
   #state: ProposalState = 'offered'
 
   constructor(

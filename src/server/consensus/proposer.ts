@@ -26,7 +26,13 @@ import type { ErrorName, Outcome } from '../errors.ts'
 import type { Identity } from '../../auth/identity.ts'
 import type { Caller } from '../caller.ts'
 import type { TimedOutWrite } from '../stages.ts'
-import { Proposal, type Lane, type OutcomeListener, type ProposalState } from './proposal.ts'
+import {
+  Proposal,
+  type Lane,
+  type OutcomeListener,
+  type ProposalState,
+  type Recheck,
+} from './proposal.ts'
 import type { ReadOutcome, ReadWaiter } from './read-index.ts'
 import { RetryBudget } from './retry-budget.ts'
 import { isSmallWrite, reserveFor } from './small-writes.ts'
@@ -221,17 +227,27 @@ export class Proposer {
     this.#options.awaitReadIndex({ onRead })
   }
 
-  /** Like `propose`, for a membership change. It is held until the previous change is applied. */
+  /**
+   * Like `propose`, for a membership change. It is held until the previous change is applied, so
+   * `check` runs each time that it is offered, and returns the change or the reason to refuse it.
+   */
   proposeConfChange<Response extends object>(
-    change: Omit<ConfChangeInput, 'proposer' | 'requestId'>,
+    check: () => Omit<ConfChangeInput, 'proposer' | 'requestId'> | ErrorName,
     caller: Caller,
   ): Promise<Outcome<Response>> {
     return promised((listener) => {
       if (this.#stopped) return listener.onOutcome(STOPPED)
       if (caller.cancelled) return listener.onOutcome(ABANDONED)
       const requestId = this.#nextRequestId++
-      const data = encodeConfChange({ ...change, proposer: this.#options.memberId, requestId })
-      this.#begin(requestId, 'client', caller, 'EntryConfChange', data, listener)
+      const recheck: Recheck = () => {
+        const change = check()
+        if (typeof change === 'string') return change
+        return encodeConfChange({ ...change, proposer: this.#options.memberId, requestId })
+      }
+      const data = recheck()
+      if (typeof data === 'string') return listener.onOutcome({ ok: false, error: data })
+      const proposal = this.#begin(requestId, 'client', caller, 'EntryConfChange', data, listener)
+      proposal.recheck = recheck
     })
   }
 
@@ -248,12 +264,13 @@ export class Proposer {
     type: EntryType,
     data: Uint8Array,
     listener: OutcomeListener,
-  ): void {
+  ): Proposal {
     const requestedMs = this.#options.clock.nowMs()
     const proposal = new Proposal(requestId, lane, caller, type, data, requestedMs, listener)
     this.#waiting.set(requestId, proposal)
     if (this.#mustWait(proposal)) this.#move(proposal, 'held')
     else this.#offer(proposal)
+    return proposal
   }
 
   /** As in etcd, a heavy writer waits for the disk instead of getting an error. */
@@ -311,11 +328,18 @@ export class Proposer {
       const hasRoom = room > 0 && (!sendsOnlySmall || isSmall(proposal))
       if (!hasRoom && proposal.lane === 'client') continue
       room -= proposal.data.length
-      this.#move(proposal, 'offered')
-      proposal.acceptedMs = nowMs
-      if (proposal.acceptedMs - proposal.stampedMs >= RESTAMP_MS) this.#restamp(proposal)
-      this.#offer(proposal)
+      this.#offerAgain(proposal, nowMs)
     }
+  }
+
+  #offerAgain(proposal: Proposal, nowMs: number): void {
+    const data = proposal.recheck?.() ?? proposal.data
+    if (typeof data === 'string') return this.#fail(proposal, data)
+    this.#move(proposal, 'offered')
+    proposal.data = data
+    proposal.acceptedMs = nowMs
+    if (proposal.acceptedMs - proposal.stampedMs >= RESTAMP_MS) this.#restamp(proposal)
+    this.#offer(proposal)
   }
 
   #restamp(proposal: Proposal): void {

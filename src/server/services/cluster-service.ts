@@ -30,12 +30,18 @@ import { type ServiceMethod, unary } from './rpc.ts'
 import type { Caller } from '../caller.ts'
 
 /** A membership change to propose. The proposer adds its own id and the request id. */
-export type ConfChangeProposal = Pick<ConfChangeInput, 'type' | 'member' | 'maxLearners'>
+export type ConfChangeProposal = Pick<
+  ConfChangeInput,
+  'type' | 'member' | 'maxLearners' | 'checkedVoters'
+>
+
+/** Returns the reason why a change must not follow the current membership, if there is one. */
+type ChangeCheck = () => ErrorName | undefined
 
 export interface ConfChangeProposer {
   /** Resolves with the outcome of applying the change; never rejects. */
   proposeConfChange<Response extends object>(
-    change: ConfChangeProposal,
+    check: () => ConfChangeProposal | ErrorName,
     caller: Caller,
   ): Promise<Outcome<Response>>
 }
@@ -100,20 +106,22 @@ export class ClusterService {
     const urls = parsePeerUrls(peerUrls)
     const id = memberIdOf(urls, '', Math.floor(wallMs() / 1000))
     const member = { id, name: '', peerUrls: urls, clientUrls: [], isLearner }
-    this.#refuse(reconfiguration.mayAdd(isLearner ? 'learner' : 'voter'), 'add', id)
-    this.#refuseRespelled(member)
+    const check: ChangeCheck = () =>
+      this.#logged(reconfiguration.mayAdd(isLearner ? 'learner' : 'voter'), 'add', id) ??
+      this.#problemWithUrls(member)
     const type = isLearner ? ConfChangeType.ADD_LEARNER : ConfChangeType.ADD_VOTER
     const { maxLearners } = this.#options
     const change = isLearner ? { type, member, maxLearners } : { type, member }
-    return { ...(await this.#change(change, caller)), member }
+    return { ...(await this.#change(change, check, caller)), member }
   }
 
   async memberRemove(
     { id }: MemberRemoveRequest,
     caller: Caller,
   ): Promise<MemberRemoveResponseInput> {
-    this.#refuse(this.#parts.reconfiguration.mayRemove(id), 'remove', id)
-    return this.#change({ type: ConfChangeType.REMOVE, member: { id } }, caller)
+    const check: ChangeCheck = () =>
+      this.#logged(this.#parts.reconfiguration.mayRemove(id), 'remove', id)
+    return this.#change({ type: ConfChangeType.REMOVE, member: { id } }, check, caller)
   }
 
   /** Rejects invalid URLs. etcd accepts any text here and fails later, when it dials. */
@@ -122,8 +130,8 @@ export class ClusterService {
     caller: Caller,
   ): Promise<MemberUpdateResponseInput> {
     const member = { id, peerUrls: parsePeerUrls(peerUrls) }
-    this.#refuseRespelled(member)
-    return this.#change({ type: ConfChangeType.UPDATE, member }, caller)
+    const check: ChangeCheck = () => this.#problemWithUrls(member)
+    return this.#change({ type: ConfChangeType.UPDATE, member }, check, caller)
   }
 
   async memberList({ linearizable }: MemberListRequest): Promise<MemberListResponseInput> {
@@ -161,12 +169,8 @@ export class ClusterService {
     const read = await readIndex.wait()
     if (read === 'timeout') return { ok: false, error: 'timeout-wait-applied' }
     if (read !== 'ready') return { ok: false, error: read }
-    const error = reconfiguration.mayPromote(id)
-    if (error !== undefined) {
-      this.#logRefusal(error, 'promote', id)
-      return { ok: false, error }
-    }
-    return this.#propose({ type: ConfChangeType.PROMOTE, member: { id } }, caller)
+    const check: ChangeCheck = () => this.#logged(reconfiguration.mayPromote(id), 'promote', id)
+    return this.#propose({ type: ConfChangeType.PROMOTE, member: { id } }, check, caller)
   }
 
   /** Retries across leader changes, but only while it is certain that nothing was proposed. */
@@ -189,16 +193,26 @@ export class ClusterService {
     }
   }
 
-  async #change(change: ConfChangeProposal, caller: Caller): Promise<MemberRemoveResponseInput> {
-    const outcome = await this.#propose(change, caller)
+  async #change(
+    change: ConfChangeProposal,
+    check: ChangeCheck,
+    caller: Caller,
+  ): Promise<MemberRemoveResponseInput> {
+    const outcome = await this.#propose(change, check, caller)
     if (!outcome.ok) throw etcdError(outcome.error)
     return this.#answer(outcome.response)
   }
 
   /** Succeeds only once the cluster no longer depends on the voters of the old membership. */
-  async #propose(change: ConfChangeProposal, caller: Caller): Promise<Outcome<ChangedMembers>> {
-    const { proposer, confirmations, clock } = this.#parts
-    const outcome = await proposer.proposeConfChange<ChangedMembers>(change, caller)
+  async #propose(
+    change: ConfChangeProposal,
+    check: ChangeCheck,
+    caller: Caller,
+  ): Promise<Outcome<ChangedMembers>> {
+    const { proposer, confirmations, clock, membership } = this.#parts
+    const checked = (): ConfChangeProposal | ErrorName =>
+      check() ?? { ...change, checkedVoters: membership.voters.map(({ id }) => id) }
+    const outcome = await proposer.proposeConfChange<ChangedMembers>(checked, caller)
     if (!outcome.ok) return outcome
     const voters = remainingVoters(change, outcome.response)
     const confirmation = await confirmations.wait(voters, clock.nowMs() + this.#options.timeoutMs)
@@ -206,25 +220,28 @@ export class ClusterService {
   }
 
   /** The applier finds only URLs with equal text, and must decide as earlier releases do. */
-  #refuseRespelled({ id, peerUrls }: Pick<ClusterMember, 'id' | 'peerUrls'>): void {
+  #problemWithUrls({
+    id,
+    peerUrls,
+  }: Pick<ClusterMember, 'id' | 'peerUrls'>): ErrorName | undefined {
     const others = this.#parts.membership.members
       .flatMap((member) => (member.id === id ? [] : member.peerUrls))
       .filter((url) => !peerUrls.includes(url))
-    if (haveCommonUrl(peerUrls, others)) throw etcdError('peer-url-exists')
-  }
-
-  #refuse(error: ErrorName | undefined, what: 'add' | 'remove', id: MemberId): void {
-    if (error === undefined) return
-    this.#logRefusal(error, what, id)
-    throw etcdError(error)
+    return haveCommonUrl(peerUrls, others) ? 'peer-url-exists' : undefined
   }
 
   /** Logs the rejection, because otherwise only the client would see it. */
-  #logRefusal(error: ErrorName, what: 'add' | 'remove' | 'promote', id: MemberId): void {
+  #logged(
+    error: ErrorName | undefined,
+    what: 'add' | 'remove' | 'promote',
+    id: MemberId,
+  ): ErrorName | undefined {
+    if (error === undefined) return undefined
     this.#parts.logger.warn(`rejecting member ${what} request`, {
       'requested-member-id': id,
       reason: errorText(error),
     })
+    return error
   }
 
   #answer({ members }: ChangedMembers): MemberRemoveResponseInput {

@@ -319,7 +319,10 @@ describe('a proposal that is in no log', () => {
     const { sink, proposer } = setUp()
     const caller = { ...SERVER, cancelled: true }
     const request = { case: 'put', value: putRequest({ key: k('a') }) } as const
-    const outcomes = [proposer.propose(request, caller), proposer.proposeConfChange({}, caller)]
+    const outcomes = [
+      proposer.propose(request, caller),
+      proposer.proposeConfChange(() => ({}), caller),
+    ]
     expect(sink.proposed).toHaveLength(0)
     expect(await Promise.all(outcomes)).toEqual(Array(2).fill(failed('deadline-exceeded')))
     void proposer.propose(request, caller, 'upkeep')
@@ -467,7 +470,7 @@ test('a membership change carries its proposer and an ID, and waits like a reque
   const { sink, proposer } = setUp()
   sink.error = 'pending-conf-change'
   const member = { id: '00000000000000c3' }
-  const waiting = proposer.proposeConfChange({ type: 1, member }, SERVER)
+  const waiting = proposer.proposeConfChange(() => ({ type: 1, member }), SERVER)
   sink.error = undefined
   proposer.retryHeld()
   const change = decodeConfChange(sink.proposed[0] ?? new Uint8Array(0))

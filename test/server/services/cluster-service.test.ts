@@ -13,7 +13,7 @@ import {
 import { changeEntry } from '../support/arbitrary-entries.ts'
 import { ManualClock, recordingLogger } from '../support/doubles.ts'
 import { CLUSTER_ID, Member, MEMBER_ID } from '../support/member.ts'
-import type { Outcome } from '../../../src/server/errors.ts'
+import type { ErrorName, Outcome } from '../../../src/server/errors.ts'
 import { IdentifiedCall, SERVER } from '../../../src/server/caller.ts'
 import { CONTEXT } from '../../support/members/call-context.ts'
 
@@ -62,7 +62,7 @@ class Subject {
       {
         membership,
         reconfiguration,
-        proposer: { proposeConfChange: (change) => this.#propose(change) },
+        proposer: { proposeConfChange: (check) => this.#propose(check()) },
         confirmations: { wait: async () => 'confirmed' },
         readIndex: { wait: () => this.#wait() },
         headers: new ResponseHeaders(CLUSTER_ID, MEMBER_ID, () => 5),
@@ -120,7 +120,10 @@ class Subject {
     return this.read
   }
 
-  async #propose<Response extends object>(change: ConfChangeProposal): Promise<Outcome<Response>> {
+  async #propose<Response extends object>(
+    change: ConfChangeProposal | ErrorName,
+  ): Promise<Outcome<Response>> {
+    if (typeof change === 'string') return { ok: false, error: change }
     this.proposals.push(change)
     const entry = changeEntry({ maxLearners: 0, ...change }, this.member.applier.appliedIndex + 1)
     const applied = this.member.apply(entry)
