@@ -91,6 +91,10 @@ export class GatewayContext implements CallContext {
     return this.#request.peerAddress
   }
 
+  get input(): CallContext['input'] {
+    return this.#request.input
+  }
+
   get cancelled(): boolean {
     return this.state.isCancelled
   }

@@ -7,7 +7,7 @@ import type { Duplex } from 'node:stream'
 import type { Soon } from '../base/pending.ts'
 import type { Logger } from '../base/ports.ts'
 import type { ClosedClients } from './connection-limits.ts'
-import type { HttpHandler } from './http-exchange.ts'
+import type { ConnectionInput, HttpHandler } from './http-exchange.ts'
 import type { MessageParts } from './message-parts.ts'
 import type { RequestStream } from './request-stream.ts'
 import type { ResponsePool } from './response-pool.ts'
@@ -25,6 +25,8 @@ export interface CallContext {
    */
   readonly certificateName?: string | undefined
   readonly cancelled: boolean
+  /** Set for HTTP/1. On other transports, the end of a connection cancels its calls at once. */
+  readonly input?: ConnectionInput | undefined
   /** The time until the call's deadline. Undefined if the client has sent none. */
   readonly remainingMs?: number | undefined
   /** Runs once when the client leaves or its deadline passes; immediately if that has happened. */

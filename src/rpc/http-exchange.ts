@@ -16,6 +16,16 @@ export type HttpHeaders = Readonly<Record<string, string | undefined>>
 /** The status that accepts a WebSocket upgrade. */
 export const SWITCHING_PROTOCOLS = 101
 
+/**
+ * The receiving side of an HTTP/1 connection. It ends when the client disconnects, but also when it
+ * only half-closes and still reads the response. The server cannot tell these apart.
+ */
+export interface ConnectionInput {
+  readonly readableEnded: boolean
+  once(event: 'end', listener: () => void): void
+  off(event: 'end', listener: () => void): void
+}
+
 export interface HttpRequest {
   readonly method: string
   /** The raw request target: usually a path and a query, but not validated. */
@@ -33,6 +43,8 @@ export interface HttpRequest {
   readonly isWebSocket?: boolean
   /** The common name in the verified client certificate. It does not identify a user here. */
   readonly certificateName?: string | undefined
+  /** Set for HTTP/1. */
+  readonly input?: ConnectionInput | undefined
 }
 
 /** The request body in chunks, which the handler may keep. Pausing it applies backpressure. */

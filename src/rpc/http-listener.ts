@@ -60,6 +60,7 @@ export function httpRequestOf(request: NodeRequest): HttpRequest {
     peerAddress: remoteAddressOf(socket) ?? NO_ADDRESS,
     isSecure: (socket as Partial<TLSSocket>).encrypted === true,
     certificateName: certificateOf(socket),
+    input: request.httpVersionMajor === 1 ? socket : undefined,
   }
 }
 

@@ -9,11 +9,28 @@ import type { CallContext } from '../rpc/engine.ts'
 import { STATUS, StatusError } from '../rpc/status.ts'
 
 export interface Caller extends Partial<
-  Pick<CallContext, 'peerAddress' | 'remainingMs' | 'reserve' | 'hasReserved'>
+  Pick<CallContext, 'peerAddress' | 'remainingMs' | 'reserve' | 'hasReserved' | 'input'>
 > {
   readonly identity: Identity
   /** Whether the caller has stopped waiting for the response. */
   readonly cancelled: boolean
+  /**
+   * Runs if this member applies a write after it has reported a timeout for it. It must not propose
+   * or read. A write that arrives in a snapshot goes unnoticed.
+   */
+  readonly onLateResponse?: (response: object, revision: number) => void
+}
+
+/**
+ * Whether the caller has canceled, or its connection has ended. It may only have half-closed, so
+ * it still gets the response to a first attempt, but nothing waits or is retried for it.
+ */
+export function hasLeft({ cancelled, input }: Pick<Caller, 'cancelled' | 'input'>): boolean {
+  return cancelled || input?.readableEnded === true
+}
+
+export function checkNotLeft(caller: Caller): void {
+  if (hasLeft(caller)) throw new StatusError(STATUS.CANCELLED, 'context canceled')
 }
 
 /** Ends work that nobody waits for. */
@@ -51,6 +68,10 @@ export class IdentifiedCall implements ClientCall {
 
   get cancelled(): boolean {
     return this.#context.cancelled
+  }
+
+  get input(): CallContext['input'] {
+    return this.#context.input
   }
 
   get remainingMs(): number | undefined {

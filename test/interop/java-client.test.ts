@@ -4,23 +4,57 @@ import { execFileSync } from 'node:child_process'
 import { cpSync } from 'node:fs'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
+import { describe, expect, it } from 'vitest'
+import type { Message } from '../support/clients/grpc-client.ts'
+import { Child } from '../support/processes/child-process.ts'
+import { TestBed } from '../support/processes/test-bed.ts'
 import { testTour } from '../support/clients/client-tour.ts'
-import { findProgram, programOf } from '../support/programs/programs.ts'
+import { findProgram, isMissing, programOf, suiteName } from '../support/programs/programs.ts'
 
 const SOURCES = fileURLToPath(new URL('./java', import.meta.url))
 const LIMIT_MS = 240_000
 
 const maven = findProgram('mvn')
 
+/** Returns the command that runs the source file. */
+function install(folder: string, source: string): [string, ...string[]] {
+  cpSync(SOURCES, folder, { recursive: true })
+  const words = ['-q', '-B', 'dependency:copy-dependencies', '-DoutputDirectory=lib']
+  execFileSync(programOf(maven).path, words, { cwd: folder, stdio: 'pipe', timeout: LIMIT_MS })
+  return ['java', '-cp', join(folder, 'lib/*'), join(folder, source)]
+}
+
+describe.skipIf(isMissing(maven))(suiteName("jetcd's lock", maven), () => {
+  it(
+    'keeps its key when it is repeated under a hanging leader',
+    { timeout: LIMIT_MS },
+    async (test) => {
+      const bed = new TestBed()
+      test.onTestFinished(() => bed.cleanUp())
+      const [java, ...words] = install(bed.temporaryDirectory(), 'Locks.java')
+      const cluster = await bed.startCluster({ test })
+      const leader = await cluster.leader()
+      const follower = cluster.other(leader)
+      const child = bed.track(new Child(java, [...words, follower.clientUrl, String(leader.pid)]))
+      expect((await child.waitForExit(LIMIT_MS)).code, child.tail(40)).toBe(0)
+      leader.resume()
+      await cluster.settled()
+      const { kvs, header } = await follower.ok('KV.Range', {
+        key: btoa('l'),
+        range_end: btoa('m'),
+      })
+      expect(kvs.map(({ key }: Message) => `${key}\n`).join('')).toBe(child.stdout.toString())
+      // The warm-up ends at revision 3. A deletion would add a revision without a version.
+      const puts = kvs.reduce((sum: number, { version }: Message) => sum + Number(version), 0)
+      expect(Number(header.revision)).toBe(3 + puts)
+    },
+  )
+})
+
 testTour({
   name: "etcd's client for Java",
   need: maven,
-  prepare: (folder) => {
-    cpSync(SOURCES, folder, { recursive: true })
-    const words = ['-q', '-B', 'dependency:copy-dependencies', '-DoutputDirectory=lib']
-    execFileSync(programOf(maven).path, words, { cwd: folder, stdio: 'pipe', timeout: LIMIT_MS })
-    return ['java', '-cp', join(folder, 'lib/*'), join(folder, 'Tour.java')]
-  },
+  prepare: (folder) => install(folder, 'Tour.java'),
   addressOf: ({ clientUrl }) => clientUrl,
   limitMs: LIMIT_MS,
   lines: [

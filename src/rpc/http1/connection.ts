@@ -13,7 +13,7 @@ import type { Logger } from '../../base/ports.ts'
 import { NO_ADDRESS, remoteAddressOf } from '../../base/remote-address.ts'
 import { certificateNameOf } from '../../tls/certificate-name.ts'
 import { GatheredBytes } from '../gathered-bytes.ts'
-import type { HttpHandler } from '../http-exchange.ts'
+import type { ConnectionInput, HttpHandler } from '../http-exchange.ts'
 import type { Flushable, FlushQueue } from '../native/flush-queue.ts'
 import { dateLine } from './date-line.ts'
 import { EndedSocket } from './ended-socket.ts'
@@ -115,6 +115,10 @@ export class Http1Connection implements ExchangeHost, Flushable {
   }
 
   // ExchangeHost
+
+  get input(): ConnectionInput {
+    return this.#socket
+  }
 
   get logger(): Logger {
     return this.#parts.logger

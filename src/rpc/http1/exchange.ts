@@ -5,6 +5,7 @@ import { AssertionError } from '../../base/assert.ts'
 import type { Logger } from '../../base/ports.ts'
 import { BidiRequests, type BidiHost } from '../bidi-requests.ts'
 import type {
+  ConnectionInput,
   HttpBody,
   HttpHandler,
   HttpHeaders,
@@ -21,6 +22,7 @@ export interface ExchangeHost {
   readonly peerAddress: string
   readonly isSecure: boolean
   readonly certificateName: string | undefined
+  readonly input: ConnectionInput
   /** The header lines that describe the connection itself. */
   readonly connectionHeaders: string
   /** Returns false on backpressure. */
@@ -54,8 +56,8 @@ export class Exchange implements HttpResponse, BidiHost {
 
   run({ head, body }: PlainRequest, handler: HttpHandler): void {
     const { method, target, headers } = head
-    const { peerAddress, isSecure, certificateName } = this.#host
-    const request = { method, target, headers, peerAddress, isSecure, certificateName }
+    const { peerAddress, isSecure, certificateName, input } = this.#host
+    const request = { method, target, headers, peerAddress, isSecure, certificateName, input }
     try {
       handler(request, this.#body as RequestStream<unknown> as HttpBody, this)
     } catch (thrown) {

@@ -12,6 +12,7 @@ import type { RawNode } from '../../raft/raw-node.ts'
 import { NO_MEMBER, type MemberId } from '../../raft/types.ts'
 import type { RaftLogStore, StateStore } from '../../storage/ports.ts'
 import type { Applier } from '../apply/applier.ts'
+import { PauseRecovery } from './pause-recovery.ts'
 import { firstRequestId, Proposer, type ProposalSink } from './proposer.ts'
 import { RaftNode } from './raft-node.ts'
 import { ReadIndex, type ReadIndexSource } from './read-index.ts'
@@ -58,6 +59,8 @@ export class Consensus {
   readonly proposer: Proposer
   readonly readIndex: ReadIndex
   readonly #ports: ConsensusPorts
+  readonly #clock: Clock
+  readonly #pauseRecovery: PauseRecovery
   readonly #timeoutCause: TimeoutCause
 
   constructor(ports: ConsensusPorts, options: ConsensusOptions) {
@@ -68,6 +71,8 @@ export class Consensus {
     const raftNode = new RaftNode(raw, ports.log, { ...options, ...ports, backlog })
     this.backlog = backlog
     this.#ports = ports
+    this.#clock = clock
+    this.#pauseRecovery = new PauseRecovery(options.heartbeatIntervalMs + electionTimeoutMs / 2)
     this.raftNode = raftNode
     this.headers = new ResponseHeaders(clusterId, memberId, () => raftNode.term)
     const timeoutCause = new TimeoutCause({
@@ -123,6 +128,7 @@ export class Consensus {
   /** Runs at every heartbeat. `afterMs` is the planned time since the previous tick. */
   tick(afterMs: number): void {
     if (!this.raftNode.isInstalling) this.backlog.tick(afterMs)
+    this.#pauseRecovery.tick(this.#clock.nowMs())
     this.proposer.expire()
     this.proposer.retryHeld()
     this.readIndex.expire()
@@ -169,6 +175,8 @@ export class Consensus {
         return raftNode.committedIndex - applier.appliedIndex
       },
       hasRoomFor: (bytes) => backlog.hasRoomFor(bytes),
+      // A sole voter ticks rarely at rest, and its clients have no other member to go to.
+      isRecovering: (nowMs) => this.#pauseRecovery.isActive(nowMs) && !raftNode.isSoleVoter,
     }
   }
 

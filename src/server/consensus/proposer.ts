@@ -24,7 +24,7 @@ import { sizeOfInt } from '../../codec/wire.ts'
 import type { Applied } from '../apply/applier.ts'
 import type { ErrorName, Outcome } from '../errors.ts'
 import type { Identity } from '../../auth/identity.ts'
-import type { Caller } from '../caller.ts'
+import { type Caller, hasLeft } from '../caller.ts'
 import type { TimedOutWrite } from '../stages.ts'
 import {
   Proposal,
@@ -47,6 +47,9 @@ const ENVELOPE_SURPLUS_BYTES = 11
 
 /** A held proposal gets a new time this often, so that it is not dated before it could apply. */
 const RESTAMP_MS = 250
+
+/** Beyond this many callers of `onLateResponse`, the oldest is forgotten. */
+const LATE_LISTENERS_MAX = 1000
 
 const TWO_32 = 2 ** 32
 /** Leaves room for 2^52 proposals of one process below 2^53. */
@@ -73,6 +76,8 @@ export interface ProposalSink {
   readonly applyBacklog: number
   /** False while the state disk has too much left to write. */
   hasRoomFor(bytes: number): boolean
+  /** Whether this member was just paused, and has yet to learn which clients have left. */
+  isRecovering(nowMs: number): boolean
 }
 
 export interface ProposerOptions {
@@ -132,6 +137,8 @@ export class Proposer {
   #heldBytes = 0
   /** Proposals in flight to the leader, by the ID of the message that carries them. */
   readonly #forwarded = new Map<number, Forwarded>()
+  /** The listeners of proposals that timed out and may still be applied, by request ID. */
+  readonly #lateListeners = new Map<number, NonNullable<Caller['onLateResponse']>>()
   readonly #retryBudget = new RetryBudget()
   #appliedTerm = 0
   #nextRequestId: number
@@ -171,7 +178,7 @@ export class Proposer {
   /**
    * Proposes the request and passes its outcome to the listener. The upkeep lane limits itself, so
    * a flood of client requests does not delay it. A proposal that is in no log is dropped if its
-   * caller has canceled.
+   * caller has left.
    */
   submit(
     request: ProposedRequest,
@@ -268,14 +275,15 @@ export class Proposer {
     const requestedMs = this.#options.clock.nowMs()
     const proposal = new Proposal(requestId, lane, caller, type, data, requestedMs, listener)
     this.#waiting.set(requestId, proposal)
-    if (this.#mustWait(proposal)) this.#move(proposal, 'held')
+    if (this.#mustWait(proposal, requestedMs)) this.#move(proposal, 'held')
     else this.#offer(proposal)
     return proposal
   }
 
   /** As in etcd, a heavy writer waits for the disk instead of getting an error. */
-  #mustWait({ lane, type, data }: Proposal): boolean {
+  #mustWait({ lane, type, data }: Proposal, nowMs: number): boolean {
     if (!this.#sink.isReachable) return true
+    if (lane === 'client' && this.#sink.isRecovering(nowMs)) return true
     return lane === 'client' && type === 'EntryNormal' && !this.#sink.hasRoomFor(data.length)
   }
 
@@ -319,12 +327,12 @@ export class Proposer {
     // The leader takes or refuses one turn's proposals together, so small ones go without the others.
     const sendsOnlySmall = room < this.#heldBytes && held.some(isSmall)
     for (const proposal of held) {
-      if (proposal.caller.cancelled) {
+      if (hasLeft(proposal.caller)) {
         this.#fail(proposal, 'timeout')
         continue
       }
       // The next tick fails one that is overdue.
-      if (nowMs - proposal.requestedMs >= timeoutMs || this.#mustWait(proposal)) continue
+      if (nowMs - proposal.requestedMs >= timeoutMs || this.#mustWait(proposal, nowMs)) continue
       const hasRoom = room > 0 && (!sendsOnlySmall || isSmall(proposal))
       if (!hasRoom && proposal.lane === 'client') continue
       room -= proposal.data.length
@@ -373,7 +381,12 @@ export class Proposer {
   onApplied(applied: Applied): Pick<Proposal, 'requestedMs' | 'acceptedMs'> | undefined {
     if (applied.proposer !== this.#options.memberId) return undefined
     const proposal = this.#waiting.get(applied.requestId)
-    if (proposal === undefined) return undefined
+    if (proposal === undefined) {
+      const { requestId, outcome } = applied
+      if (outcome.ok) this.#lateListeners.get(requestId)?.(outcome.response, outcome.revision)
+      this.#lateListeners.delete(requestId)
+      return undefined
+    }
     this.#move(proposal, 'settled')
     proposal.listener.onOutcome(applied.outcome)
     return proposal
@@ -427,11 +440,19 @@ export class Proposer {
       const isHeld = proposal.state === 'held'
       // No leader accepted it. In that case etcd reports only that the deadline passed.
       const error = cause === 'timeout' && isHeld ? 'deadline-exceeded' : cause
+      if (!isHeld) this.#listenForLateResponse(proposal)
       this.#fail(proposal, error)
       const tookMs = nowMs - requestedMs
       if (lane === 'client') this.#onTimedOut?.({ type, data, tookMs, error, isHeld })
     }
     this.#forgetAnswered()
+  }
+
+  #listenForLateResponse({ requestId, caller }: Proposal): void {
+    if (caller.onLateResponse === undefined) return
+    this.#lateListeners.set(requestId, caller.onLateResponse)
+    const [oldest = requestId] = this.#lateListeners.keys()
+    if (this.#lateListeners.size > LATE_LISTENERS_MAX) this.#lateListeners.delete(oldest)
   }
 
   /** Fails pending proposals and rejects new ones. */

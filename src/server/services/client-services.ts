@@ -117,7 +117,7 @@ export class ClientServices {
     parts.reports.watchesOf = (key, revision) => this.watch.watchesOf(key, revision)
     this.#kv = newKv({ ...parts, schemaGuard }, options, access)
     this.#lease = newLease(parts, options, access)
-    this.#recipes = newRecipes(parts, this.#kv, this.#lease, access)
+    this.#recipes = newRecipes(parts, options, this.#kv, this.#lease, access)
     this.cluster = newCluster(parts, options, requestTimeoutMs)
     const noteRole = async (): Promise<void> => this.noteRole?.()
     this.#maintenance = newMaintenance(parts, options, noteRole)
@@ -222,12 +222,14 @@ function newLease(
 
 function newRecipes(
   parts: ServiceParts,
+  { clock }: MemberOptions,
   kv: KvService,
   lease: LeaseService,
   access: KeyAccess,
 ): Recipes {
   const { proposer, headers } = parts
   return new Recipes({
+    clock,
     store: parts.applier.store,
     hub: parts.watchHub,
     leases: parts.leaseLoop,

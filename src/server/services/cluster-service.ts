@@ -27,7 +27,7 @@ import type { Reconfiguration } from '../cluster/reconfiguration.ts'
 import type { ResponseHeaders } from '../consensus/response-header.ts'
 import { parseUrls, PEER_SCHEMES } from '../../config/server-url.ts'
 import { type ServiceMethod, unary } from './rpc.ts'
-import type { Caller } from '../caller.ts'
+import { type Caller, checkNotLeft } from '../caller.ts'
 
 /** A membership change to propose. The proposer adds its own id and the request id. */
 export type ConfChangeProposal = Pick<
@@ -190,6 +190,7 @@ export class ClusterService {
         return { ok: false, error: leader === NO_MEMBER ? 'no-leader' : 'timeout' }
       }
       if (!(await pause())) return { ok: false, error: 'stopped' }
+      checkNotLeft(caller)
     }
   }
 

@@ -177,7 +177,11 @@ describe.skipIf(isMissing(etcd))(suiteName('locks and elections side by side', e
         })
         queue.push(lease)
       } else if (action === 'again' && isFirst) {
-        await send(game.enterMethod, game.enter(name, step))
+        const request = game.enter(name, step)
+        // A repeated call writes its key again here, so etcd gets the same write as a put.
+        const key = bytes(keyOf(name, lease))
+        await reference.client.ok('KV.Put', { key, lease, value: request['value'] })
+        await send(game.enterMethod, request)
       } else if (action === 'leave' && isFirst) {
         const answers = await both((side) => side.client.call(...game.leave(name, lease, side)))
         compare(game.leave(name, lease, reference)[0], { name, lease }, answers)

@@ -74,6 +74,7 @@ describe('the guard', () => {
         isReachable: true,
         term: 1,
         applyBacklog: 0,
+        isRecovering: () => false,
         hasRoomFor: () => true,
       }
       const clock = new ManualClock()

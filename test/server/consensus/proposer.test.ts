@@ -23,6 +23,7 @@ const MAX_BYTES = 1000
 
 class Sink implements ProposalSink {
   isFull = false
+  isRecovering = (): boolean => false
   hasRoomFor = (): boolean => !this.isFull
   isReachable = true
   term = 1

@@ -10,6 +10,7 @@ import type { WritePort } from '../../../client/revert/guarded-writer.ts'
 import * as pb from '../../../codec/etcdserverpb.ts'
 import type { CallContext, Method } from '../../../rpc/engine.ts'
 import { STATUS, StatusError } from '../../../rpc/status.ts'
+import { hasLeft } from '../../../server/caller.ts'
 
 /** Each attempt waits for a leader by itself. The page offers to continue after the last one. */
 const ATTEMPTS = 3
@@ -39,7 +40,7 @@ export class LocalWrites implements WritePort {
     return limitedRetries(ATTEMPTS, (error) => {
       if (!(error instanceof StatusError) || error.code !== STATUS.UNAVAILABLE) return false
       this.isInDoubt = true
-      return !this.#context.cancelled
+      return !hasLeft(this.#context)
     })
   }
 

@@ -10,7 +10,6 @@ import {
   ElectionService as Rpc,
   type CampaignRequest,
   type CampaignResponseInput,
-  type LeaderKey,
   type LeaderRequest,
   type LeaderResponseInput,
   type ProclaimRequest,
@@ -24,8 +23,9 @@ import type { WatchHub } from '../../../mvcc/watch-hub.ts'
 import type { ResponseStream } from '../../../rpc/engine.ts'
 import { STATUS, StatusError } from '../../../rpc/status.ts'
 import { etcdError } from '../../errors.ts'
-import { queueRange, type QueueEntry, type KeyQueue } from './key-queue.ts'
-import { createdAt, deleteOp, putOp, rangeRequest } from './key-requests.ts'
+import type { KeyQueue } from './key-queue.ts'
+import { queueRange, type QueuePlaces } from './queue-places.ts'
+import { createdAt, putOp, rangeRequest } from './key-requests.ts'
 import { LeaderObservation } from './leader-observation.ts'
 import { recipeError, throwRecipeError } from './recipe-error.ts'
 import type { ResponseHeaders } from '../../consensus/response-header.ts'
@@ -39,6 +39,7 @@ export interface ElectionParts {
   readonly kv: KvService
   readonly lease: LeaseService
   readonly queue: KeyQueue
+  readonly places: QueuePlaces
   readonly hub: WatchHub
   readonly headers: ResponseHeaders
   readonly access: KeyAccess
@@ -72,17 +73,12 @@ export class ElectionService {
     { name, lease: given, value }: CampaignRequest,
     call: ClientCall,
   ): Promise<CampaignResponseInput> {
-    const { queue } = this.#parts
+    const { queue, headers } = this.#parts
     const lease = await this.#parts.lease.session(given, call)
-    const entry = await queue.enter(name, lease, value, call)
-    const { key, createRevision: rev, header } = entry
-    const leader = { name, key, rev, lease }
-    if (entry.value !== undefined && Buffer.compare(entry.value, value) !== 0) {
-      await this.#changeValue(entry, leader, value, call)
-    }
-    const turn = await queue.awaitTurn(entry, call)
-    if (!turn.ok) throw notLeader()
-    return { header, leader }
+    const turn = await queue.awaitTurn({ name, lease, value }, call)
+    if (turn === undefined) throw notLeader()
+    const { key, createRevision: rev, modRevision } = turn.entry
+    return { header: headers.at(modRevision), leader: { name, key, rev, lease } }
   }
 
   /** As in etcd, any candidate may change its value, but observers see only the leader's. */
@@ -129,34 +125,13 @@ export class ElectionService {
   /** Resigning without being the leader is not an error. */
   async resign({ leader }: ResignRequest, caller: Caller): Promise<ResignResponseInput> {
     if (leader === undefined) throw leaderMissing()
-    const { key, rev } = leader
-    const { header } = await this.#txn(caller, {
-      compare: [createdAt(key, rev)],
-      success: [deleteOp(key)],
-      failure: [],
-    })
-    return { header }
+    return { header: await this.#parts.places.release(leader.key, caller, leader.rev) }
   }
 
   /** Ends all observations and rejects new ones. */
   stop(): void {
     this.#stopped = true
     for (const observation of this.#observations) observation.fail(etcdError('stopped'))
-  }
-
-  /** If the call fails, the candidate leaves the queue. */
-  async #changeValue(
-    entry: QueueEntry,
-    leader: LeaderKey,
-    value: Uint8Array,
-    caller: ClientCall,
-  ): Promise<void> {
-    try {
-      await this.proclaim({ leader, value }, caller)
-    } catch (error) {
-      await this.#parts.queue.leave(entry)
-      throw error
-    }
   }
 
   #txn(caller: Caller, request: TxnRequest): Promise<TxnResponseInput> {

@@ -29,13 +29,26 @@ export function rangeRequest(fields: Partial<RangeRequest>): RangeRequest {
   return { ...RANGE, ...fields }
 }
 
-export function rangeOp(key: Key): RequestOp {
-  return { request: { case: 'requestRange', value: rangeRequest({ key }) } }
-}
-
 export function putOp(key: Key, value: Uint8Array, lease: bigint): RequestOp {
   const put = { key, value, lease, prevKv: false, ignoreValue: false, ignoreLease: false }
   return { request: { case: 'requestPut', value: put } }
+}
+
+/** Gives an existing key a new mod revision, and keeps its value and lease. */
+export function touchOp(key: Key): RequestOp {
+  const put = { key, value: new Uint8Array(0), lease: 0n, prevKv: false }
+  return {
+    request: { case: 'requestPut', value: { ...put, ignoreValue: true, ignoreLease: true } },
+  }
+}
+
+/** A nested transaction that succeeds if no key of the range was created before `revision`. */
+export function noneOlderOp(
+  { key, rangeEnd }: Pick<Compare, 'key' | 'rangeEnd'>,
+  revision: number,
+): RequestOp {
+  const compare = [{ ...createdCompare(key, CompareResult.GREATER, revision - 1), rangeEnd }]
+  return { request: { case: 'requestTxn', value: { compare, success: [], failure: [] } } }
 }
 
 export function deleteOp(key: Key): RequestOp {
@@ -48,8 +61,15 @@ export function createdAt(key: Key, revision: number): Compare {
   return createdCompare(key, CompareResult.EQUAL, revision)
 }
 
-export function createdAfter(key: Key, revision: number): Compare {
-  return createdCompare(key, CompareResult.GREATER, revision)
+/** Holds if the key was last written at `revision`; with 0, if the key does not exist. */
+export function modifiedAt(key: Key, revision: number): Compare {
+  return {
+    key,
+    rangeEnd: EMPTY_KEY,
+    target: CompareTarget.MOD,
+    result: CompareResult.EQUAL,
+    targetUnion: { case: 'modRevision', value: revision },
+  }
 }
 
 function createdCompare(key: Key, result: number, value: number): Compare {

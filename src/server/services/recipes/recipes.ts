@@ -6,25 +6,29 @@ import { ElectionService } from './election-service.ts'
 import type { KvService } from '../kv/kv-service.ts'
 import type { LeaseService } from '../lease/lease-service.ts'
 import { LockService } from './lock-service.ts'
+import { QueuePlaces } from './queue-places.ts'
+import type { ResponseHeaders } from '../../consensus/response-header.ts'
 import type { ServiceMethod } from '../rpc.ts'
 
 export interface RecipeParts extends KeyQueueParts {
   readonly kv: KvService
   readonly lease: LeaseService
+  readonly headers: ResponseHeaders
   readonly access: KeyAccess
 }
 
 export class Recipes {
+  readonly #places: QueuePlaces
   readonly #queue: KeyQueue
   readonly #lock: LockService
   readonly #election: ElectionService
 
   constructor(parts: RecipeParts) {
-    const { kv, lease, hub, headers, access } = parts
-    this.#queue = new KeyQueue(parts)
-    this.#lock = new LockService({ kv, lease, queue: this.#queue })
-    const queue = this.#queue
-    this.#election = new ElectionService({ kv, lease, queue, hub, headers, access })
+    this.#places = new QueuePlaces(parts)
+    this.#queue = new KeyQueue(parts, this.#places)
+    const shared = { ...parts, places: this.#places, queue: this.#queue }
+    this.#lock = new LockService(shared)
+    this.#election = new ElectionService(shared)
   }
 
   /** The number of Lock and Campaign calls that are waiting. */
@@ -38,7 +42,7 @@ export class Recipes {
 
   /** Runs on every heartbeat. */
   tick(): void {
-    this.#queue.tick()
+    this.#places.tick()
   }
 
   /** Ends all waits and streams, and rejects new ones. */

@@ -1,6 +1,5 @@
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest'
 import type { CampaignResponseInput, LeaderKeyInput } from '../../../../src/codec/v3electionpb.ts'
-import { Proposer } from '../../../../src/server/consensus/proposer.ts'
 import { Observer, RecipeBench, settle, type Call } from '../../support/recipe-bench.ts'
 import { k } from '../../support/requests.ts'
 
@@ -62,26 +61,19 @@ describe('the Election service', () => {
     await campaignInTurn(1, 2)
     const again = bench.campaign('e', 1, 'new')
     await again.answered
-    expect(again.response).toMatchObject({ header: { revision: 3 }, leader: { rev: 2 } })
+    expect(again.response).toMatchObject({ header: { revision: 4 }, leader: { rev: 2 } })
     expect(await bench.keys('e')).toEqual(['e/1', 'e/2'])
     expect(await bench.queue('e')).toMatchObject([{ version: 2 }, { version: 1 }])
     await bench.campaign('e', 1, 'new').answered
     expect(await bench.queue('e')).toMatchObject([{ version: 2 }, { version: 1 }])
   })
 
-  test('a candidate drops out if its new value cannot be proclaimed', async () => {
+  test('a leader stays if its repeated campaign fails', async () => {
     await start(1)
-    await campaignInTurn(1)
-    const { submit } = Proposer.prototype
-    const proposals = vi.spyOn(Proposer.prototype, 'submit')
-    proposals.mockImplementationOnce(submit)
-    proposals.mockImplementationOnce((_request, _lane, _caller, listener) => {
-      listener.onOutcome({ ok: false, error: 'timeout' })
-    })
-    const again = bench.campaign('e', 1, 'new')
-    expect(await again.answered).toBe('14 etcdserver: request timed out')
-    proposals.mockRestore()
-    expect(await bench.keys('e')).toEqual([])
+    await bench.campaign('e', 1, 'old').answered
+    const again = bench.campaign('e', 1, 'x'.repeat(2_000_000))
+    expect(await again.answered).toBe('2 etcdserver: request is too large')
+    expect(await bench.keys('e')).toEqual(['e/1'])
   })
 
   test('a waiting candidate drops out when its call is cancelled, but the leader stays', async () => {

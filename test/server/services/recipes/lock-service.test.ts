@@ -4,11 +4,9 @@ import { Proposer } from '../../../../src/server/consensus/proposer.ts'
 import { KvService } from '../../../../src/server/services/kv/kv-service.ts'
 import { turns } from '../../support/doubles.ts'
 import { k } from '../../support/requests.ts'
-import { RecipeBench, settle, type Call } from '../../support/recipe-bench.ts'
+import { Caller, RecipeBench, settle, type Call } from '../../support/recipe-bench.ts'
 
 let bench: RecipeBench
-
-type SubmitArguments = Parameters<Proposer['submit']>
 
 const EXPIRED = '2 mutex: session is expired'
 
@@ -50,12 +48,13 @@ describe('the Lock service', () => {
     expect(await bench.queue('l')).toMatchObject([{ key: 'l/1f', lease: 31n, createRevision: 2 }])
   })
 
-  test('grants the lock again to the lease that holds it, without a new revision', async () => {
+  test('grants the lock again to the lease that holds it, and keeps its place', async () => {
     await start(31)
     await bench.lock('l', 31).answered
     const again = bench.lock('l', 31)
     await again.answered
-    expect(again.response).toMatchObject({ key: 'l/1f', header: { revision: 2 } })
+    expect(again.response).toMatchObject({ key: 'l/1f', header: { revision: 3 } })
+    expect(await bench.queue('l')).toMatchObject([{ lease: 31n, createRevision: 2 }])
   })
 
   test('formats a negative lease id in the key as etcd does', async () => {
@@ -219,26 +218,62 @@ describe('the Lock service', () => {
     expect(await bench.keys('l')).toEqual(['l/1'])
   })
 
-  test('deletes a key that was created although its call timed out', async () => {
-    await start(1, 2)
-    await bench.lock('l', 1).answered
-    const { submit } = Proposer.prototype
-    const proposals = vi.spyOn(Proposer.prototype, 'submit')
-    const timesOut = function timesOut(this: Proposer, ...given: SubmitArguments) {
-      const [request, lane, caller, listener] = given
-      const onOutcome = () => listener.onOutcome({ ok: false, error: 'timeout' })
-      submit.call(this, request, lane, caller, { onOutcome })
-    }
-    for (const lease of [2, 1]) {
-      proposals.mockImplementationOnce(timesOut)
-      const call = bench.lock('l', lease)
-      expect(await call.answered).toBe('14 etcdserver: request timed out')
+  test.each([1, 2])(
+    'a waiter that calls %i more times keeps its place until it gives up',
+    async (more) => {
+      await start(1, 2, 3)
+      let [, last] = await lockInTurn('l', 1, 2, 3)
+      for (let i = 0; i < more; i++) {
+        const [next] = await lockInTurn('l', 2)
+        last?.caller.goAway()
+        last = next
+        await settle()
+        expect(await bench.keys('l')).toEqual(['l/1', 'l/2', 'l/3'])
+      }
+      last?.caller.goAway()
       await settle()
-      expect(await bench.keys('l')).toEqual(['l/1'])
-      // The deletion uses the client's identity, because the key may belong to someone else.
-      const [, deletedBy] = proposals.mock.lastCall ?? []
-      expect(deletedBy?.identity.type).toBe('client')
-    }
+      expect(await bench.keys('l')).toEqual(['l/1', 'l/3'])
+    },
+  )
+
+  test('a holder keeps the lock when it cancels another call whose write is in flight', async () => {
+    await start(1)
+    await lockInTurn('l', 1)
+    const { txn } = KvService.prototype
+    const writes = vi.spyOn(KvService.prototype, 'txn')
+    writes.mockImplementationOnce(function cancelAfter(this: KvService, ...given) {
+      queueMicrotask(() => again.caller.goAway())
+      return txn.apply(this, given)
+    })
+    const again = bench.lock('l', 1)
+    expect(await again.answered).toBe('1 context canceled')
+    writes.mockRestore()
+    expect(await bench.queue('l')).toMatchObject([{ key: 'l/1', version: 2 }])
+  })
+
+  test.each([
+    [0, ['l/1']],
+    [300, []],
+  ])('a half-closed call for a free lock that takes %i ms leaves the keys %j', async (ms, keys) => {
+    await start(1)
+    const input = { readableEnded: true }
+    const { txn } = KvService.prototype
+    const writes = vi.spyOn(KvService.prototype, 'txn')
+    writes.mockImplementationOnce(function slowly(this: KvService, ...given) {
+      bench.clock.advance(ms)
+      return txn.apply(this, given)
+    })
+    await bench.lock('l', 1, Object.assign(new Caller(), { input })).answered
+    writes.mockRestore()
+    expect(await bench.keys('l')).toEqual(keys)
+  })
+
+  test('parallel calls of one lease take only a few proposals each', async () => {
+    await start(1)
+    const proposals = vi.spyOn(Proposer.prototype, 'submit')
+    const calls = Array.from({ length: 50 }, () => bench.lock('l', 1))
+    for (const { answered } of calls) expect(await answered).toMatchObject({ key: 'l/1' })
+    expect(proposals.mock.calls.length).toBeLessThanOrEqual(200)
     proposals.mockRestore()
   })
 
