@@ -53,6 +53,8 @@ export interface ClientPlan {
   readonly weights: Readonly<Record<Action, number>>
   /** Switches to another member when its own fails. */
   readonly wanders: boolean
+  /** The share of rounds in which it contends for a lock, and cancels and repeats its calls. */
+  readonly impatience?: number
   /** The rounds to run. All rounds run if this is absent. */
   readonly only?: readonly number[]
 }
@@ -137,6 +139,8 @@ const DURATIONS_MS = [20_000, 60_000, 300_000, 300_000, 420_000, 600_000]
 const SEARCHED = 8
 /** The share of schedules that have users and permissions. */
 const AUTH_SHARE = 0.04
+/** The share of schedules whose clients repeat their calls. */
+const IMPATIENT_SHARE = 0.1
 /** Only later seeds choose a scenario, `lasting` or a short log, so that earlier ones keep their schedules. */
 const SCENARIOS_AFTER_SEED = 100_000
 const SCENARIO_SHARE = 0.1
@@ -165,7 +169,8 @@ export function planOf(seed: number, options: PlanOptions = {}): Plan {
   ) as Record<ProfileName, number>
   const usual = draws.weighted(shares)
   const drawn = new SeededRandom(seed, 'rights').chance(AUTH_SHARE) ? 'rights' : usual
-  const profileName = options.profile ?? scenarioOf(seed) ?? drawn
+  const isImpatient = new SeededRandom(seed, 'impatient').chance(IMPATIENT_SHARE)
+  const profileName = options.profile ?? scenarioOf(seed) ?? (isImpatient ? 'impatient' : drawn)
   const hasScenario = SCENARIOS.includes(profileName)
   const profile: Profile = PROFILES[profileName]
   const durationMs =
@@ -202,7 +207,9 @@ export function planOf(seed: number, options: PlanOptions = {}): Plan {
     },
     quotaBytes,
     keys,
-    clients: clientsOf(seed, draws.between(2, 6), quotaBytes, !hasScenario),
+    clients: clientsOf(seed, draws.between(2, 6), quotaBytes, !hasScenario).map((client) =>
+      profileName === 'impatient' ? { ...client, impatience: 0.3 } : client,
+    ),
     watchers: watchersOf(seed, draws.between(1, 4), keys),
     faults,
     lost: isScripted ? undefined : lostOf(seed, members, faults),

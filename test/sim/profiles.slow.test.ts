@@ -50,6 +50,7 @@ const REACHED: Record<ProfileName, readonly Rare[]> = {
   ],
   elections: ['leader change'],
   'hostile-network': ['message delivered twice', 'message overtaken by later ones'],
+  impatient: ['lock granted to a repeated call', 'members changed in parallel'],
   lasting: [
     'served while a fault lasted',
     'member moved while another was away',

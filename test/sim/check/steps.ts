@@ -51,8 +51,9 @@ export function stepsOf(history: History): Steps {
   const failed: Step[] = []
   const unknown: Step[] = []
   const serializable: OkStep[] = []
+  const shared = sharedLockKeys(history)
   for (const operation of history.operations) {
-    for (const step of stepsOfOperation(operation)) {
+    for (const step of stepsOfOperation(operation, shared)) {
       if (isOk(step)) (isSerializable(step.request) ? serializable : known).push(step)
       else if (step.outcome.type === 'failed') failed.push(step)
       else if (canWrite(step.request)) unknown.push(step)
@@ -65,13 +66,26 @@ export function isOk(step: Step): step is OkStep {
   return step.outcome.type === 'ok'
 }
 
-function stepsOfOperation(operation: Operation): Step[] {
+/** Returns the keys that more than one lock request has asked for. */
+function sharedLockKeys({ operations }: History): Set<string> {
+  const seen = new Set<string>()
+  const shared = new Set<string>()
+  for (const { request } of operations) {
+    if (request.type !== 'lock') continue
+    const key = lockKey(request.name, request.lease)
+    if (seen.has(key)) shared.add(key)
+    seen.add(key)
+  }
+  return shared
+}
+
+function stepsOfOperation(operation: Operation, shared: ReadonlySet<string>): Step[] {
   const { request } = operation
   switch (request.type) {
     case 'lock':
-      return lockSteps(operation, request)
+      return lockSteps(operation, request, shared)
     case 'unlock':
-      return isRefused(operation) ? [] : [unlockStep(operation, request.key)]
+      return isRefused(operation) ? [] : [unlockStep(operation, request)]
     case 'lease-grant':
       return grantSteps(operation, request)
     case 'proclaim':
@@ -116,8 +130,14 @@ function isRefused({ outcome }: Operation): boolean {
   return outcome.type === 'failed' && WITHOUT_STEPS.has(outcome.error)
 }
 
-function unlockStep(operation: Operation, key: string): Step {
-  return plainStep(operation, { type: 'delete', key })
+function unlockStep(
+  operation: Operation,
+  { key, revision }: Extract<Request, { type: 'unlock' }>,
+): Step {
+  const deletion = { type: 'delete', key } as const
+  if (revision === undefined) return plainStep(operation, deletion)
+  const compares = [{ key, target: 'create', result: 'equal', operand: revision } as const]
+  return plainStep(operation, { type: 'txn', compares, success: [deletion], failure: [] })
 }
 
 function proclaimStep(
@@ -144,8 +164,15 @@ function leaderSteps(operation: Operation, name: string): Step[] {
   return [{ ...step, outcome: { type: 'ok', revision: step.outcome.revision } }]
 }
 
-/** The server's steps for a lock request: put the key if it is missing, and clean up. */
-function lockSteps(operation: Operation, request: Extract<Request, { type: 'lock' }>): Step[] {
+/**
+ * The server's steps for a lock request: put the key, and clean up. If other requests share the key,
+ * it may exist already, and the server may write it again when it grants the lock.
+ */
+function lockSteps(
+  operation: Operation,
+  request: Extract<Request, { type: 'lock' }>,
+  shared: ReadonlySet<string>,
+): Step[] {
   if (isRefused(operation)) return []
   const { outcome } = operation
   const key =
@@ -161,8 +188,10 @@ function lockSteps(operation: Operation, request: Extract<Request, { type: 'lock
     failure: [],
   }
   const what = describeOperation(operation)
+  const secure: StoreRequest = { ...enter, success: [], failure: [put] }
   return [
-    unknownStep(operation, `the key of ${what}`, enter),
+    unknownStep(operation, `the key of ${what}`, shared.has(key) ? put : enter),
+    ...(shared.has(key) ? [unknownStep(operation, `the grant of ${what}`, secure)] : []),
     unknownStep(operation, `the clean-up of ${what}`, { type: 'delete', key }),
   ]
 }

@@ -4,9 +4,10 @@ import { isBusy, nextBusy } from '../busy-times.ts'
 import type { Observation, Outcome, Request } from '../check/history.ts'
 import type { Recorder } from './client.ts'
 import { SeededRandom } from '../../support/seeded-random.ts'
-import { Elections } from './elections.ts'
+import { Elections, type Ask } from './elections.ts'
 import type { SimMember, Environment } from '../world/member.ts'
 import type { Action, ClientPlan } from '../plan.ts'
+import { RepeatedCalls } from './repeated-calls.ts'
 import { RequestMaker } from './request-maker.ts'
 import { Upkeep } from './maintenance.ts'
 
@@ -51,6 +52,7 @@ export class SimClient {
   readonly #requests: RequestMaker
   readonly #upkeep: Upkeep
   readonly #elections: Elections
+  readonly #repeated: RepeatedCalls
   #member: SimMember
   #hadNoSpace = false
   /** The rounds that it has run. */
@@ -64,12 +66,9 @@ export class SimClient {
     this.#requests = new RequestMaker(this.#name, this.#draws, context, context.env.plan.keys)
     this.#member = context.members[plan.number % context.members.length]!
     this.#upkeep = new Upkeep(context, this.#draws, plan.timeoutMs)
-    this.#elections = new Elections(
-      context,
-      this.#draws,
-      this.#name,
-      (request, timeoutMs, member) => this.#ask(request, timeoutMs, member),
-    )
+    const ask: Ask = (request, timeoutMs, member) => this.#ask(request, timeoutMs, member)
+    this.#elections = new Elections(context, this.#draws, this.#name, ask)
+    this.#repeated = new RepeatedCalls(context, this.#draws, ask, () => this.#anyone())
   }
 
   get number(): number {
@@ -120,6 +119,11 @@ export class SimClient {
   }
 
   async #act(action: Action): Promise<Outcome> {
+    const { impatience } = this.#plan
+    if (impatience !== undefined && this.#draws.chance(impatience)) {
+      const value = this.#draws.chance(0.3) ? this.#requests.value() : undefined
+      return this.#repeated.contend(this.#newLease(), value)
+    }
     if (action === 'lock') return this.#lock()
     if (action === 'grant') return this.#grant()
     if (action === 'delete-and-compact') return this.#deleteAndCompact()

@@ -274,6 +274,8 @@ function faultOf(
       }
     case 'promote-race':
       return { kind, atMs, removes: draws.chance(0.5), afterMs: draws.pick([10, 500, 3000]) }
+    case 'parallel-changes':
+      return { kind, atMs, adds: draws.between(1, 3), removals: draws.below(3) }
     case 'remove-dead':
       return { kind, atMs, target: target(), downMs: forMs() }
     case 'wipe':
@@ -300,6 +302,7 @@ const CHANGES: ReadonlySet<FaultKind> = new Set<FaultKind>([
   'crash-in-removal',
   'move',
   'promote-race',
+  'parallel-changes',
   'remove-dead',
   'damage',
   'lose-disks',

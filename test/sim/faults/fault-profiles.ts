@@ -404,6 +404,25 @@ export const PROFILES = {
     latenciesMs: [2, 10],
     diskMs: [0.1, 2],
   },
+  /** Clients cancel and repeat their calls, and the operator changes members in parallel. */
+  impatient: {
+    share: 0,
+    members: [3, 3, 3, 4, 5],
+    perMinute: {
+      pause: 12,
+      isolate: 6,
+      partition: 2,
+      'delay-spike': 6,
+      'disk-stall': 3,
+      crash: 2,
+      transfer: 3,
+      'parallel-changes': 4,
+    },
+    snapshotCounts: [20, 1000],
+    losses: [0, 0, 0.02],
+    latenciesMs: [0.5, 5, 20],
+    diskMs: [0.1, 5],
+  },
   standby: WITH_SCENARIO,
   undo: WITH_SCENARIO,
 } as const satisfies Readonly<Record<string, Profile>>

@@ -221,6 +221,8 @@ export type Fault = { readonly atMs: number } & (
     }
   /** A learner is promoted by several callers at once, or removed at the same time. */
   | { readonly kind: 'promote-race'; readonly removes: boolean; readonly afterMs: number }
+  /** Several voters are added and removed at once. The new ones start only afterwards. */
+  | { readonly kind: 'parallel-changes'; readonly adds: number; readonly removals: number }
   /** A member is removed while it is down, and restarts with its old disk. */
   | { readonly kind: 'remove-dead'; readonly target: Target; readonly downMs: number }
   /** A member loses its disk, and is removed and replaced. */

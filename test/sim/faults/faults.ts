@@ -274,6 +274,8 @@ export class Faults {
       }
       case 'promote-race':
         return this.#changes.promoteRace(fault.removes, fault.afterMs)
+      case 'parallel-changes':
+        return this.#changes.changeInParallel(fault.adds, fault.removals)
       case 'remove-dead':
         return this.#changes.removeDead(this.#pick(fault.target), fault.downMs)
       case 'wipe':

@@ -5,7 +5,7 @@ import type { ClusterMember } from '../../../src/server/apply/membership.ts'
 import type { AddedMember } from '../../server/support/client.ts'
 import { ask } from '../clients/client.ts'
 import { SeededRandom } from '../../support/seeded-random.ts'
-import { voteProblem } from '../rules/member-lists.ts'
+import { quorumProblem, voteProblem } from '../rules/member-lists.ts'
 import { SimMember, type PowerCut } from '../world/member.ts'
 import { hasMoves } from './fault.ts'
 import { joinedOrigin, peerUrlOf } from '../world/origin.ts'
@@ -218,6 +218,21 @@ export class Changes {
     const second = removes ? this.remove(learner) : this.promote(learner)
     await Promise.all([this.promote(learner), second])
     census.count('learner promotion raced with another change')
+  }
+
+  async changeInParallel(adds: number, removals: number): Promise<void> {
+    const { members, env } = this.#context
+    const present = members.filter(({ state }) => state !== 'gone')
+    const added = Array.from({ length: Math.min(adds, MEMBERS_MAX - present.length) }, () => {
+      const request = { peerUrls: [peerUrlOf(++this.#numbers)], isLearner: false }
+      return this.#change('Cluster.MemberAdd', request)
+    })
+    const removed = present.slice(0, removals).map((member) => this.remove(member))
+    await Promise.all([...added, ...removed])
+    env.census.count('members changed in parallel')
+    const problem = quorumProblem(this.leader()?.applier?.membership.voters ?? [])
+    if (problem !== undefined) env.report('quorum-given-up', problem)
+    await this.reconcile()
   }
 
   async #replace(member: SimMember): Promise<void> {

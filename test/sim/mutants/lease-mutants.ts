@@ -120,7 +120,7 @@ export const LEASE_MUTANTS: readonly Mutant[] = [
     name: 'lock-after-expiry',
     bug: 'a lock is granted though its session ended while it waited (etcd PR 11408)',
     file: 'server/services/recipes/key-queue.ts',
-    was: 'if (!hasEnded && this.#isThere(entry)) {',
-    is: 'if (entry !== undefined) {',
+    was: 'if (hasWaited && !(await this.#confirmTurn(entry, call))) return undefined',
+    is: 'if (hasWaited && !(await this.#confirmTurn(entry, call))) return { entry, revision: entry.modRevision }',
   },
 ]

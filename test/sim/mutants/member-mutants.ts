@@ -20,6 +20,21 @@ export const MEMBER_MUTANTS: readonly Mutant[] = [
     is: 'void isAway',
   },
   {
+    name: 'quorum-checked-once',
+    profile: 'impatient',
+    bug: 'parallel changes of members all pass the check for the same voters (0.8.0)',
+    file: 'server/consensus/proposer.ts',
+    was: 'proposal.recheck?.() ?? proposal.data',
+    is: 'proposal.data',
+    also: [
+      {
+        file: 'server/consensus/message-intake.ts',
+        was: 'checkedVoters.length > 0 &&',
+        is: 'false &&',
+      },
+    ],
+  },
+  {
     name: 'update-promotes',
     profile: 'churn',
     bug: 'an address update promotes a learner (etcd PR 21736)',

@@ -49,8 +49,8 @@ export const OVERLOAD_MUTANTS: readonly Mutant[] = [
     name: 'leader-takes-all',
     bug: 'a leader accepts forwarded proposals that its state disk has no room for',
     file: 'server/consensus/message-intake.ts',
-    was: 'return !hasRoom &&',
-    is: 'return false &&',
+    was: 'return !this.#backlog.hasRoomFor(',
+    is: 'return false && this.#backlog.hasRoomFor(',
     profile: 'overload',
   },
   {

@@ -36,6 +36,8 @@ const RARE = [
   'member replaced',
   'member with a damaged disk replaced',
   'checkpoint copy damaged',
+  'members changed in parallel',
+  'lock granted to a repeated call',
   'learner promotion raced with another change',
   'removed member back with its disk',
   'all members crashed during a change of members',

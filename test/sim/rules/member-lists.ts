@@ -35,6 +35,13 @@ export function voteProblem({ name, status }: SimMember, answer: Answer): string
   return wrong && `${name} lists ${wrong.id} as a voter, but it is a learner`
 }
 
+/** Detects voters of which no majority has ever started. Only a lone voter may risk that. */
+export function quorumProblem(voters: readonly ClusterMember[]): string | undefined {
+  const started = voters.filter(({ name }) => name !== '').length
+  if (voters.length <= 2 || started > voters.length / 2) return undefined
+  return `changes of members left ${voters.length} voters, of which only ${started} have started`
+}
+
 function idsOf(ids: readonly string[]): string {
   return ids.toSorted().join(',')
 }
