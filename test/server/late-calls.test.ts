@@ -135,6 +135,7 @@ test('a member that is cut off does not answer a transaction of compares alone',
   cluster.isolate(slow)
   await cluster.run(put(leader, 'k'))
   expect(await cluster.refusal(slow.test.call('KV.Txn', txn))).toMatch(/timed out/)
+  expect(await cluster.refusal(slow.test.call('KV.Txn', { ...txn, compare: [] }))).toBe('answered')
 })
 
 test('after a pause, a member proposes only the writes whose clients still wait', async () => {

@@ -21,14 +21,13 @@ export function isReadOnly(request: TxnRequest): boolean {
 
 /**
  * True if a read-only transaction may be served from local state, without a quorum. Only a range
- * can ask for that, so a transaction of compares alone is linearizable, unlike in etcd.
+ * can ask for that, so a transaction of compares alone is linearizable, unlike in etcd. An empty
+ * one reads no key: `quorate/client` sends it to probe a member that may have no leader.
  */
-export function isSerializable({ success, failure }: TxnRequest): boolean {
+export function isSerializable({ compare, success, failure }: TxnRequest): boolean {
   const ops = [...success, ...failure]
-  return (
-    ops.length > 0 &&
-    ops.every(({ request }) => request?.case === 'requestRange' && request.value.serializable)
-  )
+  if (ops.length === 0) return compare.length === 0
+  return ops.every(({ request }) => request?.case === 'requestRange' && request.value.serializable)
 }
 
 /** True if the response is short enough to need no room in the response pool. */

@@ -27,8 +27,8 @@ export const ELECTION_MUTANTS: readonly Mutant[] = [
     profile: 'impatient',
     bug: 'a transaction without operations counts as serializable (0.8.0, and etcd)',
     file: 'server/reads/read-txn.ts',
-    was: 'ops.length > 0 &&',
-    is: '',
+    was: 'return compare.length === 0',
+    is: 'return true',
   },
   {
     name: 'missed-reign',
