@@ -12,7 +12,7 @@ import {
   type WatchRequestInput,
   type WatchResponse,
 } from '../codec/etcdserverpb.ts'
-import { decodeKeyValue, type Event } from '../codec/mvccpb.ts'
+import { decodeKeyValue, Event_EventType, type Event, type KeyValue } from '../codec/mvccpb.ts'
 import { STATUS } from '../rpc/status.ts'
 import { CallError } from './client-call.ts'
 import type { EtcdClient } from './etcd-client.ts'
@@ -151,6 +151,36 @@ export async function* watchAndResume(
       })
     }
   }
+}
+
+/** Renews a login like `watchAndResume`, but throws if the member fails, so the caller can read again. */
+export function watchUntilBreak(
+  client: EtcdClient,
+  watches: readonly ResumableWatch[],
+  signal?: AbortSignal,
+): AsyncGenerator<WatchAnswer, void> {
+  const onBreak = (error: unknown): never => {
+    throw error
+  }
+  return watchAndResume(client, watches, { signal, keepsMember: true, onBreak })
+}
+
+export interface RecordEvent {
+  readonly kv: Uint8Array
+  readonly record: KeyValue
+  readonly isDeleted: boolean
+}
+
+export function byRevision(events: readonly Event[]): Map<number, RecordEvent[]> {
+  const revisions = new Map<number, RecordEvent[]>()
+  for (const { type, kv } of events) {
+    if (kv === undefined) continue
+    const record = decodeKeyValue(kv)
+    const changes = revisions.get(record.modRevision) ?? []
+    changes.push({ kv, record, isDeleted: type === Event_EventType.DELETE })
+    revisions.set(record.modRevision, changes)
+  }
+  return revisions
 }
 
 /** Quorate does, and etcd from 3.6. Some patch releases before it do too. */

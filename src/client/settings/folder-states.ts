@@ -1,12 +1,11 @@
 /** Follows some folders: their whole contents now, and after each revision that changes them. */
 
 import type { Key } from '../../base/key.ts'
-import { decodeKeyValue, Event_EventType, type Event, type KeyValue } from '../../codec/mvccpb.ts'
 import type { Bytes } from '../../transfer/byte-text.ts'
 import { byKey, type FileEntry } from '../../transfer/file-keys.ts'
 import type { EtcdClient } from '../etcd-client.ts'
 import { keyPages, wirePrefix } from '../key-pages.ts'
-import { cancelReasonOf, watchOnce } from '../watch.ts'
+import { byRevision, cancelReasonOf, watchOnce, type RecordEvent } from '../watch.ts'
 
 export interface FolderState {
   readonly revision: number
@@ -70,11 +69,6 @@ export async function readFolder(
   return copy
 }
 
-interface RecordChange {
-  readonly record: KeyValue
-  readonly isDeleted: boolean
-}
-
 class FolderCopy {
   readonly #folder: Key
   readonly #values = new Map<Bytes, Bytes>()
@@ -84,7 +78,7 @@ class FolderCopy {
   }
 
   /** Returns whether any of the changes concerns a setting. */
-  apply(changes: readonly RecordChange[]): boolean {
+  apply(changes: readonly Omit<RecordEvent, 'kv'>[]): boolean {
     let hasChanged = false
     for (const { record, isDeleted } of changes) {
       const name = record.key.slice(this.#folder.length) as Bytes
@@ -101,16 +95,4 @@ class FolderCopy {
     const entries = [...this.#values].map(([key, value]) => ({ key, value }))
     return entries.sort(byKey)
   }
-}
-
-function byRevision(events: readonly Event[]): Map<number, RecordChange[]> {
-  const revisions = new Map<number, RecordChange[]>()
-  for (const { type, kv } of events) {
-    if (kv === undefined) continue
-    const record = decodeKeyValue(kv)
-    const changes = revisions.get(record.modRevision) ?? []
-    changes.push({ record, isDeleted: type === Event_EventType.DELETE })
-    revisions.set(record.modRevision, changes)
-  }
-  return revisions
 }
