@@ -2,6 +2,7 @@
 
 import { InvalidArgumentError } from 'commander'
 import { UsageError } from '../../base/usage-error.ts'
+import { linearizableTxn } from '../../client/linearizable-txn.ts'
 import * as pb from '../../codec/etcdserverpb.ts'
 import { bareCommandOf } from '../command-builder.ts'
 import type { CommandSpec, Invocation, OutputFlags } from '../command-spec.ts'
@@ -11,7 +12,7 @@ import { print, type Line } from '../output.ts'
 import { bytesOfText, keyOfText } from '../raw-text.ts'
 import { parseDecimal, parseLeaseId } from '../value-parsers.ts'
 import { delLines, delRequest, getRequest, pairLines, putLines, putRequest } from './keys.ts'
-import { callAndPrint } from './request.ts'
+import { printLazily } from './request.ts'
 
 const LITERAL = /"(?:\\.|[^"\\])*"|`[^`]*`/.source
 const COMPARISON = new RegExp(`^(\\w+)\\(\\s*(${LITERAL})\\)\\s+(\\S+)\\s+(${LITERAL})`, 's')
@@ -26,7 +27,7 @@ export async function txn(
   invocation: Invocation<[], { interactive?: boolean }>,
   specs: RequestSpecs,
 ): Promise<void> {
-  const { flags, input } = invocation
+  const { client, flags, input } = invocation
   const requestOf = (line: string): pb.RequestOpInput => parseRequest(line, specs)
   const readSection = async <Item>(
     prompt: string,
@@ -50,9 +51,10 @@ export async function txn(
     success: await readSection('success requests (get, put, del):', requestOf),
     failure: await readSection('failure requests (get, put, del):', requestOf),
   }
-  await callAndPrint(invocation, pb.KVService.txn, request, ({ succeeded, responses }) => {
-    const results = responses.flatMap((one) => ['', ...resultLines(one, flags)])
-    return [succeeded ? 'SUCCESS' : 'FAILURE', ...results]
+  const response = await linearizableTxn(request, client.kv.txn)
+  await printLazily(flags, pb.KVService.txn, pb.encodeTxnResponse(response), () => {
+    const results = response.responses.flatMap((one) => ['', ...resultLines(one, flags)])
+    return [response.succeeded ? 'SUCCESS' : 'FAILURE', ...results]
   })
 }
 

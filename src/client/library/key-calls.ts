@@ -3,6 +3,7 @@
 import * as pb from '../../codec/etcdserverpb.ts'
 import { ClientError } from '../client-error.ts'
 import type { AnyKey } from '../cluster-address.ts'
+import { linearizableTxn } from '../linearizable-txn.ts'
 import { createdAt, ownerRequest } from '../locks/wait-queue.ts'
 import { sleep } from '../signals.ts'
 import { asText } from './key-text.ts'
@@ -173,7 +174,7 @@ async function commit(
     isRead
       ? requests.repeatable(pb.KVService.txn, request, signal)
       : requests.atMostOnce(pb.KVService.txn, request, signal)
-  if (lock === undefined) return send(txn)
+  if (lock === undefined) return linearizableTxn(txn, send)
   const { header, responses } = await send({
     compare: [createdAt(lock.key, lock.token)],
     success: [{ request: { case: 'requestTxn', value: txn } }],

@@ -11,6 +11,7 @@ import { ClientError } from '../client-error.ts'
 import { DialError } from '../dial-errors.ts'
 import type { EtcdClient } from '../etcd-client.ts'
 import { LeaseRenewals } from '../lease-renewals.ts'
+import { linearizableTxn } from '../linearizable-txn.ts'
 import { isRefusal } from '../refusals.ts'
 import { retrying } from '../retries.ts'
 import { isTemporary, SINGLE_ATTEMPT } from '../retry-policy.ts'
@@ -146,7 +147,8 @@ export class Claim {
 
   /** Returns a revision at which the key still exists. */
   async #readOwnKey(): Promise<number> {
-    const { succeeded, header } = await this.#txn({ compare: [createdAt(this.key, this.#token)] })
+    const compare = [createdAt(this.key, this.#token)]
+    const { succeeded, header } = await linearizableTxn({ compare }, (txn) => this.#txn(txn))
     if (!succeeded) throw this.#lose(KEY_GONE)
     return header?.revision ?? 0
   }
