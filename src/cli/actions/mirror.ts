@@ -5,9 +5,10 @@ import { reasonOf } from '../../base/reason.ts'
 import { UsageError } from '../../base/usage-error.ts'
 import { EtcdClient } from '../../client/etcd-client.ts'
 import { keyPages } from '../../client/key-pages.ts'
+import { watchWithProgress } from '../../client/library/watch-progress.ts'
 import { retrying } from '../../client/retries.ts'
 import { currentRevision } from '../../client/revision-feed.ts'
-import { cancellationOf, watchAndResume } from '../../client/watch.ts'
+import { cancellationOf } from '../../client/watch.ts'
 import type * as pb from '../../codec/etcdserverpb.ts'
 import { decodeKeyValue, Event_EventType, type Event } from '../../codec/mvccpb.ts'
 import { clientOptions, type ClientFlags } from '../client-options.ts'
@@ -64,7 +65,7 @@ export async function makeMirror(
       return revision
     }
     const watch = { ...range, ...(rev > 1 ? { startRevision: rev } : { after: await copyAll() }) }
-    for await (const { response } of watchAndResume(source, [watch], { onBreak: reportBreak })) {
+    for await (const { response } of watchWithProgress(source, watch, { onBreak: reportBreak })) {
       if (response.canceled) throw cancellationOf(response)
       for (const success of transactionsOf(response.events, renamed, flags.maxTxnOps)) {
         await write(success.length, () => destination.kv.txn({ success }))

@@ -1,6 +1,7 @@
 /** `watch`: prints events until it is interrupted. */
 
 import { UsageError } from '../../base/usage-error.ts'
+import { watchWithProgress } from '../../client/library/watch-progress.ts'
 import { cancelReasonOf, watchAndResume } from '../../client/watch.ts'
 import { reasonOf } from '../../base/reason.ts'
 import * as pb from '../../codec/etcdserverpb.ts'
@@ -73,7 +74,11 @@ async function follow(
   { request, program }: Watch,
   onCreated?: (askProgress: () => void) => void,
 ): Promise<string> {
-  const answers = watchAndResume(client, [request], { onBreak: reportBreak })
+  const options = { onBreak: reportBreak }
+  // An interactive user asks for progress, and must see exactly those responses.
+  const answers = onCreated
+    ? watchAndResume(client, [request], options)
+    : watchWithProgress(client, request, options)
   for await (const { response, askProgress } of answers) {
     const { created, canceled, events, header } = response
     if (created) onCreated?.(askProgress)

@@ -7,14 +7,14 @@ import { ClientError } from '../client-error.ts'
 import type { AlarmClock } from '../locks/alarm-clock.ts'
 import { queueOwners } from '../locks/wait-queue.ts'
 import { currentRevision } from '../revision-feed.ts'
-import { forwardAborts, onAbort } from '../signals.ts'
-import { cancellationOf, cancelReasonOf, watchAndResume, type ResumeOptions } from '../watch.ts'
+import { forwardAborts } from '../signals.ts'
+import { cancellationOf, cancelReasonOf, type ResumeOptions } from '../watch.ts'
 import { clientErrorOf } from './failures.ts'
 import { firstKeyOf, storedKeyOf, wholeNumber } from './messages.ts'
 import type { Namespace } from './namespace.ts'
 import type { Requests } from './requests.ts'
 import type { ChangeOptions, Client, WatchedChange, WatchedRevision } from './types.ts'
-import { CHOSEN_WATCH_ID, WatchProgress } from './watch-progress.ts'
+import { watchWithProgress } from './watch-progress.ts'
 
 type WatchCalls = Pick<Client, 'watch' | 'watchRevisions' | 'watchHolder'>
 
@@ -57,35 +57,18 @@ export function watchCalls(
       given === undefined
         ? ((await requests.range(probe, { signal })).header?.revision ?? 0)
         : wholeNumber('after', given, 0)
-    const watch = {
-      ...range,
-      after,
-      prevKv: options.previous,
-      progressNotify: true,
-      watchId: CHOSEN_WATCH_ID,
-    }
+    const watch = { ...range, after, prevKv: options.previous, progressNotify: true }
     // A cluster that has gone back would stay silent until it catches up.
     const onBehind = async (_: WatchResponse, seen: number): Promise<void> => {
       const now = await currentRevision(client, range.key)
       if (now < seen) throw historyLost(`the cluster is at revision ${now}, before ${seen}`)
     }
     yield* follow(key, signal, async function* (resume) {
-      const answers = watchAndResume(client, [watch], { ...resume, onBehind, trustsProgress: true })
-      const progress = new WatchProgress(client, clock)
-      // The caller may drop the generator without ending it.
-      onAbort(resume.signal, () => progress.stop())
-      try {
-        for await (const answer of answers) {
-          const { response } = answer
-          if (response.compactRevision !== 0) throw historyLost(cancelReasonOf(response))
-          if (response.canceled) throw cancellationOf(response)
-          if (response.created) progress.start(answer)
-          progress.isPaused = true
-          yield* revisionsIn(response.events.map((event) => changeOf(names, event)))
-          progress.isPaused = false
-        }
-      } finally {
-        progress.stop()
+      const answers = watchWithProgress(client, watch, { ...resume, onBehind }, clock)
+      for await (const { response } of answers) {
+        if (response.compactRevision !== 0) throw historyLost(cancelReasonOf(response))
+        if (response.canceled) throw cancellationOf(response)
+        yield* revisionsIn(response.events.map((event) => changeOf(names, event)))
       }
     })
   }

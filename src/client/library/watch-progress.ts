@@ -1,13 +1,47 @@
 /** Asks for the progress of a quiet watch, so that its position stays ahead of compactions. */
 
 import type { EtcdClient } from '../etcd-client.ts'
-import type { AlarmClock } from '../locks/alarm-clock.ts'
+import { MONOTONIC_CLOCK, type AlarmClock } from '../locks/alarm-clock.ts'
 import { isTemporary } from '../retry-policy.ts'
-import type { WatchAnswer } from '../watch.ts'
+import { onAbort } from '../signals.ts'
+import {
+  watchAndResume,
+  type ResumableWatch,
+  type ResumeOptions,
+  type WatchAnswer,
+} from '../watch.ts'
 
 export const PROGRESS_MS = 5000
 /** etcd's gRPC proxy reveals itself by assigning 0. In 3.4.16, asking it for progress crashes it. */
 export const CHOSEN_WATCH_ID = 1n
+/** The id in the response to a request for progress. */
+const ALL_WATCHES = -1n
+
+/** Like `watchAndResume`, for one watch. It hides the responses to its requests for progress. */
+export async function* watchWithProgress(
+  client: EtcdClient,
+  watch: ResumableWatch,
+  options: ResumeOptions,
+  clock = MONOTONIC_CLOCK,
+): AsyncGenerator<WatchAnswer, void> {
+  const watches = [{ ...watch, watchId: CHOSEN_WATCH_ID }]
+  const answers = watchAndResume(client, watches, { ...options, trustsProgress: true })
+  const progress = new WatchProgress(client, clock)
+  // The caller may drop the generator without ending it.
+  onAbort(options.signal, () => progress.stop())
+  try {
+    for await (const answer of answers) {
+      const { created, canceled, watchId } = answer.response
+      if (watchId === ALL_WATCHES && !canceled) continue
+      if (created && !canceled) progress.start(answer)
+      progress.isPaused = true
+      yield answer
+      progress.isPaused = false
+    }
+  } finally {
+    progress.stop()
+  }
+}
 
 export class WatchProgress {
   /** Set it while nobody reads the responses, which would pile up. */
