@@ -21,6 +21,7 @@ import { runProgram } from './program.ts'
 
 /** In seconds. Go's client uses it for elections, and for a lock whose TTL is not positive. */
 const DEFAULT_TTL = 60
+const LEASE_GONE = 'its lease has expired or was revoked'
 
 interface Wanted {
   readonly name: string
@@ -72,7 +73,10 @@ async function hold(invocation: Invocation<unknown>, wanted: Wanted): Promise<nu
   let isDone = false
   const lost = new Promise<Error>((resolve) => {
     onAbort(lease.signal, () => {
-      if (!isDone) resolve(lossOf(client, wanted.name, lease))
+      if (isDone) return
+      void lossReason(client, claim).then((why) =>
+        resolve(new Error(`lost ${wanted.name}: ${why}`)),
+      )
     })
   })
   return withInterruption(async (interrupted) => {
@@ -94,21 +98,22 @@ async function hold(invocation: Invocation<unknown>, wanted: Wanted): Promise<nu
       return 0
     } finally {
       isDone = true
-      await claim.release()
+      // Without a program, the exit announces a loss. It must come before the next holder starts.
+      const isInDoubt = lease.signal.aborted && !claim.isDeleted
+      if (isInDoubt && !wanted.program?.length) lease.abandon('the command has ended')
+      else await claim.release()
     }
   })
 }
 
-/** Asks the server why the key is gone, because a revocation and a deletion look the same. */
-async function lossOf(client: EtcdClient, name: string, lease: KeptLease): Promise<Error> {
-  const { cause } = lease.signal.reason as Error
-  if (cause !== undefined) {
-    return new Error(`lost ${name}: cannot renew its lease (${reasonOf(cause)})`)
-  }
+/** Asks the server only about a deleted key, because a revocation and a deletion look the same. */
+async function lossReason(client: EtcdClient, { lease, isDeleted }: Claim): Promise<string> {
+  const { cause, message } = lease.signal.reason as Error
+  if (cause !== undefined) return `cannot renew its lease (${reasonOf(cause)})`
+  if (lease.abandoned.aborted) return LEASE_GONE
+  if (!isDeleted) return message
   const left = await client.lease.leaseTimeToLive({ id: lease.id }).catch(() => undefined)
-  const isAlive = left !== undefined && left.ttl > 0
-  const reason = isAlive ? reasonOf(lease.signal.reason) : 'its lease has expired or was revoked'
-  return new Error(`lost ${name}: ${reason}`)
+  return left !== undefined && left.ttl > 0 ? message : LEASE_GONE
 }
 
 function variablesOf({

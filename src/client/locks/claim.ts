@@ -75,6 +75,11 @@ export class Claim {
     return this.#token
   }
 
+  /** Whether the cluster has reported the key as deleted. After any other loss, it may still exist. */
+  get isDeleted(): boolean {
+    return this.lease.signal.aborted && reasonOf(this.lease.signal.reason) === KEY_GONE
+  }
+
   /**
    * Joins the queue and waits to own it. Returns the response to a read of the claim's key. Call
    * `release` afterwards, even if this rejects.
