@@ -137,10 +137,11 @@ async function setUp(values: Record<string, string>) {
 test('keeps its value and its cache when the cluster comes back empty, until all layers are written', async () => {
   const { server, write, options, problems, changes } = await setUp({ '/a/x': '1', '/b/x': '2' })
   await using config = await watchConfig(['/a', '/b'], options)
-  const cache = readFileSync(options.cacheFile, 'utf8')
+  const cached = (): object => JSON.parse(readFileSync(options.cacheFile, 'utf8'))
+  const cache = cached()
   await server.clear()
   await expect.poll(problems).toContain('the cluster has gone back')
-  expect([config.value, readFileSync(options.cacheFile, 'utf8')]).toEqual([{ x: '2' }, cache])
+  expect([config.value, cached()]).toMatchObject([{ x: '2' }, cache])
   await write({ '/a/x': '1' })
   await write({ '/b/x': '3' })
   await expect.poll(changes).toEqual([{ x: '3' }])
@@ -158,6 +159,31 @@ test.each([false, true])(
     await using config = await watchConfig('/c', options)
     await expect.poll(problems).toContain('the cluster has gone back')
     expect(config.value).toEqual({ x: '1' })
+  },
+)
+
+test.each([
+  ['nothing', {}, 'new'],
+  ['nothing', {}, 'cached'],
+  ['older settings', { '/c/x': 'old' }, 'old'],
+])(
+  'after a cluster came back with %s (%j), accepts "%s" written while it was stopped',
+  async (_, restored, x) => {
+    const { server, write, options, problems } = await setUp({ '/c/x': 'old' })
+    const runOnce = async (): Promise<unknown[]> => {
+      options.onProblem.mockClear()
+      const config = await watchConfig('/c', options)
+      await config.close()
+      return [config.value['x'], problems().includes('the cluster has gone back')]
+    }
+    for (let i = 0; i < 3; i++) await write({ '/c/x': 'cached' })
+    await runOnce()
+    await server.clear()
+    await write(restored)
+    for (let i = 0; i < 2; i++) expect(await runOnce()).toEqual(['cached', true])
+    await write({ '/c/x': x })
+    expect(await runOnce()).toEqual([x, false])
+    expect(readFileSync(options.cacheFile, 'utf8')).not.toContain('refused')
   },
 )
 

@@ -12,12 +12,14 @@ interface CacheContents {
   readonly revision: number
   readonly entries: readonly FileEntry[]
   readonly overrides?: FolderState['layers']
+  readonly refused?: FolderState['refused']
 }
 
 /** Several processes may share the file, so each replaces it whole. The values may be secrets. */
 export async function writeCache(path: string, folder: string, state: FolderState): Promise<void> {
   const [entries = [], ...overrides] = state.layers
-  const contents: CacheContents = { folder, revision: state.revision, entries, overrides }
+  const { revision, refused } = state
+  const contents: CacheContents = { folder, revision, entries, overrides, refused }
   const temporary = `${path}.${randomUUID()}`
   try {
     await writeFile(temporary, JSON.stringify(contents), { mode: 0o600, flush: true })
@@ -31,7 +33,8 @@ export async function readCache(path: string, folder: string): Promise<FolderSta
   try {
     const cached = JSON.parse(await readFile(path, 'utf8')) as CacheContents
     if (cached.folder !== folder) throw new Error(`it is for the folder ${cached.folder}`)
-    return { revision: cached.revision, layers: [cached.entries, ...(cached.overrides ?? [])] }
+    const { revision, entries, overrides, refused } = cached
+    return { revision, layers: [entries, ...(overrides ?? [])], refused }
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code === 'ENOENT') return undefined
     throw new Error(`the cache file ${path} is ignored: ${reasonOf(error)}`, { cause: error })

@@ -15,7 +15,7 @@ import { checkedConfig, type CheckedConfig } from './checked-config.ts'
 import { readCache, writeCache } from './config-cache.ts'
 import type { ConfigOptions } from './config-types.ts'
 import { folderStates, type FolderState } from './folder-states.ts'
-import { SetbackGuard } from './setback-guard.ts'
+import { fingerprintOf, SetbackGuard } from './setback-guard.ts'
 
 /** Without a cache file, the start keeps trying for this long, which outlasts an election. */
 const START_MS = 7000
@@ -104,6 +104,7 @@ export class ConfigFollower<Value> {
     if (known === undefined || (await this.#guard.admits(state, known, isFresh))) {
       return this.#adopt(state, known).catch((error: unknown) => this.#fail(error, true))
     }
+    if (known.refused === undefined) await this.#keep({ ...known, refused: fingerprintOf(state) })
     this.#startWith(known)
     if (!isFresh) return
     this.#report(
@@ -117,8 +118,10 @@ export class ConfigFollower<Value> {
     if (previous !== undefined && hasSameSettings(state, previous)) {
       // The guard needs the new layers, or the lower revision of a new cluster.
       const isSameOrigin =
-        state.revision >= previous.revision && isDeepStrictEqual(state.layers, previous.layers)
-      if (!isSameOrigin) await this.#keep({ ...previous, ...state })
+        previous.refused === undefined &&
+        state.revision >= previous.revision &&
+        isDeepStrictEqual(state.layers, previous.layers)
+      if (!isSameOrigin) await this.#keep({ ...previous, ...state, refused: undefined })
       return
     }
     const next = await checkedConfig(state, this.#options.schema, known)

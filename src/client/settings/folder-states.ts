@@ -11,6 +11,10 @@ export interface FolderState {
   readonly revision: number
   /** The keys of each folder, in key order, by their names below the folder. */
   readonly layers: readonly (readonly FileEntry[])[]
+  /** The revision of the last put of a setting. The cache does not keep it. */
+  readonly writtenAt?: number
+  /** Set on a state that outlives its cluster: the fingerprint of the state that came back. */
+  readonly refused?: string | undefined
 }
 
 export type FolderUpdate =
@@ -35,7 +39,11 @@ export async function* folderStates(
   const readAll = (): Promise<FolderCopy[]> =>
     Promise.all(folders.map((folder) => readFolder(client, folder, revision)))
   let copies = await readAll()
-  const state = (): FolderState => ({ revision, layers: copies.map((copy) => copy.entries()) })
+  const state = (): FolderState => ({
+    revision,
+    layers: copies.map((copy) => copy.entries()),
+    writtenAt: Math.max(...copies.map((copy) => copy.writtenAt)),
+  })
   yield { type: 'read', state: state() }
 
   // Starting at the next revision could miss a deletion: see watch.ts.
@@ -70,6 +78,7 @@ export async function readFolder(
 }
 
 class FolderCopy {
+  writtenAt = 0
   readonly #folder: Key
   readonly #values = new Map<Bytes, Bytes>()
 
@@ -85,6 +94,7 @@ class FolderCopy {
       // Locks and instances come and go with their leases, and are not settings.
       const isSetting = !isDeleted && record.lease === 0n
       hasChanged ||= isSetting || this.#values.has(name)
+      if (isSetting) this.writtenAt = Math.max(this.writtenAt, record.modRevision)
       if (isSetting) this.#values.set(name, Buffer.from(record.value).toString('latin1') as Bytes)
       else this.#values.delete(name)
     }

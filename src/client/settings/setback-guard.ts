@@ -6,17 +6,23 @@
  * keys. The guard trusts the cluster again once somebody has written the settings there.
  */
 
+import { createHash } from 'node:crypto'
 import { isDeepStrictEqual } from 'node:util'
 import type { Key } from '../../base/key.ts'
 import type { EtcdClient } from '../etcd-client.ts'
 import { isRefusal } from '../refusals.ts'
 import { readFolder, type FolderState } from './folder-states.ts'
 
+/** Changes with any write to the settings, even one that repeats a value. */
+export function fingerprintOf({ layers, writtenAt }: FolderState): string {
+  return createHash('sha256')
+    .update(JSON.stringify([layers, writtenAt]))
+    .digest('hex')
+}
+
 export class SetbackGuard {
   readonly #client: EtcdClient
   readonly #folders: readonly Key[]
-  /** The state with which the cluster came back, while it is distrusted. */
-  #refused: FolderState | undefined
 
   constructor(client: EtcdClient, folders: readonly Key[]) {
     this.#client = client
@@ -25,14 +31,9 @@ export class SetbackGuard {
 
   /** Whether `state` may replace `known`. `isFresh` marks a first read, as opposed to an event. */
   async admits(state: FolderState, known: FolderState, isFresh: boolean): Promise<boolean> {
-    if (this.#refused !== undefined) {
-      const isWritten = !isFresh || !isDeepStrictEqual(state.layers, this.#refused.layers)
-      // The shared folder may be loaded before the stage's, and must not apply alone.
-      if (isWritten && this.#emptied(state, known).length === 0) this.#refused = undefined
-    } else if (isFresh && (await this.#hasGoneBack(state, known))) {
-      this.#refused = state
-    }
-    return this.#refused === undefined
+    if (known.refused === undefined) return !isFresh || !(await this.#hasGoneBack(state, known))
+    // The shared folder may be loaded before the stage's, and must not apply alone.
+    return fingerprintOf(state) !== known.refused && this.#emptied(state, known).length === 0
   }
 
   async #hasGoneBack(state: FolderState, known: FolderState): Promise<boolean> {
