@@ -10,13 +10,17 @@ import {
   HealthService,
 } from '../../codec/health.ts'
 import { EtcdClient } from '../../client/etcd-client.ts'
+import { onAbort, unlessAborted } from '../../client/signals.ts'
 
-export type HealthCheck = (timeoutMs: number) => Promise<string>
+/** The signal aborts when the result is no longer awaited, so that the check can clean up. */
+export type HealthCheck = (signal: AbortSignal) => Promise<string>
 
 /** A check's output is truncated to this length. */
 const OUTPUT_CHARACTERS = 500
 /** How long to wait for remaining output after a command exits. */
 const LAST_OUTPUT_MS = 100
+/** The gRPC client needs time limits, but the signal ends the check. */
+const DAY_MS = 86_400_000
 const GRPC_URL = /^grpc(s?):\/\/([^/]+:\d{1,5})(?:\/(.*))?$/
 
 /**
@@ -26,15 +30,15 @@ const GRPC_URL = /^grpc(s?):\/\/([^/]+:\d{1,5})(?:\/(.*))?$/
 export function checkOfUrl(url: string): HealthCheck {
   const tcp = parseUrl(url, ['tcp'])
   if (typeof tcp !== 'string' && tcp.host !== '') {
-    return (timeoutMs) => checkTcp(tcp.host, tcp.port, timeoutMs)
+    return (signal) => checkTcp(tcp.host, tcp.port, signal)
   }
   if (/^https?:\/\//.test(url) && URL.canParse(url)) {
-    return (timeoutMs) => checkHttp(new URL(url), timeoutMs)
+    return (signal) => checkHttp(new URL(url), signal)
   }
   const [, secure, endpoint, service = ''] = GRPC_URL.exec(url) ?? []
   if (endpoint !== undefined) {
     const at = `${secure === '' ? 'http' : 'https'}://${endpoint}`
-    return (timeoutMs) => checkGrpc(at, service, timeoutMs)
+    return (signal) => checkGrpc(at, service, signal)
   }
   throw new Error(
     `a check is http://…, https://…, tcp://host:port or grpc://host:port, not "${url}"`,
@@ -43,7 +47,7 @@ export function checkOfUrl(url: string): HealthCheck {
 
 /** Creates a check from a shell command, which passes when it exits with 0. */
 export function checkOfCommand(line: string): HealthCheck {
-  return (timeoutMs) =>
+  return (signal) =>
     new Promise((resolve, reject) => {
       const shell = spawn('/bin/sh', ['-c', line], {
         stdio: ['ignore', 'pipe', 'pipe'],
@@ -53,20 +57,19 @@ export function checkOfCommand(line: string): HealthCheck {
       for (const stream of [shell.stdout, shell.stderr]) {
         stream.on('data', (chunk: Buffer) => output.add(chunk))
       }
-      const timer = setTimeout(() => {
+      const stopListening = onAbort(signal, () => {
         // Kill the process group, which includes the shell's children.
         if (shell.pid !== undefined) process.kill(-shell.pid, 'SIGKILL')
-        reject(timeoutError(timeoutMs))
-      }, timeoutMs)
+      })
       shell.once('error', reject)
-      shell.once('exit', (code, signal) => {
-        clearTimeout(timer)
+      shell.once('exit', (code, killedBy) => {
+        stopListening()
         const end = (): void => {
           clearTimeout(last)
           shell.stdout.destroy()
           shell.stderr.destroy()
           if (code === 0) resolve(output.after('exit code 0'))
-          else reject(new Error(output.after(signal ?? `exit code ${code}`)))
+          else reject(new Error(output.after(killedBy ?? `exit code ${code}`)))
         }
         // A background process may keep the pipes open, which would leak them on every check.
         const last = setTimeout(end, LAST_OUTPUT_MS)
@@ -75,12 +78,12 @@ export function checkOfCommand(line: string): HealthCheck {
     })
 }
 
-function checkHttp(url: URL, timeoutMs: number): Promise<string> {
+function checkHttp(url: URL, signal: AbortSignal): Promise<string> {
   const request = url.protocol === 'https:' ? httpsRequest : httpRequest
   return new Promise((resolve, reject) => {
     const outgoing = request(
       url,
-      { agent: false, headers: { connection: 'close' } },
+      { agent: false, signal, headers: { connection: 'close' } },
       (response) => {
         const { statusCode = 0 } = response
         const status = `HTTP status ${statusCode}`
@@ -99,30 +102,27 @@ function checkHttp(url: URL, timeoutMs: number): Promise<string> {
         response.on('close', () => reject(new Error(output.after(status))))
       },
     )
-    const timer = setTimeout(() => outgoing.destroy(timeoutError(timeoutMs)), timeoutMs)
-    outgoing.once('close', () => clearTimeout(timer))
     outgoing.on('error', reject)
     outgoing.end()
   })
 }
 
-function checkTcp(host: string, port: number, timeoutMs: number): Promise<string> {
+function checkTcp(host: string, port: number, signal: AbortSignal): Promise<string> {
   return new Promise((resolve, reject) => {
-    const socket = connect({ host, port }, () => {
+    const socket = connect({ host, port, signal }, () => {
       socket.destroy()
       resolve('connected')
     })
-    socket.setTimeout(timeoutMs, () => socket.destroy(timeoutError(timeoutMs)))
     socket.on('error', reject)
   })
 }
 
-async function checkGrpc(endpoint: string, service: string, timeoutMs: number): Promise<string> {
+async function checkGrpc(endpoint: string, service: string, signal: AbortSignal): Promise<string> {
   const options = { endpoints: [endpoint], tls: undefined, user: undefined }
-  const limits = { lookupTimeoutMs: timeoutMs, dialTimeoutMs: timeoutMs, callTimeoutMs: timeoutMs }
+  const limits = { lookupTimeoutMs: DAY_MS, dialTimeoutMs: DAY_MS, callTimeoutMs: DAY_MS }
   const client = new EtcdClient({ ...options, ...limits })
   try {
-    const { status } = await client.service(HealthService).check({ service })
+    const { status } = await unlessAborted(client.service(HealthService).check({ service }), signal)
     if (status !== ServingStatus.SERVING) throw new Error('not serving')
     return 'serving'
   } finally {
@@ -146,8 +146,4 @@ class CheckOutput {
     const text = this.#text.trim().slice(0, OUTPUT_CHARACTERS)
     return text === '' ? status : `${status}: ${text}`
   }
-}
-
-function timeoutError(timeoutMs: number): Error {
-  return new Error(`no answer after ${timeoutMs} ms`)
 }

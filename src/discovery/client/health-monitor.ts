@@ -4,6 +4,8 @@
  */
 
 import { reasonOf } from '../../base/reason.ts'
+import { unlessAborted } from '../../client/signals.ts'
+import { startLimit } from '../../client/time-limit.ts'
 import type { CheckResult } from '../check-results.ts'
 import type { HealthCheck } from './health-check.ts'
 
@@ -31,6 +33,7 @@ export class HealthMonitor {
   readonly #timing: CheckTiming
   readonly #onResult: OnResult
   #timer: NodeJS.Timeout | undefined
+  #attempt: AbortController | undefined
   /** False until the first check passes. */
   #isPassing = false
   #since = new Date()
@@ -55,11 +58,12 @@ export class HealthMonitor {
   stop(): void {
     this.#isStopped = true
     clearTimeout(this.#timer)
+    this.#attempt?.abort()
   }
 
   async #run(): Promise<void> {
     let isPassing = true
-    const output = await this.#check(this.#timing.timeoutMs).catch((error: unknown) => {
+    const output = await this.#checkInTime().catch((error: unknown) => {
       isPassing = false
       return reasonOf(error)
     })
@@ -69,6 +73,14 @@ export class HealthMonitor {
     const { intervalMs } = this.#timing
     const pauseMs = this.#hasPassed ? intervalMs : Math.min(intervalMs, START_INTERVAL_MS)
     this.#timer = setTimeout(() => void this.#run(), pauseMs)
+  }
+
+  async #checkInTime(): Promise<string> {
+    const { timeoutMs } = this.#timing
+    const attempt = (this.#attempt = new AbortController())
+    const expire = (): void => attempt.abort(new Error(`no answer after ${timeoutMs} ms`))
+    const cancelLimit = startLimit(timeoutMs, expire)
+    return unlessAborted(this.#check(attempt.signal), attempt.signal).finally(cancelLimit)
   }
 
   #shouldReport(isPassing: boolean, output: string): boolean {

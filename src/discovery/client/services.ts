@@ -50,7 +50,10 @@ export interface ServiceRegistration<Key = string> extends ServiceConnection<Key
   readonly ttl?: number | undefined
   /** A URL, or a function that throws when the program is unhealthy. Listed while it passes. */
   readonly check?: string | (() => void | Promise<void>) | undefined
-  /** Milliseconds between checks. Defaults to 10,000. */
+  /**
+   * Milliseconds between checks. Defaults to 10,000. It also limits a check, but a URL gets at
+   * least 1 second and a function 5.
+   */
   readonly checkInterval?: number | undefined
 }
 
@@ -69,6 +72,8 @@ export interface RegisteredService {
 const CHECK_INTERVAL_MS = 10_000
 /** The minimum timeout of a check, so that a busy machine does not fail a healthy program. */
 const CHECK_TIMEOUT_MIN_MS = 1000
+/** A function gets longer, because it may open connections or query several backends. */
+const FUNCTION_TIMEOUT_MIN_MS = 5000
 const RETRY_MS = 500
 /** Errors that a retry cannot fix: invalid names and missing permissions. */
 const PERMANENT: ReadonlySet<number> = new Set([STATUS.INVALID_ARGUMENT, STATUS.PERMISSION_DENIED])
@@ -117,7 +122,8 @@ async function begin(
     return undefined
   }
   const run: HealthCheck = typeof check === 'string' ? checkOfUrl(check) : checkOfFunction(check)
-  const timeoutMs = Math.max(checkInterval, CHECK_TIMEOUT_MIN_MS)
+  const minimumMs = typeof check === 'string' ? CHECK_TIMEOUT_MIN_MS : FUNCTION_TIMEOUT_MIN_MS
+  const timeoutMs = Math.max(checkInterval, minimumMs)
   const timing = { intervalMs: checkInterval, timeoutMs }
   const monitor = new HealthMonitor(
     run,

@@ -6,6 +6,7 @@ import { startServer, type Server as Quorate } from '../../../src/embed.ts'
 import { checkOfCommand, checkOfUrl } from '../../../src/discovery/client/health-check.ts'
 import { HealthMonitor } from '../../../src/discovery/client/health-monitor.ts'
 import { freePort } from '../../support/processes/free-port.ts'
+import { TcpRelay } from '../../support/processes/tcp-relay.ts'
 import { until } from '../../support/until.ts'
 
 let quorate: Quorate
@@ -27,28 +28,51 @@ afterAll(async () => {
   await quorate.stop()
 })
 
-/** A timeout that only a hanging check reaches. */
-const LONG_MS = 60_000
+const NEVER = new AbortController().signal
 
 test('healthy targets pass their checks', async () => {
   const grpc = `grpc://${quorate.endpoints[0]?.replace('http://', '')}`
   for (const url of [`http://127.0.0.1:${port}/204`, `tcp://127.0.0.1:${port}`, grpc]) {
-    await checkOfUrl(url)(LONG_MS)
+    await checkOfUrl(url)(NEVER)
   }
-  await checkOfCommand('true && test 1 = 1')(LONG_MS)
+  await checkOfCommand('true && test 1 = 1')(NEVER)
 })
 
 test('a failing check reports why', async () => {
   const url = `http://127.0.0.1:${port}`
-  await expect(checkOfUrl(`${url}/503`)(LONG_MS)).rejects.toThrow('HTTP status 503')
-  await expect(checkOfUrl(`${url}/0`)(20)).rejects.toThrow('no answer after 20 ms')
+  await expect(checkOfUrl(`${url}/503`)(NEVER)).rejects.toThrow('HTTP status 503')
   const free = await freePort()
-  await expect(checkOfUrl(`tcp://127.0.0.1:${free}`)(LONG_MS)).rejects.toThrow('ECONNREFUSED')
+  await expect(checkOfUrl(`tcp://127.0.0.1:${free}`)(NEVER)).rejects.toThrow('ECONNREFUSED')
   const full = 'echo disk full; exit 3'
-  await expect(checkOfCommand(full)(LONG_MS)).rejects.toThrow('exit code 3: disk full')
-  await expect(checkOfCommand('sleep 60 | cat')(20)).rejects.toThrow('no answer after 20 ms')
+  await expect(checkOfCommand(full)(NEVER)).rejects.toThrow('exit code 3: disk full')
   const unknown = `grpc://${quorate.endpoints[0]?.replace('http://', '')}/no.such.Service`
-  await expect(checkOfUrl(unknown)(LONG_MS)).rejects.toThrow('unknown service')
+  await expect(checkOfUrl(unknown)(NEVER)).rejects.toThrow('unknown service')
+})
+
+test('an abort ends a check that hangs', async () => {
+  using relay = await TcpRelay.start(quorate.endpoints[0]!)
+  relay.freeze()
+  const urls = [`http://127.0.0.1:${port}/0`, `grpc://${relay.address}`]
+  for (const check of [...urls.map(checkOfUrl), checkOfCommand('sleep 1000 | cat')]) {
+    await expect(check(AbortSignal.timeout(20))).rejects.toThrow(/abort|SIGKILL/)
+  }
+})
+
+test('a check that never returns fails, and is aborted when the monitor stops', async () => {
+  vi.useFakeTimers()
+  const [signals, outputs] = [[] as AbortSignal[], [] as string[]]
+  const monitor = new HealthMonitor(
+    async (signal) => (signals.push(signal) % 2 === 1 ? 'well' : new Promise(() => undefined)),
+    { intervalMs: 10, timeoutMs: 80, successBeforePassing: 1, failuresBeforeCritical: 1 },
+    ({ output }) => void outputs.push(output),
+  )
+  await monitor.start()
+  await vi.advanceTimersByTimeAsync(120)
+  monitor.stop()
+  await vi.advanceTimersByTimeAsync(0)
+  vi.useRealTimers()
+  expect(outputs).toEqual(['well', 'no answer after 80 ms', 'well'])
+  expect(signals.map(({ aborted }) => aborted)).toEqual([false, true, false, true])
 })
 
 test("a command's background process does not keep the check's pipes open", async () => {
@@ -59,7 +83,7 @@ test("a command's background process does not keep the check's pipes open", asyn
     return open.filter((name) => name.startsWith('socket:'))
   }
   const before = new Set(sockets())
-  const output = await checkOfCommand('sleep 1000 & echo $!')(LONG_MS)
+  const output = await checkOfCommand('sleep 1000 & echo $!')(NEVER)
   const pid = Number(/exit code 0: (\d+)/.exec(output)?.[1])
   try {
     await until('its output is closed', () => sockets().every((one) => before.has(one)))
