@@ -1,15 +1,9 @@
 /**
- * Keeps an instance listed while it is wanted and this process is alive. If its lease has ended, it
- * is listed again under a new one.
- *
- * The last check result is stored under the same lease, even while the instance is not listed.
+ * Keeps an instance listed while it is wanted and this process is alive. It works in rounds: each
+ * reads the keys, corrects them, and waits for a change of the keys, the check result or the lease.
  */
 
 import { reasonOf } from '../../base/reason.ts'
-import { SerialQueue } from '../../base/serial-queue.ts'
-import { onAbort, sleep } from '../../client/signals.ts'
-import type { RequestOpInput } from '../../codec/etcdserverpb.ts'
-import { hasCode } from '../../client/client-call.ts'
 import type { EtcdClient } from '../../client/etcd-client.ts'
 import { LeaseRenewals } from '../../client/lease-renewals.ts'
 import { Namespace } from '../../client/library/namespace.ts'
@@ -17,21 +11,23 @@ import { MONOTONIC_CLOCK } from '../../client/locks/alarm-clock.ts'
 import { KeptLease, type KeptLeaseParts } from '../../client/locks/kept-lease.ts'
 import { isRefusal } from '../../client/refusals.ts'
 import { RetryPauses } from '../../client/retry-pauses.ts'
-import { STATUS } from '../../rpc/status.ts'
+import { onAbort, sleep, unlessAborted } from '../../client/signals.ts'
+import { watchUntilBreak, type ResumableWatch } from '../../client/watch.ts'
 import { valueOfCheck, type CheckResult } from '../check-results.ts'
 import { valueOfInstance, type ServiceInstance } from '../service-instance.ts'
 import { checkKeyOf } from '../service-keys.ts'
+import { InstanceKeys } from './instance-keys.ts'
 
 type InstanceFields = Pick<ServiceInstance, 'host' | 'port' | 'weight'>
 
 export interface RegisteredInstance {
   readonly key: string
-  /** Called on each write, because the host may be unknown until a server is reachable. */
+  /** Called in each round, because the host may be unknown until a server is reachable. */
   readonly fields: () => Promise<InstanceFields>
 }
 
 export interface RegistrationEvents {
-  /** Called when the key is created or removed. */
+  /** Called when this process gains or loses the entry. */
   readonly onListed: (isListed: boolean) => void
   /** Called once for each reason that a step fails. All steps but the final revoke are retried. */
   readonly onProblem: (reason: string) => void
@@ -39,27 +35,28 @@ export interface RegistrationEvents {
 
 const CLOSE_LIMIT_MS = 1000
 const RENEWAL_LIMIT_MS = 5000
+/** Shorter rounds back off, whether they fail or another program keeps undoing them. */
+const STEADY_MS = 1000
+const DISPLACED = 'another process has registered the same id; this one takes over when it leaves'
 
 export class Registration {
   readonly #client: EtcdClient
   readonly #leaseParts: KeptLeaseParts
   readonly #instance: RegisteredInstance
-  readonly #names: Namespace
+  readonly #keys: InstanceKeys
   readonly #ttl: number
   readonly #events: RegistrationEvents
-  #lease: KeptLease | undefined
-  #isWanted = false
-  #isListed = false
-  #check: CheckResult | undefined
-  /** The result that is stored in the cluster. */
-  #writtenCheck: CheckResult | undefined
-  #mayWriteChecks = true
-  #isClosed = false
-  #problem = ''
-  /** Counts the steps that have failed in a row. */
   readonly #pauses: RetryPauses
-  #timer: NodeJS.Timeout | undefined
-  readonly #steps = new SerialQueue()
+  readonly #problems = { lease: '', keys: '' }
+  /** Callers that wait for the next attempt. */
+  readonly #waiters: (() => void)[] = []
+  #lease: KeptLease | undefined
+  #check: CheckResult | undefined
+  #isListed = false
+  /** Aborting it starts the next round as soon as the current one has written. */
+  #round = new AbortController()
+  #running: Promise<void> | undefined
+  #closing: Promise<void> | undefined
 
   /** `ttl` is the number of seconds that the key outlives this process. */
   constructor(
@@ -67,144 +64,154 @@ export class Registration {
     instance: RegisteredInstance,
     ttl: number,
     events: RegistrationEvents,
-    names = new Namespace(),
+    { names = new Namespace(), clock = MONOTONIC_CLOCK } = {},
   ) {
     this.#client = client
-    this.#pauses = new RetryPauses(client)
+    this.#pauses = new RetryPauses(client, { steadyMs: STEADY_MS, nowMs: () => clock.nowMs() })
     this.#leaseParts = {
       client,
       renewals: new LeaseRenewals(client, RENEWAL_LIMIT_MS),
-      clock: MONOTONIC_CLOCK,
+      clock,
       timeoutMs: RENEWAL_LIMIT_MS,
-      onRenewed: () => {
-        if (this.#pauses.failures === 0) this.#problem = ''
+      onRenewed: () => this.#report('lease', ''),
+      onFailure: (error) => {
+        this.#report('lease', reasonOf(error))
+        // The watch takes much longer to notice a frozen member.
+        this.#round.abort()
       },
-      onFailure: (error) => this.#report(reasonOf(error)),
     }
+    const { key } = instance
+    this.#keys = new InstanceKeys(client.kv, names.key(key), names.key(checkKeyOf(key)))
     this.#instance = instance
-    this.#names = names
     this.#ttl = ttl
     this.#events = events
   }
 
   /** Lists an instance that has no check. Resolves after the first attempt. */
   list(): Promise<void> {
-    this.#isWanted = true
-    return this.#schedule()
+    return this.#nextAttempt()
   }
 
   /** Lists the instance while its check passes. Resolves after the first attempt. */
   follow(check: CheckResult): Promise<void> {
-    this.#isWanted = check.status === 'passing'
     this.#check = check
-    return this.#schedule()
+    return this.#nextAttempt()
   }
 
   /**
    * Removes the keys immediately. If no server responds soon, they expire with their lease, so that
    * an exiting process does not have to wait.
    */
-  async close(): Promise<void> {
-    this.#isClosed = true
-    clearTimeout(this.#timer)
+  close(): Promise<void> {
+    return (this.#closing ??= this.#close())
+  }
+
+  async #close(): Promise<void> {
+    this.#round.abort()
     this.#lease?.abandon('the registration is closed')
+    for (const resolve of this.#waiters.splice(0)) resolve()
     const late = new AbortController()
-    await Promise.race([
-      this.#revoke().then(() => this.#client.close()),
-      sleep(CLOSE_LIMIT_MS, late.signal),
-    ])
+    await Promise.race([this.#leave(), sleep(CLOSE_LIMIT_MS, late.signal)])
     late.abort()
     void this.#client.shutDown()
   }
 
-  async #revoke(): Promise<void> {
-    await this.#steps.idle
-    const id = this.#lease?.id
-    if (id === undefined) return
-    this.#lease = undefined
-    try {
-      await this.#client.lease.leaseRevoke({ id })
-      this.#setListed(false)
-    } catch (error) {
-      this.#report(`it will be removed when its lease expires: ${reasonOf(error)}`)
+  async #leave(): Promise<void> {
+    await this.#running
+    await this.#revoke().catch((error: unknown) => {
+      this.#report('lease', `it will be removed when its lease expires: ${reasonOf(error)}`)
+    })
+    await this.#client.close()
+  }
+
+  #nextAttempt(): Promise<void> {
+    return new Promise((resolve) => {
+      if (this.#closing) return resolve()
+      this.#waiters.push(resolve)
+      this.#round.abort()
+      this.#running ??= this.#run()
+    })
+  }
+
+  async #run(): Promise<void> {
+    while (!this.#closing) {
+      this.#round = new AbortController()
+      const { signal } = this.#round
+      const waiters = this.#waiters.splice(0)
+      const watches = await this.#reconcile().catch((error: unknown) => this.#fail(error))
+      for (const resolve of waiters) resolve()
+      if (watches && !signal.aborted) {
+        // If the watch fails for a lasting reason, the next read reports it.
+        await unlessAborted(this.#nextChange(watches, signal), signal).catch(() => undefined)
+      }
+      if (!signal.aborted) await this.#pause(signal)
     }
   }
 
-  #schedule(): Promise<void> {
-    clearTimeout(this.#timer)
-    return this.#steps.run(() => this.#step())
+  async #reconcile(): Promise<ResumableWatch[]> {
+    while (!this.#closing) {
+      if (this.#lease?.abandoned.aborted) await this.#revoke()
+      const lease = (this.#lease ??= await this.#grant())
+      const fields = await this.#instance.fields()
+      const check = this.#check
+      const outcome = await this.#keys.reconcile({
+        lease: lease.id,
+        entry: check?.status === 'critical' ? undefined : valueOfInstance(fields),
+        check: check && valueOfCheck(fields, check),
+      })
+      if (outcome.type === 'must-revoke') lease.abandon('the check has failed')
+      else if (outcome.type !== 'conflict') {
+        this.#setListed(outcome.type === 'listed')
+        if ('refusal' in outcome) throw outcome.refusal
+        this.#report('keys', outcome.type === 'displaced' ? DISPLACED : '')
+        return outcome.watches
+      }
+    }
+    return []
   }
 
-  async #step(): Promise<void> {
-    if (this.#isClosed) return
-    try {
-      if (this.#lease?.abandoned.aborted) this.#dropLease()
-      this.#lease ??= await this.#grant()
-      await this.#write()
-      this.#pauses.reset()
-      this.#problem = ''
-    } catch (error) {
-      if (isRefusal(error, 'lease-not-found')) this.#lease?.abandon(reasonOf(error))
-      this.#report(reasonOf(error))
-      const pauseMs = this.#pauses.nextMs()
-      clearTimeout(this.#timer)
-      if (!this.#isClosed) this.#timer = setTimeout(() => void this.#schedule(), pauseMs)
+  #fail(error: unknown): undefined {
+    if (isRefusal(error, 'lease-not-found')) this.#lease?.abandon(reasonOf(error))
+    else this.#report('keys', reasonOf(error))
+  }
+
+  async #nextChange(watches: ResumableWatch[], signal: AbortSignal): Promise<void> {
+    for await (const { response } of watchUntilBreak(this.#client, watches, signal)) {
+      if (response.canceled || response.events.length > 0) return
     }
   }
 
-  /** Writes all changes in one transaction, so an instance and its check never disagree. */
-  async #write(): Promise<void> {
-    const isWanted = this.#isWanted
-    const check = this.#check
-    const hasChanged = isWanted !== this.#isListed
-    const hasResult = check !== undefined && check !== this.#writtenCheck && this.#mayWriteChecks
-    if (!hasChanged && !hasResult) return
-    const { key } = this.#instance
-    const fields = await this.#instance.fields()
-    const success: RequestOpInput[] = []
-    if (hasChanged && isWanted) success.push(this.#put(key, valueOfInstance(fields)))
-    else if (hasChanged) {
-      const value = { key: this.#names.key(key) }
-      success.push({ request: { case: 'requestDeleteRange', value } })
-    }
-    if (hasResult) success.push(this.#put(checkKeyOf(key), valueOfCheck(fields, check)))
-    try {
-      await this.#client.kv.txn({ success })
-    } catch (error) {
-      if (!hasCode(error, STATUS.PERMISSION_DENIED) || !hasResult) throw error
-      // A user who may write services but not checks can still list the instance.
-      this.#mayWriteChecks = false
-      await this.#write()
-      return
-    }
-    this.#writtenCheck = check
-    this.#setListed(isWanted)
-  }
-
-  #put(key: string, value: Uint8Array): RequestOpInput {
-    const put = { key: this.#names.key(key), value, lease: this.#lease?.id ?? 0n }
-    return { request: { case: 'requestPut', value: put } }
+  #pause(signal: AbortSignal): Promise<void> {
+    const { clock } = this.#leaseParts
+    return new Promise((resolve) => {
+      onAbort(signal, clock.at(clock.nowMs() + this.#pauses.nextMs(), resolve))
+      onAbort(signal, resolve)
+    })
   }
 
   async #grant(): Promise<KeptLease> {
     const request = () => this.#client.lease.leaseGrant({ ttl: this.#ttl })
     const lease = await KeptLease.grant(this.#leaseParts, request)
-    if (this.#isClosed) lease.abandon('the registration is closed')
-    onAbort(lease.abandoned, () => void this.#schedule())
+    if (this.#closing) lease.abandon('the registration is closed')
+    onAbort(lease.abandoned, () => this.#round.abort())
     return lease
   }
 
-  /** Forgets the keys that have gone with their lease. */
-  #dropLease(): void {
+  /** An abandoned lease is never used again, so a late revocation removes nothing that is wanted. */
+  async #revoke(): Promise<void> {
+    if (this.#lease === undefined) return
+    await this.#client.lease.leaseRevoke({ id: this.#lease.id }).catch((error: unknown) => {
+      if (!isRefusal(error, 'lease-not-found')) throw error
+    })
     this.#lease = undefined
-    this.#writtenCheck = undefined
     this.#setListed(false)
   }
 
-  #report(problem: string): void {
-    if (problem === this.#problem) return
-    this.#problem = problem
-    this.#events.onProblem(problem)
+  /** An empty `problem` means that the subject works again. */
+  #report(subject: 'lease' | 'keys', problem: string): void {
+    const isNew = problem !== '' && !Object.values(this.#problems).includes(problem)
+    this.#problems[subject] = problem
+    if (isNew) this.#events.onProblem(problem)
   }
 
   #setListed(isListed: boolean): void {

@@ -104,7 +104,7 @@ export async function registerService<Use extends KeyUse = KeyUse<AnyKey>>(
     onListed: () => undefined,
     onProblem: (reason: string) => options.onProblem?.(reason),
   }
-  const registration = new Registration(new EtcdClient(client), instance, ttl, events, names)
+  const registration = new Registration(new EtcdClient(client), instance, ttl, events, { names })
   const monitor = await begin(registration, options)
   const close = async (): Promise<void> => {
     monitor?.stop()

@@ -9,6 +9,7 @@ import {
   type Server,
   type ServiceInstance,
 } from '../../../src/embed.ts'
+import { open, ttl } from '../../client/library/support.ts'
 import { until } from '../../support/until.ts'
 
 let server: Server
@@ -85,7 +86,8 @@ test('a watcher does not repeat its list after reconnecting', async () => {
   const news = ports.next().finally(() => (isTold = true))
   await until('it watches again', async () => {
     const page = await fetch(`${endpoints[0]}/metrics`)
-    return isTold || /^etcd_debugging_mvcc_watcher_total [1-9]/m.test(await page.text())
+    // Each registration watches its two keys.
+    return isTold || /^etcd_debugging_mvcc_watcher_total 5$/m.test(await page.text())
   })
   await using _new = await registerService({ endpoints, name: 'web', port: 3 })
   expect((await news).value).toEqual([1, 2, 3])
@@ -102,4 +104,16 @@ test('an instance registers again after the server loses its data', async () => 
     await ports.return(undefined)
     return String(value) === '1'
   })
+})
+
+test('an instance returns after its key is deleted, and after a process with its id leaves', async () => {
+  const { endpoints } = server
+  const db = await open({ endpoints })
+  const key = '/skydns/local/skydns/twins/a'
+  const options = { endpoints, name: 'twins', id: 'a', ttl }
+  await using _first = await registerService({ ...options, port: 1 })
+  await db.delete(key)
+  await until('it is back', () => db.get(key))
+  await (await registerService({ ...options, port: 2 })).close()
+  expect((await until('it is back again', () => db.get(key))).value).toContain('"port":1')
 })
