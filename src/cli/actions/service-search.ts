@@ -2,6 +2,7 @@
 
 import { reportBreak } from '../watch-break.ts'
 import { localTime } from '../../client/local-time.ts'
+import { Retries } from '../../client/retries.ts'
 import { visible } from '../../config/texts.ts'
 import { isBehind } from '../../discovery/datacenters.ts'
 import { joinNames } from '../../discovery/dns-name.ts'
@@ -15,7 +16,7 @@ import {
 import type { Invocation } from '../command-spec.ts'
 import { print, warn } from '../output.ts'
 import { isOwnDatacenter } from '../../discovery/client/own-datacenter.ts'
-import { serviceChanges } from '../../discovery/client/service-changes.ts'
+import { ServiceView, type ServiceChange } from '../../discovery/client/service-view.ts'
 
 type Search = Invocation<[name?: string], { readonly zone: string; readonly dc?: string }>
 
@@ -32,19 +33,30 @@ export async function list(search: Search): Promise<void> {
 
 export async function watch(search: Search): Promise<never> {
   const { client, flags } = search
-  const show = (type: 'added' | 'removed', instance: ServiceInstance): void => {
+  const show = ({ type, instance }: ServiceChange): void => {
     if (flags.writeOut === 'json') print([JSON.stringify({ type, instance })])
     else print([`${type === 'added' ? '+' : '-'} ${lineOf(instance)}`])
   }
   const found = await scopesOf(search)
-  const { instances, revision } = await listServices(client.kv.range, found)
+  const view = new ServiceView(client, found.scopes)
+  const revision = await view.align()
+  // Unlike the view, the first list includes check results.
+  const { instances } = await listServices((read) => client.kv.range({ ...read, revision }), found)
   reportLag(found)
   reportHidden(instances)
-  for (const instance of instances) show('added', instance)
-  for await (const change of serviceChanges(client, found.scopes, revision, reportBreak)) {
-    show(change.type, change.instance)
+  for (const instance of instances) show({ type: 'added', instance })
+  const retries = new Retries(client, { onBreak: reportBreak })
+  for (let isFirst = true; ; isFirst = false) {
+    try {
+      if (!isFirst) for await (const changes of view.recover()) changes.forEach(show)
+      for await (const changes of view.follow()) {
+        retries.reset()
+        changes.forEach(show)
+      }
+    } catch (error) {
+      await retries.pauseAfter(error)
+    }
   }
-  throw new Error('the server has ended the watch')
 }
 
 function scopesOf({ args: [service = ''], flags, options, client }: Search): Promise<FoundScopes> {

@@ -18,14 +18,9 @@ import { isOwnDatacenter } from './own-datacenter.ts'
 import { Registration } from './registration.ts'
 import { DEFAULT_ZONE } from '../../config/default-zone.ts'
 import { keyOfInstance, type ServiceInstance } from '../service-instance.ts'
-import { isHost, joinNames } from '../dns-name.ts'
-import {
-  findScopes,
-  listServices,
-  UnknownDatacenterError,
-  type ReadRange,
-} from '../service-listing.ts'
-import { serviceChanges } from './service-changes.ts'
+import { isHost } from '../dns-name.ts'
+import { findScopes, UnknownDatacenterError, type ReadRange } from '../service-listing.ts'
+import { ServiceView } from './service-view.ts'
 
 export type { ServiceInstance } from '../service-instance.ts'
 
@@ -174,22 +169,12 @@ async function* instanceLists(
       try {
         const isOwn = (name: string): Promise<boolean> => isOwnDatacenter(connection, name)
         const found = await findScopes(read, { service, zone, datacenter }, Date.now(), isOwn)
-        const { revision, instances } = await listServices(read, found)
-        isInOutage = false
-        const nearness = found.scopes.map((scope) => scope.datacenter)
-        const known = new Map<string, ServiceInstance>()
-        for (const { check: _check, ...one } of instances) known.set(idOf(one), one)
-        const listed = inOrder(known, nearness)
-        const shown = JSON.stringify(listed)
-        if (shown !== last) yield listed
-        last = shown
-        const changes = serviceChanges(client, found.scopes, revision, listAgain, names)
-        for await (const { type, instance } of changes) {
-          if (type === 'added') known.set(idOf(instance), instance)
-          else known.delete(idOf(instance))
-          const now = inOrder(known, nearness)
-          last = JSON.stringify(now)
-          yield now
+        // A new view after each outage also covers a restored cluster.
+        for await (const instances of statesOf(new ServiceView(client, found.scopes, names))) {
+          isInOutage = false
+          const shown = JSON.stringify(instances)
+          if (shown !== last) yield instances
+          last = shown
         }
       } catch (error) {
         if (error instanceof CallError && PERMANENT.has(error.code)) throw error
@@ -206,22 +191,13 @@ async function* instanceLists(
   }
 }
 
-/** A new list after each outage also covers a restored cluster. */
-function listAgain(error: unknown): never {
-  throw error
-}
-
-/** Sorts the instances, so that the result does not depend on their order of arrival. */
-function inOrder(
-  known: ReadonlyMap<string, ServiceInstance>,
-  nearness: readonly (string | undefined)[],
-): readonly ServiceInstance[] {
-  const rank = ({ datacenter }: ServiceInstance): number => nearness.indexOf(datacenter)
-  return [...known]
-    .toSorted(([a, one], [b, other]) => rank(one) - rank(other) || (a < b ? -1 : 1))
-    .map(([, one]) => one)
-}
-
-function idOf({ service, id, datacenter }: ServiceInstance): string {
-  return joinNames(id, service, datacenter)
+/** Each list is the state of one revision, even if that has changed several data centres. */
+async function* statesOf(view: ServiceView): ReturnType<typeof watchService> {
+  await view.align()
+  yield view.instances
+  for await (const changes of view.follow()) {
+    if (changes.length === 0) continue
+    await view.align()
+    yield view.instances
+  }
 }

@@ -117,3 +117,14 @@ test('an instance returns after its key is deleted, and after a process with its
   await (await registerService({ ...options, port: 2 })).close()
   expect((await until('it is back again', () => db.get(key))).value).toContain('"port":1')
 })
+
+test('a watcher gets one list for each revision', async () => {
+  const db = await open({ endpoints: server.endpoints, namespace: '/skydns/local/skydns/moved/' })
+  await db.put('a', '{"host":"h","port":1}')
+  const ports = portsOf('moved')
+  await ports.next()
+  await db.put('a', '{"host":"h","port":2}')
+  await db.txn({ success: [{ delete: 'a' }, { put: 'b', value: '{"host":"h","port":3}' }] })
+  expect([(await ports.next()).value, (await ports.next()).value]).toEqual([[2], [3]])
+  await ports.return(undefined)
+})

@@ -2,8 +2,11 @@
 
 import { Resolver } from 'node:dns/promises'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
+import { open, operator } from '../../client/library/support.ts'
+import { PATIENT_FLAGS } from '../../support/patience.ts'
 import type { Child } from '../../support/processes/child-process.ts'
 import { freePort } from '../../support/processes/free-port.ts'
+import { TcpRelay } from '../../support/processes/tcp-relay.ts'
 import { TestBed, type RunningServer } from '../../support/processes/test-bed.ts'
 import { until } from '../../support/until.ts'
 
@@ -79,6 +82,28 @@ describe('quorate service', () => {
     await command.kill9()
     await watching.waitForOutput(/^- db\/one 127.0.0.1:1$/m)
     expect(await ports('db')).toEqual([])
+  })
+
+  test('watch prints the difference after a compaction has overtaken it', async () => {
+    const endpoints = server.endpoint
+    using relay = await TcpRelay.start(server.clientUrl)
+    const db = await open({ endpoints, namespace: '/skydns/local/skydns/quiet/' })
+    for (const id of ['a', 'b']) await db.put(id, '{"host":"h"}')
+    const watching = bed.spawnQuorate([
+      'service',
+      'watch',
+      'quiet',
+      '--endpoints',
+      relay.address,
+      ...PATIENT_FLAGS,
+    ])
+    await watching.waitForOutput(/quiet\/b/)
+    relay.cut()
+    await db.delete('a')
+    await operator({ endpoints }).kv.compact(await db.put('c', '{"host":"h"}'))
+    relay.heal()
+    await watching.waitForOutput(/quiet\/c/)
+    expect(String(watching.stdout)).toBe('+ quiet/a h\n+ quiet/b h\n- quiet/a h\n+ quiet/c h\n')
   })
 
   test('a program runs even while no server is reachable', async () => {
