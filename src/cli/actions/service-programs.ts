@@ -16,6 +16,7 @@ import { HealthMonitor } from '../../discovery/client/health-monitor.ts'
 import { localAddress } from '../../discovery/client/local-address.ts'
 import { Registration } from '../../discovery/client/registration.ts'
 import type { Invocation } from '../command-spec.ts'
+import { withInterruption } from './interruption.ts'
 
 interface ServiceFlags {
   readonly name: string
@@ -33,7 +34,9 @@ interface ServiceFlags {
   readonly failuresBeforeCritical: number
 }
 
-const SIGNALS = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const
+const STOP_SIGNALS = ['SIGINT', 'SIGTERM'] as const
+/** A program may survive these: it reloads, reopens its logs, or prints its threads. */
+const OTHER_SIGNALS = ['SIGHUP', 'SIGQUIT', 'SIGUSR1', 'SIGUSR2', 'SIGALRM'] as const
 const SPAWN_REASONS: Readonly<Record<string, string>> = {
   ENOENT: 'no such program; check its name and PATH',
   EACCES: 'it is not an executable file',
@@ -55,12 +58,15 @@ export async function run({
   const stop = (signal: NodeJS.Signals): void => {
     void service.close().then(() => child.kill(signal))
   }
-  for (const signal of SIGNALS) process.on(signal, stop)
+  const forward = (signal: NodeJS.Signals): void => void child.kill(signal)
+  for (const signal of STOP_SIGNALS) process.on(signal, stop)
+  for (const signal of OTHER_SIGNALS) process.on(signal, forward)
   try {
     return await exitCodeOf(child)
   } finally {
-    for (const signal of SIGNALS) process.off(signal, stop)
     await service.close()
+    for (const signal of STOP_SIGNALS) process.off(signal, stop)
+    for (const signal of OTHER_SIGNALS) process.off(signal, forward)
   }
 }
 
@@ -72,10 +78,7 @@ async function exitCodeOf(child: ChildProcess): Promise<number> {
 export async function register({ flags, options }: Invocation<[], ServiceFlags>): Promise<void> {
   const service = listedService(options, flags)
   service.begin()
-  await new Promise<void>((resolve) => {
-    for (const signal of SIGNALS) process.once(signal, () => resolve())
-  })
-  await service.close()
+  await withInterruption((interrupted) => interrupted.then(service.close), 'SIGHUP')
 }
 
 /** Throws if the flags are invalid. */

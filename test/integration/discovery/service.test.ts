@@ -84,6 +84,26 @@ describe('quorate service', () => {
     expect(await ports('db')).toEqual([])
   })
 
+  test('run forwards other signals, and the program stays listed until one ends it', async () => {
+    const signals = ['SIGHUP', 'SIGQUIT', 'SIGUSR1', 'SIGUSR2', 'SIGALRM'] as const
+    const code = `
+      for (const name of process.argv.slice(1)) process.once(name, () => console.log('got', name))
+      setInterval(process.kill, 1000, process.ppid, 0) // Throws once the command is gone.
+      console.log('ready')`
+    const program = [process.execPath, '-e', code, ...signals]
+    const runner = service('run', '--name=reloads', '--port=1', '--', ...program)
+    await runner.waitForOutput(/ready/)
+    await untilListed('reloads', [1])
+    for (const signal of signals) {
+      runner.signal(signal)
+      await runner.waitForOutput(new RegExp(`got ${signal}`))
+      expect(await ports('reloads')).toEqual([1])
+    }
+    runner.signal('SIGHUP')
+    expect((await runner.waitForExit()).code).toBe(129)
+    await untilListed('reloads', [])
+  })
+
   test('watch prints the difference after a compaction has overtaken it', async () => {
     const endpoints = server.endpoint
     using relay = await TcpRelay.start(server.clientUrl)
