@@ -159,16 +159,19 @@ async function bundleClient() {
 }
 
 /**
- * Drops the encoders of responses, and shortens the names of the codecs' inner functions. Both would
+ * Drops the encoders of responses, and shortens the names of the codecs' functions. Both would
  * take a user's bundle over the promised 300 kB.
  */
 function smallerCodecs(code, id) {
   if (!slashed(id).endsWith('/codec/etcdserverpb.ts')) return null
-  const inner = /\b(?:read|write|sizeOf)\w+(?:Request|Response)\b/g
-  const names = [...new Set(code.match(inner))]
+  const names = code.match(/(?<=^(?:export )?function )\w+/gm)
+  const shorten = (name) => (names.includes(name) ? `pb${names.indexOf(name)}` : name)
+  const exported = code.match(/(?<=^export function )\w+/gm)
   return code
     .replace(/^( {4}codec: \{\s*decode: \w+),[^}]*/gm, '$1')
-    .replace(inner, (name) => `pb${names.indexOf(name)}`)
+    .replace(/^export (?=function )/gm, '')
+    .replace(/\w+/g, shorten)
+    .concat(`export { ${exported.map((name) => `${shorten(name)} as ${name}`).join()} }`)
 }
 
 /** Keeps only the native part of classic-level external: its JavaScript is many small files. */
