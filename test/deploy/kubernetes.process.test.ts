@@ -34,6 +34,10 @@ test('a standby stays in its service without its source, however it was set up',
   )
 })
 
+test('the liveness probe tolerates a stall of about a minute', () => {
+  expect(container.livenessProbe).toMatchObject({ periodSeconds: 10, failureThreshold: 6 })
+})
+
 test('a node drain leaves a majority running', () => {
   const { maxUnavailable } = only(manifests, 'PodDisruptionBudget').spec
   expect(replicas - maxUnavailable).toBeGreaterThan(replicas / 2)

@@ -62,6 +62,22 @@ describe('a member that dies under load', () => {
     await again.stop()
   })
 
+  it('keeps every acknowledged write through a kill with --unsafe-no-fsync', async () => {
+    const node = await bed.startQuorate({ args: ['--unsafe-no-fsync'] })
+    const client = new GrpcClient(node.endpoint)
+    const load = new WriteLoad(client, { writers: WRITERS, round: 'unsynced' })
+    await load.reach(300)
+    await node.kill9()
+    await load.end()
+    client.close()
+
+    const again = await bed.startQuorate({ dataDirectory: node.dataDirectory })
+    const clientAgain = new GrpcClient(again.endpoint)
+    expect(await lostWrites(clientAgain, load.acknowledged)).toEqual([])
+    clientAgain.close()
+    await again.stop()
+  })
+
   it('keeps its history when it is killed after deletes, transactions and a compaction', async () => {
     const dataDirectory = bed.temporaryDirectory()
     const node = await bed.startQuorate({ dataDirectory })
