@@ -23,7 +23,6 @@
 
 import { assert } from '../base/assert.ts'
 import type { HistoricChange } from './history.ts'
-import type { QueueRefill } from './queue-refill.ts'
 import type { RecentRevisions, RevisionEvents } from './recent-revisions.ts'
 import { FIRST_ROUND_RECORDS, prefetchRound } from './record-reader.ts'
 import type { Revision } from './revision.ts'
@@ -52,7 +51,8 @@ export class CatchUpRound {
   #readAt: number
   /** The complete revisions of the latest batch, delivered or not. */
   readonly #batch = new Map<number, RevisionEvents>()
-  readonly #refill: QueueRefill
+  /** The size to which batches grow. It should exceed what a turn applies. */
+  readonly #batchBytes: number
   /** The revision that the next batch may continue. */
   #partial: { readonly revision: number; readonly events: WatchEvent[] } | undefined
   #historyIsRead: boolean
@@ -67,13 +67,13 @@ export class CatchUpRound {
   constructor(
     store: Store,
     recent: RecentRevisions,
-    refill: QueueRefill,
+    batchBytes: number,
     watchers: readonly Watcher[],
     { first, last }: { readonly first: number; readonly last: number },
   ) {
     this.#store = store
     this.#recent = recent
-    this.#refill = refill
+    this.#batchBytes = batchBytes
     this.#members = new Set(watchers)
     this.#group = new WatcherGroup()
     for (const watcher of watchers) this.#group.add(watcher)
@@ -110,14 +110,13 @@ export class CatchUpRound {
   /** Reads the missed changes from the store, and pins them until the round ends. */
   history(): AsyncGenerator<readonly HistoricChange[]> {
     this.#pin = this.#store.pin(this.#first)
-    return this.#store.history(this.#first, this.#historyEnd, this.#refill.batchBytes)
+    return this.#store.history(this.#first, this.#historyEnd, this.#batchBytes)
   }
 
   /** Adds a batch. Its last revision may be incomplete until the next batch or `endHistory`. */
   push(batch: readonly HistoricChange[]): void {
     this.#batch.clear()
     for (const { revision, change } of batch) {
-      this.#refill.onAvailable(change.record.length)
       if (this.#partial !== undefined && this.#partial.revision !== revision.main)
         this.#endPartial()
       this.#partial ??= { revision: revision.main, events: [] }
@@ -186,6 +185,7 @@ export class CatchUpRound {
     // Its previous values would not be prefetched.
     if (watcher.options.withPrevious && this.#prefetchEnd === 0) return false
     watcher.state = 'feeding'
+    watcher.isBehind = true
     this.#members.add(watcher)
     this.#group.add(watcher)
     this.onJoin()

@@ -66,7 +66,7 @@ export class WatchHub {
     this.#streams = new Set()
     this.#awaiting = new Set()
     this.#host = this.#makeHost()
-    this.#refill = new QueueRefill(store, limits, (revision) =>
+    this.#refill = new QueueRefill(store, (revision) =>
       revision > this.#revision
         ? undefined
         : (this.#recent.get(revision) ?? this.#round?.batched(revision)),
@@ -146,7 +146,6 @@ export class WatchHub {
     assert(revision === this.#revision + 1, 'the hub receives every revision')
     for (const sweep of sweeps) this.#defer(sweep)
     const committed = new CommittedRevision(commit)
-    this.#refill.onAvailable(committed.recordBytes)
     this.#pace.onWritten(committed.recordBytes)
     this.#deferred?.push(committed, sweeps)
     if (sweeps.length === 0) this.#recent.push(committed)
@@ -219,7 +218,8 @@ export class WatchHub {
       this.#starving.delete(watcher)
       watcher.state = 'feeding'
     }
-    this.#round = new CatchUpRound(this.#store, this.#recent, this.#refill, members, {
+    const batchBytes = Math.floor(this.#limits.recentBytes / 2)
+    this.#round = new CatchUpRound(this.#store, this.#recent, batchBytes, members, {
       first: lead.next,
       last,
     })
@@ -233,9 +233,12 @@ export class WatchHub {
     for (const watcher of round.end()) this.#file(watcher)
   }
 
-  /** Defers the synced watchers of keys that the sweep deletes. */
+  /** Defers the synced watchers of keys that the sweep deletes, and the others of their streams. */
   #defer({ keys, revision }: Sweep): void {
-    const watchers = [...this.#syncedWatchers].filter(({ options }) => keys.overlaps(options.range))
+    const synced = [...this.#syncedWatchers]
+    const affected = synced.filter(({ options }) => keys.overlaps(options.range))
+    const streams = new Set(affected.map(({ stream }) => stream))
+    const watchers = synced.filter(({ stream }) => streams.has(stream))
     if (watchers.length === 0) return
     this.#deferred ??= new DeferredWatchers(this.#store, revision, (watcher) =>
       watcher.stream.stall(watcher),
@@ -297,11 +300,13 @@ export class WatchHub {
       watcher.stream.endCompacted(watcher, this.#store.compactedRevision)
     } else if (watcher.next > this.#revision) {
       watcher.state = 'synced'
+      watcher.isBehind = false
       this.#synced.add(watcher)
       this.#syncedWatchers.add(watcher)
       watcher.stream.onSynced(watcher, this.#revision)
     } else {
       watcher.state = 'starving'
+      watcher.isBehind = true
       this.#starving.add(watcher)
       this.#onStarving()
     }

@@ -7,7 +7,7 @@ export interface WatchLimits {
   readonly gatheringBytes: number
   /** Bytes pending on all streams together. Above this, each stream gets one output at a time. */
   readonly totalBytes: number
-  /** Events of later revisions are appended to a queued output, up to this size. */
+  /** For a watcher that is behind or gathers, revisions share an output up to this size. */
   readonly outputBytes: number
   /** The newest revisions, kept in memory for watchers that are a little behind. */
   readonly recentRevisions: number

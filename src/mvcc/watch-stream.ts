@@ -5,6 +5,8 @@
  * Invariants:
  * - `created` is a watch's first output, and `cancelled` or `compacted` is its last.
  * - A watch gets each event once, in revision order, and no revision spans two outputs.
+ * - Watches that are not behind get one output for each revision, in revision order across all of
+ *   them, unless the stream gathers. Some clients read only one event of each response.
  * - A progress output at R comes after all events ≤ R.
  * - The queue holds at most its limit of bytes, or a single larger output.
  */
@@ -51,6 +53,10 @@ export class WatchStream {
   readonly #bytesMax: number
   readonly #watchers: Map<bigint, Watcher>
   readonly #stalled: Set<Watcher>
+  /** Whether a watcher that is not behind has stalled. The others must not overtake it. */
+  #isHeldUp = false
+  /** Stalled watchers resume once the queue has shrunk by half, so that they do not flap. */
+  #resumeBytes = 0
   #queue: WatchOutput[]
   /** The index of the queue's first item in `#queue`. */
   #head: number
@@ -80,6 +86,10 @@ export class WatchStream {
 
   get hasOutput(): boolean {
     return this.#head < this.#queue.length
+  }
+
+  get outputCount(): number {
+    return this.#queue.length - this.#head
   }
 
   /** Bytes of events in the queue or held by the sender. */
@@ -219,7 +229,7 @@ export class WatchStream {
   /** Queues all of a watcher's events for one revision, or returns false if they do not fit. */
   offer(watcher: Watcher, events: EncodedEvents, revision: number): boolean {
     const bytes = sizeOf(events)
-    if (!this.#hasRoom(bytes)) return false
+    if ((this.#isHeldUp && !watcher.isBehind) || !this.#hasRoom(bytes)) return false
     watcher.hasRecentEvents = true
     this.#queuedBytes += bytes
     this.#queuedEvents += events.length
@@ -229,7 +239,7 @@ export class WatchStream {
       extend(tail, events, bytes, revision)
     } else {
       const { fragment } = watcher.options
-      watcher.tail = {
+      const output: EventsOutput = {
         type: 'events',
         watchId,
         revision,
@@ -238,7 +248,8 @@ export class WatchStream {
         bytes,
         fragment,
       }
-      this.#push(watcher.tail)
+      if (watcher.isBehind || this.#gathers) watcher.tail = output
+      this.#push(output)
     }
     if (this.#queuedBytes >= FILLING_SHARE * this.#bytesMax) this.#onFilling?.()
     return true
@@ -247,6 +258,8 @@ export class WatchStream {
   stall(watcher: Watcher): void {
     watcher.state = 'stalled'
     this.#stalled.add(watcher)
+    this.#isHeldUp ||= !watcher.isBehind
+    this.#resumeBytes = Math.min(this.bytes, this.#bytesMax) / 2
     this.#onFilling?.()
   }
 
@@ -260,11 +273,16 @@ export class WatchStream {
   /** The watcher has all events up to `revision`, so its last output may carry that revision. */
   onSynced(watcher: Watcher, revision: number): void {
     if (watcher.tail !== undefined) watcher.tail.revision = revision
+    watcher.tail = undefined
     this.#answerProgress()
   }
 
   onRevision(): void {
     this.#answerProgress()
+  }
+
+  get #gathers(): boolean {
+    return this.#onFilling !== undefined
   }
 
   #freeId(): bigint {
@@ -302,9 +320,10 @@ export class WatchStream {
     return output
   }
 
-  /** Resumes stalled watchers once half the queue is free, so that they do not flap. */
   #resume(): void {
-    if (this.#stalled.size === 0 || this.bytes * 2 > this.#bytesMax) return
+    if (this.bytes > this.#resumeBytes) return
+    this.#isHeldUp = false
+    if (this.#stalled.size === 0) return
     const watchers = [...this.#stalled]
     this.#stalled.clear()
     this.#hub.resume(this, watchers)

@@ -20,14 +20,13 @@ export interface WatchOptions {
  * - deferred: gets each revision, but only after a sweep has been fully written.
  * - starving: is behind, and waits for a catch-up round.
  * - feeding: is in a catch-up round.
- * - stalled: is behind, and its stream is full.
+ * - stalled: waits for room in its stream.
  * - ended: gets nothing more.
  */
 export type WatcherState = 'synced' | 'deferred' | 'starving' | 'feeding' | 'stalled' | 'ended'
 
 /** The methods of a WatchStream that the hub calls for one of its watchers. */
 export interface WatcherStream {
-  readonly bytes: number
   offer(watcher: Watcher, events: EncodedEvents, revision: number): boolean
   stall(watcher: Watcher): void
   endCompacted(watcher: Watcher, compactRevision: number): void
@@ -44,6 +43,8 @@ export class Watcher {
    * instead if it is greater, so a commit need not touch the watchers of other keys.
    */
   next: number
+  /** Whether it has needed a catch-up round since it was last synced. A mere stall does not count. */
+  isBehind: boolean
   /** The watcher's last queued output, as long as events may be appended to it. */
   tail: EventsOutput | undefined
   /** Whether events were queued since the last progress notification was due. */
@@ -55,6 +56,7 @@ export class Watcher {
     this.options = options
     this.state = 'ended'
     this.next = next
+    this.isBehind = false
     this.tail = undefined
     this.hasRecentEvents = false
   }

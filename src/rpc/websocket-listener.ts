@@ -8,6 +8,7 @@ import { STATUS_CODES, type IncomingMessage } from 'node:http'
 import type { Duplex } from 'node:stream'
 import type { WebSocket, WebSocketServer } from 'ws'
 import type { Logger } from '../base/ports.ts'
+import { atCallbackEnd } from './callback-end.ts'
 import type { ClosedClients } from './connection-limits.ts'
 import {
   SWITCHING_PROTOCOLS,
@@ -133,6 +134,7 @@ class WebSocketExchange implements HttpBody, HttpResponse {
     const webSocket = this.#webSocket
     if (webSocket === undefined) return this.#socket.write(bytes)
     if (bytes.length === 0) return !this.#isFull
+    this.#cork()
     webSocket.send(bytes, { binary: false }, () => this.#onSent())
     this.#isFull ||= webSocket.bufferedAmount >= QUEUE_BYTES
     return !this.#isFull
@@ -162,6 +164,13 @@ class WebSocketExchange implements HttpBody, HttpResponse {
       .filter(([, value]) => value !== undefined)
       .map(([name, value]) => `${name}: ${value}\r\n`)
     this.#socket.write(`HTTP/1.1 ${status} ${STATUS_CODES[status]}\r\n${lines.join('')}\r\n`)
+  }
+
+  /** Lets the messages of one callback share a write. */
+  #cork(): void {
+    if (this.#socket.writableCorked > 0) return
+    this.#socket.cork()
+    atCallbackEnd(() => this.#socket.uncork())
   }
 
   #onSent(): void {

@@ -163,8 +163,10 @@ describe('after the store has adopted another state', () => {
     await setting.feed()
     setting.put()
     expect(drain(stream)).toMatchObject([
-      { type: 'events', watchId: 0n, revision: 11, events: { length: 5 } },
-      { type: 'events', watchId: 1n, revision: 11, events: { length: 3 } },
+      { type: 'events', watchId: 0n, revision: 10, events: { length: 4 } },
+      { type: 'events', watchId: 1n, revision: 10, events: { length: 2 } },
+      { type: 'events', watchId: 0n, revision: 11, events: { length: 1 } },
+      { type: 'events', watchId: 1n, revision: 11, events: { length: 1 } },
     ])
     setting.put()
     const last = drain(stream)
@@ -382,14 +384,52 @@ describe('progress', () => {
   })
 })
 
-test('queued revisions are merged into one output, and a revision is never split', () => {
-  const setting = new Setting()
-  const stream = setting.open({})
-  for (let i = 0; i < 5; i++) setting.put()
-  const [, events, ...rest] = drain(stream)
-  expect(events).toMatchObject({ type: 'events', revision: 6 })
-  expect(events?.type === 'events' && events.events.length).toBe(5)
-  expect(rest).toEqual([])
+describe('the watches of a stream get one output for each revision, in order', () => {
+  const B = keyFromText('b')
+  const ofB = { range: keyRange(B, EMPTY_KEY) }
+  const revisionsOf = (stream: WatchStream): number[] =>
+    drain(stream).flatMap((output) => (output.type === 'events' ? output.revision : []))
+
+  test('in a batch that overflows the queues of many streams', () => {
+    const setting = new Setting({ streamBytes: 10_000 })
+    const streams = Array.from({ length: 50 }, () => setting.open({}, ofB))
+    // The small events would still fit after a large one has been refused.
+    const revisions = Array.from({ length: 100 }, (_, i) =>
+      i % 3 === 0 ? setting.put(A, 'x'.repeat(4000)) : setting.put(B),
+    )
+    for (const stream of streams) expect(revisionsOf(stream)).toEqual(revisions)
+  })
+
+  test('after a sweep of the keys of only one watch', () => {
+    const setting = new Setting()
+    setting.put()
+    const stream = setting.open({}, ofB)
+    const transaction = setting.store.beginWrite()
+    transaction.sweep(keyRange(A, B))
+    setting.hub.onCommit(transaction.end())
+    for (const key of [B, A, A]) setting.put(key)
+    setting.store.writeSweeps()
+    while (setting.hub.hasDeferred) setting.hub.sendDeferred(1)
+    expect(revisionsOf(stream)).toEqual([3, 4, 5, 6])
+  })
+
+  test('once they have caught up, while the missed revisions share an output', async () => {
+    const setting = new Setting()
+    for (let i = 0; i < 3; i++) setting.put()
+    const stream = setting.open({ startRevision: 2 })
+    await setting.feed()
+    for (let i = 0; i < 2; i++) setting.put()
+    expect(revisionsOf(stream)).toEqual([4, 5, 6])
+  })
+
+  test('beside a watch that is behind and fills the queue', async () => {
+    const setting = new Setting({ streamBytes: 1000, recentRevisions: 3 })
+    for (let i = 0; i < 9; i++) setting.put(A, 'x'.repeat(1000))
+    const stream = setting.open({ startRevision: 2 }, ofB)
+    await setting.feed()
+    const live = [setting.put(B), setting.put(B)]
+    expect(revisionsOf(stream)).toEqual([2, ...live])
+  })
 })
 
 test('a hundred thousand watches opened and closed leave nothing behind', () => {

@@ -67,9 +67,9 @@ export const WATCH_MUTANTS: readonly Mutant[] = [
     name: 'lost-progress',
     bug: 'a progress request is never answered (etcd #17507)',
     file: 'mvcc/watch-stream.ts',
-    was: `watcher.tail.revision = revision
+    was: `watcher.tail = undefined
     this.#answerProgress()`,
-    is: 'watcher.tail.revision = revision',
+    is: 'watcher.tail = undefined',
   },
   {
     name: 'skipped-watch',

@@ -30,6 +30,9 @@ import type { WatchResponses } from './watch-response.ts'
 /** The bytes that an engine buffers for a slow client before it applies backpressure. */
 const ENGINE_QUEUE_BYTES = 64 * 1024
 
+/** A queue refills as it drains, so a flush yields after this many. They are enough to fill a socket. */
+const QUEUES_PER_FLUSH = 3
+
 /** A client that sends the metadata `quorate-gather` gets its output this late, in fewer writes. */
 const GATHER_MS = 100
 /** Quorate's own watchers name themselves, so that nobody takes them for users of a key. */
@@ -126,26 +129,14 @@ export class WatchCall {
     this.#parts.onOutput(this)
   }
 
-  /** Sends queued output until the client applies backpressure. */
+  /** Sends queued output until the client applies backpressure, or asks for another flush. */
   flush(): void {
     if (this.#isStale && !this.#isClosed) this.#revoke()
-    while (!this.#isBlocked && !this.#isClosed) {
-      const output = this.stream.take()
-      if (output === undefined) return
-      if (output.type === 'revoked') this.#revoked.delete(output.watchId)
-      else if (this.#isRevoked(output)) {
-        // The other watches get their progress after the cancellations.
-        if (output.type === 'progress' && output.watchId === undefined)
-          this.stream.requestProgress()
-        continue
-      }
-      if (output.type === 'events') this.#parts.onSentEvents(output.events.length)
-      let hasRoom = true
-      for (const message of this.#parts.responses.encode(output)) {
-        hasRoom = this.#engine.send(message)
-      }
-      if (!hasRoom) this.#block()
+    for (let queues = 0; queues < QUEUES_PER_FLUSH; queues++) {
+      for (let left = this.stream.outputCount; left > 0 && !this.#isBlocked; left--)
+        this.#sendNext()
     }
+    if (this.stream.hasOutput && !this.#isBlocked) this.#parts.onOutput(this)
   }
 
   /** Called when the client cancels. */
@@ -159,6 +150,21 @@ export class WatchCall {
   fail(error: StatusError): void {
     this.close()
     this.#engine.fail(error)
+  }
+
+  #sendNext(): void {
+    const output = this.stream.take()
+    if (output === undefined) return
+    if (output.type === 'revoked') this.#revoked.delete(output.watchId)
+    else if (this.#isRevoked(output)) {
+      // The other watches get their progress after the cancellations.
+      if (output.type === 'progress' && output.watchId === undefined) this.stream.requestProgress()
+      return
+    }
+    if (output.type === 'events') this.#parts.onSentEvents(output.events.length)
+    let hasRoom = true
+    for (const message of this.#parts.responses.encode(output)) hasRoom = this.#engine.send(message)
+    if (!hasRoom) this.#block()
   }
 
   #revoke(): void {

@@ -13,8 +13,8 @@ import type { EventsOutput, WatchOutput, WatchRejection } from '../../../mvcc/wa
 import { errorText, goErrorText } from '../../errors.ts'
 import type { ResponseHeaders } from '../../consensus/response-header.ts'
 
-/** A larger response is not cached for the next stream. */
-const KEPT_BYTES_MAX = 128 * 1024
+/** Holds the responses of one stream's flush for the next stream. */
+const CACHE_BYTES = 1024 * 1024
 /** The watch id that means no watch, or all watches of a stream. */
 const NO_WATCH = -1n
 
@@ -28,13 +28,18 @@ const REASONS: Readonly<Record<WatchRejection, string>> = {
   'invalid-auth-token': goErrorText('invalid-auth-token'),
 }
 
+interface Encoded {
+  readonly output: EventsOutput
+  readonly term: number | undefined
+  readonly messages: readonly Uint8Array[]
+}
+
 export class WatchResponses {
   readonly #headers: ResponseHeaders
   readonly #fragmentBytes: number
-  /** The last response encoded. Streams with identical watches get identical responses. */
-  #last:
-    | { readonly output: EventsOutput; readonly term: number; readonly bytes: Uint8Array }
-    | undefined
+  /** The last response for each revision. Streams with identical watches get identical responses. */
+  readonly #cache = new Map<number, Encoded>()
+  #cachedBytes = 0
 
   /** If a watch allows fragments, responses are split between events at `fragmentBytes`. */
   constructor(headers: ResponseHeaders, fragmentBytes: number) {
@@ -46,6 +51,11 @@ export class WatchResponses {
   encode(output: WatchOutput): readonly Uint8Array[] {
     if (output.type === 'events') return this.#encodeEvents(output)
     return [encodeWatchResponse(this.#control(output))]
+  }
+
+  clearCache(): void {
+    this.#cache.clear()
+    this.#cachedBytes = 0
   }
 
   #control(output: Exclude<WatchOutput, EventsOutput>): WatchResponseInput {
@@ -85,20 +95,18 @@ export class WatchResponses {
   #encodeEvents(output: EventsOutput): readonly Uint8Array[] {
     const { revision, watchId, events } = output
     const header = this.#headers.at(revision)
-    const term = header.raftTerm ?? 0
-    const last = this.#last
-    if (last !== undefined && last.term === term && isAlike(last.output, output)) {
-      return [last.bytes]
-    }
+    const term = header.raftTerm
+    const last = this.#cache.get(revision)
+    if (last !== undefined && last.term === term && isAlike(last.output, output))
+      return last.messages
     const head = { header, watchId }
     const pieces = output.fragment ? this.#cut(head, events) : [events]
     const messages = pieces.map((piece, i) =>
       join(i < pieces.length - 1 ? { ...head, fragment: true } : head, piece),
     )
-    const [bytes] = messages
-    // Do not cache a large response: it would stay in memory until the next one.
-    const isKept = messages.length === 1 && bytes !== undefined && bytes.length <= KEPT_BYTES_MAX
-    this.#last = isKept ? { output, term, bytes } : undefined
+    this.#cache.set(revision, { output, term, messages })
+    this.#cachedBytes += output.bytes
+    if (this.#cachedBytes > CACHE_BYTES) this.clearCache()
     return messages
   }
 
@@ -123,7 +131,7 @@ export class WatchResponses {
 }
 
 function isAlike(a: EventsOutput, b: EventsOutput): boolean {
-  if (a.watchId !== b.watchId || a.revision !== b.revision || a.bytes !== b.bytes) return false
+  if (a.watchId !== b.watchId || a.bytes !== b.bytes) return false
   if (a.fragment !== b.fragment || a.events.length !== b.events.length) return false
   for (let i = 0; i < a.events.length; i++) if (a.events[i] !== b.events[i]) return false
   return true

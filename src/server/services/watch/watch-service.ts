@@ -141,9 +141,10 @@ export class WatchService {
     this.#flushFor(FLUSH_SLICE_MS)
     this.#isFlushPlanned = this.#dirty.size > 0
     if (this.#isFlushPlanned) setImmediate(() => this.#flush())
+    else this.#parts.responses.clearCache()
   }
 
-  /** Flushes at least one batch. */
+  /** Flushes at least one batch. A call that has more to send ends its batch early. */
   #flushFor(sliceMs: number): void {
     const { clock } = this.#options
     const endMs = clock.nowMs() + sliceMs
@@ -151,7 +152,8 @@ export class WatchService {
     for (const call of this.#dirty) {
       this.#dirty.delete(call)
       call.flush()
-      if (++flushed % FLUSH_BATCH === 0 && clock.nowMs() >= endMs) break
+      const endsBatch = ++flushed % FLUSH_BATCH === 0 || this.#dirty.has(call)
+      if (endsBatch && clock.nowMs() >= endMs) break
     }
   }
 

@@ -185,9 +185,9 @@ test('every response has a header with ids, term and revision; only a compaction
 test('a response with events is, byte for byte, what the codec would have written', async () => {
   const setting = new Setting()
   const client = new Client(setting.service)
-  client.create({ watchId: 300n, prevKv: true })
+  client.create({ watchId: 300n, prevKv: true, rangeEnd: keyFromText('c') })
   setting.put('1')
-  setting.put('2')
+  setting.put('2', ['a', 'b'])
   await turns(2)
   const bytes = client.messages.at(-1)!
   expect(decodeWatchResponse(bytes).events).toHaveLength(2)
@@ -199,8 +199,9 @@ test('streams with the same watch share the same encoded bytes', async () => {
   const clients = [new Client(setting.service), new Client(setting.service)]
   for (const client of clients) client.create()
   setting.put('1')
+  setting.put('2')
   await turns(2)
-  expect(clients[1]!.messages.at(-1)).toBe(clients[0]!.messages.at(-1))
+  for (const at of [1, 2]) expect(clients[1]!.messages[at]).toBe(clients[0]!.messages[at])
 })
 
 test('the first streams get an event at the end of the callback, and the others a turn later', async () => {
@@ -457,14 +458,13 @@ describe('under more writes in each turn than a queue holds', () => {
     expect(scans).toHaveBeenCalledOnce()
   })
 
-  test('a hundred clients get only a few times the written bytes at once, and the rest later', async () => {
+  test('a hundred clients get only a few queues at once, and the rest later', async () => {
     const setting = new Setting()
     const clients = Array.from({ length: 100 }, () => new Client(setting.service))
     for (const client of clients) client.create()
     for (let i = 0; i < 20; i++) setting.put(VALUE)
     for (const client of clients) client.drain()
-    const queued = 2 * clients.length
-    expect(setting.service.sentEvents - queued).toBeLessThan(10 * 20)
+    expect(setting.service.sentEvents).toBeLessThanOrEqual(6 * clients.length)
     while (setting.service.sentEvents < 20 * clients.length) await turns(1)
   })
 })
