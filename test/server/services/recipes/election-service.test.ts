@@ -65,7 +65,7 @@ describe('the Election service', () => {
     expect(await bench.keys('e')).toEqual(['e/1', 'e/2'])
     expect(await bench.queue('e')).toMatchObject([{ version: 2 }, { version: 1 }])
     await bench.campaign('e', 1, 'new').answered
-    expect(await bench.queue('e')).toMatchObject([{ version: 2 }, { version: 1 }])
+    expect(await bench.queue('e')).toMatchObject([{ version: 3 }, { version: 1 }])
   })
 
   test('a leader stays if its repeated campaign fails', async () => {
