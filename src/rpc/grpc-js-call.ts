@@ -5,6 +5,7 @@ import type {
   Metadata,
   MetadataValue,
   ServerDuplexStream,
+  ServerInterceptingCallInterface,
   ServerUnaryCall,
   ServerWritableStream,
 } from '@grpc/grpc-js'
@@ -100,7 +101,7 @@ export class GrpcJsResponseStream implements ResponseStream<unknown> {
     // Include the message prefix, so that empty messages count too.
     const queued = bytes.length + 5
     this.#queuedBytes += queued
-    this.#call.write(bytes, () => this.#onSent(queued))
+    transportOf(this.#call).sendMessage(bytes, () => this.#onSent(queued))
     this.#isBlocked = this.#queuedBytes >= SEND_QUEUE_BYTES
     return !this.#isBlocked
   }
@@ -134,6 +135,14 @@ export class GrpcJsResponseStream implements ResponseStream<unknown> {
   #abort(thrown: unknown): void {
     this.#state.abort(() => this.fail(this.#state.statusOf(thrown)))
   }
+}
+
+/**
+ * A call's `write` waits for the previous message, so it sends only one in each turn. The transport
+ * lets them share a socket write, but grpc-js has no public API for it.
+ */
+function transportOf(call: WritableCall | DuplexCall): ServerInterceptingCallInterface {
+  return (call as unknown as { readonly call: ServerInterceptingCallInterface }).call
 }
 
 export class GrpcJsRequestStream implements RequestStream<unknown> {
