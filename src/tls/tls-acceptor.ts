@@ -21,6 +21,7 @@ import { refusalOf } from './certificate-rules.ts'
 import { failureText } from './handshake-failure.ts'
 import { nodeTls } from './node-tls.ts'
 import { RenewedFiles } from './renewed-files.ts'
+import { ShortWrites } from './short-writes.ts'
 import { needsClientCertificate, type TlsSettings } from './tls-settings.ts'
 import { NAMESAKE_REMEDY, namesakeProblem, WRONG_NAMESAKE } from './trust-lists.ts'
 
@@ -68,6 +69,7 @@ export class TlsAcceptor {
   /** In arrival order. */
   readonly #handshakes = new Map<Socket, Handshake>()
   #startedCount = 0
+  readonly #shortWrites = new ShortWrites()
   /** For the handshakes with members. */
   readonly #tryAnother = new WeakMap<Socket, () => void>()
   /** The last warning about the CA file. */
@@ -188,6 +190,7 @@ export class TlsAcceptor {
   #finish(secured: TLSSocket): void {
     const accepted = acceptedSocketOf(secured)
     this.#end(accepted)
+    if (this.#options.endpoint === 'client') this.#shortWrites.add(secured)
     this.#options.onSecured(secured, accepted)
   }
 
