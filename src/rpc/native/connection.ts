@@ -128,7 +128,7 @@ export class Http2Connection implements SessionHost {
       this.#record('keepalive-timeout')
       this.#socket.destroy()
     } else if (health === 'ping') this.#writer.ping(KEEPALIVE_PING, 0, false)
-    else if (this.#session.streamCount === 0) this.#writer.trim()
+    else this.#writer.trim()
   }
 
   /** Sends GOAWAY, and closes the connection once the calls in flight have ended. */

@@ -21,7 +21,9 @@ const LARGE_BYTES = 8 * 1024
 /** Up to this size, a loop copies faster than a call into native code. */
 const LOOP_COPY_MAX = 32
 /** A slab that is still partly being sent stays in use only if this much of it is free. */
-const WORTHWHILE_BYTES = 2 * 1024
+const WORTHWHILE_BYTES = 256
+/** A TLS write never completes at once, so its slab stays with the connection. Short output gets a small one. */
+const SMALL_SLAB_BYTES = 4 * 1024
 const NOTHING = Buffer.alloc(0)
 
 export class FrameWriter {
@@ -176,7 +178,7 @@ export class FrameWriter {
     this.#releaseSlabs()
   }
 
-  /** Releases the slab of an idle connection. */
+  /** Releases the slab, unless it holds unflushed output. */
   trim(): void {
     if (this.#start === this.#end) this.#slab = NOTHING
     if (this.#slab === NOTHING) this.#start = this.#end = 0
@@ -244,8 +246,12 @@ export class FrameWriter {
       this.#chunkBytes += chunk.length
     }
     if (this.#isSlabClean && this.#slab.length > 0) this.#fullSlabs.push(this.#slab)
+    const isShort = this.#chunkBytes + bytes <= SMALL_SLAB_BYTES
     this.#dropSlab()
-    this.#slab = this.#slabs.take(bytes)
+    this.#slab =
+      isShort && 'encrypted' in this.#socket
+        ? Buffer.allocUnsafeSlow(SMALL_SLAB_BYTES)
+        : this.#slabs.take(bytes)
   }
 
   readonly #addPart = (part: Uint8Array): void => {

@@ -1,6 +1,6 @@
 import fc from 'fast-check'
 import { Duplex } from 'node:stream'
-import { describe, expect, test } from 'vitest'
+import { describe, expect, test, vi } from 'vitest'
 import { MessageParts } from '../../../src/rpc/message-parts.ts'
 import { FrameReader } from '../../../src/rpc/native/frame-reader.ts'
 import { FrameWriter } from '../../../src/rpc/native/frame-writer.ts'
@@ -174,6 +174,17 @@ describe('the frame writer', () => {
     expect(writer.hasRoom).toBe(false)
     writer.onSocketDrain()
     expect(writer.hasRoom).toBe(true)
+  })
+
+  test('takes a whole slab on a TLS socket only for long output', () => {
+    const socket = Object.assign(new FakeSocket(), { encrypted: true, isSlow: true })
+    const slabs = new SlabPool()
+    const take = vi.spyOn(slabs, 'take')
+    const writer = new FrameWriter(socket, slabs, () => undefined)
+    writer.message(1, Buffer.alloc(3000), 0, 3005)
+    expect(take).not.toHaveBeenCalled()
+    writer.message(1, Buffer.alloc(3000), 0, 3005)
+    expect(take).toHaveBeenCalledOnce()
   })
 
   test('sends nothing after it is closed', () => {
