@@ -54,8 +54,8 @@ export class IntervalTree<T> {
     return this.#size < before
   }
 
-  /** Appends the values whose interval contains `key` to `found`, in interval order. */
-  collect(key: Key, found: T[]): void {
+  /** For each interval that contains `key`, in order, appends the live set of its values to `found`. */
+  collect(key: Key, found: ReadonlySet<T>[]): void {
     collectFrom(this.#root, key, found)
   }
 
@@ -107,11 +107,11 @@ function isGreaterEnd(a: Key | undefined, b: Key | undefined): boolean {
   return a === undefined || a > b
 }
 
-function collectFrom<T>(node: Node<T> | undefined, key: Key, found: T[]): void {
+function collectFrom<T>(node: Node<T> | undefined, key: Key, found: ReadonlySet<T>[]): void {
   if (node === undefined || !endsAfter(node.maxEnd, key)) return
   collectFrom(node.left, key, found)
   if (node.start > key) return
-  if (endsAfter(node.end, key)) for (const value of node.values) found.push(value)
+  if (endsAfter(node.end, key)) found.push(node.values)
   collectFrom(node.right, key, found)
 }
 

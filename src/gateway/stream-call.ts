@@ -18,6 +18,7 @@ import {
   type HttpRequest,
   type HttpResponse,
 } from '../rpc/http-exchange.ts'
+import { SharedMessage, wholeOf, type EncodedMessage } from '../rpc/message-parts.ts'
 import { STATUS, StatusError } from '../rpc/status.ts'
 import {
   badRequest,
@@ -28,6 +29,7 @@ import {
 } from './gateway-call.ts'
 import { errorReply, streamError } from './gateway-errors.ts'
 import { JsonObjects } from './json-objects.ts'
+import { sharedLine } from './shared-lines.ts'
 
 /** Reading the body pauses once this many request bytes are waiting for the service. */
 const WAITING_BYTES_MAX = 64 * 1024
@@ -88,8 +90,9 @@ export class StreamCall implements ResponseStream<unknown>, BidiHost {
     const { state } = this.#context
     if (state.isFinished) return false
     try {
-      const text = jsonOf(this.#route.types.response, state.encode(response))
-      return this.#write(`{"result":${text}}`)
+      const message = state.draftInParts(response)
+      state.onSent(message)
+      return this.#write(this.#lineOf(message))
     } catch (thrown) {
       this.onThrown(thrown)
       return false
@@ -172,9 +175,17 @@ export class StreamCall implements ResponseStream<unknown>, BidiHost {
     } else this.#requests?.end()
   }
 
-  #write(text: string): boolean {
+  #lineOf(message: EncodedMessage): Buffer {
+    const toLine = (bytes: Uint8Array): string =>
+      `{"result":${jsonOf(this.#route.types.response, bytes)}}\n`
+    if (message instanceof SharedMessage) return sharedLine(message, toLine)
+    return Buffer.from(toLine(wholeOf(message)))
+  }
+
+  /** A WebSocket message has no line end. */
+  #write(line: Buffer): boolean {
     if (!this.#hasStarted) this.#start(200)
-    return this.#response.write(Buffer.from(this.#isWebSocket ? text : `${text}\n`))
+    return this.#response.write(this.#isWebSocket ? line.subarray(0, -1) : line)
   }
 
   #start(status: number): void {
@@ -188,7 +199,7 @@ export class StreamCall implements ResponseStream<unknown>, BidiHost {
       sendReply(this.#response, errorReply(error))
       return
     }
-    this.#write(streamError(error))
+    this.#write(Buffer.from(`${streamError(error)}\n`))
     this.#response.end()
   }
 

@@ -88,7 +88,7 @@ export class CatchUpRound {
     this.#historyIsRead = this.#first > this.#historyEnd
     this.#pin = undefined
     this.#isEnded = false
-    const needsPrevious = watchers.some(({ options }) => options.withPrevious)
+    const needsPrevious = wantsPrevious(watchers)
     this.#prefetchEnd = needsPrevious ? store.currentRevision : 0
     this.#prefetchedRevision = first - 1
   }
@@ -144,7 +144,7 @@ export class CatchUpRound {
       const next = this.#peek(ahead)
       if (next === undefined) break
       for (const event of next.events) {
-        const isWanted = this.#group.matching(event.key).some(({ options }) => options.withPrevious)
+        const isWanted = this.#group.matching(event.key).some(wantsPrevious)
         const previous = isWanted ? event.unreadPrevious(this.#store) : undefined
         if (previous === undefined) continue
         cold.push(previous)
@@ -240,4 +240,9 @@ export class CatchUpRound {
     this.#batch.set(revision, this.#partial)
     this.#partial = undefined
   }
+}
+
+function wantsPrevious(watchers: Iterable<Watcher>): boolean {
+  for (const { options } of watchers) if (options.withPrevious) return true
+  return false
 }

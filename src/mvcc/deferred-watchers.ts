@@ -74,9 +74,7 @@ export class DeferredWatchers {
   }
 
   remove(watcher: Watcher): void {
-    if (!this.#members.delete(watcher)) return
-    this.#group.delete(watcher)
-    this.#lists.delete(watcher)
+    if (this.#members.delete(watcher)) this.#group.delete(watcher)
   }
 
   push(committed: CommittedRevision, sweeps: readonly Sweep[]): void {

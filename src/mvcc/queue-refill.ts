@@ -9,6 +9,9 @@ import { deliverRevision } from './watch-delivery.ts'
 import type { Watcher, WatcherStream } from './watcher.ts'
 import { WatcherGroup } from './watcher-group.ts'
 
+/** A revision with more events is left to a round, which lists them once for all streams. */
+const EVENTS_MAX = 4096
+
 export class QueueRefill {
   readonly #store: Store
   readonly #find: (revision: number) => RevisionEvents | undefined
@@ -48,7 +51,8 @@ export class QueueRefill {
     }
     for (; open.size > 0; next++) {
       const events = this.#find(next)
-      if (events === undefined || (mayBeCold && this.#readsPrevious(events))) break
+      if (events === undefined || events.events.length > EVENTS_MAX) break
+      if (mayBeCold && this.#readsPrevious(events)) break
       deliverRevision(group, events, this.#store, stall)
     }
     for (const watcher of open) watcher.next = Math.max(watcher.next, next)

@@ -5,6 +5,9 @@ import type { EncodedEvents, PreviousVersions, WatchEvent } from './watch-event.
 import type { Watcher } from './watcher.ts'
 import type { WatcherGroup } from './watcher-group.ts'
 
+/** The memory that an event uses in addition to its bytes. */
+const EVENT_OVERHEAD_BYTES = 16
+
 /**
  * Returns the number of watchers offered events. Calls `onRefused` for those with a full stream.
  */
@@ -18,11 +21,13 @@ export function deliverRevision(
   if (event === undefined) return 0
   if (events.length > 1) return deliverSeveral(group, revision, events, store, onRefused)
   let offered = 0
-  for (const watcher of group.matching(event.key)) {
-    if (revision < watcher.next || !watcher.wants(event)) continue
-    offered++
-    const encoded = encodedFor(watcher, event, store)
-    if (!watcher.stream.offer(watcher, encoded, revision)) onRefused(watcher)
+  for (const watchers of group.matching(event.key)) {
+    for (const watcher of watchers) {
+      if (revision < watcher.next || !watcher.wants(event)) continue
+      offered++
+      const encoded = encodedFor(watcher, event, store)
+      if (!watcher.stream.offer(watcher, encoded, sizeOf(encoded), revision)) onRefused(watcher)
+    }
   }
   return offered
 }
@@ -39,35 +44,66 @@ function deliverSeveral(
   return lists.offer(revision, onRefused)
 }
 
-/** The events of one revision, collected per watcher. */
-export class EventLists {
-  readonly #lists: Map<Watcher, Uint8Array[]>
+/** Watchers of one range that want the same events. */
+interface Audience {
+  readonly watchers: [Watcher, ...Watcher[]]
+  readonly events: Uint8Array[]
+}
 
-  constructor() {
-    this.#lists = new Map()
-  }
+/** The events of one revision, collected once for each audience, however many watchers it has. */
+export class EventLists {
+  readonly #audiences = new Map<ReadonlySet<Watcher>, readonly Audience[]>()
 
   add(group: WatcherGroup, revision: number, event: WatchEvent, store: PreviousVersions): void {
-    for (const watcher of group.matching(event.key)) {
-      if (revision < watcher.next || !watcher.wants(event)) continue
-      const encoded = encodedFor(watcher, event, store)
-      const known = this.#lists.get(watcher)
-      if (known === undefined) this.#lists.set(watcher, [...encoded])
-      else known.push(...encoded)
+    for (const ofRange of group.matching(event.key)) {
+      if (!this.#audiences.has(ofRange))
+        this.#audiences.set(ofRange, audiencesOf(ofRange, revision))
+      for (const { watchers, events } of this.#audiences.get(ofRange)!) {
+        if (watchers[0].wants(event)) events.push(...encodedFor(watchers[0], event, store))
+      }
     }
   }
 
-  delete(watcher: Watcher): void {
-    this.#lists.delete(watcher)
-  }
-
-  /** Returns the number of watchers offered events. Calls `onRefused` if a stream is full. */
+  /**
+   * Returns the number of watchers offered events, and skips those that have left the group. Calls
+   * `onRefused` if a stream is full.
+   */
   offer(revision: number, onRefused: (watcher: Watcher) => void): number {
-    for (const [watcher, events] of this.#lists) {
-      if (!watcher.stream.offer(watcher, events, revision)) onRefused(watcher)
+    let offered = 0
+    for (const [ofRange, audiences] of this.#audiences) {
+      for (const { watchers, events } of audiences) {
+        const bytes = sizeOf(events)
+        for (const watcher of watchers) {
+          if (events.length === 0 || !ofRange.has(watcher)) continue
+          offered++
+          if (!watcher.stream.offer(watcher, events, bytes, revision)) onRefused(watcher)
+        }
+      }
     }
-    return this.#lists.size
+    return offered
   }
+}
+
+function audiencesOf(ofRange: ReadonlySet<Watcher>, revision: number): Audience[] {
+  const audiences: Audience[] = []
+  for (const watcher of ofRange) {
+    if (revision < watcher.next) continue
+    const audience = audiences.find(({ watchers }) => wantsSame(watchers[0], watcher))
+    if (audience === undefined) audiences.push({ watchers: [watcher], events: [] })
+    else audience.watchers.push(watcher)
+  }
+  return audiences
+}
+
+function wantsSame({ options: a }: Watcher, { options: b }: Watcher): boolean {
+  if (a.withPrevious !== b.withPrevious) return false
+  return a.withoutPuts === b.withoutPuts && a.withoutDeletes === b.withoutDeletes
+}
+
+function sizeOf(events: EncodedEvents): number {
+  let bytes = 0
+  for (const event of events) bytes += event.length + EVENT_OVERHEAD_BYTES
+  return bytes
 }
 
 function encodedFor(watcher: Watcher, event: WatchEvent, store: PreviousVersions): EncodedEvents {

@@ -22,6 +22,10 @@ export interface PreviousVersions {
 /** One or more encoded events, in order. */
 export type EncodedEvents = readonly Uint8Array[]
 
+export function joinEvents(events: EncodedEvents): Uint8Array {
+  return events.length === 1 ? events[0]! : Buffer.concat(events)
+}
+
 export class WatchEvent {
   readonly key: Key
   readonly type: 'put' | 'delete'

@@ -24,6 +24,7 @@ import { ApplyPace } from './apply-pace.ts'
 import { CatchUpRound } from './catch-up-round.ts'
 import { QueueRefill } from './queue-refill.ts'
 import { CommittedRevision, RecentRevisions } from './recent-revisions.ts'
+import { SharedEventTable } from './shared-events.ts'
 import { deliverRevision } from './watch-delivery.ts'
 import { WATCH_LIMITS, type WatchLimits } from './watch-limits.ts'
 import { WatchStream, type StreamHost } from './watch-stream.ts'
@@ -48,6 +49,7 @@ export class WatchHub {
   readonly #host: StreamHost
   readonly #refill: QueueRefill
   readonly #pace = new ApplyPace()
+  readonly #shared = new SharedEventTable()
   #round: CatchUpRound | undefined
   #deferred: DeferredWatchers | undefined
   #onStarving: () => void
@@ -112,9 +114,9 @@ export class WatchHub {
     return this.#starving.size > 0
   }
 
-  /** Bytes of events queued on all streams. */
+  /** Bytes of events queued on all streams. A large revision counts once, until it is sent. */
   get waitingBytes(): number {
-    return this.#bytes
+    return this.#bytes + this.#shared.bytes
   }
 
   /** The number of events queued on all streams. */
@@ -262,7 +264,8 @@ export class WatchHub {
         return revision()
       },
       limits: this.#limits,
-      hasRoom: (bytes) => this.#bytes + bytes <= this.#limits.totalBytes,
+      shared: this.#shared,
+      hasRoom: (bytes) => this.waitingBytes + bytes <= this.#limits.totalBytes,
       onQueued: (bytes, events) => {
         this.#bytes += bytes
         this.#events += events

@@ -1,5 +1,6 @@
 /** The messages that a watch stream queues for its client. */
 
+import type { SharedEvents } from './shared-events.ts'
 import type { EncodedEvents } from './watch-event.ts'
 
 export type WatchRejection =
@@ -21,6 +22,8 @@ export interface EventsOutput {
   /** The same list as `events`, once it has been copied and may be appended to. */
   ownEvents: Uint8Array[] | undefined
   bytes: number
+  /** Set for a large revision, which has an output to itself. */
+  readonly shared: SharedEvents | undefined
   readonly fragment: boolean
 }
 

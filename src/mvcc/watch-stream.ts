@@ -14,13 +14,16 @@
 import { assert } from '../base/assert.ts'
 import { rangeContains, type KeyRange } from '../base/key-range.ts'
 import type { Key } from '../base/key.ts'
+import type { SharedEvents, SharedEventTable } from './shared-events.ts'
 import type { EncodedEvents } from './watch-event.ts'
 import type { WatchLimits } from './watch-limits.ts'
 import type { EventsOutput, WatchOutput, WatchRejection } from './watch-output.ts'
 import { Watcher, type WatchOptions } from './watcher.ts'
 
-/** The memory that an event uses in addition to its bytes. */
-const EVENT_OVERHEAD_BYTES = 16
+/** The memory that an output uses in addition to its events. */
+const OUTPUT_OVERHEAD_BYTES = 96
+/** Streams share the bytes of a larger revision. A smaller one is cheaper to copy. */
+const COPIED_BYTES_MAX = 16 * 1024
 
 /** A stream is filling once it has used this share of its queue. */
 const FILLING_SHARE = 0.5
@@ -30,9 +33,10 @@ export interface StreamHost {
   /** All revisions up to this one have been offered to the watchers. */
   readonly revision: number
   readonly limits: WatchLimits
+  readonly shared: SharedEventTable
   /** Whether this many more bytes fit within the limit for all streams. */
   hasRoom(bytes: number): boolean
-  /** Reports a change, positive or negative, in the amount queued. */
+  /** Reports a change, positive or negative, in the amount queued. It excludes shared bytes. */
   onQueued(bytes: number, events: number): void
   /** Registers a new watcher. */
   admit(watcher: Watcher): void
@@ -61,8 +65,8 @@ export class WatchStream {
   /** The index of the queue's first item in `#queue`. */
   #head: number
   #queuedBytes: number
-  #queuedEvents: number
   #heldBytes: number
+  #heldEvents: SharedEvents | undefined
   #nextId: bigint
   #progressWanted: boolean
   #isClosed: boolean
@@ -77,7 +81,6 @@ export class WatchStream {
     this.#queue = []
     this.#head = 0
     this.#queuedBytes = 0
-    this.#queuedEvents = 0
     this.#heldBytes = 0
     this.#nextId = 0n
     this.#progressWanted = false
@@ -201,9 +204,12 @@ export class WatchStream {
     return this.#taken(output)
   }
 
-  /** Reports how many of the bytes already taken the sender has not sent yet. */
-  hold(bytes: number): void {
+  /** Reports what the sender has taken but not sent yet: bytes of its own, and shared events. */
+  hold(bytes: number, events?: SharedEvents): void {
     if (this.#isClosed) return
+    if (events !== undefined) this.#hub.shared.retain(events)
+    if (this.#heldEvents !== undefined) this.#hub.shared.release(this.#heldEvents)
+    this.#heldEvents = events
     this.#hub.onQueued(bytes - this.#heldBytes, 0)
     this.#heldBytes = bytes
     this.#resume()
@@ -213,13 +219,9 @@ export class WatchStream {
   close(): void {
     if (this.#isClosed) return
     for (const watcher of this.#watchers.values()) this.#forget(watcher)
-    this.#hub.onQueued(-this.bytes, -this.#queuedEvents)
+    while (this.hasOutput) this.take()
+    this.hold(0)
     this.#hub.awaitRevision(this, false)
-    this.#queue = []
-    this.#head = 0
-    this.#queuedBytes = 0
-    this.#queuedEvents = 0
-    this.#heldBytes = 0
     this.#isClosed = true
     this.#hub.onClosed(this)
   }
@@ -227,30 +229,20 @@ export class WatchStream {
   // The hub calls the methods below.
 
   /** Queues all of a watcher's events for one revision, or returns false if they do not fit. */
-  offer(watcher: Watcher, events: EncodedEvents, revision: number): boolean {
-    const bytes = sizeOf(events)
-    if ((this.#isHeldUp && !watcher.isBehind) || !this.#hasRoom(bytes)) return false
+  offer(watcher: Watcher, events: EncodedEvents, bytes: number, revision: number): boolean {
+    if ((this.#isHeldUp && !watcher.isBehind) || !this.#hasRoom(bytes + OUTPUT_OVERHEAD_BYTES))
+      return false
     watcher.hasRecentEvents = true
-    this.#queuedBytes += bytes
-    this.#queuedEvents += events.length
-    this.#hub.onQueued(bytes, events.length)
-    const { tail, id: watchId } = watcher
-    if (tail !== undefined && tail.bytes + bytes <= this.#hub.limits.outputBytes) {
+    const { tail } = watcher
+    const { outputBytes } = this.#hub.limits
+    if (bytes > Math.min(COPIED_BYTES_MAX, outputBytes)) {
+      const shared = this.#hub.shared.entryFor(revision, events, bytes)
+      this.#pushEvents(watcher, shared.events, bytes, revision, shared)
+    } else if (tail !== undefined && tail.bytes + bytes <= outputBytes) {
       extend(tail, events, bytes, revision)
-    } else {
-      const { fragment } = watcher.options
-      const output: EventsOutput = {
-        type: 'events',
-        watchId,
-        revision,
-        events,
-        ownEvents: undefined,
-        bytes,
-        fragment,
-      }
-      if (watcher.isBehind || this.#gathers) watcher.tail = output
-      this.#push(output)
-    }
+      this.#queuedBytes += bytes
+      this.#hub.onQueued(bytes, events.length)
+    } else this.#pushEvents(watcher, events, bytes, revision, undefined)
     if (this.#queuedBytes >= FILLING_SHARE * this.#bytesMax) this.#onFilling?.()
     return true
   }
@@ -302,6 +294,36 @@ export class WatchStream {
     return this.bytes + bytes <= this.#bytesMax && this.#hub.hasRoom(bytes)
   }
 
+  #pushEvents(
+    watcher: Watcher,
+    events: EncodedEvents,
+    bytes: number,
+    revision: number,
+    shared: SharedEvents | undefined,
+  ): void {
+    const output: EventsOutput = {
+      type: 'events',
+      watchId: watcher.id,
+      revision,
+      events,
+      ownEvents: undefined,
+      bytes,
+      shared,
+      fragment: watcher.options.fragment,
+    }
+    const mayGrow = shared === undefined && (watcher.isBehind || this.#gathers)
+    watcher.tail = mayGrow ? output : undefined
+    if (shared !== undefined) this.#hub.shared.retain(shared)
+    this.#count(output, 1)
+    this.#push(output)
+  }
+
+  #count({ bytes, events, shared }: EventsOutput, sign: 1 | -1): void {
+    const ownBytes = shared === undefined ? bytes : 0
+    this.#queuedBytes += sign * (bytes + OUTPUT_OVERHEAD_BYTES)
+    this.#hub.onQueued(sign * (ownBytes + OUTPUT_OVERHEAD_BYTES), sign * events.length)
+  }
+
   #push(output: WatchOutput): void {
     assert(!this.#isClosed, 'a closed stream produces no output')
     const wasEmpty = !this.hasOutput
@@ -313,10 +335,10 @@ export class WatchStream {
     if (output.type !== 'events') return output
     const watcher = this.#watchers.get(output.watchId)
     if (watcher?.tail === output) watcher.tail = undefined
-    this.#queuedBytes -= output.bytes
-    this.#queuedEvents -= output.events.length
-    this.#hub.onQueued(-output.bytes, -output.events.length)
+    this.#count(output, -1)
     this.#resume()
+    // Another watch of this stream may just have queued the same events.
+    if (output.shared !== undefined) this.#hub.shared.release(output.shared)
     return output
   }
 
@@ -371,10 +393,4 @@ function extend(
 
 function isEmpty(range: KeyRange): boolean {
   return range.type === 'half-open' && range.end <= range.start
-}
-
-function sizeOf(events: EncodedEvents): number {
-  let bytes = 0
-  for (const event of events) bytes += event.length + EVENT_OVERHEAD_BYTES
-  return bytes
 }

@@ -47,10 +47,10 @@ export class WatcherGroup {
     if (known?.size === 0) this.#points.delete(range.key)
   }
 
-  /** Returns the watchers of the key in a new list, so the group may change during iteration. */
-  matching(key: Key): readonly Watcher[] {
+  /** Returns the watchers of the key, in one set for each range. The sets follow changes to the group. */
+  matching(key: Key): readonly ReadonlySet<Watcher>[] {
     const points = this.#points.get(key)
-    const found = points === undefined ? [] : [...points]
+    const found: ReadonlySet<Watcher>[] = points === undefined ? [] : [points]
     if (this.#ranges.size > 0) this.#ranges.collect(key, found)
     return found
   }

@@ -27,7 +27,7 @@ export type WatcherState = 'synced' | 'deferred' | 'starving' | 'feeding' | 'sta
 
 /** The methods of a WatchStream that the hub calls for one of its watchers. */
 export interface WatcherStream {
-  offer(watcher: Watcher, events: EncodedEvents, revision: number): boolean
+  offer(watcher: Watcher, events: EncodedEvents, bytes: number, revision: number): boolean
   stall(watcher: Watcher): void
   endCompacted(watcher: Watcher, compactRevision: number): void
   onSynced(watcher: Watcher, revision: number): void

@@ -8,7 +8,7 @@ import type { Soon } from '../base/pending.ts'
 import type { Logger } from '../base/ports.ts'
 import type { ClosedClients } from './connection-limits.ts'
 import type { ConnectionInput, HttpHandler } from './http-exchange.ts'
-import type { MessageParts } from './message-parts.ts'
+import type { EncodedMessage } from './message-parts.ts'
 import type { RequestStream } from './request-stream.ts'
 import type { ResponsePool } from './response-pool.ts'
 import type { StatusError } from './status.ts'
@@ -61,7 +61,7 @@ export interface Codec<Request, Response> {
   decode(bytes: Uint8Array): Request
   encode(response: Response): Uint8Array
   /** Encodes to the same bytes without concatenating them, for large responses. */
-  encodeInParts?(response: Response): MessageParts | undefined
+  encodeInParts?(response: Response): EncodedMessage | undefined
 }
 
 /**

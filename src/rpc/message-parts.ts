@@ -43,3 +43,19 @@ export class MessageParts {
     }
   }
 }
+
+/** A message with a short head of its own, and a body that other messages share. */
+export class SharedMessage extends MessageParts {
+  readonly head: Uint8Array
+  readonly body: Uint8Array
+
+  constructor(head: Uint8Array, body: Uint8Array) {
+    super([head, body])
+    this.head = head
+    this.body = body
+  }
+}
+
+export function wholeOf(message: EncodedMessage): Uint8Array {
+  return message instanceof MessageParts ? message.whole() : message
+}

@@ -48,12 +48,14 @@ test('finds the same values as a plain list after any adds and deletes', () => {
           expect(tree.height).toBeLessThanOrEqual(1.4405 * Math.log2(nodes + 2))
         }
         for (const key of keys) {
-          const found: number[] = []
+          const found: Set<number>[] = []
           tree.collect(key, found)
           const expected = [...list.values()]
             .filter(({ start, end }) => start <= key && (end === undefined || key < end))
             .map(({ value }) => value)
-          expect(found.toSorted(ascending)).toEqual(expected.toSorted(ascending))
+          expect(found.flatMap((set) => [...set]).toSorted(ascending)).toEqual(
+            expected.toSorted(ascending),
+          )
         }
       },
     ),
@@ -66,9 +68,9 @@ test('ten thousand ascending intervals need at most 20 levels, and can be delete
   const keyOf = (i: number): Key => String(i).padStart(6, '0') as Key
   for (let i = 0; i < 10_000; i++) tree.add(keyOf(i), keyOf(i + 5), i)
   expect(tree.height).toBeLessThanOrEqual(20)
-  const found: number[] = []
+  const found: Set<number>[] = []
   tree.collect(keyOf(5000), found)
-  expect(found).toEqual([4996, 4997, 4998, 4999, 5000])
+  expect(found.flatMap((set) => [...set])).toEqual([4996, 4997, 4998, 4999, 5000])
   for (let i = 0; i < 10_000; i += 2) tree.delete(keyOf(i), keyOf(i + 5), i)
   expect(tree.height).toBeLessThanOrEqual(18)
   for (let i = 1; i < 10_000; i += 2) tree.delete(keyOf(i), keyOf(i + 5), i)

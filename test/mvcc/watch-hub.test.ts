@@ -7,7 +7,7 @@ import { valueOf } from '../../src/mvcc/kv.ts'
 import { Store } from '../../src/mvcc/store.ts'
 import { WatchHub } from '../../src/mvcc/watch-hub.ts'
 import { WATCH_LIMITS } from '../../src/mvcc/watch-limits.ts'
-import type { WatchOutput } from '../../src/mvcc/watch-output.ts'
+import type { EventsOutput, WatchOutput } from '../../src/mvcc/watch-output.ts'
 import type { WatchStream } from '../../src/mvcc/watch-stream.ts'
 import type { WatchOptions } from '../../src/mvcc/watcher.ts'
 import { MemoryBackend } from '../support/storage/memory-backend.ts'
@@ -107,6 +107,31 @@ test('an event is encoded once, and all watchers share its bytes', () => {
   expect(events[0]).toBeInstanceOf(Uint8Array)
   expect(events[1]).toBe(events[0])
   expect(events[2]).toBe(events[0])
+})
+
+test('the events of a deletion are listed once for all watchers of a range', () => {
+  const setting = new Setting()
+  for (const key of ['a', 'b']) setting.put(keyFromText(key))
+  const range = { type: 'all' } as const
+  const streams = [setting.open({ range }), setting.open({ range })]
+  const transaction = setting.store.beginWrite()
+  transaction.deleteRange(range)
+  setting.hub.onCommit(transaction.end())
+  const [first, second] = streams.map((stream) => (drain(stream)[1] as EventsOutput).events)
+  expect(first).toHaveLength(2)
+  expect(second).toBe(first)
+})
+
+test('a stalled watcher waits for a round to get a revision with thousands of events', async () => {
+  const setting = new Setting({ streamBytes: 100 })
+  const stream = setting.open({ range: { type: 'all' } })
+  setting.put()
+  const transaction = setting.store.beginWrite()
+  for (let i = 0; i < 5000; i++) transaction.put(keyFromText(`k${i}`), Buffer.from('v'), 0n)
+  setting.hub.onCommit(transaction.end())
+  expect(typesOf(drain(stream))).toEqual(['created', 'events'])
+  await setting.feed()
+  expect(typesOf(drain(stream))).toEqual(['events'])
 })
 
 test('a compacted previous value is not sent, even if another watcher got it earlier', async () => {

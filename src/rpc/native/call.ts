@@ -144,14 +144,15 @@ export class Call
 
   send(response: unknown): boolean {
     if (this.#state.isFinished) return false
-    let bytes: Uint8Array
+    let message: EncodedMessage
     try {
-      bytes = this.#state.encode(response)
+      message = this.#state.draftInParts(response)
     } catch (thrown) {
       this.onThrown(thrown)
       return false
     }
-    return this.#stream.send(bytes)
+    this.#state.onSent(message)
+    return this.#stream.send(message)
   }
 
   onDrain(listener: () => void): void {

@@ -48,7 +48,9 @@ export class SendQueue {
 
   /** If this returns false, the owner gets `onQueueEmpty(true)` when the queue has drained. */
   checkRoom(): boolean {
-    this.#isFull ||= this.#queuedBytes >= QUEUE_BYTES_MAX || this.#flow.isCrowded()
+    // A message stays in memory until its last byte is sent.
+    this.#isFull ||=
+      this.#sentBytes + this.#queuedBytes >= QUEUE_BYTES_MAX || this.#flow.isCrowded()
     return !this.#isFull
   }
 

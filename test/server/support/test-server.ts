@@ -2,6 +2,7 @@
 
 import { Pending } from '../../../src/base/pending.ts'
 import type { CallContext, Method, ResponseStream } from '../../../src/rpc/engine.ts'
+import { MessageParts } from '../../../src/rpc/message-parts.ts'
 import type { RequestStream } from '../../../src/rpc/request-stream.ts'
 import {
   bootstrap,
@@ -166,7 +167,14 @@ export class TestServer {
   ): void {
     const found = this.#methods.get(pathOf(method))
     if (found?.kind !== 'bidi') throw new Error(`no call of two streams ${method}`)
-    found.handle(requests, responses, this.#named(context))
+    // Test clients decode whole buffers.
+    const joining: ResponseStream<unknown> = {
+      send: (one) => responses.send((one instanceof MessageParts ? one.whole() : one) as Response),
+      onDrain: (listener) => responses.onDrain(listener),
+      end: () => responses.end(),
+      fail: (error) => responses.fail(error),
+    }
+    found.handle(requests, joining, this.#named(context))
   }
 
   #named(context: CallContext): CallContext {

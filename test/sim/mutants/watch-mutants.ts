@@ -118,7 +118,7 @@ export const WATCH_MUTANTS: readonly Mutant[] = [
     name: 'unmarked-fragments',
     bug: 'fragments of a response are not marked as fragments',
     file: 'server/services/watch/watch-response.ts',
-    was: 'join(i < pieces.length - 1 ? { ...head, fragment: true } : head, piece)',
-    is: 'join(i < 0 ? { ...head, fragment: true } : head, piece)',
+    was: 'const head = { ...last, fragment: true }',
+    is: 'const head = last',
   },
 ]

@@ -18,6 +18,7 @@ import {
   type WatchRequest,
 } from '../../../codec/etcdserverpb.ts'
 import type { ResponseStream } from '../../../rpc/engine.ts'
+import type { EncodedMessage } from '../../../rpc/message-parts.ts'
 import { CodecError } from '../../../codec/wire.ts'
 import type { RequestStream } from '../../../rpc/request-stream.ts'
 import { STATUS, StatusError } from '../../../rpc/status.ts'
@@ -44,6 +45,8 @@ export interface WatchCallParts {
   readonly access: KeyAccess
   /** The call has output, and needs a `flush` in this turn or soon after. */
   readonly onOutput: (call: WatchCall) => void
+  /** The client reads again, so the call needs a `flush`, at once if possible. */
+  readonly onDrained: (call: WatchCall) => void
   /** Called when the first watch with progress notifications is created. */
   readonly onProgressWanted: (call: WatchCall) => void
   readonly onSentEvents: (count: number) => void
@@ -53,7 +56,7 @@ export class WatchCall {
   readonly stream: WatchStream
   readonly #parts: WatchCallParts
   readonly #requests: RequestStream<Uint8Array>
-  readonly #engine: ResponseStream<Uint8Array>
+  readonly #engine: ResponseStream<EncodedMessage>
   #isBlocked = false
   #isClosed = false
   #wantsProgress = false
@@ -68,7 +71,7 @@ export class WatchCall {
     parts: WatchCallParts,
     client: ClientCall,
     requests: RequestStream<Uint8Array>,
-    engine: ResponseStream<Uint8Array>,
+    engine: ResponseStream<EncodedMessage>,
   ) {
     this.#parts = parts
     this.#client = client
@@ -164,7 +167,7 @@ export class WatchCall {
     if (output.type === 'events') this.#parts.onSentEvents(output.events.length)
     let hasRoom = true
     for (const message of this.#parts.responses.encode(output)) hasRoom = this.#engine.send(message)
-    if (!hasRoom) this.#block()
+    if (!hasRoom) this.#block(output)
   }
 
   #revoke(): void {
@@ -181,9 +184,9 @@ export class WatchCall {
     return output.watchId === undefined || this.#revoked.has(output.watchId)
   }
 
-  #block(): void {
+  #block(last: WatchOutput): void {
     this.#isBlocked = true
-    this.stream.hold(ENGINE_QUEUE_BYTES)
+    this.stream.hold(ENGINE_QUEUE_BYTES, last.type === 'events' ? last.shared : undefined)
     this.#requests.pause()
   }
 
@@ -192,7 +195,7 @@ export class WatchCall {
     this.#isBlocked = false
     this.stream.hold(0)
     this.#requests.resume()
-    this.flush()
+    this.#parts.onDrained(this)
   }
 
   #onRequest({ requestUnion }: WatchRequest): void {

@@ -1,6 +1,6 @@
 /**
  * Encodes WatchResponse messages. Events arrive encoded from the hub and are the last field, so a
- * response is a small head followed by their bytes.
+ * response is a small head followed by their bytes. Only small events are copied.
  */
 
 import {
@@ -9,7 +9,9 @@ import {
   writeWatchResponse,
   type WatchResponseInput,
 } from '../../../codec/etcdserverpb.ts'
+import { joinEvents } from '../../../mvcc/watch-event.ts'
 import type { EventsOutput, WatchOutput, WatchRejection } from '../../../mvcc/watch-output.ts'
+import { SharedMessage, type EncodedMessage } from '../../../rpc/message-parts.ts'
 import { errorText, goErrorText } from '../../errors.ts'
 import type { ResponseHeaders } from '../../consensus/response-header.ts'
 
@@ -34,6 +36,13 @@ interface Encoded {
   readonly messages: readonly Uint8Array[]
 }
 
+interface Piece {
+  readonly head: WatchResponseInput
+  /** Offsets in the joined events. */
+  readonly start: number
+  readonly end: number
+}
+
 export class WatchResponses {
   readonly #headers: ResponseHeaders
   readonly #fragmentBytes: number
@@ -48,9 +57,14 @@ export class WatchResponses {
   }
 
   /** Returns one message for an output, or several if its events are fragmented. */
-  encode(output: WatchOutput): readonly Uint8Array[] {
-    if (output.type === 'events') return this.#encodeEvents(output)
-    return [encodeWatchResponse(this.#control(output))]
+  encode(output: WatchOutput): readonly EncodedMessage[] {
+    if (output.type !== 'events') return [encodeWatchResponse(this.#control(output))]
+    if (output.shared === undefined) return this.#copy(output)
+    const body = output.shared.joined
+    return this.#cut(output, body.length).map(
+      ({ head, start, end }) =>
+        new SharedMessage(encodeWatchResponse(head), body.subarray(start, end)),
+    )
   }
 
   clearCache(): void {
@@ -92,18 +106,14 @@ export class WatchResponses {
     }
   }
 
-  #encodeEvents(output: EventsOutput): readonly Uint8Array[] {
-    const { revision, watchId, events } = output
-    const header = this.#headers.at(revision)
-    const term = header.raftTerm
+  #copy(output: EventsOutput): readonly Uint8Array[] {
+    const { revision, events } = output
+    const term = this.#headers.at(revision).raftTerm
     const last = this.#cache.get(revision)
     if (last !== undefined && last.term === term && isAlike(last.output, output))
       return last.messages
-    const head = { header, watchId }
-    const pieces = output.fragment ? this.#cut(head, events) : [events]
-    const messages = pieces.map((piece, i) =>
-      join(i < pieces.length - 1 ? { ...head, fragment: true } : head, piece),
-    )
+    const body = joinEvents(events)
+    const messages = this.#cut(output, body.length).map((piece) => join(piece, body))
     this.#cache.set(revision, { output, term, messages })
     this.#cachedBytes += output.bytes
     if (this.#cachedBytes > CACHE_BYTES) this.clearCache()
@@ -111,21 +121,23 @@ export class WatchResponses {
   }
 
   /** Splits as etcd does: each piece gets as many events as fit, and at least one. */
-  #cut(head: WatchResponseInput, events: readonly Uint8Array[]): (readonly Uint8Array[])[] {
-    const whole = events.reduce((sum, { length }) => sum + length, sizeOfWatchResponse(head))
-    if (whole < this.#fragmentBytes || events.length < 2) return [events]
-    const headSize = sizeOfWatchResponse({ ...head, fragment: true })
-    let piece: Uint8Array[] = []
-    const pieces = [piece]
-    let size = headSize
-    for (const event of events) {
-      if (piece.length > 0 && size + event.length >= this.#fragmentBytes) {
-        pieces.push((piece = []))
-        size = headSize
+  #cut({ revision, watchId, events, fragment }: EventsOutput, bodyBytes: number): Piece[] {
+    const last = { header: this.#headers.at(revision), watchId }
+    const pieces: Piece[] = []
+    let start = 0
+    if (fragment && sizeOfWatchResponse(last) + bodyBytes >= this.#fragmentBytes) {
+      const head = { ...last, fragment: true }
+      const room = this.#fragmentBytes - sizeOfWatchResponse(head)
+      let end = 0
+      for (const { length } of events) {
+        if (end > start && end - start + length >= room) {
+          pieces.push({ head, start, end })
+          start = end
+        }
+        end += length
       }
-      piece.push(event)
-      size += event.length
     }
+    pieces.push({ head: last, start, end: bodyBytes })
     return pieces
   }
 }
@@ -137,16 +149,10 @@ function isAlike(a: EventsOutput, b: EventsOutput): boolean {
   return true
 }
 
-function join(head: WatchResponseInput, events: readonly Uint8Array[]): Uint8Array {
+function join({ head, start, end }: Piece, body: Uint8Array): Uint8Array {
   const headSize = sizeOfWatchResponse(head)
-  let size = headSize
-  for (const { length } of events) size += length
-  const bytes = Buffer.allocUnsafe(size)
+  const bytes = Buffer.allocUnsafe(headSize + end - start)
   writeWatchResponse(bytes, headSize, head)
-  let at = headSize
-  for (const event of events) {
-    bytes.set(event, at)
-    at += event.length
-  }
+  bytes.set(end - start === body.length ? body : body.subarray(start, end), headSize)
   return bytes
 }

@@ -6,6 +6,7 @@ import type { KeyWatch } from '../../../codec/settingspb.ts'
 import type { WatchHub } from '../../../mvcc/watch-hub.ts'
 import { atCallbackEnd } from '../../../rpc/callback-end.ts'
 import type { ResponseStream } from '../../../rpc/engine.ts'
+import { wholeOf, type EncodedMessage } from '../../../rpc/message-parts.ts'
 import type { RequestStream } from '../../../rpc/request-stream.ts'
 import { etcdError } from '../../errors.ts'
 import type { ResponseHeaders } from '../../consensus/response-header.ts'
@@ -56,23 +57,26 @@ export class WatchService {
       access,
       responses: new WatchResponses(headers, options.fragmentBytes),
       onOutput: (call) => this.#plan(call),
+      // A socket can drain many times in one turn, so its call lines up if many others wait.
+      onDrained: (call) => (this.#dirty.size > FLUSH_BATCH ? this.#plan(call) : call.flush()),
       onProgressWanted: (call) => this.#startProgress(call),
       onSentEvents: (count) => (this.sentEvents += count),
     }
   }
 
   methods(): ServiceMethod[] {
-    const codec = { decode: sameBytes, encode: sameBytes }
+    const codec = { decode: same<Uint8Array>, encode: wholeOf, encodeInParts: same<EncodedMessage> }
     return [
-      bidi<Uint8Array, Uint8Array>({ path: Rpc.watch.path, codec }, (requests, responses, call) =>
-        this.watch(requests, responses, call),
+      bidi<Uint8Array, EncodedMessage>(
+        { path: Rpc.watch.path, codec },
+        (requests, responses, call) => this.watch(requests, responses, call),
       ),
     ]
   }
 
   watch(
     requests: RequestStream<Uint8Array>,
-    responses: ResponseStream<Uint8Array>,
+    responses: ResponseStream<EncodedMessage>,
     client: ClientCall,
   ): void {
     const isOwn = client.identity.type === 'server'
@@ -166,6 +170,6 @@ export class WatchService {
   }
 }
 
-function sameBytes(bytes: Uint8Array): Uint8Array {
-  return bytes
+function same<Message>(message: Message): Message {
+  return message
 }

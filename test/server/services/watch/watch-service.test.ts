@@ -17,6 +17,11 @@ import {
 import { decodeKeyValue } from '../../../../src/codec/mvccpb.ts'
 import { atCallbackEnd } from '../../../../src/rpc/callback-end.ts'
 import type { ResponseStream } from '../../../../src/rpc/engine.ts'
+import {
+  wholeOf,
+  type EncodedMessage,
+  type SharedMessage,
+} from '../../../../src/rpc/message-parts.ts'
 import { STATUS, type StatusError } from '../../../../src/rpc/status.ts'
 import { ResponseHeaders } from '../../../../src/server/consensus/response-header.ts'
 import { WatchService } from '../../../../src/server/services/watch/watch-service.ts'
@@ -28,9 +33,9 @@ import { SeededRandom } from '../../../support/seeded-random.ts'
 import { Caller } from '../../support/recipe-bench.ts'
 
 /** A Watch client whose flow control the test operates. */
-class Client extends Caller implements RequestStream<Uint8Array>, ResponseStream<Uint8Array> {
+class Client extends Caller implements RequestStream<Uint8Array>, ResponseStream<EncodedMessage> {
   readonly received: WatchResponse[] = []
-  readonly messages: Uint8Array[] = []
+  readonly messages: EncodedMessage[] = []
   failed: StatusError | undefined
   isPaused = false
   reads = true
@@ -56,9 +61,9 @@ class Client extends Caller implements RequestStream<Uint8Array>, ResponseStream
   resume(): void {
     this.isPaused = false
   }
-  send(bytes: Uint8Array): boolean {
-    this.messages.push(bytes)
-    this.received.push(decodeWatchResponse(bytes))
+  send(message: EncodedMessage): boolean {
+    this.messages.push(message)
+    this.received.push(decodeWatchResponse(wholeOf(message)))
     return this.reads
   }
   onDrain(listener: () => void): void {
@@ -189,7 +194,7 @@ test('a response with events is, byte for byte, what the codec would have writte
   setting.put('1')
   setting.put('2', ['a', 'b'])
   await turns(2)
-  const bytes = client.messages.at(-1)!
+  const bytes = wholeOf(client.messages.at(-1)!)
   expect(decodeWatchResponse(bytes).events).toHaveLength(2)
   expect(Buffer.from(bytes)).toEqual(Buffer.from(encodeWatchResponse(decodeWatchResponse(bytes))))
 })
@@ -242,6 +247,57 @@ describe('fragments', () => {
     const client = await watchLarge(false)
     expect(client.received.slice(1).map(({ events }) => events.length)).toEqual([KEYS.length])
     expect(client.messages[1]!.length).toBeGreaterThan(LIMIT)
+  })
+})
+
+describe('a large revision', () => {
+  const VALUE = 'x'.repeat(300_000)
+
+  /** The client stops reading after its first events. */
+  async function slowClient(
+    { service }: Setting,
+    fields: WatchCreateRequestInput,
+  ): Promise<Client> {
+    const client = new Client(service)
+    client.reads = false
+    client.create({ startRevision: 3, rangeEnd: keyFromText('b'), ...fields })
+    while (client.messages.length < 2) {
+      client.drain(false)
+      await turns(1)
+    }
+    return client
+  }
+
+  test.each([
+    ['a put', ['a'], {}, 1],
+    ['a put with its previous value', ['a'], { prevKv: true }, 2],
+    ['a transaction in fragments', ['a1', 'a2', 'a3'], { fragment: true }, 3],
+  ])(
+    '%s is held once for clients that read it from history one by one',
+    async (_, keys, fields, values) => {
+      const setting = new Setting()
+      for (let i = 0; i < 2; i++) setting.put(VALUE, keys)
+      setting.put('', ['other'])
+      for (let i = 0; i < 2; i++) setting.hub.dropOldRevisions()
+      const clients: Client[] = []
+      for (const watchId of [1n, 2n, 3n])
+        clients.push(await slowClient(setting, { ...fields, watchId }))
+      const messages = clients.flatMap((client) => client.messages.slice(1) as SharedMessage[])
+      expect(new Set(messages.map(({ body }) => body.buffer)).size).toBe(1)
+      expect(Math.floor(setting.hub.waitingBytes / VALUE.length)).toBe(values)
+      clients.pop()!.goAway()
+      for (const client of clients) client.drain()
+      expect(setting.hub.waitingBytes).toBe(0)
+    },
+  )
+
+  test('watches of different keys do not share events that have the same size', async () => {
+    const setting = new Setting()
+    for (let i = 0; i < 2; i++) setting.put(VALUE, ['a1', 'a2'])
+    for (const key of ['a1', 'a2'].map(keyFromText)) {
+      const { received } = await slowClient(setting, { key, rangeEnd: keyFromText('') })
+      expect(decodeKeyValue(received[1]!.events[0]!.kv!).key).toBe(key)
+    }
   })
 })
 
@@ -458,13 +514,19 @@ describe('under more writes in each turn than a queue holds', () => {
     expect(scans).toHaveBeenCalledOnce()
   })
 
-  test('a hundred clients get only a few queues at once, and the rest later', async () => {
-    const setting = new Setting()
-    const clients = Array.from({ length: 100 }, () => new Client(setting.service))
-    for (const client of clients) client.create()
-    for (let i = 0; i < 20; i++) setting.put(VALUE)
-    for (const client of clients) client.drain()
-    expect(setting.service.sentEvents).toBeLessThanOrEqual(6 * clients.length)
-    while (setting.service.sentEvents < 20 * clients.length) await turns(1)
-  })
+  test.each([
+    [1, 6],
+    [100, 0],
+  ])(
+    '%i clients that read again get %i events at once, and the rest later',
+    async (count, atOnce) => {
+      const setting = new Setting()
+      const clients = Array.from({ length: count }, () => new Client(setting.service))
+      for (const client of clients) client.create()
+      for (let i = 0; i < 20; i++) setting.put(VALUE)
+      for (const client of clients) client.drain()
+      expect(setting.service.sentEvents).toBe(atOnce)
+      while (setting.service.sentEvents < 20 * clients.length) await turns(1)
+    },
+  )
 })
