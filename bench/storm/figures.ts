@@ -23,6 +23,7 @@ export interface Summary {
 export interface Work {
   readonly load: Load
   readonly done: number
+  readonly missedEvents: number
   /** The number of failed calls for each message. */
   readonly errors: Readonly<Record<string, number>>
 }
@@ -35,6 +36,8 @@ export interface Figures extends Summary {
   /** The highest RssAnon of each member. */
   readonly peakBytes: readonly number[]
   readonly isKilled: boolean
+  /** Whether a member exited for any reason, such as a full heap. */
+  readonly hasExited: boolean
   readonly work: readonly Work[]
   /** The CPU time of the storm's clients, which share the cores with the members. */
   readonly clientCpuSeconds: number
@@ -84,6 +87,13 @@ export function percentileMs(calls: readonly Call[], percent: number): number {
   return sorted[Math.ceil((sorted.length * percent) / 100) - 1] ?? Number.NaN
 }
 
+/** Whether the cluster kept all its members and leases, and delivered every event. */
+export function hasHeld(figures: Figures): boolean {
+  const { isKilled, hasExited, leasesLost, work } = figures
+  if (isKilled || hasExited || leasesLost > 0) return false
+  return [figures, ...work].every(({ missedEvents }) => missedEvents === 0)
+}
+
 const HEAD = [
   ...['storm', 'server', 'useful work', 'leases lost', 'elections', 'p50 ms', 'p99 ms'],
   ...['failed writes', 'peak MiB', 'normal after'],
@@ -121,6 +131,9 @@ function notesOf({ result, notes }: StormSample): readonly string[] {
   return [
     ...(work.length > 1 ? [workText(work)] : []),
     ...(missedEvents > 0 ? [`the bystander missed ${count(missedEvents)} of its events`] : []),
+    ...work
+      .filter((one) => one.missedEvents > 0)
+      .map((one) => `the ${one.load} missed ${count(one.missedEvents)} events`),
     ...notes,
   ]
 }

@@ -10,7 +10,7 @@ import { Cleanup } from './cleanup.ts'
 import { builtClients, Clients } from './clients.ts'
 import { findObstacles, StormCluster } from './cluster.ts'
 import type { Member } from './cluster.ts'
-import { CALL_PERIOD_MS, RECOVERY_LIMIT_MS, recoveryMs, stormTable } from './figures.ts'
+import { CALL_PERIOD_MS, hasHeld, RECOVERY_LIMIT_MS, recoveryMs, stormTable } from './figures.ts'
 import type { Figures, StormSample } from './figures.ts'
 import { planOf, STORMS } from './storms.ts'
 import type { Storm } from './storms.ts'
@@ -61,11 +61,16 @@ export async function benchStorm(
   return { samples, text: `${budget}\n${legend}\n\n${stormTable(samples)}` }
 }
 
-/** A storm that cannot be measured fails the command, but the others still run. */
+/** The command fails if a storm cannot be measured, or if this build does not hold. The others still run. */
 async function attempt(run: Run, notes: string[]): Promise<Figures | 'failed'> {
   const cleanup = new Cleanup()
   try {
-    return await measure(run, cleanup, notes)
+    const figures = await measure(run, cleanup, notes)
+    if (run.target.label === 'quorate' && !hasHeld(figures)) {
+      notes.push('FAILED: it lost a member, a lease or an event')
+      process.exitCode = 1
+    }
+    return figures
   } catch (error) {
     notes.push((error as Error).message)
     process.exitCode = 1
@@ -84,6 +89,7 @@ async function measure(run: Run, cleanup: Cleanup, notes: string[]): Promise<Fig
   const loads = await startClients(run, cluster, storm.loads, cleanup)
   notes.push(...loads.all('note').map(({ text }) => text))
   const bystander = await startClients(run, cluster, ['bystander'], cleanup)
+  const pids = members.map(({ process }) => process.pid)
   const peakBytes = trackPeaks(members, cleanup)
   await sleep(SETTLE_MS)
 
@@ -113,6 +119,9 @@ async function measure(run: Run, cleanup: Cleanup, notes: string[]): Promise<Fig
     clientCpuSeconds,
     probes: bystander.all('probe'),
     isKilled: members.some(({ cgroups }) => cgroups.hasKilled),
+    hasExited: members.some(
+      ({ process }, i) => process.exit !== undefined || process.pid !== pids[i],
+    ),
     logs: members.map(({ process }) => process.log),
   }
 }

@@ -6,6 +6,7 @@ export const UNITS = {
   'large-lists': 'large lists',
   reconnects: 'connections',
   'stuck-watchers': 'watched puts',
+  fleet: 'events',
   'large-puts': 'large puts',
   'small-puts': 'small puts',
   leases: 'leases expired',
@@ -30,6 +31,7 @@ export const STORMS: readonly Storm[] = [
   { name: 'reconnects', loads: ['reconnects'], faults: [] },
   { name: 'leases', loads: ['leases'], faults: [] },
   { name: 'stuck-watchers', loads: ['stuck-watchers'], faults: [] },
+  { name: 'fleet', loads: ['fleet'], faults: [] },
   { name: 'slow-disk', loads: ['large-puts'], faults: ['slow-disk'] },
   { name: 'hung-backup', loads: ['small-puts'], faults: ['hung-backup'] },
   { name: 'frozen-leader', loads: ['small-puts'], faults: ['frozen-leader'] },
@@ -37,7 +39,9 @@ export const STORMS: readonly Storm[] = [
   {
     name: 'together',
     // The leases come last: their clock starts when they are prepared.
-    loads: (Object.keys(UNITS) as Load[]).filter((load) => !load.startsWith('cold-')),
+    loads: (Object.keys(UNITS) as Load[]).filter(
+      (load) => load !== 'fleet' && !load.startsWith('cold-'),
+    ),
     faults: ['slow-disk', 'hung-backup', 'frozen-leader'],
   },
 ]

@@ -30,6 +30,7 @@ var loads = map[string]load{
 	"reconnects":     reconnects,
 	"leases":         expiringLeases,
 	"stuck-watchers": stuckWatchers,
+	"fleet":          fleet,
 	"large-puts":     puts("large-puts/", 1_000_000, 20),
 	"small-puts":     puts("small-puts/", 1000, 1000),
 	"cold-gets":      withColdStore(coldGets),
@@ -42,6 +43,9 @@ type tally struct {
 	sync.Mutex
 	done   int
 	errors map[string]int
+	// The report waits for a load that is still checking for missed events.
+	checking sync.WaitGroup
+	missed   atomic.Int64
 }
 
 func (t *tally) count(storm context.Context, err error) {
@@ -84,8 +88,9 @@ func runLoads(names []string, duration time.Duration) {
 	stop()
 	work := make([]fields, len(names))
 	for index, t := range tallies {
+		t.checking.Wait()
 		t.Lock()
-		work[index] = fields{"load": names[index], "done": t.done, "errors": t.errors}
+		work[index] = fields{"load": names[index], "done": t.done, "errors": t.errors, "missedEvents": t.missed.Load()}
 	}
 	emit(fields{"type": "work", "work": work})
 	<-signals

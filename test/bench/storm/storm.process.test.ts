@@ -2,7 +2,7 @@ import { describe, expect, it, vi } from 'vitest'
 import { parseOptions } from '../../../bench/options.ts'
 import { cgroupParent } from '../../../bench/storm/cgroup.ts'
 import { Cleanup } from '../../../bench/storm/cleanup.ts'
-import { percentileMs, recoveryMs, stormTable } from '../../../bench/storm/figures.ts'
+import { hasHeld, percentileMs, recoveryMs, stormTable } from '../../../bench/storm/figures.ts'
 import type { Call, Figures } from '../../../bench/storm/figures.ts'
 import { planOf, STORMS } from '../../../bench/storm/storms.ts'
 
@@ -67,13 +67,26 @@ describe('the choice of storms', () => {
   })
 })
 
+const SURVIVED: Figures = {
+  ...{ leasesLost: 0, elections: 2, missedEvents: 0, startedAt: 0, probes: [], logs: [] },
+  writes: [...calls([7]), { plannedAt: 130, ms: 5000, error: 'deadline exceeded' }],
+  ...{ peakBytes: [2 ** 29], isKilled: false, hasExited: false, clientCpuSeconds: 1 },
+  recoveryMs: undefined,
+  work: [{ load: 'large-lists', done: 4, missedEvents: 0, errors: { closed: 90, refused: 10 } }],
+}
+
+it.each<Partial<Figures>>([
+  { isKilled: true },
+  { hasExited: true },
+  { leasesLost: 1 },
+  { missedEvents: 1 },
+  { work: [{ load: 'fleet', done: 4, missedEvents: 1, errors: {} }] },
+])('a cluster holds despite failed calls, but not with %j', (loss) => {
+  expect([hasHeld(SURVIVED), hasHeld({ ...SURVIVED, ...loss })]).toEqual([true, false])
+})
+
 it('shows a killed member, failed calls, missed events and a skipped storm', () => {
-  const result: Figures = {
-    ...{ leasesLost: 1, elections: 2, missedEvents: 3, startedAt: 0, probes: [], logs: [] },
-    writes: [...calls([7]), { plannedAt: 130, ms: 5000, error: 'deadline exceeded' }],
-    ...{ peakBytes: [2 ** 29], isKilled: true, clientCpuSeconds: 1, recoveryMs: undefined },
-    work: [{ load: 'large-lists', done: 4, errors: { closed: 90, refused: 10 } }],
-  }
+  const result = { ...SURVIVED, leasesLost: 1, missedEvents: 3, isKilled: true }
   const lines = stormTable([
     { storm: 'large-lists', target: 'etcd', result, notes: [] },
     { storm: 'slow-disk', target: 'etcd', result: 'skipped', notes: ['skipped: not root'] },
