@@ -265,6 +265,7 @@ export class WatchHub {
       },
       limits: this.#limits,
       shared: this.#shared,
+      lastOutput: undefined,
       hasRoom: (bytes) => this.waitingBytes + bytes <= this.#limits.totalBytes,
       onQueued: (bytes, events) => {
         this.#bytes += bytes

@@ -34,6 +34,8 @@ export interface StreamHost {
   readonly revision: number
   readonly limits: WatchLimits
   readonly shared: SharedEventTable
+  /** The newest small output that cannot grow. Streams with the same watch queue the same object. */
+  lastOutput: EventsOutput | undefined
   /** Whether this many more bytes fit within the limit for all streams. */
   hasRoom(bytes: number): boolean
   /** Reports a change, positive or negative, in the amount queued. It excludes shared bytes. */
@@ -301,17 +303,25 @@ export class WatchStream {
     revision: number,
     shared: SharedEvents | undefined,
   ): void {
-    const output: EventsOutput = {
-      type: 'events',
-      watchId: watcher.id,
-      revision,
-      events,
-      ownEvents: undefined,
-      bytes,
-      shared,
-      fragment: watcher.options.fragment,
-    }
+    const {
+      id: watchId,
+      options: { fragment },
+    } = watcher
     const mayGrow = shared === undefined && (watcher.isBehind || this.#gathers)
+    let output = mayGrow ? undefined : this.#hub.lastOutput
+    if (output?.events !== events || output.watchId !== watchId || output.fragment !== fragment) {
+      output = {
+        type: 'events',
+        watchId,
+        revision,
+        events,
+        ownEvents: undefined,
+        bytes,
+        shared,
+        fragment,
+      }
+      if (!mayGrow && shared === undefined) this.#hub.lastOutput = output
+    }
     watcher.tail = mayGrow ? output : undefined
     if (shared !== undefined) this.#hub.shared.retain(shared)
     this.#count(output, 1)

@@ -143,6 +143,7 @@ export class WatchResponses {
 }
 
 function isAlike(a: EventsOutput, b: EventsOutput): boolean {
+  if (a === b) return true
   if (a.watchId !== b.watchId || a.bytes !== b.bytes) return false
   if (a.fragment !== b.fragment || a.events.length !== b.events.length) return false
   for (let i = 0; i < a.events.length; i++) if (a.events[i] !== b.events[i]) return false

@@ -18,7 +18,7 @@ import { bidi, type ServiceMethod } from '../rpc.ts'
 import { WatchService as Rpc } from '../../../codec/etcdserverpb.ts'
 
 /** How long a flush runs before yielding. It checks the clock every FLUSH_BATCH calls. */
-const FLUSH_SLICE_MS = 4
+const FLUSH_SLICE_MS = 10
 const FLUSH_BATCH = 16
 /** Jitter as a fraction of the interval, so that notifications do not all fire together. */
 const PROGRESS_JITTER = 0.1
