@@ -47,7 +47,7 @@ export class WatchResponses {
   readonly #headers: ResponseHeaders
   readonly #fragmentBytes: number
   /** The last response for each revision. Streams with identical watches get identical responses. */
-  readonly #cache = new Map<number, Encoded>()
+  #cache = new Map<number, Encoded>()
   #cachedBytes = 0
 
   /** If a watch allows fragments, responses are split between events at `fragmentBytes`. */
@@ -68,7 +68,8 @@ export class WatchResponses {
   }
 
   clearCache(): void {
-    this.#cache.clear()
+    // With `clear`, V8 links each old table to the next, and their contents survive until a full GC.
+    this.#cache = new Map()
     this.#cachedBytes = 0
   }
 
