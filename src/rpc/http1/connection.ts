@@ -131,7 +131,7 @@ export class Http1Connection implements ExchangeHost, Flushable {
     return `${dateLine()}Connection: keep-alive\r\nKeep-Alive: timeout=${seconds}\r\n`
   }
 
-  send(bytes: Buffer): boolean {
+  send(bytes: Uint8Array): boolean {
     this.#schedule()
     if (!this.#isCorked) {
       this.#isCorked = true

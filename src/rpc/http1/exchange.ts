@@ -26,7 +26,7 @@ export interface ExchangeHost {
   /** The header lines that describe the connection itself. */
   readonly connectionHeaders: string
   /** Returns false on backpressure. */
-  send(bytes: Buffer): boolean
+  send(bytes: Uint8Array): boolean
   /** Sends Latin-1 text. */
   sendText(text: string): void
   onExchangeEnd(): void
@@ -35,6 +35,8 @@ export interface ExchangeHost {
 
 const NOTHING = Buffer.alloc(0)
 const LAST_CHUNK = '0\r\n\r\n'
+/** A larger chunk is not copied, because many streams may be sending the same one. */
+const COPIED_BYTES_MAX = 16 * 1024
 
 export class Exchange implements HttpResponse, BidiHost {
   /** The connection serves one request at a time. */
@@ -177,6 +179,11 @@ export class Exchange implements HttpResponse, BidiHost {
     const before = isChunk ? `${this.#head}${size.toString(16)}\r\n` : this.#head
     const after = isChunk ? `\r\n${last}` : last
     this.#head = ''
+    if (isChunk && size > COPIED_BYTES_MAX) {
+      this.#host.sendText(before)
+      this.#host.send(bytes)
+      return this.#host.send(Buffer.from(after, 'latin1'))
+    }
     const all = Buffer.allocUnsafe(before.length + size + after.length)
     all.write(before, 'latin1')
     if (size > 0) all.set(bytes, before.length)

@@ -21,7 +21,7 @@ function peakBytes(pid: number): number {
   return 1024 * Number(/VmHWM:\s+(\d+)/.exec(readFileSync(`/proc/${pid}/status`, 'utf8'))![1])
 }
 
-test.runIf(process.platform === 'linux').each(['gRPC', 'a WebSocket'] as const)(
+test.runIf(process.platform === 'linux').each(['gRPC', 'JSON', 'a WebSocket'] as const)(
   'a fleet gets a large value over %s with TLS, without a copy for each instance',
   async (transport) => {
     const endpoint = `127.0.0.1:${await freePort()}`
