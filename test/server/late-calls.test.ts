@@ -1,8 +1,9 @@
 /** Calls whose proposals reach the leader after later calls have taken effect. */
 
-import { afterEach, beforeEach, describe, expect, test } from 'vitest'
+import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest'
 import type { Message } from '../../src/raft/types.ts'
 import { addMember, contents, grant, put, removeMember } from './support/client.ts'
+import { turns } from './support/doubles.ts'
 import { Call, Caller, follow } from './support/recipe-bench.ts'
 import { bytes, k, putRequest } from './support/requests.ts'
 import { createdAt } from '../../src/server/services/recipes/key-requests.ts'
@@ -138,25 +139,22 @@ test('a member that is cut off does not answer a transaction of compares alone',
   expect(await cluster.refusal(slow.test.call('KV.Txn', { ...txn, compare: [] }))).toBe('answered')
 })
 
-test('after a pause, a member proposes only the writes whose clients still wait', async () => {
+test.each([
+  [0, ['awaited=v']],
+  [1000, ['awaited=v']],
+  [2000, ['awaited=v', 'ended=']],
+])('%i ms after a pause, an open and an ended connection write %j', async (ms, written) => {
   await start(3)
   cluster.clock.advance(700)
-  const abandoned = await begin(slow, 'KV.Put', putRequest({ key: k('abandoned') }))
+  await cluster.advance(ms)
+  const input = { readableEnded: false, once: vi.fn(), off: vi.fn() }
+  const request = putRequest({ key: k('ended') })
+  follow(slow.test.call('KV.Put', request, Object.assign(new Caller(), { input })))
   const awaited = put(slow, 'awaited', 'v')
-  await abandon(abandoned)
+  await turns(1)
+  input.readableEnded = true
   await cluster.run(awaited)
-  expect(await keys()).toEqual(['awaited=v'])
-})
-
-test('a member whose every tick is late still writes', async () => {
-  await start(3)
-  cluster.clock.advance(700)
-  const write = follow(put(leader, 'k'))
-  for (let tick = 0; tick < 4; tick++) {
-    cluster.clock.advance(700)
-    await cluster.advance(100)
-  }
-  expect(write.outcome).toHaveProperty('header')
+  expect(await keys()).toEqual(written)
 })
 
 test('three voters accept only two of three parallel additions', async () => {

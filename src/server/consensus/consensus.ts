@@ -59,7 +59,6 @@ export class Consensus {
   readonly proposer: Proposer
   readonly readIndex: ReadIndex
   readonly #ports: ConsensusPorts
-  readonly #clock: Clock
   readonly #pauseRecovery: PauseRecovery
   readonly #timeoutCause: TimeoutCause
 
@@ -71,8 +70,7 @@ export class Consensus {
     const raftNode = new RaftNode(raw, ports.log, { ...options, ...ports, backlog })
     this.backlog = backlog
     this.#ports = ports
-    this.#clock = clock
-    this.#pauseRecovery = new PauseRecovery(options.heartbeatIntervalMs + electionTimeoutMs / 2)
+    this.#pauseRecovery = new PauseRecovery(clock, options.heartbeatIntervalMs)
     this.raftNode = raftNode
     this.headers = new ResponseHeaders(clusterId, memberId, () => raftNode.term)
     const timeoutCause = new TimeoutCause({
@@ -128,7 +126,7 @@ export class Consensus {
   /** Runs at every heartbeat. `afterMs` is the planned time since the previous tick. */
   tick(afterMs: number): void {
     if (!this.raftNode.isInstalling) this.backlog.tick(afterMs)
-    this.#pauseRecovery.tick(this.#clock.nowMs())
+    this.#pauseRecovery.tick()
     this.proposer.expire()
     this.proposer.retryHeld()
     this.readIndex.expire()
@@ -176,7 +174,7 @@ export class Consensus {
       },
       hasRoomFor: (bytes) => backlog.hasRoomFor(bytes),
       // A sole voter ticks rarely at rest, and its clients have no other member to go to.
-      isRecovering: (nowMs) => this.#pauseRecovery.isActive(nowMs) && !raftNode.isSoleVoter,
+      isRecovering: () => !raftNode.isSoleVoter && this.#pauseRecovery.isActive,
     }
   }
 

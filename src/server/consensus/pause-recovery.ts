@@ -1,29 +1,47 @@
 /**
- * Notices that this process was paused. Its sockets may then hold writes whose clients have long
- * given up and gone to another member. A request is read before the cancellation that follows it,
- * so clients' writes wait for two ticks, and the abandoned ones are never proposed.
+ * Notices that this process was paused. Its sockets and its accept queue may then hold writes whose
+ * clients have long given up and gone to another member. A request is read a turn before the
+ * disconnect that follows it, so for a while each write waits for that before it is proposed.
  */
 
-const RECOVERY_TICKS = 2
+import type { Clock } from '../../base/ports.ts'
+
+/** A tick that is this late counts as a pause. Few clients give up sooner. */
+const LATE_MS = 200
+/**
+ * A recovery lasts twice as long as its pause, up to this time. Node accepts one connection in each
+ * turn, so a long accept queue takes seconds to drain.
+ */
+const RECOVERY_MS_MAX = 3000
+/** The rest of this turn, one that reads the disconnect, and one that closes the socket. */
+const TURNS = 3
 
 export class PauseRecovery {
+  readonly #clock: Clock
   readonly #pauseMs: number
   #tickedMs = Infinity
-  #ticksLeft = 0
+  #untilMs = -Infinity
 
-  /** More than `pauseMs` between two ticks counts as a pause. */
-  constructor(pauseMs: number) {
-    this.#pauseMs = pauseMs
+  constructor(clock: Clock, heartbeatIntervalMs: number) {
+    this.#clock = clock
+    this.#pauseMs = heartbeatIntervalMs + LATE_MS
   }
 
-  /** A further pause does not extend a recovery, so a member that is always late still writes. */
-  tick(nowMs: number): void {
-    if (this.#ticksLeft > 0) this.#ticksLeft--
-    else if (this.isActive(nowMs)) this.#ticksLeft = RECOVERY_TICKS
+  get isActive(): boolean {
+    const nowMs = this.#clock.nowMs()
+    return nowMs < this.#untilMs || nowMs - this.#tickedMs > this.#pauseMs
+  }
+
+  tick(): void {
+    const nowMs = this.#clock.nowMs()
+    const gapMs = nowMs - this.#tickedMs
     this.#tickedMs = nowMs
+    if (gapMs <= this.#pauseMs) return
+    this.#untilMs = Math.max(this.#untilMs, nowMs + Math.min(2 * gapMs, RECOVERY_MS_MAX))
   }
+}
 
-  isActive(nowMs: number): boolean {
-    return this.#ticksLeft > 0 || nowMs - this.#tickedMs > this.#pauseMs
-  }
+/** Calls back once the disconnects that have already arrived are known. */
+export function afterDisconnects(callback: () => void, turns = TURNS): void {
+  setImmediate(() => (turns === 1 ? callback() : afterDisconnects(callback, turns - 1)))
 }

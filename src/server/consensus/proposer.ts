@@ -34,6 +34,7 @@ import {
   type Recheck,
 } from './proposal.ts'
 import type { ReadOutcome, ReadWaiter } from './read-index.ts'
+import { afterDisconnects } from './pause-recovery.ts'
 import { RetryBudget } from './retry-budget.ts'
 import { isSmallWrite, reserveFor } from './small-writes.ts'
 
@@ -77,7 +78,7 @@ export interface ProposalSink {
   /** False while the state disk has too much left to write. */
   hasRoomFor(bytes: number): boolean
   /** Whether this member was just paused, and has yet to learn which clients have left. */
-  isRecovering(nowMs: number): boolean
+  isRecovering(): boolean
 }
 
 export interface ProposerOptions {
@@ -212,8 +213,25 @@ export class Proposer {
     if (lane === 'client' && bytes > this.#options.maxRequestBytes && request.case !== 'standby') {
       return listener.onOutcome(TOO_LARGE)
     }
+    if (lane === 'client' && this.#sink.isRecovering()) {
+      return this.#beginUnlessLeft(requestId, caller, data, listener)
+    }
     if (lane === 'client' && this.#isOverloaded(bytes)) return listener.onOutcome(OVERLOADED)
     this.#begin(requestId, lane, caller, 'EntryNormal', data, listener)
+  }
+
+  #beginUnlessLeft(
+    requestId: number,
+    caller: Caller,
+    data: Uint8Array,
+    listener: OutcomeListener,
+  ): void {
+    afterDisconnects(() => {
+      if (this.#stopped) return listener.onOutcome(STOPPED)
+      if (hasLeft(caller)) return listener.onOutcome(ABANDONED)
+      if (this.#isOverloaded(data.length)) return listener.onOutcome(OVERLOADED)
+      this.#begin(requestId, 'client', caller, 'EntryNormal', data, listener)
+    })
   }
 
   /**
@@ -275,15 +293,14 @@ export class Proposer {
     const requestedMs = this.#options.clock.nowMs()
     const proposal = new Proposal(requestId, lane, caller, type, data, requestedMs, listener)
     this.#waiting.set(requestId, proposal)
-    if (this.#mustWait(proposal, requestedMs)) this.#move(proposal, 'held')
+    if (this.#mustWait(proposal)) this.#move(proposal, 'held')
     else this.#offer(proposal)
     return proposal
   }
 
   /** As in etcd, a heavy writer waits for the disk instead of getting an error. */
-  #mustWait({ lane, type, data }: Proposal, nowMs: number): boolean {
+  #mustWait({ lane, type, data }: Proposal): boolean {
     if (!this.#sink.isReachable) return true
-    if (lane === 'client' && this.#sink.isRecovering(nowMs)) return true
     return lane === 'client' && type === 'EntryNormal' && !this.#sink.hasRoomFor(data.length)
   }
 
@@ -332,7 +349,7 @@ export class Proposer {
         continue
       }
       // The next tick fails one that is overdue.
-      if (nowMs - proposal.requestedMs >= timeoutMs || this.#mustWait(proposal, nowMs)) continue
+      if (nowMs - proposal.requestedMs >= timeoutMs || this.#mustWait(proposal)) continue
       const hasRoom = room > 0 && (!sendsOnlySmall || isSmall(proposal))
       if (!hasRoom && proposal.lane === 'client') continue
       room -= proposal.data.length
