@@ -13,7 +13,7 @@ import {
 
 export const PROGRESS_MS = 5000
 /** etcd's gRPC proxy reveals itself by assigning 0. In 3.4.16, asking it for progress crashes it. */
-export const CHOSEN_WATCH_ID = 1n
+const CHOSEN_WATCH_ID = 1n
 /** The id in the response to a request for progress. */
 const ALL_WATCHES = -1n
 

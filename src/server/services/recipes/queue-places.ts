@@ -85,27 +85,13 @@ export class QueuePlaces {
       if (!isNew) ops.push(noneOlderOp(queueRange(name), createRevision))
       const compare =
         lostRaces < LOST_RACES_MAX ? modifiedAt(key, modRevision) : createdAt(key, createRevision)
-      const entryOf = (
-        { succeeded, responses }: TxnResponseInput,
-        revision: number,
-      ): QueueEntry | undefined => {
-        if (succeeded !== true) return undefined
-        const noneOlder = responses?.[1]?.response
-        const hadTurn = noneOlder?.case === 'responseTxn' && noneOlder.value.succeeded === true
-        return {
-          name,
-          key,
-          createRevision: isNew ? revision : createRevision,
-          modRevision: revision,
-          hadTurn,
-        }
-      }
+      const place = { name, key, createRevision }
       const writer = withLateResponse(caller, (late, revision) => {
-        const abandoned = entryOf(late, revision)
+        const abandoned = entryOf(place, late, revision)
         if (abandoned !== undefined) this.#leaving.add(abandoned)
       })
       const response = await this.#write(compare, ops, writer)
-      const entry = entryOf(response, response.header?.revision ?? 0)
+      const entry = entryOf(place, response, response.header?.revision ?? 0)
       if (entry !== undefined) return entry
       checkNotLeft(caller)
     }
@@ -144,9 +130,9 @@ export class QueuePlaces {
       if (createRevision !== undefined) compare.push(createdAt(key, createRevision))
       const txn = { compare, success: [deleteOp(key)], failure: [] }
       const { succeeded, header } = await promiseOf(this.#parts.kv.txn(txn, caller))
+      if (succeeded === true) return header
       const now = this.#versionOf(key)
       const isOther = createRevision !== undefined && now.createRevision !== createRevision
-      if (succeeded === true) return header
       if (now === ABSENT || isOther)
         return { ...header, revision: this.#parts.store.currentRevision }
       checkNotLeft(caller)
@@ -171,6 +157,18 @@ export class QueuePlaces {
   #write(compare: Compare, success: RequestOp[], caller: Caller): Promise<TxnResponseInput> {
     return promiseOf(this.#parts.kv.txn({ compare: [compare], success, failure: [] }, caller))
   }
+}
+
+/** Returns undefined if the write lost a race. A new place has the create revision 0. */
+function entryOf(
+  place: Pick<QueueEntry, 'name' | 'key' | 'createRevision'>,
+  { succeeded, responses }: TxnResponseInput,
+  modRevision: number,
+): QueueEntry | undefined {
+  if (succeeded !== true) return undefined
+  const noneOlder = responses?.[1]?.response
+  const hadTurn = noneOlder?.case === 'responseTxn' && noneOlder.value.succeeded === true
+  return { ...place, createRevision: place.createRevision || modRevision, modRevision, hadTurn }
 }
 
 function withLateResponse(
