@@ -40,6 +40,7 @@ export const PACKAGES = [
   { from: 'conda', name: 'actionlint', programs: ['actionlint'] },
   { from: 'conda', name: 'coredns', programs: ['coredns'] },
   { from: 'conda', name: 'docker-compose', programs: ['docker-compose'] },
+  { from: 'conda', name: 'etcd=3.4', programs: ['etcd'], suffix: '-3.4' },
   { from: 'conda', name: 'go-nocgo', programs: ['go'] },
   { from: 'conda', name: 'kubernetes-client', programs: ['kubectl'] },
   { from: 'conda', name: 'kubernetes-helm', programs: ['helm'] },

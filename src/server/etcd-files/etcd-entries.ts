@@ -4,12 +4,14 @@
  * an empty one.
  */
 
+import type { AuthState } from '../../auth/auth-state.ts'
 import { decodeEtcdEnvelope, decodeEtcdRequest, type EtcdRequest } from '../../codec/etcdpb.ts'
 import { WalEntry_Type as EntryType, type WalEntry } from '../../codec/etcdpb.ts'
 import type { TxnRequest } from '../../codec/etcdserverpb.ts'
 import { encodeInternalRequest, type InternalRequestInput } from '../../codec/quoratepb.ts'
 import { CodecError, Reader } from '../../codec/wire.ts'
 import type { Entry } from '../../raft/types.ts'
+import { EtcdPermissions } from './etcd-permissions.ts'
 import { EtcdStateError } from './etcd-state.ts'
 
 const NOTHING = new Uint8Array(0)
@@ -35,31 +37,51 @@ export function unknownKind(what: string): EtcdStateError {
   )
 }
 
-/** Membership changes become empty entries; the caller handles those. */
-export function convertEntry({ type, index, term, data }: WalEntry): Entry {
-  const isRequest = type === EntryType.NORMAL && data.length > 0
-  return { index, term, type: 'EntryNormal', data: isRequest ? convertData(data, index) : NOTHING }
+export interface ConvertedLog {
+  readonly entries: readonly Entry[]
+  /** The users and roles to apply the entries to. */
+  readonly auth: AuthState
 }
 
-function convertData(data: Uint8Array, index: number): Uint8Array {
+/** Membership changes become empty entries; the caller handles those. */
+export function convertLog(log: readonly WalEntry[], stored: AuthState): ConvertedLog {
+  const permissions = new EtcdPermissions(stored)
+  const entries = log.map(({ type, index, term, data }): Entry => {
+    const isRequest = type === EntryType.NORMAL && data.length > 0
+    const converted = isRequest ? convertData(data, index, permissions) : NOTHING
+    return { index, term, type: 'EntryNormal', data: converted }
+  })
+  const { auth, cleanUp } = permissions.finish()
+  const last = entries.at(-1)
+  if (last !== undefined && cleanUp !== undefined) {
+    entries.push({ ...last, index: last.index + 1, data: encodeInternalRequest(cleanUp) })
+  }
+  return { entries, auth }
+}
+
+function convertData(data: Uint8Array, index: number, permissions: EtcdPermissions): Uint8Array {
   try {
     const { header } = decodeEtcdEnvelope(data)
     if (!hasOnlyFields(data, header === undefined ? V2_FIELDS : V3_FIELDS)) {
       throw unknownKind(`entry ${index} of its log`)
     }
     if (header === undefined) return NOTHING
-    const request = requestOf(decodeEtcdRequest(data), index)
-    if (request === undefined) return NOTHING
-    const { username, authRevision } = header
-    // An expired lease is revoked without a user name.
-    return encodeInternalRequest({ username, authRevision, isInternal: username === '', request })
+    const decoded = decodeEtcdRequest(data)
+    if (permissions.changesUsers(decoded, header)) {
+      throw new EtcdStateError(
+        `entry ${index} of its log changes users or roles, and is not in its database yet: ` +
+          'start that etcd once more and stop it',
+      )
+    }
+    const request = requestOf(decoded, index)
+    return request ? encodeInternalRequest(permissions.withCaller(request, header)) : NOTHING
   } catch (error) {
     if (!(error instanceof CodecError)) throw error
     throw new EtcdStateError(`entry ${index} of its log cannot be read`)
   }
 }
 
-/** Returns undefined for requests that are skipped: versions, attributes and lease checkpoints. */
+/** Returns undefined for requests that are skipped, such as logins and lease checkpoints. */
 function requestOf(request: EtcdRequest, index: number): InternalRequestInput['request'] {
   const { put, deleteRange, txn, compaction, leaseGrant, leaseRevoke, alarm } = request
   if (put !== undefined) return { case: 'put', value: put }
@@ -70,14 +92,7 @@ function requestOf(request: EtcdRequest, index: number): InternalRequestInput['r
   if (leaseGrant !== undefined) return { case: 'leaseGrant', value: leaseGrant }
   if (leaseRevoke !== undefined) return { case: 'leaseRevoke', value: { lease: leaseRevoke.id } }
   if (alarm !== undefined) return { case: 'alarm', value: alarm }
-  const isAboutUsers = Object.entries(request).some(
-    ([name, value]) => name.startsWith('auth') && value !== undefined,
-  )
-  if (!isAboutUsers) return undefined
-  throw new EtcdStateError(
-    `entry ${index} of its log changes users or roles, and is not in its database yet: ` +
-      'start that etcd once more and stop it',
-  )
+  return undefined
 }
 
 function hasOnlyFields(data: Uint8Array, known: readonly (readonly [number, number])[]): boolean {

@@ -30,7 +30,7 @@ import {
   initialCheckpoint,
 } from '../apply/checkpoint.ts'
 import type { ClusterMember } from '../apply/membership.ts'
-import { convertEntry } from './etcd-entries.ts'
+import { convertLog } from './etcd-entries.ts'
 import { lockOf } from './etcd-lock.ts'
 import { readEtcdLog, type EtcdLog } from './etcd-member.ts'
 import { etcdMembersOf } from './etcd-membership.ts'
@@ -142,7 +142,7 @@ async function fill(
   // The only member is already known, so skip the entries that added it.
   const first = log.entries.findIndex(({ type }) => type === EntryType.NORMAL)
   const skipped = log.entries.slice(0, first < 0 ? log.entries.length : first)
-  const entries = log.entries.slice(skipped.length).map(convertEntry)
+  const { entries, auth } = convertLog(log.entries.slice(skipped.length), found.auth)
   const appliedIndex = consistentIndex + skipped.length
   if (appliedIndex === 0) throw new EtcdStateError('it has never run')
   const appliedTerm = skipped.at(-1)?.term ?? log.appliedTerm
@@ -150,6 +150,7 @@ async function fill(
     encodeCheckpoint({
       ...initialCheckpoint(log.clusterId, log.memberId),
       ...found,
+      auth,
       format: new AuthStore(found.auth).isUntouched ? CHECKPOINT_FORMAT : AUTH_FORMAT,
       appliedIndex,
       appliedTerm,

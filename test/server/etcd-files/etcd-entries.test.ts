@@ -1,9 +1,10 @@
 /** Converting etcd's log: stateless entries are skipped, and those of a later etcd are refused. */
 
 import { expect, test } from 'vitest'
+import { AuthStore } from '../../../src/auth/auth-store.ts'
 import { encodeEtcdRequest, type EtcdRequestInput } from '../../../src/codec/etcdpb.ts'
 import { writeLength } from '../../../src/codec/wire.ts'
-import { convertEntry } from '../../../src/server/etcd-files/etcd-entries.ts'
+import { convertLog } from '../../../src/server/etcd-files/etcd-entries.ts'
 
 const HEADER = encodeEtcdRequest({ header: {} })
 const txn = (value: EtcdRequestInput['txn']): Uint8Array => encodeEtcdRequest({ txn: value })
@@ -13,8 +14,13 @@ function emptyField(field: number): Buffer {
   return bytes.subarray(writeLength(bytes, 7, (field << 3) | 2))
 }
 
-function convert(...parts: Uint8Array[]): Uint8Array {
-  return convertEntry({ type: 0, index: 9, term: 2, data: Buffer.concat(parts) }).data
+function convert(...parts: Uint8Array[]): Uint8Array | undefined {
+  const auth = new AuthStore()
+  auth.addUser('root', '', true)
+  auth.grantRole('root', 'root')
+  auth.enable()
+  const entry = { type: 0, index: 9, term: 2, data: Buffer.concat(parts) } as const
+  return convertLog([entry], auth.state()).entries[0]?.data
 }
 
 test.each([
@@ -35,4 +41,14 @@ test.each([
   ],
 ])('refuses %s and suggests restoring a snapshot', (_, parts) => {
   expect(() => convert(...parts)).toThrow(/^entry 9 of its log is of a kind .*"quorate restore"$/)
+})
+
+test.each<EtcdRequestInput>([
+  { authDisable: {} },
+  { authUserAdd: { name: 'ann' } },
+  { authUserChangePassword: { name: 'root' } },
+])('refuses a change of users that the database lacks, unless etcd refused it: %j', (change) => {
+  const by = (username: string) => convert(encodeEtcdRequest({ header: { username }, ...change }))
+  expect(() => by('root')).toThrow('entry 9 of its log changes users or roles')
+  expect(by('')).toHaveLength(0)
 })

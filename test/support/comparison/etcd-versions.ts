@@ -26,6 +26,12 @@ export interface Peculiarities {
    * reported before its missing lease. Before 3.5, all puts are checked before all ranges.
    */
   readonly checksTxnInOrder: boolean
+  /**
+   * Whether permissions and the quota apply to every write. Older releases may skip nested
+   * transactions, the options of a put in a transaction, and all permissions during a NOSPACE alarm.
+   * At a restart they drop a transaction's reads, and so apply one that they had refused for a read.
+   */
+  readonly checksEveryWrite: boolean
   /** Whether the Alarm response has a header (3.5). */
   readonly alarmHasHeader: boolean
   /** Whether Status reports the storage version and the quota (3.6). */
@@ -53,6 +59,7 @@ const CURRENT: Peculiarities = {
   hasHashRevision: true,
   hashComparableAfterCompaction: true,
   checksTxnInOrder: true,
+  checksEveryWrite: true,
   alarmHasHeader: true,
   statusHasStorage: true,
   keysOnlyHasLease: true,
@@ -67,6 +74,7 @@ const BY_RELEASE: readonly Peculiarities[] = [
     hasHashRevision: false,
     hashComparableAfterCompaction: false,
     checksTxnInOrder: false,
+    checksEveryWrite: false,
     statusHasStorage: false,
   },
   {
@@ -76,6 +84,7 @@ const BY_RELEASE: readonly Peculiarities[] = [
     hasHashRevision: false,
     hashComparableAfterCompaction: false,
     checksTxnInOrder: false,
+    checksEveryWrite: false,
     alarmHasHeader: false,
     statusHasStorage: false,
   },

@@ -20,8 +20,8 @@ export type Found = { ok: true; program: Program } | { ok: false; reason: string
 
 export type Need = { ok: true } | { ok: false; reason: string }
 
-export function findEtcd(): Found {
-  return findWithVersion('etcd', '--version')
+export function findEtcd(name = 'etcd'): Found {
+  return findWithVersion(name, '--version')
 }
 
 export function findEtcdctl(): Found {
