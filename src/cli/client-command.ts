@@ -22,10 +22,6 @@ export async function exitCodeOf(
   }
 }
 
-function exitQuietly(): never {
-  process.exit(0)
-}
-
 /** Appends advice to a server's error that does not say what to do. */
 export function withHint(reason: string, command: Command): string {
   const hint = hintFor(reason, command)
@@ -50,6 +46,10 @@ function hintFor(reason: string, { options }: Command): string | undefined {
  * Makes a signal a successful exit, for commands that run until they are stopped. The first process
  * of a container only receives the signals that it listens for.
  */
-export function exitOnSignal(): void {
-  for (const signal of ['SIGTERM', 'SIGINT'] as const) process.once(signal, exitQuietly)
+export function exitOnSignal(warning?: string): void {
+  const exit = (): never => {
+    if (warning !== undefined) warn(warning)
+    process.exit(0)
+  }
+  for (const signal of ['SIGTERM', 'SIGINT'] as const) process.once(signal, exit)
 }

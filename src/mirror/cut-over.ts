@@ -1,11 +1,16 @@
 /** The last step of an import: once both sides are equal, copies the leases and users. */
 
 import type { Key } from '../base/key.ts'
-import { CallError } from '../client/client-call.ts'
+import { CallError, hasCode } from '../client/client-call.ts'
+import type { EtcdClient } from '../client/etcd-client.ts'
+import { isRefusal } from '../client/refusals.ts'
 import { isTemporary } from '../client/retry-policy.ts'
+import { STATUS } from '../rpc/status.ts'
 import { carryLeases } from './leases.ts'
 import type { CarriedUsers, CutoverSummary, SessionParts } from './options.ts'
+import type { ImportProgress } from './position-key.ts'
 import type { Section } from './sections.ts'
+import { ImportOverError } from './start-checks.ts'
 import type { TargetWriter } from './target-writer.ts'
 import { addUsers, hasUsersOrRoles } from './users.ts'
 
@@ -23,11 +28,14 @@ const USERS_OF_ALL = 'users and roles: they are copied only when importing a who
 const NO_HASHES =
   'users and roles: the target cannot store password hashes (etcd before 3.5), so authentication ' +
   'was not enabled there; add the users yourself and enable it'
+const STILL_OPEN =
+  'this import is over, but authentication is off on the new cluster, unlike on the source: run ' +
+  '"quorate auth enable" there'
 const NO_USERS: CarriedUsers = { users: 0, roles: 0, isAuthEnabled: false }
 
 /** Returns undefined if the source changed in the meantime. */
 export async function cutOver(
-  { source, to, sections, onCutOver }: SessionParts,
+  { source, to, sections }: SessionParts,
   writer: TargetWriter,
   { revision, keys, leaseOfKey }: EqualState,
   carried: CarriedUsers | string,
@@ -39,11 +47,42 @@ export async function cutOver(
       ? { ...NO_USERS, losses: [REVISIONS, carried] }
       : { ...carried, losses: [REVISIONS] }
   const summary = { revision, keys, leases, ...users }
-  onCutOver(summary)
-  await writer.end()
-  // This comes last: afterwards the target may refuse this process, which may have no login there.
-  if (summary.isAuthEnabled) await to.auth.authEnable({})
+  const status = summary.isAuthEnabled ? await authStatusOf(to) : undefined
+  await writer.end({ summary, authRevision: status?.authRevision })
   return summary
+}
+
+/**
+ * Returns the summary of a recorded cutover that the process `self` is to finish: its own, or one that
+ * stopped before it enabled authentication.
+ */
+export async function unfinishedCutover(
+  { to, cutsOver }: SessionParts,
+  { cutover, owner }: ImportProgress,
+  self: string,
+): Promise<CutoverSummary | undefined> {
+  if (owner === self) return cutover?.summary
+  if (cutover?.authRevision === undefined) return undefined
+  const { enabled, authRevision } = await authStatusOf(to)
+  if (enabled) return undefined
+  if (cutsOver && authRevision === cutover.authRevision) return cutover.summary
+  throw new ImportOverError(STILL_OPEN)
+}
+
+/** This comes last: afterwards the target may refuse this process, which may have no login there. */
+export async function enableAuth(to: EtcdClient): Promise<void> {
+  await to.auth.authEnable({}).catch((error: unknown) => {
+    // The target asks for a login, so an earlier attempt has succeeded.
+    if (!isRefusal(error, 'user-empty')) throw error
+  })
+}
+
+/** etcd 3.4 lacks this call. */
+function authStatusOf(to: EtcdClient): Promise<{ enabled: boolean; authRevision: number }> {
+  return to.auth.authStatus({}).catch((error: unknown) => {
+    if (!hasCode(error, STATUS.UNIMPLEMENTED)) throw error
+    return { enabled: false, authRevision: 0 }
+  })
 }
 
 /** Whether all keys are copied unrenamed. Permissions name keys, and some leases have no keys. */

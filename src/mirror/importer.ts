@@ -13,8 +13,8 @@ import { reasonOf } from '../base/reason.ts'
 import { isRefusal } from '../client/refusals.ts'
 import { ONE_SERVER, RetryPauses } from '../client/retry-pauses.ts'
 import { isTemporary } from '../client/retry-policy.ts'
-import { readPositionKey } from './position-key.ts'
-import { ImportOverError, type ImportRun, takePositionKey } from './start-checks.ts'
+import { enableAuth, unfinishedCutover } from './cut-over.ts'
+import { ImportOverError, type ImportRun, readProgress, takePositionKey } from './start-checks.ts'
 import type { CutoverSummary, ImportOptions, ImportPorts, SessionParts } from './options.ts'
 import { ImportSession } from './session.ts'
 import { CompactedError } from './source-watch.ts'
@@ -32,13 +32,13 @@ export async function runImport(
 ): Promise<CutoverSummary | undefined> {
   const run: ImportRun = { owner: randomUUID(), stage: 'new', mustRecopy: false }
   let summary: CutoverSummary | undefined
-  const onCutOver = (one: CutoverSummary): void => void (summary = one)
-  const parts = { ...ports, ...options, onCutOver }
+  const parts = { ...ports, ...options }
   const pauses = new RetryPauses(ONE_SERVER, { ...PAUSE_TIMING, nowMs: ports.nowMs })
   for (;;) {
     try {
-      if (summary !== undefined && (await finishCutover(parts, run, summary))) return summary
-      return await new ImportSession(parts, await takePositionKey(parts, run)).run()
+      summary ??= await runSession(parts, run)
+      if (summary.isAuthEnabled) await enableAuth(ports.to)
+      return summary
     } catch (error) {
       if (error instanceof CompactedError || isRefusal(error, 'compacted')) {
         run.mustRecopy = true
@@ -56,19 +56,11 @@ export async function runImport(
   }
 }
 
-/**
- * Completes a cutover that was interrupted after marking the import as over but before enabling
- * authentication. Returns false if the position key does not say that the import is over.
- */
-async function finishCutover(
-  { to, sections }: SessionParts,
-  { owner }: ImportRun,
-  { isAuthEnabled }: CutoverSummary,
-): Promise<boolean> {
-  const progress = await readPositionKey(to, sections)
-  if (progress?.isOver !== true || progress.owner !== owner) return false
-  if (isAuthEnabled) await to.auth.authEnable({})
-  return true
+/** Resolves once the position key says that the import is over. */
+async function runSession(parts: SessionParts, run: ImportRun): Promise<CutoverSummary> {
+  const found = await readProgress(parts)
+  const unfinished = found && (await unfinishedCutover(parts, found, run.owner))
+  return unfinished ?? new ImportSession(parts, await takePositionKey(parts, run, found)).run()
 }
 
 /** Until both clusters have answered, a failure may be a wrong address, and stops the import. */

@@ -34,10 +34,7 @@ export interface ImportPorts {
 }
 
 /** The parts of one session, which lasts until a connection fails. */
-export interface SessionParts extends ImportOptions, ImportPorts {
-  /** Called just before the import is marked as over. */
-  readonly onCutOver: (summary: CutoverSummary) => void
-}
+export type SessionParts = ImportOptions & ImportPorts
 
 export interface CarriedUsers {
   readonly users: number

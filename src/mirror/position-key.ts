@@ -9,6 +9,7 @@ import type { RecordedLag } from '../base/lag.ts'
 import type { EtcdClient } from '../client/etcd-client.ts'
 import { decodeKeyValue } from '../codec/mvccpb.ts'
 import { POSITION_PREFIX } from '../discovery/datacenters.ts'
+import type { CutoverSummary } from './options.ts'
 import type { Section } from './sections.ts'
 
 export interface CopyPosition {
@@ -29,6 +30,15 @@ export interface ImportProgress extends RecordedLag {
   readonly cutsOver?: boolean
   /** The clients have moved, so nothing more is copied. */
   readonly isOver: boolean
+  /** Written together with `isOver`. Absent in position keys from earlier versions. */
+  readonly cutover?: RecordedCutover
+}
+
+/** Lets any process finish a cutover. */
+export interface RecordedCutover {
+  readonly summary: CutoverSummary
+  /** The target's auth revision, if authentication is to be enabled. Disabling it raises that. */
+  readonly authRevision: number | undefined
 }
 
 export function isPositionKey(key: Key): boolean {

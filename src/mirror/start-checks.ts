@@ -40,12 +40,19 @@ export interface ImportRun {
   mustRecopy: boolean
 }
 
+export function readProgress({ to, sections }: SessionParts): Promise<ImportProgress | undefined> {
+  return readPositionKey(to, sections).catch(needsPositionKey('--endpoints'))
+}
+
 /** Takes over the position key and advances `run`, or rejects with a message for the operator. */
-export async function takePositionKey(parts: SessionParts, run: ImportRun): Promise<TargetWriter> {
+export async function takePositionKey(
+  parts: SessionParts,
+  run: ImportRun,
+  found: ImportProgress | undefined,
+): Promise<TargetWriter> {
   const { source, to, sections, overwrites, cutsOver } = parts
   const { owner } = run
   const hasStarted = run.stage === 'started'
-  const found = await readPositionKey(to, sections).catch(needsPositionKey('--endpoints'))
   // Read the source after the position key, because another process may still be advancing it.
   const { header } = await source.kv.range({ key: readableKey(sections), countOnly: true })
   const { clusterId = '', revision = 0 } = header ?? {}

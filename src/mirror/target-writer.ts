@@ -20,6 +20,7 @@ import {
   positionKeyOf,
   type ImportProgress,
   type CopyPosition,
+  type RecordedCutover,
 } from './position-key.ts'
 import type { SessionParts } from './options.ts'
 
@@ -90,8 +91,8 @@ export class TargetWriter {
   }
 
   /** Marks the import as over, so that it does not restart. */
-  async end(): Promise<void> {
-    await this.#commitProgress([], { ...this.#progress, isOver: true })
+  async end(cutover: RecordedCutover): Promise<void> {
+    await this.#commitProgress([], { ...this.#progress, isOver: true, cutover })
   }
 
   /** Splits operations into as few transactions as the limits allow, leaving room for the position key. */

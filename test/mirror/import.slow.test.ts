@@ -114,6 +114,18 @@ function fakePasswords(): void {
   onTestFinished(() => [hash, matches].forEach((spy) => spy.mockRestore()))
 }
 
+const ROOT = { name: 'root', password: 'x' }
+
+async function openWithLogins(): Promise<Side> {
+  fakePasswords()
+  const side = await open(startServer())
+  await side.client.ok('Auth.UserAdd', ROOT)
+  await side.client.ok('Auth.RoleAdd', { name: 'root' })
+  await side.client.ok('Auth.UserGrantRole', { user: 'root', role: 'root' })
+  await side.client.ok('Auth.AuthEnable', {})
+  return side
+}
+
 describe('an import', () => {
   test('copies existing and new keys despite restarts on both sides, and cuts over', async () => {
     const clusters = [startCluster(1), startCluster(1)] as const
@@ -317,19 +329,40 @@ describe('an import', () => {
     expect(await contentsOf(to)).toEqual({ a: 'new' })
   })
 
-  test('enables authentication on the target even if the connection breaks just before', async () => {
-    fakePasswords()
-    const [from, to] = [await open(startServer()), await open(startServer())]
-    await from.client.ok('Auth.UserAdd', { name: 'root', password: 'x' })
-    await from.client.ok('Auth.RoleAdd', { name: 'root' })
-    await from.client.ok('Auth.UserGrantRole', { user: 'root', role: 'root' })
-    await from.client.ok('Auth.AuthEnable', {})
-    beforeCall(AuthService.authEnable, 1, () => {
+  test.each([
+    ['before', false],
+    ['after', true],
+  ])('enables authentication even if the connection breaks just %s', async (_, isApplied) => {
+    const [from, to] = [await openWithLogins(), await open(startServer())]
+    beforeCall(AuthService.authEnable, 1, async () => {
+      if (isApplied) await to.client.ok('Auth.AuthEnable', {})
       throw new CallError(STATUS.UNAVAILABLE, 'the connection broke')
     })
-    const { end } = start(from, to, { cutsOver: true }, { name: 'root', password: 'x' })
+    const { end } = start(from, to, { cutsOver: true }, ROOT)
     expect(await end).toMatchObject({ users: 1, isAuthEnabled: true })
     await expect(put(to, 'a', '')).rejects.toThrow('user name is empty')
+  })
+
+  test('finishes a cutover that was killed before it enabled authentication', async () => {
+    const [from, to] = [await openWithLogins(), await open(startServer())]
+    beforeCall(AuthService.authEnable, 1, () => {
+      throw new Error('killed')
+    })
+    await expect(start(from, to, { cutsOver: true }, ROOT).end).rejects.toThrow('killed')
+    await expect(start(from, to, {}, ROOT).end).rejects.toThrow('authentication is off')
+    const { end } = start(from, to, { cutsOver: true }, ROOT)
+    expect(await end).toMatchObject({ users: 1, isAuthEnabled: true })
+    await expect(put(to, 'a', '')).rejects.toThrow('user name is empty')
+  })
+
+  test('leaves authentication off if somebody has disabled it since the cutover', async () => {
+    const [from, to] = [await openWithLogins(), await open(startServer())]
+    await start(from, to, { cutsOver: true }, ROOT).end
+    const { token } = await to.client.ok('Auth.Authenticate', ROOT)
+    await to.client.ok('Auth.AuthDisable', {}, { metadata: { token } })
+    const { end } = start(from, to, { cutsOver: true }, ROOT)
+    await expect(end).rejects.toThrow('authentication is off')
+    await put(to, 'a', '')
   })
 
   test("finishes a user that an interrupted import added, and keeps the target's own", async () => {

@@ -36,7 +36,7 @@ export async function importKeys({ flags, client: to }: Invocation<[], Flags>): 
     const { serveMetrics } = await import('../metrics-page.ts')
     await serveMetrics(flags.listenMetricsUrl, metrics.registry)
   }
-  exitOnSignal()
+  exitOnSignal(flags.cutOver ? 'the cutover was interrupted: run this command again' : undefined)
   const { maxTxnOps, overwrite: overwrites = false, cutOver: cutsOver = false } = flags
   const progress = new Progress()
   const summary = await runImport(
