@@ -134,10 +134,10 @@ export class AuthService {
     const { auth, passwords } = this.#parts
     const fresh = await this.#hash(password, hashedPassword)
     const stored = auth.user(name)?.passwordHash ?? ''
-    // An unchanged password keeps its hash, so that the user's watches go on. A higher cost still applies.
+    // An unchanged password keeps its hash, so that the user's watches go on. A new cost still applies.
     const isUnchanged =
       password !== '' &&
-      costOf(stored) >= costOf(fresh) &&
+      costOf(stored) === costOf(fresh) &&
       (await passwords.matches(password, stored))
     const passwordHash = isUnchanged ? stored : fresh
     return this.#change({ case: 'passwordChange', value: { name, passwordHash } }, call)

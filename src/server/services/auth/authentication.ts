@@ -65,7 +65,11 @@ export class Authentication {
 
   /** Wraps a method with the permission check. */
   guard(method: ServiceMethod): ServiceMethod {
-    return this.#guard.guard(method)
+    const guarded = this.#guard.guard(method)
+    if (guarded.kind !== 'bidi') return guarded
+    const handle: typeof guarded.handle = (requests, responses, call) =>
+      guarded.handle(this.#authenticator.extendingToken(requests, call), responses, call)
+    return { ...guarded, handle }
   }
 
   identify(context: CallContext): Identity | Promise<Identity> {

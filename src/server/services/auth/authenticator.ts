@@ -5,6 +5,7 @@
 
 import type { AuthStore } from '../../../auth/auth-store.ts'
 import type { CallContext } from '../../../rpc/engine.ts'
+import type { RequestStream } from '../../../rpc/request-stream.ts'
 import type { Identity } from '../../../auth/identity.ts'
 import { ANONYMOUS } from '../../caller.ts'
 import type { JwtTokens } from './jwt-tokens.ts'
@@ -54,6 +55,23 @@ export class Authenticator {
     if (!this.#auth.enabled) return ANONYMOUS
     const name = this.#usesCertificates ? context.certificateName : undefined
     return name === undefined ? ANONYMOUS : this.#userNow(name)
+  }
+
+  /** Counts each request of a stream, such as the renewal of a lease, as a use of its token. */
+  extendingToken(requests: RequestStream<unknown>, context: CallContext): RequestStream<unknown> {
+    const { tokens } = this.#parts
+    const token = tokenOf(context)
+    if (token === undefined || tokens.type !== 'simple') return requests
+    return {
+      onMessage: (listener) =>
+        requests.onMessage((request) => {
+          tokens.tokens.userOf(token)
+          listener(request)
+        }),
+      onEnd: (listener) => requests.onEnd(listener),
+      pause: () => requests.pause(),
+      resume: () => requests.resume(),
+    }
   }
 
   #isTooEarlyFor(token: string): boolean {

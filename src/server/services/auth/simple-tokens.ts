@@ -82,7 +82,7 @@ export class SimpleTokens {
     })
   }
 
-  /** Returns undefined for an unknown or expired token. */
+  /** Extends the token's life. Returns undefined for an unknown or expired token. */
   userOf(text: string): string | undefined {
     const token = this.#byText.get(text) ?? this.#find(text)
     if (token === undefined) return undefined

@@ -1,8 +1,11 @@
 /** Authentication on three members: logins, lagging members, and open watches. */
 
-import { describe, expect, test } from 'vitest'
+import { describe, expect, onTestFinished, test, vi } from 'vitest'
 
-import type { AuthenticateResponseInput } from '../../../../src/codec/etcdserverpb.ts'
+import {
+  encodeWatchRequest,
+  type AuthenticateResponseInput,
+} from '../../../../src/codec/etcdserverpb.ts'
 import { Permission_Type as PermissionType } from '../../../../src/codec/authpb.ts'
 import type { CallContext } from '../../../../src/rpc/engine.ts'
 import { Caller } from '../../support/recipe-bench.ts'
@@ -132,6 +135,51 @@ test.each([
   expect(await refusal).toBe('etcdserver: invalid auth token')
   const again = await users.logIn('ann', member)
   expect(await cluster.run(users.get(member!, 'a', again))).toMatchObject({ count: 0 })
+})
+
+test.each([
+  ['Lease/LeaseKeepAlive', { id: 1n }],
+  [
+    'Watch/Watch',
+    encodeWatchRequest({ requestUnion: { case: 'createRequest', value: { key: k('a') } } }),
+  ],
+])(
+  'a request on a stream of %s extends its token, unless that has expired',
+  async (method, request) => {
+    const users = await Users.start()
+    const { cluster } = users
+    const member = await cluster.leader()
+    const token = await users.logIn('ann')
+    const requests = { onMessage: vi.fn(), onEnd: vi.fn(), pause: vi.fn(), resume: vi.fn() }
+    const responses = { send: () => true, onDrain: vi.fn(), end: vi.fn(), fail: vi.fn() }
+    member.test.bidi(`/etcdserverpb.${method}`, requests, responses, as(token))
+    const sendAfter = async (ms: number): Promise<void> => {
+      cluster.clock.advance(ms)
+      await cluster.advance(200)
+      requests.onMessage.mock.lastCall?.[0](request)
+      await cluster.advance(200)
+    }
+    for (let i = 0; i < 3; i++) await sendAfter(TTL_MS / 2)
+    await users.put(member, 'a', token)
+    await sendAfter(TTL_MS)
+    expect(await cluster.refusal(users.get(member, 'a', token))).toMatch(/invalid auth token/)
+  },
+)
+
+test.each([
+  ['04', '$2b$04$new of x'],
+  ['10', '$2b$10$old of x'],
+  ['12', '$2b$12$new of x'],
+])('a password that is set again at cost %s has the hash %s', async (cost, expected) => {
+  const users = await Users.start()
+  const hash = vi.spyOn(passwords, 'hash')
+  onTestFinished(() => hash.mockRestore())
+  for (const next of ['$2b$10$old of x', `$2b$${cost}$new of x`]) {
+    hash.mockResolvedValueOnce(next)
+    await users.change('UserChangePassword', { name: 'ann', password: 'x', hashedPassword: '' })
+  }
+  const { auth } = (await users.cluster.leader()).test.server.view.applier
+  expect(auth.user('ann')?.passwordHash).toBe(expected)
 })
 
 describe('an open watch', () => {
