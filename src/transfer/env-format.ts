@@ -12,7 +12,7 @@ import {
   type FileEntry,
 } from './file-keys.ts'
 import { lineFinder } from './file-text.ts'
-import { IN_VALUE, refuseOddSpace, withOddSpaceHint } from './odd-spaces.ts'
+import { withOddSpaceHint } from './odd-spaces.ts'
 
 const NAME = /^[\p{L}\p{N}_.-]+$/u
 const ASSIGNMENT = /^\s*(?:export\s+)?([^\s=]+)\s*=(\s*)/
@@ -41,7 +41,7 @@ export function readEnv(text: string): FileKeys {
       value = text.slice(open + 1, at - 1)
       if (text[open] === '"')
         value = value.replace(/\\([nrt"\\$`])/g, (_, one: string) => ESCAPES[one] ?? one)
-    } else refuseOddSpace(value, IN_VALUE, line)
+    }
     keys.add(encodeParsed(name, line), encodeParsed(value, line), line)
   }
   return keys

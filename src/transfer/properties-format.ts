@@ -13,7 +13,7 @@ import {
   type FileReadOptions,
 } from './file-keys.ts'
 import { lineFinder } from './file-text.ts'
-import { IN_NAME, IN_VALUE, refuseOddSpace } from './odd-spaces.ts'
+import { IN_NAME, refuseOddSpace } from './odd-spaces.ts'
 import { checkDocumentCount, isCondition, mergeProfiles } from './spring-profiles.ts'
 
 /** A comment, an escape, or a `\u` without four hex digits, as in `C:\users`. */
@@ -69,9 +69,8 @@ function hasSeparator(gap: readonly string[], firstLine: number): boolean {
 
 function keysOf(properties: readonly Property[]): FileKeys {
   const keys = new FileKeys()
-  for (const { key, value, escapedKey, escapedValue, startingLineNumber: line } of properties) {
+  for (const { key, value, escapedKey, startingLineNumber: line } of properties) {
     refuseOddSpace(escapedKey, IN_NAME, line)
-    refuseOddSpace(escapedValue, IN_VALUE, line)
     keys.add(encodeParsed(key, line), encodeParsed(value, line), line)
   }
   return keys

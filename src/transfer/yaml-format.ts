@@ -14,7 +14,7 @@ import {
   type FileReadOptions,
 } from './file-keys.ts'
 import { lineFinder } from './file-text.ts'
-import { IN_NAME, IN_VALUE, ODD_SPACE, refuseOddSpace, withOddSpaceHint } from './odd-spaces.ts'
+import { IN_NAME, IN_YAML, ODD_SPACE, refuseOddSpace, withOddSpaceHint } from './odd-spaces.ts'
 import { checkDocumentCount, isCondition, mergeProfiles } from './spring-profiles.ts'
 import {
   keysOfTree,
@@ -30,8 +30,10 @@ import { withLenientBrackets } from './yaml-brackets.ts'
 const { EVENT_ID } = yaml
 /** These tags change nothing, because every value is stored as it was typed. */
 const NEUTRAL_TAG = /^(?:!|!!(?:str|int|float|bool|null|timestamp|map|seq))?$/
-/** Matches where a name may stand: first in its line, list item or bracket. */
-const NAME_START = /(?<=(?:^|[[{,])[ \t-]*)/my
+const BEFORE_COLON = /[ \t]*:/y
+/** A name could stand in these two places. */
+const LINE_START = /(?<=^[ \t]*)/my
+const ITEM_START = /(?<=(?:^|[[{,])[ \t-]*)/my
 const SCHEMA = yaml.FAILSAFE_SCHEMA.withTags(yaml.realMapTag, yaml.binaryTag, yaml.mergeTag)
 
 export function readYaml(text: string, { profiles }: FileReadOptions): FileKeys {
@@ -103,8 +105,10 @@ function treesOf(source: string): readonly Tree[] {
       const typed = yaml.getScalarValue(text, event)
       const value = tag === '!!binary' ? binaryOf(typed, line) : encodeParsed(typed, line)
       const isPlain = event.style === yaml.SCALAR_STYLE.PLAIN && tag === ''
-      if (isPlain && ODD_SPACE.test(typed))
-        checkSpaces(text, event.valueStart, event.valueEnd, line)
+      if (isPlain && ODD_SPACE.test(typed)) {
+        const { valueStart: start, valueEnd: end } = event
+        refuseOddSpace(text.slice(start, end), IN_YAML[placeOf(text, start, end)], line)
+      }
       node = { type: 'scalar', value, isPlain, line }
       builder.add(node)
     } else {
@@ -115,9 +119,12 @@ function treesOf(source: string): readonly Tree[] {
   return builder.roots
 }
 
-function checkSpaces(text: string, start: number, end: number, line: number): void {
-  NAME_START.lastIndex = start
-  refuseOddSpace(text.slice(start, end), NAME_START.test(text) ? IN_NAME : IN_VALUE, line)
+function placeOf(text: string, start: number, end: number): keyof typeof IN_YAML {
+  BEFORE_COLON.lastIndex = end
+  LINE_START.lastIndex = ITEM_START.lastIndex = start
+  if (BEFORE_COLON.test(text)) return 'name'
+  if (LINE_START.test(text)) return 'lineStart'
+  return ITEM_START.test(text) ? 'item' : 'afterName'
 }
 
 /** The events' offsets refer to the returned text. */
