@@ -83,4 +83,6 @@ export interface MemberOptions extends ServerSettings {
   readonly onRemoved: () => void
   /** Called before there is a leader, if all other members belong to another cluster. */
   readonly onForeign: () => void
+  /** Added to the warning of a member that waits for a quorum. */
+  readonly quorumAdvice?: string | undefined
 }

@@ -14,6 +14,8 @@ const MARK = 'force-new-cluster.used'
 
 export interface ForceFlag {
   readonly applies: boolean
+  /** Set if the flag is ignored: the way out for a member that finds no quorum. */
+  readonly quorumAdvice?: string | undefined
   /** Call it unless the start is refused, and before the member takes part in a cluster. */
   readonly recordStart: () => Promise<void>
 }
@@ -38,5 +40,10 @@ export async function readForceFlag(
     await (isSet ? writeFile(path, '', { mode: 0o600 }) : rm(path))
     await syncPath(memberFolder)
   }
-  return { applies: isSet && !wasSet, recordStart }
+  const advice = `if the majority is lost for good, delete ${path} and restart, so that --force-new-cluster applies again`
+  return {
+    applies: isSet && !wasSet,
+    quorumAdvice: isSet && wasSet ? advice : undefined,
+    recordStart,
+  }
 }

@@ -26,6 +26,7 @@ export interface StartupPorts {
 export interface StartupOptions {
   /** Called when the peers belong to another cluster, which this member can never join. */
   readonly onForeign: () => void
+  readonly quorumAdvice?: string | undefined
   readonly name: string
   readonly advertiseClientUrls: readonly Pick<ServerUrl, 'href'>[]
   readonly heartbeatIntervalMs: number
@@ -38,19 +39,22 @@ export interface StartupOptions {
 
 /** Election timeouts to wait before warning. A running majority has a leader by then. */
 const WARN_AFTER_TIMEOUTS = 5
+/** The warning repeats, because an operator reads the end of the log. */
+const WARN_EVERY_TIMEOUTS = 15
 
 export class Startup {
   readonly #ports: StartupPorts
   readonly #options: StartupOptions
   #onReplayed: (() => void) | undefined
   #hasCampaigned = false
-  #leaderlessMs = 0
+  #untilWarningMs: number
   #isOver = false
   #isStopped = false
 
   constructor(ports: StartupPorts, options: StartupOptions) {
     this.#ports = ports
     this.#options = options
+    this.#untilWarningMs = WARN_AFTER_TIMEOUTS * options.electionTimeoutMs
   }
 
   /**
@@ -106,18 +110,19 @@ export class Startup {
   /** Explains the wait; otherwise the server would appear to hang. */
   #warnOfWaiting(): void {
     const { raftNode, logger } = this.#ports
-    const { electionTimeoutMs, heartbeatIntervalMs } = this.#options
-    const limitMs = WARN_AFTER_TIMEOUTS * electionTimeoutMs
-    if (this.#isOver || raftNode.leader !== NO_MEMBER || this.#leaderlessMs >= limitMs) return
-    this.#leaderlessMs += heartbeatIntervalMs
-    if (this.#leaderlessMs < limitMs) return
+    const { electionTimeoutMs, heartbeatIntervalMs, quorumAdvice } = this.#options
+    if (this.#isOver || raftNode.leader !== NO_MEMBER) return
+    this.#untilWarningMs -= heartbeatIntervalMs
+    if (this.#untilWarningMs > 0) return
+    this.#untilWarningMs = WARN_EVERY_TIMEOUTS * electionTimeoutMs
     const count = raftNode.status().voters.length
     if (count === 1) return
     const needed = Math.floor(count / 2) + 1
+    const advice = quorumAdvice === undefined ? '' : `; ${quorumAdvice}`
     logger.warn(
       count === 0
         ? 'waiting for the cluster to send its state to this new member before serving clients'
-        : `waiting for a quorum: ${needed} of ${count} members must be running and connected`,
+        : `waiting for a quorum: ${needed} of ${count} members must be running and connected${advice}`,
     )
   }
 
