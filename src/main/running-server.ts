@@ -37,7 +37,7 @@ import { registerSharedCaNames } from '../server/monitoring/tls-metrics.ts'
 import { MemberServer } from '../server/server.ts'
 import { JOB_STOP_MS } from '../server/supervisor.ts'
 import { delay } from '../server/turn.ts'
-import { readForceFlag } from '../recovery/start/force-flag.ts'
+import { readForceFlag, type ForceFlag } from '../recovery/start/force-flag.ts'
 import type { StorageFailure } from '../storage/failure.ts'
 import { readTlsFiles } from '../tls/tls-files.ts'
 import { OriginSearch } from '../recovery/start/origin-search.ts'
@@ -283,11 +283,10 @@ class StartAttempt {
     const difference = await search.compareRestores(checkpoint)
     if (difference !== undefined) return { ok: false, code: 'ERR_CLUSTER', message: difference }
     if (this.#isOver) return this.#interrupted
-    const server = new MemberServer(
-      storage,
-      booted.member,
-      this.#serverOptions(addresses, peers.transport, witness, heap),
-    )
+    const server = new MemberServer(storage, booted.member, {
+      ...this.#serverOptions(addresses, peers.transport, witness, heap),
+      quorumAdvice: booted.quorumAdvice,
+    })
     // From here on the member closes its transport and its disk.
     const stop = (): Promise<void> =>
       this.#hasFailedDisk ? abandon({ server, storage }) : server.stop()
@@ -369,7 +368,7 @@ class StartAttempt {
     search: OriginSearch,
     storage: OpenedStorage,
     heap: HeapUsage,
-  ): Promise<BootstrapResult> {
+  ): Promise<BootstrapResult & Pick<ForceFlag, 'quorumAdvice'>> {
     const { query, clock, random, memberFolder } = this.#surroundings
     const logger = this.#log.logger('raft')
     const force = await readForceFlag(config.forceNewCluster, await memberFolder?.(), logger)
@@ -396,7 +395,7 @@ class StartAttempt {
       logger,
     })
     if (booted.ok) await force.recordStart()
-    return booted
+    return { ...booted, quorumAdvice: force.quorumAdvice }
   }
 
   #serverOptions(

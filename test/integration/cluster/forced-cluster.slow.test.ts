@@ -58,6 +58,18 @@ describe.concurrent(FORCE, () => {
     expect(await cluster.list(survivor)).toHaveLength(1)
   })
 
+  it('keeps naming the file to delete while it is ignored and there is no quorum', async (test) => {
+    const cluster = await stoppedCluster(test, [FORCE])
+    const survivor = cluster.member(0)
+    survivor.launch([...survivor.arguments, '--heartbeat-interval=10', '--election-timeout=100'])
+    await survivor.waitForOutput(/waiting for a quorum.* delete [^]*waiting for a quorum.* delete /)
+    await survivor.kill9()
+    rmSync(/delete (\S+\.used)/.exec(survivor.output)?.[1] ?? '')
+    survivor.relaunch()
+    await readyToServe(survivor)
+    expect(await cluster.list(survivor)).toHaveLength(1)
+  })
+
   it('leaves one cluster when all members start with it at once', async (test) => {
     const cluster = await stoppedCluster(test)
     cluster.members.forEach(force)
