@@ -1,4 +1,4 @@
-import { beforeAll, expect, onTestFinished, test, vi } from 'vitest'
+import { beforeAll, describe, expect, onTestFinished, test, vi } from 'vitest'
 import { mustSucceed } from '../support/success.ts'
 import { useSettingsBed } from './settings-bed.ts'
 
@@ -32,5 +32,35 @@ test('ls -w json prints the revision and each entry', async () => {
       { name: '/app/', key: btoa('/app/'), folder: true },
       { name: 'plain', key: btoa('plain'), folder: false },
     ],
+  })
+})
+
+describe('ls for a restricted user', () => {
+  const bed = useSettingsBed()
+  beforeAll(async () => {
+    for (const line of [
+      'put /app/db/host x',
+      ...['root', 'ann', 'bob'].map((name) => `user add ${name}:x`),
+      'role add app',
+      'role grant-permission app read /app/db/ --prefix',
+      'role grant-permission app readwrite /motd',
+      'role grant-permission app write /inbox/ --prefix',
+      'user grant-role ann app',
+      'user grant-role root root',
+      'auth enable',
+    ])
+      await mustSucceed(bed.quorate(line))
+  })
+
+  test.each([
+    ['ann', 'ann may read the prefix /app/db/, the key /motd'],
+    ['bob', 'bob may read no keys'],
+  ])('names the keys that %s may read', async (user, hint) => {
+    const err = `Error: etcdserver: permission denied: ${hint}\n`
+    expect(await bed.quorate(`ls --user ${user}:x`)).toEqual({ code: 1, out: '', err })
+  })
+
+  test('lists a permitted folder', async () => {
+    expect((await bed.quorate('ls /app/db/ --user ann:x')).out).toBe('/app/db/host\n')
   })
 })

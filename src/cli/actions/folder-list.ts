@@ -7,6 +7,7 @@ import type { Invocation } from '../command-spec.ts'
 import { print } from '../output.ts'
 import { keyOfText } from '../raw-text.ts'
 import { bytesLine } from './keys.ts'
+import { withReadableKeys } from './readable-keys.ts'
 
 export interface LsFlags {
   readonly rev?: number
@@ -18,13 +19,16 @@ export async function ls({
   args: [prefix = ''],
   flags,
   client,
+  options,
 }: Invocation<readonly [string?], LsFlags>): Promise<void> {
   const serializable = flags.consistency === 's'
   const walk = await walkFolder(
     (request) => client.kv.range({ ...request, serializable }),
     keyOfText(prefix),
     flags.rev,
-  )
+  ).catch(async (error: unknown) => {
+    throw await withReadableKeys(error, client, options.user?.name)
+  })
   const { stdout } = process
   const isJson = flags.writeOut === 'json'
   if (isJson) stdout.write(`{"revision":${walk.revision},"entries":[`)
