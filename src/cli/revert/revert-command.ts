@@ -86,6 +86,7 @@ function commandLine(invocation: RevertInvocation, revision: number, from?: stri
     ...(flags.prefix ? ['--prefix'] : []),
     ...['--rev', String(revision)],
     ...(from === undefined ? [] : ['--from', from]),
+    ...(from && flags.history !== undefined ? ['--history', String(flags.history)] : []),
     ...(from && flags.clusterId ? ['--cluster-id', flags.clusterId] : []),
     ...(from && flags.s3Endpoint ? ['--s3-endpoint', flags.s3Endpoint] : []),
     ...(from && flags.backupKeyFile ? ['--backup-key-file', flags.backupKeyFile] : []),

@@ -28,6 +28,11 @@ import { SHOWN, Tally } from './tally.ts'
 const PROBLEMS_MAX = 1000
 export const EXIT_KEYS_LEFT = 3
 
+const TLS_SWITCHES = {
+  insecureTransport: '--insecure-transport',
+  insecureSkipTlsVerify: '--insecure-skip-tls-verify',
+}
+
 /** The state that a range of keys should get. */
 export interface Goal {
   readonly range: WireRange
@@ -186,6 +191,9 @@ export function revertLine(
       : []),
     ...['cacert', 'cert', 'key'].flatMap((name) => {
       return isGiven(name) ? [`--${name}`, String(command.getOptionValue(name))] : []
+    }),
+    ...Object.entries(TLS_SWITCHES).flatMap(([name, flag]) => {
+      return isGiven(name) ? [`${flag}=${String(command.getOptionValue(name))}`] : []
     }),
     ...(isGiven('user') && options.user ? ['--user', options.user.name] : []),
   ]

@@ -104,6 +104,15 @@ function aroundTxn(
   onTestFinished(() => spy.mockRestore())
 }
 
+function interruptFirstTxn(): void {
+  const others = process.listeners('SIGINT')
+  aroundTxn(1, (send) => {
+    for (const listener of process.listeners('SIGINT'))
+      if (!others.includes(listener)) listener('SIGINT')
+    return send()
+  })
+}
+
 async function showsAndReverts(scene: Scene): Promise<void> {
   await scene.client.ok('Lease.LeaseGrant', { ID: 7, TTL: 1000 })
   await scene.put('/f/lock', 'held', 7)
@@ -252,18 +261,26 @@ test('finishes when the leader that it talks to dies', async () => {
 test('says how far it got when it is interrupted, and how to finish', async () => {
   const scene = await newScene()
   const past = await scene.deletedFolder(2000)
-  const others = process.listeners('SIGINT')
-  aroundTxn(1, (send) => {
-    for (const listener of process.listeners('SIGINT'))
-      if (!others.includes(listener)) listener('SIGINT')
-    return send()
-  })
+  interruptFirstTxn()
   const line = `revert /f/ --prefix --rev ${past}`
   const { code, output } = await scene.run(`${line} --yes`)
   const count = (await scene.count()).toLocaleString('en-US')
   expect(output).toContain(`To finish: quorate ${line} --endpoints ${scene.endpoints}\n`)
   expect(output).toContain(`stopped after reverting at least ${count} of 2,000 keys: interrupted`)
   expect(code).toBe(1)
+})
+
+test('repeats the timeline and the TLS flags in the command that finishes it', async () => {
+  const scene = await newScene({})
+  const backups = await temporaryDirectory()
+  const recording = await Recording.start(new Source([scene.endpoints]), backups)
+  const past = await scene.deletedFolder(2000)
+  await recording.stored(past + 1)
+  interruptFirstTxn()
+  const line = `revert /f/ --prefix --rev ${past} --from ${backups} --history 1`
+  const tls = '--insecure-skip-tls-verify=false'
+  const { output } = await scene.run(`${line} ${tls} --yes`)
+  expect(output).toContain(`To finish: quorate ${line} --endpoints ${scene.endpoints} '${tls}'\n`)
 })
 
 test('stops with one sentence when the past is compacted during the prompt', async () => {
