@@ -13,7 +13,7 @@
 import { lchown } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
 
-import { syncPath } from './fsync.ts'
+import { syncPath } from '../durable/fsync.ts'
 import { LOG } from './log/log-place.ts'
 import { makeFolder } from './make-folder.ts'
 import type { Owner } from './ownership.ts'

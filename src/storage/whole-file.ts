@@ -4,7 +4,7 @@ import { open, rename, rm } from 'node:fs/promises'
 import { dirname } from 'node:path'
 
 import { checkFreeSpace, FreeSpaceCheck } from './free-space.ts'
-import { syncPath } from './fsync.ts'
+import { syncPath } from '../durable/fsync.ts'
 import { isNotFound } from './failure.ts'
 
 const PIECE_BYTES = 512 * 1024

@@ -4,7 +4,7 @@ import { writeFile } from 'node:fs/promises'
 import { dirname } from 'node:path'
 import { newKey } from '../../backup/encryption/age-cipher.ts'
 import { reasonOf } from '../../base/reason.ts'
-import { syncPath } from '../../storage/fsync.ts'
+import { syncPath } from '../../durable/fsync.ts'
 import type { Invocation } from '../command-spec.ts'
 import { print, warn } from '../output.ts'
 

@@ -6,7 +6,7 @@
 import { rm, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import type { Logger } from '../../base/ports.ts'
-import { syncPath } from '../../storage/fsync.ts'
+import { syncPath } from '../../durable/fsync.ts'
 import { statOf } from '../../storage/paths.ts'
 
 /** This file exists in the member's folder if the last start had the flag. */

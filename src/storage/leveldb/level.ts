@@ -7,7 +7,7 @@ import { join } from 'node:path'
 
 import { ClassicLevel, type Iterator } from 'classic-level'
 
-import { syncPath } from '../fsync.ts'
+import { syncPath } from '../../durable/fsync.ts'
 import { removeLinks } from './hard-links.ts'
 import { findDamage } from './level-files.ts'
 import { ReusedBatch, type WriteBatch } from './reused-batch.ts'

@@ -2,7 +2,7 @@ import { join } from 'node:path'
 
 import { expect, test } from 'vitest'
 
-import { syncPath, type SyncSystem } from '../../src/storage/fsync.ts'
+import { syncPath, type SyncSystem } from '../../src/durable/fsync.ts'
 import { temporaryDirectory } from '../support/storage/storage.ts'
 
 function systemError(code: string): Error {
