@@ -13,12 +13,12 @@
 import { lchown } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
 
+import { writeDurably } from '../durable/durable-file.ts'
 import { syncPath } from '../durable/fsync.ts'
 import { LOG } from './log/log-place.ts'
 import { makeFolder } from './make-folder.ts'
 import type { Owner } from './ownership.ts'
 import { namesIn, statOf } from './paths.ts'
-import { writeSmallFile } from './whole-file.ts'
 
 export const MEMBER = 'member'
 export const FORMAT_FILE = 'format'
@@ -63,7 +63,7 @@ async function hasEtcdFiles(member: string): Promise<boolean> {
 export async function addPlaceholders(member: string, owner: Owner | undefined): Promise<void> {
   for (const note of [join(member, 'snap', 'db', 'README'), join(member, 'wal', 'quorate.wal')]) {
     await makeFolder(dirname(note), owner)
-    await writeSmallFile(note, NOTE)
+    await writeDurably(note, NOTE)
     if (owner !== undefined) await lchown(note, owner.uid, owner.gid)
   }
   await syncPath(join(member, 'snap'))

@@ -1,53 +1,24 @@
-/** Writes files atomically, and reads them in pieces. */
+/** Writes and reads large files in pieces. */
 
-import { open, rename, rm } from 'node:fs/promises'
+import { open } from 'node:fs/promises'
 import { dirname } from 'node:path'
 
+import { writeDurably } from '../durable/durable-file.ts'
 import { checkFreeSpace, FreeSpaceCheck } from './free-space.ts'
-import { syncPath } from '../durable/fsync.ts'
 import { isNotFound } from './failure.ts'
 
 const PIECE_BYTES = 512 * 1024
-const UNFINISHED = '.tmp'
 
-/**
- * Replaces the file, and resolves when the new one is durable. If the disk or `pieces` fails, the
- * old file is kept. It leaves a reserve of free disk space.
- */
-export async function writeAtomically(
-  path: string,
-  pieces: AsyncIterable<Uint8Array> | Iterable<Uint8Array>,
-  check = checkFreeSpace,
-): Promise<void> {
-  const unfinished = path + UNFINISHED
-  const room = new FreeSpaceCheck(dirname(path), check)
-  try {
-    const file = await open(unfinished, 'w', 0o600)
-    try {
-      for await (const piece of pieces) {
-        await room.onWrite(piece.length)
-        await file.writeFile(piece)
-      }
-      await file.sync()
-    } finally {
-      await file.close()
+/** Like `writeDurably`, but leaves a reserve of free disk space. */
+export function writeAtomically(path: string, pieces: AsyncIterable<Uint8Array>): Promise<void> {
+  const room = new FreeSpaceCheck(dirname(path), checkFreeSpace)
+  async function* admitted(): AsyncGenerator<Uint8Array> {
+    for await (const piece of pieces) {
+      await room.onWrite(piece.length)
+      yield piece
     }
-    await rename(unfinished, path)
-    await syncPath(dirname(path))
-  } catch (error) {
-    await rm(unfinished, { force: true })
-    throw error
   }
-}
-
-/** Like `writeAtomically`, but for a few bytes, which may use the reserve of free disk space. */
-export function writeSmallFile(path: string, text: string): Promise<void> {
-  return writeAtomically(path, [Buffer.from(text)], () => Promise.resolve())
-}
-
-/** Whether `name` is a temporary file left by an interrupted write. */
-export function isUnfinished(name: string): boolean {
-  return name.endsWith(UNFINISHED)
+  return writeDurably(path, admitted())
 }
 
 /**

@@ -3,12 +3,13 @@
  * without authentication. It is created once and reused until it is deleted.
  */
 
-import { generateKeyPair, randomBytes, X509Certificate } from 'node:crypto'
-import { chmod, mkdir, readFile, rename, writeFile } from 'node:fs/promises'
+import { createPrivateKey, generateKeyPair, randomBytes, X509Certificate } from 'node:crypto'
+import { mkdir, readFile } from 'node:fs/promises'
 import { isIP } from 'node:net'
 import { dirname } from 'node:path'
 import { promisify } from 'node:util'
 import type { Logger } from '../base/ports.ts'
+import { writeDurably } from '../durable/durable-file.ts'
 
 export interface SelfSigned {
   readonly certFile: string
@@ -20,14 +21,12 @@ export interface SelfSigned {
 
 const ALT_NAME = { dns: 2, ip: 7 } as const
 
-/** Creates the files unless they exist. */
+/** Creates the files unless they hold a certificate and its key. */
 export async function ensureSelfSigned(wanted: SelfSigned, logger: Logger): Promise<void> {
   const { certFile, keyFile } = wanted
-  const [known] = await Promise.all([certFile, keyFile].map((path) => readFile(path))).catch(
-    () => [],
-  )
+  const known = await readCertificate(wanted, logger)
   if (known !== undefined) {
-    const { validTo } = new X509Certificate(known)
+    const { validTo } = known
     const isOver = Date.parse(validTo) < Date.now()
     if (isOver) {
       logger.warn('the self-signed certificate has expired; delete it to get a new one', {
@@ -39,17 +38,29 @@ export async function ensureSelfSigned(wanted: SelfSigned, logger: Logger): Prom
   }
   const { cert, key } = await newSelfSigned(wanted)
   await mkdir(dirname(certFile), { recursive: true, mode: 0o700 })
-  await write(keyFile, key)
-  await write(certFile, cert)
+  await writeDurably(keyFile, key)
+  await writeDurably(certFile, cert)
   logger.info('created a self-signed certificate', { 'cert-file': certFile, hosts: wanted.hosts })
 }
 
-/** Writes atomically, because startup may be interrupted. */
-async function write(path: string, text: string): Promise<void> {
-  const unfinished = `${path}.tmp`
-  await writeFile(unfinished, text, { mode: 0o600 })
-  await chmod(unfinished, 0o600) // the file may have existed already
-  await rename(unfinished, path)
+/** Returns undefined if a file is missing or unusable. */
+async function readCertificate(
+  { certFile, keyFile }: SelfSigned,
+  logger: Logger,
+): Promise<X509Certificate | undefined> {
+  const [cert, key] = await Promise.all([readFile(certFile), readFile(keyFile)]).catch(() => [])
+  if (cert === undefined || key === undefined) return undefined
+  try {
+    const certificate = new X509Certificate(cert)
+    if (certificate.checkPrivateKey(createPrivateKey(key))) return certificate
+  } catch {
+    // OpenSSL's reason would not help the operator.
+  }
+  logger.warn('replacing the self-signed certificate, because it or its key is damaged', {
+    'cert-file': certFile,
+    'key-file': keyFile,
+  })
+  return undefined
 }
 
 async function newSelfSigned({

@@ -1,7 +1,7 @@
 /** `snapshot save` and `snapshot status`. */
 
 import { fstatSync } from 'node:fs'
-import { rename, rm } from 'node:fs/promises'
+import { rm } from 'node:fs/promises'
 import { withSnapshotAt } from '../../backup/backup-location.ts'
 import type { StoreOptions } from '../../backup/backup-store.ts'
 import { sizeText } from '../../base/amounts.ts'
@@ -11,6 +11,7 @@ import { reasonOf } from '../../base/reason.ts'
 import { UsageError } from '../../base/usage-error.ts'
 import { DatabaseReader } from '../../bbolt/database-reader.ts'
 import { decodeKeyValue } from '../../codec/mvccpb.ts'
+import { publishFile } from '../../durable/durable-file.ts'
 import { REVISION_BYTES } from '../../mvcc/revision.ts'
 import { downloadSnapshot } from '../../server/etcd-files/snapshot-download.ts'
 import { SnapshotFile } from '../../server/etcd-files/snapshot-file.ts'
@@ -44,7 +45,7 @@ export async function save({
       const sent = await downloadSnapshot(client, partial, progress, { timeoutMs })
       const problem = withSnapshot(partial, progress, (file) => file.findHashProblem())
       if (problem !== undefined) throw new Error(`cannot save ${path}: ${problem}`)
-      await rename(partial, path)
+      await publishFile(partial, path)
       return sent
     } finally {
       await rm(partial, { force: true })

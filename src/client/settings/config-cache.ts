@@ -1,8 +1,9 @@
 /** The file in which `watchConfig` keeps its last good state. */
 
 import { randomUUID } from 'node:crypto'
-import { readFile, rename, rm, writeFile } from 'node:fs/promises'
+import { readFile } from 'node:fs/promises'
 import { reasonOf } from '../../base/reason.ts'
+import { writeDurably } from '../../durable/durable-file.ts'
 import type { FileEntry } from '../../transfer/file-keys.ts'
 import type { FolderState } from './folder-states.ts'
 
@@ -20,13 +21,7 @@ export async function writeCache(path: string, folder: string, state: FolderStat
   const [entries = [], ...overrides] = state.layers
   const { revision, refused } = state
   const contents: CacheContents = { folder, revision, entries, overrides, refused }
-  const temporary = `${path}.${randomUUID()}`
-  try {
-    await writeFile(temporary, JSON.stringify(contents), { mode: 0o600, flush: true })
-    await rename(temporary, path)
-  } finally {
-    await rm(temporary, { force: true })
-  }
+  await writeDurably(path, JSON.stringify(contents), `${path}.${randomUUID()}`)
 }
 
 export async function readCache(path: string, folder: string): Promise<FolderState | undefined> {

@@ -11,7 +11,8 @@ import { crc32 } from 'node:zlib'
 import { DamagedDatabaseError, DatabaseReader } from '../../bbolt/database-reader.ts'
 import { TAKEN_OVER_FILE } from '../../storage/member-folder.ts'
 import { statOf, textOf } from '../../storage/paths.ts'
-import { readPieces, writeSmallFile } from '../../storage/whole-file.ts'
+import { writeDurably } from '../../durable/durable-file.ts'
+import { readPieces } from '../../storage/whole-file.ts'
 import { SnapshotFile } from './snapshot-file.ts'
 
 const CHECKSUM_FILE = 'taken-over-checksum'
@@ -22,8 +23,8 @@ export function databaseIn(etcdMember: string): string {
 
 export async function markTakeover(member: string, etcdMember: string): Promise<void> {
   const path = databaseIn(etcdMember)
-  await writeSmallFile(join(member, TAKEN_OVER_FILE), transactionOf(path) ?? '')
-  await writeSmallFile(
+  await writeDurably(join(member, TAKEN_OVER_FILE), transactionOf(path) ?? '')
+  await writeDurably(
     join(member, CHECKSUM_FILE),
     `${await checksumOf(path)} ${await timeOf(path)}`,
   )

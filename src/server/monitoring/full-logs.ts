@@ -5,11 +5,12 @@
  */
 
 import { createReadStream, createWriteStream, existsSync, renameSync, statSync } from 'node:fs'
-import { readdir, rename, rm, stat } from 'node:fs/promises'
+import { readdir, rm, stat } from 'node:fs/promises'
 import { basename, dirname, extname, join } from 'node:path'
 import { pipeline } from 'node:stream/promises'
 import { createGzip } from 'node:zlib'
 import type { LogRotation } from '../../config/log-rotation.ts'
+import { publishFile } from '../../durable/durable-file.ts'
 import { copyAccess } from './file-access.ts'
 
 const TIME = /^\d{4}-\d\d-\d\dT\d\d-\d\d-\d\d\.\d{3}$/
@@ -118,7 +119,7 @@ async function compress(path: string): Promise<void> {
   const output = createWriteStream(part, { mode: 0o600 })
   output.once('open', (fd) => copyAccess(original, fd))
   await pipeline(createReadStream(path), createGzip(), output)
-  await rename(part, path + COMPRESSED)
+  await publishFile(part, path + COMPRESSED)
   await rm(path)
 }
 

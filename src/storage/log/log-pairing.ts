@@ -11,8 +11,8 @@
 import { randomUUID } from 'node:crypto'
 import { join } from 'node:path'
 
+import { writeDurably } from '../../durable/durable-file.ts'
 import { textOf } from '../paths.ts'
-import { writeSmallFile } from '../whole-file.ts'
 
 export const MEMBER_PAIRING = 'log-pairing'
 export const LOG_PAIRING = 'pairing'
@@ -34,9 +34,9 @@ export async function readPairing(member: string, log: string): Promise<Pairing>
 export async function renewPairing(member: string, log: string): Promise<void> {
   const { token: old } = await markOf(log)
   const token = randomUUID()
-  await writeSmallFile(join(member, MEMBER_PAIRING), `${old}\n${token}\n`)
-  await writeSmallFile(join(log, LOG_PAIRING), `${token}\n${member}\n`)
-  await writeSmallFile(join(member, MEMBER_PAIRING), `${token}\n`)
+  await writeDurably(join(member, MEMBER_PAIRING), `${old}\n${token}\n`)
+  await writeDurably(join(log, LOG_PAIRING), `${token}\n${member}\n`)
+  await writeDurably(join(member, MEMBER_PAIRING), `${token}\n`)
 }
 
 async function markOf(log: string): Promise<{ token: string; lastMember: string | undefined }> {
