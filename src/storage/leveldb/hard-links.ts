@@ -6,6 +6,7 @@
  *     state/links/000012.ldb              makes its deletion fast          table-links.ts
  *     state/links/export-1/000012.ldb     keeps it for an export           pinned-tables.ts
  *     state/links/unchecked/000012.ldb    keeps it until it is verified    unchecked-tables.ts
+ *     state/links/recovery/000013.log     keeps it until it is recovered   level-recovery.ts
  *     state/stand-in/000012.ldb           serves gets during a reopening   stand-in.ts
  *
  * Only `unchecked` outlives its process: a start removes the others.
@@ -30,6 +31,10 @@ export function linksFolder(directory: string): string {
 
 export function uncheckedFolder(directory: string): string {
   return join(directory, LINKS_NAME, UNCHECKED_NAME)
+}
+
+export function recoveryFolder(directory: string): string {
+  return join(directory, LINKS_NAME, 'recovery')
 }
 
 export function exportFolder(directory: string, number: number): string {

@@ -20,6 +20,8 @@ import { unlessAbsent } from '../paths.ts'
 import { fileName, readVersion, type LiveTable } from './level-manifest.ts'
 import { tableDamage } from './level-table.ts'
 
+/** LevelDB's diagnostic text. Each open starts a new one, and every flush and merge adds to it. */
+export const INFO_LOG = 'LOG'
 const LOG_PIECE_BYTES = 1024 * 1024
 
 /**
@@ -186,6 +188,6 @@ export function newestLogFile(names: readonly string[]): string | undefined {
   return numbers.length === 0 ? undefined : fileName(Math.max(...numbers), 'log')
 }
 
-function logNumbers(names: readonly string[]): readonly number[] {
+export function logNumbers(names: readonly string[]): readonly number[] {
   return names.flatMap((name) => (/^\d+\.log$/.test(name) ? [Number.parseInt(name, 10)] : []))
 }

@@ -40,10 +40,14 @@ async function readTables(directory: string, { firstKey, lastKey }: ValueRange):
     )
     .sort((a, b) => a.smallest.compare(b.smallest))
   const values: Buffer[] = []
-  for (const { number, size } of tables) {
+  let from = firstKey
+  for (const { number, size, largest } of tables) {
+    // Tables overlap after a repeated recovery (level-recovery.ts).
+    if (largest.compare(from) < 0 || lastKey.compare(from) < 0) continue
     const path = join(directory, fileName(number, 'ldb'))
     const read = (start: number, end: number): Promise<Buffer> => readBytes(path, start, end)
-    values.push(...(await tableValues({ size, read }, firstKey, lastKey)))
+    values.push(...(await tableValues({ size, read }, from, lastKey)))
+    from = Buffer.concat([largest, Buffer.of(0)])
   }
   return values
 }

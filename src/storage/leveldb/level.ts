@@ -9,7 +9,8 @@ import { ClassicLevel, type Iterator } from 'classic-level'
 
 import { syncPath } from '../../durable/fsync.ts'
 import { removeLinks } from './hard-links.ts'
-import { findDamage } from './level-files.ts'
+import { findDamage, INFO_LOG } from './level-files.ts'
+import { openKeepingLogs } from './level-recovery.ts'
 import { ReusedBatch, type WriteBatch } from './reused-batch.ts'
 import { TableLinks } from './table-links.ts'
 import { corrupt, explainOpenFailure, inUse, isNotFound, type StorageFailure } from '../failure.ts'
@@ -68,9 +69,12 @@ async function checkAndOpen(
     }
     const damage = await findDamage(directory, checkedFrom)
     if (damage !== undefined) return corrupt(directory, damage)
-    const db = newLevel(directory, options, names.length === 0)
     await removeLinks(directory)
-    await db.open()
+    const db = await openKeepingLogs(directory, async () => {
+      const opening = newLevel(directory, options, names.length === 0)
+      await opening.open()
+      return opening
+    })
     try {
       // LevelDB has renamed CURRENT without a sync. The old CURRENT points to log files whose tails
       // may be unsynced, so a power loss could undo what was just recovered.
@@ -110,8 +114,6 @@ export async function isLocked(directory: string): Promise<boolean> {
   }
 }
 
-/** LevelDB's diagnostic text. It grows with every flush and merge, and nothing reads it. */
-const INFO_LOG = 'LOG'
 const INFO_LOG_BYTES_MAX = 1024 * 1024
 
 /** Frees the space of a large info log. LevelDB keeps its offset, so the file becomes sparse. */
