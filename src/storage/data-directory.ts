@@ -19,9 +19,11 @@ import { join, resolve } from 'node:path'
 
 import type { Logger } from '../base/ports.ts'
 import { corrupt, foreign, type StorageFailure, unwritable } from './failure.ts'
+import { REAL_FILES } from './files.ts'
 import { renewPairing } from './log/log-pairing.ts'
 import { linkLog, linkTarget, LOG } from './log/log-place.ts'
 import { findLog } from './log/log-search.ts'
+import { hasSegment } from './log/log-segments.ts'
 import { makeFolder } from './make-folder.ts'
 import {
   createMember,
@@ -41,7 +43,7 @@ import {
   UNFINISHED,
 } from './member-folder.ts'
 import { ownerFor } from './ownership.ts'
-import { isWithin, realPathOf, statOf, textOf } from './paths.ts'
+import { isWithin, realPathOf, statOf, textOf, unlessAbsent } from './paths.ts'
 import { hasState } from './state/state-directory.ts'
 import type { StorePaths } from './stores.ts'
 
@@ -98,7 +100,8 @@ export async function openDataDirectory(
     await makeFolder(places.root)
     const isNew = isVacant(await contentsOf(places.member))
     const failure = await (isNew ? createEmpty(places, logger) : checkMember(places, logger))
-    return failure ?? (await locate(places, logger, isNew))
+    const located = failure ?? (await locate(places, logger, isNew))
+    return located.ok ? ((await checkLog(located.directory)) ?? located) : located
   } catch (error) {
     return unwritable(resolve(path), error)
   }
@@ -240,6 +243,18 @@ async function checkMember(
     logger.warn('data directory is open to other users', { path: root, permissions })
   }
   return probeWrite(member)
+}
+
+/**
+ * Opening an emptied log would create a new one, which looks just like the log of a member that
+ * has only been restored or added so far. A member whose state was emptied too starts as a new one.
+ */
+async function checkLog({ path, log, state }: DataDirectory): Promise<StorageFailure | undefined> {
+  if (await hasSegment(REAL_FILES, log)) return undefined
+  const stateNames = await readdir(state).catch(unlessAbsent)
+  return stateNames?.length === 0
+    ? undefined
+    : corrupt(path, `the Raft log is empty: ${log} has no segments`)
 }
 
 /** Detects a read-only directory before a database fails on it with a less clear error. */

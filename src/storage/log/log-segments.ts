@@ -258,6 +258,15 @@ export class LogSegments {
   }
 }
 
+/** A log has a segment from its creation on, under a temporary name while it is made movable. */
+export async function hasSegment(files: Files, directory: string): Promise<boolean> {
+  for (const name of await files.names(directory)) {
+    if (!name.startsWith('segment-')) continue
+    if ((await files.names(join(directory, name))).length > 0) return true
+  }
+  return false
+}
+
 /** Removes the segments that a start does not need. Returns whether there were any. */
 export async function removeLeftovers(files: Files, directory: string): Promise<boolean> {
   const names = (await files.names(directory)).filter((name) => LEFTOVER_NAME.test(name))
