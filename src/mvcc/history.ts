@@ -5,6 +5,7 @@
 
 import type { Backend, BackendRecord } from '../base/ports.ts'
 import type { Change } from './change.ts'
+import type { HistoryGaps } from './history-gaps.ts'
 import { encodeDeletion, isRevisionMark, keyOf } from './kv.ts'
 import { decodeRevision, encodeRevisionParts, type Revision } from './revision.ts'
 
@@ -19,6 +20,7 @@ export async function* historyOf(
   backend: Backend,
   first: number,
   last: number,
+  gaps: HistoryGaps,
   onBatch: () => void,
   grownBytes?: number,
 ): AsyncGenerator<readonly HistoricChange[]> {
@@ -26,8 +28,11 @@ export async function* historyOf(
   const end = encodeRevisionParts(last + 1, 0, false)
   for await (const batch of backend.scan(start, end, grownBytes)) {
     onBatch()
-    yield batch.filter(({ value }) => !isRevisionMark(value)).map(toChange)
+    const changes = batch.filter(({ value }) => !isRevisionMark(value)).map(toChange)
+    for (const { revision } of changes) gaps.check(revision)
+    yield changes
   }
+  gaps.check({ main: last + 1, sub: 0 })
 }
 
 function toChange(record: BackendRecord): HistoricChange {

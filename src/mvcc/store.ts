@@ -18,6 +18,7 @@ import type { KeyRange } from '../base/key-range.ts'
 import type { Key } from '../base/key.ts'
 import type { Backend } from '../base/ports.ts'
 import { Compaction, type CompactionHost } from './compaction.ts'
+import { HistoryGaps } from './history-gaps.ts'
 import { historyOf, type HistoricChange } from './history.ts'
 import { versionAt, type KeyVersion } from './key-index.ts'
 import type { EncodedKeyValue } from './kv.ts'
@@ -300,7 +301,9 @@ export class Store {
   ): AsyncGenerator<readonly HistoricChange[]> {
     this.#checkNotCompacted(first)
     this.writeSweeps()
-    return historyOf(this.#backend, first, last, this.#generationCheck(), grownBytes)
+    const after = Math.max(first - 1, this.#compactedRevision, EMPTY.revision)
+    const gaps = new HistoryGaps(this.#index, after)
+    return historyOf(this.#backend, first, last, gaps, this.#generationCheck(), grownBytes)
   }
 
   pin(revision: number): Pin {
