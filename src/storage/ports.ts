@@ -147,7 +147,8 @@ export interface StateStore extends Omit<Backend, keyof Prefetcher>, Prefetcher 
   /**
    * Returns a view of all records at the moment `capture` is called, so a checkpoint taken in
    * `capture` matches them exactly. The view holds disk space until it is closed. Rejects with a
-   * ViewEndedError if the store is closed or replaced first.
+   * ViewEndedError if the store is closed or replaced first. A view that does not have
+   * `recordsInUse` records fails at its end, which is fatal to the store.
    */
   exportRecords<T>(capture: () => T): Promise<Exported<T>>
   /**

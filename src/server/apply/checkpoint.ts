@@ -50,6 +50,11 @@ export interface Checkpoint {
   readonly joinedPeers?: readonly Peer[]
   /** Lets a removed member start again, because the others may not know of its removal yet. */
   readonly leaving?: boolean
+  /**
+   * The number of records in use, which a start must find again. Only a member's own checkpoints
+   * have it, and not during an index compaction.
+   */
+  readonly recordCount?: number
   /** Absent in an ordinary cluster. */
   readonly standby?: StandbyState
   /** Set in a promoted standby, which may keep its --standby-of. */
@@ -158,7 +163,9 @@ function isCheckpoint(value: Fields<Checkpoint>): boolean {
       : value.format === STANDBY_FORMAT && isObject<StandbyState>(value.standby, isStandby)) &&
     isId(value.clusterId) &&
     isId(value.memberId) &&
-    [value.appliedIndex, value.appliedTerm, value.stateHash].every(isCount) &&
+    [value.appliedIndex, value.appliedTerm, value.stateHash, value.recordCount ?? 0].every(
+      isCount,
+    ) &&
     isHistory(finishedCompactRevision, compactedRevision, revision) &&
     isObject<StoredConfState>(confState, isConfState) &&
     isObject<MembershipState>(membership, isMembership) &&

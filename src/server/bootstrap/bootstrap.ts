@@ -115,6 +115,8 @@ export async function bootstrap(
   storage.state.loadRevisionRanges(image?.revisionRanges ?? [])
   const savedRecords = image && storage.state.recordsInUse
   const { store, leaseOfKey } = await restoreState(backend, checkpoint, image, check)
+  const miscount = findMiscount(checkpoint, storage.state)
+  if (miscount !== undefined) return { ok: false, message: withDamageAdvice(miscount) }
   const leases = new LeaseTable(checkpoint.leases, leaseOfKey)
   // The replay rewrites the records that were just deleted after the checkpoint. If LevelDB held
   // both when a view opens, the deletion could hide the record; see open-reads.ts.
@@ -303,6 +305,15 @@ function foundersIn(checkpoint: Checkpoint, log: RecoveredLog): readonly Cluster
 
 function maxBytesPerMessage({ maxBytesPerMessage: bytes }: BootstrapOptions): number {
   return bytes ?? MAX_BYTES_PER_MESSAGE
+}
+
+/** LevelDB merges a damaged table into new ones with valid checksums, so only the count shows a loss. */
+function findMiscount(
+  { recordCount }: Checkpoint,
+  { recordsInUse }: StateStore,
+): string | undefined {
+  if (recordCount === undefined || recordCount === recordsInUse) return undefined
+  return `data in member/state is corrupt: it has ${recordsInUse} records instead of ${recordCount}`
 }
 
 /** Checks that no entry between the checkpoint and the end of the log is missing. */

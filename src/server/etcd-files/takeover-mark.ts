@@ -24,10 +24,7 @@ export function databaseIn(etcdMember: string): string {
 export async function markTakeover(member: string, etcdMember: string): Promise<void> {
   const path = databaseIn(etcdMember)
   await writeDurably(join(member, TAKEN_OVER_FILE), transactionOf(path) ?? '')
-  await writeDurably(
-    join(member, CHECKSUM_FILE),
-    `${await checksumOf(path)} ${await timeOf(path)}`,
-  )
+  await writeDurably(join(member, CHECKSUM_FILE), `${await checksumOf(path)} ${await timeOf(path)}`)
 }
 
 /** Whether `member` was made from `etcdMember` as it is now. */

@@ -6,7 +6,7 @@
 import type { Logger } from '../../base/ports.ts'
 import type { StateStore } from '../../storage/ports.ts'
 import type { Applier } from '../apply/applier.ts'
-import { encodeCheckpoint } from '../apply/checkpoint.ts'
+import { encodeCheckpoint, type Checkpoint } from '../apply/checkpoint.ts'
 import { Job } from '../job.ts'
 import { unmeasured, type Measure } from '../monitoring/measure.ts'
 import { StampSaver } from '../snapshot/saved-stamps.ts'
@@ -105,12 +105,23 @@ export class Snapshotter {
     return entries >= this.#options.snapshotCount || bytes >= this.#options.checkpointBytes
   }
 
+  #recordCount(): Pick<Checkpoint, 'recordCount'> {
+    const { store } = this.#applier
+    if (store.finishedCompactRevision < store.compactedRevision) return {}
+    return { recordCount: this.#state.recordsInUse + store.unwrittenDeletions }
+  }
+
   async #save(): Promise<void> {
     const index = this.#applier.appliedIndex
     const bytes = this.#appliedBytes
     const pending = this.#applier.beginCheckpoint()
+    const count = this.#recordCount()
     if (!pending.isReady()) await this.#sweeper.until(pending.isReady)
-    const checkpoint = { ...pending.finish(), ...(this.#options.isLeaving() && { leaving: true }) }
+    const checkpoint = {
+      ...pending.finish(),
+      ...count,
+      ...(this.#options.isLeaving() && { leaving: true }),
+    }
     const { stamps } = this.#applier
     stamps.compact(checkpoint.compactedRevision)
     if (stamps.lastRevision > 0) await this.#stampSaver.save()

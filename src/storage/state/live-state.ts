@@ -65,6 +65,7 @@ export class LiveState {
       database,
       flusher: this.flusher,
       rangesFrom: (start) => this.#ranges.save(start),
+      recordsInUse: () => this.#ranges.liveRecords,
       diskSpace,
       decode: (storedKey, stored) => this.#decode(storedKey, stored),
       onReadError: (error) => this.fail('reading', error),

@@ -21,11 +21,16 @@ const BATCH_BYTES = 256 * 1024
 
 type Batch = readonly BackendRecord[]
 
+/** Gets the number of records in a view that was read to its end. Rejects to fail the read. */
+export type CheckCount = (count: number) => Promise<void>
+
 export class LevelRecordView implements RecordView, OpenRead, AsyncIterator<Batch, undefined> {
   readonly #stored: StoredRecords
   readonly #pending: readonly PendingWrite[]
   readonly #dead: DeadFilter
   readonly #host: ViewHost
+  readonly #checkCount: CheckCount | undefined
+  #count = 0
   #pendingAt: number
   /** Not handed out yet. */
   #merged: BackendRecord[]
@@ -42,11 +47,13 @@ export class LevelRecordView implements RecordView, OpenRead, AsyncIterator<Batc
     pending: readonly PendingWrite[],
     dead: DeadFilter,
     host: ViewHost,
+    checkCount?: CheckCount,
   ) {
     this.#stored = stored
     this.#pending = pending
     this.#dead = dead
     this.#host = host
+    this.#checkCount = checkCount
     this.#pendingAt = 0
     this.#merged = []
     this.#closing = undefined
@@ -60,8 +67,11 @@ export class LevelRecordView implements RecordView, OpenRead, AsyncIterator<Batc
   async next(): Promise<IteratorResult<Batch, undefined>> {
     const value = await this.#nextBatch()
     if (this.#isEnded) throw new ViewEndedError()
+    this.#count += value.length
     if (value.length > 0) return { done: false, value }
+    const isAtEnd = this.#closing === undefined
     await this.close()
+    if (isAtEnd) await this.#checkCount?.(this.#count)
     return { done: true, value: undefined }
   }
 

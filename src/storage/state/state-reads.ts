@@ -12,7 +12,7 @@ import type { Exported } from '../ports.ts'
 import { storedBound } from '../record-codec.ts'
 import { DeadFilter } from './dead-filter.ts'
 import type { RecordFlusher } from './record-flusher.ts'
-import { LevelRecordView } from './record-view.ts'
+import { LevelRecordView, type CheckCount } from './record-view.ts'
 import { BARRIER_BYTES_MAX, RECORDS, type StateDatabase } from './state-database.ts'
 import type { StateDirectory } from './state-directory.ts'
 import { IteratedRecords, ScannedRecords, type StoredRecords } from './stored-records.ts'
@@ -32,6 +32,7 @@ export interface ReadSource extends Omit<ViewHost, 'onEnded'> {
   readonly flusher: RecordFlusher
   /** Returns the current revision ranges, from the one that contains `start` on. */
   readonly rangesFrom: (start: Key) => readonly SavedRevisionRange[]
+  readonly recordsInUse: () => number
   /** Never rejects. */
   readonly diskSpace: () => Promise<DiskSpace>
   /** Returns the error to throw for a damaged table. */
@@ -221,9 +222,19 @@ export class StateReads {
     start = EMPTY_KEY,
   ): LevelRecordView {
     const dead = new DeadFilter(this.#source.rangesFrom(start))
-    const view = new LevelRecordView(stored, pending, dead, this.#host)
+    const checkCount = kind === 'scan' ? undefined : this.#countCheck()
+    const view = new LevelRecordView(stored, pending, dead, this.#host, checkCount)
     this.#open.add(view, kind)
     return view
+  }
+
+  /** A record's checksum cannot show that damage has hidden it, but the count of all records does. */
+  #countCheck(): CheckCount {
+    const { recordsInUse, onDamage } = this.#source
+    const expected = recordsInUse()
+    return async (count) => {
+      if (count !== expected) throw await onDamage(`it has ${count} records instead of ${expected}`)
+    }
   }
 }
 
