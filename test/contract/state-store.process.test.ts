@@ -73,6 +73,13 @@ async function exported(store: StateStore): Promise<RecordView> {
   return (await store.exportRecords(() => undefined)).records
 }
 
+/** Counts the records first, as a member does after a start or an installation. */
+async function exportedAfterCount(store: StateStore): Promise<RecordView> {
+  store.loadRevisionRanges([])
+  for await (const batch of store.readAll()) store.count(batch)
+  return exported(store)
+}
+
 async function expectClosed(store: StateStore): Promise<void> {
   expect(() => store.get(bytes('a'))).toThrow('a closed state store')
   expect(() => store.put(bytes('a'), bytes('2'))).toThrow('a closed state store')
@@ -336,8 +343,9 @@ describe.each(Object.entries(places))('the state store on %s', (_name, newPlace)
     let isOver = false
     const write = (): void => {
       const key = `key ${(count * 7) % 50}`
-      if (count % 5 === 3) store.delete(bytes(key))
-      else store.put(bytes(key), bytes(String(count)))
+      // A put that replaced a stored record would be counted twice.
+      store.delete(bytes(key))
+      if (count % 5 !== 3) store.put(bytes(key), bytes(String(count)))
       if (count % 5 === 3) model.delete(key)
       else model.set(key, String(count))
       count++
@@ -545,7 +553,7 @@ describe.each(Object.entries(places))('the state store on %s', (_name, newPlace)
     await store.install(await ready(store, 'new', ['a', '1']))
     await expect(reading.next()).rejects.toThrow(ViewEndedError)
     await expect(viewed(unread)).rejects.toThrow(ViewEndedError)
-    expect(await viewed(await exported(store))).toEqual([['a', '1']])
+    expect(await viewed(await exportedAfterCount(store))).toEqual([['a', '1']])
     await store.close()
   })
 
@@ -558,7 +566,7 @@ describe.each(Object.entries(places))('the state store on %s', (_name, newPlace)
     const installing = store.install(staged)
     await expect(exporting).rejects.toThrow(ViewEndedError)
     await installing
-    expect(await viewed(await exported(store))).toEqual([['a', '1']])
+    expect(await viewed(await exportedAfterCount(store))).toEqual([['a', '1']])
     await store.close()
   })
 
@@ -640,7 +648,7 @@ describe.each(Object.entries(places))('the state store on %s', (_name, newPlace)
             expect(found === undefined ? undefined : text(found)).toBe(checkpoint)
             seen.restarted++
           }
-          expect(await viewed(await exported(store))).toEqual(sorted(model))
+          expect(await viewed(await exportedAfterCount(store))).toEqual(sorted(model))
         }
         await store.close()
       }),

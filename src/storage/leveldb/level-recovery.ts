@@ -28,7 +28,11 @@ export async function openKeepingLogs<Database extends { close(): Promise<void> 
     const infoLog = await readFile(join(directory, INFO_LOG), 'utf8').catch(() => '')
     const ignored = IGNORED_ERROR.exec(infoLog)?.[1]
     if (ignored === undefined) return db
-    await putBack(directory, links).finally(() => db.close())
+    try {
+      await putBack(directory, links)
+    } finally {
+      await db.close()
+    }
     throw new Error(ignored)
   } finally {
     await removeLinks(directory)
