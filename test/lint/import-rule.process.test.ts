@@ -77,7 +77,11 @@ function pairsOf(layers: string[][], parent = ''): Record<'down' | 'up', Sample[
 const folders = pairsOf(LAYERS)
 const serverFolders = pairsOf(SERVER_LAYERS, 'server/')
 const aboveServer = LAYERS.flat().slice(LAYERS.flat().indexOf('server') + 1)
-const clientInternals = [importOf('client', 'storage'), importOf('client', 'peer')]
+const forbiddenDownward = [
+  importOf('client', 'storage'),
+  importOf('client', 'peer'),
+  ...PURE.map((folder) => importOf(folder, 'durable')),
+]
 
 const FORBIDDEN: Record<string, Sample[]> = {
   'imports from the same or a higher layer': [...folders.up, ...serverFolders.up],
@@ -91,7 +95,7 @@ const FORBIDDEN: Record<string, Sample[]> = {
     importOf('server/consensus/nested', 'server/services/kv'),
     importOf('cli', 'embed'),
     importOf('raft', 'storage'),
-    ...clientInternals,
+    ...forbiddenDownward,
     { folder: 'cli', code: "import '../embed.ts'" },
     { folder: 'server/services', code: "import '../server.ts'" },
   ],
@@ -126,7 +130,7 @@ const FORBIDDEN: Record<string, Sample[]> = {
 
 const ALLOWED: Record<string, Sample[]> = {
   'imports from a lower layer': [...folders.down, ...serverFolders.down].filter(
-    (sample) => !clientInternals.some((other) => isDeepStrictEqual(other, sample)),
+    (sample) => !forbiddenDownward.some((other) => isDeepStrictEqual(other, sample)),
   ),
   'imports within a folder': [...LAYERS.flat(), 'console/page'].map((folder) => ({
     folder,
