@@ -1,6 +1,8 @@
 /**
  * The time with which this member stamps its proposals: its own wall clock, unless a majority of
  * the members contradict it. One wrong clock among three therefore stamps no wrong time.
+ *
+ * The others' clocks may step together with this one, so only a reading since its last step counts.
  */
 
 import type { Clock, Logger } from '../../base/ports.ts'
@@ -9,6 +11,8 @@ import { CLOCK_TOLERANCE_MS } from '../apply/revision-stamps.ts'
 import { inBackground } from '../job.ts'
 
 const POLL_MS = 10_000
+/** While the others overrule this clock, a step of theirs must show at once. */
+const OVERRULED_POLL_MS = 100
 /** A slower response says too little about the other clock. */
 const ROUND_TRIP_MAX_MS = 1000
 /** Smaller differences may be errors of measurement. */
@@ -29,16 +33,18 @@ export interface OtherClocks {
 
 interface Reading {
   readonly askedMs: number
-  /** The member's wall time minus our monotonic time, which stays valid if our clock is set. */
+  /** The member's wall time minus our monotonic time. */
   readonly offsetMs: number | undefined
 }
 
 export class ClusterTime {
   readonly #ports: ClusterTimePorts
-  readonly #readings = new Map<MemberId, Reading>()
+  #readings = new Map<MemberId, Reading>()
   /** Added to the wall clock. */
   #correctionMs = 0
   #lastWallMs = 0
+  /** Our wall time minus our monotonic time, as of the last step. */
+  #ownOffsetMs = 0
 
   constructor(ports: ClusterTimePorts) {
     this.#ports = ports
@@ -46,7 +52,16 @@ export class ClusterTime {
 
   /** Whole Unix milliseconds. */
   nowMs(): number {
+    if (this.#correctionMs !== 0) this.#forgetAfterStep()
     return Math.floor(this.#wallMs() + this.#correctionMs)
+  }
+
+  #forgetAfterStep(): void {
+    const offsetMs = this.#ports.wallMs() - this.#ports.clock.nowMs()
+    if (Math.abs(offsetMs - this.#ownOffsetMs) < SKEW_MIN_MS) return
+    this.#ownOffsetMs = offsetMs
+    this.#readings = new Map()
+    this.#correctionMs = 0
   }
 
   /** Stands still after a small step back, so that no write is dated before a moment that has passed. */
@@ -59,11 +74,13 @@ export class ClusterTime {
 
   /** Runs on every heartbeat. */
   tick(others: OtherClocks): void {
+    this.#forgetAfterStep()
     const nowMs = this.#ports.clock.nowMs()
+    const pollMs = this.#correctionMs === 0 ? POLL_MS : OVERRULED_POLL_MS
     for (const id of this.#readings.keys()) if (!others.ids.includes(id)) this.#readings.delete(id)
     for (const id of others.ids) {
       const { askedMs = -Infinity, offsetMs } = this.#readings.get(id) ?? {}
-      if (nowMs - askedMs < POLL_MS || !others.isConnected(id)) continue
+      if (nowMs - askedMs < pollMs || !others.isConnected(id)) continue
       this.#readings.set(id, { askedMs: nowMs, offsetMs })
       inBackground('reading the clock of a member', this.#read(id, others, nowMs))
     }
@@ -71,10 +88,13 @@ export class ClusterTime {
   }
 
   async #read(id: MemberId, others: OtherClocks, askedMs: number): Promise<void> {
+    // A step in the meantime discards this map, and the response with it.
+    const readings = this.#readings
     const wallMs = await others.read(id)
     const tookMs = this.#ports.clock.nowMs() - askedMs
     if (wallMs === undefined || tookMs > ROUND_TRIP_MAX_MS) return
-    this.#readings.set(id, { askedMs, offsetMs: wallMs - askedMs - tookMs / 2 })
+    readings.set(id, { askedMs, offsetMs: wallMs - askedMs - tookMs / 2 })
+    this.#forgetAfterStep()
     this.#correct(others.ids.length)
   }
 
