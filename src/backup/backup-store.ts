@@ -65,6 +65,8 @@ export interface StoreOptions {
   /** S3 and encryption pass snapshots through this folder. The default is the system's temporary one. */
   readonly scratchFolder?: string | undefined
   readonly readLimit?: ReadLimit | undefined
+  /** Called for each part of a listing, so that a caller can tell a long one from one that hangs. */
+  readonly onListed?: (() => void) | undefined
   readonly backupKeyFile?: string | undefined
   /** The caller is a server's main thread, which leaves the cipher to another. */
   readonly needsCipherThread?: boolean

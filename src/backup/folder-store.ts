@@ -34,8 +34,10 @@ export class FolderStore implements BackupStore {
   readonly #sizes = new Map<string, number>()
   readonly #calls: FileCalls
   readonly #readLimit: ReadLimit | undefined
+  readonly #onListed: (() => void) | undefined
 
-  constructor(path: string, calls = POOLED_CALLS, readLimit?: ReadLimit) {
+  constructor(path: string, calls = POOLED_CALLS, readLimit?: ReadLimit, onListed?: () => void) {
+    this.#onListed = onListed
     this.#readLimit = readLimit
     this.location = path
     this.#calls = calls
@@ -54,6 +56,7 @@ export class FolderStore implements BackupStore {
     for (const name of names) {
       const bytes = this.#sizes.get(name) ?? (await this.#readSize(name))
       if (bytes !== undefined) files.push({ name, bytes })
+      this.#onListed?.()
     }
     return files
   }

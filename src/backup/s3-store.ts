@@ -47,7 +47,7 @@ const DENIAL_MS = 24 * 3_600_000
 /** A download fails after this many responses in a row that break off before their first byte. */
 const FRUITLESS_RESPONSES = 3
 
-type S3StoreOptions = S3Options & Pick<StoreOptions, 'scratchFolder' | 'readLimit'>
+type S3StoreOptions = S3Options & Pick<StoreOptions, 'scratchFolder' | 'readLimit' | 'onListed'>
 
 export class S3Store implements BackupStore {
   readonly location: string
@@ -61,6 +61,7 @@ export class S3Store implements BackupStore {
   readonly #prefix: string
   readonly #scratchFolder: string | undefined
   readonly #readLimit: ReadLimit | undefined
+  readonly #onListed: StoreOptions['onListed']
   #denied = { names: new Set<string>(), sinceMs: 0 }
 
   static async open(location: string, options: S3StoreOptions = {}): Promise<S3Store> {
@@ -83,6 +84,7 @@ export class S3Store implements BackupStore {
     this.#bucket = bucket
     this.#scratchFolder = options.scratchFolder
     this.#readLimit = options.readLimit
+    this.#onListed = options.onListed
     this.#prefix = folders.map((folder) => `${folder}/`).join('')
   }
 
@@ -96,6 +98,7 @@ export class S3Store implements BackupStore {
     try {
       for await (const page of paginateListObjectsV2({ client: this.#client }, request)) {
         if (page.IsTruncated === undefined && page.Name === undefined) throw new NotS3Error()
+        this.#onListed?.()
         for (const { Key = '', Size = 0 } of page.Contents ?? []) {
           // Web consoles represent a folder by an empty object with the folder's name.
           if (Key !== this.#prefix) files.push({ name: this.#nameOf(Key), bytes: Size })

@@ -23,13 +23,13 @@ export async function withEncryption(
 /** Like `openBackupStore`, for the files as they are stored. */
 export async function openRawStore(
   location: string,
-  { s3Endpoint, scratchFolder, readLimit }: StoreOptions,
+  { s3Endpoint, scratchFolder, readLimit, onListed }: StoreOptions,
 ): Promise<BackupStore> {
   const scheme = schemeOf(location)
-  if (scheme === undefined) return new FolderStore(location, undefined, readLimit)
+  if (scheme === undefined) return new FolderStore(location, undefined, readLimit, onListed)
   if (scheme !== 's3') {
     throw new UsageError(`${scheme}:// is not supported; name a folder, or s3://bucket/prefix`)
   }
   const { S3Store } = await import('./s3-store.ts')
-  return S3Store.open(location, { endpoint: s3Endpoint, scratchFolder, readLimit })
+  return S3Store.open(location, { endpoint: s3Endpoint, scratchFolder, readLimit, onListed })
 }

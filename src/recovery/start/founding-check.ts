@@ -21,6 +21,7 @@ import {
 type Founded = Extract<Origin, { type: 'founded' }>
 
 const QUERY_TIMEOUT_MS = 1000
+const WAIT_WARNING_MS = 5000
 
 /** Returns a sentence unless the repository is empty, or its cluster is the one that this member founds. */
 export async function refusalToFound(
@@ -90,6 +91,8 @@ type Inspected =
   | { readonly kind: 'used'; readonly survey: Survey; readonly note: MemberNote | undefined }
 
 async function inspect(parts: StartParts): Promise<Inspected> {
+  const done = new AbortController()
+  void warnOfWait(parts, done.signal)
   try {
     const store = await parts.openStore()
     const survey = await surveyRepository(store)
@@ -105,7 +108,18 @@ async function inspect(parts: StartParts): Promise<Inspected> {
   } catch (error) {
     const message = `this member has no data, and cannot tell whether --backup-to holds a backup: ${reasonOf(error)}`
     return { kind: 'unreadable', message }
+  } finally {
+    done.abort()
   }
+}
+
+async function warnOfWait(
+  { repository, clock, logger }: StartParts,
+  done: AbortSignal,
+): Promise<void> {
+  await clock.sleep(WAIT_WARNING_MS, done)
+  if (done.aborted) return
+  logger.warn(`this member has no data, and is waiting for ${repository.location} to respond`)
 }
 
 function remediesOf({ repository, config }: StartParts): RestoreRemedies {

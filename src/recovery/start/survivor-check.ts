@@ -22,12 +22,15 @@ export type SurvivorSettings = StartSettings & {
 }
 
 export interface SurvivorPorts {
-  readonly openStore: () => Promise<BackupStore>
+  readonly openStore: (onListed: () => void) => Promise<BackupStore>
   /** Returns the text of the member's MEMORY_FILE, if it has one. */
   readonly readMemory: () => Promise<string | undefined>
 }
 
 type RepositorySettings = Pick<BackupSettings, 'location' | 's3Endpoint' | 'restoresIfEmpty'>
+
+/** The repository may have been lost with the majority, and a dead mount never fails a call. */
+const SILENCE_MS = 9000
 
 /** `memberFolder` is undefined for a member in memory. */
 export function survivorPorts(
@@ -35,8 +38,8 @@ export function survivorPorts(
   memberFolder: string | undefined,
 ): SurvivorPorts {
   return {
-    openStore: () =>
-      openBackupStore(repository.location, { ...repository, needsCipherThread: true }),
+    openStore: (onListed) =>
+      openBackupStore(repository.location, { ...repository, needsCipherThread: true, onListed }),
     readMemory: async () => memberFolder && textOf(join(memberFolder, MEMORY_FILE)),
   }
 }
@@ -50,7 +53,9 @@ export async function refusalToForce(
 ): Promise<string | undefined> {
   const { revision } = survivor
   const insist = `start once without --backup-to${repository.restoresIfEmpty ? ' and --restore-if-empty' : ''}`
-  const newest = await newestTimeline(survivor, repository, ports).catch(reasonOf)
+  const newest = await unlessSilent(async (onProgress) =>
+    newestTimeline(survivor, repository, await ports.openStore(onProgress), ports),
+  ).catch(reasonOf)
   if (typeof newest === 'string') {
     return (
       `--force-new-cluster cannot tell whether the backup in ${repository.location} is newer than this ` +
@@ -73,13 +78,22 @@ export async function refusalToForce(
   )
 }
 
+function unlessSilent<Result>(read: (onProgress: () => void) => Promise<Result>): Promise<Result> {
+  return new Promise((resolve, reject) => {
+    const timer = setTimeout(() => reject(new Error('it does not respond')), SILENCE_MS)
+    void read(() => timer.refresh())
+      .then(resolve, reject)
+      .finally(() => clearTimeout(timer))
+  })
+}
+
 /** Returns undefined if the cluster has saved nothing in the repository. Rejects if that is not certain. */
 async function newestTimeline(
   { clusterId, repositories }: Survivor,
   repository: RepositorySettings,
-  { openStore, readMemory }: SurvivorPorts,
+  store: BackupStore,
+  { readMemory }: SurvivorPorts,
 ): Promise<Timeline | undefined> {
-  const store = await openStore()
   const head = headOf(await readCatalog(store), clusterId)
   if (head !== undefined) return head.last
   // The folder of a member that has never led may have only the record.

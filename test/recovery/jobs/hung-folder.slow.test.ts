@@ -1,7 +1,7 @@
 /** A backup folder that hangs. A FIFO without a writer blocks a read as a dead NFS server would. */
 
 import { execFileSync } from 'node:child_process'
-import { closeSync, constants, openSync, renameSync } from 'node:fs'
+import { closeSync, constants, openSync, renameSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, test as base, expect } from 'vitest'
 import { canBlockPool } from '../../support/storage/blocked-pool.ts'
@@ -65,4 +65,18 @@ test('SIGTERM stops a member whose folder hangs, after its usual steps', async (
   )
   free()
   expect(member.output).toMatch(/is incomplete: .* does not respond[^]*server stopped/)
+})
+
+test('a forced survivor gives up on a hung folder, and an empty member says that it waits', async (test) => {
+  const cluster = await bed.startCluster({ test, size: 2 })
+  await cluster.killAll()
+  const [survivor, empty] = [cluster.member(0), cluster.member(1)]
+  const repository = bed.temporaryDirectory()
+  execFileSync('mkfifo', [join(repository, 'quorate-place.json')])
+  rmSync(empty.dataDirectory, { recursive: true })
+  survivor.launch([...survivor.arguments, '--backup-to', repository, '--force-new-cluster'])
+  empty.launch(['--initial-cluster', `${empty.name}=${empty.peerUrl}`, '--backup-to', repository])
+  await survivor.waitForOutput(/cannot tell .* does not respond; .* start once without --backup-to/)
+  expect((await survivor.exited()).code).not.toBe(0)
+  await empty.waitForOutput(/waiting for \S+ to respond/)
 })

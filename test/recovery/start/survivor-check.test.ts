@@ -1,9 +1,9 @@
 import { join } from 'node:path'
-import { expect, test } from 'vitest'
+import { expect, onTestFinished, test, vi } from 'vitest'
 import type { BackupStore } from '../../../src/backup/backup-store.ts'
 import { writeRepositoryRecord } from '../../../src/backup/repository-record.ts'
 import type { KnownRepository } from '../../../src/server/apply/known-repositories.ts'
-import { refusalToForce } from '../../../src/recovery/start/survivor-check.ts'
+import { refusalToForce, type SurvivorPorts } from '../../../src/recovery/start/survivor-check.ts'
 import { CHAIN, ChainFiles } from '../../backup/chain-files.ts'
 import { MemoryStore } from '../../backup/memory-store.ts'
 
@@ -33,7 +33,7 @@ async function backup(): Promise<BackupStore> {
 
 function refusalAt(
   revision: number,
-  openStore = backup,
+  openStore: SurvivorPorts['openStore'] = backup,
   { clusterId = CHAIN.clusterId, remembered = '', repositories = [] as KnownRepository[] } = {},
 ) {
   const memory = { location: remembered, placeId: REPOSITORY_ID, formerIds: [] }
@@ -80,3 +80,22 @@ test('refuses any survivor if the repository cannot be opened or listed', async 
     )
   }
 })
+
+test.for([
+  [8000, undefined],
+  [10_000, expect.stringContaining('it does not respond')],
+] as const)(
+  'gives up on a long listing only if it falls silent: pauses of %i ms',
+  async ([pauseMs, refusal]) => {
+    vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] })
+    onTestFinished(() => void vi.useRealTimers())
+    const slowly: SurvivorPorts['openStore'] = (onListed) => {
+      for (let part = 0; part < 5; part++) {
+        vi.advanceTimersByTime(pauseMs)
+        onListed()
+      }
+      return backup()
+    }
+    expect(await refusalAt(3, slowly)).toEqual(refusal)
+  },
+)
