@@ -14,7 +14,7 @@ import {
 } from '../server/etcd-files/etcd-restore.ts'
 import type { AddHistory } from '../server/etcd-files/etcd-state.ts'
 import type { BackupStore } from './backup-store.ts'
-import { headOf, readCatalog } from './chain/catalog.ts'
+import { endMsOf, headOf, readCatalog } from './chain/catalog.ts'
 import type { RestoreNote } from './chain/timeline-names.ts'
 import { usersEntry } from './chain/ledger.ts'
 import { DamagedPlan } from './chain/plan-reader.ts'
@@ -22,7 +22,7 @@ import { choosePoint, type ChosenPoint } from './chain/point-choice.ts'
 import type { PointState } from './chain/point-reader.ts'
 import type { BackupTarget } from './chain/restore-plan.ts'
 import { latestNote, membersSince, readNotes, type MemberNote } from './member-notes.ts'
-import { endMsOf, followedCluster, ownershipOf, placeBid } from './ownership.ts'
+import { ownershipOf, placeBid } from './ownership.ts'
 import { ownersOf, REPOSITORY_RECORD, readIntactRecord } from './repository-record.ts'
 import { chooseBump, type BumpEvidence } from './restore-bump.ts'
 import { leaveRestoreNote } from './restore-note.ts'
@@ -133,7 +133,7 @@ function warningsAbout(
   return warnings
 }
 
-/** Without a target, it follows the repository's owner. A damaged note or record does not stop it. */
+/** A damaged note or record does not stop it. */
 async function chooseRestorePoint(
   store: BackupStore,
   options: FolderRestoreOptions,
@@ -148,12 +148,9 @@ async function chooseRestorePoint(
   const catalog = await readCatalog(store)
   const hasRecord = catalog.names.has(REPOSITORY_RECORD)
   const record = hasRecord ? await readIntactRecord(store).catch(unlessChosen) : undefined
-  const ownership = ownershipOf(record, catalog.names)
-  const { owner } = ownership
+  const { owner } = ownershipOf(record, catalog.names)
   const { notes = [] } = (await readNotes(store, catalog.names).catch(unlessChosen)) ?? {}
-  const clusterId =
-    options.clusterId ?? (isChosen ? undefined : followedCluster(ownership, catalog))
-  const point = await choosePoint(store, { ...options, clusterId }, catalog)
+  const point = await choosePoint(store, options, catalog)
   const highestElsewhere = unattended?.highestRevision ?? (isFirstMember === true ? 0 : undefined)
   const ageMs = unattended && unattended.wallMs - endMsOf(catalog)
   const evidence = { catalog, memberNotes: notes, owners: ownersOf(owner), highestElsewhere, ageMs }
@@ -237,5 +234,9 @@ async function recordRestore(
   const chosen = isEnd ? { timeline } : { timeline, revision, timeMs }
   const isChosen = hasTarget(options) || options.clusterId !== undefined
   await leaveRestoreNote(store, note, isChosen ? chosen : undefined)
-  await placeBid(store, point.catalog, { clusterId: note.clusterId, kind: 'restored' })
+  await placeBid(store, {
+    clusterId: note.clusterId,
+    endMs: endMsOf(point.catalog),
+    kind: 'restored',
+  })
 }

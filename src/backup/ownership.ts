@@ -19,7 +19,6 @@
 import { randomBytes } from 'node:crypto'
 import { assert } from '../base/assert.ts'
 import { removeAll, type SmallFiles } from './backup-store.ts'
-import { headOf, type Catalog } from './chain/catalog.ts'
 import {
   ownersOf,
   predecessorsOf,
@@ -188,11 +187,10 @@ export async function claimRepository(
 
 export async function placeBid(
   store: SmallFiles,
-  catalog: Catalog,
-  { clusterId, kind }: Pick<Bid, 'clusterId' | 'kind'>,
+  { clusterId, endMs, kind }: Omit<Bid, 'number'>,
 ): Promise<void> {
   const { nextNumber, names } = await readOwnership(store)
-  await store.write(`${nameStart(nextNumber, clusterId)}-${endMsOf(catalog)}.${kind}`, EMPTY)
+  await store.write(`${nameStart(nextNumber, clusterId)}-${endMs}.${kind}`, EMPTY)
   await removeAll(
     store,
     names.filter((name) => BID_NAME.test(name)),
@@ -219,23 +217,8 @@ export function watcherOf(name: string): string | undefined {
 }
 
 /** Returns the bid unless it has lapsed. */
-export function standingBid({ bid }: Ownership, catalog: Catalog): Bid | undefined {
-  return bid?.endMs === endMsOf(catalog) ? bid : undefined
-}
-
-/**
- * Returns the cluster whose backup a restore follows, where several have one that is still open: the
- * latest owner that has saved anything.
- */
-export function followedCluster({ owner }: Ownership, catalog: Catalog): string | undefined {
-  if (owner === undefined || owner.tag === NO_TAG) return undefined
-  const [head] = ownersOf(owner).flatMap((clusterId) => headOf(catalog, clusterId) ?? [])
-  return head?.closedBy === undefined ? head?.root.clusterId : undefined
-}
-
-/** Returns the time at which the backup ends. It changes with each new file of a running writer. */
-export function endMsOf({ lineages }: Catalog): number {
-  return Math.max(0, ...lineages.map(({ last }) => last.end.timeMs))
+export function standingBid({ bid }: Ownership, endMs: number): Bid | undefined {
+  return bid?.endMs === endMs ? bid : undefined
 }
 
 export function parseOwnerFile(name: string): OwnerFile | undefined {

@@ -67,15 +67,11 @@ export function expiredFiles(catalog: Catalog, own: Lineage, retention: Retentio
     headOf(catalog, own.root.clusterId) === own,
     "a writer continues its cluster's last lineage",
   )
-  const expired = family.flatMap((lineage, index) => {
-    // A lineage is ended by a restore, or by the next lineage of its own cluster.
-    const { root, closedBy = Infinity } = lineage
-    const next = family.slice(index + 1).find((one) => one.root.clusterId === root.clusterId)
-    const endedBy = Math.min(closedBy, next?.root.number ?? Infinity)
+  const expired = family.flatMap((lineage) => {
+    const later = successorsOf(lineage, family, own)
     // Another cluster may still be running, and then prunes its own files.
-    if (lineage !== own && endedBy === Infinity) return []
-    const later = family.filter((one) => one !== lineage && one.last.number >= endedBy)
-    const timelines = [lineage, ...later].flatMap((one) => one.timelines)
+    if (lineage !== own && later.length === 0) return []
+    const timelines = [...lineage.timelines, ...later]
     const outlived = timelines.slice(0, countOutlived(timelines, retention))
     const isOver = outlived.includes(lineage.last)
     return isOver
@@ -85,6 +81,36 @@ export function expiredFiles(catalog: Catalog, own: Lineage, retention: Retentio
   const names = [...expired, ...leftovers(catalog, own)].filter((name) => catalog.names.has(name))
   assertNewestIsKept(own, new Set(names))
   return names
+}
+
+/** A lineage is ended by a restore, by the next lineage of its own cluster, or by another owner. */
+function successorsOf(lineage: Lineage, family: readonly Lineage[], own: Lineage): Timeline[] {
+  const { root, closedBy = Infinity, isDisowned } = lineage
+  const next = family
+    .slice(family.indexOf(lineage) + 1)
+    .find((one) => one.root.clusterId === root.clusterId)
+  const endedBy = Math.min(closedBy, next?.root.number ?? Infinity)
+  if (endedBy === Infinity) return isDisowned && !own.isDisowned ? partAfter(own, lineage) : []
+  return family
+    .filter((one) => one !== lineage && one.last.number >= endedBy)
+    .flatMap((one) => one.timelines)
+}
+
+/** Returns the owner's timelines without the files that it had saved before its rival ended. */
+function partAfter({ timelines }: Lineage, { root, last }: Lineage): Timeline[] {
+  // The rival's clock may have been behind, but its closings have the owner's times.
+  const closings = timelines
+    .flatMap(({ verdicts }) => verdicts)
+    .filter(({ closedBy }) => closedBy === root.number)
+  const sinceMs = Math.max(last.end.timeMs, ...closings.map(({ at }) => at.timeMs))
+  return timelines.map((timeline) => {
+    const log = timeline.log.filter(({ from }) => from.timeMs >= sinceMs)
+    const ranges = timeline.ranges.map((range) => {
+      if (range.kind === 'orphaned') return range
+      return { ...range, snapshots: range.snapshots.filter(({ at }) => at.timeMs > sinceMs) }
+    })
+    return { ...timeline, log, ranges }
+  })
 }
 
 /** A lineage that nothing has replaced keeps every file that its newest state needs. */

@@ -99,7 +99,7 @@ export async function adoptOldFiles(store: BackupStore, catalog: Catalog): Promi
 
 /**
  * Records a timeline before its first snapshot, at `revision`, is stored. `cause` applies only if
- * the cluster has an earlier timeline.
+ * the cluster has an earlier timeline. `isClaimed` says that the operator has just chosen its data.
  */
 export async function beginTimeline(
   store: BackupStore,
@@ -107,6 +107,7 @@ export async function beginTimeline(
   { clusterId, chainId }: ChainId,
   revision: number,
   cause: Break | undefined,
+  isClaimed = false,
 ): Promise<TimelineRecord> {
   const { reason, parent, detail } = beginningOf(catalog, clusterId, revision, cause)
   const newest = catalog.records.at(-1)
@@ -119,7 +120,9 @@ export async function beginTimeline(
   const record = isRepeated ? newest : { clusterId, chainId, number, reason, parent }
   const name = recordName(record)
   if (!catalog.names.has(name)) await store.write(name, Buffer.from(`${detail}\n`))
-  if (reason === 'restored') await closeFamily(store, catalog, record)
+  // A copy of the volumes has the cluster's id, so the owner's id alone cannot end its lineage.
+  if (reason === 'restored' || (isClaimed && reason === 'rolled-back'))
+    await closeFamily(store, catalog, record)
   return record
 }
 
@@ -141,7 +144,7 @@ function beginningOf(
 }
 
 /**
- * A restore is the operator's choice among a cluster family's lineages, so the next restore need
+ * A restore or a claim is a choice among a cluster family's lineages, so the next restore need
  * not ask again. This writes a `.closed` file with the current end of each open lineage. One that
  * later grows beyond that end belongs to a cluster that still runs, and competes again.
  */

@@ -3,11 +3,10 @@
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import type { SmallFiles } from '../../src/backup/backup-store.ts'
-import { readCatalog } from '../../src/backup/chain/catalog.ts'
+import { endMsOf, readCatalog } from '../../src/backup/chain/catalog.ts'
 import {
   CLAIM_TAG,
   claimRepository,
-  followedCluster,
   nextOwner,
   NO_TAG,
   placeBid,
@@ -112,8 +111,9 @@ test('a bid owns nothing, and lapses when the owner saves a file or takes a numb
   await files.snapshot()
   await take(store, C)
   const bid = async () =>
-    placeBid(store, await readCatalog(store), { clusterId: B, kind: 'restored' })
-  const standing = async () => standingBid(await readOwnership(store), await readCatalog(store))
+    placeBid(store, { clusterId: B, endMs: endMsOf(await readCatalog(store)), kind: 'restored' })
+  const standing = async () =>
+    standingBid(await readOwnership(store), endMsOf(await readCatalog(store)))
   await bid()
   expect([await standing(), await ownerOf(store)]).toMatchObject([{ clusterId: B }, { owner: C }])
   await files.put(1000, 'key')
@@ -126,7 +126,8 @@ test('a bid owns nothing, and lapses when the owner saves a file or takes a numb
 
 test('a restore follows the latest owner that has saved anything', async () => {
   const store = new MemoryStore()
-  const followed = async () => followedCluster(await readOwnership(store), await readCatalog(store))
+  const followed = async () =>
+    (await readCatalog(store)).lineages.find(({ isDisowned }) => !isDisowned)?.root.clusterId
   await take(store, C)
   expect(await followed()).toBeUndefined()
   await new ChainFiles(store).snapshot()

@@ -8,6 +8,8 @@
 
 import { assert } from '../../base/assert.ts'
 import type { BackupStore, SmallFiles, StoredFile } from '../backup-store.ts'
+import { NO_TAG, ownershipOf } from '../ownership.ts'
+import { ownersOf, readIntactRecord, REPOSITORY_RECORD } from '../repository-record.ts'
 import { parseChainName, type ChainId, type PointFile } from './chain-names.ts'
 import {
   parseNote,
@@ -43,6 +45,8 @@ export interface Lineage {
   readonly family: string
   /** The number of the restored timeline that has replaced it, unless it has grown since. */
   readonly closedBy: number | undefined
+  /** Another cluster owns the repository and has a backup there, which ends this one. */
+  readonly isDisowned: boolean
 }
 
 export interface Catalog {
@@ -95,12 +99,29 @@ export async function readCatalog(
   const closings = verdicts.filter(({ closedBy }) => closedBy !== undefined)
   const notes = names.flatMap((name) => parseNote(name) ?? [])
   return {
-    lineages: lineagesOf(records, saved, closings),
+    lineages: await withOwner(store, names, lineagesOf(records, saved, closings)),
     records,
     notes,
     positions,
     names: new Set(names),
   }
+}
+
+/** The latest owner that has saved anything ends the lineages of all other clusters. */
+async function withOwner(
+  store: SmallFiles,
+  names: readonly string[],
+  lineages: Lineage[],
+): Promise<Lineage[]> {
+  if (new Set(lineages.map(({ root }) => root.clusterId)).size < 2) return lineages
+  const record = names.includes(REPOSITORY_RECORD)
+    ? await readIntactRecord(store).catch(() => 'unreadable' as const)
+    : undefined
+  // An unknown owner ends nothing, so a restore asks for its timeline.
+  const owner = record === 'unreadable' ? undefined : ownershipOf(record, names).owner
+  const [head] = ownersOf(owner).flatMap((clusterId) => headOf({ lineages }, clusterId) ?? [])
+  if (head === undefined || head.closedBy !== undefined || owner?.tag === NO_TAG) return lineages
+  return lineages.map((one) => ({ ...one, isDisowned: one.root.clusterId !== head.root.clusterId }))
 }
 
 /** A record is written before its data, so listing it afterwards finds one for all data. */
@@ -114,8 +135,16 @@ export async function readChain(store: SmallFiles, id: ChainId): Promise<Chain> 
 }
 
 /** Returns the lineage that a backup of this cluster continues. */
-export function headOf({ lineages }: Catalog, clusterId: string): Lineage | undefined {
+export function headOf(
+  { lineages }: Pick<Catalog, 'lineages'>,
+  clusterId: string,
+): Lineage | undefined {
   return lineages.findLast(({ root }) => root.clusterId === clusterId)
+}
+
+/** Returns the time at which the backup ends. It changes with each new file of a running writer. */
+export function endMsOf({ lineages }: Catalog): number {
+  return Math.max(0, ...lineages.map(({ last }) => last.end.timeMs))
 }
 
 /** Returns the timeline that a plan of this catalog names. */
@@ -183,7 +212,7 @@ function chainIn(chains: Map<string, Chain>, id: ChainId): Chain {
   return chain
 }
 
-type OpenLineage = Omit<Lineage, 'closedBy'>
+type OpenLineage = Omit<Lineage, 'closedBy' | 'isDisowned'>
 
 /** Takes the records by number, and one for every chain. */
 function lineagesOf(
@@ -205,7 +234,7 @@ function lineagesOf(
   const count = lineages.reduce((sum, { timelines }) => sum + timelines.length, 0)
   assert(count === chains.length, 'every chain is in exactly one lineage')
   return lineages.map((lineage) => {
-    return { ...lineage, closedBy: closerOf(lineage, lineages, closings) }
+    return { ...lineage, closedBy: closerOf(lineage, lineages, closings), isDisowned: false }
   })
 }
 

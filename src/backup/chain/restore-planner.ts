@@ -86,9 +86,16 @@ function oneFamily(catalog: Catalog, target: BackupTarget): Lineage[] | Refusal 
     if (lineages.length === 0) return { kind: 'unknown-timeline', timeline }
   }
 
-  if (new Set(lineages.map((lineage) => lineage.family)).size === 1) return lineages
+  const families = new Set(ownedAmong(lineages).map((lineage) => lineage.family))
+  if (families.size === 1) return lineages.filter((lineage) => families.has(lineage.family))
   const clusterIds = new Set(lineages.map(({ root }) => root.clusterId))
   return { kind: 'several-clusters', clusterIds: [...clusterIds].toSorted() }
+}
+
+/** Returns the owner's lineages, unless the target has ruled them all out. */
+function ownedAmong(lineages: Lineage[]): Lineage[] {
+  const owned = lineages.filter(({ isDisowned }) => !isDisowned)
+  return owned.length > 0 ? owned : lineages
 }
 
 function withOnlyTimeline(lineage: Lineage, number: number): Lineage | undefined {
@@ -104,8 +111,9 @@ function lineagesWith(lineages: Lineage[], { revision, timeMs }: Target): Lineag
     return passed.length > 0 ? passed : lineages.slice(-1)
   }
   if (timeMs !== undefined) return lineagesAt(lineages, timeMs)
-  const open = lineages.filter((lineage, index) => !isSettled(lineage, lineages.slice(index + 1)))
-  return open.length > 0 ? open : lineages
+  const owned = ownedAmong(lineages)
+  const open = owned.filter((lineage, index) => !isSettled(lineage, owned.slice(index + 1)))
+  return open.length > 0 ? open : owned
 }
 
 /** Whether a lineage no longer competes with the later ones for the newest state. */
@@ -145,7 +153,11 @@ function hasPassed({ root, last }: Lineage, revision: number): boolean {
 
 /** A time means the last lineage that had begun by then, unless an earlier one was still growing. */
 function lineagesAt(lineages: Lineage[], timeMs: number): Lineage[] {
-  const started = lineages.filter((lineage) => startMsOf(lineage) <= timeMs)
+  const begun = lineages.filter((lineage) => startMsOf(lineage) <= timeMs)
+  const started = begun.filter(
+    (lineage) =>
+      timeMs <= lineage.last.end.timeMs || !begun.some((one) => hasOutlasted(one, lineage)),
+  )
   const latest = started.pop()
   if (latest === undefined) return lineages.slice(0, 1)
   // An earlier lineage competes if it grew after the latest began, and until about the time of the
@@ -153,6 +165,14 @@ function lineagesAt(lineages: Lineage[], timeMs: number): Lineage[] {
   const stateMs = Math.min(timeMs, latest.last.end.timeMs)
   const sinceMs = Math.max(startMsOf(latest), stateMs - STALE_MS)
   return [...started.filter(({ last }) => last.end.timeMs > sinceMs), latest]
+}
+
+/** Whether an earlier cluster went on after its rival had lost the repository. */
+function hasOutlasted({ root, last, closedBy = Infinity }: Lineage, rival: Lineage): boolean {
+  const isEarlier = root.clusterId !== rival.root.clusterId && root.number < rival.root.number
+  // A lineage that the rival has closed for good can end later only by a wrong clock.
+  const hasGoneOn = closedBy > rival.last.number && last.end.timeMs > rival.last.end.timeMs
+  return rival.isDisowned && isEarlier && hasGoneOn
 }
 
 function startMsOf({ timelines }: Lineage): number {

@@ -29,6 +29,8 @@ export interface ContinuousParts extends RepositoryUpkeepParts {
   readonly pollMs?: number
   /** The pause between two rounds of merging and pruning. Defaults to a minute. */
   readonly upkeepMs?: number
+  /** The operator has claimed the repository for this running source. */
+  readonly isClaimed?: boolean
   /** Returns 8 random hex digits. */
   readonly newId?: () => string
 }

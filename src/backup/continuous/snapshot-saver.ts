@@ -31,6 +31,7 @@ export interface SnapshotSaverParts {
   readonly report: ReportText
   readonly schedule: Pick<SnapshotSchedule, 'onDownloaded'>
   readonly newId: () => string
+  readonly isClaimed?: boolean
   /** Starts the recorder of a new timeline. */
   readonly record: (start: RecorderStart) => void
 }
@@ -109,10 +110,10 @@ export class SnapshotSaver {
   }
 
   async #begin(fresh: ChainId, revision: number, cause: Break | undefined): Promise<ChainId> {
-    const { store } = this.#parts
+    const { store, isClaimed } = this.#parts
     const catalog = await readCatalog(store)
     await adoptOldFiles(store, catalog)
-    return beginTimeline(store, catalog, fresh, revision, cause)
+    return beginTimeline(store, catalog, fresh, revision, cause, isClaimed)
   }
 
   /** Returns undefined if the snapshot continues the recorder's chain. */

@@ -2,7 +2,6 @@
 
 import { schemeOf, type BackupStore, type StoreOptions } from '../../backup/backup-store.ts'
 import {
-  familyOf,
   keyOf,
   readCatalog,
   rangesOfCluster,
@@ -20,7 +19,6 @@ import {
   type RestorableRange,
 } from '../../backup/chain/restorable-ranges.ts'
 import { KeyCensus } from '../../backup/encryption/key-census.ts'
-import { followedCluster, readOwnership } from '../../backup/ownership.ts'
 import { openBackupStore } from '../../backup/store-opening.ts'
 import { verifyTimeline } from '../../backup/verification.ts'
 import { counted, keysText, sizeText } from '../../base/amounts.ts'
@@ -89,7 +87,7 @@ export async function verify(location: string, options: StoreOptions): Promise<v
     failures += problems.length
   }
   for (const line of await census.lines(store, catalog.names, heldKeys)) print([line])
-  for (const text of await disagreementsIn(store, catalog)) {
+  for (const text of disagreementsIn(catalog)) {
     warn(text)
     failures++
   }
@@ -97,13 +95,10 @@ export async function verify(location: string, options: StoreOptions): Promise<v
 }
 
 /** Returns a sentence for each cluster family whose newest state a restore would refuse to choose. */
-async function disagreementsIn(store: BackupStore, catalog: Catalog): Promise<string[]> {
-  const followed = followedCluster(await readOwnership(store), catalog)
+function disagreementsIn(catalog: Catalog): string[] {
   const clusterByFamily = new Map(catalog.lineages.map((one) => [one.family, one.root.clusterId]))
   return [...clusterByFamily.values()].flatMap((family) => {
-    const isOwned =
-      followed !== undefined && familyOf(catalog, followed) === familyOf(catalog, family)
-    const outcome = planRestore(catalog, { family, clusterId: isOwned ? followed : undefined })
+    const outcome = planRestore(catalog, { family })
     if (outcome.kind !== 'disagreement') return []
     const numbers = outcome.candidates.map(({ timeline }) => `${timeline}`)
     return (

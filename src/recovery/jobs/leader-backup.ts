@@ -151,6 +151,7 @@ export class LeaderBackup {
 
   #newRecording(repositoryId: string): Recording {
     const { settings, clock, member, source, newId = randomId } = this.#parts
+    const isClaimed = this.#keeper.ownership.hasTakenClaim(repositoryId)
     const backup = new ContinuousBackup({
       ...settings,
       clock,
@@ -165,9 +166,10 @@ export class LeaderBackup {
       },
       report: (text, level) => void member.log(level === 'warning' ? 'warn' : 'info', text),
       newId,
+      isClaimed,
     })
     // A snapshot checks the log before it.
-    if (this.#keeper.ownership.hasTakenClaim(repositoryId)) backup.requestSnapshot()
+    if (isClaimed) backup.requestSnapshot()
     const chainId = (): string | undefined => backup.status.log?.recorder?.chainId
     return { backup, check: new RestoreCheck({ ...this.#parts, chainId }) }
   }

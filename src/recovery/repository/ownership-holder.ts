@@ -6,6 +6,7 @@
  */
 
 import type { BackupStore } from '../../backup/backup-store.ts'
+import { endMsOf } from '../../backup/chain/catalog.ts'
 import type { Position } from '../../backup/chain/position.ts'
 import {
   CLAIM_TAG,
@@ -145,7 +146,7 @@ export class OwnershipHolder {
     }
     if (result === 'watching' && isFirst) {
       if (!rivals.includes(clusterId))
-        await placeBid(store, catalog, { clusterId, kind: 'waiting' })
+        await placeBid(store, { clusterId, endMs: endMsOf(catalog), kind: 'waiting' })
       const text = `watching ${store.location} for ${watch.seconds} s, to see that no other cluster writes there`
       await member.log('info', text)
     }

@@ -2,17 +2,18 @@
 
 import { orderOfUsers } from '../../auth/auth-state.ts'
 import type { BackupStore } from '../../backup/backup-store.ts'
-import { headOf, timelineIn, readCatalog, type Catalog } from '../../backup/chain/catalog.ts'
+import {
+  endMsOf,
+  headOf,
+  timelineIn,
+  readCatalog,
+  type Catalog,
+} from '../../backup/chain/catalog.ts'
 import { decodeLog, LogFormatError } from '../../backup/chain/log-format.ts'
 import type { BrokenPlan, Refusal, RestorePlan } from '../../backup/chain/restore-plan.ts'
 import { planRestore } from '../../backup/chain/restore-planner.ts'
 import { readNotes, type MemberNotes } from '../../backup/member-notes.ts'
-import {
-  followedCluster,
-  ownershipOf,
-  standingBid,
-  type Ownership,
-} from '../../backup/ownership.ts'
+import { ownershipOf, standingBid, type Ownership } from '../../backup/ownership.ts'
 import { ownersOf, readIntactRecord } from '../../backup/repository-record.ts'
 import { chosenStateOf, type ChosenState } from '../../backup/restore-note.ts'
 import { decodeUsersVersion } from '../../backup/users-version.ts'
@@ -57,7 +58,7 @@ async function newestState(
   ownership: Ownership,
   catalog: Catalog,
 ): Promise<NewestState> {
-  const bid = standingBid(ownership, catalog)
+  const bid = standingBid(ownership, endMsOf(catalog))
   const owners = ownersOf(ownership.owner)
   const saver = owners.find((id) => headOf(catalog, id) !== undefined)
   const unsaved = saver === undefined ? owners : owners.slice(0, owners.indexOf(saver))
@@ -65,7 +66,7 @@ async function newestState(
   for (const clusterId of bid?.kind === 'waiting' ? [bid.clusterId, ...unsaved] : unsaved) {
     chosen ??= await chosenStateOf(store, catalog, clusterId)
   }
-  const latest = { family: saver ?? owners[0], clusterId: followedCluster(ownership, catalog) }
+  const latest = { family: saver ?? owners[0] }
   const outcome = planRestore(catalog, chosen ? { timeline: chosen.timeline } : latest)
   if (outcome.kind === 'no-backups' || outcome.kind === 'unknown-cluster') return { kind: 'none' }
   if (outcome.kind !== 'plan' && outcome.kind !== 'broken')

@@ -42,9 +42,8 @@ export function repositoryRefusalText(
     return `${contest} If this is a copy, ${ownRepository}. If you have only changed the token, ${claim}`
   const flags = [...(newest === undefined ? [] : flagsFor(newest)), ...restoreFlags]
   return (
-    `${contest} To run both, ${ownRepository}. To keep this version, stop the other, and ${claim}; if the other ` +
-    'has saved writes, the backup may not be restorable until you run the --drop-history command that the ' +
-    'leader then logs. To keep the other, stop this cluster and keep its data directories, which may have writes that no other ' +
+    `${contest} To run both, ${ownRepository}. To keep this version, stop the other, and ${claim}. ` +
+    'To keep the other, stop this cluster and keep its data directories, which may have writes that no other ' +
     `copy has; if the other is gone too, move the member folder out of each, and run ${commandText('restore', repository, ...flags)}`
   )
 }

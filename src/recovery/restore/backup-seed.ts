@@ -2,11 +2,11 @@
 
 import { randomUUID } from 'node:crypto'
 import { isUnwritable, type BackupStore } from '../../backup/backup-store.ts'
-import { listWithRecords, readCatalog } from '../../backup/chain/catalog.ts'
+import { endMsOf, listWithRecords, readCatalog } from '../../backup/chain/catalog.ts'
 import type { RestoreNote } from '../../backup/chain/timeline-names.ts'
 import { restoreFolder } from '../../backup/folder-restore.ts'
 import type { Signature } from '../../backup/member-notes.ts'
-import { endMsOf, nextOwner, randomToken, takeRepository } from '../../backup/ownership.ts'
+import { nextOwner, randomToken, takeRepository } from '../../backup/ownership.ts'
 import { ownersOf, predecessorsOf } from '../../backup/repository-record.ts'
 import type { BackupClock } from '../../backup/ports.ts'
 import { leaveRestoreNote } from '../../backup/restore-note.ts'

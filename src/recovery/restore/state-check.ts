@@ -1,6 +1,7 @@
 /** Decides whether the member that was chosen may restore the state in its repository by itself. */
 
 import type { BackupStore } from '../../backup/backup-store.ts'
+import { endMsOf } from '../../backup/chain/catalog.ts'
 import { latestNote } from '../../backup/member-notes.ts'
 import { standingBid } from '../../backup/ownership.ts'
 import { chosenStateOf, type ChosenState } from '../../backup/restore-note.ts'
@@ -59,7 +60,7 @@ async function unstartedChoice(
   survey: Survey,
   state: SavedState,
 ): Promise<ChosenState | undefined> {
-  const bid = standingBid(survey, survey.catalog)
+  const bid = standingBid(survey, endMsOf(survey.catalog))
   if (bid?.kind !== 'restored') return undefined
   const end: ChosenState = { timeline: state.plan.timeline }
   const chosen = (await chosenStateOf(store, survey.catalog, bid.clusterId)) ?? end

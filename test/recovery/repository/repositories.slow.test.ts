@@ -226,7 +226,30 @@ test.concurrent('production gets its repository back from a rehearsal that ran w
   await saved(production, await put(production, 'later'))
   await restorable(production)
   await noted([production])
+  expect(await run('get', 'later', '--from', repository)).toEqual([0, 'later\nlater\n'])
   await comesBackWith(production, ['later', 'production'])
+})
+
+test.concurrent('a claim ends the timeline that a copy of the volume has continued', async (test) => {
+  const [member, repository] = await startProduction(test)
+  const original = join(bed.temporaryDirectory(), 'original')
+  await member.terminate()
+  cpSync(member.dataDirectory, original, { recursive: true })
+  member.relaunch()
+  await readyToServe(member)
+  await saved(member, await put(member, 'copy'))
+  await loseVolumes([member])
+
+  renameSync(original, member.dataDirectory)
+  member.relaunch()
+  await member.waitForOutput(/with another version of this data/)
+  await untilEventually('the fence', () => isFenced(member))
+  expect(await run(...advisedCommand(member, /--claim/))).toEqual([0, expect.any(String)])
+  await member.waitForOutput(/saved \S+\.db/)
+  const get = ['get', 'copy', '--from', repository]
+  expect(await run(...get)).toEqual([0, ''])
+  expect(await run(...get, '--history', '1')).toEqual([0, 'copy\ncopy\n'])
+  await restorable(member)
 })
 
 test.concurrent.for(['at a start', 'under a running member'])(
