@@ -8,12 +8,15 @@ import { assert } from '../base/assert.ts'
 import type { Config } from '../config/config.ts'
 import type { BackupPorts } from '../recovery/start/origin-search.ts'
 import { signatureOf } from '../recovery/repository/signature.ts'
+import { removeAbandonedTemporaryFiles } from '../server/etcd-files/temporary-file.ts'
 
-/** Takes the settings as given. */
-export function backupPorts(asked: Config): BackupPorts {
+/** Takes the settings as given, and removes the snapshot that a killed start has left. */
+export async function backupPorts(asked: Config): Promise<BackupPorts> {
   const { backup: repository, dataDirectory } = asked
   assert(repository !== undefined, 'the member has --backup-to')
   const scratchFolder = process.env['TMPDIR'] || dataDirectory
+  await removeAbandonedTemporaryFiles(dataDirectory, 0)
+  await removeAbandonedTemporaryFiles(scratchFolder)
   const options = { ...repository, scratchFolder, needsCipherThread: true }
   let store: BackupStore | undefined
   return {
