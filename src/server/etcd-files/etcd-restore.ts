@@ -29,6 +29,7 @@ import type { StandbyState } from '../apply/standby.ts'
 import { EtcdStateError, readEtcdState, type AddHistory, type EtcdState } from './etcd-state.ts'
 import { HistoryCheck } from './history-check.ts'
 import { SnapshotFile, type OnRead } from './snapshot-file.ts'
+import { removeAbandonedTemporaryFiles } from './temporary-file.ts'
 
 /** The new cluster and this member's id in it. */
 export interface RestoredIdentity {
@@ -105,6 +106,7 @@ export async function restoreHistory(
     const history = new HistoryCheck()
     const place = { logger, logDisk: walDirectory, allowsOtherFiles: options.allowsOtherFiles }
     let result: Restored | undefined
+    if (options.isDryRun !== true) await removeAbandonedTemporaryFiles(dataDirectory, 0)
     const build = options.isDryRun === true ? buildNothing : buildDataDirectory
     const failure = await build(dataDirectory, place, async (add) => {
       const found = await read((records, compactedRevision) => {
