@@ -131,13 +131,14 @@ describe('the compose file', () => {
 
   test.skipIf(isMissing(program))(suiteName('gives every member the backup key', program), () => {
     const args = ['-f', FILE, '-f', 'deploy/docker/compose.encrypted.yaml', 'config']
-    const env = { ...process.env, BACKUP_KEY: '/keys/backup.key', ETCD_BACKUP_TO: '/backups' }
+    const env = { ...process.env, BACKUP_KEY: '/keys', ETCD_BACKUP_TO: '/backups' }
     const merged = parse(execFileSync('docker-compose', args, { cwd: ROOT, env, encoding: 'utf8' }))
-    expect(merged.secrets['backup-key'].file).toBe(env.BACKUP_KEY)
     for (const [name] of services) {
-      const { environment, secrets } = merged.services[name]
+      const { environment, volumes } = merged.services[name]
       const { backup } = configOf(variablesOf(environment))
-      expect(backup?.backupKeyFile).toBe(`/run/secrets/${secrets[0].source}`)
+      const mount = { source: env.BACKUP_KEY, target: backup?.backupKeyFile, read_only: true }
+      expect(volumes).toHaveLength(3)
+      expect(volumes).toContainEqual(expect.objectContaining(mount))
     }
   })
 

@@ -1,6 +1,7 @@
 /** Reads the file of --backup-key-file: age's identities, one on each line. No message quotes it. */
 
-import { closeSync, fstatSync, openSync, readSync } from 'node:fs'
+import { closeSync, fstatSync, openSync, readSync, statSync } from 'node:fs'
+import { join } from 'node:path'
 import { reasonOf } from '../../base/reason.ts'
 import { KeyProblem, NO_KEY, type BackupKey, type Cipher } from './cipher.ts'
 
@@ -11,6 +12,8 @@ export interface BackupKeyList {
 }
 
 const FILE_BYTES_MAX = 64 * 1024
+/** The flag may name a folder, because a container sees a replaced file only if its folder is mounted. */
+const NAME_IN_FOLDER = 'backup.key'
 
 export class KeyFile {
   readonly path: string
@@ -69,7 +72,8 @@ interface Contents {
 }
 
 function contentsOf(path: string): Contents {
-  const file = openSync(path, 'r')
+  const isFolder = statSync(path, { throwIfNoEntry: false })?.isDirectory() === true
+  const file = openSync(isFolder ? join(path, NAME_IN_FOLDER) : path, 'r')
   try {
     const buffer = Buffer.allocUnsafe(FILE_BYTES_MAX)
     let length = 0

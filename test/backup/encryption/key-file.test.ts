@@ -47,3 +47,13 @@ test('follows the file as it changes, and a missing one is no missing backup fil
   writeKeys(file.path, 'none', OLD)
   expect(await file.keys()).toEqual({ first: undefined, all: [OLD] })
 })
+
+test('reads backup.key in a folder, also after the file was replaced', async () => {
+  const folder = await temporaryDirectory()
+  const file = new KeyFile(folder, AGE_CIPHER)
+  await expect(file.keys()).rejects.toThrow('backup.key')
+  for (const key of [OLD, NEW]) {
+    writeKeys(join(folder, 'backup.key'), key)
+    expect((await file.keys()).first).toEqual(key)
+  }
+})
