@@ -1,6 +1,7 @@
 /** Metrics that show whether a backup exists and how old it is. */
 
 import { Counter, Gauge, Registry } from 'prom-client'
+import type { KeyPeriod } from './encryption/key-periods.ts'
 import type { BackupClock, BackupStatus } from './ports.ts'
 
 /** Returns the metrics of a command. Calls `status` at each scrape. */
@@ -90,6 +91,33 @@ export function registerRestorable(
       const value = isRestorable()
       if (value === undefined) metric.remove()
       else metric.set(Number(value))
+    },
+  })
+}
+
+export function registerBackupKeys(
+  registry: Registry,
+  keys: { writing(): string | undefined; locked(): readonly KeyPeriod[] },
+): void {
+  const common = { labelNames: ['key'], registers: [registry] }
+  const writing: Gauge = new Gauge({
+    ...common,
+    name: 'quorate_backup_key_info',
+    help: 'The public key with which this member would write the backup, or "none".',
+    collect: () => {
+      const key = keys.writing()
+      writing.reset()
+      if (key !== undefined) writing.set({ key }, 1)
+    },
+  })
+  const missing: Gauge = new Gauge({
+    ...common,
+    name: 'quorate_backup_missing_key_timestamp_seconds',
+    help: 'Unix time of the last retained state that needs a former key which a member lacks.',
+    collect: () => {
+      missing.reset()
+      for (const { key, toMs } of keys.locked().toSorted((a, b) => a.toMs - b.toMs))
+        missing.set({ key }, toMs / 1000)
     },
   })
 }

@@ -48,6 +48,10 @@ export interface StoreKeys {
   needed(): readonly string[]
   /** Returns the public keys of this process. Rejects if their file cannot be read. */
   held(): Promise<readonly string[]>
+  /** Returns the public key with which this process writes, or "none". Rejects like `held`. */
+  writing(): Promise<string>
+  /** Maps files to the public keys in their headers. It reads none without a key file or a key mark. */
+  ofFiles(names: readonly string[]): Promise<ReadonlyMap<string, string | undefined>>
   /** Whether the key has changed since the newest snapshot. */
   isChanging(): boolean
   /** Whether the newest snapshot and the log after it are all encrypted. */

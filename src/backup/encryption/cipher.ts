@@ -38,6 +38,9 @@ export function nameOfKey({ publicKey }: BackupKey): string {
   return publicKey.slice(0, NAME_LENGTH)
 }
 
+export const LOST_KEY_ADVICE =
+  'if the key is lost, a new backup needs an empty folder and "quorate backup FOLDER --claim"'
+
 /** `keyName` is undefined for a file that another program has encrypted. */
 export function missingKey(
   subject: string,
@@ -49,5 +52,5 @@ export function missingKey(
     keyFile === undefined
       ? '; name its file with --backup-key-file'
       : `, which ${keyFile} lacks; add it to that file`
-  return new KeyProblem(`${subject} is encrypted with ${key}${advice}`)
+  return new KeyProblem(`${subject} is encrypted with ${key}${advice}; ${LOST_KEY_ADVICE}`)
 }

@@ -12,6 +12,7 @@ import { missingKey, nameOfKey, NO_KEY, type BackupKey } from './cipher.ts'
 import { withDecryptedFile } from './decrypted-file.ts'
 import { idOfKey, KeyMark } from './key-mark.ts'
 import type { Keyring } from './keyring.ts'
+import { keyOfFile } from './newest-keys.ts'
 
 /** The other files of a repository hold no keys, values or users. */
 export function holdsData(name: string): boolean {
@@ -30,6 +31,11 @@ export class EncryptingStore implements BackupStore {
   readonly keys: StoreKeys = {
     needed: () => this.#mark.ids.filter((id) => id !== NO_KEY),
     held: async () => (await this.#keyring?.file.keys())?.all.map(nameOfKey) ?? [],
+    writing: async () => {
+      const first = (await this.#keyring?.file.keys())?.first
+      return first === undefined ? NO_KEY : nameOfKey(first)
+    },
+    ofFiles: (names) => this.#keysOf(names),
     isChanging: () => this.#mark.ids.length > 1,
     isEncrypted: () => !this.#mark.ids.includes(NO_KEY),
     check: async () => void (await this.#writingKey()),
@@ -43,6 +49,8 @@ export class EncryptingStore implements BackupStore {
   readonly #scratchKeys = new Map<string, string>()
   /** A bucket that forbids overwrites accepts a repeated write only if it has the same bytes. */
   readonly #unconfirmed = new WeakMap<Uint8Array, Uint8Array>()
+  /** The last result of `#keysOf`. Files never change. */
+  #keysByFile = new Map<string, string | undefined>()
 
   constructor(inner: BackupStore, keyring: Keyring | undefined, onKeyOf?: StoreOptions['onKeyOf']) {
     this.location = inner.location
@@ -135,6 +143,15 @@ export class EncryptingStore implements BackupStore {
   async removeAbandoned(isOwn: (name: string) => boolean): Promise<void> {
     await this.#keyring?.removeAbandoned()
     await this.#inner.removeAbandoned(isOwn)
+  }
+
+  async #keysOf(names: readonly string[]): Promise<Map<string, string | undefined>> {
+    const found = new Map<string, string | undefined>()
+    if (this.#keyring === undefined && !this.#mark.exists) return found
+    for (const name of names)
+      found.set(name, this.#keysByFile.get(name) ?? (await keyOfFile(this.#inner, name)))
+    this.#keysByFile = found
+    return found
   }
 
   #storeWith(key: BackupKey | undefined, name: string, plainPath: string): Promise<void> {

@@ -3,7 +3,7 @@
 import { closeSync, fstatSync, openSync, readSync, statSync } from 'node:fs'
 import { join } from 'node:path'
 import { reasonOf } from '../../base/reason.ts'
-import { KeyProblem, NO_KEY, type BackupKey, type Cipher } from './cipher.ts'
+import { KeyProblem, LOST_KEY_ADVICE, NO_KEY, type BackupKey, type Cipher } from './cipher.ts'
 
 export interface BackupKeyList {
   /** It encrypts. Undefined if the file turns encryption off. */
@@ -59,7 +59,7 @@ export class KeyFile {
     }
     if (all.length === 0)
       throw new Error(
-        `it has no key; put the backup's key back, or if it never had one, run "quorate backup-key FILE"`,
+        `it has no key; put the backup's key back, or if it never had one, run "quorate backup-key FILE"; ${LOST_KEY_ADVICE}`,
       )
     return { first: isOff ? undefined : all[0], all }
   }

@@ -36,7 +36,7 @@ function timeOfData(name: string): number | undefined {
 }
 
 /** Returns undefined if the file is gone, or its header names no key. */
-async function keyOfFile(store: BackupStore, name: string): Promise<string | undefined> {
+export async function keyOfFile(store: BackupStore, name: string): Promise<string | undefined> {
   try {
     const header = store.readStart
       ? ageHeaderOf(await store.readStart(name, HEADER_BYTES_MAX))

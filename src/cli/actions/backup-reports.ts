@@ -19,10 +19,12 @@ import {
   type RestorableRange,
 } from '../../backup/chain/restorable-ranges.ts'
 import { KeyCensus } from '../../backup/encryption/key-census.ts'
+import { keyPeriodsOf, keyPeriodText } from '../../backup/encryption/key-periods.ts'
 import { openBackupStore } from '../../backup/store-opening.ts'
 import { verifyTimeline } from '../../backup/verification.ts'
 import { counted, keysText, sizeText } from '../../base/amounts.ts'
 import { readingProgress } from '../../base/progress.ts'
+import { reasonOf } from '../../base/reason.ts'
 import { instantText } from '../../client/local-time.ts'
 import { tableLines } from '../formats/table.ts'
 import { print, warn } from '../output.ts'
@@ -37,15 +39,30 @@ interface Row {
 
 const HEADINGS = ['FROM', 'TO', 'REVISIONS', 'CAN BE RESTORED']
 
-/** The tables go to standard output, and the timelines to standard error. */
+/** The tables go to standard output, and the timelines and keys to standard error. */
 export async function list(store: BackupStore, isJson: boolean): Promise<void> {
   const catalog = await catalogOf(store)
   const timelines = timelinesOf(catalog)
   if (isJson) {
     const objects: object[] = []
     for (const timeline of timelines) objects.push(await jsonOf(store, catalog, timeline))
-    return print([JSON.stringify({ histories: objects })])
+    print([JSON.stringify({ histories: objects })])
+  } else printTimelines(catalog, timelines)
+  await printKeys(store, timelines).catch((error: unknown) => {
+    warn(`warning: the keys are not checked: ${reasonOf(error)}`)
+  })
+}
+
+async function printKeys(store: BackupStore, timelines: readonly Timeline[]): Promise<void> {
+  const held = (await store.keys?.held()) ?? []
+  for (const period of await keyPeriodsOf(store, timelines)) {
+    const text = keyPeriodText(period)
+    const isMissing = held.length > 0 && !held.includes(period.key)
+    warn(isMissing ? `warning: ${text}, which the key file lacks` : text)
   }
+}
+
+function printTimelines(catalog: Catalog, timelines: readonly Timeline[]): void {
   for (const id of [...new Set(timelines.map(({ clusterId }) => clusterId))].toSorted()) {
     const rows = rowsOf(rangesOfCluster(catalog, id)).map(
       ({ fromMs, toMs, revisions, restorable }) => {

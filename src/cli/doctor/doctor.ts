@@ -3,6 +3,7 @@
 import { counted } from '../../base/amounts.ts'
 import { backupSummaryText } from '../../client/diagnosis/backup-summary.ts'
 import { diagnose, type Diagnosis } from '../../client/diagnosis/diagnose.ts'
+import { keysInUse } from '../../client/diagnosis/key-rules.ts'
 import { productionSteps, type ProductionStep } from '../../client/diagnosis/production-steps.ts'
 import { listed } from '../../client/diagnosis/verdict.ts'
 import { visible } from '../../config/texts.ts'
@@ -17,13 +18,18 @@ export async function doctor({ options, flags }: Invocation): Promise<number> {
   const facts = await gatherFacts(options)
   const diagnosis = diagnose(facts)
   const production = productionSteps(facts)
+  const backupKeys = keysInUse(facts)
   if (flags.writeOut === 'json') {
-    print([JSON.stringify({ ...diagnosis, production })])
+    print([
+      JSON.stringify({ ...diagnosis, ...(backupKeys.length > 0 && { backupKeys }), production }),
+    ])
   } else {
     print(linesOf(diagnosis).map(visible))
     // Scripts compare the standard output, so the rest goes to standard error.
     if (diagnosis.health !== 'healthy') warn('For the steps of a repair, see docs/outages.md.')
     if (diagnosis.backup !== undefined) warn(backupSummaryText(diagnosis.backup))
+    for (const { key, members } of backupKeys)
+      warn(visible(`Backup key of ${listed(members)}: ${key}`))
     if (facts.members.ok) warn(stepLines(production).map(visible).join('\n'))
   }
   return EXIT_CODES[diagnosis.health]

@@ -6,6 +6,7 @@ import { followerFacts, memberIdIn, peerFacts } from '../../client/diagnosis/pee
 const SYNCS = 'etcd_disk_wal_fsync_duration_seconds'
 const PEER_URLS = /^quorate_peer_url_info\{url="([^"]+)"\}/gm
 const JOBS = /^quorate_job_failing_seconds\{name="([\w-]+)"\} (\S+)/gm
+const MISSING_KEYS = /^quorate_backup_missing_key_timestamp_seconds\{key="(\w+)"\} (\d{1,12})/gm
 
 export function metricFacts(page: string): MetricFacts & { readonly memberId: string | undefined } {
   const lines = page.split('\n')
@@ -41,6 +42,10 @@ export function metricFacts(page: string): MetricFacts & { readonly memberId: st
     syncs: count === undefined || fast === undefined ? undefined : { count, slow: count - fast },
     backup: lagSeconds === undefined ? undefined : { lagSeconds, isRestorable, isEncrypted },
     hasBackupKey: valueOf('quorate_backup_has_key') === 1,
+    backupKey: /^quorate_backup_key_info\{key="(\w+)"/m.exec(page)?.[1],
+    missingKeys: [...page.matchAll(MISSING_KEYS)].map(([, key = '', seconds]) => {
+      return { key, untilMs: 1000 * Number(seconds) }
+    }),
     hasOwnRepository: valueOf('quorate_backup_own_place') === 1,
     isContested: valueOf('quorate_backup_contested') === 1,
     needsSameUrls: valueOf('quorate_backup_needs_same_urls') === 1,

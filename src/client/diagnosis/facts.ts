@@ -101,6 +101,10 @@ export interface MetricFacts {
   /** It has --restore-if-empty and the default token. */
   readonly needsSameUrls?: boolean
   readonly hasBackupKey?: boolean
+  /** The public key with which it would write, or "none". Releases up to 0.8.0 do not report it. */
+  readonly backupKey?: string | undefined
+  /** Former keys that a member lacks, each with the last state that needs it. Only the leader knows. */
+  readonly missingKeys?: readonly { readonly key: string; readonly untilMs: number }[]
 }
 
 export interface FollowerFacts {

@@ -1,6 +1,7 @@
 /** The rules about the jobs that members run by themselves, such as the one of --backup-to. */
 
 import type { ClusterFacts, JobFacts } from './facts.ts'
+import { differentKeys, missingKeys } from './key-rules.ts'
 import { critical, listed, serverName, warning, type Verdict } from './verdict.ts'
 
 /** A job that fails for less time may only be waiting for a remote server to restart. */
@@ -45,6 +46,8 @@ export function jobs(facts: ClusterFacts): Verdict[] {
       'a backup key',
       'A leader without it writes plain text or no backup, so give every member --backup-key-file.',
     ),
+    ...differentKeys(facts),
+    ...missingKeys(facts),
   ]
 }
 

@@ -4,10 +4,12 @@
  */
 
 import {
+  registerBackupKeys,
   registerBackupMetrics,
   registerBackupRisks,
   registerRestorable,
 } from '../../backup/backup-metrics.ts'
+import { NO_KEY } from '../../backup/encryption/cipher.ts'
 import type { Remote } from '../../backup/port-calls.ts'
 import type { BackupStatus } from '../../backup/ports.ts'
 import { RevisionTails } from '../../backup/revision-tail.ts'
@@ -91,6 +93,7 @@ class BackupJobs {
   #isStarting = true
   #state: RepositoryState | undefined
   #publicKeys: readonly string[] = []
+  #writingKey: string | undefined
   /** The facts at the last good check, and the time of the next. Undefined if one is due now. */
   #nextCheck: { readonly version: string; readonly atMs: number } | undefined
   #seen: { appliedIndex: number; isWriter: boolean; version: string } | undefined
@@ -161,6 +164,7 @@ class BackupJobs {
       const result = await checking.finally(() => clearTimeout(hung))
       if (result === undefined) return
       this.#publicKeys = result.publicKeys
+      this.#noteWritingKey(result.writingKey)
       this.#state = result.state ?? this.#state
       if (this.#state?.kind === 'failing') throw new Error(this.#state.reason)
       if (this.#state?.kind === 'ready') {
@@ -169,6 +173,14 @@ class BackupJobs {
       }
       await delay(result.pauseMs)
     }
+  }
+
+  #noteWritingKey(key: string | undefined): void {
+    if (key !== undefined && key !== this.#writingKey) {
+      const manner = key === NO_KEY ? 'in plain text' : `with the key ${key}`
+      this.#parts.logger.info(`when it leads, this member writes backups ${manner}`)
+    }
+    this.#writingKey = key
   }
 
   async #lead(signal: AbortSignal, setProblem: SetProblem): Promise<void> {
@@ -307,6 +319,10 @@ class BackupJobs {
       const restorability = this.#restorability()
       const isKnown = restorability !== Restorability.UNKNOWN
       return isKnown ? restorability === Restorability.RESTORABLE : undefined
+    })
+    registerBackupKeys(metrics.registry, {
+      writing: () => this.#writingKey,
+      locked: () => (this.#isWriter() ? (this.#leader?.locked ?? []) : []),
     })
     const { restart, signature } = this.#parts
     registerBackupRisks(metrics.registry, () => ({

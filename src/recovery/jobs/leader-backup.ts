@@ -8,6 +8,7 @@ import { ownFeed } from '../../backup/own-feed.ts'
 import type { BackupSource, BackupStatus } from '../../backup/ports.ts'
 import type { BackupSettings } from '../../config/backup-settings.ts'
 import type { KeeperParts, RepositoryKeeper } from '../repository/repository-keeper.ts'
+import type { LockedPeriod } from './locked-states.ts'
 import { RestoreCheck, type RestoreVerdict } from './restore-check.ts'
 
 export interface BackupParts extends KeeperParts {
@@ -23,6 +24,7 @@ export interface LeaderStatus {
   readonly backup: BackupStatus | undefined
   readonly verdict: RestoreVerdict
   readonly isEncrypted?: boolean | undefined
+  readonly locked?: readonly LockedPeriod[] | undefined
   /** The first reason why the backup is failing. */
   readonly problem: string | undefined
 }
@@ -66,7 +68,8 @@ export class LeaderBackup {
     const verdict = isDoubtful ? CHECKING : checked
     const refusal = verdict.kind === 'refused' ? verdict.reason : undefined
     const isEncrypted = this.#parts.store.keys?.isEncrypted()
-    return { backup, verdict, isEncrypted, problem: failure ?? refusal }
+    const locked = this.#recording?.check.locked
+    return { backup, verdict, isEncrypted, locked, problem: failure ?? refusal }
   }
 
   /** Lets `run` end once it has saved all that the member has, or has tried for a few seconds. */

@@ -11,6 +11,8 @@ import { RepositoryKeeper, type RepositoryCheck } from '../repository/repository
 export interface MemberCheck extends RepositoryCheck {
   /** The keys of --backup-key-file. */
   readonly publicKeys: readonly string[]
+  /** See `StoreKeys.writing`. Undefined without a usable key file. */
+  readonly writingKey?: string | undefined
 }
 
 export class MemberBackup {
@@ -27,12 +29,14 @@ export class MemberBackup {
     const { keys } = this.#parts.store
     const check = await this.#keeper.check()
     const publicKeys = (await keys?.held().catch(() => undefined)) ?? []
+    const writingKey =
+      publicKeys.length > 0 ? await keys?.writing().catch(() => undefined) : undefined
     try {
       if (check.state?.kind === 'ready') await keys?.check()
-      return { ...check, publicKeys }
+      return { ...check, publicKeys, writingKey }
     } catch (error) {
       const state = { kind: 'failing', reason: reasonOf(error), isContested: false } as const
-      return { ...check, state, publicKeys }
+      return { ...check, state, publicKeys, writingKey }
     }
   }
 

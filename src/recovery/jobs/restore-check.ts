@@ -1,7 +1,8 @@
-/** The leader's regular question whether a restore would work. It reads names, and one log file. */
+/** The leader's regular question whether a restore would work. It reads names, headers and one log file. */
 
 import { isDeepStrictEqual } from 'node:util'
 import type { BackupStore } from '../../backup/backup-store.ts'
+import { keyPeriodText } from '../../backup/encryption/key-periods.ts'
 import type { BackupClock } from '../../backup/ports.ts'
 import { assert } from '../../base/assert.ts'
 import { reasonOf } from '../../base/reason.ts'
@@ -9,7 +10,8 @@ import type { BackupReport } from '../../codec/quoratepb.ts'
 import { surveyRepository } from '../repository/repository-survey.ts'
 import type { RepositoryName } from '../repository/repository-texts.ts'
 import type { MemberPort } from '../ports.ts'
-import { keyProblem, restoreProblem, type RestoreProblem } from './restore-problem.ts'
+import { lockedPeriods, type LockedPeriod } from './locked-states.ts'
+import { keyProblem, restoreProblem, type Outlook, type RestoreProblem } from './restore-problem.ts'
 
 export type RestoreVerdict =
   /** Something has changed since the last answer, or a problem may still pass by itself. */
@@ -38,9 +40,10 @@ export class RestoreCheck {
   readonly #reports = new Map<string, BackupReport>()
   readonly #memberKeys = new Map<string, readonly string[]>()
   #hasWarnedOfPlainText = false
+  #locked: readonly LockedPeriod[] = []
   #verdict: RestoreVerdict = CHECKING
   /** The verdict is about this chain, these members and these keys. */
-  #subject = { chainId: '', members: '', keys: '' }
+  #subject = { chainId: '', members: '', keys: '', held: '' }
   /** The problem of the last look, and the time since which there has been any. */
   #problem: { readonly cause: RestoreProblem['cause']; readonly sinceMs: number } | undefined
 
@@ -53,13 +56,18 @@ export class RestoreCheck {
     return isOutdated && this.#verdict.kind === 'restorable' ? CHECKING : this.#verdict
   }
 
+  get locked(): readonly LockedPeriod[] {
+    return this.#locked
+  }
+
   async run(signal: AbortSignal): Promise<void> {
     const { clock, member, store } = this.#parts
     for (let dueMs = 0; !signal.aborted; await clock.sleep(POLL_MS, signal)) {
       const chainId = this.#parts.chainId()
       if (chainId === undefined) continue
       const members = (await member.facts()).members.join()
-      const subject = { chainId, members, keys: store.keys?.needed().join() ?? '' }
+      const held = (await store.keys?.held().catch(() => []))?.join() ?? ''
+      const subject = { chainId, members, keys: store.keys?.needed().join() ?? '', held }
       if (!isDeepStrictEqual(subject, this.#subject)) {
         if (this.#verdict.kind === 'restorable') this.#verdict = CHECKING
         this.#subject = subject
@@ -88,9 +96,22 @@ export class RestoreCheck {
     await store.keys?.check()
     await this.#warnOfPlainText()
     const outlook = { repository, facts, survey, reports: this.#reports }
+    await this.#findLocked(outlook)
     return (
       keyProblem(outlook, store.keys?.needed() ?? [], this.#memberKeys) ?? restoreProblem(outlook)
     )
+  }
+
+  async #findLocked(outlook: Outlook): Promise<void> {
+    const { store, member } = this.#parts
+    const known = this.#locked
+    // An old file that cannot be read says nothing against the newest state.
+    this.#locked = await lockedPeriods(store, outlook, this.#memberKeys).catch(() => known)
+    for (const period of this.#locked) {
+      if (known.some((one) => one.key === period.key && one.member === period.member)) continue
+      const advice = 'keep it in --backup-key-file until they have expired'
+      void member.log('warn', `${keyPeriodText(period)}, which ${period.member} lacks; ${advice}`)
+    }
   }
 
   /** Nothing stops a leader without a key in a repository that has never been encrypted. */

@@ -113,6 +113,15 @@ test('lists the timelines without the key, but drops none', async () => {
   expect(await run('backup', repository, '--drop-history', '1', '--yes')).toEqual(KEY_REFUSAL)
 })
 
+test('--list names the key of each period, and warns of one that the key file lacks', async () => {
+  const { repository, key } = fixture()
+  const list = async (...flags: string[]) =>
+    (await run('backup', repository, '--list', ...flags))[1]
+  expect((await list()).match(/states from .* need the key age1/g)).toHaveLength(2)
+  expect((await list(...key('new'))).match(/warning: .* the key file lacks/g)).toHaveLength(1)
+  expect(await list(...key('both'))).not.toContain('warning')
+})
+
 test.for(['ETCDCTL_BACKUP_KEY_FILE', 'ETCD_BACKUP_KEY_FILE'])(
   'takes the file from %s',
   async (name) => {

@@ -1,6 +1,14 @@
 /** --backup-key-file, with real members. */
 
-import { cpSync, readdirSync, readFileSync, rmSync } from 'node:fs'
+import {
+  cpSync,
+  existsSync,
+  mkdirSync,
+  readdirSync,
+  readFileSync,
+  renameSync,
+  rmSync,
+} from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, expect, test, type TestContext } from 'vitest'
 import { idOfKey } from '../../../src/backup/encryption/key-mark.ts'
@@ -109,8 +117,11 @@ test.concurrent('a member restores itself only with the key, and its former data
   }
   expect(readdirSync(repository)).toEqual(before)
 
+  const leftover = join(member.dataDirectory, 'quorate-transfer-killed')
+  mkdirSync(leftover, { recursive: true })
   launch(member, NEW, OLD)
   await readyToServe(member)
+  expect(existsSync(leftover)).toBe(false)
   expect(await keysOf(member)).toEqual(['plain', 'secret'])
   await restorable(member)
 
@@ -140,4 +151,40 @@ test.concurrent('a member serves without its key file, and writes plain text onl
   await saved(member, await put(member, 'third'))
   const { child } = await bed.runQuorate(['restore', repository, '--dry-run'])
   expect(child.output).toContain('revision 4 with 3 keys')
+})
+
+test.concurrent('doctor and the log name the key in use, and the key that earlier states need', async (test) => {
+  const { cluster, keyFileOf, restart, snapshotWith } = await startSite(test, 1)
+  const member = cluster.member(0)
+  const doctor = async (): Promise<string> =>
+    (await bed.runQuorate(['doctor', '--endpoints', member.endpoint])).child.output
+  await restart(member, OLD)
+  await put(member, 'first')
+  await snapshotWith(OLD)
+  expect(await doctor()).toContain(`Backup key of m1: ${OLD.publicKey}`)
+  writeKeys(keyFileOf(member), NEW, OLD)
+  await put(member, 'second')
+  await snapshotWith(NEW)
+
+  writeKeys(keyFileOf(member), NEW)
+  await logs(member, `need the key ${OLD.publicKey}, which m1 lacks`)
+  await untilEventually('a warning', async () => (await doctor()).includes(`key ${OLD.publicKey}`))
+  await restorable(member)
+  writeKeys(keyFileOf(member), NEW, OLD)
+  await logs(member, `writes backups with the key ${NEW.publicKey}`)
+  await untilEventually('no warning', async () => !(await doctor()).includes(OLD.publicKey))
+})
+
+test.concurrent('a member that has lost its key goes on after a claim of an empty folder', async (test) => {
+  const { cluster, repository, restart, snapshotWith } = await startSite(test, 1)
+  const member = cluster.member(0)
+  await restart(member, OLD)
+  await put(member, 'first')
+  await snapshotWith(OLD)
+  await restart(member, NEW)
+  await logs(member, 'if the key is lost')
+  renameSync(repository, join(bed.temporaryDirectory(), 'locked'))
+  await bed.runQuorate(['backup', repository, '--claim', '--endpoints', member.endpoint])
+  await snapshotWith(NEW)
+  await restorable(member)
 })
