@@ -10,7 +10,13 @@ export type BackupSummary =
   /** No member has --backup-to. */
   | { readonly state: 'none' }
   /** The leader has not answered yet, or runs release 0.4.0, which does not ask. */
-  | { readonly state: 'unchecked'; readonly ageSeconds?: number; readonly encrypted?: true }
+  | {
+      readonly state: 'unchecked'
+      readonly ageSeconds?: number
+      readonly encrypted?: true
+      /** The leader cannot save, so it will not answer either. */
+      readonly failing?: true
+    }
   | {
       readonly state: 'restorable' | 'refused'
       readonly ageSeconds: number
@@ -23,20 +29,23 @@ export function backupSummary({ servers }: ClusterFacts): BackupSummary | undefi
   // A former leader may still be finishing its backup.
   const backups = seen.flatMap(({ backup }) => backup ?? [])
   const backup = backups.find(({ isRestorable }) => isRestorable !== undefined) ?? backups[0]
+  const jobs = seen.flatMap((one) => one.jobs ?? []).filter(({ name }) => name === 'backup')
+  const failing = jobs.some(({ failingMs }) => failingMs > 0)
+  const unchecked = { state: 'unchecked', ...(failing && { failing }) } as const
   if (backup !== undefined) {
     const ageSeconds = Math.round(backup.lagSeconds)
     const details = backup.isEncrypted ? ({ ageSeconds, encrypted: true } as const) : { ageSeconds }
-    if (backup.isRestorable === undefined) return { state: 'unchecked', ...details }
+    if (backup.isRestorable === undefined) return { ...unchecked, ...details }
     return { state: backup.isRestorable ? 'restorable' : 'refused', ...details }
   }
-  if (seen.some(({ jobs }) => jobs?.some(({ name }) => name === 'backup')))
-    return { state: 'unchecked' }
+  if (jobs.length > 0) return unchecked
   const hasSeenAll = seen.length > 0 && seen.length === servers.length
   return hasSeenAll && seen.every(({ isQuorate }) => isQuorate) ? { state: 'none' } : undefined
 }
 
 export function backupSummaryText(summary: BackupSummary): string {
   if (summary.state === 'none') return 'No backup: the members have no --backup-to.'
+  if (summary.state === 'unchecked' && summary.failing) return 'Backup: FAILING.'
   const age = summary.state === 'restorable' ? `${summary.ageSeconds} s ago, ` : ''
   return `Backup: ${age}${STATES[summary.state]}${summary.encrypted ? ', encrypted' : ''}.`
 }

@@ -326,3 +326,20 @@ test.for<[string, string, facts.ClusterFacts]>([
 function unstarted(member: Partial<facts.MemberFacts> = {}): Change {
   return { ...DOWN, member: { clientUrls: [], ...member } }
 }
+
+test('the summary says that a backup fails, although its restore check has no result', () => {
+  const backup = { lagSeconds: 9, isRestorable: undefined }
+  const jobs = [{ name: 'backup', failingMs: 9000 }]
+  const summary = diagnose(cluster({ metrics: { backup, jobs } })).backup
+  expect(summary && backupSummaryText(summary)).toBe('Backup: FAILING.')
+})
+
+test.for([
+  ['age1a', 0],
+  [undefined, 0],
+  ['age1b', 1],
+  ['none', 1],
+] as const)('warns only if members write with different keys: age1a and %s', ([other, count]) => {
+  const [first, second] = ['age1a', other].map((backupKey) => ({ metrics: { backupKey } }))
+  expect(diagnose(cluster(first ?? {}, second ?? {}, {})).findings).toHaveLength(count)
+})
