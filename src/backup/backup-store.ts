@@ -50,8 +50,8 @@ export interface StoreKeys {
   held(): Promise<readonly string[]>
   /** Returns the public key with which this process writes, or "none". Rejects like `held`. */
   writing(): Promise<string>
-  /** Maps files to the public keys in their headers. It reads none without a key file or a key mark. */
-  ofFiles(names: readonly string[]): Promise<ReadonlyMap<string, string | undefined>>
+  /** Returns the public key in a file's header. Without a key file or a key mark, it assumes "none". */
+  ofFile(name: string): Promise<string>
   /** Whether the key has changed since the newest snapshot. */
   isChanging(): boolean
   /** Whether the newest snapshot and the log after it are all encrypted. */

@@ -14,6 +14,8 @@ import { idOfKey, KeyMark } from './key-mark.ts'
 import type { Keyring } from './keyring.ts'
 import { keyOfFile } from './newest-keys.ts'
 
+const KNOWN_FILES_MAX = 4096
+
 /** The other files of a repository hold no keys, values or users. */
 export function holdsData(name: string): boolean {
   return /\.(db|revisions|silence)$/.test(name)
@@ -35,7 +37,7 @@ export class EncryptingStore implements BackupStore {
       const first = (await this.#keyring?.file.keys())?.first
       return first === undefined ? NO_KEY : nameOfKey(first)
     },
-    ofFiles: (names) => this.#keysOf(names),
+    ofFile: (name) => this.#keyOf(name),
     isChanging: () => this.#mark.ids.length > 1,
     isEncrypted: () => !this.#mark.ids.includes(NO_KEY),
     check: async () => void (await this.#writingKey()),
@@ -49,8 +51,7 @@ export class EncryptingStore implements BackupStore {
   readonly #scratchKeys = new Map<string, string>()
   /** A bucket that forbids overwrites accepts a repeated write only if it has the same bytes. */
   readonly #unconfirmed = new WeakMap<Uint8Array, Uint8Array>()
-  /** The last result of `#keysOf`. Files never change. */
-  #keysByFile = new Map<string, string | undefined>()
+  readonly #keysByFile = new Map<string, string>()
 
   constructor(inner: BackupStore, keyring: Keyring | undefined, onKeyOf?: StoreOptions['onKeyOf']) {
     this.location = inner.location
@@ -145,13 +146,12 @@ export class EncryptingStore implements BackupStore {
     await this.#inner.removeAbandoned(isOwn)
   }
 
-  async #keysOf(names: readonly string[]): Promise<Map<string, string | undefined>> {
-    const found = new Map<string, string | undefined>()
-    if (this.#keyring === undefined && !this.#mark.exists) return found
-    for (const name of names)
-      found.set(name, this.#keysByFile.get(name) ?? (await keyOfFile(this.#inner, name)))
-    this.#keysByFile = found
-    return found
+  async #keyOf(name: string): Promise<string> {
+    if (this.#keyring === undefined && !this.#mark.exists) return NO_KEY
+    const key = this.#keysByFile.get(name) ?? (await keyOfFile(this.#inner, name)) ?? NO_KEY
+    if (this.#keysByFile.size >= KNOWN_FILES_MAX) this.#keysByFile.clear()
+    this.#keysByFile.set(name, key)
+    return key
   }
 
   #storeWith(key: BackupKey | undefined, name: string, plainPath: string): Promise<void> {
