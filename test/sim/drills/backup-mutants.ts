@@ -17,7 +17,7 @@ export const BACKUP_MUTANTS: readonly (Mutant & { readonly seed: number })[] = [
     seed: 1,
     bug: 'a restore takes the last timeline, even that of a cluster that has lost its data',
     file: 'backup/chain/restore-planner.ts',
-    was: 'return open.length > 0 ? open : lineages',
+    was: 'return open.length > 0 ? open : owned',
     is: 'return lineages.slice(-1)',
   },
   {
