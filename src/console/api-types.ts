@@ -264,6 +264,7 @@ export interface DiagnosisResponse {
     | {
         readonly state: 'none' | 'unchecked' | 'restorable' | 'refused'
         readonly ageSeconds?: number
+        readonly failing?: true
       }
     | undefined
 }

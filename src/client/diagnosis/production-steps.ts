@@ -70,7 +70,7 @@ function backup(facts: ClusterFacts): Progress {
     case 'refused':
       return missing('a restore would fail')
     case 'unchecked':
-      return unknown('the leader has not checked it yet')
+      return unknown(summary.failing ? 'it is failing' : 'the leader has not checked it yet')
   }
 }
 

@@ -55,13 +55,15 @@ function Backup({
 }: {
   readonly backup: NonNullable<DiagnosisResponse['backup']>
 }): JSX.Element {
-  const { state, ageSeconds } = backup
+  const { state, ageSeconds, failing } = backup
   if (state === 'none') return <p class="backup quiet">{t('noBackup')}</p>
   const hasAge = state === 'restorable' && ageSeconds !== undefined
   return (
     <p class="backup">
       {hasAge ? t('backupAge', { seconds: ageSeconds }) : t('backup')}{' '}
-      <span class={`badge ${BACKUP_BADGES[state]}`}>{t(`${state}Backup`)}</span>
+      <span class={`badge ${BACKUP_BADGES[failing ? 'refused' : state]}`}>
+        {t(failing ? 'failingBackup' : `${state}Backup`)}
+      </span>
     </p>
   )
 }

@@ -30,6 +30,7 @@ export const t = translator({
   backupAge: ['Backup: {seconds} s ago,', '备份：{seconds} 秒前，'],
   restorableBackup: ['restorable', '可恢复'],
   refusedBackup: ['not restorable', '无法恢复'],
+  failingBackup: ['failing', '失败'],
   uncheckedBackup: ['not checked yet', '尚未检查'],
 
   warning: ['warning', '警告'],
