@@ -117,6 +117,10 @@ export class RawNode {
     return this.#raft.log.lastIndex
   }
 
+  get lastTerm(): number {
+    return this.#raft.log.lastTerm
+  }
+
   /** The payload of the entries that no Ready has handed out to be applied yet. */
   get unappliedBytes(): number {
     return this.#raft.log.unappliedBytes

@@ -157,6 +157,10 @@ export class RaftNode {
     return this.#raw.lastIndex
   }
 
+  get lastTerm(): number {
+    return this.#raw.lastTerm
+  }
+
   get unappliedConfChanges(): readonly Entry[] {
     return this.#raw.unappliedConfChanges
   }

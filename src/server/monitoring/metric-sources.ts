@@ -20,6 +20,8 @@ export interface MetricSources {
     readonly isLeader: boolean
     readonly isInstalling: boolean
     readonly committedIndex: number
+    readonly lastIndex: number
+    readonly lastTerm: number
     readonly leaderChanges: number
     readonly lateHeartbeats: number
   }

@@ -39,10 +39,23 @@ export function registerSources(registry: Registry, sources: MetricSources): voi
   ]) {
     registerCounter(registry, `etcd_${name}`, help, value)
   }
+  registerLogEnd(registry, sources)
   registerFacts(registry, sources)
   registerMembers(registry, sources)
   registerAlarms(registry, sources)
   registerSize(registry, sources)
+}
+
+/** A follower may hold acknowledged writes that it has not applied, so these rank the survivors. */
+function registerLogEnd(registry: Registry, { raftNode }: MetricSources): void {
+  const entry = "the last entry in this member's log, committed or not."
+  registerGauge(registry, 'quorate_raft_last_term', `The term of ${entry}`, () => raftNode.lastTerm)
+  registerGauge(
+    registry,
+    'quorate_raft_last_index',
+    `The index of ${entry}`,
+    () => raftNode.lastIndex,
+  )
 }
 
 function serverGauges(sources: MetricSources): Row[] {
