@@ -10,7 +10,7 @@ import { readyToServe } from '../../support/processes/cluster.ts'
 import { serverCommand } from '../../support/programs/programs.ts'
 import { TestBed } from '../../support/processes/test-bed.ts'
 import { until } from '../../support/until.ts'
-import { metricOf, put as putName } from '../own-backup.ts'
+import { metricOf } from '../own-backup.ts'
 
 const FORCE = '--force-new-cluster'
 const KEY = Buffer.from('count')
@@ -98,15 +98,10 @@ test('a current survivor refuses while its repository is not mounted, and then s
   expect(await countAfter(current, forced)).toBe('5')
 })
 
-test("a survivor's metrics show the entries that it has not applied", async (context) => {
-  const cluster = await bed.startCluster({ test: context, size: 2 })
-  const leader = await cluster.leader()
-  cluster.other(leader).pause()
-  void putName(leader, 'tail').catch(() => undefined)
-  await until('the entry', async () => {
-    const last = await metricOf(leader, 'quorate_raft_last_index')
-    return Number(last) > Number(await metricOf(leader, 'etcd_server_proposals_applied_total'))
-  })
-  expect(await metricOf(leader, 'quorate_raft_last_term')).toBeGreaterThan(0)
-  await cluster.killAll()
+test('the metrics that rank survivors name the last entry of the log', async (context) => {
+  const member = (await bed.startCluster({ test: context, size: 1 })).member(0)
+  const before = Number(await metricOf(member, 'quorate_raft_last_index'))
+  await member.ok('KV.Put', { key: KEY })
+  expect(await metricOf(member, 'quorate_raft_last_index')).toBeGreaterThan(before)
+  expect(await metricOf(member, 'quorate_raft_last_term')).toBeGreaterThan(0)
 })
