@@ -284,7 +284,8 @@ function buildBackground(core: Core, { storage, member, options, jobs }: PartsIn
   const appliedIndex = (): number => applier.appliedIndex
   const confirmations = new ChangeConfirmations({ memberId, appliedIndex, calls, clock })
   const { membership } = applier
-  const removal = new Removal({ ...options, memberId, membership, confirmations })
+  const endRequests = (): void => core.consensus.endRequests()
+  const removal = new Removal({ ...options, memberId, membership, confirmations, endRequests })
   const ports = { ...core, clock, logger }
   const lags = new FollowerLags(clock, (id) => transport.activeSinceMs(id) !== undefined)
   registerFollowerLags(metrics.registry, lags, membership)

@@ -410,6 +410,23 @@ describe('a membership change', () => {
     await cluster.stop()
   })
 
+  test.for(['leader', 'far'] as const)(
+    'soon fails a write that reaches a removed member: %s',
+    async (role) => {
+      const cluster = await start()
+      await cluster.advance(6000)
+      const { near, [role]: removed } = await roles(cluster)
+      await cluster.run(removeMember(removed, removed.id))
+      const errors: unknown[] = []
+      for (const request of [put(removed, 'a'), contents(removed)])
+        request.catch((error: Error) => errors.push(error.message))
+      await cluster.advance(600)
+      expect(errors).toEqual(['etcdserver: server stopped'])
+      await cluster.run(put(near, 'b'))
+      await cluster.stop()
+    },
+  )
+
   test('stops the removed member although the leader stops just after its response', async () => {
     const cluster = await TestCluster.start({ size: 2 })
     await cluster.advance(6000)

@@ -20,12 +20,14 @@ export interface RemovalPorts {
   readonly confirmations: Pick<ChangeConfirmations, 'wait'>
   readonly clock: Clock
   readonly logger: Logger
+  /** Fails pending requests, which can no longer finish, so that the stop does not wait for them. */
+  readonly endRequests: () => void
   /** Called once, when the member should stop. */
   readonly onRemoved: () => void
 }
 
-/** The time for its client and its successor to get their responses, as in etcd. */
-const DELAY_MS = 1000
+/** The time for its client and its successor to get their responses. Other clients wait as long. */
+const DELAY_MS = 300
 
 export class Removal {
   readonly #ports: RemovalPorts
@@ -49,7 +51,7 @@ export class Removal {
 
   /** Runs on every heartbeat, and after a membership change: an operator may stop a voter next. */
   tick(): void {
-    const { memberId, clock, logger, onRemoved } = this.#ports
+    const { memberId, clock, logger, endRequests, onRemoved } = this.#ports
     if (this.isLeaving && !this.#hasAsked) this.#askOthers()
     if (this.#isOver || this.#releasedMs === undefined) return
     if (clock.nowMs() - this.#releasedMs < DELAY_MS) return
@@ -58,6 +60,7 @@ export class Removal {
       'local-member-id': memberId,
     })
     logger.warn('delete the data directory of this member: it cannot be used again')
+    endRequests()
     onRemoved()
   }
 
