@@ -10,19 +10,22 @@ import type { BackupPorts } from '../recovery/start/origin-search.ts'
 import { signatureOf } from '../recovery/repository/signature.ts'
 import { removeAbandonedTemporaryFiles } from '../server/etcd-files/temporary-file.ts'
 
-/** Takes the settings as given, and removes the snapshot that a killed start has left. */
-export async function backupPorts(asked: Config): Promise<BackupPorts> {
+/** Takes the settings as given. */
+export function backupPorts(asked: Config): BackupPorts {
   const { backup: repository, dataDirectory } = asked
   assert(repository !== undefined, 'the member has --backup-to')
   const scratchFolder = process.env['TMPDIR'] || dataDirectory
-  await removeAbandonedTemporaryFiles(dataDirectory, 0)
-  await removeAbandonedTemporaryFiles(scratchFolder)
+  // A killed start may have left a snapshot in plain text, even if this one only rejoins.
+  const swept = removeAbandonedTemporaryFiles(dataDirectory, 0).then(() =>
+    removeAbandonedTemporaryFiles(scratchFolder),
+  )
   const options = { ...repository, scratchFolder, needsCipherThread: true }
   let store: BackupStore | undefined
   return {
     signature: signatureOf(asked),
     repository,
     openStore: async () => {
+      await swept
       // A bare mount point need not be empty: it may hold an older backup.
       if (schemeOf(repository.location) === undefined) checkMounted(repository.location)
       return (store ??= await openBackupStore(repository.location, options))

@@ -23,7 +23,7 @@ function restore(temporary: string, dataDirectory: string, signal?: NodeJS.Signa
   const stored = join(import.meta.dirname, '../../fixtures/encryption')
   const cwd = unpack('encrypted-backup', bed.temporaryDirectory(), stored)
   writeFileSync(join(cwd, 'hook.cjs'), signal === undefined ? '' : signalling(signal))
-  const [program = '', ...words] = serverCommand()
+  const [program, ...words] = serverCommand()
   words.push('restore', 'backups', '--backup-key-file', 'both.key', '--data-dir', dataDirectory)
   const env = { ...process.env, TMPDIR: temporary, NODE_OPTIONS: '--require ./hook.cjs' }
   return spawnSync(program, words, { cwd, env, encoding: 'utf8' })

@@ -18,7 +18,7 @@ export const BACKUP_MUTANTS: readonly (Mutant & { readonly seed: number })[] = [
     bug: 'a restore takes the last timeline, even that of a cluster that has lost its data',
     file: 'backup/chain/restore-planner.ts',
     was: 'return open.length > 0 ? open : owned',
-    is: 'return lineages.slice(-1)',
+    is: 'return owned.slice(-1)',
   },
   {
     name: 'last-good-pruned',
