@@ -3,6 +3,7 @@
 import { expect, test } from 'vitest'
 import {
   backupMetrics,
+  registerBackupKeys,
   registerBackupRisks,
   registerRestorable,
 } from '../../src/backup/backup-metrics.ts'
@@ -34,6 +35,7 @@ new PeerMetrics('8e9e05c52164694d').register(registry)
 new Datacenters(view.applier.store, view.wallMs).register(registry)
 view.metrics.process = new ProcessMetrics(registry)
 registerRestorable(registry, () => true)
+registerBackupKeys(registry, { writing: () => undefined, locked: () => [] })
 registerBackupRisks(registry, () => ({
   hasOwnRepository: false,
   needsSameUrls: false,

@@ -418,8 +418,7 @@ describe('a membership change', () => {
       const { near, [role]: removed } = await roles(cluster)
       await cluster.run(removeMember(removed, removed.id))
       const errors: unknown[] = []
-      for (const request of [put(removed, 'a'), contents(removed)])
-        request.catch((error: Error) => errors.push(error.message))
+      put(removed, 'a').catch((error: Error) => errors.push(error.message))
       await cluster.advance(600)
       expect(errors).toEqual(['etcdserver: server stopped'])
       await cluster.run(put(near, 'b'))

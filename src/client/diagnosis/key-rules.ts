@@ -3,13 +3,13 @@
 import type { ClusterFacts } from './facts.ts'
 import { listed, serverName, warning, type Verdict } from './verdict.ts'
 
-export interface KeyUse {
+export interface BackupKeyUse {
   readonly key: string
   readonly members: readonly string[]
 }
 
 /** Groups the members by the key with which they would write. */
-export function keysInUse(facts: ClusterFacts): KeyUse[] {
+export function keysInUse(facts: ClusterFacts): BackupKeyUse[] {
   const users = new Map<string, string[]>()
   for (const server of facts.servers) {
     const key = server.metrics.ok ? server.metrics.value.backupKey : undefined
