@@ -28,11 +28,11 @@ export class FairQueue<Owner, Item> {
     if (items.size === 0) this.#items.delete(owner)
   }
 
-  /** Takes the next item. An owner that `isReady` rejects keeps its place. */
-  take(isReady?: (owner: Owner) => boolean): Item | undefined {
+  /** Takes the next item. An owner whose first item `isReady` rejects keeps its place. */
+  take(isReady?: (owner: Owner, item: Item) => boolean): Item | undefined {
     for (const [owner, items] of this.#items) {
-      if (isReady?.(owner) === false) continue
       const [item] = items
+      if (isReady?.(owner, item as Item) === false) continue
       this.delete(owner, item as Item)
       if (this.#items.delete(owner)) this.#items.set(owner, items)
       return item

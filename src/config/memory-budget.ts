@@ -1,9 +1,9 @@
 /**
- * Divides a member's memory among the caches and queues that grow under load:
+ * Divides a member's memory. The first three parts fit into the limit together, even when all are full:
  *
- *     | fixed: 96 MiB | the room: shares, and at least an eighth that is left for keys and leases |
+ *     | program | storage, replication and backup | keys and leases | record cache and clients |
  *
- * docs/internals/bounds.md lists what happens at each bound.
+ * The last part gets whatever the others really leave (src/rpc/account).
  */
 
 import { totalmem } from 'node:os'
@@ -27,12 +27,11 @@ const LOADED = { programBytes: 18 * MIB, share: 0.95 }
 const GC_RESERVE = { bytesEach: 64, shareMax: 0.15 }
 const GAP_BYTES_EACH = 20
 /** Node, the compiled program, and the threads of the log and the backup. */
-const PROGRAM_BYTES = 64 * MIB
+export const PROGRAM_BYTES = 64 * MIB
 /** The program, and a margin for connections, the allocator and the kernel's cache of files. */
 const FIXED_BYTES = PROGRAM_BYTES + 32 * MIB
 /** The largest table has 16 MiB, and about 30 bytes of index for each block of 4 KiB. */
 const TABLE_INDEX_BYTES = 128 * KIB
-const WAITING_READ_BYTES = 512
 const WRITE_BUFFER_BYTES_MIN = 4 * MIB
 const FULL_STORE_TABLES = 512
 
@@ -46,20 +45,12 @@ export interface MemoryBudget {
   readonly blockCacheBytes: number
   /** The number of LevelDB's tables that may stay open with their indexes in memory. */
   readonly extraOpenTables: number
-  /** Large responses of all clients, while they are built and until they are read. */
-  readonly responseBytes: number
+  /** Responses, events and uploads. Beyond it, each connection gets one at a time. */
+  readonly workBytes: number
   /** A longer response is refused, because it alone could exceed the budget. */
   readonly longestResponseBytes: number
-  /** The number of reads that wait for their turn. */
-  readonly waitingReads: number
-  /** Events that wait on all watch streams. */
-  readonly watchBytes: number
-  /** The records of a large deletion that are kept for its watchers. */
-  readonly deferredWatchBytes: number
   /** The newest revisions, for watchers that are a little behind. */
   readonly recentBytes: number
-  /** Large writes of all clients, from their first bytes until their responses. */
-  readonly uploadBytes: number
   /** The log between two checkpoints. A start loads that, and as much again before it. */
   readonly checkpointBytes: number
   /** Applied entries in memory. Older ones are read from the disk. */
@@ -70,8 +61,6 @@ export interface MemoryBudget {
   readonly inflightBytes: number
   /** Applied records that wait for the state disk. */
   readonly unwrittenBytes: number
-  /** Proposals that wait for a leader or for the disk. */
-  readonly heldProposalBytes: number
   /** Revisions that the backup's thread has not taken yet. */
   readonly backupTailBytes: number
   /** A full log file of the backup. */
@@ -81,8 +70,8 @@ export interface MemoryBudget {
   /** The key index and the leases. Beyond it, the member raises the NOSPACE alarm. */
   readonly keyBytes: number
   readonly keySource: MemoryBudget['source']
-  /** The memory that is really there beside the program, for the heap and all else. */
-  readonly freeBytes: number
+  /** The memory that is really there, whatever the budget's setting. */
+  readonly limitBytes: number
   /** The heap of the thread that checks values against schemas. */
   readonly schemaHeapBytes: number
 }
@@ -101,51 +90,39 @@ export function memoryBudgetOf(
   const isLower = limitSettingBytes > 0 && limitSettingBytes < seen.totalBytes
   const real = isLower ? divide(limitSettingBytes, 'setting') : seen
   // The budget's setting sizes caches and queues. Keys may still take the memory that is really there.
-  const { keyBytes, keySource, freeBytes } = real
+  const { keyBytes, keySource, limitBytes } = real
   if (settingBytes === 0) return real
-  return { ...divide(settingBytes, 'setting'), keyBytes, keySource, freeBytes }
+  return { ...divide(settingBytes, 'setting'), keyBytes, keySource, limitBytes }
 }
 
 function divide(totalBytes: number, source: MemoryBudget['source']): MemoryBudget {
   const budgetBytes = Math.max(totalBytes, BUDGET_BYTES_MIN)
   const roomBytes = budgetBytes - FIXED_BYTES
   let sharedBytes = 0
-  /** Takes that many 64ths of the room, `count` times. */
+  /** Takes that many 64ths of the room, and adds them to the sum `count` times. */
   const share = (parts: number, max: number, count = 1): number => {
     const bytes = Math.min(Math.floor((roomBytes * parts) / 64), max)
     sharedBytes += count * bytes
     return bytes
   }
   const shares = {
-    recordCacheBytes: share(3, 128 * MIB),
     writeBufferBytes: share(4, 16 * MIB, 2),
     blockCacheBytes: share(0.5, 8 * MIB),
     extraOpenTables: Math.floor(share(1, 2 * GIB) / TABLE_INDEX_BYTES),
-    responseBytes: share(7, 4 * GIB),
-    waitingReads: Math.floor(share(2, 100 * MIB) / WAITING_READ_BYTES),
-    watchBytes: share(3, 256 * MIB),
-    deferredWatchBytes: share(0.5, 64 * MIB),
     recentBytes: share(1, 8 * MIB),
-    uploadBytes: share(1, 32 * MIB),
-    checkpointBytes: share(2, 64 * MIB, 2),
+    checkpointBytes: share(2, 64 * MIB),
     uncommittedBytes: share(2, GIB),
     unwrittenBytes: share(2, 64 * MIB, 2),
-    heldProposalBytes: share(2, 64 * MIB),
     backupTailBytes: share(1, 16 * MIB, 2),
     backupFileBytes: share(1, 8 * MIB, 3),
-    garbageBytes: share(6, 160 * MIB),
+    // These shrink as memory runs short, so they are not part of the sum.
+    recordCacheBytes: share(3, 128 * MIB, 0),
+    garbageBytes: share(6, 160 * MIB, 0),
+    workBytes: share(16, 8 * GIB, 0),
   }
-  assert(sharedBytes <= (7 / 8) * roomBytes, 'the shares leave an eighth of the room to the keys')
   const freeBytes = budgetBytes - PROGRAM_BYTES
   const keyBytes = Math.floor(Math.max(freeBytes / 2, (roomBytes * 3) / 4))
-  // Queues fill only in a storm, but these shares fill under any load.
-  const cacheBytes =
-    shares.recordCacheBytes +
-    2 * shares.writeBufferBytes +
-    shares.blockCacheBytes +
-    shares.extraOpenTables * TABLE_INDEX_BYTES +
-    shares.recentBytes
-  assert(keyBytes + cacheBytes <= freeBytes, 'keys at their limit fit beside full caches')
+  assert(sharedBytes + keyBytes <= freeBytes, 'keys at their limit fit beside full queues')
   return {
     ...shares,
     totalBytes,
@@ -156,7 +133,7 @@ function divide(totalBytes: number, source: MemoryBudget['source']): MemoryBudge
     // The rest are limits on one thing, which may use the shares that are empty.
     keyBytes,
     keySource: source,
-    freeBytes,
+    limitBytes: budgetBytes,
     longestResponseBytes: Math.floor(
       Math.max(Math.min(budgetBytes / 2, (freeBytes * 2) / 3), budgetBytes - 256 * MIB),
     ),

@@ -13,6 +13,7 @@
 import type { Logger } from '../base/ports.ts'
 import type { Method } from '../rpc/engine.ts'
 import {
+  sendChargedReply,
   sendReply,
   type HttpReply,
   type HttpRequest,
@@ -31,6 +32,7 @@ import {
 import { NOT_ALLOWED } from '../gateway/gateway-errors.ts'
 import { LocalKeys, waitOf } from '../gateway/local-keys.ts'
 import { readTarget } from '../gateway/request-target.ts'
+import type { ResponsePool } from '../rpc/account/response-pool.ts'
 
 const PATH = '/services'
 const PROMETHEUS_PATH = '/services/prometheus'
@@ -42,6 +44,7 @@ type Listing = Omit<ServiceListing, 'failing'> & Partial<ServiceListing>
 
 export interface ServiceListOptions {
   readonly logger: Logger
+  readonly responsePool?: ResponsePool
   readonly wallMs: () => number
   /** The name of this data centre; empty when it has none. */
   readonly datacenter: string
@@ -53,8 +56,11 @@ export class ServiceLists {
   readonly #ownName: string
 
   /** `methods` must include their guards, as for client calls. */
-  constructor(methods: readonly Method[], { logger, wallMs, datacenter }: ServiceListOptions) {
-    this.#keys = new LocalKeys(methods, logger)
+  constructor(
+    methods: readonly Method[],
+    { logger, wallMs, datacenter, responsePool }: ServiceListOptions,
+  ) {
+    this.#keys = new LocalKeys(methods, logger, responsePool)
     this.#wallMs = wallMs
     this.#ownName = datacenter
   }
@@ -67,7 +73,11 @@ export class ServiceLists {
       return true
     }
     const send = (body: object): void =>
-      sendReply(response, { status: 200, headers: HEADERS, body: JSON.stringify(body) })
+      sendChargedReply(request, response, {
+        status: 200,
+        headers: HEADERS,
+        body: JSON.stringify(body),
+      })
     if (path === DATACENTER_PATH) {
       send({ name: this.#ownName })
       return true

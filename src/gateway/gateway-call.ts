@@ -7,11 +7,14 @@ import { CallState, type CallReporting } from '../rpc/call-state.ts'
 import type { CallContext, Method } from '../rpc/engine.ts'
 import { timeoutMsOf } from '../rpc/grpc-timeout.ts'
 import type { HttpRequest, HttpResponse } from '../rpc/http-exchange.ts'
-import type { ResponsePool } from '../rpc/response-pool.ts'
+import type { ResponsePool } from '../rpc/account/response-pool.ts'
 import { STATUS, StatusError } from '../rpc/status.ts'
 import { encodeJson } from '../codec/json-reader.ts'
 import type { MethodTypes } from '../codec/json-types.ts'
 import { CodecError } from '../codec/wire.ts'
+import type { Holder } from '../rpc/account/holder.ts'
+import { unlimitedHolder } from '../rpc/account/socket-holders.ts'
+import type { UploadPool } from '../rpc/account/upload-pool.ts'
 
 /** One method as the gateway serves it. */
 export interface Route {
@@ -23,7 +26,7 @@ export interface GatewayOptions extends CallReporting {
   /** The maximum size of a request, encoded as protobuf. */
   readonly maxReceiveBytes: number
   /** See `EngineOptions`. */
-  readonly maxUnreadBytes?: number
+  readonly uploadPool?: UploadPool
   readonly responsePool?: ResponsePool
 }
 
@@ -44,17 +47,19 @@ export class GatewayContext implements CallContext {
 
   constructor({ method }: Pick<Route, 'method'>, request: HttpRequest, options: CallReporting) {
     this.#request = request
-    this.state = new CallState(method, options)
+    this.state = new CallState(method, options, request.holder ?? unlimitedHolder())
   }
 
   /**
-   * Cancels the call when the client leaves or the deadline passes. Throws on a bad grpc-timeout.
+   * Cancels the call when the client leaves or the deadline passes. Throws on a bad grpc-timeout,
+   * and if the client account refuses the call.
    */
   watchEnd(response: HttpResponse, onDeadline: (error: StatusError) => void): void {
     response.onGone(() => {
       this.finish()
       this.state.cancel(STATUS.CANCELLED)
     })
+    this.state.admit()
     const timeout = this.#request.headers['grpc-timeout']
     if (timeout === undefined) return
     const timeoutMs = timeoutMsOf(timeout)
@@ -89,6 +94,10 @@ export class GatewayContext implements CallContext {
 
   get peerAddress(): string {
     return this.#request.peerAddress
+  }
+
+  get holder(): Holder {
+    return this.state.holder
   }
 
   get input(): CallContext['input'] {

@@ -12,18 +12,21 @@ import {
   type HttpRequest,
   type HttpResponse,
 } from '../rpc/http-exchange.ts'
-import { ResponsePool } from '../rpc/response-pool.ts'
+import { ResponsePool } from '../rpc/account/response-pool.ts'
 import { STATUS, StatusError } from '../rpc/status.ts'
 import type { GatewayOptions, Route } from './gateway-call.ts'
 import { errorReply, NOT_ALLOWED, NOT_FOUND } from './gateway-errors.ts'
 import { GATEWAY_PATHS } from './gateway-paths.ts'
 import { StreamCall } from './stream-call.ts'
 import { UnaryCall } from './unary-call.ts'
+import { SMALL_REQUEST_BYTES } from '../rpc/account/upload-pool.ts'
 
 /** Clients of etcd 3.3 use /v3beta. */
 const PREFIX = /^\/v3(?:beta)?\//
 /** Room for field names and other fields, on top of the largest message in base64. */
 const JSON_OVERHEAD_BYTES = 16 * 1024
+/** The assumed size of a body without a Content-Length. */
+const UNKNOWN_BODY_BYTES = 256 * 1024
 
 export class JsonGateway {
   readonly #options: GatewayOptions & { readonly maxBodyBytes: number }
@@ -70,16 +73,36 @@ export class JsonGateway {
 
   #call(route: Route, request: HttpRequest, body: HttpBody, response: HttpResponse): void {
     const { method } = route
-    const { maxBodyBytes } = this.#options
+    const { maxBodyBytes, uploadPool } = this.#options
     if (method.kind !== 'unary') {
       new StreamCall(route, request, body, response, this.#options).run()
       return
     }
-    readBody(request, body, maxBodyBytes, (bytes) => {
-      if (bytes === undefined) sendReply(response, errorReply(tooLarge(maxBodyBytes)))
-      else
-        new UnaryCall(route, request, response, this.#options, this.#responses).run(method, bytes)
+    let hasBody = false
+    const read = (endUpload?: () => void): void =>
+      readBody(request, body, maxBodyBytes, (bytes) => {
+        if (bytes === undefined) {
+          endUpload?.()
+          return sendReply(response, errorReply(tooLarge(maxBodyBytes)))
+        }
+        hasBody = true
+        new UnaryCall(route, request, response, this.#options, this.#responses).run(
+          method,
+          bytes,
+          endUpload,
+        )
+      })
+    const { holder, headers } = request
+    const bytes = Number(headers['content-length'] ?? UNKNOWN_BODY_BYTES)
+    const isUpload =
+      method.copiesRequest === true && bytes > SMALL_REQUEST_BYTES && bytes <= maxBodyBytes
+    if (!isUpload || uploadPool === undefined || holder === undefined) return read()
+    const endUpload = (): void => uploadPool.leave(upload)
+    const upload = uploadPool.enter(holder, bytes, () => setImmediate(read, endUpload))
+    response.onGone(() => {
+      if (!hasBody) endUpload()
     })
+    if (upload.isRunning) read(endUpload)
   }
 }
 

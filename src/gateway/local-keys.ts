@@ -1,6 +1,5 @@
 /** Reads and watches keys for an HTTP route, with the permissions of the request's caller. */
 
-import { awaitable } from '../base/pending.ts'
 import type { Logger } from '../base/ports.ts'
 import type { WireRange } from '../client/key-pages.ts'
 import { isStaleLogin } from '../client/retry-policy.ts'
@@ -24,18 +23,13 @@ import type { RequestStream } from '../rpc/request-stream.ts'
 import { STATUS, StatusError } from '../rpc/status.ts'
 import { GatewayContext } from './gateway-call.ts'
 import { errorReply } from './gateway-errors.ts'
+import { ResponsePool } from '../rpc/account/response-pool.ts'
+import { LocalCall, type UnaryMethod } from './local-call.ts'
+import { SharedMessage } from '../rpc/message-parts.ts'
 
 /** Below nginx's 60 s response timeout and the 50 s that is usual with HAProxy. */
 const WAIT_MS = 45_000
 const WAIT_MAX_MS = 600_000
-/** Limits the requests waiting for a change; each holds a watcher. */
-const WAITING_MAX = 20_000
-const TOO_MANY = new StatusError(
-  STATUS.RESOURCE_EXHAUSTED,
-  'too many requests are waiting for changes; retry later or use another member',
-)
-
-type UnaryMethod = Extract<Method, { kind: 'unary' }>
 
 export class LocalKeys {
   readonly #range: UnaryMethod
@@ -44,10 +38,14 @@ export class LocalKeys {
   readonly #logger: Logger
   /** For a request with a password: the same request with a token. */
   readonly #loggedIn = new WeakMap<HttpRequest, HttpRequest>()
-  #waiting = 0
+  readonly #responses: ResponsePool
 
   /** `methods` must include their guards, as for client calls. */
-  constructor(methods: readonly Method[], logger: Logger) {
+  constructor(
+    methods: readonly Method[],
+    logger: Logger,
+    responses = ResponsePool.unlimited(logger),
+  ) {
     const range = methods.find(({ path }) => path === KVService.range.path)
     const watch = methods.find(({ path }) => path === WatchService.watch.path)
     if (range?.kind !== 'unary' || watch?.kind !== 'bidi')
@@ -56,6 +54,7 @@ export class LocalKeys {
     this.#watch = watch
     this.#authenticate = methods.find(({ path }) => path === AuthService.authenticate.path)
     this.#logger = logger
+    this.#responses = responses
   }
 
   /** Logs in only after a refusal, so a password meant for a proxy does no harm while logins are off. */
@@ -79,7 +78,6 @@ export class LocalKeys {
     request: HttpRequest,
     response: HttpResponse,
   ): Promise<void> {
-    if (this.#waiting >= WAITING_MAX) throw TOO_MANY
     const method = this.#watch
     const context = new GatewayContext({ method }, this.#loggedIn.get(request) ?? request, {
       logger: this.#logger,
@@ -88,9 +86,9 @@ export class LocalKeys {
       const value = { ...range, startRevision: revision + 1 }
       return encodeWatchRequest({ requestUnion: { case: 'createRequest', value } })
     })
-    this.#waiting++
     let timer: NodeJS.Timeout | undefined
     try {
+      context.state.admit()
       await new Promise<void>((resolve) => {
         const end = (): void => {
           context.state.cancel(STATUS.CANCELLED)
@@ -108,9 +106,7 @@ export class LocalKeys {
         }
         const responses: ResponseStream<unknown> = {
           send: (answer) => {
-            const { events, canceled } = decodeWatchResponse(method.codec.encode(answer))
-            // A cancelled watch means the revision was compacted, so assume a change.
-            if (events.length > 0 || canceled) end()
+            if (answer instanceof SharedMessage || isChange(method.codec.encode(answer))) end()
             return true
           },
           onDrain: () => undefined,
@@ -121,7 +117,7 @@ export class LocalKeys {
       })
     } finally {
       clearTimeout(timer)
-      this.#waiting--
+      context.state.cancel(STATUS.CANCELLED)
     }
   }
 
@@ -145,15 +141,23 @@ export class LocalKeys {
     return true
   }
 
-  async #call(method: UnaryMethod, body: Uint8Array, request: HttpRequest): Promise<Uint8Array> {
+  #call(method: UnaryMethod, body: Uint8Array, request: HttpRequest): Promise<Uint8Array> {
     const context = new GatewayContext({ method }, request, { logger: this.#logger })
-    return method.codec.encode(await awaitable(method.handle(context.state.decode(body), context)))
+    return new Promise((onValue, onFailure) => {
+      new LocalCall(method, body, context, this.#responses, { onValue, onFailure }).start()
+    })
   }
 }
 
+/** A canceled watch means that the revision was compacted, so it counts as a change. */
+function isChange(response: Uint8Array): boolean {
+  const { events, canceled } = decodeWatchResponse(response)
+  return events.length > 0 || canceled
+}
+
 function withToken(request: HttpRequest, authorization: string): HttpRequest {
-  const { method, target, headers, peerAddress, isSecure } = request
-  return { method, target, headers: { ...headers, authorization }, peerAddress, isSecure }
+  const { method, target, headers, peerAddress, isSecure, holder } = request
+  return { method, target, headers: { ...headers, authorization }, peerAddress, isSecure, holder }
 }
 
 export interface Wait {

@@ -15,7 +15,7 @@ import { EMPTY_KEY, type Key } from '../base/key.ts'
 import type { WireRange } from '../client/key-pages.ts'
 import { decodeKeyValue, type KeyValue } from '../codec/mvccpb.ts'
 import {
-  sendReply,
+  sendChargedReply,
   type HttpReply,
   type HttpRequest,
   type HttpResponse,
@@ -43,8 +43,11 @@ const HEADERS = {
   'cache-control': 'private, no-cache',
 }
 
+/** Replaces the old reply during a wait, or each waiting client would hold a copy of the value. */
+const WAITING: HttpReply = { status: 304, headers: {}, body: '' }
+
 interface Found {
-  readonly reply: HttpReply
+  reply: HttpReply
   readonly revision: number
   /** The ranges whose change may alter the reply. */
   readonly ranges: readonly WireRange[]
@@ -62,7 +65,7 @@ export class PlainValues {
     if (!path.startsWith(KEY_PATH)) return false
     void this.#answer(path, request, response)
       .catch((thrown: unknown) => this.#keys.replyTo(thrown))
-      .then((reply) => send(response, reply))
+      .then((reply) => send(request, response, reply))
     return true
   }
 
@@ -79,6 +82,7 @@ export class PlainValues {
     let found = await this.#read(name, request)
     // A revision from the future means that the cluster was restored, so assume a change.
     if (query.has('revision') && wait.revision <= found.revision) {
+      found.reply = WAITING
       await this.#keys.changed(found.ranges, wait, request, response)
       found = await this.#read(name, request)
     }
@@ -87,6 +91,7 @@ export class PlainValues {
       request.headers['if-none-match']?.includes(String(reply.headers['etag'])) === true
     while (query.has('wait') && isKnown(found) && performance.now() < endMs && !response.isGone) {
       const rest = { revision: found.revision, waitMs: endMs - performance.now() }
+      found.reply = WAITING
       await this.#keys.changed(found.ranges, rest, request, response)
       found = await this.#read(name, request)
     }
@@ -129,8 +134,8 @@ export class PlainValues {
 }
 
 /** A 304 has no Content-Length, which a cache would take for the length of the value. */
-function send(response: HttpResponse, reply: HttpReply): void {
-  if (reply.status !== 304) return sendReply(response, reply)
+function send(request: HttpRequest, response: HttpResponse, reply: HttpReply): void {
+  if (reply.status !== 304) return sendChargedReply(request, response, reply)
   response.start(reply.status, reply.headers)
   response.end()
 }

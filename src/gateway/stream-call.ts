@@ -47,6 +47,9 @@ export class StreamCall implements ResponseStream<unknown>, BidiHost {
   #requests: BidiRequests | undefined
   #request: Buffer | undefined
   #waitingBytes = 0
+  /** The charge for the lines that were made for this client, and that it has not read. */
+  #unreadBytes = 0
+  #drainListener: (() => void) | undefined
   #isPaused = false
   /** Whether at least one request has arrived. */
   #hasRequest = false
@@ -71,7 +74,11 @@ export class StreamCall implements ResponseStream<unknown>, BidiHost {
 
   run(): void {
     const { method } = this.#route
-    this.#response.onGone(() => this.#response.end())
+    this.#response.onGone(() => this.#endResponse())
+    this.#response.onDrain(() => {
+      this.#charge(-this.#unreadBytes)
+      if (!this.isOver) this.#guard(() => this.#drainListener?.())
+    })
     this.#guard(() => {
       if (this.#isWebSocket) this.#start(SWITCHING_PROTOCOLS)
       this.#context.watchEnd(this.#response, (error) => this.#sendError(error))
@@ -92,7 +99,9 @@ export class StreamCall implements ResponseStream<unknown>, BidiHost {
     try {
       const message = state.draftInParts(response)
       state.onSent(message)
-      return this.#write(this.#lineOf(message))
+      const hasRoom = this.#write(this.#lineOf(message))
+      if (hasRoom) this.#charge(-this.#unreadBytes)
+      return hasRoom
     } catch (thrown) {
       this.onThrown(thrown)
       return false
@@ -100,16 +109,14 @@ export class StreamCall implements ResponseStream<unknown>, BidiHost {
   }
 
   onDrain(listener: () => void): void {
-    this.#response.onDrain(() => {
-      if (!this.isOver) this.#guard(listener)
-    })
+    this.#drainListener = listener
   }
 
   end(): void {
     if (!this.#context.state.finish(STATUS.OK)) return
     this.#context.finish()
     if (!this.#hasStarted) this.#start(200)
-    this.#response.end()
+    this.#endResponse()
   }
 
   fail(error: StatusError): void {
@@ -176,8 +183,11 @@ export class StreamCall implements ResponseStream<unknown>, BidiHost {
   }
 
   #lineOf(message: EncodedMessage): Buffer {
-    const toLine = (bytes: Uint8Array): string =>
-      `{"result":${jsonOf(this.#route.types.response, bytes)}}\n`
+    const toLine = (bytes: Uint8Array): string => {
+      const line = `{"result":${jsonOf(this.#route.types.response, bytes)}}\n`
+      this.#charge(line.length)
+      return line
+    }
     if (message instanceof SharedMessage) return sharedLine(message, toLine)
     return Buffer.from(toLine(wholeOf(message)))
   }
@@ -186,6 +196,16 @@ export class StreamCall implements ResponseStream<unknown>, BidiHost {
   #write(line: Buffer): boolean {
     if (!this.#hasStarted) this.#start(200)
     return this.#response.write(this.#isWebSocket ? line.subarray(0, -1) : line)
+  }
+
+  #charge(bytes: number): void {
+    this.#unreadBytes += bytes
+    this.#context.holder.chargeWork(bytes)
+  }
+
+  #endResponse(): void {
+    this.#charge(-this.#unreadBytes)
+    this.#response.end()
   }
 
   #start(status: number): void {
@@ -200,7 +220,7 @@ export class StreamCall implements ResponseStream<unknown>, BidiHost {
       return
     }
     this.#write(Buffer.from(`${streamError(error)}\n`))
-    this.#response.end()
+    this.#endResponse()
   }
 
   #guard(run: () => void): void {

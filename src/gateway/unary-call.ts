@@ -2,14 +2,14 @@
 
 import { listenTo, type PendingListener } from '../base/pending.ts'
 import { jsonOf, jsonPieces } from '../codec/json-writer.ts'
-import { ENGINE_DEFAULTS, isLargeWrite, isRead, type Method } from '../rpc/engine.ts'
+import { isLargeWrite, isRead, type Method } from '../rpc/engine.ts'
 import { sendReply, type HttpRequest, type HttpResponse } from '../rpc/http-exchange.ts'
 import {
   COUNTED_RESPONSE_BYTES,
   type PoolClaim,
   type PooledCall,
   type ResponsePool,
-} from '../rpc/response-pool.ts'
+} from '../rpc/account/response-pool.ts'
 import { STATUS } from '../rpc/status.ts'
 import { encodeRequest, GatewayContext, type GatewayOptions, type Route } from './gateway-call.ts'
 import { errorReply } from './gateway-errors.ts'
@@ -27,6 +27,9 @@ export class UnaryCall implements PendingListener<unknown>, PooledCall {
   readonly #context: GatewayContext
   readonly #pool: ResponsePool
   #claim: PoolClaim | undefined
+  #endUpload: (() => void) | undefined
+  /** The records, and their encoding. */
+  readonly copies = 2
   /** The pieces sent so far. */
   progress = 0
   /** Runs the handler; set for calls that may have to wait for room in the pool. */
@@ -46,7 +49,9 @@ export class UnaryCall implements PendingListener<unknown>, PooledCall {
     this.#context = new GatewayContext(route, request, options)
   }
 
-  run(method: UnaryMethod, body: Buffer): void {
+  /** Calls `endUpload`, at least once, when the request is no longer needed. */
+  run(method: UnaryMethod, body: Buffer, endUpload?: () => void): void {
+    this.#endUpload = endUpload
     const { state } = this.#context
     try {
       this.#context.watchEnd(this.#response, (error) =>
@@ -79,6 +84,7 @@ export class UnaryCall implements PendingListener<unknown>, PooledCall {
 
   #handle(method: UnaryMethod, request: unknown): void {
     try {
+      this.#context.state.onHandling()
       listenTo(method.handle(request, this.#context), this)
     } catch (thrown) {
       this.onFailure(thrown)
@@ -86,6 +92,7 @@ export class UnaryCall implements PendingListener<unknown>, PooledCall {
   }
 
   onValue(response: unknown): void {
+    this.#settle()
     const { state } = this.#context
     if (state.isFinished) {
       this.#leave()
@@ -119,6 +126,11 @@ export class UnaryCall implements PendingListener<unknown>, PooledCall {
     sendReply(this.#response, { status: 200, headers: HEADERS, body })
   }
 
+  #settle(): void {
+    this.#context.state.onSettled()
+    this.#endUpload?.()
+  }
+
   #isCounted({ length }: Buffer): boolean {
     return length >= LARGE_BYTES || (this.#response.isCrowded ?? length >= COUNTED_RESPONSE_BYTES)
   }
@@ -129,9 +141,7 @@ export class UnaryCall implements PendingListener<unknown>, PooledCall {
 
   #claimed(): PoolClaim {
     if (this.#claim !== undefined) return this.#claim
-    const { maxUnreadBytes = ENGINE_DEFAULTS.maxUnreadBytes } = this.#options
-    const account = this.#pool.accountOf(this.#context.peerAddress, maxUnreadBytes)
-    this.#claim = this.#pool.open(this, account)
+    this.#claim = this.#pool.open(this, this.#context.holder)
     this.#response.onGone(() => {
       this.#leave()
       this.#response.end()
@@ -140,10 +150,12 @@ export class UnaryCall implements PendingListener<unknown>, PooledCall {
   }
 
   #leave(): void {
+    if (!this.#context.state.isHandling) this.#endUpload?.()
     if (this.#claim !== undefined) this.#pool.end(this.#claim)
   }
 
   onFailure(thrown: unknown): void {
+    this.#settle()
     const error = this.#context.state.statusOf(thrown)
     if (this.#claim !== undefined && this.#pool.postpone(this.#claim)) return
     this.#leave()

@@ -6,7 +6,7 @@ import { newEngine, type EngineSettings } from '../rpc/engines.ts'
 import type { HttpHandler } from '../rpc/http-exchange.ts'
 import { newClosedClients } from '../rpc/connection-limits.ts'
 import type { ListenerOptions } from '../rpc/listener.ts'
-import { ResponsePool } from '../rpc/response-pool.ts'
+import { ResponsePool } from '../rpc/account/response-pool.ts'
 import type { Config } from '../config/config.ts'
 import { loopbackNames } from '../config/exposure.ts'
 import { GRPC_OVERHEAD_BYTES } from '../config/server-options.ts'
@@ -20,10 +20,11 @@ import { ServiceLists } from '../discovery/service-lists.ts'
 import { ConsoleService } from '../console/server/console-service.ts'
 import { Datacenters } from '../discovery/datacenters.ts'
 import { HttpApi } from '../gateway/http-api.ts'
-import { registerLoadGauges } from '../server/monitoring/load-metrics.ts'
+import { registerAccountGauges, registerLoadGauges } from '../server/monitoring/load-metrics.ts'
 import type { Log } from '../server/monitoring/logger.ts'
 import type { MemberServer } from '../server/server.ts'
 import type { Surroundings } from './surroundings.ts'
+import { UploadPool } from '../rpc/account/upload-pool.ts'
 
 /** Returns the engine and the HTTP handler that all client listeners share. */
 export async function clientApi(
@@ -36,23 +37,34 @@ export async function clientApi(
   const methods = server.methods()
   calls.expect(methods)
   const logger = log.logger('rpc')
-  const responsePool = new ResponsePool(config.memory, logger)
+  const { account } = server
+  const responsePool = new ResponsePool(account.ledger, config.memory, logger)
+  const pools = { responsePool, uploadPool: new UploadPool(account.ledger) }
+  registerAccountGauges(server.metrics.registry, account.ledger)
   registerLoadGauges(server.metrics.registry, config.memory, responsePool, server.view.reads)
-  const answered = newHttp(server, methods, responsePool, config, surroundings, log)
+  const answered = newHttp(server, methods, pools, config, surroundings, log)
   const { pause } = surroundings
   const onHttp = pause === undefined ? answered : pause.http(answered)
   if (config.rpcThread)
     logger.warn('--rpc-thread has no effect: clients are served on the main thread')
   const closed = newClosedClients(logger)
   server.metrics.closedConnections.add(closed)
-  const options = { ...engineSettingsOf(config), logger, closed, observer: calls, responsePool }
-  return { engine: await newEngine(config.grpcEngine, methods, options), onHttp, logger, closed }
+  account.onDisconnected = ({ name, host }) =>
+    closed.record('memory', { client: name, 'remote-host': host })
+  const options = { ...engineSettingsOf(config), logger, closed, observer: calls, ...pools }
+  return {
+    engine: await newEngine(config.grpcEngine, methods, options),
+    onHttp,
+    logger,
+    closed,
+    account,
+  }
 }
 
 function newHttp(
   server: MemberServer,
   methods: readonly Method[],
-  responsePool: ResponsePool,
+  pools: { readonly responsePool: ResponsePool; readonly uploadPool: UploadPool },
   config: Config,
   { wallMs }: Surroundings,
   log: Log,
@@ -60,15 +72,23 @@ function newHttp(
   const logger = log.logger('rpc')
   const { maxReceiveBytes } = engineSettingsOf(config)
   const observer = server.metrics.calls
-  const gateway = new JsonGateway(methods, { logger, observer, maxReceiveBytes, responsePool })
+  const gateway = new JsonGateway(methods, { logger, observer, maxReceiveBytes, ...pools })
+  const { responsePool } = pools
   const datacenters = new Datacenters(server.view.applier.store, wallMs)
   datacenters.register(server.metrics.registry)
   const parts = {
     api: new HttpApi(server.view, log.logger('server')),
     gateway: config.enableGrpcGateway ? gateway : undefined,
-    values: config.enableGrpcGateway ? new PlainValues(new LocalKeys(methods, logger)) : undefined,
+    values: config.enableGrpcGateway
+      ? new PlainValues(new LocalKeys(methods, logger, responsePool))
+      : undefined,
     console: newConsole(server, methods, config, gateway, datacenters, log),
-    services: new ServiceLists(methods, { logger, wallMs, datacenter: config.datacenter }),
+    services: new ServiceLists(methods, {
+      logger,
+      wallMs,
+      responsePool,
+      datacenter: config.datacenter,
+    }),
   }
   const names = loopbackNames(config)
   const localNames = (): typeof names => (server.isAuthEnabled ? undefined : names)
@@ -98,7 +118,6 @@ function engineSettingsOf(config: Config): EngineSettings {
   return {
     maxReceiveBytes: config.maxRequestBytes + GRPC_OVERHEAD_BYTES,
     maxConcurrentStreams: config.maxConcurrentStreams,
-    maxUploadBytes: config.memory.uploadBytes,
     services: SERVICES,
     ...(grpcKeepaliveIntervalMs && { keepaliveMs: grpcKeepaliveIntervalMs }),
     ...(grpcKeepaliveTimeoutMs && { keepaliveTimeoutMs: grpcKeepaliveTimeoutMs }),

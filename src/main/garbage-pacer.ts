@@ -23,6 +23,7 @@ import { getHeapStatistics, setFlagsFromString } from 'node:v8'
 import { measureMemory, runInNewContext } from 'node:vm'
 import { isMainThread } from 'node:worker_threads'
 import type { MemoryBudget } from '../config/memory-budget.ts'
+import { residentBytes } from './resident-memory.ts'
 
 const MIB = 1024 * 1024
 /** Marking takes over a millisecond for each MiB. */
@@ -30,7 +31,7 @@ const SMALL_HEAP_BYTES = 48 * MIB
 const LARGE_HEAP_BYTES = 128 * MIB
 /** Enough for V8's dead buffers, a heap's growth, and LevelDB. */
 const SPARE_BYTES = 192 * MIB
-/** The bound is at most this share of the memory that the heap leaves, which the caches need too. */
+/** The bound is at most this share of the memory that the process has left, which clients need too. */
 const BOUND = { spareShare: 1 / 8, bytesMin: 3 * MIB }
 const GROWING_PERCENT_MIN = 6
 /** The pause between two looks is shortest after a change of `bytes`, and doubles after a smaller one. */
@@ -39,10 +40,11 @@ const PAUSE = { minMs: 8, maxMs: 1000, bytes: 2 * MIB }
 const NARROW = { boundBytes: 32 * MIB, bytes: 16 * 1024 }
 /** The load is heavy once this much is allocated in each of several periods, unlike at a start. */
 const HEAVY = { bytes: 6 * MIB, periodMs: 200, count: 5 }
+const RESIDENT_EVERY_MS = 25
 const RELEASE = { everyMs: 5000, bytes: 4 * MIB }
 
 export type Collection = 'scavenge' | 'full' | undefined
-type Budget = Pick<MemoryBudget, 'garbageBytes' | 'freeBytes'>
+type Budget = Pick<MemoryBudget, 'garbageBytes' | 'limitBytes'>
 
 export class GarbagePacer {
   /** For V8's `--heap-growing-percent`. With 0, V8 decides. */
@@ -61,8 +63,8 @@ export class GarbagePacer {
   }
 
   /** `bytes` are those of the heap and of all buffers. Buffers are freed a while after a GC. */
-  onLook(bytes: number, heapBytes: number, nowMs: number): Collection {
-    const spareBytes = this.#budget.freeBytes - heapBytes
+  onSample(bytes: number, heapBytes: number, processBytes: number, nowMs: number): Collection {
+    const spareBytes = this.#budget.limitBytes - processBytes
     const boundBytes = Math.min(
       this.#budget.garbageBytes,
       Math.max(spareBytes * BOUND.spareShare, BOUND.bytesMin),
@@ -114,10 +116,14 @@ export function paceGarbageCollection(budget: Budget): void {
   const scavenge = scavenger()
   let isMarking = false
   let percent = 0
+  let resident = { bytes: 0, atMs: -Infinity }
   let countsBuffers = false
   const look = (): void => {
     const { used_heap_size: heapBytes, external_memory: bufferBytes } = getHeapStatistics()
-    const collection = pacer.onLook(heapBytes + bufferBytes, heapBytes, performance.now())
+    const nowMs = performance.now()
+    if (nowMs - resident.atMs >= RESIDENT_EVERY_MS)
+      resident = { bytes: residentBytes(), atMs: nowMs }
+    const collection = pacer.onSample(heapBytes + bufferBytes, heapBytes, resident.bytes, nowMs)
     // An immediate without a reference never wakes an idle thread.
     if (pacer.pauseMs === 0) setImmediate(look).unref()
     else setTimeout(look, pacer.pauseMs).unref()
@@ -169,7 +175,7 @@ function scavenger(): () => void {
 }
 
 /** `gc()` would block for the whole collection. This is Node's only way to start an incremental one. */
-function collectIncrementally(): Promise<unknown> {
+export function collectIncrementally(): Promise<unknown> {
   // The warning about an experimental function would end up in the server's log.
   const emitWarning = process.emitWarning.bind(process)
   process.emitWarning = () => undefined

@@ -10,7 +10,7 @@ type Budget = Pick<MemoryBudget, 'totalBytes' | 'keyBytes'>
 
 const MIB = 1024 * 1024
 const HEAP_FLAG = /--max[-_](old[-_]space|heap)[-_]size/
-/** Below this budget, a member gives up some speed for memory. */
+/** Up to this budget, a member gives up some speed for memory. */
 const TIGHT_BYTES = 512 * MIB
 
 /** Returns the variables that the process lacks. The user's own stay, but the launcher's `presets` may change. */
@@ -22,7 +22,7 @@ export function missingSettings(
   heapBytes: number,
 ): Record<string, string> {
   // By default each of some twenty threads keeps what it has freed, and so do large buffers.
-  const isTight = budget.totalBytes < TIGHT_BYTES
+  const isTight = budget.totalBytes <= TIGHT_BYTES
   const allocator = {
     MALLOC_ARENA_MAX: '1',
     MALLOC_MMAP_THRESHOLD_: String(isTight ? MIB / 16 : 2 * MIB),

@@ -52,6 +52,7 @@ import { connectionsMax } from './file-budget.ts'
 import { StartupProbes } from './startup-probes.ts'
 import { keyHeap } from './key-heap.ts'
 import { realSurroundings, type Surroundings, type VacantDirectory } from './surroundings.ts'
+import { memoryGauge } from './memory-gauge.ts'
 
 export interface StartFailure {
   readonly ok: false
@@ -411,6 +412,7 @@ class StartAttempt {
       clock,
       ageClock,
       heap,
+      ...(ownsProcess && { gauge: memoryGauge(config.memory.limitBytes, heap.limitBytes) }),
       mayRest: ownsProcess,
       // An embedded member has no peer port.
       ownPeerUrls: ownsProcess ? ownPeerUrls(asked) : [],

@@ -165,8 +165,7 @@ function logMemoryBudget(memory: MemoryBudget, logger: Logger): void {
     source: memory.source,
     'budget-mib': mib(memory.totalBytes),
     'record-cache-mib': mib(memory.recordCacheBytes),
-    'responses-mib': mib(memory.responseBytes),
-    'watch-events-mib': mib(memory.watchBytes),
+    'client-work-mib': mib(memory.workBytes),
   })
   if (memory.totalBytes >= BUDGET_BYTES_MIN) return
   logger.warn(`under load, a member may exceed a memory limit below ${mib(BUDGET_BYTES_MIN)} MiB`)

@@ -40,7 +40,12 @@ export class SharedEvents {
 
 export class SharedEventTable {
   readonly #byRevision = new Map<number, Set<SharedEvents>>()
+  readonly #charge: ((bytes: number) => void) | undefined
   #bytes = 0
+
+  constructor(charge?: (bytes: number) => void) {
+    this.#charge = charge
+  }
 
   get bytes(): number {
     return this.#bytes
@@ -59,6 +64,7 @@ export class SharedEventTable {
     const entries = this.#byRevision.get(entry.revision) ?? new Set()
     this.#byRevision.set(entry.revision, entries.add(entry))
     this.#bytes += entry.bytes
+    this.#charge?.(entry.bytes)
   }
 
   release(entry: SharedEvents): void {
@@ -67,5 +73,6 @@ export class SharedEventTable {
     entries.delete(entry)
     if (entries.size === 0) this.#byRevision.delete(entry.revision)
     this.#bytes -= entry.bytes
+    this.#charge?.(-entry.bytes)
   }
 }

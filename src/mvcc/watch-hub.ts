@@ -26,7 +26,12 @@ import { QueueRefill } from './queue-refill.ts'
 import { CommittedRevision, RecentRevisions } from './recent-revisions.ts'
 import { SharedEventTable } from './shared-events.ts'
 import { deliverRevision } from './watch-delivery.ts'
-import { WATCH_LIMITS, type WatchLimits } from './watch-limits.ts'
+import {
+  WATCH_LIMITS,
+  type StreamHolder,
+  type WatchLimits,
+  type WatchMemory,
+} from './watch-limits.ts'
 import { WatchStream, type StreamHost } from './watch-stream.ts'
 import { DeferredWatchers } from './deferred-watchers.ts'
 import type { Sweep } from './sweep.ts'
@@ -34,9 +39,13 @@ import type { Watcher } from './watcher.ts'
 import { WatcherGroup } from './watcher-group.ts'
 
 const NO_SWEEPS: readonly Sweep[] = []
+const UNLIMITED: WatchMemory = { spareBytes: Infinity, chargeShared: () => undefined }
+/** Events can be read again from history, so they take only this much of the account's spare memory. */
+const SPARE_SHARE = { queued: 1 / 4, deferred: 1 / 16 }
 
 export class WatchHub {
   readonly #limits: WatchLimits
+  readonly #memory: WatchMemory
   readonly #store: Store
   #revision: number
   #recent: RecentRevisions
@@ -49,7 +58,7 @@ export class WatchHub {
   readonly #host: StreamHost
   readonly #refill: QueueRefill
   readonly #pace = new ApplyPace()
-  readonly #shared = new SharedEventTable()
+  readonly #shared = new SharedEventTable((bytes) => this.#memory.chargeShared(bytes))
   #round: CatchUpRound | undefined
   #deferred: DeferredWatchers | undefined
   #onStarving: () => void
@@ -57,7 +66,8 @@ export class WatchHub {
   #bytes: number
   #events: number
 
-  constructor(store: Store, limits = WATCH_LIMITS) {
+  constructor(store: Store, limits = WATCH_LIMITS, memory = UNLIMITED) {
+    this.#memory = memory
     this.#limits = limits
     this.#store = store
     this.#revision = store.currentRevision
@@ -130,8 +140,8 @@ export class WatchHub {
   }
 
   /** Calls `onOutput` whenever the stream's queue stops being empty, and `onFilling` when it gets full. */
-  open(onOutput: () => void, onFilling?: () => void): WatchStream {
-    const stream = new WatchStream(this.#host, onOutput, onFilling)
+  open(onOutput: () => void, onFilling?: () => void, holder?: StreamHolder): WatchStream {
+    const stream = new WatchStream(this.#host, onOutput, onFilling, holder)
     this.#streams.add(stream)
     return stream
   }
@@ -159,7 +169,7 @@ export class WatchHub {
     }
     this.#revision = revision
     // This must come after the revision is updated, so that this sweep's watchers count as behind.
-    if (this.#deferred !== undefined && this.#deferred.bytes > this.#limits.deferredBytes)
+    if (this.#deferred !== undefined && this.#deferred.bytes > this.#deferredBytesMax)
       this.endDeferred()
     for (const stream of this.#awaiting) stream.onRevision()
   }
@@ -252,6 +262,14 @@ export class WatchHub {
     }
   }
 
+  get #queuedBytesMax(): number {
+    return Math.min(this.#limits.totalBytes, this.#memory.spareBytes * SPARE_SHARE.queued)
+  }
+
+  get #deferredBytesMax(): number {
+    return Math.min(this.#limits.deferredBytes, this.#memory.spareBytes * SPARE_SHARE.deferred)
+  }
+
   #emptyRecent(upTo: number): RecentRevisions {
     const { recentRevisions, recentBytes } = this.#limits
     return new RecentRevisions(upTo + 1, recentRevisions, recentBytes)
@@ -266,7 +284,7 @@ export class WatchHub {
       limits: this.#limits,
       shared: this.#shared,
       lastOutput: undefined,
-      hasRoom: (bytes) => this.waitingBytes + bytes <= this.#limits.totalBytes,
+      hasRoom: (bytes) => this.waitingBytes + bytes <= this.#queuedBytesMax,
       onQueued: (bytes, events) => {
         this.#bytes += bytes
         this.#events += events

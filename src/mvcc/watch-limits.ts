@@ -28,3 +28,17 @@ export const WATCH_LIMITS: WatchLimits = {
   deferredBytes: 64 * 1024 * 1024,
   roundRevisions: 10_000,
 }
+
+/** The client account, as the hub sees it. */
+export interface WatchMemory {
+  readonly spareBytes: number
+  chargeShared(bytes: number): void
+}
+
+/** The connection that pays for a stream. */
+export interface StreamHolder {
+  charge(bytes: number, count: number): void
+  chargeWork(bytes: number): void
+  hasRoom(): boolean
+  retry(attempt: () => boolean): void
+}

@@ -12,16 +12,18 @@
  */
 
 import { assert } from '../base/assert.ts'
-import { rangeContains, type KeyRange } from '../base/key-range.ts'
+import { rangeContains, rangeEnd, rangeStart, type KeyRange } from '../base/key-range.ts'
 import type { Key } from '../base/key.ts'
 import type { SharedEvents, SharedEventTable } from './shared-events.ts'
 import type { EncodedEvents } from './watch-event.ts'
-import type { WatchLimits } from './watch-limits.ts'
+import type { StreamHolder, WatchLimits } from './watch-limits.ts'
 import type { EventsOutput, WatchOutput, WatchRejection } from './watch-output.ts'
 import { Watcher, type WatchOptions } from './watcher.ts'
 
 /** The memory that an output uses in addition to its events. */
 const OUTPUT_OVERHEAD_BYTES = 96
+/** The memory of a watch, without its keys. */
+const WATCH_BYTES = 410
 /** Streams share the bytes of a larger revision. A smaller one is cheaper to copy. */
 const COPIED_BYTES_MAX = 16 * 1024
 
@@ -56,6 +58,8 @@ export class WatchStream {
   readonly #onOutput: () => void
   /** Called when the queue is half full, or too full for a watcher. */
   readonly #onFilling: (() => void) | undefined
+  readonly #holder: StreamHolder | undefined
+  #awaitsMemory = false
   readonly #bytesMax: number
   readonly #watchers: Map<bigint, Watcher>
   readonly #stalled: Set<Watcher>
@@ -73,7 +77,13 @@ export class WatchStream {
   #progressWanted: boolean
   #isClosed: boolean
 
-  constructor(hub: StreamHost, onOutput: () => void, onFilling?: () => void) {
+  constructor(
+    hub: StreamHost,
+    onOutput: () => void,
+    onFilling?: () => void,
+    holder?: StreamHolder,
+  ) {
+    this.#holder = holder
     this.#hub = hub
     this.#onOutput = onOutput
     this.#onFilling = onFilling
@@ -91,6 +101,10 @@ export class WatchStream {
 
   get hasOutput(): boolean {
     return this.#head < this.#queue.length
+  }
+
+  get nextOutput(): WatchOutput | undefined {
+    return this.#queue[this.#head]
   }
 
   get outputCount(): number {
@@ -141,6 +155,7 @@ export class WatchStream {
     const next = options.startRevision === 0 ? revision + 1 : options.startRevision
     const watcher = new Watcher(this, watchId, options, next)
     this.#watchers.set(watchId, watcher)
+    this.#holder?.charge(sizeOf(watcher), 1)
     this.#push({ type: 'created', watchId, revision })
     this.#hub.admit(watcher)
   }
@@ -212,7 +227,7 @@ export class WatchStream {
     if (events !== undefined) this.#hub.shared.retain(events)
     if (this.#heldEvents !== undefined) this.#hub.shared.release(this.#heldEvents)
     this.#heldEvents = events
-    this.#hub.onQueued(bytes - this.#heldBytes, 0)
+    this.#onQueued(bytes - this.#heldBytes, 0)
     this.#heldBytes = bytes
     this.#resume()
   }
@@ -243,7 +258,7 @@ export class WatchStream {
     } else if (tail !== undefined && tail.bytes + bytes <= outputBytes) {
       extend(tail, events, bytes, revision)
       this.#queuedBytes += bytes
-      this.#hub.onQueued(bytes, events.length)
+      this.#onQueued(bytes, events.length)
     } else this.#pushEvents(watcher, events, bytes, revision, undefined)
     if (this.#queuedBytes >= FILLING_SHARE * this.#bytesMax) this.#onFilling?.()
     return true
@@ -254,6 +269,7 @@ export class WatchStream {
     this.#stalled.add(watcher)
     this.#isHeldUp ||= !watcher.isBehind
     this.#resumeBytes = Math.min(this.bytes, this.#bytesMax) / 2
+    if (this.bytes === 0) this.#awaitMemory()
     this.#onFilling?.()
   }
 
@@ -285,15 +301,32 @@ export class WatchStream {
   }
 
   #forget(watcher: Watcher): void {
-    this.#watchers.delete(watcher.id)
+    if (this.#watchers.delete(watcher.id)) this.#holder?.charge(-sizeOf(watcher), -1)
     this.#stalled.delete(watcher)
     this.#hub.remove(watcher)
     watcher.tail = undefined
   }
 
   #hasRoom(bytes: number): boolean {
-    if (this.bytes === 0) return true
+    if (this.bytes === 0) return bytes <= COPIED_BYTES_MAX || this.#holder?.hasRoom() !== false
     return this.bytes + bytes <= this.#bytesMax && this.#hub.hasRoom(bytes)
+  }
+
+  /** An empty queue never drains, so the account resumes its watchers. */
+  #awaitMemory(): void {
+    if (this.#awaitsMemory) return
+    this.#awaitsMemory = true
+    this.#holder?.retry(() => {
+      if (!this.#isClosed && this.#holder?.hasRoom() === false) return false
+      this.#awaitsMemory = false
+      this.#resume()
+      return true
+    })
+  }
+
+  #onQueued(bytes: number, events: number): void {
+    this.#hub.onQueued(bytes, events)
+    this.#holder?.chargeWork(bytes)
   }
 
   #pushEvents(
@@ -331,7 +364,7 @@ export class WatchStream {
   #count({ bytes, events, shared }: EventsOutput, sign: 1 | -1): void {
     const ownBytes = shared === undefined ? bytes : 0
     this.#queuedBytes += sign * (bytes + OUTPUT_OVERHEAD_BYTES)
-    this.#hub.onQueued(sign * (ownBytes + OUTPUT_OVERHEAD_BYTES), sign * events.length)
+    this.#onQueued(sign * (ownBytes + OUTPUT_OVERHEAD_BYTES), sign * events.length)
   }
 
   #push(output: WatchOutput): void {
@@ -399,6 +432,10 @@ function extend(
   for (const event of events) output.ownEvents.push(event)
   output.bytes += bytes
   output.revision = revision
+}
+
+function sizeOf({ options: { range } }: Watcher): number {
+  return WATCH_BYTES + rangeStart(range).length + (rangeEnd(range)?.length ?? 0)
 }
 
 function isEmpty(range: KeyRange): boolean {

@@ -1,6 +1,6 @@
 /**
  * The state of one call, shared by all engines and call kinds: decoding and encoding, mapping
- * failures to a status, cancel listeners, and notifying the observer.
+ * failures to a status, cancel listeners, its charge in the client account, and notifying the observer.
  *
  * Invariant: a call finishes exactly once. Later events have no effect.
  */
@@ -10,18 +10,31 @@ import { reasonOf } from '../base/reason.ts'
 import type { EngineOptions, Method } from './engine.ts'
 import type { EncodedMessage } from './message-parts.ts'
 import { STATUS, StatusError, type StatusCode } from './status.ts'
+import type { Holder } from './account/holder.ts'
 
 export type CallReporting = Pick<EngineOptions, 'logger' | 'observer'>
 
+/** The objects of a call, from its stream to its service. Measured for a watch stream. */
+export const CALL_BYTES = 2560
+/** Renewals and probes are the last calls to be refused. */
+const VITAL_PATHS: ReadonlySet<string> = new Set([
+  '/etcdserverpb.Lease/LeaseKeepAlive',
+  '/grpc.health.v1.Health/Check',
+])
+
 export class CallState {
   readonly method: Method
+  readonly holder: Holder
   readonly #options: CallReporting
+  #chargedBytes = 0
+  #isHandling = false
   #isFinished = false
   #isCancelled = false
   #cancelListeners: (() => void)[] = []
 
-  constructor(method: Method, options: CallReporting) {
+  constructor(method: Method, options: CallReporting, holder: Holder) {
     this.method = method
+    this.holder = holder
     this.#options = options
     options.observer?.onStarted(method.path, method.kind)
   }
@@ -34,6 +47,31 @@ export class CallState {
     return this.#isCancelled
   }
 
+  get isHandling(): boolean {
+    return this.#isHandling
+  }
+
+  /** Charges the call until it finishes. Throws a StatusError if the client account refuses it. */
+  admit(): void {
+    const { holder, method } = this
+    if (this.#isFinished || this.#chargedBytes > 0) return
+    this.#chargedBytes = CALL_BYTES
+    holder.charge(CALL_BYTES, 1)
+    const refusal = holder.refusalAt(method.kind === 'unary' ? 'call' : 'lasting')
+    if (refusal === undefined) return
+    if (!VITAL_PATHS.has(method.path) || holder.ledger.shortfallAt('last') > 0) throw refusal
+  }
+
+  /** A unary handler outlives a canceled call, and keeps its charge until `onSettled`. */
+  onHandling(): void {
+    this.#isHandling = true
+  }
+
+  onSettled(): void {
+    this.#isHandling = false
+    if (this.#isFinished) this.#releaseCharge()
+  }
+
   onCancel(listener: () => void): void {
     if (this.#isCancelled) listener()
     else if (!this.#isFinished) this.#cancelListeners.push(listener)
@@ -44,6 +82,7 @@ export class CallState {
     if (this.#isFinished) return false
     this.#isFinished = true
     this.#cancelListeners = []
+    if (!this.#isHandling) this.#releaseCharge()
     const { path, kind } = this.method
     this.#options.observer?.onFinished(path, kind, code)
     return true
@@ -72,6 +111,10 @@ export class CallState {
   decode(bytes: Uint8Array): unknown {
     const { path, kind } = this.method
     this.#options.observer?.onReceived(path, kind, bytes.length)
+    if (kind !== 'bidi' && this.#chargedBytes > 0) {
+      this.#chargedBytes += bytes.length
+      this.holder.charge(bytes.length)
+    }
     try {
       return this.method.codec.decode(bytes)
     } catch (error) {
@@ -103,6 +146,7 @@ export class CallState {
 
   onSent({ length }: EncodedMessage): void {
     const { path, kind } = this.method
+    this.holder.onSent(length)
     this.#options.observer?.onSent(path, kind, length)
   }
 
@@ -118,6 +162,11 @@ export class CallState {
       error: thrown,
     })
     return new StatusError(STATUS.UNKNOWN, 'unexpected error in the server')
+  }
+
+  #releaseCharge(): void {
+    if (this.#chargedBytes > 0) this.holder.charge(-this.#chargedBytes, -1)
+    this.#chargedBytes = 0
   }
 
   #guard(listener: () => void): void {

@@ -19,6 +19,7 @@ import type { Logger } from '../base/ports.ts'
 const REASONS = {
   'max-connections':
     'too many are open; raise --max-connections, or ulimit -n if that is what caps it',
+  memory: 'the member is short of memory',
   'handshake-timeout': 'the client did not finish its handshake in time',
   'header-timeout': 'the request headers did not arrive in time',
   'header-size': 'the request headers are too large',

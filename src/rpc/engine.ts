@@ -10,8 +10,10 @@ import type { ClosedClients } from './connection-limits.ts'
 import type { ConnectionInput, HttpHandler } from './http-exchange.ts'
 import type { EncodedMessage } from './message-parts.ts'
 import type { RequestStream } from './request-stream.ts'
-import type { ResponsePool } from './response-pool.ts'
+import type { ResponsePool } from './account/response-pool.ts'
 import type { StatusError } from './status.ts'
+import type { Holder } from './account/holder.ts'
+import type { UploadPool } from './account/upload-pool.ts'
 
 /** The context of one call, for every kind of method. */
 export interface CallContext {
@@ -24,6 +26,8 @@ export interface CallContext {
    * certificate, and for all HTTP requests, where a certificate does not identify a user.
    */
   readonly certificateName?: string | undefined
+  /** The connection's part of the client account. The member's own calls have none. */
+  readonly holder?: Holder | undefined
   readonly cancelled: boolean
   /** Set for HTTP/1. On other transports, the end of a connection cancels its calls at once. */
   readonly input?: ConnectionInput | undefined
@@ -198,14 +202,10 @@ export interface EngineOptions {
   /** Maximum size of one call's request headers, names and values together. */
   readonly maxHeaderBytes?: number
   readonly maxHeaderPairs?: number
-  /** Maximum bytes of large responses that one connection has not read yet; further calls wait. */
-  readonly maxUnreadBytes?: number
-  /** Limits the large responses of all connections together. */
+  /** Admits the large responses of all connections. */
   readonly responsePool?: ResponsePool
-  /** Maximum bytes of incomplete or undelivered requests per connection. Native engine only. */
-  readonly maxHeldBytes?: number
-  /** Maximum bytes of all clients' large writes in progress; more wait. Native engine only. */
-  readonly maxUploadBytes?: number
+  /** Admits their large writes. Native engine only. */
+  readonly uploadPool?: UploadPool
   /** A connection that is idle for this long is pinged. */
   readonly keepaliveMs?: number
   /** A connection that leaves a ping unanswered for this long is closed. */
@@ -224,10 +224,6 @@ export const ENGINE_DEFAULTS = {
   /** Service meshes add their own headers: 70 fields and 20 kB have been seen. */
   maxHeaderBytes: 64 * 1024,
   maxHeaderPairs: 512,
-  /** Enough to saturate any link; beyond it, reads run twice. */
-  maxUnreadBytes: 64 * 1024 * 1024,
-  /** grpc-go interleaves the requests of all its callers; this fits 170 of the maximum size. */
-  maxHeldBytes: 256 * 1024 * 1024,
   keepaliveMs: 2 * 60 * 60 * 1000,
   keepaliveTimeoutMs: 20_000,
   keepaliveMinTimeMs: 5000,

@@ -14,6 +14,9 @@ import { CallState } from './call-state.ts'
 import type { CallContext, EngineOptions, Method, ResponseStream } from './engine.ts'
 import type { RequestStream } from './request-stream.ts'
 import { STATUS, type StatusError } from './status.ts'
+import type { ServerHttp2Stream } from 'node:http2'
+import type { Holder } from './account/holder.ts'
+import { holderOf } from './account/socket-holders.ts'
 
 export type GrpcJsUnaryCall = ServerUnaryCall<Buffer, Buffer>
 export type WritableCall = ServerWritableStream<Buffer, Buffer>
@@ -38,7 +41,7 @@ export class GrpcJsContext implements CallContext {
   readonly #call: AnyCall
 
   constructor(call: AnyCall, method: Method, options: EngineOptions) {
-    this.state = new CallState(method, options)
+    this.state = new CallState(method, options, holderOf(streamOf(call).session?.socket ?? call))
     this.#call = call
     // grpc-js also emits this after a normal end, when it has no effect.
     call.on('cancelled', () => this.state.cancel(this.#cancelCode()))
@@ -56,6 +59,10 @@ export class GrpcJsContext implements CallContext {
   get certificateName(): string | undefined {
     const { sslPeerCertificate } = this.#call.getAuthContext()
     return sslPeerCertificate && commonNameOf(sslPeerCertificate)
+  }
+
+  get holder(): Holder {
+    return this.state.holder
   }
 
   get cancelled(): boolean {
@@ -81,12 +88,17 @@ export class GrpcJsResponseStream implements ResponseStream<unknown> {
   readonly #call: WritableCall | DuplexCall
   readonly #state: CallState
   #queuedBytes = 0
+  #isClosed = false
   #isBlocked = false
   #drainListener: (() => void) | undefined
 
   constructor(call: WritableCall | DuplexCall, state: CallState) {
     this.#call = call
     this.#state = state
+    call.once('cancelled', () => {
+      this.#isClosed = true
+      state.holder.chargeWork(-this.#queuedBytes)
+    })
   }
 
   send(response: unknown): boolean {
@@ -101,6 +113,7 @@ export class GrpcJsResponseStream implements ResponseStream<unknown> {
     // Include the message prefix, so that empty messages count too.
     const queued = bytes.length + 5
     this.#queuedBytes += queued
+    this.#state.holder.chargeWork(queued)
     transportOf(this.#call).sendMessage(bytes, () => this.#onSent(queued))
     this.#isBlocked = this.#queuedBytes >= SEND_QUEUE_BYTES
     return !this.#isBlocked
@@ -121,7 +134,9 @@ export class GrpcJsResponseStream implements ResponseStream<unknown> {
   }
 
   #onSent(bytes: number): void {
+    if (this.#isClosed) return
     this.#queuedBytes -= bytes
+    this.#state.holder.chargeWork(-bytes)
     if (!this.#isBlocked || this.#queuedBytes > 0) return
     this.#isBlocked = false
     if (this.#state.isFinished) return
@@ -143,6 +158,11 @@ export class GrpcJsResponseStream implements ResponseStream<unknown> {
  */
 function transportOf(call: WritableCall | DuplexCall): ServerInterceptingCallInterface {
   return (call as unknown as { readonly call: ServerInterceptingCallInterface }).call
+}
+
+/** Reads a private member of grpc-js. A test fails if it disappears. */
+export function streamOf(call: AnyCall): ServerHttp2Stream {
+  return (call as unknown as { readonly call: { readonly stream: ServerHttp2Stream } }).call.stream
 }
 
 export class GrpcJsRequestStream implements RequestStream<unknown> {

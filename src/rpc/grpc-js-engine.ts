@@ -31,7 +31,7 @@ import {
 import { GrpcJsUnary } from './grpc-js-unary.ts'
 import type { HttpHandler } from './http-exchange.ts'
 import { httpListener, type NodeListener } from './http-listener.ts'
-import { ResponsePool } from './response-pool.ts'
+import { ResponsePool } from './account/response-pool.ts'
 import { servicesOf, unknownMethod } from './unknown-method.ts'
 
 type MethodOf<Kind extends Method['kind']> = Extract<Method, { kind: Kind }>
@@ -135,6 +135,7 @@ export class GrpcJsEngine implements Engine {
       const context = new GrpcJsContext(call, method, this.#options)
       const responses = new GrpcJsResponseStream(call, context.state)
       try {
+        context.state.admit()
         method.handle(context.state.decode(call.request), responses, context)
       } catch (thrown) {
         responses.fail(context.state.statusOf(thrown))
@@ -148,6 +149,7 @@ export class GrpcJsEngine implements Engine {
       const responses = new GrpcJsResponseStream(call, context.state)
       const requests = new GrpcJsRequestStream(call, context.state, responses)
       try {
+        context.state.admit()
         method.handle(requests, responses, context)
       } catch (thrown) {
         responses.fail(context.state.statusOf(thrown))

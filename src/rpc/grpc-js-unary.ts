@@ -1,34 +1,30 @@
 /** A unary call on @grpc/grpc-js, with its claim in the response pool. */
 
 import type { sendUnaryData } from '@grpc/grpc-js'
-import { constants, type ServerHttp2Stream } from 'node:http2'
+import { constants } from 'node:http2'
 import { listenTo, type PendingListener } from '../base/pending.ts'
-import { ENGINE_DEFAULTS, isLargeWrite, isRead, type EngineOptions, type Method } from './engine.ts'
-import { GrpcJsContext, type GrpcJsUnaryCall } from './grpc-js-call.ts'
+import { isLargeWrite, isRead, type EngineOptions, type Method } from './engine.ts'
+import { GrpcJsContext, streamOf, type GrpcJsUnaryCall } from './grpc-js-call.ts'
 import {
   COUNTED_RESPONSE_BYTES,
   type PoolClaim,
   type PooledCall,
   type ResponsePool,
-} from './response-pool.ts'
+} from './account/response-pool.ts'
 import { STATUS } from './status.ts'
 
 type UnaryMethod = Extract<Method, { kind: 'unary' }>
-
-/** A private member of grpc-js. A test fails if it disappears. */
-interface CallInternals {
-  readonly call: { readonly stream: ServerHttp2Stream }
-}
 
 /** More than pings and their responses add up to. */
 const PROGRESS_BYTES = 16 * 1024
 
 export class GrpcJsUnary extends GrpcJsContext implements PendingListener<unknown>, PooledCall {
+  /** The records, their encoding, and the frame that grpc-js makes of it. */
+  readonly copies = 3
   readonly #call: GrpcJsUnaryCall
   readonly #respond: sendUnaryData<Buffer>
   readonly #method: UnaryMethod
   readonly #pool: ResponsePool
-  readonly #maxUnreadBytes: number
   #claim: PoolClaim | undefined
   #isRead = false
 
@@ -44,11 +40,11 @@ export class GrpcJsUnary extends GrpcJsContext implements PendingListener<unknow
     this.#respond = respond
     this.#method = method
     this.#pool = pool
-    this.#maxUnreadBytes = options.maxUnreadBytes ?? ENGINE_DEFAULTS.maxUnreadBytes
   }
 
   start(): void {
     try {
+      this.state.admit()
       const request = this.state.decode(this.#call.request)
       this.#isRead = isRead(this.#method, request)
       const mayRun = !isLargeWrite(this.#method, request) || this.#pool.beginWrite(this.#claimed())
@@ -68,6 +64,7 @@ export class GrpcJsUnary extends GrpcJsContext implements PendingListener<unknow
   }
 
   onValue(response: unknown): void {
+    this.state.onSettled()
     if (this.state.isFinished) return
     try {
       const bytes = this.state.draft(response)
@@ -82,6 +79,7 @@ export class GrpcJsUnary extends GrpcJsContext implements PendingListener<unknow
   }
 
   onFailure(thrown: unknown): void {
+    this.state.onSettled()
     const { code, message } = this.state.statusOf(thrown)
     if (this.#claim !== undefined) {
       if (this.#pool.postpone(this.#claim)) return
@@ -92,7 +90,7 @@ export class GrpcJsUnary extends GrpcJsContext implements PendingListener<unknow
 
   /** Node does not tell how much of a message it has sent, so this counts the whole connection. */
   get progress(): number {
-    return Math.floor((this.#stream.session?.socket.bytesWritten ?? 0) / PROGRESS_BYTES)
+    return Math.floor((streamOf(this.#call).session?.socket.bytesWritten ?? 0) / PROGRESS_BYTES)
   }
 
   onAdmitted(): void {
@@ -102,16 +100,13 @@ export class GrpcJsUnary extends GrpcJsContext implements PendingListener<unknow
   /** Clients repeat a refused call, so a write gets another code. */
   dropResponse(): void {
     const { NGHTTP2_REFUSED_STREAM, NGHTTP2_INTERNAL_ERROR } = constants
-    this.#stream.close(this.#isRead ? NGHTTP2_REFUSED_STREAM : NGHTTP2_INTERNAL_ERROR)
-  }
-
-  get #stream(): ServerHttp2Stream {
-    return (this.#call as unknown as CallInternals).call.stream
+    streamOf(this.#call).close(this.#isRead ? NGHTTP2_REFUSED_STREAM : NGHTTP2_INTERNAL_ERROR)
   }
 
   #handle(request: unknown): void {
     if (this.state.isFinished) return
     try {
+      this.state.onHandling()
       listenTo(this.#method.handle(request, this), this)
     } catch (thrown) {
       this.onFailure(thrown)
@@ -121,7 +116,7 @@ export class GrpcJsUnary extends GrpcJsContext implements PendingListener<unknow
   #claimed(): PoolClaim {
     if (this.#claim !== undefined) return this.#claim
     const pool = this.#pool
-    const claim = pool.open(this, pool.accountOf(this.peerAddress, this.#maxUnreadBytes))
+    const claim = pool.open(this, this.holder)
     // grpc-js also emits this after a normal end, once the client has read everything.
     this.#call.once('cancelled', () => pool.end(claim))
     return (this.#claim = claim)

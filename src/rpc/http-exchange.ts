@@ -10,11 +10,14 @@
 
 import { GatheredBytes } from './gathered-bytes.ts'
 import type { RequestStream } from './request-stream.ts'
+import type { Holder } from './account/holder.ts'
 
 export type HttpHeaders = Readonly<Record<string, string | undefined>>
 
 /** The status that accepts a WebSocket upgrade. */
 export const SWITCHING_PROTOCOLS = 101
+
+const CHARGED_BODY_BYTES = 64 * 1024
 
 /**
  * The receiving side of an HTTP/1 connection. It ends when the client disconnects, but also when it
@@ -34,6 +37,8 @@ export interface HttpRequest {
   readonly headers: HttpHeaders
   /** Remote address as host:port, for logs. */
   readonly peerAddress: string
+  /** The connection's part of the client account. */
+  readonly holder?: Holder | undefined
   /** Whether the connection uses TLS. */
   readonly isSecure: boolean
   /**
@@ -50,10 +55,6 @@ export interface HttpRequest {
 /** The request body in chunks, which the handler may keep. Pausing it applies backpressure. */
 export type HttpBody = RequestStream<Buffer>
 
-/**
- * Invariant: a handler ends every response, even after the client has left, because the number of
- * running handlers per client is limited.
- */
 export interface HttpResponse {
   /** Whether the client left before the response ended. Later writes are discarded. */
   readonly isGone: boolean
@@ -101,6 +102,28 @@ export function sendReply(response: HttpResponse, reply: HttpReply): void {
   const bytes = typeof body === 'string' ? Buffer.from(body) : body
   response.start(status, { ...headers, 'content-length': String(bytes.length) })
   response.end(bytes)
+}
+
+/** Like `sendReply`, but charges a large body to the connection until the client has read it. */
+export function sendChargedReply(
+  { holder }: HttpRequest,
+  response: HttpResponse,
+  reply: HttpReply,
+): void {
+  const { status, headers, body } = reply
+  if (holder === undefined || body.length < CHARGED_BODY_BYTES) return sendReply(response, reply)
+  const bytes = typeof body === 'string' ? Buffer.from(body) : body
+  let chargedBytes = bytes.length
+  holder.chargeWork(chargedBytes)
+  const end = (): void => {
+    holder.chargeWork(-chargedBytes)
+    chargedBytes = 0
+    response.end()
+  }
+  response.start(status, { ...headers, 'content-length': String(bytes.length) })
+  response.onDrain(end)
+  response.onGone(end)
+  if (response.write(bytes)) end()
 }
 
 /**

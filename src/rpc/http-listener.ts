@@ -2,7 +2,6 @@
 
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import type { Http2ServerRequest, Http2ServerResponse } from 'node:http2'
-import type { Socket } from 'node:net'
 import type { TLSSocket } from 'node:tls'
 import { NO_ADDRESS, remoteAddressOf } from '../base/remote-address.ts'
 import { certificateNameOf } from '../tls/certificate-name.ts'
@@ -13,6 +12,7 @@ import type {
   HttpRequest,
   HttpResponse,
 } from './http-exchange.ts'
+import { holderOf } from './account/socket-holders.ts'
 
 /**
  * RFC 9113 §7. Importing this constant would load all of node:http2, which most servers never use.
@@ -58,18 +58,11 @@ export function httpRequestOf(request: NodeRequest): HttpRequest {
     target: request.url ?? '/',
     headers: authority === undefined ? headers : { ...headers, host: authority },
     peerAddress: remoteAddressOf(socket) ?? NO_ADDRESS,
+    holder: holderOf(socket),
     isSecure: (socket as Partial<TLSSocket>).encrypted === true,
-    certificateName: certificateOf(socket),
+    certificateName: certificateNameOf(socket),
     input: request.httpVersionMajor === 1 ? socket : undefined,
   }
-}
-
-/** Caches certificate names, because reading a certificate takes longer than many requests. */
-const CERTIFICATES = new WeakMap<Socket, string | undefined>()
-
-function certificateOf(socket: Socket): string | undefined {
-  if (!CERTIFICATES.has(socket)) CERTIFICATES.set(socket, certificateNameOf(socket))
-  return CERTIFICATES.get(socket)
 }
 
 class NodeHttpBody implements HttpBody {

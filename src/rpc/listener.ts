@@ -19,7 +19,7 @@ import type { Duplex } from 'node:stream'
 import { CountedWarnings } from '../base/counted-warnings.ts'
 import type { Logger } from '../base/ports.ts'
 import { newClosedClients, type ClosedClients } from './connection-limits.ts'
-import { remoteAddressOf } from '../base/remote-address.ts'
+import { NO_ADDRESS, remoteAddressOf } from '../base/remote-address.ts'
 import { BACKLOG, setTcpOptions } from '../base/tcp-options.ts'
 import { sniffProtocol, type Protocol } from './connection-sniffer.ts'
 import type { Engine } from './engine.ts'
@@ -29,6 +29,10 @@ import { KeepAlivePacer } from './keep-alive-pacer.ts'
 import { createNodeHttpServer, serveOn } from './node-http-server.ts'
 import { TlsAcceptor } from '../tls/tls-acceptor.ts'
 import type { TlsSettings } from '../tls/tls-settings.ts'
+import { plainAddress } from '../tls/address-check.ts'
+import { certificateNameOf } from '../tls/certificate-name.ts'
+import type { ClientAccount } from './account/client-account.ts'
+import { holderOf, setHolder } from './account/socket-holders.ts'
 
 export interface ListenAddress {
   /** A name or an address; an IPv6 address without brackets. Empty for every interface. */
@@ -96,6 +100,7 @@ export interface ListenerOptions {
   readonly logger: Logger
   /** Counts the connections that were closed for exceeding a limit. */
   readonly closed?: ClosedClients | undefined
+  readonly account?: ClientAccount
   readonly limits?: Partial<ListenerLimits>
   /** Listeners that share this count also share `maxConnections`. */
   readonly connections?: { count: number }
@@ -115,6 +120,7 @@ export class Listener {
   readonly #logger: Logger
   readonly #warnings: CountedWarnings
   readonly #closed: ClosedClients
+  readonly #account: ClientAccount | undefined
   readonly #limits: ListenerLimits
   readonly #connections: { count: number }
   readonly #server: Server
@@ -136,6 +142,7 @@ export class Listener {
   private constructor(address: ListenAddress, options: ListenerOptions) {
     this.#engine = options.engine
     this.#logger = options.logger
+    this.#account = options.account
     this.#onHttp = options.onHttp
     this.#warnings = new CountedWarnings(options.logger, CLOCK, WARNING_INTERVAL_MS, () =>
       this.#tickWarnings(),
@@ -288,6 +295,10 @@ export class Listener {
       this.#closed.record('max-connections', { open: this.#connections.count })
       return void socket.destroy()
     }
+    if (!this.#charge(socket)) {
+      this.#closed.record('memory', { 'remote-addr': remoteAddressOf(socket) })
+      return void socket.destroy()
+    }
     this.#connections.count++
     if (this.#address.isUnref === true) socket.unref()
     setTcpOptions(socket)
@@ -299,6 +310,17 @@ export class Listener {
     socket.once('close', () => this.#forget(socket))
     if (this.#held === undefined) this.#begin(socket)
     else this.#held.push(socket)
+  }
+
+  /** Returns false if the account has no room for the connection. */
+  #charge(socket: Socket): boolean {
+    if (this.#account === undefined) return true
+    const host = plainAddress(socket.remoteAddress ?? NO_ADDRESS)
+    const holder = this.#account.open(host, this.#tls === undefined ? 'plain' : 'tls')
+    if (holder === undefined) return false
+    holder.disconnect = () => socket.destroy()
+    setHolder(socket, holder)
+    return true
   }
 
   #begin(socket: Socket): void {
@@ -316,6 +338,9 @@ export class Listener {
         return
       }
       this.#undecided.delete(accepted)
+      setHolder(socket, holderOf(accepted))
+      this.#account?.admit(holderOf(socket), certificateNameOf(socket) ?? '')
+      if (accepted.destroyed) return
       if (protocol === 'http2') this.#engine.handleConnection(socket, this.#onHttp)
       else this.#handleHttp1(socket)
     }
@@ -345,6 +370,7 @@ export class Listener {
 
   #forget(socket: Socket): void {
     this.#connections.count--
+    this.#account?.close(holderOf(socket))
     this.#pacer.delete(socket)
     this.#sockets.delete(socket)
     this.#undecided.delete(socket)

@@ -9,7 +9,7 @@ import type { CallContext } from '../rpc/engine.ts'
 import { STATUS, StatusError } from '../rpc/status.ts'
 
 export interface Caller extends Partial<
-  Pick<CallContext, 'peerAddress' | 'remainingMs' | 'reserve' | 'hasReserved' | 'input'>
+  Pick<CallContext, 'peerAddress' | 'remainingMs' | 'reserve' | 'hasReserved' | 'input' | 'holder'>
 > {
   readonly identity: Identity
   /** Whether the caller has stopped waiting for the response. */
@@ -68,6 +68,10 @@ export class IdentifiedCall implements ClientCall {
 
   get cancelled(): boolean {
     return this.#context.cancelled
+  }
+
+  get holder(): CallContext['holder'] {
+    return this.#context.holder
   }
 
   get input(): CallContext['input'] {

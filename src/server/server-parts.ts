@@ -9,7 +9,7 @@
  */
 
 import type { MemberOptions } from '../config/server-options.ts'
-import type { Commit } from '../mvcc/store.ts'
+import type { Commit, Store } from '../mvcc/store.ts'
 import { WatchHub } from '../mvcc/watch-hub.ts'
 import { WATCH_LIMITS, type WatchLimits } from '../mvcc/watch-limits.ts'
 import type { StateStore } from '../storage/ports.ts'
@@ -55,10 +55,12 @@ import { AutoCompactor } from './upkeep/auto-compactor.ts'
 import { LeaseLoop } from './upkeep/lease-loop.ts'
 import { LogRetention } from './upkeep/log-retention.ts'
 import { Upkeep } from './upkeep/upkeep.ts'
+import { ClientAccount } from '../rpc/account/client-account.ts'
 
 /** As in etcd, a request may take this long plus two election timeouts. */
 const REQUEST_BASE_TIMEOUT_MS = 5000
 const LEASE_CHECKPOINT_MS = 300_000
+const TIGHT_CACHE_SHARE = 1 / 4
 const UNKNOWN_HEAP = {
   limitBytes: Infinity,
   usedBytes: () => Infinity,
@@ -78,6 +80,7 @@ export interface PartsInput {
 
 /** The replicated state, the Raft node that drives it, and the instruments on both. */
 interface Core extends Pick<Consensus, 'raftNode' | 'proposer' | 'readIndex' | 'backlog'> {
+  readonly account: ClientAccount
   readonly reads: SlicedReads
   readonly applier: Applier
   readonly state: StateStore
@@ -124,10 +127,17 @@ function requestTimeoutOf({ electionTimeoutMs }: MemberOptions): number {
 }
 
 function watchLimitsOf({ memory, watchLimits }: MemberOptions): WatchLimits {
-  const { watchBytes: totalBytes, deferredWatchBytes: deferredBytes, recentBytes } = memory
-  // One backup or standby must not take the share of all watches.
-  const gatheringBytes = Math.min(WATCH_LIMITS.gatheringBytes, totalBytes / 4)
-  return watchLimits ?? { ...WATCH_LIMITS, totalBytes, gatheringBytes, deferredBytes, recentBytes }
+  return watchLimits ?? { ...WATCH_LIMITS, recentBytes: memory.recentBytes }
+}
+
+function buildAccount(
+  store: Store,
+  { memory, clock, logger, gauge }: MemberOptions,
+): ClientAccount {
+  const onTight = (isTight: boolean): void =>
+    store.resizeCache(memory.recordCacheBytes * (isTight ? TIGHT_CACHE_SHARE : 1))
+  onTight(false)
+  return new ClientAccount(memory, { clock, logger, gauge, onTight })
 }
 
 function buildCore({ storage, member, options, onCommit }: PartsInput): Core {
@@ -142,9 +152,8 @@ function buildCore({ storage, member, options, onCommit }: PartsInput): Core {
     revision: () => store.currentRevision,
     reads: () => operations.range,
   })
-  const { memory } = options
-  store.resizeCache(memory.recordCacheBytes)
-  const watchHub = new WatchHub(store, watchLimitsOf(options))
+  const account = buildAccount(store, options)
+  const watchHub = new WatchHub(store, watchLimitsOf(options), account.ledger)
   const schemas = new SchemaTable(store)
   const publish = (commit: Commit): void => {
     operations.onCommit(commit)
@@ -154,7 +163,7 @@ function buildCore({ storage, member, options, onCommit }: PartsInput): Core {
   }
   const applier = new Applier(store, leases, checkpoint, publish, options.manyKeys)
   const time = new ClusterTime({ clock, wallMs, logger })
-  const reads = new SlicedReads(clock, memory.waitingReads, readThreadsOf(process.env))
+  const reads = new SlicedReads(clock, readThreadsOf(process.env))
   const consensus = new Consensus(
     {
       raw: member.raw,
@@ -184,6 +193,7 @@ function buildCore({ storage, member, options, onCommit }: PartsInput): Core {
   const standbyHealth = new StandbyHealth(applier.standby, clock, time)
   const instruments = { metrics, operations, figures, elections, slowRequests, standbyHealth }
   return {
+    account,
     applier,
     state,
     watchHub,

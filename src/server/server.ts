@@ -19,11 +19,13 @@ import { intercept, type Interceptors } from './services/interceptors.ts'
 import type { ServiceMethod } from './services/rpc.ts'
 import type { Promoter } from './services/standby-service.ts'
 import type { Supervisor } from './supervisor.ts'
+import type { ClientAccount } from '../rpc/account/client-account.ts'
 
 /** How long a stopping leader waits for its successor. */
 const HAND_OVER_LIMIT_MS = 500
 
 export class MemberServer {
+  readonly account: ClientAccount
   readonly metrics: Metrics
   readonly peers: Peers
   readonly view: MemberView
@@ -53,6 +55,7 @@ export class MemberServer {
     })
     const { metrics, guard } = parts
     const { access, authentication, settings } = parts.services
+    this.account = parts.account
     this.metrics = metrics
     this.peers = parts.peers
     const onCommit: MemberView['onCommit'] = (listener) => void commitListeners.push(listener)
@@ -249,6 +252,7 @@ export class MemberServer {
     parts.consensus.tick(afterMs)
     parts.commitWatch.tick(afterMs)
     parts.leadership.tick(afterMs)
+    parts.account.tick(afterMs)
     parts.guard.tick()
     parts.figures.tick(afterMs)
     parts.services.tick()
@@ -275,6 +279,7 @@ export class MemberServer {
     const isAlone = this.#isCaughtUp && applier.membership.members.length === 1
     const isIdle = isAlone && consensus.isIdle && !services.authentication.hasTokens
     const lookMs = autoCompactor?.nextCheckMs ?? Infinity
+    if (this.account.isTight) return false
     return isIdle && leaseLoop.mayRest(ms) && lookMs > (ageClock ?? clock).nowMs() + ms
   }
 

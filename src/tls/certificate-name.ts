@@ -9,6 +9,9 @@ export interface PresentedCertificate {
   readonly subject?: { readonly CN?: string | readonly string[] }
 }
 
+/** Reading a certificate takes longer than many requests. */
+const NAMES = new WeakMap<Duplex, string | undefined>()
+
 /**
  * Returns the common name of the peer's verified certificate: '' if it has none, and undefined if
  * no certificate was verified.
@@ -16,7 +19,8 @@ export interface PresentedCertificate {
 export function certificateNameOf(socket: Duplex): string | undefined {
   const secured = socket as Duplex | TLSSocket
   if (!('authorized' in secured) || !secured.authorized) return undefined
-  return commonNameOf(secured.getPeerCertificate())
+  if (!NAMES.has(secured)) NAMES.set(secured, commonNameOf(secured.getPeerCertificate()))
+  return NAMES.get(secured)
 }
 
 /** Returns undefined without a certificate. As in Go, the last of several names wins. */

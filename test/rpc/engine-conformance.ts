@@ -16,7 +16,7 @@ import {
   type Method,
   type ResponseStream,
 } from '../../src/rpc/engine.ts'
-import { Account, ResponsePool, STALL_MS } from '../../src/rpc/response-pool.ts'
+import { Account, ResponsePool, STALL_MS } from '../../src/rpc/account/response-pool.ts'
 import { STATUS, StatusError } from '../../src/rpc/status.ts'
 import { CertificateFolder } from '../support/certificates.ts'
 import { deferred } from '../support/deferred.ts'

@@ -1,5 +1,10 @@
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest'
-import { Account, ResponsePool, STALL_MS, type PoolClaim } from '../../src/rpc/response-pool.ts'
+import {
+  Account,
+  ResponsePool,
+  STALL_MS,
+  type PoolClaim,
+} from '../../src/rpc/account/response-pool.ts'
 import { STATUS } from '../../src/rpc/status.ts'
 import { recordingLogger, turns } from '../server/support/doubles.ts'
 

@@ -20,6 +20,8 @@ import { EndedSocket } from './ended-socket.ts'
 import { Exchange, type ExchangeHost } from './exchange.ts'
 import { withCrlf } from './line-ends.ts'
 import { readPlainRequest } from './plain-request.ts'
+import type { Holder } from '../account/holder.ts'
+import { holderOf } from '../account/socket-holders.ts'
 
 /** Reading pauses once this many bytes are buffered behind an unanswered request. */
 const UNREAD_BYTES_MAX = 64 * 1024
@@ -45,6 +47,7 @@ export interface ConnectionParts extends Timeouts {
 
 export class Http1Connection implements ExchangeHost, Flushable {
   readonly peerAddress: string
+  readonly holder: Holder
   readonly isSecure: boolean
   readonly certificateName: string | undefined
   readonly #socket: Socket
@@ -83,6 +86,7 @@ export class Http1Connection implements ExchangeHost, Flushable {
     this.#socket = socket
     this.#parts = parts
     this.peerAddress = remoteAddressOf(socket) ?? NO_ADDRESS
+    this.holder = holderOf(socket)
     this.isSecure = (socket as Partial<TLSSocket>).encrypted === true
     this.certificateName = certificateNameOf(socket)
     socket.on('data', this.#onData)

@@ -6,6 +6,7 @@
 import type { Socket } from 'node:net'
 import { Duplex } from 'node:stream'
 import type { TLSSocket } from 'node:tls'
+import { holderOf, setHolder } from '../account/socket-holders.ts'
 
 type Done = (error?: Error | null) => void
 
@@ -21,6 +22,7 @@ export class EndedSocket extends Duplex {
     this.remoteAddress = socket.remoteAddress
     this.remotePort = socket.remotePort
     this.encrypted = (socket as Partial<TLSSocket>).encrypted === true
+    setHolder(this, holderOf(socket))
     this.push(unread)
     this.push(null)
     socket.once('close', () => this.destroy())

@@ -15,11 +15,13 @@ import type {
 import type { RequestStream } from '../request-stream.ts'
 import { headerLines } from './header-lines.ts'
 import type { PlainRequest } from './plain-request.ts'
+import type { Holder } from '../account/holder.ts'
 
 /** The connection, as an exchange sees it. */
 export interface ExchangeHost {
   readonly logger: Logger
   readonly peerAddress: string
+  readonly holder: Holder
   readonly isSecure: boolean
   readonly certificateName: string | undefined
   readonly input: ConnectionInput
@@ -58,8 +60,17 @@ export class Exchange implements HttpResponse, BidiHost {
 
   run({ head, body }: PlainRequest, handler: HttpHandler): void {
     const { method, target, headers } = head
-    const { peerAddress, isSecure, certificateName, input } = this.#host
-    const request = { method, target, headers, peerAddress, isSecure, certificateName, input }
+    const { peerAddress, isSecure, certificateName, input, holder } = this.#host
+    const request = {
+      method,
+      target,
+      headers,
+      peerAddress,
+      isSecure,
+      certificateName,
+      input,
+      holder,
+    }
     try {
       handler(request, this.#body as RequestStream<unknown> as HttpBody, this)
     } catch (thrown) {

@@ -16,11 +16,10 @@ import {
 import type { EncodedMessage } from '../message-parts.ts'
 import {
   COUNTED_RESPONSE_BYTES,
-  type Account,
   type PoolClaim,
   type PooledCall,
   type ResponsePool,
-} from '../response-pool.ts'
+} from '../account/response-pool.ts'
 import { STATUS, StatusError } from '../status.ts'
 import { BidiRequests, type BidiHost } from '../bidi-requests.ts'
 import type { Decompressor } from './compression.ts'
@@ -30,25 +29,24 @@ import type { RequestBuffers } from './request-buffers.ts'
 import { NO_TIMEOUT, type RequestHead } from './request-head.ts'
 import { RequestMessages, type MessageSink } from './request-messages.ts'
 import type { Stream, StreamListener } from './stream.ts'
-import { NARROW_WINDOW_BYTES, type Upload, type Uploader, type UploadPool } from './upload-pool.ts'
+import { SMALL_REQUEST_BYTES, type Upload, type UploadPool } from '../account/upload-pool.ts'
+import { OUT_OF_MEMORY, type Holder } from '../account/holder.ts'
 
 /** The connection, as a call sees it. */
-export interface CallHost extends Uploader {
+export interface CallHost {
   readonly options: EngineOptions
   readonly deadlines: DeadlineWheel
   readonly decompressor: Decompressor
   readonly requestBuffers: RequestBuffers
   readonly uploads: UploadPool
   readonly responses: ResponsePool
-  readonly account: Account
+  readonly holder: Holder
   /** Whether enough responses are pending that small ones also count in the response pool. */
   readonly hasManySmallResponses: boolean
   readonly peerAddress: string
   readonly certificateName: string | undefined
-  /** Accounts for unhandled request bytes. Returns false if the connection is over its limit. */
+  /** Accounts for unhandled request bytes. Returns false if the client account refuses them. */
   hold(bytes: number): boolean
-  /** Counts (+1 or -1) handlers that are still running after their stream has closed. */
-  countOrphans(change: number): void
 }
 
 export class Call
@@ -72,9 +70,8 @@ export class Call
   /** The request of a unary or server-streaming call, held until the client half-closes. */
   #request: Buffer | undefined
   #upload: Upload | undefined
-  /** The handler returned a promise that has not settled yet. */
-  #isAwaited = false
-  #isOrphan = false
+  /** Whether the whole request has arrived, although its upload has to wait. */
+  #isParked = false
   #isLargeWrite = false
   #drainListener: (() => void) | undefined
 
@@ -88,7 +85,7 @@ export class Call
     this.#stream = stream
     this.#head = head
     this.#method = method
-    this.#state = new CallState(method, host.options)
+    this.#state = new CallState(method, host.options, host.holder)
     const { options, decompressor } = host
     this.#messages = new RequestMessages(this, options.maxReceiveBytes, head.encoding, decompressor)
     this.#requests = method.kind === 'bidi' ? new BidiRequests(this) : undefined
@@ -98,9 +95,10 @@ export class Call
   start(timeoutMs: number): void {
     if (timeoutMs !== NO_TIMEOUT) this.#host.deadlines.set(this, timeoutMs)
     const method = this.#method
-    if (method.kind !== 'bidi' || this.#requests === undefined) return
     try {
-      method.handle(this.#requests, this, this)
+      this.#state.admit()
+      if (method.kind === 'bidi' && this.#requests !== undefined)
+        method.handle(this.#requests, this, this)
     } catch (thrown) {
       this.fail(this.#state.statusOf(thrown))
     }
@@ -118,6 +116,10 @@ export class Call
 
   get certificateName(): string | undefined {
     return this.#host.certificateName
+  }
+
+  get holder(): Holder {
+    return this.#state.holder
   }
 
   get cancelled(): boolean {
@@ -187,7 +189,6 @@ export class Call
   onStreamGone(): void {
     this.#release()
     this.#state.cancel(STATUS.CANCELLED)
-    this.#becomeOrphan()
   }
 
   onRoom(): void {
@@ -205,7 +206,6 @@ export class Call
     if (this.#state.isFinished) return
     this.#release()
     this.#state.cancel(STATUS.DEADLINE_EXCEEDED)
-    this.#becomeOrphan()
     this.#stream.endNow(new StatusError(STATUS.DEADLINE_EXCEEDED, 'context deadline exceeded'))
   }
 
@@ -229,14 +229,25 @@ export class Call
 
   /** Only puts and transactions are uploads. A campaign, for one, could keep its room for days. */
   onAnnounced(bytes: number): void {
-    if (bytes <= NARROW_WINDOW_BYTES || !this.#copiesRequest) return
-    this.#upload ??= this.#host.uploads.enter(this.#host, this.#stream, bytes)
+    if (bytes <= SMALL_REQUEST_BYTES || !this.#copiesRequest || this.#upload !== undefined) return
+    this.#upload = this.#host.uploads.enter(this.holder, bytes, () => this.#resumeUpload())
+    if (this.isWaiting) this.#stream.pauseUpload()
+  }
+
+  /** Room is freed while entries are applied, when no handler may run. */
+  #resumeUpload(): void {
+    this.#stream.resumeUpload()
+    if (!this.#isParked) return
+    setImmediate(() => {
+      if (this.#request !== undefined) this.#handleOne(this.#request)
+    })
   }
 
   onRequestMessage(bytes: Buffer): void {
     if (this.#requests !== undefined) this.#requests.add(bytes)
     else if (this.#request === undefined) {
       this.#request = bytes
+      this.onAnnounced(bytes.length)
       // Count it, because the client may never half-close.
       this.hold(bytes.length)
     } else {
@@ -249,7 +260,8 @@ export class Call
     if (this.#requests !== undefined) this.#requests.end()
     else if (this.#request === undefined) {
       this.onBadMessage(new StatusError(STATUS.INTERNAL, 'grpc: the request has no message'))
-    } else this.#handleOne(this.#request)
+    } else if (this.isWaiting) this.#isParked = true
+    else this.#handleOne(this.#request)
   }
 
   onBadMessage(error: StatusError): void {
@@ -258,8 +270,7 @@ export class Call
 
   hold(bytes: number): boolean {
     if (this.#host.hold(bytes) || bytes <= 0 || this.isOver) return true
-    const text = 'grpc: too many unfinished messages on this connection'
-    this.onBadMessage(new StatusError(STATUS.RESOURCE_EXHAUSTED, text))
+    this.onBadMessage(new StatusError(STATUS.RESOURCE_EXHAUSTED, OUT_OF_MEMORY))
     return false
   }
 
@@ -294,10 +305,10 @@ export class Call
 
   #answer(result: unknown): void {
     if (result instanceof Pending) {
-      this.#isAwaited = true
+      this.#state.onHandling()
       result.listen(this)
     } else if (result instanceof Promise) {
-      this.#isAwaited = true
+      this.#state.onHandling()
       result.then(
         (response: unknown) => this.onValue(response),
         (thrown: unknown) => this.onFailure(thrown),
@@ -354,10 +365,15 @@ export class Call
 
   /** The session ends it when the stream closes. */
   get #claim(): PoolClaim {
-    return (this.#stream.claim ??= this.#host.responses.open(this, this.#host.account))
+    return (this.#stream.claim ??= this.#host.responses.open(this, this.holder))
   }
 
   // PooledCall
+
+  /** A range is sent in parts, but a transaction's records are joined first. */
+  get copies(): number {
+    return this.#copiesRequest ? 2 : 1
+  }
 
   get progress(): number {
     return this.#stream.unsentBytes
@@ -373,14 +389,8 @@ export class Call
   }
 
   #onSettled(): void {
-    this.#isAwaited = false
-    if (this.#isOrphan) this.#host.countOrphans(-1)
-  }
-
-  #becomeOrphan(): void {
-    if (!this.#isAwaited || this.#isOrphan) return
-    this.#isOrphan = true
-    this.#host.countOrphans(1)
+    this.#state.onSettled()
+    if (this.#state.isFinished) this.#endUpload()
   }
 
   /** Releases the deadline and the request buffers of a finished call. */
@@ -389,6 +399,10 @@ export class Call
     this.#messages.drop()
     this.#requests?.drop()
     this.#dropRequest()
+    if (!this.#state.isHandling) this.#endUpload()
+  }
+
+  #endUpload(): void {
     if (this.#upload !== undefined) this.#host.uploads.leave(this.#upload)
     this.#upload = undefined
   }

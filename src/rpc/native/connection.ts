@@ -27,6 +27,8 @@ import {
   type ErrorCode,
 } from './protocol.ts'
 import { Session, type SessionHost } from './session.ts'
+import { OUT_OF_MEMORY, type Holder } from '../account/holder.ts'
+import { holderOf } from '../account/socket-holders.ts'
 
 /** Reading stops at this write backlog, because even acknowledgements would add to it. */
 const BACKLOG_BYTES_MAX = 1024 * 1024
@@ -47,6 +49,7 @@ type Stage = 'open' | 'draining' | 'leaving' | 'closing' | 'closed'
 
 export class Http2Connection implements SessionHost {
   readonly onHttp: HttpHandler | undefined
+  readonly holder: Holder
   readonly #socket: Duplex
   readonly #parts: EngineParts
   readonly #onClosed: (connection: Http2Connection) => void
@@ -71,6 +74,8 @@ export class Http2Connection implements SessionHost {
     const nowMs = parts.nowMs()
     const { keepaliveMs, keepaliveTimeoutMs } = parts.limits
     this.#socket = socket
+    this.holder = holderOf(socket)
+    this.holder.disconnect = () => this.#fail(ERROR.ENHANCE_YOUR_CALM, OUT_OF_MEMORY)
     this.certificateName = certificateNameOf(socket)
     this.#parts = parts
     this.#onClosed = onClosed

@@ -9,20 +9,21 @@ import { ERROR } from './protocol.ts'
 import type { RequestHead } from './request-head.ts'
 import type { HeaderEncoder } from './response-headers.ts'
 import type { Stream, StreamListener } from './stream.ts'
+import type { Holder } from '../account/holder.ts'
+import { CALL_BYTES } from '../call-state.ts'
 
 /** The connection, as a request sees it. */
 export interface HttpCallHost {
   readonly options: { readonly logger: Logger }
   readonly responseHeaders: HeaderEncoder
+  readonly holder: Holder
   readonly peerAddress: string
   readonly isSecure: boolean
   readonly certificateName: string | undefined
   /** Whether enough responses are pending that small ones also count in the response pool. */
   readonly hasManySmallResponses: boolean
-  /** Accounts for unread body bytes. Returns false if the connection is over its limit. */
+  /** Accounts for unread body bytes. Returns false if the client account refuses them. */
   hold(bytes: number): boolean
-  /** Counts (+1 or -1) handlers that are still running after their stream has closed. */
-  countOrphans(change: number): void
 }
 
 export class HttpCall implements HttpResponse, StreamListener, BidiHost {
@@ -44,9 +45,18 @@ export class HttpCall implements HttpResponse, StreamListener, BidiHost {
   /** Call after registering as the stream's listener. */
   run(handler: HttpHandler): void {
     const { method, path } = this.#head
-    const { peerAddress, isSecure, certificateName } = this.#host
+    const { peerAddress, isSecure, certificateName, holder } = this.#host
+    holder.charge(CALL_BYTES, 1)
     const headers = headersOf(this.#head)
-    const request = { method, target: path, headers, peerAddress, isSecure, certificateName }
+    const request = {
+      method,
+      target: path,
+      headers,
+      peerAddress,
+      isSecure,
+      certificateName,
+      holder,
+    }
     try {
       handler(request, this.#body as RequestStream<unknown> as HttpBody, this)
     } catch (thrown) {
@@ -106,7 +116,7 @@ export class HttpCall implements HttpResponse, StreamListener, BidiHost {
   onStreamGone(): void {
     if (this.isOver) return
     this.#isGone = true
-    this.#host.countOrphans(1)
+    this.#host.holder.charge(-CALL_BYTES, -1)
     this.#body.drop()
     const listeners = this.#goneListeners
     this.#goneListeners = []
@@ -147,8 +157,8 @@ export class HttpCall implements HttpResponse, StreamListener, BidiHost {
   #finish(): boolean {
     if (this.#isEnded) return false
     this.#isEnded = true
-    if (this.#isGone) this.#host.countOrphans(-1)
-    else this.#body.drop()
+    if (!this.#isGone) this.#host.holder.charge(-CALL_BYTES, -1)
+    this.#body.drop()
     this.#goneListeners = []
     return !this.#isGone
   }

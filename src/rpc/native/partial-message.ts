@@ -70,8 +70,11 @@ export class PartialMessage {
     const needed = this.#bodyBytes + stop - at
     if (needed > this.#body.length) {
       const trustedShare = isWaiting ? 1 / 2 : TRUSTED_SHARE
-      const isTrusted = needed >= messageBytes * trustedShare || messageBytes <= FIRST_BYTES
-      const capacity = isTrusted ? messageBytes : Math.max(needed * 2, FIRST_BYTES)
+      const firstBytes = isWaiting ? 0 : FIRST_BYTES
+      const isTrusted = needed >= messageBytes * trustedShare || messageBytes <= firstBytes
+      const capacity = isTrusted
+        ? messageBytes
+        : Math.max(needed, 2 * this.#body.length, firstBytes)
       const buffers = isTrusted ? this.#buffers : undefined
       const grown = buffers?.take(capacity) ?? Buffer.allocUnsafeSlow(capacity)
       this.#body.copy(grown, 0, 0, this.#bodyBytes)

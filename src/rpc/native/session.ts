@@ -10,7 +10,7 @@
  * §5.4).
  */
 
-import { Account, type ResponsePool } from '../response-pool.ts'
+import type { ResponsePool } from '../account/response-pool.ts'
 import type { EngineOptions } from '../engine.ts'
 import type { HttpHandler } from '../http-exchange.ts'
 import { Call, type CallHost } from './call.ts'
@@ -29,6 +29,7 @@ import {
   ERROR,
   FLAG,
   FRAME,
+  MESSAGE_PREFIX_BYTES,
   protocolError,
   SETTING,
   sizeError,
@@ -40,13 +41,16 @@ import { HeaderEncoder } from './response-headers.ts'
 import { SendFlow } from './send-flow.ts'
 import { StreamTable } from './stream-table.ts'
 import { Stream, type Http2StreamHost } from './stream.ts'
-import { NARROW_WINDOW_BYTES, type UploadPool } from './upload-pool.ts'
+import { SMALL_REQUEST_BYTES, type UploadPool } from '../account/upload-pool.ts'
+import type { Holder } from '../account/holder.ts'
 
 /** Receive windows: the unprocessed bytes allowed per connection and per stream. */
 const CONNECTION_WINDOW_BYTES = 16 * 1024 * 1024
 const STREAM_WINDOW_BYTES = 1024 * 1024
-/** The part of each stream's window that `narrowWindows` takes away. */
-const WITHHELD_BYTES = STREAM_WINDOW_BYTES - NARROW_WINDOW_BYTES
+/** The window that a stream starts with, if the member could not hold an upload of each connection. */
+const CROWDED_WINDOW_BYTES = 16 * 1024
+/** The same once an upload of its connection has had to wait. */
+const NARROW_WINDOW_BYTES = SMALL_REQUEST_BYTES + MESSAGE_PREFIX_BYTES
 /** A later cancellation is a timeout or a caller that gave up, not a rapid-reset flood. */
 const RAPID_RESET_MS = 10
 /** Late DATA of this size is an upload in flight, and costs the sender more than it costs us. */
@@ -54,6 +58,7 @@ const UPLOAD_FRAME_BYTES = 1024
 
 /** The connection that the session runs on. */
 export interface SessionHost {
+  readonly holder: Holder
   readonly peerAddress: string
   readonly certificateName: string | undefined
   readonly isSecure: boolean
@@ -75,6 +80,7 @@ export class Session implements FrameListener, Http2StreamHost, CallHost, Contro
   readonly #streams = new StreamTable()
   readonly #guard: FloodGuard
   readonly #control: ControlFrames
+  readonly holder: Holder
   readonly flow: SendFlow
   readonly requestBuffers: RequestBuffers
   readonly responseHeaders = new HeaderEncoder()
@@ -85,14 +91,15 @@ export class Session implements FrameListener, Http2StreamHost, CallHost, Contro
   /** DATA bytes received since the last connection-level WINDOW_UPDATE. */
   #uncreditedBytes = 0
   requestFrames = 0
-  runningUploads = 0
-  #hasNarrowWindows = false
-  #heldBytes = 0
-  #orphanCount = 0
-  #account: Account | undefined
+  /** The part of its window that a new stream gets before its request's size is known. */
+  #firstWindowBytes: number
 
   constructor(host: SessionHost, parts: EngineParts, writer: FrameWriter) {
     this.#host = host
+    this.holder = host.holder
+    const { connections, freeBytes } = host.holder.ledger
+    const isCrowded = connections * STREAM_WINDOW_BYTES > freeBytes / 2
+    this.#firstWindowBytes = isCrowded ? CROWDED_WINDOW_BYTES : STREAM_WINDOW_BYTES
     this.#parts = parts
     this.#writer = writer
     this.#blocks = new HeaderBlocks(parts.staticFields, parts.huffman, parts.limits)
@@ -114,13 +121,8 @@ export class Session implements FrameListener, Http2StreamHost, CallHost, Contro
     return this.#parts.responsePool
   }
 
-  /** Created lazily, because most connections never need it. */
-  get account(): Account {
-    return (this.#account ??= new Account(this.#parts.limits.maxUnreadBytes))
-  }
-
   get hasManySmallResponses(): boolean {
-    return this.flow.isCrowded(this.#account?.held.bytes)
+    return this.flow.isCrowded() && this.flow.isCrowded(this.responses.bytesOf(this.holder))
   }
 
   get uploads(): UploadPool {
@@ -161,7 +163,7 @@ export class Session implements FrameListener, Http2StreamHost, CallHost, Contro
     const { maxConcurrentStreams, maxHeaderBytes } = this.#parts.limits
     this.#writer.settings([
       [SETTING.MAX_CONCURRENT_STREAMS, maxConcurrentStreams],
-      [SETTING.INITIAL_WINDOW_SIZE, STREAM_WINDOW_BYTES],
+      [SETTING.INITIAL_WINDOW_SIZE, this.#firstWindowBytes],
       [SETTING.MAX_HEADER_LIST_SIZE, maxHeaderBytes],
     ])
     this.#writer.windowUpdate(0, CONNECTION_WINDOW_BYTES - DEFAULT_WINDOW_BYTES)
@@ -305,18 +307,13 @@ export class Session implements FrameListener, Http2StreamHost, CallHost, Contro
       this.checkFlood('reset')
       return this.#refuseStream(streamId, ERROR.REFUSED_STREAM)
     }
-    if (this.#orphanCount >= maxConcurrentStreams) {
-      // The client cannot know that its cancelled calls still run, so its DATA is already in
-      // flight.
-      this.#guard.excuse('noise')
-      return this.#refuseStream(streamId, ERROR.REFUSED_STREAM)
-    }
     head.admission ??= this.#parts.admission.admissionOf(head)
     const { admission } = head
     const stream = new Stream(this, streamId, isLast, contentLength, this.#parts.nowMs())
     streams.add(stream)
-    if (this.#hasNarrowWindows) stream.withhold(WITHHELD_BYTES)
+    stream.withhold(STREAM_WINDOW_BYTES - this.#firstWindowBytes)
     if (!admission.ok && admission.error === 'http' && this.#host.onHttp !== undefined) {
+      if (!this.hold(0)) return stream.reset(ERROR.REFUSED_STREAM)
       const call = new HttpCall(this, stream, head)
       stream.listen(call)
       call.run(this.#host.onHttp)
@@ -394,16 +391,18 @@ export class Session implements FrameListener, Http2StreamHost, CallHost, Contro
   /**
    * Most uploads fit into the first window, so they could not be made to wait. A small window costs
    * each of them a round trip, so a connection gets it only once an upload has found no room.
+   * Pausing the socket instead would also stop the client's lease renewals.
    *
    * The setting also shrinks the windows of open streams (RFC 9113 §6.9.2). We keep accepting the
    * full window, so it does not matter when the client learns of the change.
    */
   narrowWindows(): void {
-    if (this.#hasNarrowWindows) return
-    this.#hasNarrowWindows = true
+    const withheldBytes = this.#firstWindowBytes - NARROW_WINDOW_BYTES
+    if (withheldBytes === 0) return
+    this.#firstWindowBytes = NARROW_WINDOW_BYTES
     this.#writer.settings([[SETTING.INITIAL_WINDOW_SIZE, NARROW_WINDOW_BYTES]])
     for (const stream of this.#streams.all()) {
-      stream.withhold(WITHHELD_BYTES)
+      stream.withhold(withheldBytes)
       stream.restoreWindow()
     }
   }
@@ -426,12 +425,8 @@ export class Session implements FrameListener, Http2StreamHost, CallHost, Contro
   // CallHost
 
   hold(bytes: number): boolean {
-    this.#heldBytes += bytes
-    return this.#heldBytes <= this.#parts.limits.maxHeldBytes
-  }
-
-  countOrphans(change: number): void {
-    this.#orphanCount += change
+    this.holder.charge(bytes)
+    return this.holder.isRefused || this.holder.refusalAt('last') === undefined
   }
 
   // ControlHost

@@ -9,20 +9,22 @@
  */
 
 import type { EncodedMessage } from '../message-parts.ts'
-import type { PoolClaim } from '../response-pool.ts'
+import type { PoolClaim } from '../account/response-pool.ts'
 import type { StatusError } from '../status.ts'
 import { ERROR, MAX_WINDOW_BYTES, MESSAGE_PREFIX_BYTES, type ErrorCode } from './protocol.ts'
 import { ReceiveWindow } from './receive-window.ts'
 import type { HeaderEncoder } from './response-headers.ts'
 import type { SendFlow } from './send-flow.ts'
 import { SendQueue, type QueueOwner } from './send-queue.ts'
-import type { UploadStream } from './upload-pool.ts'
+import type { Holder } from '../account/holder.ts'
+import { CALL_BYTES } from '../call-state.ts'
 
 /** The connection, as a stream sees it. */
 export interface Http2StreamHost {
+  readonly holder: Holder
   readonly flow: SendFlow
   readonly responseHeaders: HeaderEncoder
-  /** SETTINGS_INITIAL_WINDOW_SIZE as first announced. */
+  /** A stream's whole receive window. */
   readonly receiveWindowBytes: number
   /** Lowers the window of every stream, and calls `withhold` on each. */
   narrowWindows(): void
@@ -46,7 +48,7 @@ export interface StreamListener {
   onRoom(): void
 }
 
-export class Stream implements QueueOwner, UploadStream {
+export class Stream implements QueueOwner {
   readonly id: number
   readonly openedMs: number
   /** The response's memory, which counts until the stream closes. */
@@ -58,6 +60,8 @@ export class Stream implements QueueOwner, UploadStream {
   #window: ReceiveWindow | undefined
   /** The part of the receive window that the client has not been given. */
   #withheldBytes = 0
+  /** The charge for output that outlasts its call, and has no claim. */
+  #chargedBytes = 0
   #isUploadPaused = false
   #isRemoteClosed: boolean
   #isClosed = false
@@ -120,9 +124,9 @@ export class Stream implements QueueOwner, UploadStream {
     else this.restoreWindow()
   }
 
-  /** Records that the client's window for this stream is `bytes` smaller than ours. */
+  /** Records that the client's window for this stream has shrunk by `bytes`, while ours has not. */
   withhold(bytes: number): void {
-    this.#withheldBytes = bytes
+    this.#withheldBytes += bytes
   }
 
   /** Gives the client the withheld part of the window, unless its upload must wait. */
@@ -172,7 +176,7 @@ export class Stream implements QueueOwner, UploadStream {
     this.#listener?.onStreamGone()
   }
 
-  // UploadStream
+  // Flow control for an upload
 
   pauseUpload(): void {
     this.#isUploadPaused = true
@@ -240,8 +244,11 @@ export class Stream implements QueueOwner, UploadStream {
   /** Sends the status after all queued messages. `error` is undefined for OK. */
   end(error: StatusError | undefined): void {
     if (this.#isClosed) return
-    if (this.#queue === undefined) this.#sendEnd(error)
-    else this.#queue.endAfterwards(error)
+    if (this.#queue === undefined) return this.#sendEnd(error)
+    this.#queue.endAfterwards(error)
+    if (this.claim !== undefined) return
+    this.#chargedBytes = CALL_BYTES + this.unsentBytes
+    this.#host.holder.charge(this.#chargedBytes, 1)
   }
 
   /** Sends the status immediately and discards queued messages. */
@@ -302,6 +309,7 @@ export class Stream implements QueueOwner, UploadStream {
 
   #close(isReset: boolean): void {
     this.#isClosed = true
+    if (this.#chargedBytes > 0) this.#host.holder.charge(-this.#chargedBytes, -1)
     this.#abandonQueue()
     this.#host.onStreamClosed(this, isReset)
   }

@@ -89,7 +89,7 @@ export class Consensus {
       timeoutMs: requestTimeoutMs,
       electionTimeoutMs,
       maxRequestBytes: options.maxRequestBytes,
-      heldBytesMax: options.memory.heldProposalBytes,
+      heldBytesMax: options.memory.inflightBytes,
       firstRequestId: firstRequestId(options.random),
       timeoutError: (startMs) => timeoutCause.of(startMs),
       needsUser: () => applier.auth.enabled,

@@ -216,7 +216,8 @@ export class Proposer {
     if (lane === 'client' && this.#sink.isRecovering()) {
       return this.#beginUnlessLeft(requestId, caller, data, listener)
     }
-    if (lane === 'client' && this.#isOverloaded(bytes)) return listener.onOutcome(OVERLOADED)
+    if (lane === 'client' && this.#isOverloaded(bytes, caller))
+      return listener.onOutcome(OVERLOADED)
     this.#begin(requestId, lane, caller, 'EntryNormal', data, listener)
   }
 
@@ -229,7 +230,7 @@ export class Proposer {
     afterDisconnects(() => {
       if (this.#stopped) return listener.onOutcome(STOPPED)
       if (hasLeft(caller)) return listener.onOutcome(ABANDONED)
-      if (this.#isOverloaded(data.length)) return listener.onOutcome(OVERLOADED)
+      if (this.#isOverloaded(data.length, caller)) return listener.onOutcome(OVERLOADED)
       this.#begin(requestId, 'client', caller, 'EntryNormal', data, listener)
     })
   }
@@ -276,7 +277,13 @@ export class Proposer {
     })
   }
 
-  #isOverloaded(bytes: number): boolean {
+  /** The overload that one connection causes must not fail the writes of a modest one. */
+  #isOverloaded(bytes: number, { holder }: Caller): boolean {
+    if (
+      holder?.isModest === true &&
+      (isSmallWrite(bytes) || holder.ledger.shortfallAt('work') <= 0)
+    )
+      return false
     const { heldBytesMax } = this.#options
     const limit = heldBytesMax + reserveFor(bytes, 'held', heldBytesMax)
     return this.#sink.applyBacklog > APPLY_BACKLOG_MAX || this.#heldBytes > limit

@@ -2,8 +2,9 @@
 
 import type { Registry } from 'prom-client'
 import type { MemoryBudget } from '../../config/memory-budget.ts'
-import type { ResponsePool } from '../../rpc/response-pool.ts'
+import type { ResponsePool } from '../../rpc/account/response-pool.ts'
 import { registerGauge } from './plain-metric.ts'
+import type { Ledger } from '../../rpc/account/ledger.ts'
 
 export function registerLoadGauges(
   registry: Registry,
@@ -46,5 +47,20 @@ export function registerKeyMemory(
     'quorate_key_memory_limit_bytes',
     'The memory for keys and leases, at which this member raises the NOSPACE alarm.',
     () => keys.limitBytes,
+  )
+}
+
+export function registerAccountGauges(registry: Registry, ledger: Ledger): void {
+  registerGauge(
+    registry,
+    'quorate_client_memory_bytes',
+    'An estimate of the memory that clients make this member hold.',
+    () => ledger.bytes,
+  )
+  registerGauge(
+    registry,
+    'quorate_client_memory_free_bytes',
+    'The memory that is left before this member limits its largest client.',
+    () => Math.max(0, Math.round(-ledger.shortfallAt('lasting'))),
   )
 }

@@ -4,7 +4,7 @@
  *
  *     read index ─► turn ─► first slice ─► (reserve, disk, turn, slice)* ─► response
  *
- * Nothing here waits for memory. Without room, `reserve` throws, and the engine runs the call again.
+ * A unary read never waits for memory here. Without room, `reserve` throws, and the engine runs the call again.
  */
 
 import type { Soon } from '../../base/pending.ts'
@@ -39,6 +39,7 @@ import {
   type Steppable,
 } from './read-txn.ts'
 import { checkNotCancelled, type Caller, type ClientCall } from '../caller.ts'
+import { withRoom } from './room.ts'
 
 /** Keys read per slice: 0.2 ms of work from memory, 0.7 ms from LevelDB. */
 const SLICE_KEYS = 200
@@ -49,6 +50,8 @@ const SLICE_KEYS = 200
 const SLICE_MS = 1
 /** Thousands of reads may wait for the disk, so each may hold only about a dozen keys. */
 const UNCOUNTED_BYTES = 2048
+/** A streamed range holds one message as records and as bytes, and the records of the next. */
+const STREAMED_MESSAGES = 3
 
 /** Called for each completed range, with the time spent waiting and working. */
 export type OnRange = (
@@ -130,7 +133,7 @@ export class KvReads {
     caller: Caller,
     waitedMs: number,
   ): EncodableRange | Promise<EncodableRange> {
-    const { access, clock, store, headers, operations, reads, onRange } = this.#parts
+    const { access, clock, store, headers, operations, onRange } = this.#parts
     checkNotCancelled(caller)
     this.#checkNotCorrupt()
     access.check({ case: 'range', value: request }, caller)
@@ -148,7 +151,6 @@ export class KvReads {
       onRange(request, result, waitedMs, workMs)
       return { header, ...result }
     }
-    if (execution.records.isCold) reads.checkDiskQueue(caller)
     reserveFor(execution, caller)
     return this.readPinned(execution.revision, caller, async (yieldTurn) => {
       const encoder = new RangeEncoder(header)
@@ -171,25 +173,35 @@ export class KvReads {
     stream: ResponseStream<RangeStreamResponseInput>,
     call: ClientCall,
   ): Promise<void> {
-    const { access, store, headers, reads } = this.#parts
     try {
-      const error = checkStreamable(request)
-      if (error !== undefined) throw etcdError(error)
-      await this.#awaitReadable(request.serializable)
-      access.check({ case: 'range', value: request }, call)
-      const checked = store.checkRevision(request.revision)
-      if (!checked.ok) throw etcdError(checked.error)
-      const header = headers.at(store.currentRevision)
-      const maxBytes = this.#messageBytes
-      const target = { header, maxBytes, stream, context: call }
-      this.#checkAdmitted()
-      await reads.run(call, (yieldTurn, waitOutside) =>
-        streamRange(store, request, checked.revision, target, yieldTurn, waitOutside),
+      await withRoom(call, STREAMED_MESSAGES * this.#messageBytes, () =>
+        this.#streamRange(request, stream, call),
       )
     } catch (error) {
       if (!(error instanceof StatusError)) throw error
       stream.fail(error)
     }
+  }
+
+  async #streamRange(
+    request: RangeRequest,
+    stream: ResponseStream<RangeStreamResponseInput>,
+    call: ClientCall,
+  ): Promise<void> {
+    const { access, store, headers, reads } = this.#parts
+    const error = checkStreamable(request)
+    if (error !== undefined) throw etcdError(error)
+    await this.#awaitReadable(request.serializable)
+    access.check({ case: 'range', value: request }, call)
+    const checked = store.checkRevision(request.revision)
+    if (!checked.ok) throw etcdError(checked.error)
+    const header = headers.at(store.currentRevision)
+    const maxBytes = this.#messageBytes
+    const target = { header, maxBytes, stream, context: call }
+    this.#checkAdmitted()
+    await reads.run(call, (yieldTurn, waitOutside) =>
+      streamRange(store, request, checked.revision, target, yieldTurn, waitOutside),
+    )
   }
 
   async readTxn(request: TxnRequest, caller: Caller): Promise<TxnResponseInput> {

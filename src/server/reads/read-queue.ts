@@ -6,7 +6,6 @@
 
 import { FairQueue } from '../../base/fair-queue.ts'
 import type { Clock } from '../../base/ports.ts'
-import { tooManyReads } from '../../rpc/response-pool.ts'
 import type { Caller } from '../caller.ts'
 
 const TURN_MS = 2
@@ -17,7 +16,6 @@ const STEPS_PER_TURN_MAX = 256
 
 export class ReadQueue {
   readonly #clock: Clock
-  readonly #waitingMax: number
   readonly #waiting = new FairQueue<string | undefined, () => void>()
   readonly #onTurn = (): void => this.#beginTurn()
   readonly #onStep = (): void => this.#step()
@@ -27,9 +25,8 @@ export class ReadQueue {
   /** The steps that are scheduled for the next turn. */
   #plannedSteps = 0
 
-  constructor(clock: Clock, waitingMax = Infinity) {
+  constructor(clock: Clock) {
     this.#clock = clock
-    this.#waitingMax = waitingMax
   }
 
   get size(): number {
@@ -51,11 +48,8 @@ export class ReadQueue {
     if (this.#spentMs >= CARRIED_MS_MAX) this.#plan(1)
   }
 
-  /** Resolves when it is the caller's turn. A full queue still takes one read of each connection. */
+  /** Resolves when it is the caller's turn. */
   wait({ peerAddress }: Caller): Promise<void> {
-    if (this.#waiting.size >= this.#waitingMax && this.#waiting.has(peerAddress)) {
-      return Promise.reject(tooManyReads())
-    }
     return new Promise((resume) => {
       this.#waiting.add(peerAddress, resume)
       this.#plan(this.#waiting.size)

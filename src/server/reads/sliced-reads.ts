@@ -10,7 +10,6 @@
 import { assert } from '../../base/assert.ts'
 import type { Clock } from '../../base/ports.ts'
 import type { RecordReader } from '../../mvcc/record-reader.ts'
-import { tooManyReads } from '../../rpc/response-pool.ts'
 import { etcdError } from '../errors.ts'
 import { nextTurn } from '../turn.ts'
 import { checkNotCancelled, type Caller } from '../caller.ts'
@@ -38,7 +37,6 @@ export class SlicedReads {
   readonly slices: ReadQueue
   /** The threads that prefetch cold records. */
   readonly #disk: Slots
-  readonly #waitingMax: number
   #insideCount = 0
   #isStopped = false
   #onIdle: (() => void)[] = []
@@ -47,11 +45,10 @@ export class SlicedReads {
   #paused: Promise<void> | undefined
   #endPause: () => void = () => undefined
 
-  constructor(clock: Clock, waitingMax = Infinity, diskThreads = 1) {
+  constructor(clock: Clock, diskThreads = 1) {
     this.#disk = new Slots(diskThreads)
-    this.#waitingMax = waitingMax
-    this.gets = new ReadQueue(clock, waitingMax)
-    this.lists = new ReadQueue(clock, waitingMax)
+    this.gets = new ReadQueue(clock)
+    this.lists = new ReadQueue(clock)
     this.slices = new ReadQueue(clock)
   }
 
@@ -63,12 +60,6 @@ export class SlicedReads {
   /** The number of reads that wait for their first turn, and of jobs that wait for the disk. */
   get waitingCount(): number {
     return this.gets.size + this.lists.size + this.#disk.waitingCount
-  }
-
-  /** Refuses a new cold read if too many wait for the disk, unless it is its connection's first. */
-  checkDiskQueue(caller: Caller): void {
-    const disk = this.#disk
-    if (disk.waitingCount >= this.#waitingMax && disk.isAwaitedBy(caller)) throw tooManyReads()
   }
 
   /** Whether a synchronous read may start now. */

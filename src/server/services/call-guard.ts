@@ -111,6 +111,8 @@ export class CallGuard {
     const isForData = DATA_SERVICES.test(path)
     return (identity, request, context) => {
       onCall()
+      if (identity.type === 'client' && identity.user !== '')
+        context.holder?.onUser?.(identity.user)
       if (isLearner() && !isServedByLearner(path, request)) {
         throw etcdError('not-supported-for-learner')
       }

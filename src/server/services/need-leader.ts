@@ -78,6 +78,10 @@ class LeaderBoundStream implements ResponseStream<unknown>, ClientCall {
     return this.#call.certificateName
   }
 
+  get holder(): ClientCall['holder'] {
+    return this.#call.holder
+  }
+
   get cancelled(): boolean {
     return this.#isCut || this.#call.cancelled
   }

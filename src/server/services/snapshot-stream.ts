@@ -6,7 +6,7 @@
 import { createHash } from 'node:crypto'
 import type { CallContext, ResponseStream } from '../../rpc/engine.ts'
 import type { SnapshotResponseInput } from '../../codec/etcdserverpb.ts'
-import { STALL_MS } from '../../rpc/response-pool.ts'
+import { STALL_MS } from '../../rpc/account/response-pool.ts'
 import { etcdError } from '../errors.ts'
 import type { EtcdSnapshot } from '../etcd-files/etcd-snapshot.ts'
 import { nextTurn } from '../turn.ts'

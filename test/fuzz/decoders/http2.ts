@@ -22,10 +22,10 @@ import { ConnectionError, ERROR, FLAG, FRAME, PREFACE } from '../../../src/rpc/n
 import { RequestHead } from '../../../src/rpc/native/request-head.ts'
 import { RequestMessages } from '../../../src/rpc/native/request-messages.ts'
 import { RequestBuffers } from '../../../src/rpc/native/request-buffers.ts'
-import { ResponsePool } from '../../../src/rpc/response-pool.ts'
+import { ResponsePool } from '../../../src/rpc/account/response-pool.ts'
 import { SendTurns } from '../../../src/rpc/native/send-turns.ts'
 import { SlabPool } from '../../../src/rpc/native/slab-pool.ts'
-import { UploadPool } from '../../../src/rpc/native/upload-pool.ts'
+import { UploadPool } from '../../../src/rpc/account/upload-pool.ts'
 import { CodecError } from '../../../src/codec/wire.ts'
 import { protocolOf } from '../../../src/rpc/connection-sniffer.ts'
 import {

@@ -3,7 +3,7 @@
 import { afterEach, beforeEach, expect, test } from 'vitest'
 import { memoryBudgetOf } from '../../../src/config/memory-budget.ts'
 import type { CallContext } from '../../../src/rpc/engine.ts'
-import { Account, ResponsePool } from '../../../src/rpc/response-pool.ts'
+import { Account, ResponsePool } from '../../../src/rpc/account/response-pool.ts'
 import { STATUS } from '../../../src/rpc/status.ts'
 import { CONTEXT } from '../../support/members/call-context.ts'
 import { recordingLogger, turns, turnsUntil } from '../support/doubles.ts'

@@ -1,7 +1,7 @@
 import { afterEach, beforeEach, expect, test, vi } from 'vitest'
 import type { SnapshotResponseInput } from '../../../src/codec/etcdserverpb.ts'
 import type { ResponseStream } from '../../../src/rpc/engine.ts'
-import { STALL_MS } from '../../../src/rpc/response-pool.ts'
+import { STALL_MS } from '../../../src/rpc/account/response-pool.ts'
 import { turns, turnsUntil } from '../support/doubles.ts'
 import { TestServer } from '../support/test-server.ts'
 

@@ -1,7 +1,7 @@
 /** Calls a server without a network, and uses a response pool as an engine does. */
 
 import type { CallContext } from '../../../src/rpc/engine.ts'
-import type { Account, PoolClaim, ResponsePool } from '../../../src/rpc/response-pool.ts'
+import type { Account, PoolClaim, ResponsePool } from '../../../src/rpc/account/response-pool.ts'
 import { CONTEXT } from '../../support/members/call-context.ts'
 
 export interface PooledConnection {

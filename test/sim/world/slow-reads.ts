@@ -13,7 +13,7 @@ import {
   type TxnResponseInput,
 } from '../../../src/codec/etcdserverpb.ts'
 import type { CallContext } from '../../../src/rpc/engine.ts'
-import { Account, ResponsePool } from '../../../src/rpc/response-pool.ts'
+import { Account, ResponsePool } from '../../../src/rpc/account/response-pool.ts'
 import { StatusError } from '../../../src/rpc/status.ts'
 import { etcdError } from '../../../src/server/errors.ts'
 import { checkStreamable } from '../../../src/server/reads/range-stream.ts'

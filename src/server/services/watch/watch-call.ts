@@ -30,6 +30,8 @@ import type { WatchResponses } from './watch-response.ts'
 
 /** The bytes that an engine buffers for a slow client before it applies backpressure. */
 const ENGINE_QUEUE_BYTES = 64 * 1024
+/** The same if they are mostly shared events, which count once for all streams. */
+const SHARED_QUEUE_BYTES = 4 * 1024
 
 /** A queue refills as it drains, so a flush yields after this many. They are enough to fill a socket. */
 const QUEUES_PER_FLUSH = 3
@@ -85,7 +87,10 @@ export class WatchCall {
       this.#gathering = setTimeout(wake, GATHER_MS)
     }
     const gathers = client.metadata('quorate-gather') === 'true'
-    this.stream = gathers ? parts.hub.open(wakeLater, wake) : parts.hub.open(wake)
+    const { holder } = client
+    this.stream = gathers
+      ? parts.hub.open(wakeLater, wake, holder)
+      : parts.hub.open(wake, undefined, holder)
     // A half-close ends nothing: the client has no more requests, but keeps listening.
     requests.onEnd(() => undefined)
     engine.onDrain(() => this.#onDrain())
@@ -155,7 +160,26 @@ export class WatchCall {
     this.#engine.fail(error)
   }
 
+  /** An engine may copy the events for each stream, so even sending them needs room. */
+  #maySend(): boolean {
+    const { holder } = this.#client
+    const output = this.stream.nextOutput
+    if (holder === undefined || output?.type !== 'events') return true
+    return (holder.isModest && output.shared === undefined) || holder.hasRoomToFinish()
+  }
+
+  #awaitMemory(): void {
+    this.#isBlocked = true
+    this.#requests.pause()
+    this.#client.holder?.retry(() => {
+      if (!this.#maySend()) return false
+      this.#onDrain()
+      return true
+    })
+  }
+
   #sendNext(): void {
+    if (!this.#maySend()) return this.#awaitMemory()
     const output = this.stream.take()
     if (output === undefined) return
     if (output.type === 'revoked') this.#revoked.delete(output.watchId)
@@ -186,7 +210,8 @@ export class WatchCall {
 
   #block(last: WatchOutput): void {
     this.#isBlocked = true
-    this.stream.hold(ENGINE_QUEUE_BYTES, last.type === 'events' ? last.shared : undefined)
+    const shared = last.type === 'events' ? last.shared : undefined
+    this.stream.hold(shared === undefined ? ENGINE_QUEUE_BYTES : SHARED_QUEUE_BYTES, shared)
     this.#requests.pause()
   }
 
@@ -222,6 +247,8 @@ export class WatchCall {
       this.#parts.access.onRefused(this.#client, problem)
       return this.stream.reject(asRejection(problem))
     }
+    if (this.#client.holder?.refusalAt('lasting') !== undefined)
+      return this.stream.reject('out-of-memory')
     this.stream.create(request.watchId, {
       range: keyRange(key, request.rangeEnd),
       startRevision,

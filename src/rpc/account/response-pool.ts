@@ -1,5 +1,5 @@
 /**
- * Limits the memory of large responses, for each connection and for all together. Its one rule: a
+ * Admits large responses to the client account. Its one rule: a
  * read that finds no room is thrown away, and runs again from the start once there is room. So a
  * read never waits halfway, and a waiting call holds nothing but its request.
  *
@@ -17,12 +17,14 @@
  *   its bytes megabytes at a time, so it gets a minute while the others are served.
  */
 
-import { sizeText } from '../base/amounts.ts'
-import { assert } from '../base/assert.ts'
-import { FairQueue } from '../base/fair-queue.ts'
-import type { Logger } from '../base/ports.ts'
-import { NO_ADDRESS } from '../base/remote-address.ts'
-import { STATUS, StatusError } from './status.ts'
+import { sizeText } from '../../base/amounts.ts'
+import { assert } from '../../base/assert.ts'
+import { FairQueue } from '../../base/fair-queue.ts'
+import type { Logger } from '../../base/ports.ts'
+import { STATUS, StatusError } from '../status.ts'
+import type { Holder } from './holder.ts'
+import type { Ledger } from './ledger.ts'
+import { unlimitedLedger } from './socket-holders.ts'
 
 const MIB = 1024 * 1024
 
@@ -52,36 +54,31 @@ const PATIENT_CHECKS = 120
 const STALL_CHECK_MS = 500
 export const STALL_MS = STALL_CHECKS * STALL_CHECK_MS
 
+/** Enough to saturate any link. Building more for one connection gains nothing. */
+const READ_AHEAD_BYTES = 64 * MIB
+
 export interface PoolLimits {
-  readonly responseBytes: number
   readonly longestResponseBytes: number
-  readonly waitingReads: number
+  readonly readAheadBytes?: number
 }
 
 export interface PooledCall {
   /** Changes whenever the client takes bytes of the response. */
   readonly progress: number
+  /** How many times the whole response is in memory at once, while it is encoded. */
+  readonly copies: number
   /** Runs the handler now that there is room. Called in its own event-loop turn. */
   onAdmitted(): void
   /** Breaks off the response, in a way that makes the client retry a read. */
   dropResponse(): void
 }
 
-/** UNAVAILABLE makes etcd's clients retry, which etcd's own "too many requests" does not. */
-export function tooManyReads(): StatusError {
-  const text = 'too many reads are waiting; retry later or use another member'
-  return new StatusError(STATUS.UNAVAILABLE, text)
-}
-
 /** Unwinds a refused read. No client sees it, so one instance saves a stack trace for each. */
 const NO_ROOM = new StatusError(STATUS.UNAVAILABLE, 'there is no room for the response')
 
 /** One connection's part of the pool. Only the pool changes it. */
-export class Account {
-  readonly maxBytes: number
-  readonly address: string | undefined
-  /** Its claims that have not ended. */
-  claimCount = 0
+class Reader {
+  readonly holder: Holder
   /** Its reads that are being built, and its unread responses. */
   readonly held = { count: 0, bytes: 0 }
   /** Its writes that are running, with their estimates. */
@@ -90,9 +87,8 @@ export class Account {
   /** The checks since the client last took bytes. */
   stalledChecks = 0
 
-  constructor(maxBytes: number, address?: string) {
-    this.maxBytes = maxBytes
-    this.address = address
+  constructor(holder: Holder) {
+    this.holder = holder
   }
 }
 
@@ -101,10 +97,15 @@ type ClaimState = 'new' | 'refused' | 'queued' | 'building' | 'writing' | 'unrea
 /** One call's part of the pool. Only the pool changes it. */
 export interface PoolClaim {
   readonly call: PooledCall
-  readonly account: Account
+  readonly reader: Reader
   state: ClaimState
   /** The bytes that it holds, or that it waits for. */
   bytes: number
+  /** The part of them that it has read. */
+  builtBytes: number
+  promisedBytes: number
+  /** Whether it was let in as the only large read, although its forecast does not fit. */
+  isOnTrial: boolean
   /** Set while it is queued or building. */
   lane: Lane | undefined
   /** The call's progress at the last check. */
@@ -112,19 +113,20 @@ export interface PoolClaim {
 }
 
 class Lane {
-  readonly queue = new FairQueue<Account, PoolClaim>()
+  readonly queue = new FairQueue<Reader, PoolClaim>()
   readonly building = new Set<PoolClaim>()
 
-  hasPlaceFor(account: Account): boolean {
+  hasPlaceFor(reader: Reader): boolean {
     if (this.building.size >= PLACES) return false
     let own = 0
-    for (const claim of this.building) if (claim.account === account) own++
+    for (const claim of this.building) if (claim.reader === reader) own++
     return own < PLACES_PER_CONNECTION
   }
 }
 
 export class ResponsePool {
-  readonly #limits: PoolLimits
+  readonly #ledger: Ledger
+  readonly #limits: Required<PoolLimits>
   readonly #logger: Logger
   readonly #small = new Lane()
   readonly #large = new Lane()
@@ -132,23 +134,19 @@ export class ResponsePool {
   readonly #writes = new Lane()
   /** Oldest first. */
   readonly #unread = new Set<PoolClaim>()
-  readonly #accounts = new Map<string, Account>()
+  readonly #readers = new WeakMap<Holder, Reader>()
   #usedBytes = 0
   #stallCheck: NodeJS.Timeout | undefined
 
-  constructor(limits: PoolLimits, logger: Logger) {
-    this.#limits = limits
+  constructor(ledger: Ledger, limits: PoolLimits, logger: Logger) {
+    this.#ledger = ledger
+    this.#limits = { readAheadBytes: READ_AHEAD_BYTES, ...limits }
     this.#logger = logger
   }
 
   /** Returns a pool for an engine that shares none. It has only the limits of each connection. */
   static unlimited(logger: Logger): ResponsePool {
-    const limits = {
-      responseBytes: Infinity,
-      longestResponseBytes: Infinity,
-      waitingReads: Infinity,
-    }
-    return new ResponsePool(limits, logger)
+    return new ResponsePool(unlimitedLedger(), { longestResponseBytes: Infinity }, logger)
   }
 
   get usedBytes(): number {
@@ -160,21 +158,26 @@ export class ResponsePool {
     return this.#small.queue.size + this.#large.queue.size
   }
 
-  /**
-   * Returns the account of a connection that is known only by its address. Clients without one
-   * cannot be told apart and must not block each other, so each of their calls gets its own.
-   */
-  accountOf(address: string, maxBytes: number): Account {
-    if (address === NO_ADDRESS) return new Account(maxBytes)
-    const account = this.#accounts.get(address) ?? new Account(maxBytes, address)
-    this.#accounts.set(address, account)
-    return account
+  /** Returns the bytes of one connection's responses. */
+  bytesOf(holder: Holder): number {
+    return this.#readers.get(holder)?.held.bytes ?? 0
   }
 
   /** The caller must `end` the claim. */
-  open(call: PooledCall, account: Account): PoolClaim {
-    account.claimCount++
-    return { call, account, state: 'new', bytes: 0, lane: undefined, progress: undefined }
+  open(call: PooledCall, holder: Holder): PoolClaim {
+    const reader = this.#readers.get(holder) ?? new Reader(holder)
+    this.#readers.set(holder, reader)
+    return {
+      call,
+      reader,
+      state: 'new',
+      bytes: 0,
+      builtBytes: 0,
+      promisedBytes: 0,
+      isOnTrial: false,
+      lane: undefined,
+      progress: undefined,
+    }
   }
 
   /**
@@ -182,21 +185,24 @@ export class ResponsePool {
    * StatusError if there is none. Pass the call's failure to `postpone` in any case.
    */
   reserve(claim: PoolClaim, bytes: number, expectedBytes: number): void {
-    const { state, account } = claim
-    const { longestResponseBytes, waitingReads } = this.#limits
+    const { state } = claim
+    const { longestResponseBytes } = this.#limits
     if (state === 'ended') return
     assert(state === 'new' || state === 'building', 'only a running read reserves', { state })
     if (bytes > longestResponseBytes) throw tooLong(longestResponseBytes)
+    this.#ledger.onAllocated(bytes - claim.builtBytes)
+    claim.builtBytes = bytes
+    if (state === 'building') this.#promise(claim)
+    if (bytes > SMALL_BYTES && this.#hasRunOut(claim)) throw tooLong(bytes)
     if (state === 'building' && bytes <= claim.bytes) return
     const wanted = Math.max(bytes, expectedBytes * FORECAST_MARGIN, claim.bytes * GROWTH_MIN)
     this.#release(claim)
     claim.bytes = Math.min(Math.ceil(wanted), longestResponseBytes)
     const lane = this.#laneOf(claim)
-    const fits = this.#mayBuild(lane, account)
+    const fits = claim.isOnTrial || this.#mayBuild(lane, claim)
     if (fits) this.#build(claim, lane)
     if (state === 'building') this.#admit()
     if (fits) return
-    if (this.waitingCount >= waitingReads && lane.queue.has(account)) throw tooManyReads()
     claim.state = 'refused'
     throw NO_ROOM
   }
@@ -212,7 +218,7 @@ export class ResponsePool {
   /** Returns whether a write that returns records may run. If not, `onAdmitted` is called later. */
   beginWrite(claim: PoolClaim): boolean {
     assert(claim.state === 'new', 'a write begins once', { state: claim.state })
-    const fits = this.#mayWrite(claim.account)
+    const fits = this.#mayWrite(claim.reader)
     if (fits) this.#write(claim)
     else this.#enqueue(claim, this.#writes)
     return fits
@@ -223,21 +229,21 @@ export class ResponsePool {
    * it must then be discarded, and `onAdmitted` is called later.
    */
   hold(claim: PoolClaim, bytes: number): boolean {
-    const { state, account } = claim
+    const { state, reader } = claim
     if (state === 'ended') return true
     const isReserved = state === 'building' || state === 'writing'
     assert(isReserved || state === 'new', 'only a running call responds', { state })
     if (state === 'writing') {
-      const decayed = Math.ceil(account.estimateBytes * ESTIMATE_DECAY)
-      account.estimateBytes = Math.max(MIN_ESTIMATE_BYTES, bytes, decayed)
+      const decayed = Math.ceil(reader.estimateBytes * ESTIMATE_DECAY)
+      reader.estimateBytes = Math.max(MIN_ESTIMATE_BYTES, bytes, decayed)
     }
     this.#release(claim)
     claim.bytes = bytes
-    if (!isReserved && !this.#hasRoom(this.#laneOf(claim), account)) {
+    if (!isReserved && !(this.#hasRoom(this.#laneOf(claim), reader) && reader.holder.hasRoom())) {
       this.#enqueue(claim, this.#laneOf(claim))
       return false
     }
-    if (account.held.count === 0) account.stalledChecks = 0
+    if (reader.held.count === 0) reader.stalledChecks = 0
     this.#take(claim, 'unread')
     this.#unread.add(claim)
     if (isReserved) this.#admit()
@@ -246,19 +252,24 @@ export class ResponsePool {
 
   /** Call this when the client has read the response or has gone. It may be called again. */
   end(claim: PoolClaim): void {
-    const { state, account, bytes } = claim
+    const { state, reader, bytes } = claim
     if (state === 'ended') return
-    if (state === 'unread' && bytes >= COUNTED_RESPONSE_BYTES) account.stalledChecks = 0
+    if (state === 'unread' && bytes >= COUNTED_RESPONSE_BYTES) reader.stalledChecks = 0
     this.#release(claim)
     claim.state = 'ended'
-    if (--account.claimCount === 0 && account.address !== undefined) {
-      this.#accounts.delete(account.address)
-    }
     this.#admit()
   }
 
   get #isFull(): boolean {
-    return this.#usedBytes >= this.#limits.responseBytes
+    return this.#usedBytes >= this.#ledger.spareBytes
+  }
+
+  get #isContended(): boolean {
+    return this.#large.queue.size > 0 || (this.#isFull && this.#usedBytes > 0)
+  }
+
+  #hasRunOut({ isOnTrial, reader }: PoolClaim): boolean {
+    return isOnTrial ? !reader.holder.hasRoomToFinish() : this.#ledger.freeBytes < 0
   }
 
   #laneOf({ bytes }: PoolClaim): Lane {
@@ -266,23 +277,27 @@ export class ResponsePool {
   }
 
   /** The response's own size does not count, so one that is larger than the pool gets its turn. */
-  #hasRoom(lane: Lane, { held, maxBytes }: Account): boolean {
+  #hasRoom(lane: Lane, { held }: Reader): boolean {
     if (this.#isFull) return lane === this.#small && held.bytes < SMALL_BYTES
-    return held.count < RESPONSES_MIN || held.bytes < maxBytes
+    return held.count < RESPONSES_MIN || held.bytes < this.#limits.readAheadBytes
   }
 
-  #mayBuild(lane: Lane, account: Account): boolean {
-    return this.#hasRoom(lane, account) && lane.hasPlaceFor(account)
+  #mayBuild(lane: Lane, claim: PoolClaim): boolean {
+    const { reader } = claim
+    if (!this.#hasRoom(lane, reader) || !lane.hasPlaceFor(reader)) return false
+    return reader.holder.hasRoom(lane === this.#large ? bytesToCome(claim) : 0)
   }
 
-  #mayWrite({ held, writing, maxBytes }: Account): boolean {
-    return held.count + writing.count < RESPONSES_MIN || held.bytes + writing.bytes < maxBytes
+  #mayWrite({ held, writing, holder }: Reader): boolean {
+    const count = held.count + writing.count
+    if (count > 0 && !holder.hasRoom()) return false
+    return count < RESPONSES_MIN || held.bytes + writing.bytes < this.#limits.readAheadBytes
   }
 
   /** Runs after every release, so nothing that is still queued could run, and nobody overtakes it. */
   #admit(): void {
     while (this.#writes.queue.size > 0) {
-      const claim = this.#writes.queue.take((account) => this.#mayWrite(account))
+      const claim = this.#writes.queue.take((reader) => this.#mayWrite(reader))
       if (claim === undefined) break
       this.#write(claim)
       setImmediate(() => claim.call.onAdmitted())
@@ -291,9 +306,14 @@ export class ResponsePool {
     this.#admitReads(this.#small)
   }
 
+  readonly #retry = (): boolean => {
+    this.#admit()
+    return this.waitingCount + this.#writes.queue.size === 0
+  }
+
   #admitReads(lane: Lane): void {
     while (lane.queue.size > 0 && lane.building.size < PLACES) {
-      const claim = lane.queue.take((account) => this.#mayBuild(lane, account))
+      const claim = lane.queue.take((_, next) => this.#mayBuild(lane, next))
       if (claim === undefined) return
       this.#rerun(claim, lane)
     }
@@ -307,17 +327,26 @@ export class ResponsePool {
   #enqueue(claim: PoolClaim, lane: Lane): void {
     claim.state = 'queued'
     claim.lane = lane
-    lane.queue.add(claim.account, claim)
+    claim.builtBytes = 0
+    lane.queue.add(claim.reader, claim)
+    this.#ledger.retry(this.#retry)
+    this.#watchStalls()
   }
 
   #build(claim: PoolClaim, lane: Lane): void {
     claim.lane = lane
     lane.building.add(claim)
     this.#take(claim, 'building')
+    this.#promise(claim)
+  }
+
+  #promise(claim: PoolClaim, bytes = bytesToCome(claim)): void {
+    this.#ledger.promisedBytes += bytes - claim.promisedBytes
+    claim.promisedBytes = bytes
   }
 
   #write(claim: PoolClaim): void {
-    const { writing, estimateBytes } = claim.account
+    const { writing, estimateBytes } = claim.reader
     claim.state = 'writing'
     claim.lane = undefined
     claim.bytes = estimateBytes
@@ -327,37 +356,40 @@ export class ResponsePool {
 
   #take(claim: PoolClaim, state: 'building' | 'unread'): void {
     claim.state = state
-    claim.account.held.count++
-    claim.account.held.bytes += claim.bytes
+    claim.reader.held.count++
+    claim.reader.held.bytes += claim.bytes
     this.#usedBytes += claim.bytes
+    claim.reader.holder.chargeWork(claim.bytes)
     this.#watchStalls()
   }
 
   /** Gives up whatever the claim holds or waits for. */
   #release(claim: PoolClaim): void {
-    const { state, account, bytes, lane } = claim
-    if (state === 'queued') lane?.queue.delete(account, claim)
+    const { state, reader, bytes, lane } = claim
+    if (state === 'queued') lane?.queue.delete(reader, claim)
     else if (state === 'writing') {
-      account.writing.count--
-      account.writing.bytes -= bytes
+      reader.writing.count--
+      reader.writing.bytes -= bytes
     } else if (state === 'building' || state === 'unread') {
       ;(lane?.building ?? this.#unread).delete(claim)
-      account.held.count--
-      account.held.bytes -= bytes
+      reader.held.count--
+      reader.held.bytes -= bytes
       this.#usedBytes -= bytes
-      assert(account.held.bytes >= 0, 'a claim releases only what it holds')
+      reader.holder.chargeWork(-bytes)
+      this.#promise(claim, 0)
+      assert(reader.held.bytes >= 0, 'a claim releases only what it holds')
     }
     claim.state = 'new'
     claim.lane = undefined
   }
 
-  /** Keeps a timer only while the pool is full, so that an idle server does not wake up. */
+  /** Keeps a timer only while the pool is contended, so that an idle server does not wake up. */
   #watchStalls(): void {
-    if (!this.#isFull || this.#stallCheck !== undefined) return
+    if (!this.#isContended || this.#stallCheck !== undefined) return
     this.#stallCheck = setInterval(() => {
-      this.#admitBeyondLimit()
+      this.#admitOneLarge()
       this.#dropStalled()
-      if (this.#isFull) return
+      if (this.#isContended) return
       clearInterval(this.#stallCheck)
       this.#stallCheck = undefined
     }, STALL_CHECK_MS).unref()
@@ -365,29 +397,32 @@ export class ResponsePool {
 
   /**
    * A slow client may keep the pool full for any time, so each check lets one more large read in. The
-   * total stays within the size that a single response may have.
+   * total stays within the size that a single response may have. A forecast can be far too high, so a
+   * read that no other is in the way of gets a trial, and fails only if the memory really runs out.
    */
-  #admitBeyondLimit(): void {
+  #admitOneLarge(): void {
     const lane = this.#large
-    for (let tries = [...lane.queue.owners()].length; tries > 0; tries--) {
-      const claim = lane.queue.take(
-        (account) => account.held.bytes < SMALL_BYTES && lane.hasPlaceFor(account),
-      )
-      if (claim === undefined) return
-      const fits = this.#usedBytes + claim.bytes <= this.#limits.longestResponseBytes
-      if (fits) return this.#rerun(claim, lane)
-      this.#enqueue(claim, lane)
-    }
+    const isAlone = lane.building.size === 0 && !this.#isFull
+    const fits = (claim: PoolClaim): boolean =>
+      this.#usedBytes + claim.bytes <= this.#limits.longestResponseBytes &&
+      claim.reader.holder.hasRoom(bytesToCome(claim))
+    const claim = lane.queue.take((reader, next) => {
+      if (reader.held.bytes >= SMALL_BYTES || !lane.hasPlaceFor(reader)) return false
+      return fits(next) || (isAlone && !this.#ledger.mayHaveGarbage)
+    })
+    if (claim === undefined) return
+    claim.isOnTrial = !fits(claim)
+    this.#rerun(claim, lane)
   }
 
   #dropStalled(): void {
     const holders = this.#checkProgress()
     let connections = 0
-    for (const [account, claims] of holders) {
-      if (account.stalledChecks < STALL_CHECKS) continue
+    for (const [reader, claims] of holders) {
+      if (reader.stalledChecks < STALL_CHECKS) continue
       const isInTheWay =
-        this.#isAwaitedBeside(account) ||
-        (account.stalledChecks >= PATIENT_CHECKS && this.#usedBytes > account.held.bytes)
+        this.#isAwaitedBeside(reader) ||
+        (reader.stalledChecks >= PATIENT_CHECKS && this.#usedBytes > reader.held.bytes)
       if (!this.#isFull || !isInTheWay) continue
       for (const claim of claims) {
         claim.call.dropResponse()
@@ -397,29 +432,35 @@ export class ResponsePool {
     }
     if (connections === 0) return
     const message = 'dropped responses that clients did not read, because others need the memory'
-    this.#logger.warn(message, { connections, 'limit-bytes': this.#limits.responseBytes })
+    this.#logger.warn(message, { connections })
   }
 
   /** Returns the unread responses of each connection. A client may read them one after another. */
-  #checkProgress(): Map<Account, PoolClaim[]> {
-    const holders = new Map<Account, PoolClaim[]>()
+  #checkProgress(): Map<Reader, PoolClaim[]> {
+    const holders = new Map<Reader, PoolClaim[]>()
     for (const claim of this.#unread) {
-      const { account, call } = claim
-      if (holders.get(account)?.push(claim) === undefined) {
-        holders.set(account, [claim])
-        account.stalledChecks++
+      const { reader, call } = claim
+      if (holders.get(reader)?.push(claim) === undefined) {
+        holders.set(reader, [claim])
+        reader.stalledChecks++
       }
       const { progress } = call
-      if (progress !== (claim.progress ?? progress)) account.stalledChecks = 0
+      if (progress !== (claim.progress ?? progress))
+        reader.stalledChecks = reader.holder.stalledTicks = 0
       claim.progress = progress
     }
     return holders
   }
 
-  #isAwaitedBeside(account: Account): boolean {
+  #isAwaitedBeside(reader: Reader): boolean {
     const waiting = [...this.#large.queue.owners(), ...this.#small.queue.owners()]
-    return waiting.some((other) => other !== account)
+    return waiting.some((other) => other !== reader)
   }
+}
+
+/** Returns the memory that a read has yet to allocate. A trial does not trust the forecast. */
+function bytesToCome({ call, bytes, builtBytes, isOnTrial }: PoolClaim): number {
+  return call.copies * (isOnTrial ? builtBytes : Math.max(bytes, builtBytes)) - builtBytes
 }
 
 function tooLong(longestBytes: number): StatusError {

@@ -1,0 +1,75 @@
+/** A unary call that an HTTP route makes inside the member. It waits for memory like any other read. */
+
+import { listenTo, type PendingListener } from '../base/pending.ts'
+import {
+  COUNTED_RESPONSE_BYTES,
+  type PoolClaim,
+  type PooledCall,
+  type ResponsePool,
+} from '../rpc/account/response-pool.ts'
+import type { Method } from '../rpc/engine.ts'
+import { STATUS } from '../rpc/status.ts'
+import type { GatewayContext } from './gateway-call.ts'
+
+export type UnaryMethod = Extract<Method, { kind: 'unary' }>
+
+export class LocalCall implements PendingListener<unknown>, PooledCall {
+  readonly progress = 0
+  /** The records, their encoding, and the route's reply. */
+  readonly copies = 3
+  readonly #method: UnaryMethod
+  readonly #request: unknown
+  readonly #context: GatewayContext
+  readonly #pool: ResponsePool
+  readonly #claim: PoolClaim
+  readonly #listener: PendingListener<Uint8Array>
+
+  constructor(
+    method: UnaryMethod,
+    body: Uint8Array,
+    context: GatewayContext,
+    pool: ResponsePool,
+    listener: PendingListener<Uint8Array>,
+  ) {
+    this.#method = method
+    this.#request = context.state.decode(body)
+    this.#context = context
+    this.#pool = pool
+    this.#claim = pool.open(this, context.holder)
+    this.#listener = listener
+    context.reserve = (bytes, expectedBytes) => pool.reserve(this.#claim, bytes, expectedBytes)
+  }
+
+  start(): void {
+    try {
+      this.#context.state.admit()
+      listenTo(this.#method.handle(this.#request, this.#context), this)
+    } catch (thrown) {
+      this.onFailure(thrown)
+    }
+  }
+
+  onAdmitted(): void {
+    this.#context.hasReserved = true
+    this.start()
+  }
+
+  dropResponse(): void {}
+
+  onValue(response: unknown): void {
+    const bytes = this.#method.codec.encode(response)
+    const isCounted = this.#claim.state !== 'new' || bytes.length >= COUNTED_RESPONSE_BYTES
+    if (isCounted && !this.#pool.hold(this.#claim, bytes.length)) return
+    // By then the route has sent its reply, which has a charge of its own.
+    if (isCounted) setImmediate(() => this.#pool.end(this.#claim))
+    this.#context.state.finish(STATUS.OK)
+    this.#listener.onValue(bytes)
+  }
+
+  onFailure(thrown: unknown): void {
+    if (this.#pool.postpone(this.#claim)) return
+    this.#pool.end(this.#claim)
+    this.#context.state.finish(STATUS.UNKNOWN)
+    this.#listener.onFailure(thrown)
+  }
+}

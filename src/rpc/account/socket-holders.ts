@@ -1,0 +1,28 @@
+/** Finds the holder of a connection from its socket, in every protocol. */
+
+import { Holder } from './holder.ts'
+import { Ledger } from './ledger.ts'
+
+/** It is a property, because node:http2 shows only a proxy of its socket. */
+const HOLDER = Symbol('holder')
+
+interface HeldSocket {
+  [HOLDER]?: Holder
+}
+
+export function setHolder(socket: object, holder: Holder): void {
+  ;(socket as HeldSocket)[HOLDER] = holder
+}
+
+export function holderOf(socket: object): Holder {
+  return ((socket as HeldSocket)[HOLDER] ??= unlimitedHolder())
+}
+
+export function unlimitedLedger(): Ledger {
+  return new Ledger({ limitBytes: Number.MAX_SAFE_INTEGER, workBytes: Infinity })
+}
+
+/** For callers outside the account, such as monitors and the member's own jobs. */
+export function unlimitedHolder(): Holder {
+  return new Holder(unlimitedLedger(), { name: '', host: '', bytes: 0, holders: new Set() })
+}
