@@ -19,10 +19,6 @@ export class Slots {
     return this.#waiting.size
   }
 
-  isAwaitedBy({ peerAddress }: SlotUser): boolean {
-    return this.#waiting.has(peerAddress)
-  }
-
   /** Runs `work` once a slot is free. */
   async run<Result>(user: SlotUser, work: () => Promise<Result>): Promise<Result> {
     if (this.#freeCount > 0) this.#freeCount--
