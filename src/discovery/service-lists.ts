@@ -97,7 +97,7 @@ export class ServiceLists {
       zone: query.get('zone') ?? DEFAULT_ZONE,
       datacenter: ['', this.#ownName].includes(datacenter) ? undefined : datacenter,
     }
-    const read: ReadRange = (asked) => this.#keys.range(asked, request)
+    const read: ReadRange = (asked) => this.#keys.range(asked, request, response)
     const found = await findScopes(read, scope, this.#wallMs())
     if (query.has('revision')) {
       await this.#keys.changed(found.scopes.map(rangeOfScope), waitOf(query), request, response)

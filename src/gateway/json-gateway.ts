@@ -20,12 +20,13 @@ import { GATEWAY_PATHS } from './gateway-paths.ts'
 import { StreamCall } from './stream-call.ts'
 import { UnaryCall } from './unary-call.ts'
 import { SMALL_REQUEST_BYTES } from '../rpc/account/upload-pool.ts'
+import type { UnaryMethod } from './local-call.ts'
 
 /** Clients of etcd 3.3 use /v3beta. */
 const PREFIX = /^\/v3(?:beta)?\//
 /** Room for field names and other fields, on top of the largest message in base64. */
 const JSON_OVERHEAD_BYTES = 16 * 1024
-/** The assumed size of a body without a Content-Length. */
+/** The assumed size of a write without a Content-Length. */
 const UNKNOWN_BODY_BYTES = 256 * 1024
 
 export class JsonGateway {
@@ -73,11 +74,21 @@ export class JsonGateway {
 
   #call(route: Route, request: HttpRequest, body: HttpBody, response: HttpResponse): void {
     const { method } = route
-    const { maxBodyBytes, uploadPool } = this.#options
     if (method.kind !== 'unary') {
       new StreamCall(route, request, body, response, this.#options).run()
-      return
-    }
+    } else this.#callUnary(route, method, request, body, response)
+  }
+
+  /** A large body stays in its client until the account has room for it. */
+  #callUnary(
+    route: Route,
+    method: UnaryMethod,
+    request: HttpRequest,
+    body: HttpBody,
+    response: HttpResponse,
+  ): void {
+    const { maxBodyBytes, uploadPool } = this.#options
+    const isWrite = method.copiesRequest === true
     let hasBody = false
     const read = (endUpload?: () => void): void =>
       readBody(request, body, maxBodyBytes, (bytes) => {
@@ -86,6 +97,8 @@ export class JsonGateway {
           return sendReply(response, errorReply(tooLarge(maxBodyBytes)))
         }
         hasBody = true
+        // A campaign, for one, could keep its room for days.
+        if (!isWrite) endUpload?.()
         new UnaryCall(route, request, response, this.#options, this.#responses).run(
           method,
           bytes,
@@ -93,9 +106,8 @@ export class JsonGateway {
         )
       })
     const { holder, headers } = request
-    const bytes = Number(headers['content-length'] ?? UNKNOWN_BODY_BYTES)
-    const isUpload =
-      method.copiesRequest === true && bytes > SMALL_REQUEST_BYTES && bytes <= maxBodyBytes
+    const bytes = Number(headers['content-length'] ?? (isWrite ? UNKNOWN_BODY_BYTES : 0))
+    const isUpload = bytes > SMALL_REQUEST_BYTES && bytes <= maxBodyBytes
     if (!isUpload || uploadPool === undefined || holder === undefined) return read()
     const endUpload = (): void => uploadPool.leave(upload)
     const upload = uploadPool.enter(holder, bytes, () => setImmediate(read, endUpload))

@@ -8,10 +8,14 @@ import {
   type ResponsePool,
 } from '../rpc/account/response-pool.ts'
 import type { Method } from '../rpc/engine.ts'
-import { STATUS } from '../rpc/status.ts'
+import { STATUS, StatusError } from '../rpc/status.ts'
 import type { GatewayContext } from './gateway-call.ts'
 
 export type UnaryMethod = Extract<Method, { kind: 'unary' }>
+
+interface LocalCaller extends PendingListener<Uint8Array> {
+  readonly response: { readonly isGone: boolean }
+}
 
 export class LocalCall implements PendingListener<unknown>, PooledCall {
   readonly progress = 0
@@ -22,26 +26,27 @@ export class LocalCall implements PendingListener<unknown>, PooledCall {
   readonly #context: GatewayContext
   readonly #pool: ResponsePool
   readonly #claim: PoolClaim
-  readonly #listener: PendingListener<Uint8Array>
+  readonly #caller: LocalCaller
 
   constructor(
     method: UnaryMethod,
     body: Uint8Array,
     context: GatewayContext,
     pool: ResponsePool,
-    listener: PendingListener<Uint8Array>,
+    caller: LocalCaller,
   ) {
     this.#method = method
     this.#request = context.state.decode(body)
     this.#context = context
     this.#pool = pool
     this.#claim = pool.open(this, context.holder)
-    this.#listener = listener
+    this.#caller = caller
     context.reserve = (bytes, expectedBytes) => pool.reserve(this.#claim, bytes, expectedBytes)
   }
 
   start(): void {
     try {
+      if (this.#caller.response.isGone) throw new StatusError(STATUS.CANCELLED, 'context canceled')
       this.#context.state.admit()
       listenTo(this.#method.handle(this.#request, this.#context), this)
     } catch (thrown) {
@@ -54,6 +59,7 @@ export class LocalCall implements PendingListener<unknown>, PooledCall {
     this.start()
   }
 
+  /** The response leaves the pool within a turn, so it never stalls there. */
   dropResponse(): void {}
 
   onValue(response: unknown): void {
@@ -63,13 +69,13 @@ export class LocalCall implements PendingListener<unknown>, PooledCall {
     // By then the route has sent its reply, which has a charge of its own.
     if (isCounted) setImmediate(() => this.#pool.end(this.#claim))
     this.#context.state.finish(STATUS.OK)
-    this.#listener.onValue(bytes)
+    this.#caller.onValue(bytes)
   }
 
   onFailure(thrown: unknown): void {
     if (this.#pool.postpone(this.#claim)) return
     this.#pool.end(this.#claim)
     this.#context.state.finish(STATUS.UNKNOWN)
-    this.#listener.onFailure(thrown)
+    this.#caller.onFailure(thrown)
   }
 }

@@ -58,15 +58,21 @@ export class LocalKeys {
   }
 
   /** Logs in only after a refusal, so a password meant for a proxy does no harm while logins are off. */
-  async range(asked: RangeRequestInput, request: HttpRequest): Promise<RangeResponse> {
+  async range(
+    asked: RangeRequestInput,
+    request: HttpRequest,
+    response: HttpResponse,
+  ): Promise<RangeResponse> {
     const read = async (): Promise<RangeResponse> => {
       const caller = this.#loggedIn.get(request) ?? request
-      return decodeRangeResponse(await this.#call(this.#range, encodeRangeRequest(asked), caller))
+      return decodeRangeResponse(
+        await this.#call(this.#range, encodeRangeRequest(asked), caller, response),
+      )
     }
     try {
       return await read()
     } catch (error) {
-      if (!isStaleLogin(error) || !(await this.#logIn(request))) throw error
+      if (!isStaleLogin(error) || !(await this.#logIn(request, response))) throw error
       return read()
     }
   }
@@ -128,23 +134,32 @@ export class LocalKeys {
   }
 
   /** Returns false unless the request has a name and a password, as `curl -u` sends them. */
-  async #logIn(request: HttpRequest): Promise<boolean> {
+  async #logIn(request: HttpRequest, response: HttpResponse): Promise<boolean> {
     const [, encoded = ''] = /^basic (.+)/i.exec(request.headers['authorization'] ?? '') ?? []
     const [, name, password] =
       /^([^:]+):(.*)/s.exec(Buffer.from(encoded, 'base64').toString()) ?? []
     if (name === undefined || this.#authenticate?.kind !== 'unary') return false
     const login = encodeAuthenticateRequest({ name, password })
     const { token } = decodeAuthenticateResponse(
-      await this.#call(this.#authenticate, login, withToken(request, '')),
+      await this.#call(this.#authenticate, login, withToken(request, ''), response),
     )
     this.#loggedIn.set(request, withToken(request, token))
     return true
   }
 
-  #call(method: UnaryMethod, body: Uint8Array, request: HttpRequest): Promise<Uint8Array> {
+  #call(
+    method: UnaryMethod,
+    body: Uint8Array,
+    request: HttpRequest,
+    response: HttpResponse,
+  ): Promise<Uint8Array> {
     const context = new GatewayContext({ method }, request, { logger: this.#logger })
     return new Promise((onValue, onFailure) => {
-      new LocalCall(method, body, context, this.#responses, { onValue, onFailure }).start()
+      new LocalCall(method, body, context, this.#responses, {
+        onValue,
+        onFailure,
+        response,
+      }).start()
     })
   }
 }

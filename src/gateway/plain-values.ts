@@ -79,12 +79,12 @@ export class PlainValues {
     const { searchParams: query } = readTarget(request.target)
     const wait = waitOf(query)
     const endMs = performance.now() + wait.waitMs
-    let found = await this.#read(name, request)
+    let found = await this.#read(name, request, response)
     // A revision from the future means that the cluster was restored, so assume a change.
     if (query.has('revision') && wait.revision <= found.revision) {
       found.reply = WAITING
       await this.#keys.changed(found.ranges, wait, request, response)
-      found = await this.#read(name, request)
+      found = await this.#read(name, request, response)
     }
     const isKnown = ({ reply }: Found): boolean =>
       reply.status === 200 &&
@@ -93,7 +93,7 @@ export class PlainValues {
       const rest = { revision: found.revision, waitMs: endMs - performance.now() }
       found.reply = WAITING
       await this.#keys.changed(found.ranges, rest, request, response)
-      found = await this.#read(name, request)
+      found = await this.#read(name, request, response)
     }
     const headers = {
       ...found.reply.headers,
@@ -104,7 +104,7 @@ export class PlainValues {
   }
 
   /** Proxies merge slashes, so `/kv/a` also finds the key `/a`, unless the key `a` exists. */
-  async #read(name: string, request: HttpRequest): Promise<Found> {
+  async #read(name: string, request: HttpRequest, response: HttpResponse): Promise<Found> {
     const ranges: WireRange[] = []
     let revision = 0
     let refusal: unknown
@@ -116,6 +116,7 @@ export class PlainValues {
         const { header, kvs, more } = await this.#keys.range(
           { ...range, limit: FOLDER_KEYS },
           request,
+          response,
         )
         revision ||= header?.revision ?? 0
         ranges.push(range)

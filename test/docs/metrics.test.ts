@@ -18,10 +18,14 @@ import { registerSharedCaNames } from '../../src/server/monitoring/tls-metrics.t
 import { PeerMetrics } from '../../src/server/monitoring/peer-metrics.ts'
 import { memoryBudgetOf } from '../../src/config/memory-budget.ts'
 import { ResponsePool } from '../../src/rpc/account/response-pool.ts'
-import { registerLoadGauges } from '../../src/server/monitoring/load-metrics.ts'
+import {
+  registerAccountGauges,
+  registerLoadGauges,
+} from '../../src/server/monitoring/load-metrics.ts'
 import { recordingLogger } from '../server/support/doubles.ts'
 import { newMemoryServer } from '../support/members/memory-server.ts'
 import { codeWords, readPage } from './pages.ts'
+import { unlimitedLedger } from '../../src/rpc/account/socket-holders.ts'
 
 const PAGE = 'docs/metrics.md'
 /** Excludes prom-client's process metrics, which the page describes as a group. */
@@ -44,6 +48,7 @@ registerBackupRisks(registry, () => ({
   isEncrypted: false,
 }))
 registerSharedCaNames(registry, () => 0)
+registerAccountGauges(registry, unlimitedLedger())
 registerLoadGauges(
   registry,
   memoryBudgetOf(0),

@@ -77,8 +77,8 @@ export class ClientAccount {
   admit(holder: Holder, name: string): void {
     if (!this.#open.has(holder)) return
     const { bytes, client } = holder
-    this.#leaveClient(holder)
     client.bytes -= bytes
+    this.#leaveClient(holder)
     holder.client = this.#clientOf(name, client.host)
     holder.client.holders.add(holder)
     holder.client.bytes += bytes
@@ -128,12 +128,18 @@ export class ClientAccount {
   #leaveClient(holder: Holder): void {
     const { client } = holder
     client.holders.delete(holder)
-    if (client.holders.size === 0) this.#clients.delete(keyOf(client))
+    this.#forgetIfEmpty(client)
+  }
+
+  /** A client that reconnects finds the charges of its abandoned calls again. */
+  #forgetIfEmpty(client: AccountClient): void {
+    if (client.holders.size === 0 && client.bytes === 0) this.#clients.delete(keyOf(client))
   }
 
   #largestClient(): AccountClient | undefined {
     let largest: AccountClient | undefined
     for (const client of this.#clients.values()) {
+      this.#forgetIfEmpty(client)
       if (largest === undefined || client.bytes >= largest.bytes) largest = client
     }
     return largest
