@@ -5,6 +5,7 @@ import { containerLimitBytes } from '../../src/config/container-limit.ts'
 import {
   memoryBudgetOf,
   parseMemoryBudget,
+  PROGRAM_BYTES,
   writeBufferFor,
 } from '../../src/config/memory-budget.ts'
 
@@ -25,14 +26,14 @@ test('the shares shrink with the budget, and stop growing on a large machine', (
   expect([128, 512, 4096, 65_536].map(cacheOf)).toEqual([1.5, 19.5, 128, 128])
 })
 
-test('the shares and the program fit into every budget', () => {
-  // These limit one thing, are counts, or lie within another share.
+test('the program, the keys and the shares fit into every budget', () => {
+  // These limit one thing, are counts, lie within another share, or get what the rest leaves.
   const others =
-    /^(total|key|free|longestResponse|schemaHeap|inflight)Bytes$|[sS]ource$|Tables$|Reads$/
+    /^(total|limit|work|garbage|recordCache|longestResponse|schemaHeap|inflight)Bytes$|[sS]ource$|Tables$/
   const law = fc.property(fc.integer({ min: 128, max: 2 ** 20 }), (mib) => {
     const shares = Object.entries(memoryBudgetOf(mib * MIB)).filter(([name]) => !others.test(name))
     const sum = shares.reduce((bytes, [, share]) => bytes + Number(share), 0)
-    expect(sum).toBeLessThan((mib - 96) * MIB)
+    expect(sum).toBeLessThan(mib * MIB - PROGRAM_BYTES)
   })
   fc.assert(law, { examples: [[128]] })
 })
@@ -48,6 +49,12 @@ test('a container below the lowest budget gets the shares of that budget', () =>
 test("keys may take three quarters of a container's room, whatever the budget's setting", () => {
   const keyMib = (setting: number): number => memoryBudgetOf(setting, 0, 512 * MIB).keyBytes / MIB
   expect([0, 128 * MIB, 4096 * MIB].map(keyMib)).toEqual([312, 312, 312])
+})
+
+test("the budget's setting does not change the limit at which clients are refused", () => {
+  const limitMib = (setting: number): number =>
+    memoryBudgetOf(setting, 0, 512 * MIB).limitBytes / MIB
+  expect([0, 128 * MIB, 4096 * MIB].map(limitMib)).toEqual([512, 512, 512])
 })
 
 test("--memory-limit stands in for a container's limit, and cannot raise one", () => {

@@ -15,18 +15,21 @@ import { NativeEngine } from '../../src/rpc/native/native-engine.ts'
 import { FLAG, FRAME, SETTING } from '../../src/rpc/native/protocol.ts'
 import { withRules } from '../../src/gateway/access-rules.ts'
 import { JsonGateway } from '../../src/gateway/json-gateway.ts'
+import { unlimitedHolder } from '../../src/rpc/account/socket-holders.ts'
 import { eventually } from '../peer/support/recorder.ts'
 import { EngineHarness } from '../rpc/engine-harness.ts'
 import { data, frame, headers, RawClient, settings, uint32 } from '../rpc/native/raw-client.ts'
 import { deferred } from '../support/deferred.ts'
 import { until } from '../support/until.ts'
 import { recordingLogger } from '../server/support/doubles.ts'
+import { ledgerWith, readAheadPool } from '../rpc/account/doubles.ts'
 
 const REQUEST: HttpRequest = {
   method: 'POST',
   target: '/v3/kv/range',
   headers: {},
   peerAddress: '10.0.0.1:1234',
+  holder: unlimitedHolder(),
   isSecure: false,
 }
 const BODY: HttpBody = {
@@ -81,7 +84,11 @@ const SMALL = { kvs: [Buffer.concat([Buffer.of(0x2a, 0x80, 0x80, 0x08), Buffer.a
 /** Each connection's budget admits eight responses. */
 function gatewayOf(answer: () => RangeResponseInput | Promise<RangeResponseInput>): JsonGateway {
   const { path, codec } = KVService.range
-  const options = { logger: recordingLogger(), maxReceiveBytes: 1000, maxUnreadBytes: 1 }
+  const options = {
+    logger: recordingLogger(),
+    maxReceiveBytes: 1000,
+    responsePool: readAheadPool(1),
+  }
   return new JsonGateway([defineRead(path, codec, answer)], options)
 }
 
@@ -136,12 +143,14 @@ test('a read that is small when it runs again releases its reservation', async (
 
 test('Unix socket clients, which have no address, do not wait for each other', () => {
   const gateway = gatewayOf(() => LARGE)
-  const responses = Array.from({ length: 9 }, () => ask(gateway, { peerAddress: 'unknown' }))
+  const responses = Array.from({ length: 9 }, () =>
+    ask(gateway, { peerAddress: 'unknown', holder: unlimitedHolder() }),
+  )
   expect(responses.every(({ hasStarted }) => hasStarted)).toBe(true)
 })
 
 test('small responses are deferred when an HTTP/2 client leaves very many unread', async () => {
-  const maxUnreadBytes = 8 * 1024 * 1024
+  const readAheadBytes = 8 * 1024 * 1024
   let answered = 0
   const { path, codec } = KVService.range
   const read = defineRead(path, codec, () => SMALL)
@@ -151,7 +160,12 @@ test('small responses are deferred when an HTTP/2 client leaves very many unread
     onSent: () => void answered++,
     onFinished: () => undefined,
   }
-  const options = { logger: recordingLogger(), maxReceiveBytes: 1000, maxUnreadBytes, observer }
+  const options = {
+    logger: recordingLogger(),
+    maxReceiveBytes: 1000,
+    responsePool: readAheadPool(readAheadBytes),
+    observer,
+  }
   const gateway = new JsonGateway([read], options)
   const handler: HttpHandler = (request, body, response) =>
     void gateway.handle(request.target, request, body, response)
@@ -173,7 +187,7 @@ test('small responses are deferred when an HTTP/2 client leaves very many unread
   client.write(frame(FRAME.PING, 0, 0, Buffer.alloc(8)))
   await client.frame(({ type, flags }) => type === FRAME.PING && flags === FLAG.ACK)
   expect(answered).toBeGreaterThan(8)
-  expect(answered * 2 ** 17).toBeLessThan(2 * maxUnreadBytes)
+  expect(answered * 2 ** 17).toBeLessThan(2 * readAheadBytes)
   client.write(
     frame(FRAME.WINDOW_UPDATE, 0, 0, uint32(2 ** 31 - 1 - 65_535)),
     settings([SETTING.INITIAL_WINDOW_SIZE, 2 ** 31 - 1]),
@@ -188,9 +202,9 @@ test('small responses are deferred when an HTTP/2 client leaves very many unread
 test('a client is cut off once it has stalled, if another one needs the memory', async () => {
   vi.useFakeTimers({ toFake: ['setInterval', 'clearInterval'] })
   onTestFinished(() => void vi.useRealTimers())
-  const limits = { responseBytes: 2 ** 20, longestResponseBytes: 2 ** 22, waitingReads: 9 }
+  const limits = { longestResponseBytes: 2 ** 22 }
   const logger = recordingLogger()
-  const responsePool = new ResponsePool(limits, logger)
+  const responsePool = new ResponsePool(ledgerWith(2 ** 20), limits, logger)
   const { path, codec } = KVService.range
   const longRead = defineRead(path, codec, async (_request, context: CallContext) => {
     context.reserve?.(0, 2 ** 22)
@@ -199,7 +213,7 @@ test('a client is cut off once it has stalled, if another one needs the memory',
   const gateway = new JsonGateway([longRead], { logger, maxReceiveBytes: 1000, responsePool })
   const slow = ask(gateway)
   await until('the first response starts', () => slow.hasStarted)
-  const other = ask(gateway, { peerAddress: '10.0.0.2:1234' })
+  const other = ask(gateway, { holder: unlimitedHolder() })
   await nextTurn()
   for (let i = 0; i < 3; i++) {
     vi.advanceTimersByTime(STALL_MS - 1000)

@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest'
 import { GarbagePacer } from '../../src/main/garbage-pacer.ts'
+import { PROGRAM_BYTES } from '../../src/config/memory-budget.ts'
 
 const MIB = 2 ** 20
 
@@ -9,9 +10,9 @@ const MIB = 2 ** 20
  */
 function run(
   mibPerSecond: number,
-  { boundMib = 96, freeMib = 8000, heapMib = 16, kept = 0, semiMib = 128 } = {},
+  { boundMib = 96, limitMib = 8000, heapMib = 16, kept = 0, semiMib = 128 } = {},
 ) {
-  const pacer = new GarbagePacer({ garbageBytes: boundMib * MIB, freeBytes: freeMib * MIB })
+  const pacer = new GarbagePacer({ garbageBytes: boundMib * MIB, limitBytes: limitMib * MIB })
   const seen = { looks: 0, scavenge: 0, full: 0, peakMib: 0 }
   let [young, old, dueMs] = [0, 0, 0]
   for (let ms = 0; ms < 60_000; ms += 4) {
@@ -20,7 +21,8 @@ function run(
     if (young >= semiMib) [young, old] = [0, old + kept * young]
     if (ms < dueMs) continue
     seen.looks++
-    const collection = pacer.onLook((heapMib + old + young) * MIB, heapMib * MIB, ms)
+    const bytes = (heapMib + old + young) * MIB
+    const collection = pacer.onSample(bytes, heapMib * MIB, PROGRAM_BYTES + bytes, ms)
     dueMs = ms + pacer.pauseMs
     if (collection === undefined) continue
     seen[collection]++
@@ -58,7 +60,7 @@ test('a large heap gets no forced collection, and V8 gets its bound instead', ()
 })
 
 test('a large heap that nearly fills its container is collected, and leaves little garbage', () => {
-  const load = { heapMib: 340, freeMib: 448, boundMib: 39, kept: 1 }
+  const load = { heapMib: 340, limitMib: 512, boundMib: 39, kept: 1 }
   expect(run(100, load).peakMib).toBeLessThan(36)
   expect(run(100, load).percent).toBe(6)
 })

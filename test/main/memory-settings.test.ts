@@ -25,9 +25,9 @@ test("the user's own settings stay", () => {
 
 test("the launcher's settings change only for a tight budget", () => {
   const flags = ['--max-old-space-size=1048576']
-  const presets = missing({}, 512, flags)
+  const presets = missing({}, 513, flags)
   expect(missing({}, 4096, flags, presets)).toEqual({})
-  expect(Object.keys(missing({}, 128, flags, presets))).toEqual([
+  expect(Object.keys(missing({}, 512, flags, presets))).toEqual([
     'MALLOC_MMAP_THRESHOLD_',
     'MALLOC_TRIM_THRESHOLD_',
   ])

@@ -13,6 +13,7 @@ import { newMemoryServer } from '../support/members/memory-server.ts'
 import { until } from '../support/until.ts'
 import { EngineHarness, recordingLogger } from './engine-harness.ts'
 import { uint32 } from './native/raw-client.ts'
+import { readAheadPool } from './account/doubles.ts'
 
 const VALUE = Buffer.alloc(1024 * 1024)
 const RECORD = Buffer.concat([Buffer.from('2a808040', 'hex'), VALUE]) // a KeyValue with that value
@@ -44,7 +45,11 @@ test.each([
       return { prevKv: RECORD }
     }),
   )
-  const options = { logger: recordingLogger([]), maxReceiveBytes: 1000, maxUnreadBytes: 1 }
+  const options = {
+    logger: recordingLogger([]),
+    maxReceiveBytes: 1000,
+    responsePool: readAheadPool(1),
+  }
   const gateway = new JsonGateway([put], options)
   harness = await EngineHarness.start(
     (methods, given) => new Engine(methods, given),

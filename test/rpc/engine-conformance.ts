@@ -16,8 +16,9 @@ import {
   type Method,
   type ResponseStream,
 } from '../../src/rpc/engine.ts'
-import { Account, ResponsePool, STALL_MS } from '../../src/rpc/account/response-pool.ts'
+import { ResponsePool, STALL_MS } from '../../src/rpc/account/response-pool.ts'
 import { STATUS, StatusError } from '../../src/rpc/status.ts'
+import { unlimitedHolder } from '../../src/rpc/account/socket-holders.ts'
 import { CertificateFolder } from '../support/certificates.ts'
 import { deferred } from '../support/deferred.ts'
 import { until } from '../support/until.ts'
@@ -30,6 +31,7 @@ import {
   type Status,
   type TextClient,
 } from './engine-harness.ts'
+import { ledgerWith, readAheadPool } from './account/doubles.ts'
 
 const PREFACE = 'PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n'
 
@@ -551,7 +553,7 @@ export function engineConformance(
         )
         const { client, finished } = bind(
           await serve([read, write, unary((text) => text)], {
-            maxUnreadBytes: ADMITTED * LENGTH,
+            responsePool: readAheadPool(ADMITTED * LENGTH),
             ...options,
           }),
         )
@@ -595,21 +597,18 @@ export function engineConformance(
       async function fillPool(): Promise<{ pool: ResponsePool; first: ClientHttp2Stream }> {
         vi.useFakeTimers({ toFake: ['setInterval', 'clearInterval'] })
         onTestFinished(() => void vi.useRealTimers())
-        const limits = {
-          responseBytes: ADMITTED * LENGTH,
-          longestResponseBytes: 0,
-          waitingReads: 9,
-        }
-        const pool = new ResponsePool(limits, recordingLogger([]))
+        const limits = { longestResponseBytes: 0, readAheadBytes: ADMITTED * LENGTH }
+        const pool = new ResponsePool(ledgerWith(ADMITTED * LENGTH), limits, recordingLogger([]))
         const { streams } = await askAndWait({ responsePool: pool })
         const [first] = streams.map((stream) => stream.on('error', () => undefined))
         expect(pool.usedBytes).toBe(ADMITTED * LENGTH)
         const other = {
           progress: 0,
+          copies: 1,
           onAdmitted: () => pool.end(claim),
           dropResponse: () => undefined,
         }
-        const claim = pool.open(other, new Account(Infinity))
+        const claim = pool.open(other, unlimitedHolder())
         expect(pool.hold(claim, ADMITTED * LENGTH)).toBe(false)
         return { pool, first: first! }
       }

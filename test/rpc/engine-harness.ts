@@ -9,7 +9,7 @@ import { newClosedClients, type ClosedClients } from '../../src/rpc/connection-l
 import { CodecError } from '../../src/codec/wire.ts'
 import type { Codec, Engine, EngineOptions, Method } from '../../src/rpc/engine.ts'
 import { sendReply, type HttpHandler } from '../../src/rpc/http-exchange.ts'
-import { Listener, type ListenerLimits } from '../../src/rpc/listener.ts'
+import { Listener, type ListenerLimits, type ListenerOptions } from '../../src/rpc/listener.ts'
 import type { TlsSettings } from '../../src/tls/tls-settings.ts'
 import type { CertificateFolder, ClientCertificates } from '../support/certificates.ts'
 import { grpcCredentials, serverName } from '../support/clients/grpc-client.ts'
@@ -97,7 +97,7 @@ export class EngineHarness {
   static async start(
     factory: EngineFactory,
     methods: readonly Method[],
-    options: Partial<EngineOptions> = {},
+    { account, ...options }: Partial<EngineOptions> & Pick<ListenerOptions, 'account'> = {},
     limits: Partial<ListenerLimits> = {},
     certificates?: CertificateFolder,
     onHttp: HttpHandler = echoTarget,
@@ -138,6 +138,7 @@ export class EngineHarness {
         closed,
         limits,
         onHttp,
+        ...(account && { account }),
       },
     )
     if (!result.ok) throw new Error(result.message)

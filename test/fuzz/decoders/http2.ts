@@ -28,6 +28,7 @@ import { SlabPool } from '../../../src/rpc/native/slab-pool.ts'
 import { UploadPool } from '../../../src/rpc/account/upload-pool.ts'
 import { CodecError } from '../../../src/codec/wire.ts'
 import { protocolOf } from '../../../src/rpc/connection-sniffer.ts'
+import { unlimitedLedger } from '../../../src/rpc/account/socket-holders.ts'
 import {
   block,
   call,
@@ -366,7 +367,7 @@ function converse(chunks: readonly Buffer[]): { socket: FakeSocket; isEnded: boo
       huffman: HUFFMAN,
       slabs: SLABS,
       requestBuffers: new RequestBuffers(),
-      uploads: new UploadPool(Infinity),
+      uploads: new UploadPool(unlimitedLedger()),
       decompressor: new Decompressor(),
       nowMs: clock,
     },

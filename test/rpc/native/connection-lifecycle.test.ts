@@ -16,6 +16,7 @@ import { ResponsePool } from '../../../src/rpc/account/response-pool.ts'
 import { SendTurns } from '../../../src/rpc/native/send-turns.ts'
 import { SlabPool } from '../../../src/rpc/native/slab-pool.ts'
 import { UploadPool } from '../../../src/rpc/account/upload-pool.ts'
+import { unlimitedLedger } from '../../../src/rpc/account/socket-holders.ts'
 import { recordingLogger, TEXT_CODEC } from '../engine-harness.ts'
 import { data, frame, headers, message, settings, uint32 } from './raw-client.ts'
 
@@ -77,7 +78,7 @@ function connect(nowMs = (): number => 0): {
       huffman: new HuffmanDecoder(),
       slabs: new SlabPool(),
       requestBuffers: new RequestBuffers(),
-      uploads: new UploadPool(Infinity),
+      uploads: new UploadPool(unlimitedLedger()),
       decompressor: new Decompressor(),
       nowMs,
     },

@@ -8,7 +8,8 @@ import { afterEach, beforeEach, describe, expect, test } from 'vitest'
 import { defineBidi, defineRead, defineServerStream, defineUnary } from '../../../src/rpc/engine.ts'
 import { NativeEngine } from '../../../src/rpc/native/native-engine.ts'
 import { FLAG, FRAME, PREFACE, SETTING } from '../../../src/rpc/native/protocol.ts'
-import { EngineHarness, TEXT_CODEC } from '../engine-harness.ts'
+import { ClientAccount } from '../../../src/rpc/account/client-account.ts'
+import { EngineHarness, recordingLogger, TEXT_CODEC } from '../engine-harness.ts'
 import {
   block,
   call,
@@ -23,6 +24,7 @@ import {
   uint32,
 } from './raw-client.ts'
 import { TEST_FACTOR } from '../../support/test-factor.ts'
+import { readAheadPool } from '../account/doubles.ts'
 
 const UNARY = '/test.Text/Unary'
 const LENGTH = '/test.Text/Length'
@@ -34,14 +36,17 @@ const HANG = '/test.Text/Hang'
 
 const SMALL = 'x'.repeat(48 * 1024)
 const UNREAD_MAX = 8 * 1024 * 1024
+const LIMITS = { limitBytes: 64 * 1024 * 1024, workBytes: Infinity }
 
 let harness: EngineHarness
+let account: ClientAccount
 let sentBytes: number
 let isFloodHeld: boolean
 
 beforeEach(async () => {
   sentBytes = 0
   isFloodHeld = false
+  account = new ClientAccount(LIMITS, { clock: { nowMs: () => 0 }, logger: recordingLogger([]) })
   const methods = [
     defineUnary(UNARY, TEXT_CODEC, (text) => `${text}!`),
     defineUnary(LENGTH, TEXT_CODEC, (text) => String(text.length)),
@@ -68,8 +73,8 @@ beforeEach(async () => {
   ]
   harness = await EngineHarness.start((all, given) => new NativeEngine(all, given), methods, {
     keepaliveTimeoutMs: 10_000,
-    maxUnreadBytes: UNREAD_MAX,
-    maxHeldBytes: 64 * 1024 * 1024,
+    responsePool: readAheadPool(UNREAD_MAX),
+    account,
   })
 })
 afterEach(() => harness.stop())
@@ -348,13 +353,13 @@ describe('memory is bounded', () => {
     expect(answered()).toBe(count)
   })
 
-  test('unfinished messages are refused beyond 64 MiB', async () => {
+  test('unfinished messages are refused when the account is full', async () => {
     const hoarder = client()
     const piece = Buffer.alloc(16_384)
     piece.writeUInt32BE(2 * 1024 * 1024, 1)
     const isRefused = (): boolean =>
       hoarder.blocks.some(({ fields }) =>
-        fields.some(({ name, value }) => name === 'grpc-status' && value === '8'),
+        fields.some(({ name, value }) => name === 'grpc-status' && value !== '0'),
       )
     let heldBytes = 0
     for (let id = 1; !isRefused(); id += 4) {
@@ -494,5 +499,6 @@ describe('garbage input', () => {
     await harness.engine.drain()
     expect(harness.listener.connectionCount).toBe(0)
     expect(harness.finished).toHaveLength(50)
+    expect(account.ledger.bytes).toBe(0)
   })
 })

@@ -11,10 +11,8 @@ import {
   type RangeStreamResponseInput,
   type TxnResponseInput,
 } from '../../../src/codec/etcdserverpb.ts'
-import { memoryBudgetOf } from '../../../src/config/memory-budget.ts'
 import { decodeKeyValue } from '../../../src/mvcc/kv.ts'
 import { WATCH_LIMITS } from '../../../src/mvcc/watch-limits.ts'
-import { STATUS } from '../../../src/rpc/status.ts'
 import type { Encodable } from '../../../src/server/reads/record-parts.ts'
 import { CONTEXT } from '../../support/members/call-context.ts'
 import { ColdDisk } from '../../support/storage/cold-disk.ts'
@@ -50,7 +48,6 @@ beforeEach(async () => {
     disks,
     snapshotCount: 10 * KEYS,
     manyKeys: 100,
-    memory: { ...memoryBudgetOf(2 ** 30), waitingReads: 20 },
     watchLimits: { ...WATCH_LIMITS, recentRevisions: KEYS / 2 },
   })
   await Promise.all(VALUES.map((value, i) => put(keyOf(i), value)))
@@ -216,14 +213,13 @@ test('a shutdown waits for the reads on other threads, and fails their calls', a
   server = await TestServer.start()
 })
 
-test('a full queue for the disk refuses a read, but serves a new connection next', async () => {
+test('a long queue for the disk serves a new connection next', async () => {
   const release = holdDisk()
   let done = 0
   const flood = VALUES.map((_, i) => range({ key: k(keyOf(i)) }).then(() => done++))
-  const outcomes = Promise.allSettled(flood)
   const other = range({ key: k(keyOf(0)) }, { ...CONTEXT, peerAddress: 'other' }).then(() => done)
   await turns(5)
   release()
   expect(await other).toBeLessThan(15)
-  expect((await outcomes).at(-1)).toMatchObject({ reason: { code: STATUS.UNAVAILABLE } })
+  await Promise.all(flood)
 })

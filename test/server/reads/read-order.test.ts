@@ -1,10 +1,9 @@
 /** Many reads at once. The clock advances with each look at it, so every read takes time. */
 
 import { afterEach, beforeEach, expect, test } from 'vitest'
-import { memoryBudgetOf } from '../../../src/config/memory-budget.ts'
 import type { CallContext } from '../../../src/rpc/engine.ts'
-import { Account, ResponsePool } from '../../../src/rpc/account/response-pool.ts'
-import { STATUS } from '../../../src/rpc/status.ts'
+import { ResponsePool } from '../../../src/rpc/account/response-pool.ts'
+import { unlimitedHolder } from '../../../src/rpc/account/socket-holders.ts'
 import { CONTEXT } from '../../support/members/call-context.ts'
 import { recordingLogger, turns, turnsUntil } from '../support/doubles.ts'
 import { callInPool } from '../support/pooled-call.ts'
@@ -28,9 +27,8 @@ let nowMs = 0
 
 beforeEach(async () => {
   stepMs = 0
-  const memory = { ...memoryBudgetOf(2 ** 30), waitingReads: 500 }
   const clock = { nowMs: () => (nowMs += stepMs) }
-  server = await TestServer.start({ clock, memory, snapshotCount: 10 * KEYS })
+  server = await TestServer.start({ clock, snapshotCount: 10 * KEYS })
   const keys = Array.from({ length: KEYS }, (_, i) => k(`k${10_000 + i}`))
   await Promise.all(
     keys.map((key) => server.call('KV.Put', putRequest({ key, value: bytes('v') }))),
@@ -77,20 +75,12 @@ test.each(KINDS)('waiting %s end without a result once cancelled', async (_, met
   expect(progress.done).toBeLessThan(20)
 })
 
-test('a full queue refuses with an error that clients retry, but not a new connection', async () => {
-  const { ended } = storm(600, 'KV.Range', rangeRequest(SHORT))
-  await server.call('KV.Range', rangeRequest(SHORT), from('other'))
-  const outcomes = await ended
-  expect(outcomes[499]?.status).toBe('fulfilled')
-  expect(outcomes[599]).toMatchObject({ reason: { code: STATUS.UNAVAILABLE } })
-})
-
 test.each([
   ['lists', 'KV.Range', rangeRequest(LONG)],
   ['transactions', 'KV.Txn', txnRequest({ success: [rangeOp(LONG)] })],
 ])('a few long %s run at once, and the first end first', async (_, method, request) => {
   const pool = ResponsePool.unlimited(recordingLogger())
-  const connection = { pool, account: new Account(Infinity) }
+  const connection = { pool, holder: unlimitedHolder() }
   let done = 0
   const calls = Array.from({ length: 50 }, () =>
     callInPool(connection, (context) => server.call(method, request, context)).then(() => done++),

@@ -5,31 +5,52 @@ import { describe, expect, onTestFinished, test } from 'vitest'
 import { copyingRequest, defineBidi, defineUnary } from '../../../src/rpc/engine.ts'
 import { NativeEngine } from '../../../src/rpc/native/native-engine.ts'
 import { ERROR, FRAME } from '../../../src/rpc/native/protocol.ts'
-import { UploadPool, type Upload } from '../../../src/rpc/account/upload-pool.ts'
+import {
+  SMALL_REQUEST_BYTES,
+  UploadPool,
+  type Upload,
+} from '../../../src/rpc/account/upload-pool.ts'
+import { unlimitedHolder } from '../../../src/rpc/account/socket-holders.ts'
+import { Ledger } from '../../../src/rpc/account/ledger.ts'
 import { deferred } from '../../support/deferred.ts'
 import { EngineHarness, TEXT_CODEC } from '../engine-harness.ts'
-import { data, frame, headers, message, RawClient, uint32 } from './raw-client.ts'
+import { data, frame, headers, message, RawClient, uint32 } from '../native/raw-client.ts'
+import { holderIn, ledgerWith } from './doubles.ts'
 
-const STREAM = { pauseUpload: () => undefined, resumeUpload: () => undefined }
+/** Uploads get a sixteenth of the spare memory. */
+const poolOf = (bytes: number): UploadPool =>
+  new UploadPool(new Ledger({ limitBytes: 2 ** 30, workBytes: 16 * bytes }))
 
 test('an upload waits only while the pool is full and its connection has another one', () => {
   const step = fc.oneof(fc.record({ from: fc.nat(2) }), fc.record({ ends: fc.nat() }))
   fc.assert(
     fc.property(fc.array(step, { minLength: 40 }), (steps) => {
-      const pool = new UploadPool(3)
-      const uploaders = [0, 1, 2].map(() => ({ runningUploads: 0 }))
+      const pool = poolOf(3)
+      const holders = [0, 1, 2].map(() => unlimitedHolder())
       const uploads: Upload[] = []
       for (const one of steps) {
-        if ('from' in one) uploads.push(pool.enter(uploaders[one.from]!, STREAM, 1))
+        if ('from' in one) uploads.push(pool.enter(holders[one.from]!, 1, () => undefined))
         else if (uploads.length > 0) pool.leave(uploads.splice(one.ends % uploads.length, 1)[0]!)
         const running = uploads.filter(({ isRunning }) => isRunning)
-        const served = new Set(running.map(({ uploader }) => uploader))
+        const served = new Set(running.map(({ holder }) => holder))
         assert(running.length >= Math.min(3, uploads.length), 'the room is used')
         assert(running.length - served.size < 3, 'the bound holds')
-        for (const { uploader } of uploads) assert(served.has(uploader), 'no connection starves')
+        for (const { holder } of uploads) assert(served.has(holder), 'no connection starves')
       }
     }),
   )
+})
+
+test("a connection's first upload waits while the free memory is promised to another", () => {
+  const ledger = ledgerWith(5000)
+  const pool = new UploadPool(ledger)
+  const first = pool.enter(holderIn(ledger), 1000, () => undefined)
+  const second = pool.enter(holderIn(ledger), 1000, () => undefined)
+  expect([first.isRunning, second.isRunning]).toEqual([true, false])
+  pool.leave(first)
+  expect(second.isRunning).toBe(true)
+  for (const upload of [first, second, second]) pool.leave(upload)
+  expect(ledger).toMatchObject({ bytes: 0, workBytes: 0, promisedBytes: 0 })
 })
 
 describe('an engine with room for two uploads', () => {
@@ -57,7 +78,7 @@ describe('an engine with room for two uploads', () => {
       }),
     ]
     const harness = await EngineHarness.start((...words) => new NativeEngine(...words), methods, {
-      maxUploadBytes: 2 * LARGE.length,
+      uploadPool: poolOf(2 * LARGE.length),
     })
     onTestFinished(() => harness.stop())
     return { harness, disk, received }
@@ -78,11 +99,11 @@ describe('an engine with room for two uploads', () => {
     expect(await streamed()).toBe('200000')
 
     puts.push(...Array.from({ length: 20 }, () => client.call(PUT, LARGE)))
-    expect(await client.call(PUT, 'x'.repeat(16_384))).toBe('16384')
+    expect(await client.call(PUT, 'x'.repeat(SMALL_REQUEST_BYTES))).toBe('4096')
     expect(await client.call(OTHER, LARGE.repeat(10))).toBe('2000000')
     expect(await streamed()).toBe('200000')
     expect(await harness.client().call(PUT, `${LARGE}y`)).toBe('200001')
-    expect(received.length).toBeLessThanOrEqual(3)
+    expect(received.length).toBe(2)
 
     disk.resolve()
     expect(await Promise.all(puts)).toEqual(Array(23).fill('stored'))

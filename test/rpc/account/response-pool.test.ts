@@ -1,26 +1,24 @@
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest'
-import {
-  Account,
-  ResponsePool,
-  STALL_MS,
-  type PoolClaim,
-} from '../../src/rpc/account/response-pool.ts'
-import { STATUS } from '../../src/rpc/status.ts'
-import { recordingLogger, turns } from '../server/support/doubles.ts'
+import { ResponsePool, STALL_MS, type PoolClaim } from '../../../src/rpc/account/response-pool.ts'
+import { unlimitedHolder } from '../../../src/rpc/account/socket-holders.ts'
+import { Ledger } from '../../../src/rpc/account/ledger.ts'
+import { recordingLogger, turns } from '../../server/support/doubles.ts'
+import { FakeGauge, holderIn, ledgerWith } from './doubles.ts'
 
 const MB = 1_000_000
-const LIMITS = { responseBytes: 50 * MB, longestResponseBytes: 200 * MB, waitingReads: 20 }
+const LIMITS = { longestResponseBytes: 200 * MB, readAheadBytes: 64 * MB }
 
 let pool: ResponsePool
 
 class Call {
   readonly claim: PoolClaim
+  readonly copies = 1
   progress = 0
   admittedCount = 0
   isDropped = false
 
-  constructor(account = connect()) {
-    this.claim = pool.open(this, account)
+  constructor(holder = connect()) {
+    this.claim = pool.open(this, holder)
   }
 
   onAdmitted(): void {
@@ -52,16 +50,16 @@ class Call {
   }
 }
 
-const connect = (): Account => new Account(64 * MB)
-const reads = (count: number, bytes: number, account = connect()): Call[] =>
-  Array.from({ length: count }, () => new Call(account).reserve(bytes))
+const connect = unlimitedHolder
+const reads = (count: number, bytes: number, holder = connect()): Call[] =>
+  Array.from({ length: count }, () => new Call(holder).reserve(bytes))
 const building = (all: readonly Call[]): number =>
   all.filter(({ claim }) => claim.state === 'building').length
 const states = (...all: readonly Call[]): string[] => all.map(({ claim }) => claim.state)
 
 beforeEach(() => {
   vi.useFakeTimers({ toFake: ['setInterval', 'clearInterval'] })
-  pool = new ResponsePool(LIMITS, recordingLogger())
+  pool = new ResponsePool(ledgerWith(50 * MB), LIMITS, recordingLogger())
 })
 afterEach(() => vi.useRealTimers())
 
@@ -110,13 +108,6 @@ test('a cancelled read frees its memory and its place, whether it runs or waits'
   expect([pool.usedBytes, pool.waitingCount, building(all)]).toEqual([0, 0, 0])
 })
 
-test('a full queue refuses with an error that clients retry, but not a new connection', () => {
-  const busy = connect()
-  reads(4 + LIMITS.waitingReads, 1, busy)
-  expect(() => reads(1, 1, busy)).toThrow(expect.objectContaining({ code: STATUS.UNAVAILABLE }))
-  expect(building(reads(1, 1))).toBe(1)
-})
-
 test('a small read waits neither for the places nor for the memory of large ones', () => {
   expect(building([...reads(4, 3 * MB), ...reads(4, 3 * MB), ...reads(1, 3 * MB)])).toBe(8)
   new Call().respond(60 * MB)
@@ -125,25 +116,17 @@ test('a small read waits neither for the places nor for the memory of large ones
 
 test('a full pool leaves a connection its writes, and about 2 MiB of small responses', () => {
   new Call().respond(60 * MB)
-  const account = connect()
-  const gets = Array.from({ length: 3 }, () => new Call(account).respond(1.5 * MB))
+  const holder = connect()
+  const gets = Array.from({ length: 3 }, () => new Call(holder).respond(1.5 * MB))
   expect(states(...gets)).toEqual(['unread', 'unread', 'queued'])
-  expect(pool.beginWrite(new Call(account).claim)).toBe(true)
-})
-
-test('a connection that is known by its address has one account while it has calls', () => {
-  const accountOf = (): Account => pool.accountOf('10.0.0.1:1', MB)
-  const call = new Call(accountOf())
-  expect(accountOf()).toBe(call.claim.account)
-  call.end()
-  expect(accountOf()).not.toBe(call.claim.account)
+  expect(pool.beginWrite(new Call(holder).claim)).toBe(true)
 })
 
 describe('a connection that fills the pool', () => {
   test('loses its responses if it has stalled, once another one needs the room', () => {
-    const account = connect()
-    const stalled = new Call(account).respond(60 * MB)
-    reads(1, 3 * MB, account)
+    const holder = connect()
+    const stalled = new Call(holder).respond(60 * MB)
+    reads(1, 3 * MB, holder)
     vi.advanceTimersByTime(10 * STALL_MS)
     expect(stalled.isDropped).toBe(false)
     const other = reads(1, 150 * MB)
@@ -169,9 +152,9 @@ describe('a connection that fills the pool', () => {
   })
 
   test("lets others' large reads through one by one, up to the longest size in all", () => {
-    const account = connect()
-    const slow = new Call(account).respond(60 * MB)
-    const own = reads(1, 3 * MB, account)
+    const holder = connect()
+    const slow = new Call(holder).respond(60 * MB)
+    const own = reads(1, 3 * MB, holder)
     const others = Array.from({ length: 3 }, () => new Call().reserve(50 * MB))
     const seen = [building(others)]
     for (let i = 0; i < 3; i++) {
@@ -183,8 +166,8 @@ describe('a connection that fills the pool', () => {
   })
 
   test('keeps all its responses while it takes bytes of one', () => {
-    const account = connect()
-    const [read, unread] = [new Call(account).respond(30 * MB), new Call(account).respond(30 * MB)]
+    const holder = connect()
+    const [read, unread] = [new Call(holder).respond(30 * MB), new Call(holder).respond(30 * MB)]
     reads(1, 3 * MB)
     for (let i = 0; i < 100; i++) {
       vi.advanceTimersByTime(STALL_MS - 500)
@@ -199,4 +182,62 @@ test('a stalled connection keeps its responses while the pool has room', () => {
   reads(1, 3 * MB)
   vi.advanceTimersByTime(10 * STALL_MS)
   expect(stalled.isDropped).toBe(false)
+})
+
+describe('with 40 MB of free memory', () => {
+  let gauge: FakeGauge
+  let ledger: Ledger
+  const newCall = (): Call => new Call(holderIn(ledger))
+
+  function setFree(bytes: number): void {
+    gauge.bytes = bytes
+    ledger.refresh()
+  }
+
+  beforeEach(() => {
+    gauge = new FakeGauge(40 * MB)
+    ledger = new Ledger({ limitBytes: 32 * MB, workBytes: Infinity }, gauge)
+    pool = new ResponsePool(ledger, LIMITS, recordingLogger())
+    ledger.refresh()
+  })
+
+  test('two reads are not promised the same memory', () => {
+    const all = [newCall().reserve(MB, 16 * MB), newCall().reserve(MB, 24 * MB)]
+    expect([...states(...all), ledger.promisedBytes]).toEqual(['building', 'queued', 17 * MB])
+    setFree(80 * MB)
+    expect(building(all)).toBe(2)
+    for (const read of all) read.end()
+    expect(ledger).toMatchObject({ bytes: 0, workBytes: 0, promisedBytes: 0 })
+  })
+
+  test('reads whose forecasts do not fit get a trial, one at a time', () => {
+    const [first, second] = [newCall().reserve(MB, 90 * MB), newCall().reserve(MB, 90 * MB)]
+    expect(states(first, second)).toEqual(['queued', 'queued'])
+    vi.advanceTimersByTime(STALL_MS)
+    expect(states(first.reserve(10 * MB), second)).toEqual(['building', 'queued'])
+    first.respond(10 * MB).end()
+    vi.advanceTimersByTime(STALL_MS)
+    expect(states(second)).toEqual(['building'])
+  })
+
+  test('a trial fails only when the memory runs out', () => {
+    const read = newCall().reserve(MB, 90 * MB)
+    vi.advanceTimersByTime(STALL_MS)
+    setFree(MB)
+    expect(states(read.reserve(39 * MB))).toEqual(['building'])
+    setFree(0)
+    expect(() => read.reserve(40 * MB)).toThrow(/larger than 40 MB.*in pages/)
+    read.end()
+    expect(ledger).toMatchObject({ bytes: 0, workBytes: 0, promisedBytes: 0 })
+  })
+
+  test('a trial waits while garbage may be in its way', () => {
+    setFree(20 * MB)
+    const read = newCall().reserve(MB, 90 * MB)
+    vi.advanceTimersByTime(STALL_MS)
+    expect(states(read)).toEqual(['queued'])
+    setFree(40 * MB)
+    vi.advanceTimersByTime(STALL_MS)
+    expect(states(read)).toEqual(['building'])
+  })
 })
