@@ -9,6 +9,7 @@ import { defineBidi, defineRead, defineServerStream, defineUnary } from '../../.
 import { NativeEngine } from '../../../src/rpc/native/native-engine.ts'
 import { FLAG, FRAME, PREFACE, SETTING } from '../../../src/rpc/native/protocol.ts'
 import { ClientAccount } from '../../../src/rpc/account/client-account.ts'
+import { STATUS } from '../../../src/rpc/status.ts'
 import { EngineHarness, recordingLogger, TEXT_CODEC } from '../engine-harness.ts'
 import {
   block,
@@ -209,8 +210,12 @@ describe('well-behaved clients that look like a flood', () => {
     return expectServed(250, (id) => [headers(id, '/none'), ...rest.map((part) => data(id, part))])
   })
 
-  test('a client may keep retrying while its cancelled calls still occupy the server', () =>
-    expectServed(14_000, (id) => [call(id, HANG, ''), ...(id < 2003 ? [CANCEL(id)] : [])]))
+  test('a client may keep retrying while its cancelled calls fill the account', async () => {
+    // This leaves room for about 800 calls.
+    account.ledger.bytes += 59 * 1024 * 1024
+    await expectServed(14_000, (id) => [call(id, HANG, ''), ...(id < 2003 ? [CANCEL(id)] : [])])
+    expect(harness.finished.at(-1)?.code).toBe(STATUS.UNAVAILABLE)
+  })
 
   test('a client may open and cancel 12,000 watches while another stream continues', async () => {
     const one = client([SETTING.INITIAL_WINDOW_SIZE, 2 ** 30])

@@ -11,7 +11,7 @@ import { until } from '../../support/until.ts'
 import { k } from '../support/requests.ts'
 
 /** Large responses get 33 MiB of this. */
-const BUDGET = ['--memory-budget', '400MiB']
+const BUDGET = ['--memory-budget', '360MiB']
 const MB = Buffer.alloc(1_000_000)
 const WINDOW_MAX = 2 ** 31 - 1
 
