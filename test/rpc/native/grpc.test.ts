@@ -11,6 +11,7 @@ import {
 import { NativeEngine } from '../../../src/rpc/native/native-engine.ts'
 import { FLAG } from '../../../src/rpc/native/protocol.ts'
 import { STATUS, StatusError } from '../../../src/rpc/status.ts'
+import { CALL_BYTES } from '../../../src/rpc/call-state.ts'
 import { deferred } from '../../support/deferred.ts'
 import {
   collect,
@@ -309,16 +310,16 @@ describe('the end of a call', () => {
     expect(client.frames.some(({ streamId }) => streamId === 1)).toBe(false)
   })
 
-  test('handlers that outlive their call count towards the stream limit', async () => {
+  test('handlers that outlive their call stay charged to the connection', async () => {
     const client = await start({ maxConcurrentStreams: 1 })
     client.write(call(1, HANG, ''))
     await hangs.promise
     client.write(Buffer.from('00000403000000000100000008', 'hex'), call(3, UNARY, 'a'))
-    expect(await client.reset(3)).toBe('REFUSED_STREAM')
+    expect((await client.trailers(3))['grpc-status']).toBe('0')
+    expect(hanging[0]?.holder).toMatchObject({ bytes: CALL_BYTES, count: 1 })
     answer('done')
     await client.roundTrip(2)
-    client.write(call(5, UNARY, 'a'))
-    expect((await client.trailers(5))['grpc-status']).toBe('0')
+    expect(hanging[0]?.holder).toMatchObject({ bytes: 0, count: 0 })
   })
 
   test('the responses of one turn are sent together', async () => {

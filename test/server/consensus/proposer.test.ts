@@ -16,6 +16,7 @@ import { bytes, k, putRequest } from '../support/requests.ts'
 import type { Outcome } from '../../../src/server/errors.ts'
 import { ANONYMOUS, SERVER } from '../../../src/server/caller.ts'
 import type { ReadWaiter } from '../../../src/server/consensus/read-index.ts'
+import { unlimitedHolder } from '../../../src/rpc/account/socket-holders.ts'
 
 const MEMBER = '00000000000000a1'
 const TIMEOUT_MS = 7000
@@ -238,6 +239,18 @@ describe('admission', () => {
     expect(await put(proposer)).toEqual(failed('too-many-requests'))
     expect(await isSettled(accepted)).toBe(false)
     expect(sink.proposed).toHaveLength(1)
+  })
+
+  test.each([
+    [16, 1],
+    [17, 0],
+  ])('in an overload, a connection with %i calls gets %i proposals through', (calls, count) => {
+    const { sink, proposer } = setUp()
+    sink.applyBacklog = 5001
+    const holder = unlimitedHolder()
+    holder.charge(0, calls)
+    void proposer.propose({ case: 'put', value: putRequest({ key: k('a') }) }, { ...SERVER, holder })
+    expect(sink.proposed).toHaveLength(count)
   })
 
   test("holds a request that exceeds the leader's limit of uncommitted bytes", async () => {
