@@ -31,7 +31,9 @@ test('the program, the keys and the shares fit into every budget', () => {
   const others =
     /^(total|limit|work|garbage|recordCache|longestResponse|schemaHeap|inflight)Bytes$|[sS]ource$|Tables$/
   const law = fc.property(fc.integer({ min: 128, max: 2 ** 20 }), (mib) => {
-    const shares = Object.entries(memoryBudgetOf(mib * MIB)).filter(([name]) => !others.test(name))
+    const shares = Object.entries(memoryBudgetOf(0, 0, mib * MIB, 2 ** 50)).filter(
+      ([name]) => !others.test(name),
+    )
     const sum = shares.reduce((bytes, [, share]) => bytes + Number(share), 0)
     expect(sum).toBeLessThan(mib * MIB - PROGRAM_BYTES)
   })

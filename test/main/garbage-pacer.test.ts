@@ -10,7 +10,7 @@ const MIB = 2 ** 20
  */
 function run(
   mibPerSecond: number,
-  { boundMib = 96, limitMib = 8000, heapMib = 16, kept = 0, semiMib = 128 } = {},
+  { boundMib = 96, limitMib = 16_000, heapMib = 16, kept = 0, semiMib = 128 } = {},
 ) {
   const pacer = new GarbagePacer({ garbageBytes: boundMib * MIB, limitBytes: limitMib * MIB })
   const seen = { looks: 0, scavenge: 0, full: 0, peakMib: 0 }

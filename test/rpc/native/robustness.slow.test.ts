@@ -359,6 +359,9 @@ describe('memory is bounded', () => {
   })
 
   test('unfinished messages are refused when the account is full', async () => {
+    // It has the same address, so it could not connect later.
+    const modest = harness.client()
+    await modest.call(UNARY, 'before')
     const hoarder = client()
     const piece = Buffer.alloc(16_384)
     piece.writeUInt32BE(2 * 1024 * 1024, 1)
@@ -376,7 +379,7 @@ describe('memory is bounded', () => {
     }
     expect(heldBytes).toBeGreaterThan(32 * 1024 * 1024)
     expect(heldBytes).toBeLessThan(70 * 1024 * 1024)
-    expect(await harness.client().call(UNARY, 'other')).toBe('other!')
+    expect(await modest.call(UNARY, 'other')).toBe('other!')
   })
 
   test('unfinished requests count with their decompressed size', async () => {

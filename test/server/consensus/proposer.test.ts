@@ -249,7 +249,10 @@ describe('admission', () => {
     sink.applyBacklog = 5001
     const holder = unlimitedHolder()
     holder.charge(0, calls)
-    void proposer.propose({ case: 'put', value: putRequest({ key: k('a') }) }, { ...SERVER, holder })
+    void proposer.propose(
+      { case: 'put', value: putRequest({ key: k('a') }) },
+      { ...SERVER, holder },
+    )
     expect(sink.proposed).toHaveLength(count)
   })
 
