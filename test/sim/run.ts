@@ -29,6 +29,7 @@ import {
 import { Overload } from './faults/overload.ts'
 import type { Plan } from './plan.ts'
 import { CatchUpLaw } from './rules/catch-up-law.ts'
+import { checkEmptyAccount } from './rules/empty-account.ts'
 import { ExitLaw } from './rules/exit-law.ts'
 import { Reach } from './rules/reach.ts'
 import { ServiceLaw } from './rules/service-law.ts'
@@ -256,6 +257,7 @@ class Run {
     this.#context.isOver = true
     this.#finals = await new FinalStates(this.#env).collect(recovery.activeMembers())
     this.#scenario?.check(this.#finals)
+    await Promise.all(recovery.activeMembers().map((one) => checkEmptyAccount(this.#env, one)))
   }
 
   /** Runs until the run ends. A scenario or another checker's workload admits no further calls. */

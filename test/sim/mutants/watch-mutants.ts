@@ -121,4 +121,11 @@ export const WATCH_MUTANTS: readonly Mutant[] = [
     was: 'const head = { ...last, fragment: true }',
     is: 'const head = last',
   },
+  {
+    name: 'watch-stays-charged',
+    bug: 'a watch that has ended stays in the client account',
+    file: 'mvcc/watch-stream.ts',
+    was: 'this.#holder?.charge(-sizeOf(watcher), -1)',
+    is: 'this.#holder?.charge(0, -1)',
+  },
 ]

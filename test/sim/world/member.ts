@@ -14,14 +14,10 @@ import type { ClusterMember } from '../../../src/server/apply/membership.ts'
 import { DEFAULT_AUTH_SETTINGS } from '../../../src/config/auth-settings.ts'
 import { memoryBudgetOf } from '../../../src/config/memory-budget.ts'
 import type { Transport } from '../../../src/peer/ports.ts'
-import {
-  TestServer,
-  BootError,
-  bootServer,
-  type BootOptions,
-} from '../../server/support/test-server.ts'
+import { BootError, bootServer, type BootOptions } from '../../server/support/test-server.ts'
 import type { Census } from '../report/census.ts'
 import { SeededRandom } from '../../support/seeded-random.ts'
+import { ConnectedServer } from './connected-server.ts'
 import { SimDisk } from './disk.ts'
 import { LOG, SimFiles, STATE, type DiskPoint, type Phase } from './files.ts'
 import type { Invariants } from '../rules/invariants.ts'
@@ -38,7 +34,8 @@ import type { MemberOptions } from '../../../src/config/server-options.ts'
 
 export const HEARTBEAT_MS = 100
 export const ELECTION_MS = 1000
-const MEMORY = memoryBudgetOf(2 ** 33)
+/** A schedule must not depend on the memory of the machine that runs it. */
+const MEMORY = memoryBudgetOf(2 ** 33, 0, Infinity, 2 ** 33)
 const START_WALL_MS = 1_900_000_000_000
 
 export interface Environment {
@@ -99,7 +96,7 @@ export class SimMember {
   readonly #restored: Checkpoint | undefined
   #lives = 0
   #owner: Owner | undefined
-  #test: TestServer | undefined
+  #test: ConnectedServer | undefined
   #raw: RawNode | undefined
   #stateStore: OpenedStorage['state'] | undefined
   #transport: Transport | undefined
@@ -369,7 +366,7 @@ export class SimMember {
    * Runs `run` in a step of the member. Calls `onGone` if the member ends before the returned
    * function is called.
    */
-  enter(kind: string, run: (test: TestServer) => void, onGone: () => void): () => void {
+  enter(kind: string, run: (test: ConnectedServer) => void, onGone: () => void): () => void {
     const owner = this.#owner
     const test = this.#test
     if (this.state !== 'up' || owner === undefined || test === undefined) {
@@ -468,7 +465,7 @@ export class SimMember {
     })
     if (server === undefined) return
     // Callers without a certificate name act as root.
-    this.#test = slow?.serve(server, 'root') ?? new TestServer(server, 'root')
+    this.#test = slow?.serve(server, 'root') ?? new ConnectedServer(server, 'root')
     await server.start()
     if (this.#owner !== owner) return
     this.state = this.#isAbandoned ? 'gone' : 'up'

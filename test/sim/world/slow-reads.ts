@@ -13,7 +13,9 @@ import {
   type TxnResponseInput,
 } from '../../../src/codec/etcdserverpb.ts'
 import type { CallContext } from '../../../src/rpc/engine.ts'
-import { Account, ResponsePool } from '../../../src/rpc/account/response-pool.ts'
+import { Holder } from '../../../src/rpc/account/holder.ts'
+import { Ledger } from '../../../src/rpc/account/ledger.ts'
+import { ResponsePool, type PoolClaim } from '../../../src/rpc/account/response-pool.ts'
 import { StatusError } from '../../../src/rpc/status.ts'
 import { etcdError } from '../../../src/server/errors.ts'
 import { checkStreamable } from '../../../src/server/reads/range-stream.ts'
@@ -23,15 +25,20 @@ import type { Files } from '../../../src/storage/files.ts'
 import { recordingLogger } from '../../server/support/doubles.ts'
 import { callInPool } from '../../server/support/pooled-call.ts'
 import { compareRequest, k, rangeRequest, txnRequest } from '../../server/support/requests.ts'
-import { TestServer } from '../../server/support/test-server.ts'
 import { CONTEXT } from '../../support/members/call-context.ts'
 import { SeededRandom } from '../../support/seeded-random.ts'
 import { ColdDisk } from '../../support/storage/cold-disk.ts'
+import { ConnectedServer } from './connected-server.ts'
 import type { Environment } from './member.ts'
 
 /** Simulated responses have a few hundred bytes, and only megabytes are large to the pool. */
 const SIZE_FACTOR = 100_000
-const POOL = { responseBytes: 5_000_000, longestResponseBytes: Infinity, waitingReads: 100 }
+/** The pool is full at half of `workBytes`. */
+const POOL = {
+  limitBytes: Number.MAX_SAFE_INTEGER,
+  workBytes: 10_000_000,
+  longestResponseBytes: Infinity,
+}
 const READ_MS = [0.5, 5, 300, 2000]
 const HEALED_READ_MS = 0.5
 const CLIENT_MS = [1, 100, 3000]
@@ -60,7 +67,7 @@ export class SlowReads {
     return this.#disk.wrap(files)
   }
 
-  serve(server: MemberServer, user: string): TestServer {
+  serve(server: MemberServer, user: string): ConnectedServer {
     return new SlowServer(server, user, this)
   }
 
@@ -70,13 +77,25 @@ export class SlowReads {
   }
 }
 
-class SlowServer extends TestServer {
+class SlowServer extends ConnectedServer {
   readonly #reads: SlowReads
-  readonly #pool = new ResponsePool(POOL, recordingLogger())
+  /** The inflated sizes stay out of the member's own ledger. */
+  readonly #ledger = new Ledger(POOL)
+  readonly #pool = new ResponsePool(this.#ledger, POOL, recordingLogger())
+  readonly #claims: PoolClaim[] = []
 
   constructor(server: MemberServer, user: string, reads: SlowReads) {
     super(server, user)
     this.#reads = reads
+  }
+
+  override get ledgers(): Ledger[] {
+    return [...super.ledgers, this.#ledger]
+  }
+
+  override disconnect(): void {
+    super.disconnect()
+    for (const claim of this.#claims) this.#pool.end(claim)
   }
 
   override call<Response>(method: string, request: object, context = CONTEXT): Promise<Response> {
@@ -105,7 +124,7 @@ class SlowServer extends TestServer {
     return { ...(responses?.[0]?.response?.value as RangeResponseInput), header }
   }
 
-  /** Opens a stream whose client never reads, and never leaves. */
+  /** Opens a stream whose client never reads, and stays until the schedule ends. */
   #freeze(): void {
     const send = (): boolean => false
     const onDrain = (): void => this.#reads.env.census.count('stream frozen for good')
@@ -131,11 +150,10 @@ class SlowServer extends TestServer {
         pooled.reserve?.(bytes * SIZE_FACTOR, (expected + 30) * SIZE_FACTOR)
       return call(Object.assign(Object.create(pooled) as CallContext, { reserve }))
     }
-    const { response, claim } = await callInPool(
-      { pool, account: new Account(Infinity) },
-      scaled,
-      context,
-    )
+    const holder = new Holder(this.#ledger, { name: '', host: '', bytes: 0, holders: new Set() })
+    const { response, claim } = await callInPool({ pool, holder }, scaled, context)
+    this.#claims.push(claim)
+    if (this.isDisconnected) pool.end(claim)
     setTimeout(() => pool.end(claim), draws.exponential(10 * draws.pick(CLIENT_MS)))
     return response
   }

@@ -1,0 +1,91 @@
+/** One run of a member, as its clients reach it. Each user has one connection in the client account. */
+
+import type { Holder } from '../../../src/rpc/account/holder.ts'
+import type { Ledger } from '../../../src/rpc/account/ledger.ts'
+import type { CallContext, ResponseStream } from '../../../src/rpc/engine.ts'
+import type { RequestStream } from '../../../src/rpc/request-stream.ts'
+import { Caller } from '../../server/support/recipe-bench.ts'
+import { TestServer } from '../../server/support/test-server.ts'
+import { CONTEXT } from '../../support/members/call-context.ts'
+
+export class ConnectedServer extends TestServer {
+  readonly #holders = new Map<string | undefined, Holder>()
+  /** A call that has ended is never cancelled, which could hide a leak. */
+  readonly #running = new Set<CallContext>()
+  #isDisconnected = false
+
+  get ledgers(): Ledger[] {
+    return [this.server.account.ledger]
+  }
+
+  get isDisconnected(): boolean {
+    return this.#isDisconnected
+  }
+
+  override call<Response>(method: string, request: object, context = CONTEXT): Promise<Response> {
+    const call = this.#begin(context)
+    const response = super.call<Response>(method, request, call)
+    const end = (): boolean => this.#running.delete(call)
+    void response.then(end, end)
+    return response
+  }
+
+  override serverStream(
+    method: string,
+    request: object,
+    stream: ResponseStream<unknown>,
+    context = CONTEXT,
+  ): void {
+    const call = this.#begin(context)
+    super.serverStream(method, request, this.#tracked(stream, call), call)
+  }
+
+  override bidi<Request, Response>(
+    method: string,
+    requests: RequestStream<Request>,
+    responses: ResponseStream<Response>,
+    context = CONTEXT,
+  ): void {
+    const call = this.#begin(context)
+    super.bidi(method, requests, this.#tracked(responses, call), call)
+  }
+
+  /** Cancels all calls and closes all connections. Later calls are not charged. */
+  disconnect(): void {
+    this.#isDisconnected = true
+    for (const call of this.#running) if (call instanceof Caller) call.goAway()
+    for (const holder of this.#holders.values()) this.server.account.close(holder)
+  }
+
+  #begin(context: CallContext): CallContext {
+    if (this.#isDisconnected) return context
+    const call: CallContext = context === CONTEXT ? new Caller() : context
+    this.#running.add(call)
+    return Object.assign(call, { holder: this.#holderOf(call.certificateName) })
+  }
+
+  #holderOf(user: string | undefined): Holder {
+    const holder = this.#holders.get(user) ?? this.server.account.open('clients', 'plain')
+    if (holder === undefined) throw new Error('the account has refused a connection')
+    this.#holders.set(user, holder)
+    return holder
+  }
+
+  #tracked<Response>(
+    stream: ResponseStream<Response>,
+    call: CallContext,
+  ): ResponseStream<Response> {
+    return {
+      send: (response) => stream.send(response),
+      onDrain: (listener) => stream.onDrain(listener),
+      end: () => {
+        this.#running.delete(call)
+        stream.end()
+      },
+      fail: (error) => {
+        this.#running.delete(call)
+        stream.fail(error)
+      },
+    }
+  }
+}
