@@ -126,7 +126,8 @@ npm run bench -- NAME [options]    run one of these:
   --rows PATTERN         (etcd-tool) measure only the rows whose names match
   --storm NAMES          (storm) run only these, separated by commas:
                          ${stormNames.slice(0, 6).join(', ')},
-                         ${stormNames.slice(6).join(', ')}
+                         ${stormNames.slice(6, 11).join(', ')},
+                         ${stormNames.slice(11).join(', ')}
   --growth NAMES         (soak) follow three members under these loads: ${churnNames.join(',')}
   --work 10              (soak --growth) the multiple of the usual work
   --year                 (soak) an operator's year beneath Kubernetes, in --seconds 5400

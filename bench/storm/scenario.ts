@@ -128,7 +128,7 @@ async function measure(run: Run, cleanup: Cleanup, notes: string[]): Promise<Fig
 
 /** Resolves when the clients are prepared. They get at most half of the cores. */
 async function startClients(
-  { program, target, options }: Run,
+  { program, target, options, storm }: Run,
   cluster: StormCluster,
   words: readonly string[],
   cleanup: Cleanup,
@@ -138,6 +138,7 @@ async function startClients(
     `--certificate=${target.certificate!.certFile}`,
     `--duration=${options.seconds}s`,
     `--memory=${options.memoryMib}`,
+    `--full=${storm.isFull === true}`,
   ]
   const clients = new Clients(program, [...flags, ...words], Math.ceil(availableParallelism() / 2))
   cleanup.add(() => clients.kill())

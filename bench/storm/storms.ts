@@ -13,6 +13,9 @@ export const UNITS = {
   'cold-gets': 'gets',
   'cold-pages': 'pages',
   'cold-snapshots': 'MB of snapshots',
+  'leaked-connections': 'connections',
+  'leaked-streams': 'streams',
+  'leaked-leases': 'leases',
 } as const
 
 export type Load = keyof typeof UNITS
@@ -22,6 +25,23 @@ export interface Storm {
   readonly name: string
   readonly loads: readonly Load[]
   readonly faults: readonly Fault[]
+  /** Whether keys and leases start near their memory limit. */
+  readonly isFull?: boolean
+}
+
+const TOGETHER: Storm = {
+  name: 'together',
+  // The leases come last: their clock starts when they are prepared.
+  loads: [
+    'small-lists',
+    'large-lists',
+    'reconnects',
+    'stuck-watchers',
+    'large-puts',
+    'small-puts',
+    'leases',
+  ],
+  faults: ['slow-disk', 'hung-backup', 'frozen-leader'],
 }
 
 export const STORMS: readonly Storm[] = [
@@ -36,14 +56,11 @@ export const STORMS: readonly Storm[] = [
   { name: 'hung-backup', loads: ['small-puts'], faults: ['hung-backup'] },
   { name: 'frozen-leader', loads: ['small-puts'], faults: ['frozen-leader'] },
   { name: 'cold', loads: ['cold-gets', 'cold-pages', 'cold-snapshots'], faults: ['read-latency'] },
-  {
-    name: 'together',
-    // The leases come last: their clock starts when they are prepared.
-    loads: (Object.keys(UNITS) as Load[]).filter(
-      (load) => load !== 'fleet' && !load.startsWith('cold-'),
-    ),
-    faults: ['slow-disk', 'hung-backup', 'frozen-leader'],
-  },
+  { name: 'leaked-connections', loads: ['leaked-connections'], faults: [] },
+  { name: 'leaked-streams', loads: ['leaked-streams'], faults: [] },
+  { name: 'leaked-leases', loads: ['leaked-leases'], faults: [] },
+  TOGETHER,
+  { ...TOGETHER, name: 'together-full', isFull: true },
 ]
 
 export interface Plan {

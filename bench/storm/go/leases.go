@@ -11,7 +11,8 @@ import (
 )
 
 const (
-	leasePrefix = "leased/"
+	expiringLeaseCount = 100_000
+	leasePrefix        = "leased/"
 	// Each granter attaches the keys of this many leases in one transaction.
 	leaseBatch = 50
 	granters   = 200
@@ -24,7 +25,7 @@ const (
 // last load to prepare, because its clock is running.
 func expiringLeases(setup *clientv3.Client) func(context.Context, *tally) {
 	ctx := context.Background()
-	leaseCount := int64(scaled(100_000))
+	leaseCount := int64(scaled(expiringLeaseCount))
 	estimate := timeToGrant(setup, leaseCount)
 	readyAt := time.Now().Add(min(estimate, longestSetup))
 	expiry := readyAt.Add(leadTime)

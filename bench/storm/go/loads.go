@@ -36,6 +36,11 @@ var loads = map[string]load{
 	"cold-gets":      withColdStore(coldGets),
 	"cold-pages":     withColdStore(coldPages),
 	"cold-snapshots": withColdStore(coldSnapshots),
+
+	"leaked-connections": leaks(15_000, leakConnection),
+	"leaked-streams":     leaks(300_000, leakStream),
+	// More would fill the store, and NOSPACE stops the bystander too.
+	"leaked-leases": leaks(250_000, leakLease),
 }
 
 // A tally counts the calls that end during the storm.
@@ -61,19 +66,25 @@ func (t *tally) count(storm context.Context, err error) {
 	}
 }
 
-func runLoads(names []string, duration time.Duration) {
+func runLoads(names []string, duration time.Duration, isFull bool) {
 	setup := connect()
 	inParallel(30, func(int) {
 		for range warmUpPuts / 30 {
 			must(setup.Put(context.Background(), "warm-up", "value"))
 		}
 	})
+	if isFull {
+		fillKeys(setup)
+	}
 	runs := make([]func(context.Context, *tally), len(names))
 	for index, name := range names {
 		if loads[name] == nil {
 			log.Fatalf("unknown load %q", name)
 		}
 		runs[index] = loads[name](setup)
+	}
+	if isFull {
+		reportFill()
 	}
 	emit(fields{"type": "ready"})
 	<-signals

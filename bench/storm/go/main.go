@@ -42,6 +42,7 @@ func main() {
 	addresses := flag.String("members", "", "host:port of each member, separated by commas")
 	certificate := flag.String("certificate", "", "the file with the certificate to trust")
 	duration := flag.Duration("duration", 10*time.Second, "how long the loads run")
+	isFull := flag.Bool("full", false, "fill most of the memory for keys before the loads")
 	flag.IntVar(&memoryMiB, "memory", 512, "each member's memory in MiB, to which the loads are scaled")
 	flag.Parse()
 	go readSignals()
@@ -54,7 +55,7 @@ func main() {
 	if flag.Arg(0) == "bystander" {
 		runBystander()
 	} else {
-		runLoads(flag.Args(), *duration)
+		runLoads(flag.Args(), *duration, *isFull)
 	}
 }
 
