@@ -16,7 +16,7 @@ const (
 	fillKeyBytes = 4000
 	fillBatch    = 100
 	fillers      = 4
-	// The memory of one of the expiring leases, with its key.
+	// The memory of one of the expiring leases, with its share of their keys.
 	leaseBytes = 900
 )
 

@@ -66,7 +66,7 @@ func (t *tally) count(storm context.Context, err error) {
 	}
 }
 
-func runLoads(names []string, duration time.Duration, isFull bool) {
+func runLoads(names []string, duration time.Duration) {
 	setup := connect()
 	inParallel(30, func(int) {
 		for range warmUpPuts / 30 {

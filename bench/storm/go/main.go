@@ -30,6 +30,7 @@ var (
 	members   []string
 	tlsConfig *tls.Config
 	memoryMiB int
+	isFull    bool
 	// Receives one value for each line of input.
 	signals = make(chan struct{}, 8)
 	output  sync.Mutex
@@ -42,7 +43,7 @@ func main() {
 	addresses := flag.String("members", "", "host:port of each member, separated by commas")
 	certificate := flag.String("certificate", "", "the file with the certificate to trust")
 	duration := flag.Duration("duration", 10*time.Second, "how long the loads run")
-	isFull := flag.Bool("full", false, "fill most of the memory for keys before the loads")
+	flag.BoolVar(&isFull, "full", false, "fill most of the memory for keys before the loads")
 	flag.IntVar(&memoryMiB, "memory", 512, "each member's memory in MiB, to which the loads are scaled")
 	flag.Parse()
 	go readSignals()
@@ -55,7 +56,7 @@ func main() {
 	if flag.Arg(0) == "bystander" {
 		runBystander()
 	} else {
-		runLoads(flag.Args(), *duration, *isFull)
+		runLoads(flag.Args(), *duration)
 	}
 }
 
