@@ -44,12 +44,13 @@ function hintFor(reason: string, { options }: Command): string | undefined {
 
 /**
  * Makes a signal a successful exit, for commands that run until they are stopped. The first process
- * of a container only receives the signals that it listens for.
+ * of a container only receives the signals that it listens for. Pass `failure` if an interruption
+ * leaves the command's work unfinished.
  */
-export function exitOnSignal(warning?: string): void {
+export function exitOnSignal(failure?: string): void {
   const exit = (): never => {
-    if (warning !== undefined) warn(warning)
-    process.exit(0)
+    if (failure !== undefined) warn(failure)
+    process.exit(failure === undefined ? 0 : 1)
   }
   for (const signal of ['SIGTERM', 'SIGINT'] as const) process.once(signal, exit)
 }

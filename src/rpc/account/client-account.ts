@@ -163,7 +163,7 @@ export class ClientAccount {
   #collectIfUseful(): void {
     const { ledger } = this
     const isNeeded = ledger.hasDenied || ledger.freeBytes < TIGHT_STEPS.from * ledger.stepBytes
-    if (ledger.freeBytes < ledger.stepBytes || (isNeeded && ledger.mayHaveGarbage))
+    if (ledger.shortfallAt('work') > 0 || (isNeeded && ledger.mayHaveGarbage))
       void this.#collect()
     else this.#failedCollections = 0
   }
