@@ -27,7 +27,7 @@ const PREFIX = /^\/v3(?:beta)?\//
 /** Room for field names and other fields, on top of the largest message in base64. */
 const JSON_OVERHEAD_BYTES = 16 * 1024
 /** The assumed size of a write without a Content-Length. */
-const UNKNOWN_BODY_BYTES = 256 * 1024
+const UNKNOWN_BODY_BYTES = 64 * 1024
 
 export class JsonGateway {
   readonly #options: GatewayOptions & { readonly maxBodyBytes: number }

@@ -189,7 +189,7 @@ export class ClientAccount {
   #disconnectStalled(afterMs: number): void {
     const stalled: Holder[] = []
     for (const holder of this.#open.keys()) {
-      if (holder.workBytes > 0 && ++holder.stalledTicks * afterMs >= STALL_MS) stalled.push(holder)
+      if (holder.holdsWork && ++holder.stalledTicks * afterMs >= STALL_MS) stalled.push(holder)
     }
     this.#shed(stalled)
     // The others get more time, because the gauge shows the effect only after a collection.

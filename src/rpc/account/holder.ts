@@ -52,6 +52,11 @@ export class Holder {
     return this.count <= MODEST_COUNT
   }
 
+  /** A watcher that only waits for memory holds less than one that has stopped reading. */
+  get holdsWork(): boolean {
+    return this.workBytes >= PROGRESS_BYTES
+  }
+
   get isLargest(): boolean {
     return this.client.bytes >= LARGEST_SHARE * this.ledger.largestBytes
   }
@@ -70,7 +75,7 @@ export class Holder {
   /** Like `charge`, for bytes that drain by themselves. */
   chargeWork(bytes: number): void {
     this.workBytes += bytes
-    if (-bytes >= PROGRESS_BYTES || this.workBytes === 0) this.stalledTicks = 0
+    if (-bytes >= PROGRESS_BYTES || !this.holdsWork) this.stalledTicks = 0
     this.ledger.workBytes += bytes
     this.charge(bytes)
   }

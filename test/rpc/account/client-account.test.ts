@@ -229,3 +229,11 @@ describe('disconnecting', () => {
     expect([disconnected.has(small), disconnected.has(large)]).toEqual([true, false])
   })
 })
+
+test('a watcher that only waits for memory is not taken for a stalled one', async () => {
+  large.chargeWork(2 * STEP)
+  small.chargeWork(96)
+  setFree(STEP / 8)
+  await pass(30_000, () => small.hasRoomToFinish())
+  expect([disconnected.has(large), disconnected.has(small)]).toEqual([true, false])
+})
