@@ -6,7 +6,7 @@
 import { CountedWarnings } from '../../base/counted-warnings.ts'
 import type { Clock, Logger } from '../../base/ports.ts'
 import { Holder, type AccountClient } from './holder.ts'
-import { Ledger, type AccountLimits, type MemoryGauge } from './ledger.ts'
+import { MemoryLedger, type AccountLimits, type MemoryGauge } from './ledger.ts'
 
 /** Measured for an idle connection. */
 const CONNECTION_BYTES = { plain: 12 * 1024, tls: 72 * 1024 }
@@ -33,7 +33,7 @@ export interface AccountPorts {
 }
 
 export class ClientAccount {
-  readonly ledger: Ledger
+  readonly ledger: MemoryLedger
   /** Called for each connection that the account refuses or closes. */
   onDisconnected: ((client: AccountClient) => void) | undefined
   readonly #ports: AccountPorts
@@ -49,7 +49,7 @@ export class ClientAccount {
   #failedCollections = 0
 
   constructor(limits: AccountLimits, ports: AccountPorts) {
-    this.ledger = new Ledger(limits, ports.gauge)
+    this.ledger = new MemoryLedger(limits, ports.gauge)
     this.#ports = ports
     this.#warnings = new CountedWarnings(ports.logger, ports.clock, WARNING_INTERVAL_MS)
   }
@@ -163,8 +163,7 @@ export class ClientAccount {
   #collectIfUseful(): void {
     const { ledger } = this
     const isNeeded = ledger.hasDenied || ledger.freeBytes < TIGHT_STEPS.from * ledger.stepBytes
-    if (ledger.shortfallAt('work') > 0 || (isNeeded && ledger.mayHaveGarbage))
-      void this.#collect()
+    if (ledger.shortfallAt('work') > 0 || (isNeeded && ledger.mayHaveGarbage)) void this.#collect()
     else this.#failedCollections = 0
   }
 

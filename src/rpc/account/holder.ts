@@ -1,7 +1,7 @@
 /** One connection's part of the client account. Its charges can outlast it, as its proposals do. */
 
 import { STATUS, StatusError } from '../status.ts'
-import type { Ledger, Level } from './ledger.ts'
+import type { MemoryLedger, Level } from './ledger.ts'
 
 /** Clients of about the same size all count as the largest, so that they do not take turns. */
 const LARGEST_SHARE = 0.9
@@ -27,7 +27,7 @@ export interface AccountClient {
 }
 
 export class Holder {
-  readonly ledger: Ledger
+  readonly ledger: MemoryLedger
   client: AccountClient
   bytes = 0
   workBytes = 0
@@ -42,7 +42,7 @@ export class Holder {
   /** Takes the first user who calls on this connection. */
   onUser: ((name: string) => void) | undefined
 
-  constructor(ledger: Ledger, client: AccountClient) {
+  constructor(ledger: MemoryLedger, client: AccountClient) {
     this.ledger = ledger
     this.client = client
   }

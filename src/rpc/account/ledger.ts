@@ -32,7 +32,7 @@ export interface AccountLimits {
   readonly workBytes: number
 }
 
-export class Ledger {
+export class MemoryLedger {
   readonly stepBytes: number
   /** All charges. */
   bytes = 0

@@ -23,7 +23,7 @@ import { FairQueue } from '../../base/fair-queue.ts'
 import type { Logger } from '../../base/ports.ts'
 import { STATUS, StatusError } from '../status.ts'
 import type { Holder } from './holder.ts'
-import type { Ledger } from './ledger.ts'
+import type { MemoryLedger } from './ledger.ts'
 import { unlimitedLedger } from './socket-holders.ts'
 
 const MIB = 1024 * 1024
@@ -125,7 +125,7 @@ class Lane {
 }
 
 export class ResponsePool {
-  readonly #ledger: Ledger
+  readonly #ledger: MemoryLedger
   readonly #limits: Required<PoolLimits>
   readonly #logger: Logger
   readonly #small = new Lane()
@@ -138,7 +138,7 @@ export class ResponsePool {
   #usedBytes = 0
   #stallCheck: NodeJS.Timeout | undefined
 
-  constructor(ledger: Ledger, limits: PoolLimits, logger: Logger) {
+  constructor(ledger: MemoryLedger, limits: PoolLimits, logger: Logger) {
     this.#ledger = ledger
     this.#limits = { readAheadBytes: READ_AHEAD_BYTES, ...limits }
     this.#logger = logger

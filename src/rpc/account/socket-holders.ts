@@ -1,7 +1,7 @@
 /** Finds the holder of a connection from its socket, in every protocol. */
 
 import { Holder } from './holder.ts'
-import { Ledger } from './ledger.ts'
+import { MemoryLedger } from './ledger.ts'
 
 /** It is a property, because node:http2 shows only a proxy of its socket. */
 const HOLDER = Symbol('holder')
@@ -18,8 +18,8 @@ export function holderOf(socket: object): Holder {
   return ((socket as HeldSocket)[HOLDER] ??= unlimitedHolder())
 }
 
-export function unlimitedLedger(): Ledger {
-  return new Ledger({ limitBytes: Number.MAX_SAFE_INTEGER, workBytes: Infinity })
+export function unlimitedLedger(): MemoryLedger {
+  return new MemoryLedger({ limitBytes: Number.MAX_SAFE_INTEGER, workBytes: Infinity })
 }
 
 /** For callers outside the account, such as monitors and the member's own jobs. */

@@ -9,7 +9,7 @@
 
 import { FairQueue } from '../../base/fair-queue.ts'
 import type { Holder } from './holder.ts'
-import type { Ledger } from './ledger.ts'
+import type { MemoryLedger } from './ledger.ts'
 
 /** A request up to this size never waits. */
 export const SMALL_REQUEST_BYTES = 4 * 1024
@@ -28,13 +28,13 @@ export interface Upload {
 }
 
 export class UploadPool {
-  readonly #ledger: Ledger
+  readonly #ledger: MemoryLedger
   readonly #waiting = new FairQueue<Holder, Upload>()
   /** The number of running uploads of each connection that has any. */
   readonly #running = new Map<Holder, number>()
   #usedBytes = 0
 
-  constructor(ledger: Ledger) {
+  constructor(ledger: MemoryLedger) {
     this.#ledger = ledger
   }
 

@@ -4,7 +4,7 @@ import type { Registry } from 'prom-client'
 import type { MemoryBudget } from '../../config/memory-budget.ts'
 import type { ResponsePool } from '../../rpc/account/response-pool.ts'
 import { registerGauge } from './plain-metric.ts'
-import type { Ledger } from '../../rpc/account/ledger.ts'
+import type { MemoryLedger } from '../../rpc/account/ledger.ts'
 
 export function registerLoadGauges(
   registry: Registry,
@@ -50,7 +50,7 @@ export function registerKeyMemory(
   )
 }
 
-export function registerAccountGauges(registry: Registry, ledger: Ledger): void {
+export function registerAccountGauges(registry: Registry, ledger: MemoryLedger): void {
   registerGauge(
     registry,
     'quorate_client_memory_bytes',

@@ -129,7 +129,7 @@ describe('the levels', () => {
 })
 
 describe('a call of the largest client', () => {
-  test('is refused with an error that clients retry, but not on a modest connection', () => {
+  test('gets an error that clients retry, but not on a modest connection', () => {
     const modest = connect('large')
     setFree(STEP)
     expect(() => newCall(large).admit()).toThrow(
@@ -161,7 +161,7 @@ describe('a call of the largest client', () => {
 })
 
 describe('a client', () => {
-  test('is a name at an address', () => {
+  test('consists of a name and an address', () => {
     large.onUser?.('ann')
     setFree(STEP)
     const all = [connect('large', 'ann'), connect('large', 'bob'), connect('other', 'ann')]

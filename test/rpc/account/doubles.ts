@@ -1,7 +1,7 @@
 /** Parts of the client account whose free memory a test decides. */
 
 import { Holder } from '../../../src/rpc/account/holder.ts'
-import { Ledger, type MemoryGauge } from '../../../src/rpc/account/ledger.ts'
+import { MemoryLedger, type MemoryGauge } from '../../../src/rpc/account/ledger.ts'
 import { ResponsePool } from '../../../src/rpc/account/response-pool.ts'
 import { unlimitedLedger } from '../../../src/rpc/account/socket-holders.ts'
 import { recordingLogger } from '../../server/support/doubles.ts'
@@ -28,12 +28,12 @@ export class FakeGauge implements MemoryGauge {
 }
 
 /** Returns a ledger that always has `spareBytes` for more work. */
-export function ledgerWith(spareBytes: number): Ledger {
-  return new Ledger({ limitBytes: 0, workBytes: Infinity }, new FakeGauge(spareBytes))
+export function ledgerWith(spareBytes: number): MemoryLedger {
+  return new MemoryLedger({ limitBytes: 0, workBytes: Infinity }, new FakeGauge(spareBytes))
 }
 
 /** Returns the only connection of a new client. */
-export function holderIn(ledger: Ledger): Holder {
+export function holderIn(ledger: MemoryLedger): Holder {
   return new Holder(ledger, { name: '', host: '', bytes: 0, holders: new Set() })
 }
 

@@ -10,7 +10,7 @@ import { methodTypes } from '../../../src/codec/json-types.ts'
 import { parseCommandLine } from '../../../src/config/config.ts'
 import { clientApi } from '../../../src/main/client-api.ts'
 import { realSurroundings } from '../../../src/main/surroundings.ts'
-import type { Ledger } from '../../../src/rpc/account/ledger.ts'
+import type { MemoryLedger } from '../../../src/rpc/account/ledger.ts'
 import { Listener } from '../../../src/rpc/listener.ts'
 import { recordingLogger } from '../../server/support/doubles.ts'
 import { newMemoryServer } from '../../support/members/memory-server.ts'
@@ -61,7 +61,7 @@ const HTTP_REQUESTS: readonly [string, Request][] = [
 ]
 const PARTIAL_PUT = { ...grpc('KV/Put', PUT), isPartial: true, isEndless: true }
 
-let ledger: Ledger
+let ledger: MemoryLedger
 let port: number
 let stop: () => Promise<void>
 

@@ -1,7 +1,7 @@
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest'
 import { ResponsePool, STALL_MS, type PoolClaim } from '../../../src/rpc/account/response-pool.ts'
 import { unlimitedHolder } from '../../../src/rpc/account/socket-holders.ts'
-import { Ledger } from '../../../src/rpc/account/ledger.ts'
+import { MemoryLedger } from '../../../src/rpc/account/ledger.ts'
 import { recordingLogger, turns } from '../../server/support/doubles.ts'
 import { FakeGauge, holderIn, ledgerWith } from './doubles.ts'
 
@@ -186,7 +186,7 @@ test('a stalled connection keeps its responses while the pool has room', () => {
 
 describe('with 40 MB of free memory', () => {
   let gauge: FakeGauge
-  let ledger: Ledger
+  let ledger: MemoryLedger
   const newCall = (): Call => new Call(holderIn(ledger))
 
   function setFree(bytes: number): void {
@@ -196,7 +196,7 @@ describe('with 40 MB of free memory', () => {
 
   beforeEach(() => {
     gauge = new FakeGauge(40 * MB)
-    ledger = new Ledger({ limitBytes: 32 * MB, workBytes: Infinity }, gauge)
+    ledger = new MemoryLedger({ limitBytes: 32 * MB, workBytes: Infinity }, gauge)
     pool = new ResponsePool(ledger, LIMITS, recordingLogger())
     ledger.refresh()
   })

@@ -11,7 +11,7 @@ import {
   type Upload,
 } from '../../../src/rpc/account/upload-pool.ts'
 import { unlimitedHolder } from '../../../src/rpc/account/socket-holders.ts'
-import { Ledger } from '../../../src/rpc/account/ledger.ts'
+import { MemoryLedger } from '../../../src/rpc/account/ledger.ts'
 import { deferred } from '../../support/deferred.ts'
 import { EngineHarness, TEXT_CODEC } from '../engine-harness.ts'
 import { data, frame, headers, message, RawClient, uint32 } from '../native/raw-client.ts'
@@ -19,7 +19,7 @@ import { holderIn, ledgerWith } from './doubles.ts'
 
 /** Uploads get a sixteenth of the spare memory. */
 const poolOf = (bytes: number): UploadPool =>
-  new UploadPool(new Ledger({ limitBytes: 2 ** 30, workBytes: 16 * bytes }))
+  new UploadPool(new MemoryLedger({ limitBytes: 2 ** 30, workBytes: 16 * bytes }))
 
 test('an upload waits only while the pool is full and its connection has another one', () => {
   const step = fc.oneof(fc.record({ from: fc.nat(2) }), fc.record({ ends: fc.nat() }))

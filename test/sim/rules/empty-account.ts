@@ -1,6 +1,6 @@
 /** The client account must be empty once all clients are gone. */
 
-import type { Ledger } from '../../../src/rpc/account/ledger.ts'
+import type { MemoryLedger } from '../../../src/rpc/account/ledger.ts'
 import type { Environment, SimMember } from '../world/member.ts'
 
 /** A cancelled read keeps its charge until the disk responds. */
@@ -20,7 +20,7 @@ export async function checkEmptyAccount(
   }
 }
 
-function disconnectClients(member: SimMember): Promise<Ledger[]> {
+function disconnectClients(member: SimMember): Promise<MemoryLedger[]> {
   return new Promise((resolve) => {
     member.enter(
       'disconnect',
@@ -33,6 +33,6 @@ function disconnectClients(member: SimMember): Promise<Ledger[]> {
   })
 }
 
-function isCharged({ bytes, workBytes, promisedBytes }: Ledger): boolean {
+function isCharged({ bytes, workBytes, promisedBytes }: MemoryLedger): boolean {
   return bytes !== 0 || workBytes !== 0 || promisedBytes !== 0
 }

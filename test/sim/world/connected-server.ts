@@ -1,7 +1,7 @@
 /** One run of a member, as its clients reach it. Each user has one connection in the client account. */
 
 import type { Holder } from '../../../src/rpc/account/holder.ts'
-import type { Ledger } from '../../../src/rpc/account/ledger.ts'
+import type { MemoryLedger } from '../../../src/rpc/account/ledger.ts'
 import type { CallContext, ResponseStream } from '../../../src/rpc/engine.ts'
 import type { RequestStream } from '../../../src/rpc/request-stream.ts'
 import { Caller } from '../../server/support/recipe-bench.ts'
@@ -14,7 +14,7 @@ export class ConnectedServer extends TestServer {
   readonly #running = new Set<CallContext>()
   #isDisconnected = false
 
-  get ledgers(): Ledger[] {
+  get ledgers(): MemoryLedger[] {
     return [this.server.account.ledger]
   }
 

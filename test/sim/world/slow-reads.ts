@@ -14,7 +14,7 @@ import {
 } from '../../../src/codec/etcdserverpb.ts'
 import type { CallContext } from '../../../src/rpc/engine.ts'
 import { Holder } from '../../../src/rpc/account/holder.ts'
-import { Ledger } from '../../../src/rpc/account/ledger.ts'
+import { MemoryLedger } from '../../../src/rpc/account/ledger.ts'
 import { ResponsePool, type PoolClaim } from '../../../src/rpc/account/response-pool.ts'
 import { StatusError } from '../../../src/rpc/status.ts'
 import { etcdError } from '../../../src/server/errors.ts'
@@ -80,7 +80,7 @@ export class SlowReads {
 class SlowServer extends ConnectedServer {
   readonly #reads: SlowReads
   /** The inflated sizes stay out of the member's own ledger. */
-  readonly #ledger = new Ledger(POOL)
+  readonly #ledger = new MemoryLedger(POOL)
   readonly #pool = new ResponsePool(this.#ledger, POOL, recordingLogger())
   readonly #claims: PoolClaim[] = []
 
@@ -89,7 +89,7 @@ class SlowServer extends ConnectedServer {
     this.#reads = reads
   }
 
-  override get ledgers(): Ledger[] {
+  override get ledgers(): MemoryLedger[] {
     return [...super.ledgers, this.#ledger]
   }
 
