@@ -160,8 +160,8 @@ describe.runIf(process.platform === 'linux')('on Linux', () => {
 
     test("starts a server once with its whole limit, and hides its settings from a command's child", async () => {
       const cwd = bed.temporaryDirectory()
-      const server = await serve([launcher(), '--memory-limit=512MiB'], { cwd })
-      expect(server.stderr).toContain('may take 312 MiB, limited by --memory-limit')
+      const server = await serve([launcher(), '--memory-limit=1GiB'], { cwd })
+      expect(server.stderr).toContain('may take 696 MiB, limited by --memory-limit')
       expect(procFile(server, 'environ')).not.toContain('_QUORATE_RELAUNCHED=')
       const lock = [launcher(), '--endpoints=unix://client:1', ...PATIENT_FLAGS, 'lock', 'a', 'env']
       const variables = await outputOf(lock, { cwd })
