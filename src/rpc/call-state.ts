@@ -14,7 +14,7 @@ import type { Holder } from './account/holder.ts'
 
 export type CallReporting = Pick<EngineOptions, 'logger' | 'observer'>
 
-/** The objects of a call, from its stream to its service. Measured for a watch stream. */
+/** The objects of a call, from its stream to its service. It is an estimate. */
 export const CALL_BYTES = 2560
 /** Renewals and probes are the last calls to be refused. */
 const VITAL_PATHS: ReadonlySet<string> = new Set([

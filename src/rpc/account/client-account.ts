@@ -8,7 +8,7 @@ import type { Clock, Logger } from '../../base/ports.ts'
 import { Holder, type AccountClient } from './holder.ts'
 import { MemoryLedger, type AccountLimits, type MemoryGauge } from './ledger.ts'
 
-/** Measured for an idle connection. */
+/** The memory of an idle connection. The figure without TLS is an estimate. */
 const CONNECTION_BYTES = { plain: 12 * 1024, tls: 72 * 1024 }
 
 /** Caches shrink below the first number of steps, and grow again above the second. */
