@@ -104,6 +104,8 @@ describe.skipIf(isMissing(chromium))(suiteName('a tour of the console', chromium
     await person.goTo(`#${name}${query}`)
     await page.getByRole('main').getByText(text).filter({ visible: true }).first().waitFor()
     if (name === 'metrics') await page.locator('canvas').first().waitFor()
+    // On a slow machine, a growing list makes axe slower, which lets the list grow further.
+    if (name === 'live') await person.button('Pause').click()
     await page.screenshot({ path: join(SCREENSHOTS, `${name}-wide.png`) })
     await person.isAccessible()
     await page.setViewportSize(NARROW)

@@ -2,7 +2,7 @@
 
 import { useSignal } from '@preact/signals'
 import type { JSX } from 'preact'
-import { useEffect, useRef } from 'preact/hooks'
+import { useEffect, useMemo, useRef } from 'preact/hooks'
 import { containsSecret } from '../../../transfer/secret-shapes.ts'
 import { fromShown, shown, toText } from '../bytes.ts'
 import { followKeys } from '../follow.ts'
@@ -155,25 +155,37 @@ function Changes({
       <Problem error={isSilence(error.value) ? undefined : error.value} />
       {seen.length === 0 && error.value === undefined && <p class="empty quiet">{t('waiting')}</p>}
       <ol class="lines">
-        {seen.map(({ id, name, isDeletion, revision, text, hasSecret, time }) => (
-          <li key={id}>
-            <Clock time={time} withSeconds />
-            <a href={linkTo('history', { key: name })} title={String(revision)}>
-              {name}
-            </a>
-            {isDeletion ? (
-              <span class="absent">{t('deleted')}</span>
-            ) : (
-              <span class="text">
-                <Secret name={fromShown(name)} hasSecret={hasSecret}>
-                  {text}
-                </Secret>
-              </span>
-            )}
-          </li>
+        {seen.map((line) => (
+          <Row key={line.id} line={line} />
         ))}
       </ol>
     </section>
+  )
+}
+
+/** A line never changes, so a new one does not render the hundreds below it again. */
+function Row({ line }: { readonly line: Line }): JSX.Element {
+  const { name, isDeletion, revision, text, hasSecret, time } = line
+  const deleted = t('deleted')
+  return useMemo(
+    () => (
+      <li>
+        <Clock time={time} withSeconds />
+        <a href={linkTo('history', { key: name })} title={String(revision)}>
+          {name}
+        </a>
+        {isDeletion ? (
+          <span class="absent">{deleted}</span>
+        ) : (
+          <span class="text">
+            <Secret name={fromShown(name)} hasSecret={hasSecret}>
+              {text}
+            </Secret>
+          </span>
+        )}
+      </li>
+    ),
+    [line, deleted],
   )
 }
 
