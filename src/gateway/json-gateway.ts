@@ -4,7 +4,7 @@
  */
 
 import { methodTypes } from '../codec/json-types.ts'
-import { type Method } from '../rpc/engine.ts'
+import type { Method, UnaryMethod } from '../rpc/engine.ts'
 import {
   readBody,
   sendReply,
@@ -20,7 +20,6 @@ import { GATEWAY_PATHS } from './gateway-paths.ts'
 import { StreamCall } from './stream-call.ts'
 import { UnaryCall } from './unary-call.ts'
 import { SMALL_REQUEST_BYTES } from '../rpc/account/upload-pool.ts'
-import type { UnaryMethod } from './local-call.ts'
 
 /** Clients of etcd 3.3 use /v3beta. */
 const PREFIX = /^\/v3(?:beta)?\//
@@ -90,7 +89,7 @@ export class JsonGateway {
     const { maxBodyBytes, uploadPool } = this.#options
     const isWrite = method.copiesRequest === true
     let hasBody = false
-    const read = (endUpload?: () => void): void =>
+    const read = (endUpload?: () => void, hasWaited = false): void =>
       readBody(request, body, maxBodyBytes, (bytes) => {
         if (bytes === undefined) {
           endUpload?.()
@@ -99,18 +98,16 @@ export class JsonGateway {
         hasBody = true
         // A campaign, for one, could keep its room for days.
         if (!isWrite) endUpload?.()
-        new UnaryCall(route, request, response, this.#options, this.#responses).run(
-          method,
-          bytes,
-          endUpload,
-        )
+        const call = new UnaryCall(route, request, response, this.#options, this.#responses)
+        if (hasWaited) call.runUnlessLeft(method, bytes, endUpload)
+        else call.run(method, bytes, endUpload)
       })
     const { holder, headers } = request
     const bytes = Number(headers['content-length'] ?? (isWrite ? UNKNOWN_BODY_BYTES : 0))
     const isUpload = bytes > SMALL_REQUEST_BYTES && bytes <= maxBodyBytes
     if (!isUpload || uploadPool === undefined || holder === undefined) return read()
     const endUpload = (): void => uploadPool.leave(upload)
-    const upload = uploadPool.enter(holder, bytes, () => setImmediate(read, endUpload))
+    const upload = uploadPool.enter(holder, bytes, () => setImmediate(read, endUpload, true))
     response.onGone(() => {
       if (!hasBody) endUpload()
     })

@@ -7,11 +7,9 @@ import {
   type PooledCall,
   type ResponsePool,
 } from '../rpc/account/response-pool.ts'
-import type { Method } from '../rpc/engine.ts'
+import type { UnaryMethod } from '../rpc/engine.ts'
 import { STATUS, StatusError } from '../rpc/status.ts'
 import type { GatewayContext } from './gateway-call.ts'
-
-export type UnaryMethod = Extract<Method, { kind: 'unary' }>
 
 interface LocalCaller extends PendingListener<Uint8Array> {
   readonly response: { readonly isGone: boolean }

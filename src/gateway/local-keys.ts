@@ -17,15 +17,16 @@ import {
   type RangeResponse,
 } from '../codec/etcdserverpb.ts'
 import { parseDurationMs } from '../config/durations.ts'
-import type { Method, ResponseStream } from '../rpc/engine.ts'
+import type { Method, ResponseStream, UnaryMethod } from '../rpc/engine.ts'
 import type { HttpReply, HttpRequest, HttpResponse } from '../rpc/http-exchange.ts'
 import type { RequestStream } from '../rpc/request-stream.ts'
 import { STATUS, StatusError } from '../rpc/status.ts'
 import { GatewayContext } from './gateway-call.ts'
 import { errorReply } from './gateway-errors.ts'
 import { ResponsePool } from '../rpc/account/response-pool.ts'
-import { LocalCall, type UnaryMethod } from './local-call.ts'
+import { LocalCall } from './local-call.ts'
 import { SharedMessage } from '../rpc/message-parts.ts'
+import { EXHAUSTED, OUT_OF_MEMORY } from '../rpc/account/holder.ts'
 
 /** Below nginx's 60 s response timeout and the 50 s that is usual with HAProxy. */
 const WAIT_MS = 45_000
@@ -95,7 +96,7 @@ export class LocalKeys {
     let timer: NodeJS.Timeout | undefined
     try {
       context.state.admit()
-      await new Promise<void>((resolve) => {
+      await new Promise<void>((resolve, reject) => {
         const end = (): void => {
           context.state.cancel(STATUS.CANCELLED)
           resolve()
@@ -112,7 +113,10 @@ export class LocalKeys {
         }
         const responses: ResponseStream<unknown> = {
           send: (answer) => {
-            if (answer instanceof SharedMessage || isChange(method.codec.encode(answer))) end()
+            const kind =
+              answer instanceof SharedMessage ? 'change' : kindOf(method.codec.encode(answer))
+            if (kind === 'refusal') reject(EXHAUSTED)
+            else if (kind === 'change') end()
             return true
           },
           onDrain: () => undefined,
@@ -164,10 +168,11 @@ export class LocalKeys {
   }
 }
 
-/** A canceled watch means that the revision was compacted, so it counts as a change. */
-function isChange(response: Uint8Array): boolean {
-  const { events, canceled } = decodeWatchResponse(response)
-  return events.length > 0 || canceled
+/** A watch whose revision was compacted may have missed a change, so that counts as one. */
+function kindOf(response: Uint8Array): 'change' | 'refusal' | 'other' {
+  const { events, canceled, cancelReason } = decodeWatchResponse(response)
+  if (cancelReason === OUT_OF_MEMORY) return 'refusal'
+  return events.length > 0 || canceled ? 'change' : 'other'
 }
 
 function withToken(request: HttpRequest, authorization: string): HttpRequest {

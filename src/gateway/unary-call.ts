@@ -2,7 +2,7 @@
 
 import { listenTo, type PendingListener } from '../base/pending.ts'
 import { jsonOf, jsonPieces } from '../codec/json-writer.ts'
-import { isLargeWrite, isRead, type Method } from '../rpc/engine.ts'
+import { isLargeWrite, isRead, type UnaryMethod } from '../rpc/engine.ts'
 import { sendReply, type HttpRequest, type HttpResponse } from '../rpc/http-exchange.ts'
 import {
   COUNTED_RESPONSE_BYTES,
@@ -10,15 +10,14 @@ import {
   type PooledCall,
   type ResponsePool,
 } from '../rpc/account/response-pool.ts'
-import { STATUS } from '../rpc/status.ts'
+import { STATUS, StatusError } from '../rpc/status.ts'
 import { encodeRequest, GatewayContext, type GatewayOptions, type Route } from './gateway-call.ts'
 import { errorReply } from './gateway-errors.ts'
+import { hasLeft } from '../server/caller.ts'
 
 /** Responses of this size or more are sent in pieces, yielding after each. */
 const LARGE_BYTES = 256 * 1024
 const HEADERS = { 'content-type': 'application/json', 'x-content-type-options': 'nosniff' }
-
-type UnaryMethod = Extract<Method, { kind: 'unary' }>
 
 export class UnaryCall implements PendingListener<unknown>, PooledCall {
   readonly #route: Route
@@ -69,6 +68,19 @@ export class UnaryCall implements PendingListener<unknown>, PooledCall {
     } catch (thrown) {
       this.onFailure(thrown)
     }
+  }
+
+  /**
+   * Like `run`, for a request whose body had to wait. Its client may have given up and written a newer
+   * value. The end of the connection follows the body, so it shows only after the next poll for I/O.
+   */
+  runUnlessLeft(method: UnaryMethod, body: Buffer, endUpload?: () => void): void {
+    this.#endUpload = endUpload
+    const decide = (): void => {
+      if (!this.#response.isGone && !hasLeft(this.#context)) this.run(method, body, endUpload)
+      else this.onFailure(new StatusError(STATUS.CANCELLED, 'context canceled'))
+    }
+    setImmediate(() => setImmediate(decide))
   }
 
   onAdmitted(): void {

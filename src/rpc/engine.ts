@@ -109,6 +109,8 @@ export type Method<Context = CallContext> =
       ): void
     }
 
+export type UnaryMethod = Extract<Method, { kind: 'unary' }>
+
 /** Identifies a method without its handler. */
 export type MethodName = Pick<Method, 'kind' | 'path'>
 

@@ -3,7 +3,7 @@
 import type { sendUnaryData } from '@grpc/grpc-js'
 import { constants } from 'node:http2'
 import { listenTo, type PendingListener } from '../base/pending.ts'
-import { isLargeWrite, isRead, type EngineOptions, type Method } from './engine.ts'
+import { isLargeWrite, isRead, type EngineOptions, type UnaryMethod } from './engine.ts'
 import { GrpcJsContext, streamOf, type GrpcJsUnaryCall } from './grpc-js-call.ts'
 import {
   COUNTED_RESPONSE_BYTES,
@@ -12,8 +12,6 @@ import {
   type ResponsePool,
 } from './account/response-pool.ts'
 import { STATUS } from './status.ts'
-
-type UnaryMethod = Extract<Method, { kind: 'unary' }>
 
 /** More than pings and their responses add up to. */
 const PROGRESS_BYTES = 16 * 1024

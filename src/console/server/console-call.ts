@@ -2,7 +2,7 @@
 
 import { awaitable } from '../../base/pending.ts'
 import type { Logger } from '../../base/ports.ts'
-import type { Method } from '../../rpc/engine.ts'
+import type { UnaryMethod } from '../../rpc/engine.ts'
 import {
   readBody,
   sendReply,
@@ -13,8 +13,6 @@ import {
 import { STATUS, StatusError } from '../../rpc/status.ts'
 import { GatewayContext } from '../../gateway/gateway-call.ts'
 import { errorReply } from '../../gateway/gateway-errors.ts'
-
-type UnaryMethod = Extract<Method, { kind: 'unary' }>
 
 /** A step of an import holds about a megabyte, or one value, in base64. */
 const BODY_MAX = 3 * 1024 * 1024

@@ -14,7 +14,7 @@ export const OUT_OF_MEMORY =
   'the member is short of memory, and this client holds the most; close unused connections, streams and watches, or send fewer calls at once'
 
 /** etcd's clients give up a watch on RESOURCE_EXHAUSTED, and retry a read on UNAVAILABLE. */
-const EXHAUSTED = new StatusError(STATUS.RESOURCE_EXHAUSTED, OUT_OF_MEMORY)
+export const EXHAUSTED = new StatusError(STATUS.RESOURCE_EXHAUSTED, OUT_OF_MEMORY)
 const BUSY = new StatusError(STATUS.UNAVAILABLE, OUT_OF_MEMORY)
 
 /** A user or certificate name at an address. */

@@ -17,6 +17,7 @@ import { newMemoryServer } from '../../support/members/memory-server.ts'
 import { until } from '../../support/until.ts'
 import { ask } from '../http-client.ts'
 import { uint32 } from '../native/raw-client.ts'
+import { EXHAUSTED, Holder } from '../../../src/rpc/account/holder.ts'
 
 interface Request {
   readonly path: string
@@ -208,6 +209,40 @@ describe('HTTP/1 releases', () => {
       await expectCharged(0)
     },
   )
+
+  test.each([
+    [10_000, 'has left', 404],
+    [300_000, 'has left', 404],
+    [300_000, 'stays', 200],
+  ])(
+    'a waiting put, which runs only if its client stays (%d bytes, it %s)',
+    async (bytes, client, status) => {
+      const { socket } = await open()
+      const retry = vi.spyOn(ledger, 'retry')
+      const { freeBytes } = ledger
+      ledger.promisedBytes += freeBytes
+      write(socket, json('/v3/kv/put', { key: btoa('late'), value: btoa('v'.repeat(bytes)) }))
+      await until('the call waits', () => retry.mock.calls.length > 0)
+      if (client === 'has left') await once(socket.end(), 'finish')
+      ledger.promisedBytes -= freeBytes
+      ledger.refresh()
+      await once(socket, 'readable')
+      socket.destroy()
+      await expectCharged(0)
+      expect(await statusOf({ path: '/kv/late' })).toBe(status)
+    },
+  )
+
+  test('a long poll whose watch is refused, which fails with the reason', async () => {
+    // The range and the stream are admitted, and then the watch is not.
+    const refusalAt = vi.spyOn(Holder.prototype, 'refusalAt')
+    refusalAt.mockReturnValueOnce(undefined).mockReturnValueOnce(undefined)
+    refusalAt.mockReturnValueOnce(EXHAUSTED)
+    const status = await statusOf({ path: '/kv/k?revision=2&wait=10m' })
+    refusalAt.mockRestore()
+    expect(status).toBe(429)
+    await expectCharged(0)
+  })
 
   test.each(['close', 'terminate'] as const)("a watch after a websocket's %s()", async (end) => {
     const socket = new WebSocket(`ws://127.0.0.1:${port}/v3/watch`)
