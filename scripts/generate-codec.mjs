@@ -25,6 +25,7 @@ const MODULES = new Map([
   ['history.proto', 'historypb'],
   ['settings.proto', 'settingspb'],
   ['health.proto', 'health'],
+  ['clients.proto', 'clientspb'],
   ['standby.proto', 'standbypb'],
   ['quorate.proto', 'quoratepb'],
   ['etcd.proto', 'etcdpb'],

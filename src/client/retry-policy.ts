@@ -15,7 +15,11 @@ export const REPEATABLE: ReadonlySet<string> = new Set(
     Auth: ['UserGet', 'UserList', 'RoleGet', 'RoleList'],
   })
     .flatMap(([service, methods]) => methods.map((name) => `/etcdserverpb.${service}/${name}`))
-    .concat('/historypb.History/RevisionAt', '/historypb.History/Changes')
+    .concat(
+      '/historypb.History/RevisionAt',
+      '/historypb.History/Changes',
+      '/clientspb.Clients/List',
+    )
     .concat(
       ['Check', 'AwaitSchemas', 'Schemas', 'Watchers'].map(
         (name) => `/settingspb.Settings/${name}`,

@@ -31,6 +31,7 @@ export const ENUMS: Readonly<Record<string, Readonly<Record<string, number>>>> =
     NOT_SERVING: 2,
     SERVICE_UNKNOWN: 3,
   },
+  'clientspb.Shortage.Resource': { MEMORY: 0, CONNECTIONS: 1, LEASES: 2 },
   'standbypb.KeyChange.Kind': { PUT: 0, DELETE: 1, DELETE_RANGE: 2, REVOKE: 3 },
   'standbypb.PromotionRequest.Action': { FENCED: 0, FORCED: 1, RELEASE_LEASES: 2, ABORT: 3 },
 }
@@ -518,6 +519,29 @@ export const MESSAGES: Readonly<Record<string, readonly FieldRow[]>> = {
   'grpc.health.v1.HealthCheckResponse': [
     [1, 'status', 'grpc.health.v1.HealthCheckResponse.ServingStatus'],
   ],
+  'clientspb.ListClientsRequest': [[1, 'limit', 'uint32']],
+  'clientspb.ClientList': [
+    [1, 'clients', 'clientspb.ClientUse', 'repeated'],
+    [2, 'more', 'bool'],
+    [3, 'shortages', 'clientspb.Shortage', 'repeated'],
+    [4, 'missing', 'settingspb.MissingMember', 'repeated'],
+    [5, 'other_leases', 'uint64'],
+  ],
+  'clientspb.ClientUse': [
+    [1, 'name', 'string'],
+    [2, 'address', 'string'],
+    [3, 'connections', 'uint64'],
+    [4, 'watches', 'uint64'],
+    [5, 'leases', 'uint64'],
+    [6, 'memory_bytes', 'uint64'],
+    [7, 'calls_per_second', 'uint64'],
+    [8, 'bytes_per_second', 'uint64'],
+  ],
+  'clientspb.Shortage': [
+    [1, 'resource', 'clientspb.Shortage.Resource'],
+    [2, 'member', 'string'],
+    [3, 'client', 'clientspb.ClientUse'],
+  ],
   'standbypb.StatusRequest': [
     [1, 'with_leases', 'bool'],
     [2, 'with_users', 'bool'],
@@ -785,6 +809,7 @@ export const METHOD_TYPES: Readonly<Record<string, readonly [string, string]>> =
     'grpc.health.v1.HealthCheckRequest',
     'grpc.health.v1.HealthCheckResponse',
   ],
+  '/clientspb.Clients/List': ['clientspb.ListClientsRequest', 'clientspb.ClientList'],
   '/standbypb.Standby/Status': ['standbypb.StatusRequest', 'standbypb.StandbyStatus'],
   '/standbypb.Standby/Append': ['standbypb.AppendRequest', 'standbypb.StandbyStatus'],
   '/standbypb.Standby/SetUsers': ['standbypb.SetUsersRequest', 'standbypb.StandbyStatus'],

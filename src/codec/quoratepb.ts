@@ -2,6 +2,13 @@
 
 import type { Key } from '../base/key.ts'
 import {
+  type ClientList,
+  type ClientListInput,
+  readClientList,
+  sizeOfClientList,
+  writeClientList,
+} from './clientspb.ts'
+import {
   type AlarmRequest,
   type AlarmRequestInput,
   type AuthDisableRequest,
@@ -2548,18 +2555,21 @@ export interface ReportRequest {
   readonly leases: readonly GrantedLease[]
   readonly key: Key
   readonly keyRevision: number
+  readonly withClients: boolean
 }
 
 export interface ReportRequestInput {
   leases?: readonly GrantedLeaseInput[] | undefined
   key?: Key | undefined
   keyRevision?: number | undefined
+  withClients?: boolean | undefined
 }
 
 export function readReportRequest(reader: Reader): ReportRequest {
   const leases: GrantedLease[] = []
   let key = '' as Key
   let keyRevision = 0
+  let withClients = false
   while (reader.pos < reader.end) {
     const tag = reader.tag()
     switch (tag) {
@@ -2575,15 +2585,18 @@ export function readReportRequest(reader: Reader): ReportRequest {
       case 0x18:
         keyRevision = reader.int64()
         break
+      case 0x20:
+        withClients = reader.bool()
+        break
       default:
         reader.skip(tag)
     }
   }
-  return { leases, key, keyRevision }
+  return { leases, key, keyRevision, withClients }
 }
 
 export function sizeOfReportRequest(message: ReportRequestInput): number {
-  const { leases, key, keyRevision } = message
+  const { leases, key, keyRevision, withClients } = message
   let size = 0
   if (leases !== undefined) {
     for (const value of leases) size += 1 + sizeOfDelimited(sizeOfGrantedLease(value))
@@ -2594,6 +2607,9 @@ export function sizeOfReportRequest(message: ReportRequestInput): number {
   if (keyRevision !== undefined && keyRevision !== 0) {
     size += 1 + sizeOfInt(keyRevision)
   }
+  if (withClients === true) {
+    size += 1 + 1
+  }
   return size
 }
 
@@ -2602,8 +2618,12 @@ export function writeReportRequest(
   end: number,
   message: ReportRequestInput,
 ): number {
-  const { leases, key, keyRevision } = message
+  const { leases, key, keyRevision, withClients } = message
   let pos = end
+  if (withClients === true) {
+    buffer[--pos] = 1
+    buffer[--pos] = 0x20
+  }
   if (keyRevision !== undefined && keyRevision !== 0) {
     pos = writeInt(buffer, pos, keyRevision)
     buffer[--pos] = 0x18
@@ -2715,6 +2735,7 @@ export interface MemberReport {
   readonly holders: readonly HolderReport[]
   readonly jobs: readonly JobReport[]
   readonly backup: BackupReport | undefined
+  readonly clients: ClientList | undefined
   readonly hasSettings: boolean
   readonly watches: readonly KeyWatch[]
   readonly watchCount: number
@@ -2735,6 +2756,7 @@ export interface MemberReportInput {
   holders?: readonly HolderReportInput[] | undefined
   jobs?: readonly JobReportInput[] | undefined
   backup?: BackupReportInput | undefined
+  clients?: ClientListInput | undefined
   hasSettings?: boolean | undefined
   watches?: readonly KeyWatchInput[] | undefined
   watchCount?: number | undefined
@@ -2755,6 +2777,7 @@ export function readMemberReport(reader: Reader): MemberReport {
   const holders: HolderReport[] = []
   const jobs: JobReport[] = []
   let backup: BackupReport | undefined
+  let clients: ClientList | undefined
   let hasSettings = false
   const watches: KeyWatch[] = []
   let watchCount = 0
@@ -2815,6 +2838,12 @@ export function readMemberReport(reader: Reader): MemberReport {
         reader.leave(outer)
         break
       }
+      case 0x7a: {
+        const outer = reader.enter()
+        clients = readClientList(reader)
+        reader.leave(outer)
+        break
+      }
       case 0xa0:
         hasSettings = reader.bool()
         break
@@ -2846,6 +2875,7 @@ export function readMemberReport(reader: Reader): MemberReport {
     holders,
     jobs,
     backup,
+    clients,
     hasSettings,
     watches,
     watchCount,
@@ -2868,6 +2898,7 @@ export function sizeOfMemberReport(message: MemberReportInput): number {
     holders,
     jobs,
     backup,
+    clients,
     hasSettings,
     watches,
     watchCount,
@@ -2915,6 +2946,9 @@ export function sizeOfMemberReport(message: MemberReportInput): number {
   if (backup !== undefined) {
     size += 1 + sizeOfDelimited(sizeOfBackupReport(backup))
   }
+  if (clients !== undefined) {
+    size += 1 + sizeOfDelimited(sizeOfClientList(clients))
+  }
   if (hasSettings === true) {
     size += 2 + 1
   }
@@ -2943,6 +2977,7 @@ export function writeMemberReport(buffer: Buffer, end: number, message: MemberRe
     holders,
     jobs,
     backup,
+    clients,
     hasSettings,
     watches,
     watchCount,
@@ -2968,6 +3003,13 @@ export function writeMemberReport(buffer: Buffer, end: number, message: MemberRe
     buffer[--pos] = 1
     buffer[--pos] = 0x01
     buffer[--pos] = 0xa0
+  }
+  if (clients !== undefined) {
+    {
+      const start = writeClientList(buffer, pos, clients)
+      pos = writeLength(buffer, start, pos - start)
+      buffer[--pos] = 0x7a
+    }
   }
   if (backup !== undefined) {
     {

@@ -15,10 +15,17 @@ const INVISIBLE = /(?![ \t\n]|\r\n)[\p{Cc}\p{Cf}\p{Z}\p{Default_Ignorable_Code_P
 
 /** Writes invisible characters as `<U+200B>`. */
 export function visible(text: string): string {
-  return text.replaceAll(INVISIBLE, (character) => {
-    const code = (character.codePointAt(0) ?? 0).toString(16).toUpperCase()
-    return `<U+${code.padStart(4, '0')}>`
-  })
+  return text.replaceAll(INVISIBLE, codePointText)
+}
+
+/** Like `visible`, for a name that must stay on its line. */
+export function visibleName(text: string): string {
+  return visible(text.replaceAll(/[\t\r\n]/g, codePointText))
+}
+
+function codePointText(character: string): string {
+  const code = (character.codePointAt(0) ?? 0).toString(16).toUpperCase()
+  return `<U+${code.padStart(4, '0')}>`
 }
 
 /** Names the first invisible character without showing the text, which may be a secret. */

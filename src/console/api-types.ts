@@ -271,7 +271,16 @@ export interface DiagnosisResponse {
 
 export interface Finding {
   readonly check:
-    | ('reachability' | 'identity' | 'leader' | 'voters' | 'lag' | 'versions' | 'standby')
+    | (
+        | 'reachability'
+        | 'identity'
+        | 'leader'
+        | 'voters'
+        | 'lag'
+        | 'versions'
+        | 'standby'
+        | 'clients'
+      )
     | ('alarms' | 'quota' | 'compaction' | 'disk' | 'jobs' | 'schemas')
     | ('certificates' | 'access')
   readonly severity: 'warning' | 'critical'
@@ -395,6 +404,26 @@ export interface ServiceState {
 }
 
 /** The latest slow requests, newest first. */
+export interface ClientsResponse {
+  readonly clients: readonly ClientRow[]
+  readonly more: boolean
+  /** The members that did not report their clients. */
+  readonly missing: readonly string[]
+  readonly otherLeases: number
+}
+
+/** See ClientUse in proto/clients.proto. */
+export interface ClientRow {
+  readonly name: string
+  readonly address: string
+  readonly connections: number
+  readonly watches: number
+  readonly leases: number
+  readonly memoryBytes: number
+  readonly callsPerSecond: number
+  readonly bytesPerSecond: number
+}
+
 export interface SlowResponse {
   /** Behind a load balancer, each response may come from another member. */
   readonly memberId: string

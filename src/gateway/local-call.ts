@@ -66,6 +66,7 @@ export class LocalCall implements PendingListener<unknown>, PooledCall {
     if (isCounted && !this.#pool.hold(this.#claim, bytes.length)) return
     // By then the route has sent its reply, which has a charge of its own.
     if (isCounted) setImmediate(() => this.#pool.end(this.#claim))
+    this.#context.holder.onSent(bytes.length)
     this.#context.state.finish(STATUS.OK)
     this.#caller.onValue(bytes)
   }

@@ -14,10 +14,16 @@ export interface LeaseHolder {
   readonly ageMs: number
 }
 
+/** The client that was granted a lease. A renewal may reach another member, so it does not count. */
+export interface Grantee {
+  leases: number
+}
+
 interface Sighting {
   user: string
   address: string
   atMs: number
+  readonly grantee: Grantee | undefined
 }
 
 export class LeaseHolders {
@@ -29,11 +35,12 @@ export class LeaseHolders {
   }
 
   /** Runs for every keep-alive, and allocates only for a lease's first one. */
-  note(lease: Lease, user: string, address: string): void {
+  note(lease: Lease, user: string, address: string, grantee?: Grantee): void {
     const atMs = this.#clock.nowMs()
     const sighting = this.#sightings.get(lease)
     if (sighting === undefined) {
-      this.#sightings.set(lease, { user, address, atMs })
+      this.#sightings.set(lease, { user, address, atMs, grantee })
+      if (grantee !== undefined) grantee.leases++
       return
     }
     sighting.user = user
@@ -49,6 +56,8 @@ export class LeaseHolders {
   }
 
   onRevoked(lease: Lease): void {
+    const grantee = this.#sightings.get(lease)?.grantee
+    if (grantee !== undefined) grantee.leases--
     this.#sightings.delete(lease)
   }
 }

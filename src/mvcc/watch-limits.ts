@@ -37,7 +37,7 @@ export interface WatchMemory {
 
 /** The connection that pays for a stream. */
 export interface StreamHolder {
-  charge(bytes: number, count: number): void
+  chargeWatch(bytes: number, count: 1 | -1): void
   chargeWork(bytes: number): void
   hasRoom(): boolean
   retry(attempt: () => boolean): void

@@ -155,7 +155,7 @@ export class WatchStream {
     const next = options.startRevision === 0 ? revision + 1 : options.startRevision
     const watcher = new Watcher(this, watchId, options, next)
     this.#watchers.set(watchId, watcher)
-    this.#holder?.charge(sizeOf(watcher), 1)
+    this.#holder?.chargeWatch(sizeOf(watcher), 1)
     this.#push({ type: 'created', watchId, revision })
     this.#hub.admit(watcher)
   }
@@ -301,7 +301,7 @@ export class WatchStream {
   }
 
   #forget(watcher: Watcher): void {
-    if (this.#watchers.delete(watcher.id)) this.#holder?.charge(-sizeOf(watcher), -1)
+    if (this.#watchers.delete(watcher.id)) this.#holder?.chargeWatch(sizeOf(watcher), -1)
     this.#stalled.delete(watcher)
     this.#hub.remove(watcher)
     watcher.tail = undefined

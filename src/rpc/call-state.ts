@@ -36,6 +36,7 @@ export class CallState {
     this.method = method
     this.holder = holder
     this.#options = options
+    if (method.kind !== 'bidi') holder.calls++
     options.observer?.onStarted(method.path, method.kind)
   }
 
@@ -111,6 +112,8 @@ export class CallState {
   decode(bytes: Uint8Array): unknown {
     const { path, kind } = this.method
     this.#options.observer?.onReceived(path, kind, bytes.length)
+    this.holder.trafficBytes += bytes.length
+    if (kind === 'bidi') this.holder.calls++
     if (kind !== 'bidi' && this.#chargedBytes > 0) {
       this.#chargedBytes += bytes.length
       this.holder.charge(bytes.length)

@@ -148,6 +148,7 @@ export class Listener {
       this.#tickWarnings(),
     )
     this.#limits = { ...LISTENER_DEFAULTS, ...options.limits }
+    if (this.#account) this.#account.maxConnections = this.#limits.maxConnections
     this.#connections = options.connections ?? { count: 0 }
     this.#held = options.isHeld === true ? [] : undefined
     this.#closed = options.closed ?? newClosedClients(options.logger)
@@ -291,11 +292,12 @@ export class Listener {
 
   /** Also takes the connections that `taken` accepted earlier. */
   accept(socket: Socket): void {
+    const host = plainAddress(socket.remoteAddress ?? NO_ADDRESS)
     if (this.#connections.count >= this.#limits.maxConnections) {
       this.#closed.record('max-connections', { open: this.#connections.count })
-      return void socket.destroy()
+      if (this.#account?.makeRoomFor(host) !== true) return void socket.destroy()
     }
-    if (!this.#charge(socket)) {
+    if (!this.#charge(socket, host)) {
       this.#closed.record('memory', { 'remote-addr': remoteAddressOf(socket) })
       return void socket.destroy()
     }
@@ -313,9 +315,8 @@ export class Listener {
   }
 
   /** Returns false if the account has no room for the connection. */
-  #charge(socket: Socket): boolean {
+  #charge(socket: Socket, host: string): boolean {
     if (this.#account === undefined) return true
-    const host = plainAddress(socket.remoteAddress ?? NO_ADDRESS)
     const holder = this.#account.open(host, this.#tls === undefined ? 'plain' : 'tls')
     if (holder === undefined) return false
     holder.disconnect = () => socket.destroy()

@@ -17,6 +17,7 @@ import type { Metrics } from './monitoring/metrics.ts'
 import type { RecentFigures } from './monitoring/recent-figures.ts'
 import type { SlowRequests } from './monitoring/slow-requests.ts'
 import type { StandbyHealth } from './monitoring/standby-health.ts'
+import type { ClientListService } from './services/client-list.ts'
 import type { KeyAccess } from './services/auth/key-access.ts'
 import type { SettingsService } from './services/settings/settings-service.ts'
 import type { LeaseLoop } from './upkeep/lease-loop.ts'
@@ -47,6 +48,7 @@ export interface MemberView {
   readonly reads: SlicedReads
   readonly peers: Pick<Peers, 'activeSinceMs' | 'roundTripMs'>
   readonly reports: Pick<MemberReports, 'of' | 'isOlder' | 'absentMs'>
+  readonly clients: Pick<ClientListService, 'list'>
   readonly leaseLoop: LeaseLoop
   readonly access: KeyAccess
   readonly settings: Pick<SettingsService, 'check' | 'checkLocally' | 'schemas' | 'watchers'>

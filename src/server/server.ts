@@ -62,6 +62,7 @@ export class MemberServer {
     const { clusterId } = parts.consensus.headers
     this.view = {
       ...parts,
+      clients: parts.services.clients,
       clusterId,
       access,
       settings,

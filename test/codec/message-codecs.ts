@@ -2,6 +2,7 @@
 
 import type protobuf from 'protobufjs'
 import * as authpb from '../../src/codec/authpb.ts'
+import * as clientspb from '../../src/codec/clientspb.ts'
 import * as etcdpb from '../../src/codec/etcdpb.ts'
 import * as etcdserverpb from '../../src/codec/etcdserverpb.ts'
 import * as health from '../../src/codec/health.ts'
@@ -23,6 +24,7 @@ export interface MessageCodec {
 const MODULES: Record<string, object> = {
   mvccpb,
   authpb,
+  clientspb,
   etcdpb,
   etcdserverpb,
   historypb,

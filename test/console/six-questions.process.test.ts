@@ -29,6 +29,7 @@ const PAGES = [
   ['locks', '', 'worker-b'],
   ['services', '', '10.0.0.1:8080'],
   ['metrics', '', 'Largest values'],
+  ['clients', '', '127.0.0.1'],
   ['raft', '', 'Match index'],
   ['slow', '', 'sets the threshold'],
   ['access', '?key=/config/log-level', 'reader'],

@@ -139,6 +139,10 @@ const MEMBER_CASES: readonly AlertCase[] = [
   ...limit('Alarm', 1, 0, (value) => ({
     [ofPod('etcd_debugging_server_alarms', 0, ', alarm_type="CORRUPT"')]: steady(value),
   })),
+  ...limit('MemoryLow', 10, 20, (bytes) => ({
+    ...gauge('quorate_client_memory_free_bytes')(bytes),
+    ...gauge('quorate_memory_budget_bytes')(512),
+  })),
   ...limit('Overloaded', 0.2, 0.02, gauge('nodejs_eventloop_lag_p99_seconds')),
   ...limit('OpenFiles', 90, 50, (used) => ({
     ...gauge('os_fd_used')(used),

@@ -1,4 +1,4 @@
-/** Explains why a server, or some of its members, did not answer a call of the settings service. */
+/** Explains why a server, or some of its members, did not answer one of Quorate's own calls. */
 
 import { hasCode } from '../../client/client-call.ts'
 import { MissingMember_Reason as Reason, type MissingMember } from '../../codec/settingspb.ts'
@@ -6,18 +6,26 @@ import { visible } from '../../config/texts.ts'
 import { STATUS } from '../../rpc/status.ts'
 import { warn } from '../output.ts'
 
-const REASONS = {
-  [Reason.UNREACHABLE]: 'is unreachable',
-  [Reason.OLDER]: 'runs a release before 0.4.0',
-  [Reason.BEHIND]: 'has not caught up',
-} as Readonly<Record<number, string>>
+const SETTINGS_RELEASE = '0.4.0'
 
-export function warnOfMissing(missing: readonly MissingMember[], consequence: string): void {
+/** `release` is the first one that has the call. */
+export function warnOfMissing(
+  missing: readonly MissingMember[],
+  consequence: string,
+  release = SETTINGS_RELEASE,
+): void {
+  const reasons: Readonly<Record<number, string>> = {
+    [Reason.UNREACHABLE]: 'is unreachable',
+    [Reason.OLDER]: `runs a release before ${release}`,
+    [Reason.BEHIND]: 'has not caught up',
+  }
   for (const { name, reason } of missing)
-    warn(`Warning: ${visible(name)} ${REASONS[reason]}, ${consequence}`)
+    warn(`Warning: ${visible(name)} ${reasons[reason]}, ${consequence}`)
 }
 
-export function explainAbsence(error: unknown): never {
+export function explainAbsence(error: unknown, release = SETTINGS_RELEASE): never {
   if (!hasCode(error, STATUS.UNIMPLEMENTED)) throw error
-  throw new Error('this needs Quorate 0.4.0 or later, and the server is etcd or an older release')
+  throw new Error(
+    `this needs Quorate ${release} or later, and the server is etcd or an older release`,
+  )
 }

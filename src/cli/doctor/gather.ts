@@ -25,6 +25,7 @@ import { textOfKey } from '../raw-text.ts'
 import { readCertificates, usesTls } from './certificates.ts'
 import { metricFacts } from './metric-facts.ts'
 import { withMove } from './peer-urls.ts'
+import { readShortages } from './shortages.ts'
 
 type Status = StatusFacts & { readonly memberId: string; readonly committedIndex: number }
 type Server = ServerFacts & { readonly status: Seen<Status> }
@@ -49,6 +50,9 @@ export async function gatherFacts(options: ClientOptions): Promise<ClusterFacts>
     (one) => !found.some((other) => isSame(one, other) || urlOf(one) === urlOf(other)),
   )
   const first = [...found, ...strangers]
+  const ours = first.filter(({ metrics }) => metrics.ok && metrics.value.isQuorate)
+  const shortages =
+    ours.length === 0 ? undefined : fromAny(ours, options, (up) => withClient(up, readShortages))
   const tlsUrls = new Set([
     ...[...given, ...found].map(({ endpoint }) => endpoint).filter((one) => usesTls(one, options)),
     ...listed.flatMap(({ peerUrls }) => peerUrls).filter((url) => url.startsWith('https:')),
@@ -76,6 +80,7 @@ export async function gatherFacts(options: ClientOptions): Promise<ClusterFacts>
     members,
     alarms,
     servers,
+    shortages: await shortages,
     committedIndex,
     certificates,
     sharedCaNames: (await options.tls?.credentials?.())?.sharedNames,

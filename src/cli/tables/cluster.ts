@@ -63,6 +63,15 @@ export const CLUSTER_COMMANDS: CommandTable = {
     isExtension: true,
     load: async () => (await import('../doctor/doctor.ts')).doctor,
   },
+  clients: {
+    summary: 'List the clients of all members, the one that holds the most memory first',
+    details:
+      'A client is a user or certificate name at an address. Its leases are those that it was ' +
+      'granted, and its rates cover the last 5 to 10 seconds. With logins on, this needs the root role.',
+    formats: ['simple', 'json'],
+    isExtension: true,
+    load: async () => (await import('../actions/clients.ts')).listClients,
+  },
   endpoint: {
     summary: 'Inspect individual servers',
     subcommands: {

@@ -1,6 +1,7 @@
 /** Turns the facts about a cluster into findings. It does no I/O and reads no clock. */
 
 import { backupSummary, type BackupSummary } from './backup-summary.ts'
+import { clients } from './client-rules.ts'
 import type { ClusterFacts } from './facts.ts'
 import { jobs } from './job-rules.ts'
 import { identity, lag, leader, reachability, standby, versions, voters } from './member-rules.ts'
@@ -17,6 +18,7 @@ const RULES = {
   lag,
   versions,
   standby,
+  clients,
   alarms,
   quota,
   compaction,

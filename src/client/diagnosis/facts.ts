@@ -16,6 +16,8 @@ export interface ClusterFacts {
   readonly servers: readonly ServerFacts[]
   /** The highest commit index, read before any `appliedIndex`, so that new writes are not lag. */
   readonly committedIndex: number
+  /** Undefined where that is not checked. */
+  readonly shortages?: Seen<ClientFacts> | undefined
   readonly certificates: readonly PortCertificates[]
   /** The names that several CAs share in the file that was given for checking the servers. */
   readonly sharedCaNames?: readonly string[] | undefined
@@ -105,6 +107,24 @@ export interface MetricFacts {
   readonly backupKey?: string | undefined
   /** Former keys that a member lacks, each with the last state that needs it. Only the leader knows. */
   readonly missingKeys?: readonly { readonly key: string; readonly untilMs: number }[]
+}
+
+export interface ClientFacts {
+  readonly found: readonly ShortageFacts[]
+  /** The members that did not report their clients. */
+  readonly missing: readonly string[]
+}
+
+/** A resource that is running short, and the client that holds most of it. */
+export interface ShortageFacts {
+  readonly resource: 'memory' | 'connections' | 'leases'
+  readonly member: string
+  readonly name: string
+  readonly address: string
+  readonly connections: number
+  readonly watches: number
+  readonly leases: number
+  readonly memoryBytes: number
 }
 
 export interface FollowerFacts {

@@ -87,7 +87,7 @@ function refusals(facts: ClusterFacts, server: ServerFacts): Verdict[] {
   return [
     warning(
       `${serverName(facts, server)} has reached its limit of client connections, and has refused ${grouped(count)} since it started.`,
-      'Raise --max-connections or its limit of open files, or find the client that leaks connections.',
+      'Raise --max-connections or its limit of open files, or find a leak with "quorate clients".',
     ),
   ]
 }

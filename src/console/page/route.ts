@@ -5,7 +5,7 @@ import { signal } from '@preact/signals'
 /** In menu order. */
 export const PAGES = [
   ...(['overview', 'keys', 'history', 'live', 'locks', 'services'] as const),
-  ...(['metrics', 'raft', 'slow', 'access'] as const),
+  ...(['metrics', 'clients', 'raft', 'slow', 'access'] as const),
 ] as const
 
 /** Only links lead to these. */

@@ -10,6 +10,7 @@ export const COMMON = {
   services: ['Services', '服务'],
   overview: ['Overview', '概览'],
   raft: ['Raft', 'Raft'],
+  clients: ['Clients', '客户端'],
   slow: ['Slow requests', '慢请求'],
   access: ['Access', '权限'],
   folderTooLarge: [

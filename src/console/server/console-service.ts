@@ -30,6 +30,7 @@ import { ReadableKeys } from './readable-keys.ts'
 import { pastFolder } from './revert/past-folder.ts'
 import { previewStep, revertStep, valuesToWrite, type RevertPorts } from './revert/revert-steps.ts'
 import { viewServices } from './service-view.ts'
+import { viewClients } from './client-view.ts'
 import { viewSlow } from './slow-view.ts'
 import { viewTraffic } from './traffic-view.ts'
 
@@ -113,6 +114,7 @@ export class ConsoleService {
       own('/quorate.Member/member', (request, call) =>
         viewMember(this.#ports, call, request.limit('seconds', SECONDS_MAX, SECONDS_MAX)),
       ),
+      own('/quorate.Member/clients', () => viewClients(this.#ports)),
       own('/quorate.Member/slow', () => viewSlow(this.#ports)),
     ]
   }

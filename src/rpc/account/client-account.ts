@@ -5,6 +5,7 @@
 
 import { CountedWarnings } from '../../base/counted-warnings.ts'
 import type { Clock, Logger } from '../../base/ports.ts'
+import { ClientTable } from './client-table.ts'
 import { Holder, type AccountClient } from './holder.ts'
 import { MemoryLedger, type AccountLimits, type MemoryGauge } from './ledger.ts'
 
@@ -34,11 +35,13 @@ export interface AccountPorts {
 
 export class ClientAccount {
   readonly ledger: MemoryLedger
+  readonly clients: ClientTable
+  /** The listeners' common limit. They set and enforce it. */
+  maxConnections = Infinity
   /** Called for each connection that the account refuses or closes. */
   onDisconnected: ((client: AccountClient) => void) | undefined
   readonly #ports: AccountPorts
   readonly #warnings: CountedWarnings
-  readonly #clients = new Map<string, AccountClient>()
   /** The open connections, with the charge for each. */
   readonly #open = new Map<Holder, number>()
   /** The recently refused connections that were left open, with the time of the refusal. */
@@ -50,6 +53,7 @@ export class ClientAccount {
 
   constructor(limits: AccountLimits, ports: AccountPorts) {
     this.ledger = new MemoryLedger(limits, ports.gauge)
+    this.clients = new ClientTable(ports.clock)
     this.#ports = ports
     this.#warnings = new CountedWarnings(ports.logger, ports.clock, WARNING_INTERVAL_MS)
   }
@@ -61,7 +65,7 @@ export class ClientAccount {
   /** Returns undefined if there is no memory even for a handshake. Pass the result to `close`. */
   open(host: string, transport: keyof typeof CONNECTION_BYTES): Holder | undefined {
     if (this.ledger.shortfallAt('last') > 0) return undefined
-    const holder = new Holder(this.ledger, this.#clientOf('', host))
+    const holder = new Holder(this.ledger, this.clients.enter('', host))
     holder.client.holders.add(holder)
     holder.charge(CONNECTION_BYTES[transport])
     holder.onUser = (name) => {
@@ -73,13 +77,27 @@ export class ClientAccount {
     return holder
   }
 
+  /**
+   * At the limit of connections, closes the newest one of a client that has most of them, so that a
+   * leak does not lock the other hosts out. Returns whether `host` may take its place.
+   */
+  makeRoomFor(host: string): boolean {
+    const largest = this.clients.largestBy(({ holders }) => holders.size)
+    if (largest === undefined || largest.host === host) return false
+    const newest = [...largest.holders].at(-1)
+    if (newest === undefined || largest.holders.size - 1 <= this.maxConnections / 2) return false
+    this.close(newest)
+    newest.disconnect()
+    return true
+  }
+
   /** Assigns a connection to its client once the name is known, and refuses it if it must. */
   admit(holder: Holder, name: string): void {
     if (!this.#open.has(holder)) return
     const { bytes, client } = holder
     client.bytes -= bytes
     this.#leaveClient(holder)
-    holder.client = this.#clientOf(name, client.host)
+    holder.client = this.clients.enter(name, client.host)
     holder.client.holders.add(holder)
     holder.client.bytes += bytes
     if (!holder.isLargest || this.ledger.shortfallAt('lasting') <= 0) return
@@ -95,6 +113,7 @@ export class ClientAccount {
     this.#open.delete(holder)
     this.ledger.connections--
     holder.charge(-bytes)
+    holder.client.takeTraffic(holder)
     this.#leaveClient(holder)
   }
 
@@ -104,6 +123,7 @@ export class ClientAccount {
     const largest = this.#largestClient()
     ledger.largestBytes = largest?.bytes ?? 0
     ledger.refresh()
+    this.clients.tick()
     this.#closeExplained()
     this.#resizeCaches()
     this.#collectIfUseful()
@@ -118,31 +138,13 @@ export class ClientAccount {
     })
   }
 
-  #clientOf(name: string, host: string): AccountClient {
-    const key = keyOf({ name, host })
-    const client = this.#clients.get(key) ?? { name, host, bytes: 0, holders: new Set() }
-    this.#clients.set(key, client)
-    return client
-  }
-
   #leaveClient(holder: Holder): void {
-    const { client } = holder
-    client.holders.delete(holder)
-    this.#forgetIfEmpty(client)
-  }
-
-  /** A client that reconnects finds the charges of its abandoned calls again. */
-  #forgetIfEmpty(client: AccountClient): void {
-    if (client.holders.size === 0 && client.bytes === 0) this.#clients.delete(keyOf(client))
+    holder.client.holders.delete(holder)
+    this.clients.departIfEmpty(holder.client)
   }
 
   #largestClient(): AccountClient | undefined {
-    let largest: AccountClient | undefined
-    for (const client of this.#clients.values()) {
-      this.#forgetIfEmpty(client)
-      if (largest === undefined || client.bytes >= largest.bytes) largest = client
-    }
-    return largest
+    return this.clients.largestBy(({ bytes }) => bytes)
   }
 
   #closeExplained(): void {
@@ -211,8 +213,4 @@ export class ClientAccount {
     this.close(holder)
     holder.disconnect()
   }
-}
-
-function keyOf({ name, host }: Pick<AccountClient, 'name' | 'host'>): string {
-  return `${host} ${name}`
 }

@@ -18,12 +18,37 @@ export const EXHAUSTED = new StatusError(STATUS.RESOURCE_EXHAUSTED, OUT_OF_MEMOR
 const BUSY = new StatusError(STATUS.UNAVAILABLE, OUT_OF_MEMORY)
 
 /** A user or certificate name at an address. */
-export interface AccountClient {
+export class AccountClient {
   readonly name: string
   readonly host: string
-  bytes: number
   /** Its open connections, oldest first. */
-  readonly holders: Set<Holder>
+  readonly holders = new Set<Holder>()
+  bytes = 0
+  /** The existing leases that it was granted through this member. */
+  leases = 0
+  /** Its traffic in the current period, and in the one before. */
+  current = { calls: 0, bytes: 0 }
+  previous = { calls: 0, bytes: 0 }
+
+  constructor(name = '', host = '') {
+    this.name = name
+    this.host = host
+  }
+
+  get recentCalls(): number {
+    return this.current.calls + this.previous.calls
+  }
+
+  get recentBytes(): number {
+    return this.current.bytes + this.previous.bytes
+  }
+
+  /** A connection counts its own traffic, because its first call comes before its user is known. */
+  takeTraffic(holder: Holder): void {
+    this.current.calls += holder.calls
+    this.current.bytes += holder.trafficBytes
+    holder.calls = holder.trafficBytes = 0
+  }
 }
 
 export class Holder {
@@ -33,6 +58,10 @@ export class Holder {
   workBytes = 0
   /** Its calls and watches. */
   count = 0
+  watches = 0
+  /** Its traffic since its client last took it. */
+  calls = 0
+  trafficBytes = 0
   /** The ticks of a shortage for which its work has not moved. */
   stalledTicks = 0
   /** Whether it stays open only to tell its client why it is refused. */
@@ -72,6 +101,12 @@ export class Holder {
     ledger.onAllocated(bytes)
   }
 
+  /** `count` is 1 for a new watch, and -1 for one that ends. */
+  chargeWatch(bytes: number, count: 1 | -1): void {
+    this.watches += count
+    this.charge(count * bytes, count)
+  }
+
   /** Like `charge`, for bytes that drain by themselves. */
   chargeWork(bytes: number): void {
     this.workBytes += bytes
@@ -82,6 +117,7 @@ export class Holder {
 
   /** Only a client that reads is sent another large message. */
   onSent(bytes: number): void {
+    this.trafficBytes += bytes
     if (bytes >= PROGRESS_BYTES) this.stalledTicks = 0
     this.ledger.onAllocated(bytes)
   }

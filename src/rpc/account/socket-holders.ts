@@ -1,6 +1,6 @@
 /** Finds the holder of a connection from its socket, in every protocol. */
 
-import { Holder } from './holder.ts'
+import { AccountClient, Holder } from './holder.ts'
 import { MemoryLedger } from './ledger.ts'
 
 /** It is a property, because node:http2 shows only a proxy of its socket. */
@@ -24,5 +24,5 @@ export function unlimitedLedger(): MemoryLedger {
 
 /** For callers outside the account, such as monitors and the member's own jobs. */
 export function unlimitedHolder(): Holder {
-  return new Holder(unlimitedLedger(), { name: '', host: '', bytes: 0, holders: new Set() })
+  return new Holder(unlimitedLedger(), new AccountClient())
 }

@@ -32,7 +32,7 @@ const DELETION_SHARE_MIN = 1 / 128
 /** More than deletions may take, so that a write fits again, but less than the heap can still load. */
 const KEPT_SHARE = 1 / 7
 const REOPENED_SHARE = 1 / 32
-const LEASE_BYTES = 750
+export const LEASE_BYTES = 750
 
 export class KeyMemory {
   readonly #keyBytes: number

@@ -24,8 +24,11 @@ import type { Metrics } from '../monitoring/metrics.ts'
 import type { Supervisor } from '../supervisor.ts'
 import type { FollowerLags } from '../monitoring/follower-lag.ts'
 import type { Peers } from './peers.ts'
+import { reportClients } from './client-report.ts'
+import type { ClientAccount } from '../../rpc/account/client-account.ts'
 
 export interface MemberReportsPorts {
+  readonly account: ClientAccount
   readonly applier: Applier
   readonly raftNode: RaftNode
   readonly state: Pick<StateStore, 'bytesInUse'>
@@ -57,16 +60,21 @@ export class MemberReports {
   }
 
   /** Returns undefined if the member does not respond quickly, or is version 0.2.0 or older. */
-  async of(
+  of(
     id: MemberId,
     leases: readonly Lease[] = [],
     watched = NO_KEY,
   ): Promise<MemberReport | undefined> {
+    const granted = leases.map(({ id: lease, grantIndex }) => ({ lease, grantIndex }))
+    return this.#ask(id, { ...watched, leases: granted, withClients: false })
+  }
+
+  withClients(id: MemberId): Promise<MemberReport | undefined> {
+    return this.#ask(id, { ...NO_KEY, leases: [], withClients: true })
+  }
+
+  async #ask(id: MemberId, request: ReportRequest): Promise<MemberReport | undefined> {
     const { raftNode, peers } = this.#ports
-    const request = {
-      ...watched,
-      leases: leases.map(({ id: lease, grantIndex }) => ({ lease, grantIndex })),
-    }
     if (id === raftNode.memberId) return this.own(request)
     return peers.activeSinceMs(id) === undefined ? undefined : peers.calls.report(id, request)
   }
@@ -76,7 +84,7 @@ export class MemberReports {
     return this.#ports.peers.calls.isWithoutReports(id)
   }
 
-  own({ leases, key, keyRevision }: ReportRequest): MemberReport {
+  own({ leases, key, keyRevision, withClients }: ReportRequest): MemberReport {
     const watches = key === '' ? [] : this.watchesOf(key, keyRevision)
     const { applier, raftNode, state, peers, lags, metrics, quotaBackendBytes } = this.#ports
     const { leader, commit, progress } = raftNode.status()
@@ -106,6 +114,7 @@ export class MemberReports {
       holders: leases.flatMap(({ lease, grantIndex }) => this.#holderOf(lease, grantIndex)),
       jobs: this.#ports.jobs.map(({ report }) => report),
       backup: this.backupOf(),
+      clients: withClients ? reportClients(this.#ports.account) : undefined,
     }
   }
 

@@ -50,6 +50,8 @@ export type PromoteOutcome = Outcome<{ readonly members: readonly ClusterMember[
 
 /** A person is waiting for the console's page, and can do without a slow member's report. */
 const REPORT_TIMEOUT_MS = 1000
+/** The clients of an overloaded member matter most. A command waits for 5 s. */
+const CLIENTS_TIMEOUT_MS = 3000
 
 export class PeerCalls {
   readonly #transport: Transport
@@ -112,7 +114,8 @@ export class PeerCalls {
   }
 
   async report(member: MemberId, value: ReportRequest): Promise<MemberReport | undefined> {
-    const answer = await this.#ask(member, { case: 'report', value }, REPORT_TIMEOUT_MS)
+    const timeoutMs = value.withClients ? CLIENTS_TIMEOUT_MS : REPORT_TIMEOUT_MS
+    const answer = await this.#ask(member, { case: 'report', value }, timeoutMs)
     return answer?.ok === true && answer.response?.case === 'report'
       ? answer.response.value
       : undefined

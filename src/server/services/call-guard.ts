@@ -162,11 +162,12 @@ function isUtf8(value: string): boolean {
   }
 }
 
-/** The calls that an etcd learner serves, plus the console's. A range must be serializable. */
+/** The calls that an etcd learner serves, plus our own reports. A range must be serializable. */
 function isServedByLearner(path: string, request: unknown): boolean {
   switch (path) {
     case '/etcdserverpb.Maintenance/Status':
     case '/etcdserverpb.Maintenance/Snapshot':
+    case '/clientspb.Clients/List':
       return true
     case '/etcdserverpb.KV/Range':
       return (request as RangeRequest).serializable

@@ -30,6 +30,7 @@ import { AuditLog } from './auth/audit-log.ts'
 import { etcdError } from '../errors.ts'
 import { Authentication } from './auth/authentication.ts'
 import { KeyAccess } from './auth/key-access.ts'
+import { ClientListService } from './client-list.ts'
 import { ClusterService } from './cluster-service.ts'
 import { healthMethods } from './health-service.ts'
 import { HistoryService } from './history/history-service.ts'
@@ -84,6 +85,7 @@ export interface ServiceParts {
 }
 
 export class ClientServices {
+  readonly clients: ClientListService
   readonly cluster: ClusterService
   readonly watch: WatchService
   readonly authentication: Authentication
@@ -118,6 +120,7 @@ export class ClientServices {
     this.#kv = newKv({ ...parts, schemaGuard }, options, access)
     this.#lease = newLease(parts, options, access)
     this.#recipes = newRecipes(parts, options, this.#kv, this.#lease, access)
+    this.clients = new ClientListService(parts)
     this.cluster = newCluster(parts, options, requestTimeoutMs)
     const noteRole = async (): Promise<void> => this.noteRole?.()
     this.#maintenance = newMaintenance(parts, options, noteRole)
@@ -129,6 +132,7 @@ export class ClientServices {
     return [
       ...this.#kv.methods(),
       ...this.#lease.methods(),
+      ...this.clients.methods(),
       ...this.cluster.methods(),
       ...this.#maintenance.methods(),
       ...this.watch.methods(),

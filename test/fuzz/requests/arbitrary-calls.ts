@@ -151,6 +151,7 @@ function mostly<Item>(usual: fc.Arbitrary<Item>, rare: fc.Arbitrary<Item>): fc.A
 function rpcsOf(root: protobuf.Root): Map<string, protobuf.Method> {
   const services = [
     'etcdserverpb',
+    'clientspb',
     'v3lockpb',
     'v3electionpb',
     'standbypb',

@@ -237,3 +237,11 @@ test('a watcher that only waits for memory is not taken for a stalled one', asyn
   await pass(30_000, () => small.hasRoomToFinish())
   expect([disconnected.has(large), disconnected.has(small)]).toEqual([true, false])
 })
+
+test('at the limit of connections, only a client with most of them makes room, for other hosts', () => {
+  account.maxConnections = 10
+  const leaked = Array.from({ length: 8 }, () => connect('leak'))
+  const hosts = ['leak', 'other', 'other', 'other']
+  expect(hosts.map((host) => account.makeRoomFor(host))).toEqual([false, true, true, false])
+  expect([...disconnected].map((holder) => leaked.indexOf(holder))).toEqual([7, 6])
+})

@@ -1,6 +1,6 @@
 /** Parts of the client account whose free memory a test decides. */
 
-import { Holder } from '../../../src/rpc/account/holder.ts'
+import { AccountClient, Holder } from '../../../src/rpc/account/holder.ts'
 import { MemoryLedger, type MemoryGauge } from '../../../src/rpc/account/ledger.ts'
 import { ResponsePool } from '../../../src/rpc/account/response-pool.ts'
 import { unlimitedLedger } from '../../../src/rpc/account/socket-holders.ts'
@@ -34,7 +34,7 @@ export function ledgerWith(spareBytes: number): MemoryLedger {
 
 /** Returns the only connection of a new client. */
 export function holderIn(ledger: MemoryLedger): Holder {
-  return new Holder(ledger, { name: '', host: '', bytes: 0, holders: new Set() })
+  return new Holder(ledger, new AccountClient())
 }
 
 /** Returns a pool that limits only the unread responses of each connection. */

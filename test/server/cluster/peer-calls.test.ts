@@ -51,7 +51,12 @@ describe('a peer call', () => {
     const silent = callsBy(async () => ({ ok: false, error: 'unreachable' }))
     const current = callsTo({ wallMs: () => 1 })
     expect(
-      await older.report(MEMBER, { leases: [], key: '' as never, keyRevision: 0 }),
+      await older.report(MEMBER, {
+        leases: [],
+        key: '' as never,
+        keyRevision: 0,
+        withClients: false,
+      }),
     ).toBeUndefined()
     const verdicts = [older, silent, current].map((calls) => calls.isWithoutReports(MEMBER))
     expect(await Promise.all(verdicts)).toEqual([true, false, false])

@@ -13,7 +13,7 @@ import {
   type TxnResponseInput,
 } from '../../../src/codec/etcdserverpb.ts'
 import type { CallContext } from '../../../src/rpc/engine.ts'
-import { Holder } from '../../../src/rpc/account/holder.ts'
+import { AccountClient, Holder } from '../../../src/rpc/account/holder.ts'
 import { MemoryLedger } from '../../../src/rpc/account/ledger.ts'
 import { ResponsePool, type PoolClaim } from '../../../src/rpc/account/response-pool.ts'
 import { StatusError } from '../../../src/rpc/status.ts'
@@ -150,7 +150,7 @@ class SlowServer extends ConnectedServer {
         pooled.reserve?.(bytes * SIZE_FACTOR, (expected + 30) * SIZE_FACTOR)
       return call(Object.assign(Object.create(pooled) as CallContext, { reserve }))
     }
-    const holder = new Holder(this.#ledger, { name: '', host: '', bytes: 0, holders: new Set() })
+    const holder = new Holder(this.#ledger, new AccountClient())
     const { response, claim } = await callInPool({ pool, holder }, scaled, context)
     this.#claims.push(claim)
     if (this.isDisconnected) pool.end(claim)

@@ -110,6 +110,17 @@ groups:
           summary: '{{ $labels.job }} has a {{ $labels.alarm_type }} alarm and refuses writes'
           runbook: docs/outages.md#outages
 
+      # At its limit a member hovers around 0, so one sample says little.
+      - alert: QuorateMemoryLow
+        expr: >-
+          quantile_over_time(0.5, quorate_client_memory_free_bytes[5m])
+          < quorate_memory_budget_bytes / 32
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: '{{ $labels.instance }} is short of memory, and limits its largest client'
+          runbook: docs/outages.md#a-member-runs-out-of-memory
+
       - alert: QuorateOverloaded
         expr: nodejs_eventloop_lag_p99_seconds > 0.1 and on (job, instance) etcd_server_id
         for: 5m

@@ -19,6 +19,7 @@ const LETTERS: Readonly<Record<MenuPage, string>> = {
   locks: 'l',
   services: 's',
   metrics: 'm',
+  clients: 'c',
   raft: 'r',
   slow: 'w',
   access: 'a',

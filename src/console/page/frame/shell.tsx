@@ -5,6 +5,7 @@ import type { ComponentType, JSX } from 'preact'
 import { useEffect, useRef } from 'preact/hooks'
 import { AccessPage } from '../access/access-page.tsx'
 import { clusterName, member, pollError, silentSince } from '../cluster-state.ts'
+import { ClientsPage } from '../cluster/clients-page.tsx'
 import { MetricsPage } from '../cluster/metrics-page.tsx'
 import { RaftPage } from '../cluster/raft-page.tsx'
 import { SlowPage } from '../cluster/slow-page.tsx'
@@ -36,6 +37,7 @@ const CONTENTS: Readonly<Record<Page, ComponentType>> = {
   locks: LocksPage,
   services: ServicesPage,
   metrics: MetricsPage,
+  clients: ClientsPage,
   raft: RaftPage,
   slow: SlowPage,
   access: AccessPage,

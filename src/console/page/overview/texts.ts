@@ -59,6 +59,7 @@ export const t = translator({
     'A member is behind.',
     '有成员明显落后。如果它不是刚刚启动，请检查其磁盘、CPU 和网络。',
   ],
+  clientsFinding: ['A client holds too much.', '有客户端占用了过多资源。'],
   versionsFinding: ['The versions differ.', '成员的版本不一致。请逐个完成升级。'],
   alarmsFinding: ['An alarm is active.', '有警报尚未解除。'],
   quotaFinding: [

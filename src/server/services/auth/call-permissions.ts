@@ -11,6 +11,7 @@ import type {
   MaintenanceService,
   WatchService,
 } from '../../../codec/etcdserverpb.ts'
+import type { ClientsService } from '../../../codec/clientspb.ts'
 import type { HealthService } from '../../../codec/health.ts'
 import type { PromotionService, StandbyService } from '../../../codec/standbypb.ts'
 import type { SettingsService } from '../../../codec/settingspb.ts'
@@ -48,12 +49,14 @@ export type ConsolePath =
   | '/quorate.Keys/traffic'
   | '/quorate.Keys/watchers'
   | '/quorate.Member/diagnosis'
+  | '/quorate.Member/clients'
   | '/quorate.Member/member'
   | '/quorate.Member/slow'
 
 export type CallPath =
   | ConsolePath
   | PathsOf<typeof AuthService>
+  | PathsOf<typeof ClientsService>
   | PathsOf<typeof ClusterService>
   | PathsOf<typeof ElectionService>
   | PathsOf<typeof HealthService>
@@ -150,6 +153,8 @@ const CALL_PERMISSIONS: Readonly<Record<CallPath, RequiredPermission>> = {
   '/quorate.Member/member': 'user',
   // Slow requests reveal key names.
   '/quorate.Member/slow': 'administrator',
+  '/quorate.Member/clients': 'administrator',
+  '/clientspb.Clients/List': 'administrator',
   '/grpc.health.v1.Health/Check': 'nobody',
   '/grpc.health.v1.Health/Watch': 'nobody',
 }

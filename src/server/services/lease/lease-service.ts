@@ -24,6 +24,7 @@ import type { KeyAccess } from '../auth/key-access.ts'
 import type { SpaceGuard } from '../space-guard.ts'
 import type { Caller, ClientCall } from '../../caller.ts'
 import { bidi, type ServiceMethod, unary } from '../rpc.ts'
+import type { Grantee } from '../../../lease/lease-holders.ts'
 
 /** Seconds, as in etcd. */
 const SESSION_TTL = 60
@@ -80,7 +81,7 @@ export class LeaseService {
       caller,
     )
     if (!outcome.ok) throw etcdError(outcome.error)
-    this.#noteHolder(id, caller)
+    this.#noteHolder(id, caller, caller.holder?.client)
     return { ...outcome.response, header: headers.at(outcome.revision) }
   }
 
@@ -150,11 +151,11 @@ export class LeaseService {
     return { header: headers.at(store.currentRevision), leases }
   }
 
-  #noteHolder(id: bigint, { identity, peerAddress }: ClientCall): void {
+  #noteHolder(id: bigint, { identity, peerAddress }: ClientCall, grantee?: Grantee): void {
     const { leases, loop } = this.#parts
     const lease = leases.get(id)
     const user = identity.type === 'client' ? identity.user : ''
-    if (lease !== undefined) loop.holders.note(lease, user, peerAddress)
+    if (lease !== undefined) loop.holders.note(lease, user, peerAddress, grantee)
   }
 
   #freeId(): bigint {

@@ -120,6 +120,7 @@ const ROWS: readonly Row[] = [
   ['standbypb.Standby/Promote', {}, ROOT],
   ['standbypb.Standby/ReleaseLeases', {}, ROOT],
   ['standbypb.Promotion/Run', {}, ROOT],
+  ['clientspb.Clients/List', {}, ROOT],
   ['historypb.History/RevisionAt', {}, ANY_USER],
   ['historypb.History/Changes', one, READ_ONE],
   ['historypb.History/Changes', all, READ_ALL],

@@ -1,0 +1,37 @@
+/** The rule about clients that hold most of a resource that is running short. */
+
+import { grouped, sizeText } from '../../base/amounts.ts'
+import type { ClusterFacts, ShortageFacts } from './facts.ts'
+import { warning, type Problem, type Verdict } from './verdict.ts'
+
+export function clients({ shortages }: ClusterFacts): Verdict[] {
+  if (shortages === undefined) return []
+  if (!shortages.ok) return [{ reason: shortages.reason }]
+  const { found, missing } = shortages.value
+  const gaps = missing.map((subject) => ({ subject, reason: 'it did not report its clients' }))
+  return [...found.map(problemOf), ...gaps]
+}
+
+function problemOf(shortage: ShortageFacts): Problem {
+  const { resource, member, name, address, connections, watches, leases, memoryBytes } = shortage
+  const client = name === '' ? `the client at ${address}` : `the client "${name}" at ${address}`
+  const advice = (remedy: string): string =>
+    `"quorate clients" shows what it holds. Stop it if it has a leak, or else ${remedy}.`
+  switch (resource) {
+    case 'memory':
+      return warning(
+        `${member} is short of memory, and ${client} holds ${sizeText(memoryBytes)} there (connections: ${grouped(connections)}, watches: ${grouped(watches)}).`,
+        advice('give the members more memory'),
+      )
+    case 'connections':
+      return warning(
+        `${member} is near its limit of connections, and ${client} has ${grouped(connections)} of them.`,
+        advice('raise --max-connections'),
+      )
+    case 'leases':
+      return warning(
+        `The memory for keys and leases is nearly full, and ${client} has ${grouped(leases)} leases.`,
+        `${advice('give the members more memory')} Its leases stay until they expire or are revoked.`,
+      )
+  }
+}

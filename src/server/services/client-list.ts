@@ -1,0 +1,92 @@
+/** clientspb.Clients: adds up the members' reports of their clients. */
+
+import { SharedRun } from '../../base/shared-run.ts'
+import * as pb from '../../codec/clientspb.ts'
+import { MissingMember_Reason as Reason } from '../../codec/settingspb.ts'
+import type { Applier } from '../apply/applier.ts'
+import { largestFirst, SHORT_SHARE } from '../cluster/client-report.ts'
+import { LEASE_BYTES, type KeyMemory } from '../cluster/key-memory.ts'
+import type { MemberReports } from '../cluster/member-reports.ts'
+import { read, type ServiceMethod } from './rpc.ts'
+
+export interface ClientListParts {
+  readonly applier: Pick<Applier, 'membership' | 'leases'>
+  readonly reports: Pick<MemberReports, 'withClients'>
+  readonly keyMemory: Pick<KeyMemory, 'bytes' | 'limitBytes'>
+}
+
+const SUMMED = [
+  'connections',
+  'watches',
+  'leases',
+  'memoryBytes',
+  'callsPerSecond',
+  'bytesPerSecond',
+] as const
+
+export class ClientListService {
+  readonly #parts: ClientListParts
+  readonly #gathering = new SharedRun(() => this.#gather())
+
+  constructor(parts: ClientListParts) {
+    this.#parts = parts
+  }
+
+  methods(): ServiceMethod[] {
+    return [read(pb.ClientsService.list, ({ limit }) => this.list(limit || Infinity))]
+  }
+
+  async list(limit: number): Promise<pb.ClientList> {
+    const { clients, more, ...rest } = await this.#gathering.run()
+    return { ...rest, clients: clients.slice(0, limit), more: more || clients.length > limit }
+  }
+
+  async #gather(): Promise<pb.ClientList> {
+    const { applier, reports } = this.#parts
+    const leasesBefore = applier.leases.size
+    const members = await Promise.all(
+      applier.membership.members.map(async ({ id, name }) => {
+        const report = await reports.withClients(id)
+        return { name: name || id, responds: report !== undefined, list: report?.clients }
+      }),
+    )
+    const clients = summed(members.flatMap(({ list }) => list?.clients ?? []))
+    const shortages = members.flatMap(({ name, list }) =>
+      (list?.shortages ?? []).map((shortage) => ({ ...shortage, member: name })),
+    )
+    const knownLeases = clients.reduce((sum, { leases }) => sum + leases, 0)
+    return {
+      clients,
+      more: members.some(({ list }) => list?.more === true),
+      shortages: [...shortages, ...this.#leaseShortages(clients)],
+      missing: members
+        .filter(({ list }) => list === undefined)
+        .map(({ name, responds }) => ({
+          name,
+          reason: responds ? Reason.OLDER : Reason.UNREACHABLE,
+        })),
+      otherLeases: Math.max(0, Math.min(leasesBefore, applier.leases.size) - knownLeases),
+    }
+  }
+
+  /** Every member holds every lease, so only the sum shows who has filled the memory with them. */
+  #leaseShortages(clients: readonly pb.ClientUse[]): pb.Shortage[] {
+    const { bytes, limitBytes } = this.#parts.keyMemory
+    if (bytes < SHORT_SHARE * limitBytes) return []
+    return clients
+      .filter(({ leases }) => leases * LEASE_BYTES > bytes / 2)
+      .map((client) => ({ resource: pb.Shortage_Resource.LEASES, member: '', client }))
+  }
+}
+
+function summed(uses: readonly pb.ClientUse[]): pb.ClientUse[] {
+  const sums = new Map<string, pb.ClientUse>()
+  for (const use of uses) {
+    const key = `${use.address} ${use.name}`
+    const sum = { ...use }
+    const earlier = sums.get(key)
+    for (const field of SUMMED) sum[field] += earlier?.[field] ?? 0
+    sums.set(key, sum)
+  }
+  return [...sums.values()].sort(largestFirst)
+}
