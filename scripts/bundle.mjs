@@ -9,6 +9,7 @@
  *     dist/quorate-client/     the same module as a package of its own
  *     dist/vitest.js           the module 'quorate/vitest'
  *     dist/licenses.txt        the licences of the bundled packages
+ *     dist/sbom.cdx.json       their names and versions, for vulnerability scanners
  *
  * A file of src whose name ends in -worker.ts is a worker thread's entry point. Like every
  * chunk it goes to dist/server, so `new URL('./x-worker.js', import.meta.url)` finds it.
@@ -23,7 +24,7 @@ import { basename, join, relative } from 'node:path'
 import { rolldown } from 'rolldown'
 import { writeClientPackage } from './client-package.mjs'
 import { bundleConsole } from './console.mjs'
-import { joinLicenses, packageAt } from './licenses.mjs'
+import { writeInventory } from './sbom.mjs'
 import { ROOT } from './setup.mjs'
 import { writeTypes } from './types.mjs'
 
@@ -68,7 +69,7 @@ if (isTyped) completePackage([...server, ...page])
 else if (parts.includes('package')) process.exitCode = 1
 
 function completePackage(output) {
-  writeLicenses(output)
+  recordPackages(output)
   writeTypes()
   writeClientPackage(packagesIn(output.filter(({ fileName }) => fileName === 'client.js')))
   // vitest would mistake a CommonJS module's default export for the setup function.
@@ -241,10 +242,10 @@ function packagesIn(output) {
   return [...new Set(found)].sort((a, b) => (a < b ? -1 : 1))
 }
 
-/** Records the bundled packages: their licences for users, and their folders for the SBOM. */
-function writeLicenses(output) {
+/** Lists the bundled packages for users, and their folders for `npm run release`. */
+function recordPackages(output) {
   const folders = packagesIn(output)
-  writeFileSync(join(OUTPUT, 'licenses.txt'), joinLicenses(folders.map(packageAt)))
+  writeInventory(OUTPUT, 'quorate', folders)
   const paths = folders.map((folder) => relative(ROOT, folder))
   writeFileSync(join(OUTPUT, '.packages'), JSON.stringify(paths))
 }

@@ -2,7 +2,7 @@
 
 import { copyFileSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { joinLicenses, packageAt } from './licenses.mjs'
+import { writeInventory } from './sbom.mjs'
 import { ROOT } from './setup.mjs'
 import { writeDeclarations } from './types.mjs'
 
@@ -20,7 +20,7 @@ export function writeClientPackage(packages) {
   const page = readFileSync(join(ROOT, 'docs', 'node.md'), 'utf8')
   const readme = page.replace(/^# .*/, '# quorate-client').replace(LINK_TO_OTHER_PAGE, '$1')
   writeFileSync(join(FOLDER, 'README.md'), readme)
-  writeFileSync(join(FOLDER, 'licenses.txt'), joinLicenses(packages.map(packageAt)))
+  writeInventory(FOLDER, 'quorate-client', packages)
   writeFileSync(join(FOLDER, 'package.json'), `${JSON.stringify(manifest(), null, 2)}\n`)
 }
 

@@ -8,11 +8,12 @@ import { parseArgs } from 'node:util'
 import { joinLicenses } from './licenses.mjs'
 import { inPath } from './programs/search-path.mjs'
 import { fillCompileCache } from './release/compile-cache.mjs'
-import { componentsOf, sbomOf } from './release/components.mjs'
+import { componentsOf } from './release/components.mjs'
 import { buildDebianPackage } from './release/debian-package.mjs'
 import { endOfLifeWarning, inspectNode } from './release/node-runtime.mjs'
 import { addShellFiles, copyProgram } from './release/program-folder.mjs'
 import { lastCommit, MANIFEST, output, writeArchive } from './release/tools.mjs'
+import { sbomOf } from './sbom.mjs'
 import { checkNode, ensureBuild, ensurePackages, fail, ROOT, say } from './setup.mjs'
 
 const USAGE = `Usage: npm run release -- [options]
@@ -72,11 +73,12 @@ async function buildAll(node, work, out, { quick, maintainer }) {
   const packing = { quick, time: commit.time }
 
   say(`assembling ${name} with Node ${node.version}`)
+  const product = { purlType: 'generic', name: MANIFEST.name, time: commit.time }
   const components = componentsOf(node)
   copyProgram(folder, node)
   addShellFiles(folder)
   for (const [file, text] of [
-    ['sbom.cdx.json', sbomOf(components, commit.time)],
+    ['sbom.cdx.json', sbomOf(product, components)],
     ['licenses.txt', joinLicenses(components)],
   ]) {
     fs.writeFileSync(join(folder, file), text)

@@ -26,7 +26,7 @@ export const SERVER = join(DIST, 'server', 'index.js')
 const [MAJOR, MINOR] = process.versions.node.split('.').map(Number)
 const MAX_SHOWN_LINES = 20
 const PROGRESS_INTERVAL_MS = 5000
-const BUNDLERS = ['bundle', 'client-package', 'console', 'licenses', 'types'].map(
+const BUNDLERS = ['bundle', 'client-package', 'console', 'licenses', 'sbom', 'types'].map(
   (name) => `scripts/${name}.mjs`,
 )
 const STAMP = join(DIST, '.inputs')

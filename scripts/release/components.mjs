@@ -1,12 +1,11 @@
-/** Lists the third-party software in a release, as an SBOM and as licence texts. */
+/** Lists the third-party software in a release, for its SBOM and its licence texts. */
 
-import { randomUUID } from 'node:crypto'
 import { existsSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { packageAt } from '../licenses.mjs'
+import { distinct, npmComponent } from '../sbom.mjs'
 import { ROOT } from '../setup.mjs'
 import { crc32Parts } from './crc32-parts.mjs'
-import { MANIFEST, readJson } from './tools.mjs'
+import { readJson } from './tools.mjs'
 
 const LEVEL_SOURCES = join(ROOT, 'node_modules/classic-level/deps')
 
@@ -22,12 +21,8 @@ export function runtimePackages() {
 
 export function componentsOf(node) {
   const folders = [...readJson(join(ROOT, 'dist/.packages')), ...runtimePackages()]
-  const packages = folders.map((folder) => {
-    const found = packageAt(join(ROOT, folder))
-    return { ...found, purl: `pkg:npm/${found.name.replace('@', '%40')}@${found.version}` }
-  })
-  const all = [nodeComponent(node), ...linkedLibraries(), ...crc32Parts(), ...packages]
-  return [...new Map(all.map((component) => [component.purl, component])).values()]
+  const packages = folders.map((folder) => npmComponent(join(ROOT, folder)))
+  return distinct([nodeComponent(node), ...linkedLibraries(), ...crc32Parts(), ...packages])
 }
 
 function nodeComponent({ version, license }) {
@@ -57,29 +52,4 @@ function linkedLibraries() {
     licenseFile: join(LEVEL_SOURCES, file),
     purl: `pkg:github/google/${name}@${version}`,
   }))
-}
-
-/** Returns a CycloneDX 1.6 document. `time` is in seconds. */
-export function sbomOf(components, time) {
-  const { name, version, license } = MANIFEST
-  const purl = `pkg:generic/${name}@${version}`
-  const sbom = {
-    bomFormat: 'CycloneDX',
-    specVersion: '1.6',
-    serialNumber: `urn:uuid:${randomUUID()}`,
-    version: 1,
-    metadata: {
-      timestamp: new Date(time * 1000).toISOString(),
-      component: entryOf({ type: 'application', name, version, license, purl }),
-    },
-    components: components.map(entryOf),
-    dependencies: [{ ref: purl, dependsOn: components.map((component) => component.purl) }],
-  }
-  return `${JSON.stringify(sbom, undefined, 2)}\n`
-}
-
-function entryOf({ type = 'library', name, version, license, purl, cpe }) {
-  if (typeof license !== 'string') throw new Error(`${name} does not declare its licence`)
-  const licenses = [license.includes(' ') ? { expression: license } : { license: { id: license } }]
-  return { type, 'bom-ref': purl, name, version, licenses, purl, cpe }
 }

@@ -46,13 +46,13 @@ export function copyProgram(folder, node) {
   }
 }
 
-/** Copies the library code for this platform, without the package's own commands. */
 export function addShellFiles(folder) {
   for (const [file, args] of Object.entries(SHELL_FILES)) {
     write(join(folder, 'share', file), output(join(folder, 'bin/quorate'), args))
   }
 }
 
+/** Copies the library code for this platform, without the package's own commands. */
 function copyPackage(from, to, cpu) {
   const unused = new RegExp(
     `^(deps|test|types|browser|node_modules|\\..*|prebuilds/(?!linux-${cpu}$)[^/]+)$|\\.musl\\.node$`,

@@ -27,6 +27,17 @@ function typeCheck(...args: string[]): string {
   return installed.node(compiler, ...options, '--skipLibCheck', ...args)
 }
 
+/** Returns the package URLs in a folder's SBOM, starting with that of the package itself. */
+function purlsIn(folder: string): string[] {
+  const { metadata, components } = JSON.parse(readFileSync(join(folder, 'sbom.cdx.json'), 'utf8'))
+  return [metadata.component, ...components].map(({ purl }) => purl)
+}
+
+function lockedPurl(name: string): string {
+  const { packages } = JSON.parse(readFileSync(join(ROOT, 'package-lock.json'), 'utf8'))
+  return `pkg:npm/${name.replace('@', '%40')}@${packages[`node_modules/${name}`].version}`
+}
+
 describe('the package', () => {
   test('includes the bundled licences, and no tests, source maps or build records', () => {
     const files = readdirSync(installed.folder, { recursive: true, encoding: 'utf8' })
@@ -44,6 +55,16 @@ describe('the package', () => {
     const { devDependencies, devDependenciesInBundle } = installed.manifest
     const isBundled = (name: string): boolean => folders.includes(`node_modules/${name}`)
     expect(devDependenciesInBundle).toEqual(Object.keys(devDependencies).filter(isBundled))
+  })
+
+  test('has an SBOM with the bundled packages and their imports, and without the tools', () => {
+    const { version, devDependenciesInBundle } = installed.manifest
+    const [own, ...purls] = purlsIn(join(installed.folder, 'dist'))
+    expect(own).toBe(`pkg:npm/quorate@${version}`)
+    // Only pino imports sonic-boom.
+    for (const name of [...devDependenciesInBundle, 'sonic-boom'])
+      expect(purls).toContain(lockedPurl(name))
+    expect(purls).not.toContain(lockedPurl('vitest'))
   })
 
   test('names exact versions, so that users get the LevelDB that our code reads by hand', () => {
@@ -182,6 +203,10 @@ describe('quorate/client', () => {
     const folder = join(project, 'node_modules/quorate-client')
     expect(read(folder, 'client.js') === read(installed.folder, 'dist/client.js')).toBe(true)
     expect(read(folder, 'licenses.txt').match(/^\S+(?= \d+\.\d+\.\d+$)/gm)).toEqual(['js-yaml'])
+    expect(purlsIn(folder)).toEqual([
+      `pkg:npm/quorate-client@${installed.manifest.version}`,
+      lockedPurl('js-yaml'),
+    ])
     expect(read(folder, 'README.md')).not.toContain('.md')
   })
 
