@@ -31,7 +31,7 @@ export interface BackupJobParts extends PrunerParts {
   readonly source: BackupSource
   readonly clock: BackupClock
   readonly progress?: ProgressPort
-  /** Prints news that a script does not expect among the reports. */
+  /** Prints a warning separately from the reports, which scripts may parse. */
   readonly warn?: (text: string) => void
   /** Returns 8 random hex digits. */
   readonly newId?: () => string

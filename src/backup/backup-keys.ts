@@ -50,7 +50,7 @@ export async function readBackupKeys(
   const live = new Map<Key, Uint8Array>()
   const add = inRange(range, (key, record) => {
     if (isTombstoneRecord(record)) live.delete(key)
-    // A view would keep a megabyte of the file alive.
+    // Copy the record, because a view would keep a megabyte of the file in memory.
     else live.set(key, Buffer.from(record))
   })
   const { revision } = await readState(location, options, { ...options, add })

@@ -41,7 +41,8 @@ export async function restoreEmpty(
   logger: Logger,
 ): Promise<Restored> {
   const highest = highestRevision(await readCatalog(store))
-  // A repository without its key only seems to have nothing left.
+  // Check the key first. Without it, intact backups look unusable, and the operator might replace
+  // them with an empty cluster.
   await store.keys?.check()
   const { bumpRevision = bumpBeyond(highest, NO_DATA.revision) } = options
   const identity = options.identityOf(` empty ${bumpRevision}`)

@@ -220,7 +220,7 @@ function noteOf({ timeline }: ChosenPoint, restored: RestoredState): RestoreNote
   return timeline.clusterId === '' ? undefined : { clusterId, timeMs, parent }
 }
 
-/** Records the operator's choice, so that no restore by itself undoes it. */
+/** Records the state that the operator chose, so that an automatic restore does not override it. */
 async function recordRestore(
   store: BackupStore,
   point: ChosenPoint,

@@ -174,7 +174,7 @@ async function followFolder(path: string, folder: string, calls: FileCalls): Pro
   }
 }
 
-/** Adds the way out to the error of an operation that the folder refuses. */
+/** Adds advice to the error of an operation that the folder refuses. */
 function advise(verb: string): (error: NodeJS.ErrnoException) => never {
   return (error) => {
     if (REFUSALS.includes(error.code ?? ''))

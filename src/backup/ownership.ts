@@ -122,7 +122,7 @@ export async function takeRepository(
   const names = await listNames(store)
   const known = new Set([own, ...seen.names])
   const isRival = (name: string): boolean => OWNER_NAME.test(name) && !known.has(name)
-  // A file that is not listed has gone to another mount.
+  // If the new file is missing from the listing, the folder's mount has changed since the write.
   if (names.some(isRival) || !names.includes(own)) {
     await store.remove(own)
     return false

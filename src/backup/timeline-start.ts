@@ -111,7 +111,7 @@ export async function beginTimeline(
 ): Promise<TimelineRecord> {
   const { reason, parent, detail } = beginningOf(catalog, clusterId, revision, cause)
   const newest = catalog.records.at(-1)
-  // An attempt that failed after this step has left a record that serves again.
+  // Reuse the record of an earlier attempt that failed before it stored its snapshot.
   const isRepeated =
     newest?.clusterId === clusterId &&
     newest.reason === reason &&

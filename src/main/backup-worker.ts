@@ -66,7 +66,8 @@ async function serve(data: ThreadData): Promise<void> {
       : await openBackupStore(location, options)
   const client = new EtcdClient({
     ...localClientOptions((port) => parentPort?.postMessage(port, [port])),
-    // A backup that is behind reads a watch in place of the tail, so the two have one share.
+    // A lagging backup reads from a watch instead of the revision tail, so the watch can use the
+    // tail's memory budget.
     windowBytes: data.memory.backupTailBytes,
   })
   const backup = new MemberBackup({

@@ -8,7 +8,9 @@ import { addressOf } from '../base/address.ts'
 import { isSecure, type ServerUrl } from '../config/server-url.ts'
 import { isProbe, type StartupProbes } from './startup-probes.ts'
 
-/** Both times count from the start, not for each connection. */
+/**
+ * This limit and the next are measured from the server's start, not from each connection's arrival.
+ */
 const HOLD_MS = 5000
 /** TLS hides whether an HTTP request is a probe, and Kubernetes gives a probe one second. */
 const HTTPS_HOLD_MS = 500
@@ -27,7 +29,7 @@ export class EarlyClients {
   readonly #httpsHold = new Promise((resolve) => setTimeout(resolve, HTTPS_HOLD_MS).unref())
   #heldMax: number
 
-  /** `probes` gets every connection that is not held, or no longer. */
+  /** `probes` takes over the connections that are not held, and those whose hold has ended. */
   constructor(probes: Pick<StartupProbes, 'accept'>, heldMax: number) {
     this.#probes = probes
     this.#heldMax = heldMax

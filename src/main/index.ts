@@ -13,7 +13,8 @@ if (major > 20 || (major === 20 && minor >= 19)) {
 }
 
 async function run(): Promise<void> {
-  // As a container's first process, it loses every signal until this has run.
+  // This comes first, because PID 1 of a container ignores SIGTERM and SIGINT until it has
+  // handlers.
   const { guardExit } = await import('./process-exit.ts')
   guardExit()
   const { setFlagsFromString } = await import('node:v8')

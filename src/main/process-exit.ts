@@ -6,7 +6,10 @@
 import { constants } from 'node:os'
 import { hasHungThread } from './hung-threads.ts'
 
-/** A call gets this long to return if the exit code is at stake, and a moment otherwise. */
+/**
+ * How long a blocked system call may delay the exit. Exiting by a signal loses the exit code, so
+ * that path waits longer. `execve` preserves the code.
+ */
 const GRACE_MS = { withSignal: 3000, withCode: 100 }
 const STOP_SIGNALS = ['SIGTERM', 'SIGINT'] as const
 
@@ -31,7 +34,7 @@ export async function exposedThreadsEnded(): Promise<void> {
   await Promise.all([...threads].map(({ ended }) => ended))
 }
 
-/** Covers every later exit. */
+/** Installs an exit handler that terminates the process even if one of its threads hangs. */
 export function guardExit(): void {
   process.on('exit', (code) => {
     if (execve !== undefined && process.platform === 'linux') {
@@ -63,7 +66,10 @@ function replaceProcess(code: number): void {
   execve?.('/proc/self/exe', [process.execPath, '-e', `process.exit(${code})`], env)
 }
 
-/** No listener can run during an exit. So a signal is ignored if it has one, and fatal if not. */
+/**
+ * Restores the default action of the stop signals. Listeners cannot run during an exit, so a signal
+ * that still had one would be ignored.
+ */
 function restoreSignals(): void {
   for (const signal of STOP_SIGNALS) process.removeAllListeners(signal)
 }

@@ -63,7 +63,7 @@ function isOwnProcess(): boolean {
   return process.title === process.argv0 && [script, dirname(script)].includes(folder)
 }
 
-/** A pipe can be read only once. */
+/** Whether --env-file names a pipe. Node has drained it, so a relaunch could not read it again. */
 function hasReadEnvPipe(): boolean {
   const options = { 'env-file': FILE_FLAG, 'env-file-if-exists': FILE_FLAG }
   const { values } = parseArgs({ args: process.execArgv, options, strict: false })
@@ -79,11 +79,14 @@ export function hasInheritedFiles(links: readonly string[]): boolean {
   return links.some((link) => !OWN_FILE.test(link) && !isOwnPipe(link))
 }
 
-/** Returns the files that a relaunch would close. Node marks most inherited ones for that. */
+/**
+ * Returns the files that a relaunch would close. Node sets close-on-exec on most inherited
+ * descriptors.
+ */
 function filesClosedByExec(): string[] {
   return readdirSync('/proc/self/fd').flatMap((descriptor) => {
     const path = `/proc/self/fdinfo/${descriptor}`
-    // The listing had one of its own.
+    // The list includes the descriptor that readdirSync used, which is closed by now.
     if (Number(descriptor) <= 2 || !existsSync(path)) return []
     const [, flags = '0'] = /^flags:\s*(\d+)/m.exec(readFileSync(path, 'latin1')) ?? []
     return parseInt(flags, 8) & O_CLOEXEC ? readlinkSync(`/proc/self/fd/${descriptor}`) : []

@@ -177,7 +177,7 @@ export class RunningServer {
       traffic: () => sockets.traffic,
       disconnect: () => sockets.disconnect(),
     })
-    // The backup ends after the last write that a client was told of.
+    // Stop the backup after the drain, so that it includes every acknowledged write.
     await stopJobs(this.server)
     // Another stopping leader may have chosen this member in the meantime.
     if (hasSuccessor) await this.server.handOver()
@@ -253,7 +253,8 @@ class StartAttempt {
     const heap = keyHeap(config.memory, this.#log.logger('server'), (error) => this.#onFatal(error))
     const search = this.#searchAt(addresses)
     this.#closers = [release, () => search.close()]
-    // A seed needs a vacant directory, and so does a restore by hand after a refusal.
+    // Search before opening the storage, which would create files. A restore or a standby's first
+    // copy needs a vacant directory, and so does a manual restore after a refused start.
     const vacant = hasJobs(config) ? await this.#surroundings.vacantDirectory?.() : undefined
     if (vacant !== undefined) {
       const failure = await searchWhileVacant(config, vacant, search)
@@ -375,7 +376,8 @@ class StartAttempt {
     const force = await readForceFlag(config.forceNewCluster, await memberFolder?.(), logger)
     const booted = await bootstrap(storage, {
       origin: () => search.find(),
-      // A member that may rejoin need not have the ids that its settings derive.
+      // A member gets a new id when it rejoins, so its stored ids may differ from those its
+      // settings produce.
       expected: config.rejoinAfterLoss ? undefined : identityBySettings(config),
       discovers: config.discovery !== undefined,
       forceNewCluster: force.applies,
@@ -443,7 +445,8 @@ async function searchWhileVacant(
   if (failure !== undefined) return failure
   const origin = await search.find()
   if (!origin.ok) return { ...origin, code: 'ERR_CLUSTER' }
-  // The cluster now counts on this member, and sends it the data.
+  // The member has joined a running cluster, which sends it the data, so discard any unfinished
+  // restore.
   const held = origin.type === 'joined' ? await directory.abandonRestore() : undefined
   return held && dataFailure(held)
 }

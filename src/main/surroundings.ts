@@ -63,7 +63,11 @@ export interface Surroundings {
 }
 
 export interface VacantDirectory {
-  /** Shows that it can take a member. It gets only the certificates that the search for the cluster needs. */
+  /**
+   * Checks that the data directory is usable, and leaves it without a member, so that a restore can
+   * still fill it. It also creates any self-signed certificates, which are needed to contact the
+   * peers.
+   */
   prepare(): Promise<StorageFailure | undefined>
   abandonRestore(): Promise<StorageFailure | undefined>
 }

@@ -47,7 +47,10 @@ export function clockStepAround(
   return undefined
 }
 
-/** Another reason, such as damage, may have been recorded in place of the clock. */
+/**
+ * Whether the clock was set back between two timelines. A timeline records only one reason, such as
+ * damage, so this compares their times too.
+ */
 function hasGoneBack(before: Timeline, after: Timeline): boolean {
   const backMs = before.end.timeMs - startMsOf(after)
   if (after.reason === 'clock') return backMs > 0

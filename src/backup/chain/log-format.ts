@@ -58,8 +58,8 @@ export class LogFormatError extends Error {
 const VERSION = 1
 const HEAD = Buffer.from(`quorate revisions ${VERSION}\n`)
 const HASH_BYTES = 32
-/** Exceeds everything before the entries, so that `finish` need not copy them. */
-const START_ROOM = 512
+/** Space reserved for the header, so that `finish` can prepend it without copying the entries. */
+const HEADER_BYTES_MAX = 512
 const packer = new Packr({ useRecords: false, variableMapSize: true })
 
 /** Collects the entries of one file. It encodes each at once, because the source reuses its memory. */
@@ -68,8 +68,8 @@ export class LogEncoder {
   #count = 0
 
   constructor(expectedBytes = 0) {
-    this.#entries.reserve(START_ROOM + expectedBytes)
-    this.#entries.size = START_ROOM
+    this.#entries.reserve(HEADER_BYTES_MAX + expectedBytes)
+    this.#entries.size = HEADER_BYTES_MAX
   }
 
   /** The number of entries. */
@@ -79,7 +79,7 @@ export class LogEncoder {
 
   /** The bytes of the entries. */
   get size(): number {
-    return this.#entries.size - START_ROOM
+    return this.#entries.size - HEADER_BYTES_MAX
   }
 
   add(entry: NewEntry): void {
@@ -100,7 +100,7 @@ export class LogEncoder {
     start.append(HEAD)
     startMap(start, { name, usersVersion }, 'entries', this.#count)
     const output = this.#entries
-    const at = START_ROOM - start.size
+    const at = HEADER_BYTES_MAX - start.size
     assert(at >= 0, "a log file's start fits before its entries")
     output.bytes.set(start.bytes, at)
     output.append(createHash('sha256').update(output.bytes.subarray(at)).digest())

@@ -37,10 +37,13 @@ const MANY_LEASES = 2000
 /** A snapshot waits for the log to reach it for this many polls, of at least a second each. */
 const CATCH_UP_POLLS = 30
 
-/** The pause between two looks at the log, while a stop waits for it. */
+/** The polling interval while a shutdown waits for the log to catch up. */
 const FINISH_PAUSE_MS = 10
 
-/** It ends the recorder, but its timeline can go on if the cluster returns. */
+/**
+ * A different cluster answers at the source's address. The recorder stops, but its timeline can
+ * continue if the original cluster returns.
+ */
 export const OTHER_CLUSTER = { reason: 'first', detail: 'the source is another cluster' } as const
 
 const BREAK_REASONS = {
@@ -50,7 +53,10 @@ const BREAK_REASONS = {
   'other-cluster': OTHER_CLUSTER.reason,
 } as const
 
-/** The log's times stand still for a clock that is a little behind. A larger step is a break. */
+/**
+ * Returns a break if the clock was set back by more than the tolerance. After a smaller step, the
+ * log's timestamps only stall until the clock catches up.
+ */
 export function clockBreak(position: Position, wallMs: number): Break | undefined {
   if (wallMs >= position.timeMs - CLOCK_TOLERANCE_MS) return undefined
   return { reason: 'clock', detail: 'the clock has been set back' }

@@ -144,7 +144,8 @@ export class SnapshotSaver {
       return undefined
     } catch (error) {
       if (!(error instanceof ChainDamage)) throw error
-      // A snapshot of another timeline says nothing against the log.
+      // If the source has left this timeline, that explains the mismatch, and the log is not
+      // damaged.
       return recorder.break ?? { reason: 'damaged', detail: error.message, trusted: error.reached }
     }
   }

@@ -1,13 +1,13 @@
 /** Decides when a continuous backup takes a snapshot. It is pure: all times are monotonic arguments. */
 
 export type LogState =
-  /** There is none, or the source cannot continue it. */
+  /** There is no log, or the source cannot continue it. */
   | 'missing'
-  /** It broke before its first revision. */
+  /** The log broke before its first revision. */
   | 'false-start'
-  /** The store refuses it, and a snapshot would take the room that it needs. */
+  /** The store refuses the log's writes, and a snapshot would use up the space that they need. */
   | 'blocked'
-  /** The users or the key have changed, a snapshot was requested, or it is far behind. */
+  /** The users or the key have changed, a snapshot was requested, or the log is far behind. */
   | 'insufficient'
   | 'sufficient'
 

@@ -20,11 +20,17 @@ export const HEADER_BYTES_MAX = 16 * 1024
 export interface AgeHeader {
   /** Undefined if another program has written the file. */
   readonly keyName: string | undefined
-  /** False if it has no end, for which the package would search the whole file in memory. */
+  /**
+   * False if the header's last line is missing. `age-encryption` would buffer the whole file in
+   * search of it.
+   */
   readonly isComplete: boolean
 }
 
-/** A shorter file may be the rest of an encrypted one as well as of a plain one. */
+/**
+ * Whether a file is long enough to identify. One that is truncated within the first line could be
+ * encrypted or plain.
+ */
 export function showsFormat(fileBytes: number): boolean {
   return fileBytes >= FIRST_LINE.length
 }

@@ -24,7 +24,9 @@ export interface Cipher {
   decryptFile(from: string, to: string, keys: readonly BackupKey[]): Promise<Decryption>
 }
 
-/** A key is missing, wrong or unreadable. That says nothing against the repository. */
+/**
+ * A key is missing, wrong or unreadable. Callers must not treat this as damage to the repository.
+ */
 export class KeyProblem extends Error {
   override readonly name = 'KeyProblem'
 }

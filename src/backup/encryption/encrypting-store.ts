@@ -116,7 +116,8 @@ export class EncryptingStore implements BackupStore {
       this.#scratchKeys.set(path, idOfKey(key))
       return use(path).finally(() => this.#scratchKeys.delete(path))
     }
-    // A folder's own scratch file is in the repository.
+    // A folder store keeps its scratch file inside the repository, where plain text must not
+    // appear. So a snapshot that will be encrypted goes to a local file first.
     return key && this.#keyring
       ? this.#keyring.withLocalFile(lend)
       : this.#inner.withScratch(name, lend)
@@ -131,7 +132,8 @@ export class EncryptingStore implements BackupStore {
     // A new mark for each encrypted snapshot keeps a lifecycle rule from expiring it.
     if (key !== undefined || !this.#mark.ids.includes(id)) await this.#addToMark(key)
     await this.#storeWith(key, name, scratchPath)
-    // The log may have gone on with yet another key in the meantime.
+    // The new snapshot makes the older keys unnecessary, unless the key changed again during the
+    // upload.
     if (this.keys.isChanging() && idOfKey(await this.#writingKey()) === id)
       await this.#mark.update(() => [id])
   }
@@ -168,10 +170,10 @@ export class EncryptingStore implements BackupStore {
     const { first, all = [] } = (await this.#keyring?.file.keys()) ?? {}
     const findMissing = (): string | undefined =>
       this.keys.needed().find((id) => !all.some((key) => idOfKey(key) === id))
-    // A follower's last listing may be an hour old.
-    const isDoubted = findMissing() !== undefined
-    if (!this.#mark.isKnown || isDoubted) await this.#mark.refresh()
-    await this.#mark.infer(isDoubted)
+    // Reread the mark before reporting a missing key, because a follower's copy may be an hour old.
+    const forceRefresh = findMissing() !== undefined
+    if (!this.#mark.isKnown || forceRefresh) await this.#mark.refresh()
+    await this.#mark.infer(forceRefresh)
     const missing = findMissing()
     if (missing === undefined) return first
     throw missingKey(this.location, `${missing}...`, this.#keyring?.file.path)

@@ -67,7 +67,7 @@ export class KeyFile {
 
 interface Contents {
   readonly text: string
-  /** It can be read only once. */
+  /** A pipe can be read only once. */
   readonly isPipe: boolean
 }
 

@@ -60,9 +60,12 @@ export class KeyMark {
     return files
   }
 
-  /** Without a mark, takes the ids from the newest files. It looks once, unless `isDoubted`. */
-  async infer(isDoubted: boolean): Promise<void> {
-    if (this.exists || (this.#inferred !== undefined && !isDoubted)) return
+  /**
+   * Without a mark, infers the key ids from the newest files. The result is cached, unless
+   * `forceRefresh` is set.
+   */
+  async infer(forceRefresh: boolean): Promise<void> {
+    if (this.exists || (this.#inferred !== undefined && !forceRefresh)) return
     const files = this.#dataFiles ?? (await this.#store.list(DATA_PREFIX))
     this.#inferred = (await newestKeys(this.#store, files)).map((key) => key.slice(0, ID_LENGTH))
     this.#dataFiles = undefined

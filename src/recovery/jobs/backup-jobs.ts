@@ -98,7 +98,7 @@ class BackupJobs {
   #nextCheck: { readonly version: string; readonly atMs: number } | undefined
   #seen: { appliedIndex: number; isWriter: boolean; version: string } | undefined
   #leader: LeaderStatus | undefined
-  /** The Unix time at which this member's turn as the writer began. */
+  /** The Unix time at which this member began to write the backup. */
   #leadingSinceMs = 0
   /** False between turns and after a crash, when `#leader` describes a backup that has ended. */
   #isBackingUp = false
@@ -141,7 +141,10 @@ class BackupJobs {
     return this.#nowMs() >= atMs || version !== this.#version()
   }
 
-  /** Only entries and elections change it, so an idle member does not gather its facts again. */
+  /**
+   * Returns the version of the member's facts. It is cached, because only an applied entry or a
+   * change of leader can alter them.
+   */
   #version(): string {
     const { appliedIndex } = this.#parts.server.view.applier
     const isWriter = this.#isWriter()
@@ -155,7 +158,7 @@ class BackupJobs {
     const aborted = new Promise<undefined>((resolve) => {
       signal.addEventListener('abort', () => resolve(undefined))
     })
-    // It stays due until it succeeds.
+    // The check stays due until it succeeds, so the supervisor retries it after a failure.
     this.#nextCheck = undefined
     while (!signal.aborted) {
       const version = this.#version()
@@ -237,7 +240,7 @@ class BackupJobs {
     }
   }
 
-  /** Starts another if the last one has ended. */
+  /** Returns the backup thread, and starts a new one if the previous one has exited. */
   #backup(): RunningBackup {
     if (this.#running !== undefined) return this.#running
     if (this.#isClosed) throw new Error('the member has stopped')
@@ -246,7 +249,7 @@ class BackupJobs {
     void running.ended.then(() => {
       this.#running = undefined
       this.#tails.clear()
-      // The next one knows nothing about the repository.
+      // A new thread has no state, so it must check the repository at once.
       this.#nextCheck = undefined
     })
     return running

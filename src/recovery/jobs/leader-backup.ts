@@ -1,4 +1,4 @@
-/** The backup that a member keeps for one turn as the leader. */
+/** The backup that a member runs from its election until it stops leading. */
 
 import { randomId } from '../../backup/chain/chain-names.ts'
 import type { Position } from '../../backup/chain/position.ts'
@@ -39,7 +39,10 @@ const FINISH_MS = 4000
 const POLL_MS = 100
 const MOVE_CHECK_MS = 1000
 const POSITION_MS = 500
-/** A position costs every member as much as a put, so the next one waits this much longer. */
+/**
+ * Each update of the backup's position is a Raft write on every member, so this pause limits their
+ * rate.
+ */
 const POSITION_PAUSE_MS = 1500
 const CHECKING = { kind: 'checking' } as const
 
@@ -59,7 +62,8 @@ export class LeaderBackup {
   get status(): LeaderStatus {
     const backup = this.#recording?.backup.status
     const checked = this.#recording?.check.verdict ?? CHECKING
-    // The lag counts only revisions, and users and leases change without one.
+    // Users and leases change without a new revision, so a lag of zero does not show that they are
+    // saved.
     const recorder = backup?.log?.recorder
     const isWhole = recorder !== undefined && recorder.areUsersSaved && recorder.areLeasesSaved
     const failure = this.#keeper.problem ?? backup?.log?.problems[0]
@@ -114,12 +118,13 @@ export class LeaderBackup {
       while (!stopping.aborted && !hasMoved()) await clock.sleep(MOVE_CHECK_MS, stopping)
       if (hasMoved()) return 'moved'
       const timeUp = clock.sleep(this.#deadlineMs - clock.nowMs(), end.signal)
-      // A cluster that has just been fenced has a new role to note, but may have no file to save.
+      // A cluster that has just been fenced must record that in its note, or a later restore would
+      // accept writes. Saving a file updates the note, but there may be no file left to save.
       const noted = this.#keeper.noteRole()
       await Promise.race([Promise.all([backup.finish(), noted]), timeUp])
       return 'stopped'
     }
-    // A look at the repository may take long, and a stop does not need its result.
+    // Not awaited: listing the repository may be slow, and a shutdown does not need the result.
     void check.run(end.signal)
     void this.#keepPosition(repositoryId, backup, end.signal)
     const [, outcome] = await Promise.all([
@@ -127,7 +132,8 @@ export class LeaderBackup {
       awaitEnd().finally(() => end.abort()),
     ])
     const stored = backup.status.log?.recorder?.stored
-    // The last member of a cluster that stops has no quorum, and must not wait for one.
+    // When a whole cluster shuts down, its last member has no quorum. So wait only briefly for this
+    // write.
     if (stored !== undefined && outcome === 'stopped')
       await Promise.race([
         this.#keeper.ownership.recordSaved(repositoryId, stored),

@@ -63,7 +63,7 @@ export function identitySettingsOf(config: Config, asked: Config): IdentitySetti
 function restartSettingsOf(config: Config): RestartSettings | undefined {
   const { name, backup, discovery, initialCluster, initialClusterToken } = config
   if (backup?.restoresIfEmpty !== true || discovery !== undefined) return undefined
-  // A list that lacks this member is of no use to it.
+  // If --initial-cluster lacks this member, it cannot use the list to find the others.
   const members = initialCluster.ok ? initialCluster.members : [{ name, peerUrls: [] }]
   const listed = members.map((member) => member.name).toSorted()
   return { listed, foundingId: founding(name, members, initialClusterToken).clusterId }

@@ -1,4 +1,7 @@
-/** The leader's regular question whether a restore would work. It reads names, headers and one log file. */
+/**
+ * Checks periodically on the leader whether a restore would work. It reads only names, headers and
+ * one log file.
+ */
 
 import { isDeepStrictEqual } from 'node:util'
 import type { BackupStore } from '../../backup/backup-store.ts'
@@ -44,7 +47,7 @@ export class RestoreCheck {
   #verdict: RestoreVerdict = CHECKING
   /** The verdict is about this chain, these members and these keys. */
   #subject = { chainId: '', members: '', keys: '', held: '' }
-  /** The problem of the last look, and the time since which there has been any. */
+  /** The problem that the last check found, and the time since which every check has found one. */
   #problem: { readonly cause: RestoreProblem['cause']; readonly sinceMs: number } | undefined
 
   constructor(parts: RestoreCheckParts) {
@@ -105,7 +108,8 @@ export class RestoreCheck {
   async #findLocked(outlook: Outlook): Promise<void> {
     const { store, member } = this.#parts
     const known = this.#locked
-    // An old file that cannot be read says nothing against the newest state.
+    // Keep the previous result if an old file is unreadable: the newest state may still be
+    // restorable.
     this.#locked = await lockedPeriods(store, outlook, this.#memberKeys).catch(() => known)
     for (const period of this.#locked) {
       if (known.some((one) => one.key === period.key && one.member === period.member)) continue
@@ -114,7 +118,10 @@ export class RestoreCheck {
     }
   }
 
-  /** Nothing stops a leader without a key in a repository that has never been encrypted. */
+  /**
+   * Warns if another member has a backup key and the leader has none. In a repository that has
+   * never been encrypted, that leader writes plain text without any error.
+   */
   async #warnOfPlainText(): Promise<void> {
     const { store, member } = this.#parts
     const [holder] = [...this.#memberKeys].find(([, keys]) => keys.length > 0) ?? []
@@ -150,7 +157,7 @@ export class RestoreCheck {
     this.#verdict = { kind: 'refused', reason }
   }
 
-  /** A problem is looked at again soon, and then less and less often. */
+  /** After a problem, check again soon, and back off while it lasts. */
   #pauseMs(): number {
     const { store, clock } = this.#parts
     if (this.#problem === undefined) return CHECK_MS

@@ -1,6 +1,7 @@
 /**
- * Finds out what a copy of the cluster's volumes has saved, and the cluster lacks. Two versions have
- * the same revision if its time is equal, because that time is part of the Raft entry.
+ * Finds the changes that a clone has backed up and this cluster lacks. A clone is a cluster that
+ * was started from a copy of this one's volumes. A revision is the same in both if its timestamp is
+ * equal, because the timestamp is part of the Raft entry.
  */
 
 import { orderOfUsers } from '../../auth/auth-state.ts'
@@ -15,10 +16,16 @@ import { knownRepository, type HolderParts } from './ownership-holder.ts'
 import { isOwnNumber } from './repository-standing.ts'
 import type { Survey } from './repository-survey.ts'
 
-/** Leases expire without any client. Everything that cannot be ruled out counts as `writes`. */
+/**
+ * `expiries` means that only leases have expired, which happens even in a clone without clients. If
+ * a client's write cannot be ruled out, the result is `writes`.
+ */
 export type CopyChanges = 'none' | 'expiries' | 'writes'
 
-/** Returns undefined unless a copy has taken a number, and the cluster has not yet accepted that loss. */
+/**
+ * Returns undefined unless a clone of this cluster has become the repository's owner. It also
+ * returns undefined once the cluster has recorded the repository as contested.
+ */
 export async function changesOfCopy(
   parts: HolderParts,
   survey: Survey,
@@ -36,7 +43,10 @@ export async function changesOfCopy(
   return changesAfter(known.savedRevision, head.last, parts, facts).catch(() => 'writes' as const)
 }
 
-/** A survivor with --force-new-cluster has replaced the other members, even before its first write. */
+/**
+ * Detects a survivor that was started with --force-new-cluster. It has removed the other members,
+ * so it replaces this cluster even before its first write.
+ */
 function hasOtherMembers({ notes }: Survey, { clusterId, members }: OwnFacts): boolean {
   return (latestNote(notes, clusterId)?.members ?? members).length !== members.length
 }
@@ -54,7 +64,10 @@ function continuesFrom({ timelines }: Lineage, known: KnownRepository): boolean 
   return saved.revision === 0 || ranges.some(({ from }) => !isBeyond(from, saved))
 }
 
-/** Reads the log backwards, down to a revision that both have or that a client of the copy wrote. */
+/**
+ * Reads the clone's log backwards, until it finds a revision that both clusters have, or a client's
+ * write.
+ */
 async function changesAfter(
   savedRevision: number,
   { end, log }: Timeline,
@@ -76,6 +89,7 @@ async function changesAfter(
       changes = 'expiries'
     }
   }
-  // A snapshot has no times. If its revision is another than the cluster's, the backup finds a rollback.
+  // Snapshots have no timestamps, so compare revision numbers. If the contents differ after all,
+  // the backup detects that later as a rollback.
   return revision <= facts.revision ? changes : 'writes'
 }

@@ -39,7 +39,10 @@ export interface HolderParts {
   readonly newToken?: () => string
 }
 
-/** The cluster has no quorum, or another member has just taken a number. The last state stands. */
+/**
+ * The check was inconclusive: the cluster has no quorum, or ownership has just changed. The caller
+ * keeps its previous result.
+ */
 export class Unsettled extends Error {
   override readonly name = 'Unsettled'
 }
@@ -62,7 +65,10 @@ export class OwnershipHolder {
     return this.#owner
   }
 
-  /** Whether this member has followed a claim there. Another writer may have left files in its log. */
+  /**
+   * Whether this member took over the repository after `backup --claim`. If so, the log may contain
+   * another writer's files.
+   */
   hasTakenClaim(repositoryId: string): boolean {
     return this.#claimedId === repositoryId
   }
@@ -76,7 +82,8 @@ export class OwnershipHolder {
     if (owner?.id !== held.id || owner.owner !== held.owner || owner.number < held.number)
       return trustsRecord ? this.confirm(held, false) : undefined
     if (owner.tag === held.tag) return owner
-    // These are read after the owner, so they know every tag that the cluster has used.
+    // Read the facts after the owner. Otherwise a tag that the cluster has just recorded would look
+    // like a clone's.
     const known = knownRepository(await member.facts(), held.id)
     return known !== undefined && isOwnNumber(owner, known) ? owner : undefined
   }
@@ -100,8 +107,9 @@ export class OwnershipHolder {
   }
 
   /**
-   * Takes the next number, once none of the rivals has written for long enough. Until then it
-   * resolves with undefined, and needs another survey. This one began at `beganMs`.
+   * Takes the next owner number, once the rivals have been silent for long enough. Until then it
+   * resolves with undefined, and the caller retries with a new survey. `beganMs` is when `survey`
+   * began.
    */
   async acquire(
     survey: Survey,
@@ -137,7 +145,7 @@ export class OwnershipHolder {
     const result = watch.onListing(catalog.names, beganMs, clock.nowMs())
     if (result === 'live') {
       await this.#record({ placeId: owner?.id ?? NO_REPOSITORY_ID, isContested: true })
-      // The next check finds the standing that follows from this.
+      // The next check reads this record, and reports the repository as contested.
       throw new Unsettled()
     }
     if (result === 'watching' && beganMs >= this.#nextBeaconMs) {
@@ -167,7 +175,9 @@ export class OwnershipHolder {
       ...nextOwner(seen, clusterId, planned ?? newToken(), newToken()),
       ...(seen.owner === undefined && { formerOwners }),
     }
-    // A cluster recognizes its first file in a repository by its id alone.
+    // Record the tag before creating the file, or a crash in between would make the file look like
+    // a clone's. The cluster's first owner file needs no tag on record, because the cluster id
+    // identifies it.
     if (seen.owner?.owner === clusterId) {
       const { placeId, tags } = holding(next)
       const held = (known?.number ?? 0) > 0 ? holding(seen.owner) : { placeId, tags: [] }

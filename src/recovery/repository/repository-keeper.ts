@@ -25,7 +25,7 @@ import {
 import { sharingRefusal, standingIn, type RepositoryRefusal } from './repository-standing.ts'
 import { surveyRepository, type Survey } from './repository-survey.ts'
 import { repositoryRefusalText, type RepositoryName } from './repository-texts.ts'
-import { LOOK_MS } from './writer-watch.ts'
+import { LISTING_INTERVAL_MS } from './writer-watch.ts'
 
 export interface KeeperParts extends HolderParts {
   readonly repository: RepositoryName
@@ -61,7 +61,10 @@ const RETRY_MS = 250
 /** The leader lists the repository this often, and so does a member with its own folder. */
 const SURVEY_MS = 60_000
 const SHARED_SURVEY_MS = 3_600_000
-/** A new number and a new note keep a bucket's lifecycle rule from expiring them. */
+/**
+ * The owner file and the note are rewritten this often, so that a bucket's lifecycle rule never
+ * expires them.
+ */
 const RENEWAL_MS = 12 * 3_600_000
 
 export class RepositoryKeeper {
@@ -159,7 +162,7 @@ export class RepositoryKeeper {
   }
 
   #pauseMs({ isWriter }: OwnFacts): number {
-    if (this.#state.kind === 'pending') return this.#awaitsLeader ? RETRY_MS : LOOK_MS
+    if (this.#state.kind === 'pending') return this.#awaitsLeader ? RETRY_MS : LISTING_INTERVAL_MS
     const followerMs = FOLLOWER_WRITE_INTERVALS * this.#parts.store.writeIntervalMs
     return isWriter ? CHECK_MS : Math.max(CHECK_MS, followerMs)
   }
@@ -197,7 +200,8 @@ export class RepositoryKeeper {
     const isOwned = survey.owner?.owner === facts.clusterId
     assert(isOwned || standing.kind === 'free', 'an own repository names this cluster as its owner')
 
-    // Members that share a repository must not each give it an id or an owner.
+    // Followers wait for the leader. Otherwise each member could give a shared repository a
+    // different id.
     this.#awaitsLeader = standing.kind === 'free' && !facts.isWriter && !isLeaderDone(peers)
     if (this.#awaitsLeader) return PENDING
     const rivals = standing.kind === 'free' ? standing.rivals : []

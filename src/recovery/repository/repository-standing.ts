@@ -12,7 +12,9 @@ import type { OtherMember, OwnFacts } from '../ports.ts'
 import { completedSignature, hasSigned, signatureIn } from './signature.ts'
 
 export interface Evidence {
-  /** Read before the repository, which must then have all that these record. */
+  /**
+   * Read before the repository is listed, so an intact repository has every position recorded here.
+   */
   readonly reached: readonly KnownRepository[]
   /**
    * Read after the repository and confirmed by a quorum, so they cover all that the cluster has
@@ -21,9 +23,11 @@ export interface Evidence {
   readonly facts: OwnFacts
   /** The id of the repository that this member has used at its location, if any. */
   readonly expectedId: string | undefined
-  /** This member has taken the owner's number in its present turn as the leader. */
+  /** This member has taken the current owner number since it last became the leader. */
   readonly isHolder: boolean
-  /** A copy of the volumes has taken a number, and has saved nothing that this cluster lacks. */
+  /**
+   * A clone of this cluster has become the owner, but has saved nothing that this cluster lacks.
+   */
   readonly isCopyIdle: boolean
   readonly peers: readonly OtherMember[]
   readonly owner: RepositoryOwner | undefined
@@ -39,7 +43,9 @@ export type Standing =
   | RepositoryRefusal
 
 export type RepositoryRefusal =
-  /** It is not the repository that the cluster has left. A mount may be missing. */
+  /**
+   * The repository lacks files that the cluster has saved at this location. A mount may be missing.
+   */
   | { readonly kind: 'behind'; readonly sign: 'empty' | 'other' | 'older' | 'unshared' }
   /** It belongs to an unrelated cluster. */
   | { readonly kind: 'foreign'; readonly owner: string }
@@ -64,7 +70,8 @@ export function standingIn(evidence: Evidence): Standing {
   if (position !== undefined && hasGoneBack(evidence, owner, position))
     return { kind: 'behind', sign: owner.id === position.id ? 'older' : 'other' }
   const isOther = !isExpected(evidence, owner)
-  // An unknown id may be that of a claim. A known one is that of a repository which the cluster has left.
+  // A claim gives the repository a new id, so an unknown id may be legitimate. An id that the
+  // cluster knows, but does not expect here, belongs to a repository that it has stopped using.
   if (isOther && known?.id === owner.id) return { kind: 'behind', sign: 'other' }
   if (hasOtherToken(evidence, owner)) return { kind: 'contested', sign: 'token' }
   if (evidence.isCopyIdle) return { kind: 'free', rivals: [owner.owner] }
@@ -76,11 +83,14 @@ export function standingIn(evidence: Evidence): Standing {
 
 /** Whether the cluster itself has created the owner's file. */
 export function isOwnNumber({ number, tag }: RepositoryOwner, known: KnownRepository): boolean {
-  // A lower number has been overtaken by the cluster's own since it was read.
+  // A lower number means that the listing is stale: the cluster has taken a newer number since.
   return tag === NO_TAG || number < known.number || hasTag(known, { number, text: tag })
 }
 
-/** A claim gives a repository a new id, so the one that this member has used stands in for it. */
+/**
+ * Finds the cluster's record of this repository. A claim changes the repository's id, so this falls
+ * back to the id that the member last used.
+ */
 function repositoryAmong(
   repositories: readonly KnownRepository[],
   { owner, expectedId }: Evidence,
@@ -98,7 +108,10 @@ function isFreshClaim({ owner, facts }: Evidence): boolean {
   return !facts.repositories.some(({ id, number }) => id === owner.id && number > 0)
 }
 
-/** A cluster that was restored by hand has used no repository, and so has lost none, whatever its id. */
+/**
+ * Returns how the cluster has lost the repository to another owner, if it has. A manually restored
+ * cluster has never held a repository, so it has lost none, even if a former owner had the same id.
+ */
 function lossOf(
   { facts, catalog, expectedId }: Evidence,
   owner: RepositoryOwner,
@@ -111,14 +124,17 @@ function lossOf(
     const isRelative = familyOf(catalog, owner.owner) === familyOf(catalog, facts.clusterId)
     return isRelative ? 'successor' : 'claim'
   }
-  // A copy of a volume has the id of the original.
+  // The owner has this cluster's id, but it may be a clone that runs on a copy of the volumes.
   if (known === undefined || known.number === 0) return undefined
   const savedRevision = headOf(catalog, facts.clusterId)?.last.end.revision ?? 0
   const isOlder = known.savedRevision > 0 && savedRevision > facts.revision
   return isOlder || !isOwnNumber(owner, known) ? 'successor' : undefined
 }
 
-/** After a claim, the members follow the one that has taken the next number. */
+/**
+ * Whether this member may use a repository with this id. It accepts the new id from a claim once
+ * another member uses it.
+ */
 function isExpected({ expectedId, facts }: Evidence, owner: RepositoryOwner): boolean {
   if (expectedId === undefined || expectedId === owner.id) return true
   const isInUse = facts.repositories.some(
@@ -135,7 +151,8 @@ function standingByOwner(
   const { facts, catalog, isHolder } = evidence
   const { number = 0, savedTimeMs = 0, isContested = false } = known ?? {}
   const isOwner = owner.owner === facts.clusterId
-  // Files that the cluster has no record of may be those of the original, if this is a copy.
+  // If the backup extends well beyond the recorded position, this cluster may be a clone, and the
+  // original may still be writing.
   const head = headOf(catalog, facts.clusterId)
   const recordedMs = savedTimeMs || (head?.timelines[0]?.ranges[0]?.from.timeMs ?? 0)
   const unrecordedMs = (head?.last.end.timeMs ?? 0) - recordedMs
@@ -147,7 +164,10 @@ function standingByOwner(
   return { kind: 'free', rivals: [owner.owner, ...owner.formerOwners] }
 }
 
-/** Another token marks a copy of the volumes, unless a peer that uses the repository vouches for it. */
+/**
+ * A cluster token that differs from the noted one suggests a clone. If a peer already uses the
+ * repository, the operator is only changing the token one member at a time.
+ */
 function hasOtherToken({ facts, peers, notes }: Evidence, { id, owner }: RepositoryOwner): boolean {
   if (owner !== facts.clusterId || peers.some(({ backup }) => backup?.placeId === id)) return false
   const signed = notes.filter((note) => note.clusterId === owner && note.repositoryId === id)
@@ -155,7 +175,10 @@ function hasOtherToken({ facts, peers, notes }: Evidence, { id, owner }: Reposit
   return noted !== undefined && completedSignature(facts.signature, noted).token !== noted.token
 }
 
-/** Whether the repository lacks the cluster's number, or a file that ends at its position or later. */
+/**
+ * Detects an outdated copy of the repository: its owner number or its last file is older than the
+ * cluster has recorded.
+ */
 function hasGoneBack(
   { catalog, facts }: Evidence,
   owner: RepositoryOwner,
@@ -167,7 +190,7 @@ function hasGoneBack(
   const timelines = catalog.lineages
     .flatMap((lineage) => lineage.timelines)
     .filter(({ clusterId }) => clusterId === facts.clusterId)
-  // A later owner may have pruned them all.
+  // Missing timelines prove nothing under a later owner, which may have pruned them.
   if (timelines.length === 0) return owner.owner === facts.clusterId
   return timelines.every(
     ({ log, snapshots }) =>
@@ -180,7 +203,8 @@ function hasGoneBack(
 function isSuccessor({ facts, notes, catalog }: Evidence, owner: string): boolean {
   if (catalog.notes.some(({ clusterId }) => clusterId === facts.clusterId)) return true
   const owners = notes.filter(({ clusterId }) => clusterId === owner)
-  // An owner that was lost at once has left no notes, and had the settings of its predecessor.
+  // An owner that died right after its restore has left no notes. It had its predecessor's
+  // settings, so compare with the predecessor's notes.
   return hasSigned(owners.length > 0 ? owners : notes, facts.signature)
 }
 

@@ -1,7 +1,7 @@
 /**
- * Finds out whether a cluster still writes to a repository. No file can tell a dead cluster from a
- * paused one, so whoever takes a repository without holding its number first watches it for some
- * time.
+ * Finds out whether a cluster still writes to a repository. A single listing cannot distinguish a
+ * dead cluster from a running one. So before a takeover, the new owner lists the repository
+ * repeatedly, for longer than a running backup ever pauses.
  */
 
 import type { BackupStore } from '../../backup/backup-store.ts'
@@ -10,8 +10,8 @@ import { parseOwnerFile, watcherOf } from '../../backup/ownership.ts'
 
 export type WatchResult = 'watching' | 'live' | 'quiet'
 
-/** The pause between two looks. */
-export const LOOK_MS = 1000
+/** The interval between two listings. */
+export const LISTING_INTERVAL_MS = 1000
 /** An idle backup writes a file this often. */
 const IDLE_FILE_MS = 10_000
 /** Covers a slow write, and a change of leader. */
@@ -26,7 +26,7 @@ export class WriterWatch {
   readonly #ownId: string | undefined
   readonly #known = new Set<string>()
   #changedMs: number
-  #hasLooked = false
+  #hasListed = false
 
   /** `ownId` is the cluster that watches. A member without data has none. */
   constructor(store: BackupStore, clusterIds: readonly string[], nowMs: number, ownId?: string) {
@@ -42,22 +42,27 @@ export class WriterWatch {
   }
 
   /**
-   * Takes a listing that lasted from `beganMs` to `endedMs`. A writer is `live` if files keep
-   * appearing, because a former leader may still add its last few.
+   * Processes a listing that lasted from `beganMs` to `endedMs`. One new file does not make a
+   * writer `live`, because a former leader may still be flushing its log. Files must keep
+   * appearing.
    */
   onListing(names: Iterable<string>, beganMs: number, endedMs: number): WatchResult {
     const watched = [...names].filter((name) => this.#isSignOfLife(name))
     const added = watched.filter((name) => !this.#known.has(name))
     for (const name of added) this.#known.add(name)
-    const isFirst = !this.#hasLooked
-    this.#hasLooked = true
+    const isFirst = !this.#hasListed
+    this.#hasListed = true
     if (isFirst && watched.every((name) => this.#isOwnNumber(name))) return 'quiet'
     if (added.length === 0) return beganMs - this.#changedMs >= this.#quietMs ? 'quiet' : 'watching'
     this.#changedMs = endedMs
     return !isFirst && beganMs - this.#startMs >= this.#quietMs ? 'live' : 'watching'
   }
 
-  /** A member without data yields to any cluster that watches, and a running cluster to its rivals. */
+  /**
+   * A cluster that is waiting to take over the repository writes only beacons. A member without
+   * data defers to any such cluster, or it would restore a second one beside it. A running cluster
+   * defers only to those in `clusterIds`.
+   */
   #isSignOfLife(name: string): boolean {
     const watcher = watcherOf(name)
     if (watcher === undefined) return this.clusterIds.includes(writerOf(name))

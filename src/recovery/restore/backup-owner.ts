@@ -21,12 +21,14 @@ export async function isOwnBackup(
   plan: RestorePlan,
   { config, signature }: Claimant,
 ): Promise<boolean> {
-  // A command has written it, and the operator has named it for this restore.
+  // `quorate backup` writes no owner and no notes, so trust the operator's choice of this
+  // repository.
   if (owner === undefined && notes.length === 0) return true
   const signed = notes.filter((note) => note.clusterId === plan.clusterId && note.signature)
   if (signed.length > 0) return hasSigned(signed, signature)
 
-  // Release 0.4.0 signs no notes. The ids show a founder, and a snapshot has the addresses of others.
+  // The notes of release 0.4.0 have no signature. Recognize a founder by the cluster id that its
+  // settings produce, and any other member by the peer URLs in the snapshot.
   const { name, initialCluster, initialClusterToken } = config
   const members = initialCluster.ok ? initialCluster.members : []
   const founded = founding(name, members, initialClusterToken)

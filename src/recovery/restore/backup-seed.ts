@@ -17,7 +17,7 @@ import type { OfferTexts, Seed } from '../../server/bootstrap/seed.ts'
 import type { restoreHistory } from '../../server/etcd-files/etcd-restore.ts'
 import { surveyRepository, type SavedState, type Survey } from '../repository/repository-survey.ts'
 import type { RepositoryName } from '../repository/repository-texts.ts'
-import { LOOK_MS, WriterWatch } from '../repository/writer-watch.ts'
+import { LISTING_INTERVAL_MS, WriterWatch } from '../repository/writer-watch.ts'
 import { decodeOffer, encodeOffer, offerOf, type Offer } from './offer.ts'
 import { chooseMember, type Offers } from './restore-choice.ts'
 import { restoreFlagsOf, type StartSettings } from './restore-flags.ts'
@@ -168,14 +168,14 @@ export class BackupSeed implements Seed {
     const { repository, clock, logger, signal } = this.#parts
     const clusterIds = [state.plan.clusterId, ...ownersOf(survey.owner)]
     const watch = new WriterWatch(store, clusterIds, clock.nowMs())
-    for (let looks = 0; ; looks++, await clock.sleep(LOOK_MS)) {
+    for (let listings = 0; ; listings++, await clock.sleep(LISTING_INTERVAL_MS)) {
       if (signal.aborted) throw new Error('startup was aborted')
       const beganMs = clock.nowMs()
       const names = (await listWithRecords(store, 'quorate-')).map(({ name }) => name)
       const result = watch.onListing(names, beganMs, clock.nowMs())
       if (result === 'quiet') return
       if (result === 'live') throw new Error(liveWriterText(repository, state, this.#remedies()))
-      if (looks > 0) continue
+      if (listings > 0) continue
       const fields = { place: repository.location, seconds: watch.seconds }
       logger.warn('no member has data; waiting to see that no cluster writes the backup', fields)
     }
