@@ -2,13 +2,19 @@
 
 import type { BackupStore } from '../../src/backup/backup-store.ts'
 import { logFile, pointFile, type ChainId } from '../../src/backup/chain/chain-names.ts'
-import { encodeLog, type LogEntry } from '../../src/backup/chain/log-format.ts'
+import { LogEncoder, type LogBody, type LogEntry } from '../../src/backup/chain/log-format.ts'
 import type { Position } from '../../src/backup/chain/position.ts'
 import { keyFromText } from '../../src/base/key.ts'
 import { encodeFields } from '../../src/mvcc/kv.ts'
 
 export const NINE = Date.parse('2025-03-01T09:00:00Z')
 export const CHAIN: ChainId = { clusterId: '00000000000000c1', chainId: '000000aa' }
+
+export function encodeLog({ name, usersVersion, entries }: LogBody): Buffer {
+  const encoder = new LogEncoder()
+  for (const entry of entries) encoder.add(entry)
+  return encoder.finish(name, usersVersion)
+}
 
 export class ChainFiles {
   position: Position

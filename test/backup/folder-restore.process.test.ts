@@ -7,7 +7,7 @@ import { describe, expect, test } from 'vitest'
 import { prefixRange } from '../../src/base/key-range.ts'
 import { keyFromText } from '../../src/base/key.ts'
 import { readBackupKeys } from '../../src/backup/backup-keys.ts'
-import { decodeLog, encodeLog } from '../../src/backup/chain/log-format.ts'
+import { decodeLog } from '../../src/backup/chain/log-format.ts'
 import { restoreFolder, type FolderRestoreOptions } from '../../src/backup/folder-restore.ts'
 import { FolderStore } from '../../src/backup/folder-store.ts'
 import { writeNote } from '../../src/backup/member-notes.ts'
@@ -18,7 +18,7 @@ import { recordingLogger } from '../server/support/doubles.ts'
 import { temporaryDirectory } from '../support/storage/storage.ts'
 import { until } from '../support/until.ts'
 import { mustSucceed } from '../support/success.ts'
-import { CHAIN, ChainFiles, NINE } from './chain-files.ts'
+import { CHAIN, ChainFiles, NINE, encodeLog } from './chain-files.ts'
 import {
   filesIn,
   quorate,

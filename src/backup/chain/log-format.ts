@@ -120,12 +120,6 @@ function startMap(output: PackBuffer, fields: object, arrayName: string, length:
   output.arrayHead(length)
 }
 
-export function encodeLog({ name, usersVersion, entries }: LogBody): Buffer {
-  const encoder = new LogEncoder()
-  for (const entry of entries) encoder.add(entry)
-  return encoder.finish(name, usersVersion)
-}
-
 /** Returns the run of each of the entry's revisions. */
 export function stampsOf({
   first,

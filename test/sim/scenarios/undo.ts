@@ -5,7 +5,7 @@
 
 import { crc32c } from '../../../src/base/crc32c.ts'
 import { reasonOf } from '../../../src/base/reason.ts'
-import { decodeLog, encodeLog } from '../../../src/backup/chain/log-format.ts'
+import { decodeLog } from '../../../src/backup/chain/log-format.ts'
 import { isRefusal } from '../../../src/client/refusals.ts'
 import { isTemporary } from '../../../src/client/retry-policy.ts'
 import { differencesOf } from '../../../src/client/revert/differences.ts'
@@ -15,6 +15,7 @@ import { currentRevision, followRevisions } from '../../../src/client/revision-f
 import { emptyHash } from '../../../src/mvcc/hash.ts'
 import { isTombstoneRecord, keyOf } from '../../../src/mvcc/kv.ts'
 import { encodeRevisionParts } from '../../../src/mvcc/revision.ts'
+import { encodeLog } from '../../backup/chain-files.ts'
 import { k } from '../../server/support/requests.ts'
 import { SeededRandom } from '../../support/seeded-random.ts'
 import type { FinalState, History } from '../check/history.ts'
