@@ -1,0 +1,382 @@
+/**
+ * Opens a member's disk, peers and sockets. If a step fails, it closes them in reverse order.
+ *
+ *   take addresses ─► open data directory ─► bootstrap ─► connect peers ─► listen ─► catch up ─► serve
+ *
+ * Invariant: the ports, the folders and the certificates are known to work before the search for a
+ * cluster or the bootstrap begins, because both may change the membership.
+ */
+
+import { readFileSync } from 'node:fs'
+import type { HeapUsage } from '../base/ports.ts'
+import type { Config } from '../config/config.ts'
+import type { MemberOptions } from '../config/server-options.ts'
+import { HttpApi } from '../gateway/http-api.ts'
+import type { Transport } from '../peer/ports.ts'
+import {
+  bootstrap,
+  type BootstrapOptions,
+  type BootstrapResult,
+  type OpenedStorage,
+} from '../server/bootstrap/bootstrap.ts'
+import {
+  isStillNew,
+  restoredHashOf,
+  type FoundingWitness,
+} from '../server/bootstrap/founding-witness.ts'
+import { identityBySettings } from '../server/bootstrap/origin.ts'
+import { PeerGateway } from '../server/cluster/peer-gateway.ts'
+import type { Log } from '../server/monitoring/logger.ts'
+import { PeerMetrics } from '../server/monitoring/peer-metrics.ts'
+import { ProcessMetrics } from '../server/monitoring/process-metrics.ts'
+import { openFilesLimit } from '../server/monitoring/open-files.ts'
+import { registerSharedCaNames } from '../server/monitoring/tls-metrics.ts'
+import { MemberServer } from '../server/server.ts'
+import { delay } from '../server/turn.ts'
+import { readForceFlag, type ForceFlag } from '../recovery/start/force-flag.ts'
+import type { StorageFailure } from '../storage/failure.ts'
+import { readTlsFiles } from '../tls/tls-files.ts'
+import { OriginSearch } from '../recovery/start/origin-search.ts'
+import { ownPeerUrls } from '../config/own-peer-urls.ts'
+import { Addresses } from './addresses.ts'
+import { clientApi } from './client-api.ts'
+import { ClientSockets } from './client-sockets.ts'
+import type { DnsSockets } from './dns-sockets.ts'
+import { EarlyClients } from './early-clients.ts'
+import { connectionsMax } from './file-budget.ts'
+import { StartupProbes } from './startup-probes.ts'
+import { keyHeap } from './key-heap.ts'
+import type { Surroundings, VacantDirectory } from './surroundings.ts'
+import { memoryGauge } from './memory-gauge.ts'
+import { abandon, closeStorage, stopJobs, type OpenParts } from './open-parts.ts'
+
+export interface StartFailure {
+  readonly ok: false
+  /** The system's code for an address, such as EADDRINUSE. Other codes begin with ERR_. */
+  readonly code: string
+  /** One sentence for the operator. */
+  readonly message: string
+}
+
+export type AttemptResult = { readonly ok: true; readonly parts: OpenParts } | StartFailure
+
+export interface ServerEvents {
+  /** A disk write failed. The server must not acknowledge anything else. */
+  readonly onFatal: (error: Error) => void
+  /** The cluster removed this member. The caller stops it. */
+  readonly onRemoved: () => void
+  /** Cancels a start that is still in progress. */
+  readonly signal?: AbortSignal
+}
+
+const ROLL_CALL_PAUSE_MS = 400
+
+const DATA_CODES = {
+  'in-use': 'ERR_DATA_IN_USE',
+  corrupt: 'ERR_DATA_CORRUPT',
+  unwritable: 'ERR_DATA_UNWRITABLE',
+  foreign: 'ERR_DATA_FOREIGN',
+} as const
+
+const STOPPED = 'the server was stopped during startup'
+const REMOVED = 'a member that was removed from its cluster cannot start'
+const FOREIGN =
+  'the data directory belongs to a different cluster than the members at its peer URLs'
+const FOREIGN_FOUNDERS =
+  'the other members have founded another cluster: --initial-cluster-token and the URLs in ' +
+  '--initial-cluster must be identical on all members; correct them, remove the new data ' +
+  'directory of this member, and start it again'
+const NO_STANDBY =
+  'this member belongs to a cluster that accepts writes, and cannot become a standby: remove ' +
+  '--standby-of, or start all members with empty data directories'
+
+export class StartAttempt {
+  /** Undefined unless the data directory was opened and had a member. */
+  recoveredCheckpoint: Uint8Array | undefined
+  readonly #log: Log
+  readonly #events: ServerEvents
+  readonly #surroundings: Surroundings
+  /** One for each open resource, in the order of opening. */
+  #closers: (() => Promise<void>)[] = []
+  /** Resolves when an event, not a failed step, ends the start. */
+  readonly #interrupted: Promise<StartFailure>
+  #interrupt: (code: string, message: string) => void = () => undefined
+  #isOver = false
+  #hasFailedDisk = false
+
+  constructor(log: Log, events: ServerEvents, surroundings: Surroundings) {
+    this.#log = log
+    this.#events = events
+    this.#surroundings = surroundings
+    this.#interrupted = new Promise((resolve) => {
+      this.#interrupt = (code, message) => resolve({ ok: false, code, message })
+    })
+    events.signal?.addEventListener('abort', () => this.#interrupt('ERR_STOPPED', STOPPED))
+  }
+
+  async run(config: Config): Promise<AttemptResult> {
+    let started: AttemptResult | undefined
+    try {
+      started = await Promise.race([this.#open(config), this.#interrupted])
+      return started
+    } finally {
+      this.#isOver = true
+      if (started?.ok !== true) for (const close of this.#closers.reverse()) await close()
+    }
+  }
+
+  async #open(asked: Config): Promise<AttemptResult> {
+    const probes = new StartupProbes(asked.clientTls, this.#log.logger('rpc'))
+    const early = new EarlyClients(probes, connectionsMax(openFilesLimit(), asked.maxConnections))
+    const taken = await Addresses.take(asked, {
+      listenClientUrls: early.accept.bind(early),
+      listenClientHttpUrls: early.accept.bind(early),
+      listenMetricsUrls: probes.accept.bind(probes),
+    })
+    if (!taken.ok) return taken
+    const { addresses } = taken
+    const { config } = addresses
+    const closeEarly = (): void => {
+      probes.close()
+      early.end()
+    }
+    const release = (): Promise<void> => {
+      closeEarly()
+      return addresses.release()
+    }
+    const heap = keyHeap(config.memory, this.#log.logger('server'), (error) => this.#onFatal(error))
+    const search = this.#searchAt(addresses)
+    this.#closers = [release, () => search.close()]
+    // Search before opening the storage, which would create files. A restore or a standby's first
+    // copy needs a vacant directory, and so does a manual restore after a refused start.
+    const vacant = hasJobs(config) ? await this.#surroundings.vacantDirectory?.() : undefined
+    if (vacant !== undefined) {
+      const failure = await searchWhileVacant(config, vacant, search)
+      if (failure !== undefined) return failure
+      if (this.#isOver) return this.#interrupted
+    }
+    const opened = await this.#surroundings.openStorage((error) => this.#onFatal(error))
+    if (!opened.ok) return dataFailure(opened)
+    const { storage } = opened
+    this.recoveredCheckpoint = storage.recoveredCheckpoint
+    this.#closers.push(() => closeStorage(storage))
+    const unusable = checkSelfSigned(config)
+    if (unusable !== undefined) return unusable
+    const booted = await this.#bootstrap(config, search, storage, heap)
+    if (!booted.ok) return { ...booted, code: 'ERR_CLUSTER' }
+    const { checkpoint, raw } = booted.member
+    const { clusterId } = checkpoint
+    const { witness } = search
+    const restoredHash = restoredHashOf(checkpoint)
+    witness.watch(() => ({ clusterId, restoredHash, isNew: isStillNew(checkpoint, raw.status()) }))
+    await search.close()
+    const gateway = new PeerGateway()
+    const observer = new PeerMetrics(checkpoint.memberId)
+    const local = { identity: checkpoint, config, addresses, gateway, witness, observer }
+    const peers = await this.#surroundings.openTransport(local)
+    if (!peers.ok) return { ...peers, code: 'EADDRINUSE' }
+    this.#closers.push(() => peers.transport.stop())
+    const difference = await search.compareRestores(checkpoint)
+    if (difference !== undefined) return { ok: false, code: 'ERR_CLUSTER', message: difference }
+    if (this.#isOver) return this.#interrupted
+    const server = new MemberServer(storage, booted.member, {
+      ...this.#serverOptions(addresses, peers.transport, witness, heap),
+      quorumAdvice: booted.quorumAdvice,
+    })
+    // From here on the member closes its transport and its disk.
+    const stop = (): Promise<void> =>
+      this.#hasFailedDisk ? abandon({ server, storage }) : server.stop()
+    this.#closers = [release, stop]
+    gateway.open(server.peers)
+    const { registry } = server.metrics
+    observer.register(registry)
+    if (peers.transport.closed) server.metrics.closedConnections.add(peers.transport.closed)
+    if (this.#surroundings.ownsProcess) server.metrics.process = new ProcessMetrics(registry)
+    return this.#serve(addresses, early, server, storage).finally(closeEarly)
+  }
+
+  async #serve(
+    addresses: Addresses,
+    early: EarlyClients,
+    server: MemberServer,
+    storage: OpenedStorage,
+  ): Promise<AttemptResult> {
+    const { config } = addresses
+    const { keepsAlive } = this.#surroundings
+    const log = this.#log
+    const listening = await ClientSockets.open({
+      addresses,
+      early,
+      wire: await clientApi(server, config, this.#surroundings, log),
+      http: new HttpApi(server.view, log.logger('server')),
+      logger: log.logger('rpc'),
+      keepsAlive,
+    })
+    if (!listening.ok) return listening
+    const { sockets } = listening
+    this.#closers.push(() => sockets.close(0))
+    registerSharedCaNames(server.metrics.registry, () => sockets.sharedCaNameCount)
+    let dns: DnsSockets | undefined
+    if (config.listenDnsUrls.length > 0) {
+      const { DnsSockets: Dns } = await import('./dns-sockets.ts')
+      const opened = await Dns.open(addresses, server.view, log.logger('dns'), keepsAlive)
+      if (!opened.ok) return opened
+      dns = opened.dns
+      this.#closers.push(() => opened.dns.close())
+    }
+    await server.start()
+    const { state, hasEnded } = server.view.applier.standby
+    if (config.standbyOf !== undefined && state === undefined && !hasEnded) {
+      return { ok: false, code: 'ERR_CLUSTER', message: NO_STANDBY }
+    }
+    if (hasJobs(config)) {
+      await (await import('./jobs.ts')).startJobs(server, addresses, this.#surroundings, log)
+      // An interrupted start has already closed everything else.
+      if (this.#isOver) await stopJobs(server)
+    }
+    sockets.serve()
+    logConsoleUrl(config, log)
+    return { ok: true, parts: { config, server, sockets, storage, dns } }
+  }
+
+  #onFatal(error: Error): void {
+    this.#hasFailedDisk = true
+    this.#interrupt('ERR_FATAL', error.message)
+    this.#events.onFatal(error)
+  }
+
+  #searchAt(addresses: Addresses): OriginSearch {
+    const { query, resolve, newcomers } = this.#surroundings
+    return new OriginSearch(addresses.config, {
+      query,
+      resolve,
+      newcomers: newcomers && {
+        ask: newcomers.ask,
+        listen: (answer, describe) => newcomers.listenForNewcomers(addresses, answer, describe),
+      },
+      backup: async () => (await import('./backup-ports.ts')).backupPorts(addresses.asked),
+      logger: this.#log.logger('server'),
+    })
+  }
+
+  async #bootstrap(
+    config: Config,
+    search: OriginSearch,
+    storage: OpenedStorage,
+    heap: HeapUsage,
+  ): Promise<BootstrapResult & Pick<ForceFlag, 'quorumAdvice'>> {
+    const { query, clock, random, memberFolder } = this.#surroundings
+    const logger = this.#log.logger('raft')
+    const force = await readForceFlag(config.forceNewCluster, await memberFolder?.(), logger)
+    const booted = await bootstrap(storage, {
+      origin: () => search.find(),
+      // A member gets a new id when it rejoins, so its stored ids may differ from those its
+      // settings produce.
+      expected: config.rejoinAfterLoss ? undefined : identityBySettings(config),
+      discovers: config.discovery !== undefined,
+      forceNewCluster: force.applies,
+      announce: (cluster) => search.announce(cluster),
+      pause: () => delay(ROLL_CALL_PAUSE_MS),
+      peerUrls: config.initialAdvertisePeerUrls.map(({ href }) => href),
+      checkSurvivor: survivorCheckOf(config, this.#surroundings),
+      query,
+      electionTicks: Math.ceil(config.electionTimeoutMs / config.heartbeatIntervalMs),
+      heartbeatTicks: 1,
+      preVote: config.preVote,
+      maxCachedBytes: config.memory.logCacheBytes,
+      maxInflightBytes: config.memory.inflightBytes,
+      maxUncommittedBytes: config.memory.uncommittedBytes,
+      heap,
+      random,
+      clock,
+      logger,
+    })
+    if (booted.ok) await force.recordStart()
+    return { ...booted, quorumAdvice: force.quorumAdvice }
+  }
+
+  #serverOptions(
+    { config, asked }: Addresses,
+    transport: Transport,
+    witness: FoundingWitness,
+    heap: HeapUsage,
+  ): MemberOptions {
+    const { clock, ageClock, wallMs, random, pause, ownsProcess } = this.#surroundings
+    return {
+      ...config,
+      ...(pause && { pause }),
+      clock,
+      ageClock,
+      heap,
+      ...(ownsProcess && { gauge: memoryGauge(config.memory.limitBytes, heap.limitBytes) }),
+      mayRest: ownsProcess,
+      // An embedded member has no peer port.
+      ownPeerUrls: ownsProcess ? ownPeerUrls(asked) : [],
+      random,
+      logger: this.#log.logger('server'),
+      ...(this.#log.audit && { auditLogger: this.#log.audit }),
+      startWallMs: wallMs(),
+      wallMs,
+      transport,
+      onRemoved: () => {
+        if (this.#isOver) this.#events.onRemoved()
+        else this.#interrupt('ERR_CLUSTER', REMOVED)
+      },
+      onForeign: () => {
+        this.#interrupt('ERR_CLUSTER', witness.isNew ? FOREIGN_FOUNDERS : FOREIGN)
+      },
+    }
+  }
+}
+
+async function searchWhileVacant(
+  config: Config,
+  directory: VacantDirectory,
+  search: OriginSearch,
+): Promise<StartFailure | undefined> {
+  const unfit = await directory.prepare()
+  const failure = unfit === undefined ? checkSelfSigned(config) : dataFailure(unfit)
+  if (failure !== undefined) return failure
+  const origin = await search.find()
+  if (!origin.ok) return { ...origin, code: 'ERR_CLUSTER' }
+  // The member has joined a running cluster, which sends it the data, so discard any unfinished
+  // restore.
+  const held = origin.type === 'joined' ? await directory.abandonRestore() : undefined
+  return held && dataFailure(held)
+}
+
+/** Other TLS files are checked with the settings, but self-signed ones may not exist by then. */
+function checkSelfSigned({ selfSigned, clientTls, peerTls }: Config): StartFailure | undefined {
+  if (selfSigned.length === 0) return undefined
+  for (const settings of [clientTls, peerTls]) {
+    const files = settings && readTlsFiles(settings, (path) => readFileSync(path))
+    if (files?.ok === false) return { ok: false, code: 'ERR_TLS', message: files.message }
+  }
+  return undefined
+}
+
+function dataFailure(failure: StorageFailure): StartFailure {
+  return { ...failure, code: DATA_CODES[failure.error] }
+}
+
+function hasJobs({ backup, standbyOf }: Config): boolean {
+  return (backup ?? standbyOf) !== undefined
+}
+
+function survivorCheckOf(
+  config: Config,
+  { memberFolder }: Surroundings,
+): BootstrapOptions['checkSurvivor'] {
+  const { backup } = config
+  if (backup === undefined) return undefined
+  return async (survivor) => {
+    const { refusalToForce, survivorPorts } = await import('../recovery/start/survivor-check.ts')
+    return refusalToForce(survivor, config, backup, survivorPorts(backup, await memberFolder?.()))
+  }
+}
+
+function logConsoleUrl(config: Config, log: Log): void {
+  const [url] = [...config.listenClientHttpUrls, ...config.advertiseClientUrls]
+  if (config.console === 'off' || url?.href.startsWith('http') !== true) return
+  log.logger('console').info(`open ${url.href}/ui/ in a browser to look inside`)
+}
