@@ -3,7 +3,8 @@
 import { getHeapStatistics } from 'node:v8'
 import type { HeapUsage, Logger } from '../base/ports.ts'
 import { heapLimitBytes } from '../config/heap-limit.ts'
-import { heapFlagFor, keyBytesInHeap, type MemoryBudget } from '../config/memory-budget.ts'
+import { heapFlagFor, keyBytesInHeap } from '../config/heap-limits.ts'
+import type { MemoryBudget } from '../config/memory-budget.ts'
 
 const REASONS = {
   setting: '--memory-limit',

@@ -4,7 +4,8 @@
  */
 
 import type { Environment } from '../config/given-settings.ts'
-import { heapBytesForKeys, heapFlagFor, type MemoryBudget } from '../config/memory-budget.ts'
+import { heapBytesForKeys, heapFlagFor } from '../config/heap-limits.ts'
+import type { MemoryBudget } from '../config/memory-budget.ts'
 
 type Budget = Pick<MemoryBudget, 'totalBytes' | 'keyBytes'>
 

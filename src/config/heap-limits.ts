@@ -1,0 +1,47 @@
+/** Converts between the size of V8's heap and the bytes of keys and leases that fit into it. */
+
+const MIB = 1024 * 1024
+
+/** The program's part of V8's heap. Keys may take a share of the rest, because a GC needs room too. */
+const ACCEPTED = { programBytes: 24 * MIB, share: 0.8 }
+/** A load has no margin for traffic, because earlier releases accepted keys until the heap was full. */
+const LOADED = { programBytes: 18 * MIB, share: 0.95 }
+/**
+ * V8 also aborts once a heap is 80% full, if collections then take most of the time. Their time grows
+ * with the number of objects, so each key or lease keeps some of the heap free.
+ */
+const GC_RESERVE = { bytesEach: 64, shareMax: 0.15 }
+const GAP_BYTES_EACH = 20
+
+/** Takes off the gaps that `keyCount` small objects leave in the heap's pages. */
+export function keyBytesInMemory(keyBytes: number, keyCount: number): number {
+  return Math.floor(keyBytes - Math.min(keyCount * GAP_BYTES_EACH, keyBytes * GC_RESERVE.shareMax))
+}
+
+/** `count` is the number of keys and leases. */
+export function keyBytesInHeap(heapLimitBytes: number, count: number): number {
+  return Math.floor(heapRoomBytes(heapLimitBytes, count, ACCEPTED))
+}
+
+export function loadableBytesInHeap(heapLimitBytes: number, count: number): number {
+  return heapRoomBytes(heapLimitBytes, count, LOADED)
+}
+
+function heapRoomBytes(
+  heapLimitBytes: number,
+  count: number,
+  { programBytes, share }: typeof LOADED,
+): number {
+  // An empty member runs even in a heap that is smaller than the program's part.
+  const bytes = Math.max(heapLimitBytes - programBytes, heapLimitBytes / 8)
+  return share * (bytes - Math.min(count * GC_RESERVE.bytesEach, bytes * GC_RESERVE.shareMax))
+}
+
+export function heapBytesForKeys(keyBytes: number): number {
+  const share = ACCEPTED.share * (1 - GC_RESERVE.shareMax)
+  return Math.ceil(keyBytes / share) + ACCEPTED.programBytes
+}
+
+export function heapFlagFor(keyBytes: number): string {
+  return `--max-old-space-size=${Math.ceil(heapBytesForKeys(keyBytes) / MIB)}`
+}
