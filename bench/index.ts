@@ -11,7 +11,7 @@ import { benchEtcdTool } from './etcd-tool/rows.ts'
 import { benchCatchUp, catchUpTable } from './lifecycle/catch-up.ts'
 import { benchFailOver, failOverTable } from './lifecycle/fail-over.ts'
 import { allLevelOff, growthTables } from './growth/levels.ts'
-import { benchGrowth } from './growth/scenario.ts'
+import { benchGrowth, SOAK_SECONDS } from './growth/scenario.ts'
 import { benchIdle, idleTable } from './footprint/idle.ts'
 import { benchJson, jsonTable } from './requests/json.ts'
 import { benchKubernetes, kubernetesTable } from './requests/kubernetes.ts'
@@ -32,7 +32,6 @@ import { rowsTable, type Row } from './report/row.ts'
 import { benchRows } from './rows.ts'
 import type { Target } from './servers/server-process.ts'
 import { benchSize, sizeTable } from './footprint/size.ts'
-import { benchSoak, soakTable } from './footprint/soak.ts'
 import { benchStorm } from './storm/scenario.ts'
 import { findTargets } from './servers/targets.ts'
 import { benchTxn, txnCases } from './requests/txn.ts'
@@ -128,13 +127,9 @@ const benchmarks: Readonly<
   },
   async soak(targets, options) {
     if (options.isYear) return benchYear(options)
-    if (options.churns.length > 0) {
-      const samples = await benchGrowth(targets, options)
-      if (!samples.every(allLevelOff)) process.exitCode = 1
-      return { samples, text: growthTables(samples) }
-    }
-    const samples = await benchSoak(targets, options)
-    return { samples, text: soakTable(targets, samples) }
+    const samples = await benchGrowth(targets, options)
+    if (!samples.every(allLevelOff)) process.exitCode = 1
+    return { samples, text: growthTables(samples) }
   },
   async json(targets, options) {
     const samples = await benchJson(targets, options)
@@ -175,7 +170,7 @@ const defaults: Readonly<Record<string, readonly string[]>> = {
   'control-plane': ['--keys', '5000', '--seconds', '10', '--warm-up', '50', '--rounds', '1'],
   storm: ['--seconds', '10'],
   idle: ['--seconds', '60', '--rounds', '1'],
-  soak: ['--only', 'quorate', '--seconds', '1500'],
+  soak: ['--only', 'quorate', '--seconds', String(SOAK_SECONDS)],
   'soak --year': ['--only', 'quorate', '--seconds', '5400'],
   'catch-up': ['--fill', '300', '--rate', '100', '--value-bytes', '20000', '--seconds', '20'],
   'fail-over': ['--nodes', '3', '--rounds', '50'],

@@ -43,7 +43,7 @@ export interface Options {
   readonly rowPattern: RegExp
   /** The storms to run. Empty means every storm. */
   readonly storms: readonly string[]
-  /** The loads that replace the soak's mixed load, and the multiple of their usual work. */
+  /** The soak's loads (empty for all), and the multiple of their usual work. */
   readonly churns: readonly string[]
   readonly work: number
   readonly isYear: boolean
@@ -100,7 +100,7 @@ npm run bench -- NAME [options]    run one of these:
   encryption     a backup and a restore of 60 and 600 MB, with and without a key
   fail-over      the next write after the leader of three gets SIGKILL or SIGTERM
   catch-up       a member returns, all restart, and one joins, behind limited links
-  soak           memory over 25 minutes of mixed load, or growth under churn
+  soak           checks that memory, open files and disk level off under churn
   idle           memory and CPU time of an idle server
   json           puts and gets through the JSON API
   kubernetes     the first two minutes of an API server, if it has been built
@@ -128,8 +128,8 @@ npm run bench -- NAME [options]    run one of these:
                          ${stormNames.slice(0, 6).join(', ')},
                          ${stormNames.slice(6, 11).join(', ')},
                          ${stormNames.slice(11).join(', ')}
-  --growth NAMES         (soak) follow three members under these loads: ${churnNames.join(',')}
-  --work 10              (soak --growth) the multiple of the usual work
+  --growth NAMES         (soak) run only these loads: ${churnNames.join(',')}
+  --work 10              (soak) the multiple of the usual work; --seconds scales it too
   --year                 (soak) an operator's year beneath Kubernetes, in --seconds 5400
   --fill 60,600          (control-plane) one member with that many MB, compacted every --seconds
   --rate 1000            (control-plane --fill) calls a second

@@ -1,4 +1,4 @@
-/** soak --growth: follows the memory, open files and disk of three members under churn. */
+/** soak: follows the memory, open files and disk of three members under churn. */
 
 import { readdirSync, statSync } from 'node:fs'
 import { join } from 'node:path'
@@ -8,13 +8,15 @@ import type { Options } from '../options.ts'
 import { ServerCluster } from '../servers/server-cluster.ts'
 import { anonymousBytes } from '../servers/server-process.ts'
 import type { ServerProcess, Target } from '../servers/server-process.ts'
-import { compactor } from '../footprint/soak.ts'
 import { count } from '../report/table.ts'
 import { CHURNS, PROGRESS_FLAG } from './churns.ts'
 import type { Churn, Member } from './churns.ts'
+import { compactor } from './compactor.ts'
 import { mediansOf, TENTHS } from './levels.ts'
 import type { GrowthSample, Resources } from './levels.ts'
 
+/** The default of `--seconds`. A soak ends when its work is done, so that flag scales the work. */
+export const SOAK_SECONDS = 1500
 const MEMBERS = 3
 const KEPT_REVISIONS = 1000
 const READ_EVERY_MS = 1000
@@ -25,7 +27,8 @@ export async function benchGrowth(
   options: Options,
 ): Promise<GrowthSample[]> {
   const samples: GrowthSample[] = []
-  for (const churn of CHURNS.filter(({ name }) => options.churns.includes(name))) {
+  for (const churn of CHURNS) {
+    if (options.churns.length > 0 && !options.churns.includes(churn.name)) continue
     for (const target of targets) samples.push(await measure(target, churn, options))
   }
   return samples
@@ -44,7 +47,8 @@ async function measure(target: Target, churn: Churn, options: Options): Promise<
     const processes = cluster.endpoints.map(({ port }) =>
       cluster.members.find((member) => member.port === port)!,
     )
-    const steps = Math.ceil((churn.usualWork * options.work) / churn.perStep / TENTHS)
+    const work = (churn.usualWork * options.work * options.seconds) / SOAK_SECONDS
+    const steps = Math.ceil(work / churn.perStep / TENTHS)
     const compact = compactor(members[0]!.connection, KEPT_REVISIONS)
     const tenths: Resources[][] = []
     const startedAt = performance.now()
