@@ -1,5 +1,6 @@
 import { describe, expect, it } from 'vitest'
-import { FAULTS, matrix, missing, seedOf } from './catalogue.ts'
+import { FAULTS, matrix, missing, partOf, seedOf } from './catalogue.ts'
+import { Census } from './census.ts'
 import { emptyRow, isGood, table } from './summary.ts'
 
 describe('the fault matrix', () => {
@@ -28,6 +29,30 @@ describe('the fault matrix', () => {
         .map((scenario) => seedOf(scenario, 1, 0))
     expect(seedIn(few)).toEqual(seedIn(all))
     expect(new Set(all.map((scenario) => seedOf(scenario, 1, 0))).size).toBe(all.length)
+  })
+})
+
+describe('a part of the matrix', () => {
+  const all = matrix(FAULTS, {})
+
+  it('must reach the same events as the whole, if it is a quarter', () => {
+    const wanted = new Census().missingAfter(all)
+    expect(wanted).toHaveLength(8)
+    for (const part of ['1/4', '2/4', '3/4', '4/4'])
+      expect(new Census().missingAfter(partOf(all, part))).toEqual(wanted)
+  })
+
+  it('must reach only the common events, if it is small', () => {
+    const census = new Census()
+    const small = partOf(all, '1/108')
+    expect(census.missingAfter(small)).toContain('a lock was owned')
+    expect(census.missingAfter(small)).not.toContain('a write of unknown outcome took effect')
+    census.add('a lock was owned')
+    expect(census.missingAfter(small)).not.toContain('a lock was owned')
+  })
+
+  it.each(['0/4', '5/4', 'half'])('cannot be %s, which would pass without a run', (text) => {
+    expect(() => partOf(all, text)).toThrow('--part takes')
   })
 })
 

@@ -59,6 +59,13 @@ export function matrix(
   })
 }
 
+/** Returns every fourth scenario for a `text` such as "1/4". */
+export function partOf(scenarios: readonly Scenario[], text: string): Scenario[] {
+  const [, part = 0, parts = 0] = /^(\d+)\/(\d+)$/.exec(text)?.map(Number) ?? []
+  if (part < 1 || part > parts) throw new Error(`--part takes a value such as 1/4, not "${text}"`)
+  return scenarios.filter((_, n) => n % parts === part - 1)
+}
+
 function canMeet(first: Fault, second: Fault): boolean {
   if (first.mustBeCaught !== undefined || second.mustBeCaught !== undefined) return false
   if (first.notWith === second.name || second.notWith === first.name) return false

@@ -1,6 +1,7 @@
 /** Counts the events that runs reached. A matrix that never hit the rare ones proves little. */
 
 import type { History } from '../sim/check/history.ts'
+import type { Scenario } from './catalogue.ts'
 
 /** Maps members' log messages to the events that they indicate. */
 const LOGGED: Readonly<Record<string, string>> = {
@@ -16,17 +17,20 @@ const LOGGED: Readonly<Record<string, string>> = {
   'peer became inactive': 'a member lost sight of another one',
 }
 
-/** A full matrix must reach these events, or it has not tested what it claims. */
-const WANTED: readonly string[] = [
-  'a leader took over',
-  'a snapshot was installed',
-  'history was cut on a member',
-  'the leadership was handed over',
-  'a watch resumed',
-  'a write of unknown outcome took effect',
-  'a lease expired',
-  'a lock was owned',
-]
+/**
+ * An event must be reached once this many scenarios have run, counting only those with `fault` if
+ * one is named. A single scenario is too few, because the other fault of a pair may prevent the event.
+ */
+const WANTED: Readonly<Record<string, { readonly scenarios: number; readonly fault?: string }>> = {
+  'a leader took over': { scenarios: 1 },
+  'a snapshot was installed': { scenarios: 3, fault: 'snapshot' },
+  'history was cut on a member': { scenarios: 10 },
+  'the leadership was handed over': { scenarios: 3, fault: 'move-leader' },
+  'a watch resumed': { scenarios: 10 },
+  'a write of unknown outcome took effect': { scenarios: 50 },
+  'a lease expired': { scenarios: 10 },
+  'a lock was owned': { scenarios: 10 },
+}
 
 export class Census {
   readonly counts = new Map<string, number>()
@@ -70,8 +74,14 @@ export class Census {
     }
   }
 
-  get missing(): string[] {
-    return WANTED.filter((what) => !this.counts.has(what))
+  /** Returns the events that these scenarios should have reached, and did not. */
+  missingAfter(ran: readonly Scenario[]): string[] {
+    return Object.entries(WANTED).flatMap(([what, { scenarios, fault }]) => {
+      const chances = ran.filter(
+        ({ faults }) => fault === undefined || faults.some(({ name }) => name === fault),
+      )
+      return chances.length >= scenarios && !this.counts.has(what) ? [what] : []
+    })
   }
 
   get lines(): string[] {

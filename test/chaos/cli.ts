@@ -4,7 +4,7 @@ import { mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { cpus, loadavg } from 'node:os'
 import { dirname } from 'node:path'
 import { parseArgs } from 'node:util'
-import { FAULTS, matrix, missing, seedOf, type Scenario } from './catalogue.ts'
+import { FAULTS, matrix, missing, partOf, seedOf, type Scenario } from './catalogue.ts'
 import { Census } from './census.ts'
 import { keep, sentences } from './keep.ts'
 import { nameOf, runOnce, type RunResult } from './run.ts'
@@ -75,8 +75,7 @@ function scenarios(): Scenario[] {
   })
   const done = new Set((values.without?.split(',') ?? []).flatMap(validScenarios))
   const left = all.filter(({ faults, nodes }) => !done.has(`${nodes} ${nameOf(faults)}`))
-  const [part = 1, parts = 1] = (values.part ?? '1/1').split('/').map(Number)
-  return left.filter((_, n) => n % parts === part - 1)
+  return partOf(left, values.part ?? '1/1')
 }
 
 /** Lists the scenarios with a valid run in an earlier table, such as "3 kill-all + delay". */
@@ -150,7 +149,8 @@ async function main(): Promise<void> {
   if (values.list) return list()
   const startedAt = new Date().toISOString()
   const rows: Row[] = []
-  for (const scenario of scenarios()) {
+  const chosen = scenarios()
+  for (const scenario of chosen) {
     const row = emptyRow(scenario)
     rows.push(row)
     const reason = missing(scenario)
@@ -163,9 +163,11 @@ async function main(): Promise<void> {
   }
   print(`\n${table(rows)}`)
   print(`\nevents reached:\n${census.lines.join('\n')}`)
-  const isPart = (values.only ?? values.part ?? values.without) !== undefined || values.alone
-  if (!isPart && census.missing.length > 0) {
-    print(`never reached: ${census.missing.join('; ')}`)
+  // Any part is a sample of the matrix, but chosen faults need not cause the usual events.
+  const isSample = (values.only ?? values.without) === undefined
+  const unreached = census.missingAfter(chosen.filter((_, n) => rows[n]!.runs > 0))
+  if (isSample && unreached.length > 0) {
+    print(`never reached: ${unreached.join('; ')}`)
     process.exitCode = 1
   }
   print(
@@ -173,6 +175,7 @@ async function main(): Promise<void> {
       .map((one) => one.toFixed(1))
       .join(' ')}`,
   )
+  print(`${rows.filter(hasValidRun).length} of ${rows.length} scenarios passed`)
   if (!isGood(rows)) process.exitCode = 1
 }
 
@@ -180,4 +183,7 @@ async function main(): Promise<void> {
 for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const) {
   process.once(signal, () => process.exit(1))
 }
-await main()
+await main().catch((error: Error) => {
+  console.error(error.message)
+  process.exit(1)
+})
