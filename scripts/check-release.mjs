@@ -1,77 +1,97 @@
 /** `npm run check:release -- [names]`: runs the checks that take hours, one after another. */
 
-import { spawnSync } from 'node:child_process'
+import { spawn, spawnSync } from 'node:child_process'
 import { randomInt } from 'node:crypto'
+import { once } from 'node:events'
+import { writeSync } from 'node:fs'
+import { availableParallelism, cpus } from 'node:os'
+import { relative } from 'node:path'
 import { parseArgs } from 'node:util'
-import { releaseChecks } from './release-checks.mjs'
+import { planOf } from './checks/plan.mjs'
+import { writeProofPage } from './checks/proof-page.mjs'
+import { Results } from './checks/results.mjs'
 import { fail, ROOT, say } from './setup.mjs'
 
 const USAGE = `Usage: npm run check:release -- [options] [names]
 
-Runs the named checks, or all of them, which takes many hours. It needs root and an idle machine.
-It continues after a failure, and exits with 1 if any check failed.
+Runs the named checks, or some of every kind, in sizes planned for two hours on two cores.
+It needs root and an idle machine. It skips the steps that have passed on this build,
+continues after a failure, and exits with 1 unless every chosen step has passed.
 
+  --full           use the full sizes, and add the remaining steps; this takes many hours
+  --again          also run the steps that have passed
+  --seed <number>  the seed of the inputs (default: this build's saved seed, or a random one)
   --list           print each check's name and commands, and run nothing
-  --seed <number>  repeat the inputs of an earlier run (default: a random seed)
+  --write-proof    write the saved results into docs/proof.md, and run nothing
 `
 const OPTIONS = {
+  full: { type: 'boolean', default: false },
+  again: { type: 'boolean' },
+  seed: { type: 'string' },
   list: { type: 'boolean' },
-  seed: { type: 'string', default: String(randomInt(1, 100_000)) },
+  'write-proof': { type: 'boolean' },
   help: { type: 'boolean', short: 'h' },
 }
 
 try {
   const { values, positionals } = parseArgs({ options: OPTIONS, allowPositionals: true })
-  if (!/^[1-9]\d{0,4}$/.test(values.seed)) throw new Error('--seed must be from 1 to 99999')
-  const all = releaseChecks(Number(values.seed))
-  const chosen = positionals.length === 0 ? all : positionals.map((name) => named(all, name))
   if (values.help) process.stdout.write(USAGE)
-  else if (values.list) list(chosen)
-  else runChecks(chosen, all, values.seed)
+  else await main(positionals, values)
 } catch (error) {
   fail(error.message)
 }
 
-function named(checks, name) {
-  const check = checks.find((one) => one.name === name)
-  if (check === undefined) throw new Error(`there is no check "${name}"; --list shows them`)
-  return check
-}
-
-function list(checks) {
-  for (const { name, scripts, env } of checks) {
-    for (const script of scripts) console.log(`${name.padEnd(12)}${commandLine(script, env)}`)
+async function main(names, { full, again, seed, list, 'write-proof': writesProof }) {
+  if (seed !== undefined && !/^[1-9]\d{0,4}$/.test(seed))
+    throw new Error('--seed must be from 1 to 99999')
+  const results = new Results()
+  const newSeed = randomInt(1, 100_000)
+  const steps = planOf(names, full, (id) => Number(seed ?? results.seedOf(id) ?? newSeed))
+  const chosen = steps.filter(({ isChosen }) => isChosen)
+  const rows = () => steps.map((step) => ({ ...step, ...results.of(step) }))
+  const unpassed = () => chosen.filter((step) => results.of(step).verdict !== 'passed')
+  if (list) for (const { name, command } of chosen) console.log(`${name.padEnd(12)}${command}`)
+  else if (writesProof) writeProofPage(rows(), results.build, full)
+  else {
+    await runSteps(again ? chosen : unpassed(), results)
+    report(rows(), chosen[0].seed, results.folder)
+    if (unpassed().length > 0) process.exitCode = 1
   }
 }
 
-function runChecks(chosen, all, seed) {
-  // The chaos runs would leave out the faults of disks, and pass.
+async function runSteps(steps, results) {
+  if (steps.length === 0) return
   if (process.getuid?.() !== 0) throw new Error('the checks need root; --list shows their commands')
-  if (!succeeds('test:install')) process.exit(1)
-  const results = new Map()
-  for (const check of chosen) {
-    const startedMs = performance.now()
-    const failed = check.scripts.filter((script) => !succeeds(script, check.env))
-    const minutes = Math.ceil((performance.now() - startedMs) / 60_000)
-    results.set(check, `${failed.length === 0 ? 'passed' : 'FAILED'} in ${minutes} min`)
-    if (failed.length > 0) process.exitCode = 1
+  const { status } = spawnSync('npm', ['run', 'test:install'], { cwd: ROOT, stdio: 'inherit' })
+  if (status !== 0) throw new Error('"npm run test:install" failed, so no check has run')
+  for (const [index, step] of steps.entries()) {
+    say(`step ${index + 1} of ${steps.length}: ${step.command}`)
+    await results.record(step, (log) => runStep(step, log))
   }
+}
+
+async function runStep({ args, env }, log) {
+  const startedMs = performance.now()
+  const stdio = ['inherit', 'pipe', 'pipe']
+  const child = spawn('npm', args, { cwd: ROOT, stdio, env: { ...process.env, ...env } })
+  for (const stream of ['stdout', 'stderr']) {
+    child[stream].on('data', (bytes) => writeSync(log, bytes)).pipe(process[stream])
+  }
+  const [code] = await once(child, 'close')
+  return {
+    isOk: code === 0,
+    seconds: Math.ceil((performance.now() - startedMs) / 1000),
+    machine: `${availableParallelism()} cores (${cpus()[0]?.model.trim()})`,
+  }
+}
+
+function report(rows, seed, folder) {
   console.log(`\nResults with --seed ${seed}:`)
-  for (const check of all) console.log(`${check.name.padEnd(12)}${results.get(check) ?? 'not run'}`)
-}
-
-function succeeds(script, env) {
-  say(commandLine(script, env))
-  const options = { cwd: ROOT, stdio: 'inherit', env: { ...process.env, ...env } }
-  return spawnSync('npm', npmArguments(script), options).status === 0
-}
-
-function commandLine(script, env = {}) {
-  const variables = Object.entries(env).map((entry) => entry.join('='))
-  return [...variables, 'npm', ...npmArguments(script)].join(' ')
-}
-
-function npmArguments(script) {
-  const [name, ...args] = script.split(' ')
-  return args.length === 0 ? ['run', name] : ['run', name, '--', ...args]
+  for (const { name, title, verdict, seconds, figures = '' } of rows) {
+    const outcome = seconds === undefined ? verdict : `${verdict} in ${Math.ceil(seconds / 60)} min`
+    console.log(`${name.padEnd(12)}${outcome.padEnd(22)}${title.padEnd(28)}${figures}`.trimEnd())
+  }
+  if (rows.some(({ verdict }) => verdict === 'INCOMPLETE'))
+    console.log('An incomplete step exited with 0, but skipped some work or printed no result.')
+  console.log(`The logs are in ${relative(ROOT, folder)}.`)
 }

@@ -29,6 +29,13 @@ const PROGRESS_INTERVAL_MS = 5000
 const BUNDLERS = ['bundle', 'client-package', 'console', 'licenses', 'sbom', 'types'].map(
   (name) => `scripts/${name}.mjs`,
 )
+const BUILD_FILES = [
+  'package.json',
+  'package-lock.json',
+  'tsconfig.json',
+  'tsconfig.build.json',
+  ...BUNDLERS,
+]
 const STAMP = join(DIST, '.inputs')
 
 /** Cached, because Node takes tens of milliseconds to report it. */
@@ -197,12 +204,15 @@ function readJson(path) {
 }
 
 function digestsOfBuild() {
-  const settings = ['package.json', 'package-lock.json', 'tsconfig.json', 'tsconfig.build.json']
-  const files = [...settings, ...BUNDLERS]
-  const all = digestOf(['src'], files)
-  const page = digestOf(['src/console', 'src/transfer'], files)
+  const all = digestOf(['src'], BUILD_FILES)
+  const page = digestOf(['src/console', 'src/transfer'], BUILD_FILES)
   // This page is the README of the client's package.
   return { server: all, console: page, package: all + digestOf([], ['docs/node.md']) }
+}
+
+/** Identifies the code that users run. Docs and tests do not change it. */
+export function digestOfProduct() {
+  return digestOf(['src', 'proto', 'deploy'], BUILD_FILES)
 }
 
 /** Hashes names and contents, because file times mean nothing after a clone. */

@@ -1,4 +1,4 @@
-# Runs `npm run check:release`, with a machine for each check. See docs/development/releasing.md.
+# Runs `npm run check:release -- --full`, with a machine for each check. See docs/development/releasing.md.
 name: Release checks
 
 on: workflow_dispatch
@@ -19,7 +19,7 @@ jobs:
       - id: list
         shell: bash
         run: |
-          names=$(npm run --silent check:release -- --list | jq -Rnc '[inputs | split(" ")[0]] | unique')
+          names=$(npm run --silent check:release -- --full --list | jq -Rnc '[inputs | split(" ")[0]] | unique')
           echo "names=$names" >> "$GITHUB_OUTPUT"
 
   check:
@@ -39,7 +39,7 @@ jobs:
       - uses: ./.github/actions/set-up
       - run: >-
           sudo --preserve-env env "PATH=$PATH"
-          npm run check:release -- ${{ matrix.name }} --seed "$GITHUB_RUN_NUMBER"
+          npm run check:release -- --full ${{ matrix.name }} --seed "$GITHUB_RUN_NUMBER"
       - if: failure()
         run: sudo chown -R "$USER" dist-bench
       - if: failure()
@@ -49,4 +49,5 @@ jobs:
           path: |
             dist-bench/failures
             dist-bench/proofs
+            dist-bench/release-checks
           if-no-files-found: ignore

@@ -1,0 +1,50 @@
+/** Writes the saved results of a build into docs/proof.md. */
+
+import { readFileSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { MANIFEST } from '../release/tools.mjs'
+import { ROOT } from '../setup.mjs'
+
+const PAGE = 'docs/proof.md'
+const GENERATED = /(?<=<!-- results: .* -->\n)[^]*(?=<!-- end of results -->)/
+
+/** Each row is a step together with its result. */
+export function writeProofPage(rows, build, isFull) {
+  const ran = rows.filter(({ verdict }) => verdict !== 'not run')
+  if (ran.length === 0) throw new Error('this build has no results yet; run the checks first')
+  const page = readFileSync(join(ROOT, PAGE), 'utf8')
+  if (!GENERATED.test(page)) throw new Error(`${PAGE} lacks the comments around its results`)
+  const cells = rows.map((row) => [row.title, row.name, resultText(row)])
+  const blocks = [originOf(ran, build, isFull), table(['step', 'check', 'result'], cells)]
+  const repeated = ran.filter(({ verdict, failures }) => verdict === 'passed' && failures > 0)
+  if (repeated.length > 0)
+    blocks.push(
+      `These steps failed before they passed: ${repeated.map(({ title }) => title).join('; ')}.`,
+    )
+  writeFileSync(
+    join(ROOT, PAGE),
+    page.replace(GENERATED, () => `\n${blocks.join('\n\n')}\n\n`),
+  )
+}
+
+function originOf(ran, build, isFull) {
+  const all = (field) => [...new Set(ran.map((row) => row[field]))].join(' and ')
+  const minutes = Math.ceil(ran.reduce((sum, { seconds }) => sum + seconds, 0) / 60)
+  return (
+    `\`npm run check:release${isFull ? ' -- --full' : ''}\` ran on ${MANIFEST.version} (build \`${build}\`), with seed ${all('seed')}.\n` +
+    `It took ${minutes} min on ${all('machine')}.`
+  )
+}
+
+function resultText({ verdict, figures }) {
+  if (figures === undefined) return verdict
+  return verdict === 'passed' ? figures : `${verdict}: ${figures}`
+}
+
+/** Pads the cells as the formatter would. */
+function table(head, rows) {
+  const widths = head.map((_, n) => Math.max(...[head, ...rows].map((row) => row[n].length)))
+  return [head, widths.map((width) => '-'.repeat(width)), ...rows]
+    .map((row) => `| ${row.map((cell, n) => cell.padEnd(widths[n])).join(' | ')} |`)
+    .join('\n')
+}
