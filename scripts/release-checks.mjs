@@ -137,7 +137,10 @@ function outside() {
   return {
     etcd: [
       proof("etcd's common tests", 'etcd common', { minutes: 10 }),
-      proof("etcd's end-to-end tests", 'etcd e2e', { short: '--only ^TestCurlV3', minutes: 2 }),
+      proof("etcd's end-to-end tests", 'etcd e2e', {
+        short: '--only ^TestCurlV3[A-Z]',
+        minutes: 2,
+      }),
     ],
     kubernetes: [
       proof("Kubernetes's tests", 'kubernetes', {
