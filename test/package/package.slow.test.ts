@@ -57,7 +57,7 @@ describe('the package', () => {
     expect(devDependenciesInBundle).toEqual(Object.keys(devDependencies).filter(isBundled))
   })
 
-  test('has an SBOM with the bundled packages and their imports, and without the tools', () => {
+  test('includes an SBOM with the bundled packages and their imports, and without the tools', () => {
     const { version, devDependenciesInBundle } = installed.manifest
     const [own, ...purls] = purlsIn(join(installed.folder, 'dist'))
     expect(own).toBe(`pkg:npm/quorate@${version}`)
