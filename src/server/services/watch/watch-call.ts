@@ -93,7 +93,7 @@ export class WatchCall {
       : parts.hub.open(wake, undefined, holder)
     // A half-close ends nothing: the client has no more requests, but keeps listening.
     requests.onEnd(() => undefined)
-    engine.onDrain(() => this.#onDrain())
+    engine.onDrain(() => this.#unblock(parts.onDrained))
   }
 
   /**
@@ -173,7 +173,8 @@ export class WatchCall {
     this.#requests.pause()
     this.#client.holder?.retry(() => {
       if (!this.#maySend()) return false
-      this.#onDrain()
+      // A whole fleet may resume in one tick, so each call waits for its slice.
+      this.#unblock(this.#parts.onOutput)
       return true
     })
   }
@@ -215,12 +216,12 @@ export class WatchCall {
     this.#requests.pause()
   }
 
-  #onDrain(): void {
+  #unblock(flush: (call: WatchCall) => void): void {
     if (this.#isClosed) return
     this.#isBlocked = false
     this.stream.hold(0)
     this.#requests.resume()
-    this.#parts.onDrained(this)
+    flush(this)
   }
 
   #onRequest({ requestUnion }: WatchRequest): void {

@@ -17,7 +17,7 @@ import type { ClientCall } from '../../caller.ts'
 import { bidi, type ServiceMethod } from '../rpc.ts'
 import { WatchService as Rpc } from '../../../codec/etcdserverpb.ts'
 
-/** How long a flush runs before yielding. It checks the clock every FLUSH_BATCH calls. */
+/** How long a flush runs before yielding. One call can take that long, to encode a large event as JSON. */
 const FLUSH_SLICE_MS = 10
 const FLUSH_BATCH = 16
 /** Jitter as a fraction of the interval, so that notifications do not all fire together. */
@@ -137,27 +137,27 @@ export class WatchService {
     this.#dirty.add(call)
     if (this.#isFlushPlanned) return
     this.#isFlushPlanned = true
-    atCallbackEnd(() => this.#flushFor(0))
+    atCallbackEnd(() => this.#flushSlice(FLUSH_BATCH))
     setImmediate(() => this.#flush())
   }
 
   #flush(): void {
-    this.#flushFor(FLUSH_SLICE_MS)
+    this.#flushSlice(Infinity)
     this.#isFlushPlanned = this.#dirty.size > 0
     if (this.#isFlushPlanned) setImmediate(() => this.#flush())
     else this.#parts.responses.clearCache()
   }
 
-  /** Flushes at least one batch. A call that has more to send ends its batch early. */
-  #flushFor(sliceMs: number): void {
+  /** A call that has more to send counts as a whole batch. */
+  #flushSlice(callsMax: number): void {
     const { clock } = this.#options
-    const endMs = clock.nowMs() + sliceMs
+    const endMs = clock.nowMs() + FLUSH_SLICE_MS
     let flushed = 0
     for (const call of this.#dirty) {
       this.#dirty.delete(call)
       call.flush()
-      const endsBatch = ++flushed % FLUSH_BATCH === 0 || this.#dirty.has(call)
-      if (endsBatch && clock.nowMs() >= endMs) break
+      flushed += this.#dirty.has(call) ? FLUSH_BATCH : 1
+      if (flushed >= callsMax || clock.nowMs() >= endMs) break
     }
   }
 

@@ -530,3 +530,22 @@ describe('under more writes in each turn than a queue holds', () => {
     },
   )
 })
+
+test('yields after each stream whose event takes long to encode', async () => {
+  const setting = new Setting()
+  const clients = Array.from({ length: 20 }, () => new Client(setting.service))
+  for (const client of clients) client.create()
+  await turns(3)
+  let sent = 0
+  for (const client of clients) {
+    client.send = () => {
+      setting.clock.advance(20)
+      return ++sent > 0
+    }
+  }
+  setting.put('x')
+  await turns(1)
+  expect(sent).toBe(2)
+  await turns(clients.length)
+  expect(sent).toBe(clients.length)
+})
