@@ -12,7 +12,7 @@ const searches = new Map<string, SerialQueue>()
 
 export const ANOTHER_SERVER = 'another server answers at that address'
 
-export interface Signed {
+export interface MemberResponse {
   /** The member that has answered, if the answer says so. */
   readonly memberId: string | undefined
 }
@@ -21,7 +21,7 @@ export interface Signed {
  * Repeats `ask`, which must open a new connection to the endpoint each time, until its answer is the
  * wanted one. Returns undefined if none is.
  */
-export async function redialUntil<Answer extends Signed>(
+export async function redialUntil<Answer extends MemberResponse>(
   endpoint: string,
   ask: () => Promise<Answer>,
   isWanted: (answer: Answer) => boolean,
@@ -43,7 +43,7 @@ export async function redialUntil<Answer extends Signed>(
 }
 
 /** Returns the answer of this member, or throws. Without an ID, any member will do. */
-export async function answerOf<Answer extends Signed>(
+export async function answerOf<Answer extends MemberResponse>(
   endpoint: string,
   memberId: string | undefined,
   ask: () => Promise<Answer>,

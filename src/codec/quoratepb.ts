@@ -2197,23 +2197,23 @@ export function encodeCapabilities(message: CapabilitiesInput): Uint8Array {
 }
 
 export interface Intake {
-  readonly isAtEase: boolean
+  readonly isBelowLowWater: boolean
   readonly isBusy: boolean
 }
 
 export interface IntakeInput {
-  isAtEase?: boolean | undefined
+  isBelowLowWater?: boolean | undefined
   isBusy?: boolean | undefined
 }
 
 export function readIntake(reader: Reader): Intake {
-  let isAtEase = false
+  let isBelowLowWater = false
   let isBusy = false
   while (reader.pos < reader.end) {
     const tag = reader.tag()
     switch (tag) {
       case 0x08:
-        isAtEase = reader.bool()
+        isBelowLowWater = reader.bool()
         break
       case 0x10:
         isBusy = reader.bool()
@@ -2222,13 +2222,13 @@ export function readIntake(reader: Reader): Intake {
         reader.skip(tag)
     }
   }
-  return { isAtEase, isBusy }
+  return { isBelowLowWater, isBusy }
 }
 
 export function sizeOfIntake(message: IntakeInput): number {
-  const { isAtEase, isBusy } = message
+  const { isBelowLowWater, isBusy } = message
   let size = 0
-  if (isAtEase === true) {
+  if (isBelowLowWater === true) {
     size += 1 + 1
   }
   if (isBusy === true) {
@@ -2238,13 +2238,13 @@ export function sizeOfIntake(message: IntakeInput): number {
 }
 
 export function writeIntake(buffer: Buffer, end: number, message: IntakeInput): number {
-  const { isAtEase, isBusy } = message
+  const { isBelowLowWater, isBusy } = message
   let pos = end
   if (isBusy === true) {
     buffer[--pos] = 1
     buffer[--pos] = 0x10
   }
-  if (isAtEase === true) {
+  if (isBelowLowWater === true) {
     buffer[--pos] = 1
     buffer[--pos] = 0x08
   }

@@ -11,8 +11,6 @@ import { assert } from '../base/assert.ts'
 import { containerLimitBytes } from './container-limit.ts'
 import type { Parsed } from './flag-values.ts'
 
-export { keyBytesInHeap, keyBytesInMemory, loadableBytesInHeap } from './heap-limits.ts'
-
 const KIB = 1024
 const MIB = 1024 * KIB
 const GIB = 1024 * MIB

@@ -34,9 +34,9 @@ const SPARE_BYTES = 192 * MIB
 /** The bound is at most this share of the memory that the process has left, which clients need too. */
 const BOUND = { spareShare: 1 / 8, bytesMin: 3 * MIB }
 const GROWING_PERCENT_MIN = 6
-/** The pause between two looks is shortest after a change of `bytes`, and doubles after a smaller one. */
+/** The pause between two samples is shortest after a change of `bytes`, and doubles after a smaller one. */
 const PAUSE = { minMs: 8, maxMs: 1000, bytes: 2 * MIB }
-/** A burst would overrun a narrow bound in a long pause. So a change below `bytes` gets a look in the next turn. */
+/** A burst could overrun a small bound between samples. So after a change below `bytes`, sample in the next turn. */
 const NARROW = { boundBytes: 32 * MIB, bytes: 16 * 1024 }
 /** The load is heavy once this much is allocated in each of several periods, unlike at a start. */
 const HEAVY = { bytes: 6 * MIB, periodMs: 200, count: 5 }
@@ -49,7 +49,7 @@ type Budget = Pick<MemoryBudget, 'garbageBytes' | 'limitBytes'>
 export class GarbagePacer {
   /** For V8's `--heap-growing-percent`. With 0, V8 decides. */
   growingPercent = 0
-  /** The time until the next look, or 0 for the next turn. */
+  /** The time until the next sample, or 0 for the next turn. */
   pauseMs = PAUSE.minMs
   readonly #budget: Budget
   #lastBytes = 0

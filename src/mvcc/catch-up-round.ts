@@ -77,7 +77,7 @@ export class CatchUpRound {
     this.#members = new Set(watchers)
     this.#group = new WatcherGroup()
     for (const watcher of watchers) this.#group.add(watcher)
-    // Writes will drop recent revisions during the scan if those are crowded, so it reads them too.
+    // New writes may evict recent revisions from a full cache during the scan, so read them from disk too.
     const isOutrun = first < recent.first && recent.isCrowded
     this.#historyEnd = isOutrun ? last : Math.min(last, recent.first - 1)
     this.#first = first

@@ -304,7 +304,7 @@ export class MemberServer {
     const { raftNode, backlog } = this.#parts
     const isReceiving = this.#options.transport.isReceivingEntries?.(raftNode.leader) === true
     return {
-      isAtEase: backlog.isAtEase && !raftNode.isStalled,
+      isBelowLowWater: backlog.isBelowLowWater && !raftNode.isStalled,
       isBusy: raftNode.awaitsDisk || isReceiving,
     }
   }

@@ -167,7 +167,7 @@ export class Leadership {
     const reason = 'its disk cannot keep up'
     const intake = await intakeOf(id, electionTimeoutMs)
     // An older member cannot tell, but it never hands back either.
-    const isBetter = intake === 'unknown' || intake?.isAtEase === true
+    const isBetter = intake === 'unknown' || intake?.isBelowLowWater === true
     if (isBetter && this.#holds(reason) && this.#transfer(id, reason, false)) {
       this.#pause(reason, SLOW_DISK_PAUSE * electionTimeoutMs)
     }

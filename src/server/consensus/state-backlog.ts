@@ -55,7 +55,7 @@ export class StateBacklog {
     return this.#limit
   }
 
-  get isAtEase(): boolean {
+  get isBelowLowWater(): boolean {
     return this.#ports.state.pendingBytes <= this.#limit / 4
   }
 
@@ -102,7 +102,7 @@ export class StateBacklog {
     if (this.#flushMs !== undefined) this.#flushMs += afterMs
     // A queue that is paced by `room` stays just short of full.
     else if (this.room < this.#limit / 4) inBackground('the state flush', this.#timeFlush())
-    if (this.isAtEase) this.#setBehind(false)
+    if (this.isBelowLowWater) this.#setBehind(false)
     else if ((this.#flushMs ?? 0) >= this.#behindAfterMs) this.#setBehind(true)
   }
 

@@ -58,7 +58,7 @@ function portsOf(raftNode: RaftNode, reasons = new Set<ReasonToLeave>()): Leader
       'its entries are lost': () => reasons.has('its entries are lost'),
     },
     appliedTerm: () => 0,
-    intakeOf: async () => ({ isAtEase: true, isBusy: false }),
+    intakeOf: async () => ({ isBelowLowWater: true, isBusy: false }),
     isConnected: () => true,
     clock: new ManualClock(),
     logger: recordingLogger(),
@@ -321,7 +321,7 @@ describe('a leader with a reason to leave', () => {
     const { transferee, tick } = await leading('its disk cannot keep up', {
       async intakeOf(id) {
         asked.push(id)
-        return { isAtEase: false, isBusy: true }
+        return { isBelowLowWater: false, isBusy: true }
       },
     })
     for (let i = 0; i < 11; i++) await tick()

@@ -23,7 +23,7 @@ const NOBODY: PeerHandlers = {
   report: UNUSED,
   readmit: UNUSED,
   wallMs: () => 0,
-  intake: () => ({ isAtEase: true, isBusy: false }),
+  intake: () => ({ isBelowLowWater: true, isBusy: false }),
 }
 
 /** Returns the peer calls of a member whose peer responds like this. */

@@ -73,7 +73,7 @@ export const OVERLOAD_MUTANTS: readonly Mutant[] = [
     name: 'leadership-circles',
     bug: 'a leader hands over to a member whose state disk is just as slow',
     file: 'server/cluster/leadership.ts',
-    was: 'intake?.isAtEase === true',
+    was: 'intake?.isBelowLowWater === true',
     is: 'intake !== undefined',
     profile: 'overload',
   },

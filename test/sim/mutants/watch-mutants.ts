@@ -125,7 +125,7 @@ export const WATCH_MUTANTS: readonly Mutant[] = [
     name: 'watch-stays-charged',
     bug: 'a watch that has ended stays in the client account',
     file: 'mvcc/watch-stream.ts',
-    was: 'this.#holder?.charge(-sizeOf(watcher), -1)',
-    is: 'this.#holder?.charge(0, -1)',
+    was: 'this.#holder?.chargeWatch(sizeOf(watcher), -1)',
+    is: 'this.#holder?.chargeWatch(0, -1)',
   },
 ]
