@@ -183,13 +183,12 @@ export class StreamCall implements ResponseStream<unknown>, BidiHost {
   }
 
   #lineOf(message: EncodedMessage): Buffer {
-    const toLine = (bytes: Uint8Array): string => {
-      const line = `{"result":${jsonOf(this.#route.types.response, bytes)}}\n`
-      this.#charge(line.length)
-      return line
-    }
-    if (message instanceof SharedMessage) return sharedLine(message, toLine)
-    return Buffer.from(toLine(wholeOf(message)))
+    const toJson = (bytes: Uint8Array): string => jsonOf(this.#route.types.response, bytes)
+    if (message instanceof SharedMessage)
+      return sharedLine(message, toJson, (bytes) => this.#charge(bytes))
+    const line = Buffer.from(`{"result":${toJson(wholeOf(message))}}\n`)
+    this.#charge(line.length)
+    return line
   }
 
   /** A WebSocket message has no line end. */

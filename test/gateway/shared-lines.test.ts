@@ -1,12 +1,29 @@
-import { expect, test } from 'vitest'
+import { expect, test, vi } from 'vitest'
+import { keyFromText } from '../../src/base/key.ts'
+import { encodeWatchResponse, WatchService } from '../../src/codec/etcdserverpb.ts'
+import { methodTypes } from '../../src/codec/json-types.ts'
+import { jsonOf } from '../../src/codec/json-writer.ts'
+import { encodeKeyValue } from '../../src/codec/mvccpb.ts'
 import { sharedLine } from '../../src/gateway/shared-lines.ts'
 import { SharedMessage } from '../../src/rpc/message-parts.ts'
 
-test('messages share a line only if they have the same head and the same part of a body', () => {
-  const body = Buffer.from('abcd')
-  const lineOf = (head: string, start: number, end: number): Buffer =>
-    sharedLine(new SharedMessage(Buffer.from(head), body.subarray(start, end)), String)
-  const lines = [lineOf('1', 0, 2), lineOf('2', 0, 2), lineOf('1', 2, 4), lineOf('1', 0, 4)]
-  expect(lines.map(String)).toEqual(['1ab', '2ab', '1cd', '1abcd'])
-  expect(lineOf('1', 0, 2).buffer).toBe(lines[0]!.buffer)
+const { response } = methodTypes(WatchService.watch.path)
+
+test('equal messages share a line, and each part of a body is converted once', () => {
+  const events = ['a', 'b'].map((key) => ({ kv: encodeKeyValue({ key: keyFromText(key) }) }))
+  const body = encodeWatchResponse({ events })
+  const parts = [body, body.subarray(0, body.length / 2), body.subarray(body.length / 2)]
+  const heads = [0n, 1n].map((watchId) =>
+    encodeWatchResponse({ header: { revision: 2 }, watchId, fragment: true }),
+  )
+  const messages = heads.flatMap((head) => parts.map((part) => new SharedMessage(head, part)))
+  const toJson = vi.fn((bytes: Uint8Array) => jsonOf(response, bytes))
+  const onCopied = vi.fn()
+  for (const message of messages) {
+    const line = sharedLine(message, toJson, onCopied)
+    expect(String(line)).toBe(`{"result":${jsonOf(response, message.whole())}}\n`)
+    expect(sharedLine(message, toJson, onCopied).buffer).toBe(line.buffer)
+  }
+  expect(onCopied).toHaveBeenCalledTimes(messages.length)
+  expect(toJson).toHaveBeenCalledTimes(messages.length + parts.length)
 })
