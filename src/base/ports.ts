@@ -55,9 +55,9 @@ export interface Backend extends Partial<Prefetcher> {
   /**
    * Gives up a compacted record: scans skip it, and its space is freed later. Until then a restart
    * finds it again, but never a put without the tombstone that followed it. Discard each record
-   * once, and a key's oldest first.
+   * once, and a key's oldest first. Returns the record's value, if there was one.
    */
-  discard(key: Uint8Array): void
+  discard(key: Uint8Array): Uint8Array | undefined
   /**
    * Records with start <= key < end in key order, in batches of bounded size, as they are at the
    * time of the first batch. Writes made while the scan runs may or may not be seen. With

@@ -7,7 +7,7 @@
 import { assert } from '../base/assert.ts'
 import { EMPTY_KEY, type Key } from '../base/key.ts'
 import type { Backend } from '../base/ports.ts'
-import { Leftovers } from './leftovers.ts'
+import { Leftovers, type OnDiscarded } from './leftovers.ts'
 import type { TreeIndex } from './tree-index.ts'
 
 export type CompactionStep = 'progress' | 'done' | 'blocked'
@@ -16,6 +16,7 @@ export interface CompactionHost {
   /** Whether a pin below `revision` blocks the index compaction. */
   isPinnedBelow(revision: number): boolean
   onBegun(revision: number): void
+  discardListener(): OnDiscarded | undefined
   onFinished(revision: number): void
 }
 
@@ -67,6 +68,10 @@ export class Compaction {
     return !this.#isDone && this.#host.isPinnedBelow(this.revision)
   }
 
+  get hasLeftovers(): boolean {
+    return !this.#leftovers.isEmpty
+  }
+
   /** Whether nothing is left to visit or discard. */
   get isComplete(): boolean {
     return this.#next === undefined && this.#leftovers.isEmpty
@@ -83,7 +88,12 @@ export class Compaction {
     this.#host.onBegun(this.revision)
     const leftovers = this.#leftovers
     if (!leftovers.isEmpty)
-      this.#deletedCount += leftovers.discardFrom(this.#backend, maxWork, isLate)
+      this.#deletedCount += leftovers.discardFrom(
+        this.#backend,
+        maxWork,
+        isLate,
+        this.#host.discardListener(),
+      )
     else if (this.#next !== undefined) this.#compactIndex(this.#next, maxWork)
     return this.isComplete ? 'done' : 'progress'
   }

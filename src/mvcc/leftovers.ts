@@ -6,8 +6,13 @@
  * falsify etcd's count of a key's versions.
  */
 
+import type { Key } from '../base/key.ts'
 import type { Backend } from '../base/ports.ts'
-import { encodeRevisionParts } from './revision.ts'
+import { keyOf } from './kv.ts'
+import { encodeRevisionParts, type Revision } from './revision.ts'
+
+/** `bytes` is the record's share of the bytes in use. */
+export type OnDiscarded = (key: Key, revision: Revision, bytes: number) => void
 
 export class Leftovers {
   /**
@@ -26,13 +31,21 @@ export class Leftovers {
   }
 
   /** Returns the number of records discarded, at most `max`. Asks `isLate` after each. */
-  discardFrom(backend: Backend, max: number, isLate: () => boolean): number {
+  discardFrom(
+    backend: Backend,
+    max: number,
+    isLate: () => boolean,
+    onDiscarded?: OnDiscarded,
+  ): number {
     const parts = this.#parts
     let count = 0
     while (count < max && this.#next < parts.length) {
       const main = parts[this.#next++]!
       const sub = parts[this.#next++]!
-      backend.discard(encodeRevisionParts(Math.abs(main), sub, main < 0))
+      const name = encodeRevisionParts(Math.abs(main), sub, main < 0)
+      const record = backend.discard(name)
+      if (record !== undefined)
+        onDiscarded?.(keyOf(record), { main: Math.abs(main), sub }, name.length + record.length)
       count++
       if (isLate()) break
     }

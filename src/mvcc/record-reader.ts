@@ -48,7 +48,11 @@ export class RecordReader {
    * Returns the record of `versions[at]`, or undefined if it must be prefetched first. The caller
    * reads the versions in order. `isKept` adds the record to the store's cache.
    */
-  read(versions: readonly KeyVersion[], at: number, isKept = true): EncodedKeyValue | undefined {
+  read(
+    versions: readonly Pick<KeyVersion, 'modRevision'>[],
+    at: number,
+    isKept = true,
+  ): EncodedKeyValue | undefined {
     const store = this.#store
     const revision = versions[at]?.modRevision
     assert(revision !== undefined, 'a version to read is missing')

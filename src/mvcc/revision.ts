@@ -14,7 +14,7 @@ export interface Revision {
 }
 
 export const REVISION_BYTES = 17
-const TOMBSTONE_BYTES = REVISION_BYTES + 1
+export const TOMBSTONE_BYTES = REVISION_BYTES + 1
 const SEPARATOR = 0x5f
 const TOMBSTONE_MARK = 0x74
 const TWO_32 = 2 ** 32

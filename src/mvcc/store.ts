@@ -27,7 +27,7 @@ import { type Pin, Pins } from './pins.ts'
 import { RangeCursor } from './range-cursor.ts'
 import { RecentHashes } from './recent-hashes.ts'
 import { RecordCache } from './record-cache.ts'
-import type { Leftovers } from './leftovers.ts'
+import type { Leftovers, OnDiscarded } from './leftovers.ts'
 import { restoreIndex, type OnRestoredLease, type SavedIndex, type StoreMarks } from './restore.ts'
 import { encodeRevision, type Revision, type RevisionCheck } from './revision.ts'
 import { hashAllRecords, type HashResult, hashStore } from './store-hash.ts'
@@ -54,6 +54,8 @@ const RECORD_CACHE_BYTES = 16 * 1024 * 1024
 const EMPTY: StoreMarks = { revision: 1, compactedRevision: -1, finishedCompactRevision: -1 }
 
 export class Store {
+  /** Called for each record that an index compaction discards. */
+  onDiscarded: OnDiscarded | undefined
   #backend: Backend
   #index: TreeIndex
   #records: RecordCache
@@ -186,6 +188,11 @@ export class Store {
     const compaction = this.#compaction
     if (compaction === undefined) return this.#finishedCompactRevision
     return compaction.isComplete ? compaction.revision : undefined
+  }
+
+  /** Whether the backend still has records that a compaction has removed from the index. */
+  get hasLeftovers(): boolean {
+    return this.#compaction?.hasLeftovers === true
   }
 
   /** The newest compaction since the start that was asked to be physical; -1 for none. */
@@ -393,6 +400,7 @@ export class Store {
       isPinnedBelow: (revision) =>
         this.#sweeps.readsBelow(revision) || this.#pins.hasBelow(revision),
       onBegun: (revision) => (this.#indexCompactedRevision = revision),
+      discardListener: () => this.onDiscarded,
       onFinished: (revision) => {
         this.#finishedCompactRevision = revision
         this.#compaction = undefined

@@ -63,6 +63,7 @@ describe('restore of an index compaction that a crash interrupted', () => {
     for (let sub = 0; sub < 200_000; sub++) leftovers.add(2, sub, true)
     const host = {
       isPinnedBelow: () => false,
+      discardListener: () => undefined,
       onBegun: () => undefined,
       onFinished: () => undefined,
     }

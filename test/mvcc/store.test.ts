@@ -150,9 +150,9 @@ class LossyBackend extends MemoryBackend {
   }
 
   /** No put comes back without its tombstone, so a tombstone makes the earlier deletes final. */
-  override discard(key: Uint8Array): void {
+  override discard(key: Uint8Array): Uint8Array | undefined {
     if (decodeRevision(key).tombstone) this.deleted = []
-    super.discard(key)
+    return super.discard(key)
   }
 }
 

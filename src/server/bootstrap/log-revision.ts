@@ -59,7 +59,7 @@ class DryBackend implements Backend {
     this.#changes.set(keyFromBytes(key), undefined)
   }
 
-  discard(): void {
+  discard(): undefined {
     // Nothing reads a compacted record.
   }
 

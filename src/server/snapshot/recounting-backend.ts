@@ -41,8 +41,8 @@ export class RecountingBackend implements Backend {
     this.#state.delete(key)
   }
 
-  discard(key: Uint8Array): void {
-    this.#state.discard(key)
+  discard(key: Uint8Array): Uint8Array | undefined {
+    return this.#state.discard(key)
   }
 
   scan(

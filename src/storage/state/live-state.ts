@@ -117,12 +117,12 @@ export class LiveState {
     this.flusher.add(name, undefined)
   }
 
-  /** Returns false if there is no such record. */
-  discard(key: Uint8Array): boolean {
+  /** Returns the value, or undefined if there is no such record. */
+  discard(key: Uint8Array): Uint8Array | undefined {
     const value = this.get(key)
-    if (value === undefined) return false
+    if (value === undefined) return undefined
     this.#ranges.discard(keyFromBytes(key), key.length + value.length, hashOfKey(keyOf(value)))
-    return true
+    return value
   }
 
   canReclaim(scope: ReclaimScope): boolean {

@@ -172,9 +172,11 @@ export class LevelStateStore implements StateStore {
     this.#live.delete(key)
   }
 
-  discard(key: Uint8Array): void {
+  discard(key: Uint8Array): Uint8Array | undefined {
     this.#checkLive()
-    if (this.#live.discard(key)) this.#indexFile.onDiscard()
+    const value = this.#live.discard(key)
+    if (value !== undefined) this.#indexFile.onDiscard()
+    return value
   }
 
   canReclaim(scope: ReclaimScope): boolean {

@@ -141,7 +141,7 @@ describe('removing compacted history', () => {
     const discard = state.discard.bind(state)
     state.discard = (key) => {
       harness.clock.advance(5)
-      discard(key)
+      return discard(key)
     }
     harness.compact(22)
     const sizes = new Set<number>()

@@ -40,8 +40,10 @@ export class MemoryBackend implements Backend {
     this.#records.delete(textOf(key))
   }
 
-  discard(key: Uint8Array): void {
+  discard(key: Uint8Array): Uint8Array | undefined {
+    const value = this.get(key)
     this.delete(key)
+    return value
   }
 
   scan(start: Uint8Array, end: Uint8Array): AsyncGenerator<readonly BackendRecord[]> {
