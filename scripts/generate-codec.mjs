@@ -24,6 +24,7 @@ const MODULES = new Map([
   ['v3election.proto', 'v3electionpb'],
   ['history.proto', 'historypb'],
   ['settings.proto', 'settingspb'],
+  ['usage.proto', 'usagepb'],
   ['health.proto', 'health'],
   ['clients.proto', 'clientspb'],
   ['standby.proto', 'standbypb'],

@@ -5,6 +5,7 @@
  */
 
 import type { Key } from './key.ts'
+import { QUOTA_PREFIX } from './quota-keys.ts'
 
 export const SCHEMA_PREFIX = 'quorate/schemas/' as Key
 
@@ -30,7 +31,7 @@ export function keyPattern(pattern: string): KeyPattern {
   const names = (isOpen ? pattern.slice(0, -1) : pattern).split('/').map((name) => name.split('*'))
   const prefix = (pattern.split('*', 1)[0] ?? '') as Key
   const matches = (key: Key): boolean => {
-    if (isFolder || !key.startsWith(prefix) || key.startsWith(SCHEMA_PREFIX)) return false
+    if (isFolder || !key.startsWith(prefix) || isReserved(key)) return false
     const parts = key.split('/', names.length + 1)
     if (isOpen ? parts.length < names.length : parts.length !== names.length) return false
     return names.every((pieces, i) => hasPieces(parts[i] ?? '', pieces))
@@ -46,7 +47,7 @@ export function isFolderPattern(pattern: string): boolean {
 export function matchingFolder(pattern: string, key: Key): Key | undefined {
   const depth = pattern.split('/').length - 1
   const names = key.split('/', depth + 1)
-  if (names.length <= depth || key.startsWith(SCHEMA_PREFIX)) return undefined
+  if (names.length <= depth || isReserved(key)) return undefined
   const folder = `${names.slice(0, depth).join('/')}/` as Key
   return overlapsFolder(pattern, folder) ? folder : undefined
 }
@@ -59,6 +60,11 @@ export function overlapsFolder(pattern: string, folder: Key): boolean {
     isFolderPattern(pattern) &&
     names.every((name, i) => hasPieces(name, wanted[i]?.split('*') ?? []))
   )
+}
+
+/** No schema applies to schemas or quotas, so that a wide pattern cannot block changes to them. */
+function isReserved(key: Key): boolean {
+  return key.startsWith(SCHEMA_PREFIX) || key.startsWith(QUOTA_PREFIX)
 }
 
 /** Whether a name consists of these pieces, with anything between them. */

@@ -2736,6 +2736,7 @@ export interface MemberReport {
   readonly jobs: readonly JobReport[]
   readonly backup: BackupReport | undefined
   readonly clients: ClientList | undefined
+  readonly hasQuotas: boolean
   readonly hasSettings: boolean
   readonly watches: readonly KeyWatch[]
   readonly watchCount: number
@@ -2757,6 +2758,7 @@ export interface MemberReportInput {
   jobs?: readonly JobReportInput[] | undefined
   backup?: BackupReportInput | undefined
   clients?: ClientListInput | undefined
+  hasQuotas?: boolean | undefined
   hasSettings?: boolean | undefined
   watches?: readonly KeyWatchInput[] | undefined
   watchCount?: number | undefined
@@ -2778,6 +2780,7 @@ export function readMemberReport(reader: Reader): MemberReport {
   const jobs: JobReport[] = []
   let backup: BackupReport | undefined
   let clients: ClientList | undefined
+  let hasQuotas = false
   let hasSettings = false
   const watches: KeyWatch[] = []
   let watchCount = 0
@@ -2844,6 +2847,9 @@ export function readMemberReport(reader: Reader): MemberReport {
         reader.leave(outer)
         break
       }
+      case 0x98:
+        hasQuotas = reader.bool()
+        break
       case 0xa0:
         hasSettings = reader.bool()
         break
@@ -2876,6 +2882,7 @@ export function readMemberReport(reader: Reader): MemberReport {
     jobs,
     backup,
     clients,
+    hasQuotas,
     hasSettings,
     watches,
     watchCount,
@@ -2899,6 +2906,7 @@ export function sizeOfMemberReport(message: MemberReportInput): number {
     jobs,
     backup,
     clients,
+    hasQuotas,
     hasSettings,
     watches,
     watchCount,
@@ -2949,6 +2957,9 @@ export function sizeOfMemberReport(message: MemberReportInput): number {
   if (clients !== undefined) {
     size += 1 + sizeOfDelimited(sizeOfClientList(clients))
   }
+  if (hasQuotas === true) {
+    size += 2 + 1
+  }
   if (hasSettings === true) {
     size += 2 + 1
   }
@@ -2978,6 +2989,7 @@ export function writeMemberReport(buffer: Buffer, end: number, message: MemberRe
     jobs,
     backup,
     clients,
+    hasQuotas,
     hasSettings,
     watches,
     watchCount,
@@ -3003,6 +3015,11 @@ export function writeMemberReport(buffer: Buffer, end: number, message: MemberRe
     buffer[--pos] = 1
     buffer[--pos] = 0x01
     buffer[--pos] = 0xa0
+  }
+  if (hasQuotas === true) {
+    buffer[--pos] = 1
+    buffer[--pos] = 0x01
+    buffer[--pos] = 0x98
   }
   if (clients !== undefined) {
     {

@@ -20,6 +20,8 @@ import type { StandbyHealth } from './monitoring/standby-health.ts'
 import type { ClientListService } from './services/client-list.ts'
 import type { KeyAccess } from './services/auth/key-access.ts'
 import type { SettingsService } from './services/settings/settings-service.ts'
+import type { FolderMeter } from './services/usage/folder-meter.ts'
+import type { QuotaTable } from './services/usage/quota-table.ts'
 import type { LeaseLoop } from './upkeep/lease-loop.ts'
 
 /** The replicated state, without the methods that apply entries. */
@@ -53,6 +55,8 @@ export interface MemberView {
   readonly access: KeyAccess
   readonly settings: Pick<SettingsService, 'check' | 'checkLocally' | 'schemas' | 'watchers'>
   readonly metrics: Metrics
+  readonly meter: FolderMeter
+  readonly quotas: Pick<QuotaTable, 'uses'>
   readonly figures: RecentFigures
   readonly elections: ElectionLog
   readonly slowRequests: SlowRequests

@@ -42,6 +42,7 @@ import { measureSeconds } from './monitoring/measure.ts'
 import { Metrics } from './monitoring/metrics.ts'
 import { OperationCounter } from './monitoring/operation-counter.ts'
 import { registerGauge } from './monitoring/plain-metric.ts'
+import { registerFolderQuotas } from './monitoring/quota-metrics.ts'
 import { RecentFigures } from './monitoring/recent-figures.ts'
 import { SlowRequests } from './monitoring/slow-requests.ts'
 import { registerStandbyGauges, StandbyHealth } from './monitoring/standby-health.ts'
@@ -50,6 +51,7 @@ import { ClientServices } from './services/client-services.ts'
 import { Readmission } from './services/readmission.ts'
 import { SchemaTable } from './services/settings/schema-table.ts'
 import { raiseSpaceAlarm, SpaceGuard } from './services/space-guard.ts'
+import { QuotaTable } from './services/usage/quota-table.ts'
 import type { Supervisor } from './supervisor.ts'
 import { AutoCompactor } from './upkeep/auto-compactor.ts'
 import { LeaseLoop } from './upkeep/lease-loop.ts'
@@ -86,6 +88,7 @@ interface Core extends Pick<Consensus, 'raftNode' | 'proposer' | 'readIndex' | '
   readonly state: StateStore
   readonly watchHub: WatchHub
   readonly schemas: SchemaTable
+  readonly quotas: QuotaTable
   readonly time: ClusterTime
   readonly consensus: Consensus
   readonly metrics: Metrics
@@ -155,15 +158,17 @@ function buildCore({ storage, member, options, onCommit }: PartsInput): Core {
   const account = buildAccount(store, options)
   const watchHub = new WatchHub(store, watchLimitsOf(options), account.ledger)
   const schemas = new SchemaTable(store)
+  const reads = new SlicedReads(clock, readThreadsOf(process.env))
+  const quotas = new QuotaTable(store, reads)
   const publish = (commit: Commit): void => {
     operations.onCommit(commit)
     schemas.onCommit(commit)
+    quotas.onCommit(commit)
     onCommit(commit)
     watchHub.onCommit(commit)
   }
   const applier = new Applier(store, leases, checkpoint, publish, options.manyKeys)
   const time = new ClusterTime({ clock, wallMs, logger })
-  const reads = new SlicedReads(clock, readThreadsOf(process.env))
   const consensus = new Consensus(
     {
       raw: member.raw,
@@ -198,6 +203,7 @@ function buildCore({ storage, member, options, onCommit }: PartsInput): Core {
     state,
     watchHub,
     schemas,
+    quotas,
     time,
     consensus,
     raftNode,
@@ -409,6 +415,7 @@ export function buildParts(input: PartsInput): ServerParts {
     onCall: () => operations.calls++,
   })
   guard.register(metrics.registry)
+  registerFolderQuotas(metrics.registry, () => parts.quotas.uses())
   registerStandbyGauges(metrics.registry, parts.standbyHealth)
   registerGauge(
     metrics.registry,

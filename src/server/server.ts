@@ -69,6 +69,7 @@ export class MemberServer {
       clock,
       wallMs,
       quotaBackendBytes,
+      meter: parts.services.usage.meter,
       onCommit,
     }
     this.#options = options

@@ -10,6 +10,7 @@ import * as historypb from '../../src/codec/historypb.ts'
 import * as mvccpb from '../../src/codec/mvccpb.ts'
 import * as quoratepb from '../../src/codec/quoratepb.ts'
 import * as settingspb from '../../src/codec/settingspb.ts'
+import * as usagepb from '../../src/codec/usagepb.ts'
 import * as standbypb from '../../src/codec/standbypb.ts'
 import * as v3electionpb from '../../src/codec/v3electionpb.ts'
 import * as v3lockpb from '../../src/codec/v3lockpb.ts'
@@ -29,6 +30,7 @@ const MODULES: Record<string, object> = {
   etcdserverpb,
   historypb,
   settingspb,
+  usagepb,
   v3lockpb,
   v3electionpb,
   'grpc.health.v1': health,

@@ -5,6 +5,7 @@
 
 import { afterEach, beforeEach, describe, expect, it, vi, type MockInstance } from 'vitest'
 import type { MemberOptions } from '../../src/config/server-options.ts'
+import { ByteCount } from '../../src/mvcc/byte-count.ts'
 import { Compaction } from '../../src/mvcc/compaction.ts'
 import { WatchHub } from '../../src/mvcc/watch-hub.ts'
 import { Applier } from '../../src/server/apply/applier.ts'
@@ -81,6 +82,10 @@ const FATAL: Readonly<Record<string, Fault>> = {
     inject: () => vi.spyOn(Applier.prototype, 'finishSweeps').mockImplementation(fail),
     trigger: ({ test }) =>
       test.call('KV.DeleteRange', deleteRequest({ key: k('a'), rangeEnd: k('z') })),
+  },
+  "the count of a folder's bytes": {
+    inject: () => vi.spyOn(ByteCount.prototype, 'step').mockImplementation(fail),
+    trigger: (leader) => put(leader, 'quorate/quotas/a', '{"bytes":1}'),
   },
   'watcher catch-up': {
     prepare: async (leader, cluster) => {

@@ -109,6 +109,7 @@ export class MemberReports {
         snapshotTotalBytes: peers.snapshotProgress(memberId)?.totalBytes ?? 0,
       })),
       hasSettings: true,
+      hasQuotas: true,
       watches: watches.slice(0, WATCHES_MAX),
       watchCount: watches.length,
       holders: leases.flatMap(({ lease, grantIndex }) => this.#holderOf(lease, grantIndex)),

@@ -2,6 +2,7 @@
 
 import { CompareExecution } from '../apply/compare.ts'
 import type {
+  Compare,
   RequestOp,
   ResponseOpInput,
   TxnRequest,
@@ -62,13 +63,7 @@ export async function prepareReadTxn(
   run: (execution: Steppable) => Promise<void>,
 ): Promise<PreparedReadTxn> {
   const revision = store.currentRevision
-  let succeeded = true
-  for (const compare of request.compare) {
-    const execution = new CompareExecution(store, compare, revision, false)
-    await run(execution)
-    succeeded = execution.holds
-    if (!succeeded) break
-  }
+  const succeeded = await allHold(store, request.compare, revision, run)
   const executions: RangeExecution[] = []
   for (const { request: op } of succeeded ? request.success : request.failure) {
     assert(op?.case === 'requestRange', 'a read-only transaction contains only ranges')
@@ -77,6 +72,21 @@ export async function prepareReadTxn(
     executions.push(new RangeExecution(store, op.value, readRevision(op.value, revision), false))
   }
   return { ok: true, txn: { revision, succeeded, executions } }
+}
+
+/** Evaluates compares at a revision that the caller pins. */
+export async function allHold(
+  store: Store,
+  compares: readonly Compare[],
+  revision: number,
+  run: (execution: Steppable) => Promise<void>,
+): Promise<boolean> {
+  for (const compare of compares) {
+    const execution = new CompareExecution(store, compare, revision, false)
+    await run(execution)
+    if (!execution.holds) return false
+  }
+  return true
 }
 
 /** Builds the response once all executions are done. */

@@ -41,6 +41,9 @@ import { MaintenanceService } from './maintenance-service.ts'
 import { SchemaGuard } from './settings/schema-guard.ts'
 import type { SchemaTable } from './settings/schema-table.ts'
 import { SettingsService } from './settings/settings-service.ts'
+import { QuotaGuard } from './usage/quota-guard.ts'
+import type { QuotaTable } from './usage/quota-table.ts'
+import { UsageService } from './usage/usage-service.ts'
 import { StandbyService } from './standby-service.ts'
 import { WatchService } from './watch/watch-service.ts'
 import type { SlicedReads } from '../reads/sliced-reads.ts'
@@ -64,6 +67,7 @@ export interface ServiceParts {
   readonly leaseLoop: LeaseLoop
   readonly watchHub: WatchHub
   readonly schemas: SchemaTable
+  readonly quotas: QuotaTable
   readonly reports: MemberReports
   readonly retention: Pick<LogRetention, 'eraseTail'>
   readonly compactor: Compactor
@@ -92,6 +96,7 @@ export class ClientServices {
   readonly access: KeyAccess
   readonly standby: StandbyService
   readonly settings: SettingsService
+  readonly usage: UsageService
   /** Undefined without --backup-to. */
   noteRole: (() => Promise<void>) | undefined
   readonly #schemaGuard: SchemaGuard
@@ -114,8 +119,9 @@ export class ClientServices {
       { ...parts, access, logger: options.logger },
       options.memory.schemaHeapBytes,
     ))
-    const { maxRequestBytes } = options
+    const { maxRequestBytes, clock } = options
     this.settings = new SettingsService({ ...parts, access, schemaGuard, maxRequestBytes })
+    this.usage = new UsageService({ ...parts, access, clock, settings: this.settings })
     parts.reports.watchesOf = (key, revision) => this.watch.watchesOf(key, revision)
     this.#kv = newKv({ ...parts, schemaGuard }, options, access)
     this.#lease = newLease(parts, options, access)
@@ -139,6 +145,7 @@ export class ClientServices {
       ...this.#recipes.methods(),
       ...this.authentication.methods(),
       ...this.standby.methods(),
+      ...this.usage.methods(),
       ...this.#history.methods(),
       ...this.settings.methods(),
       ...healthMethods(),
@@ -148,6 +155,7 @@ export class ClientServices {
   /** Runs on every heartbeat. */
   tick(): void {
     this.#recipes.tick()
+    this.usage.counter.tick()
     this.authentication.tick()
   }
 
@@ -163,6 +171,7 @@ export class ClientServices {
     this.watch.stop()
     this.authentication.stop()
     this.#schemaGuard.stop()
+    this.usage.counter.stop()
   }
 }
 
@@ -208,8 +217,9 @@ function newKv(
     const stages = { 'read-index-ms': waitedMs, 'read-ms': workMs }
     slowRequests.onRange(request, count, tookMs, stages)
   }
+  const quotaGuard = new QuotaGuard({ ...parts, access })
   return new KvService(
-    { ...parts, store, alarms, access, clock, onRange },
+    { ...parts, store, alarms, access, clock, onRange, quotaGuard },
     { maxTxnOps, maxRequestBytes, manyKeys },
   )
 }

@@ -157,6 +157,7 @@ function rpcsOf(root: protobuf.Root): Map<string, protobuf.Method> {
     'standbypb',
     'historypb',
     'settingspb',
+    'usagepb',
   ]
     .flatMap((name) => (root.lookup(name) as protobuf.Namespace).nestedArray)
     .filter((nested) => nested instanceof protobuf.Service)

@@ -16,6 +16,7 @@ import type { HealthService } from '../../../codec/health.ts'
 import type { PromotionService, StandbyService } from '../../../codec/standbypb.ts'
 import type { SettingsService } from '../../../codec/settingspb.ts'
 import type { HistoryService } from '../../../codec/historypb.ts'
+import type { UsageService } from '../../../codec/usagepb.ts'
 import type { ElectionService } from '../../../codec/v3electionpb.ts'
 import type { LockService } from '../../../codec/v3lockpb.ts'
 
@@ -46,6 +47,7 @@ export type ConsolePath =
   | '/quorate.Keys/schemas'
   | '/quorate.Keys/search'
   | '/quorate.Keys/services'
+  | '/quorate.Keys/sizes'
   | '/quorate.Keys/traffic'
   | '/quorate.Keys/watchers'
   | '/quorate.Member/diagnosis'
@@ -68,6 +70,7 @@ export type CallPath =
   | PathsOf<typeof MaintenanceService>
   | PathsOf<typeof PromotionService>
   | PathsOf<typeof StandbyService>
+  | PathsOf<typeof UsageService>
   | PathsOf<typeof WatchService>
 
 const CALL_PERMISSIONS: Readonly<Record<CallPath, RequiredPermission>> = {
@@ -129,6 +132,9 @@ const CALL_PERMISSIONS: Readonly<Record<CallPath, RequiredPermission>> = {
   '/v3electionpb.Election/Leader': 'keys',
   '/v3electionpb.Election/Observe': 'keys',
   '/v3electionpb.Election/Resign': 'keys',
+  '/usagepb.Usage/Sizes': 'keys',
+  '/usagepb.Usage/Quotas': 'administrator',
+  '/usagepb.Usage/AwaitQuotas': 'administrator',
   '/historypb.History/RevisionAt': 'user',
   '/historypb.History/Changes': 'keys',
   '/settingspb.Settings/Check': 'user',
@@ -147,6 +153,7 @@ const CALL_PERMISSIONS: Readonly<Record<CallPath, RequiredPermission>> = {
   '/quorate.Keys/schemas': 'keys',
   '/quorate.Keys/search': 'keys',
   '/quorate.Keys/services': 'keys',
+  '/quorate.Keys/sizes': 'keys',
   '/quorate.Keys/traffic': 'administrator',
   '/quorate.Keys/watchers': 'keys',
   '/quorate.Member/diagnosis': 'user',

@@ -35,7 +35,9 @@ import {
   checkRangeRequest,
   checkTxnRequest,
 } from './request-check.ts'
-import type { CheckedWrite, SchemaGuard } from '../settings/schema-guard.ts'
+import type { CheckedWrite } from './key-writes.ts'
+import type { QuotaGuard } from '../usage/quota-guard.ts'
+import type { SchemaGuard } from '../settings/schema-guard.ts'
 import type { KeyAccess } from '../auth/key-access.ts'
 import type { SpaceGuard } from '../space-guard.ts'
 import { isReadOnly } from '../../reads/read-txn.ts'
@@ -57,6 +59,7 @@ export interface KvParts extends KvReadParts {
   readonly compactor: Compactor
   readonly spaceGuard: SpaceGuard
   readonly schemaGuard: SchemaGuard
+  readonly quotaGuard: QuotaGuard
   readonly keyMemory: DeletionGuardPorts['keyMemory']
 }
 
@@ -113,7 +116,8 @@ export class KvService {
     const { spaceGuard } = this.#parts
     const error = checkPutRequest(request)
     if (error !== undefined) throw etcdError(error)
-    if (!spaceGuard.hasRoom(request)) return spaceGuard.refuse()
+    if (!spaceGuard.hasRoom(request))
+      return this.#refuseForSpace({ case: 'put', value: request }, caller)
     return this.#write<PutResponseInput>({ case: 'put', value: request }, caller)
   }
 
@@ -129,7 +133,8 @@ export class KvService {
     const error = checkTxnRequest(request, this.#options.maxTxnOps)
     if (error !== undefined) throw etcdError(error)
     if (isReadOnly(request)) return this.#reads.readTxn(request, caller)
-    if (!this.#parts.spaceGuard.hasRoom(request)) return this.#parts.spaceGuard.refuse()
+    if (!this.#parts.spaceGuard.hasRoom(request))
+      return this.#refuseForSpace({ case: 'txn', value: request }, caller)
     if (!this.#deletions.isNeeded) return this.#writeTxn(request, caller)
     return this.#deletions.admit(request, caller, () => this.#writeTxn(request, caller))
   }
@@ -150,9 +155,9 @@ export class KvService {
 
   /** Skips precomputing for callers without permission; the applier rejects them. */
   async #compareFirst(request: TxnRequest, caller: Caller): Promise<TxnResponseInput> {
-    const { reads, access, store, schemaGuard } = this.#parts
+    const { reads, access, store } = this.#parts
     const proposed = { case: 'txn', value: request } as const
-    if (schemaGuard.concerns(proposed)) await schemaGuard.admit(proposed, caller)
+    if (this.#needsAdmission(proposed)) await this.#admit(proposed, caller)
     if (!reads.isOpen) await reads.admission()
     const isRefused = access.problemWith(proposed, caller.identity) !== undefined
     const known = isRefused
@@ -181,11 +186,27 @@ export class KvService {
   }
 
   #write<Response extends Headed>(write: CheckedWrite, caller: Caller): Soon<Response> {
-    const { schemaGuard } = this.#parts
-    if (!schemaGuard.concerns(write)) return this.#propose<Response>(write, caller)
-    return schemaGuard
-      .admit(write, caller)
-      .then(() => this.#propose<Response>(write, caller).promise())
+    if (!this.#needsAdmission(write)) return this.#propose<Response>(write, caller)
+    return this.#admit(write, caller).then(() => this.#propose<Response>(write, caller).promise())
+  }
+
+  #needsAdmission(write: CheckedWrite): boolean {
+    const { schemaGuard, quotaGuard } = this.#parts
+    return schemaGuard.concerns(write) || quotaGuard.concerns(write)
+  }
+
+  /** Quotas come last, because a folder can fill up while a write waits for the schema thread. */
+  async #admit(write: CheckedWrite, caller: Caller): Promise<void> {
+    const { schemaGuard, quotaGuard } = this.#parts
+    if (schemaGuard.concerns(write)) await schemaGuard.admit(write, caller)
+    if (quotaGuard.concerns(write)) await quotaGuard.admit(write, caller)
+  }
+
+  /** A write that its folder's quota refuses must not raise the alarm for everybody. */
+  async #refuseForSpace(write: CheckedWrite, caller: Caller): Promise<never> {
+    const { quotaGuard, spaceGuard } = this.#parts
+    if (quotaGuard.concerns(write)) await quotaGuard.admit(write, caller)
+    return spaceGuard.refuse()
   }
 
   #propose<Response extends Headed>(

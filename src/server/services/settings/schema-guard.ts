@@ -8,7 +8,6 @@ import { keyRange, prefixRange, rangeContains, rangesOverlap } from '../../../ba
 import { keyToBytes, type Key } from '../../../base/key.ts'
 import type { Logger } from '../../../base/ports.ts'
 import { problemWithPattern, SCHEMA_PREFIX } from '../../../base/schema-keys.ts'
-import type { DeleteRangeRequest, PutRequest, TxnRequest } from '../../../codec/etcdserverpb.ts'
 import type { CheckedValue } from '../../../codec/settingspb.ts'
 import { valueOf } from '../../../mvcc/kv.ts'
 import type { Store } from '../../../mvcc/store.ts'
@@ -19,14 +18,10 @@ import type { ReadIndex } from '../../consensus/read-index.ts'
 import type { SlicedReads } from '../../reads/sliced-reads.ts'
 import { etcdError, type ErrorName } from '../../errors.ts'
 import type { KeyAccess } from '../auth/key-access.ts'
+import { writesOf, type CheckedWrite, type KeyWrite } from '../kv/key-writes.ts'
 import { SCHEMAS_MAX, type SchemaTable, type StoredSchema } from './schema-table.ts'
 import { SchemaThread } from './schema-thread.ts'
 import type { ValueCheckResult } from './value-check.ts'
-
-type KeyWrite =
-  | { readonly case: 'put'; readonly value: PutRequest }
-  | { readonly case: 'deleteRange'; readonly value: DeleteRangeRequest }
-export type CheckedWrite = KeyWrite | { readonly case: 'txn'; readonly value: TxnRequest }
 
 export interface SchemaGuardParts {
   readonly schemas: SchemaTable
@@ -166,16 +161,6 @@ export class SchemaGuard {
 
 function mayDeleteSchemas({ case: type, value }: KeyWrite): boolean {
   return type === 'deleteRange' && rangesOverlap(keyRange(value.key, value.rangeEnd), SCHEMA_RANGE)
-}
-
-function writesOf({ success, failure }: TxnRequest, writes: KeyWrite[] = []): KeyWrite[] {
-  for (const { request } of failure.length === 0 ? success : [...success, ...failure]) {
-    if (request?.case === 'requestPut') writes.push({ case: 'put', value: request.value })
-    else if (request?.case === 'requestTxn') writesOf(request.value, writes)
-    else if (request?.case === 'requestDeleteRange')
-      writes.push({ case: 'deleteRange', value: request.value })
-  }
-  return writes
 }
 
 /** Returns a key, or a schema's pattern, as text. A long one keeps its end, which has the extension. */

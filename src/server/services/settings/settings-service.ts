@@ -34,6 +34,8 @@ export interface SettingsParts {
   readonly maxRequestBytes: number
 }
 
+type Feature = 'hasSettings' | 'hasQuotas'
+
 const { UNREACHABLE, OLDER, BEHIND } = pb.MissingMember_Reason
 /** Each value is compared with every pattern, in one turn. */
 const VALUES_MAX = 2000
@@ -54,7 +56,7 @@ export class SettingsService {
     const { check, awaitSchemas, schemas, watchers } = pb.SettingsService
     return [
       unary(check, ({ values, pattern }, call) => this.check(values, call, keyFromBytes(pattern))),
-      unary(awaitSchemas, (_request, call) => this.awaitSchemas(call)),
+      unary(awaitSchemas, (_request, call) => this.awaitMembers(call, 'hasSettings')),
       unary(schemas, async (request, call) => {
         await this.#catchUp()
         return this.schemas(request, call)
@@ -124,7 +126,7 @@ export class SettingsService {
     if (key === '') throw etcdError('empty-key')
     access.check({ case: 'range', value: { key, rangeEnd: EMPTY_KEY } }, caller)
     const revision = applier.store.newestChanges({ type: 'point', key }, 1)[0]?.main ?? 0
-    const members = await this.#reports({ key, keyRevision: revision })
+    const members = await this.#reports('hasSettings', { key, keyRevision: revision })
     const readable = access.readableKeys(caller)
     const shown = (watch: pb.KeyWatch): pb.KeyWatch =>
       readable.holds(keyRange(watch.key, watch.rangeEnd))
@@ -143,12 +145,13 @@ export class SettingsService {
     }
   }
 
-  async awaitSchemas(caller: Caller): Promise<pb.AwaitSchemasResponse> {
+  /** Waits for the members to apply the current revision, and names those without it or the feature. */
+  async awaitMembers(caller: Caller, feature: Feature): Promise<pb.AwaitSchemasResponse> {
     await this.#catchUp()
     const revision = this.#parts.applier.store.currentRevision
     const deadline = AbortSignal.timeout(AWAIT_MS)
     for (let round = 1; ; round++) {
-      const missing = (await this.#reports()).flatMap(({ name, report, reason }) => {
+      const missing = (await this.#reports(feature)).flatMap(({ name, report, reason }) => {
         if (reason !== undefined) return { name, reason }
         return (report?.revision ?? 0) < revision ? { name, reason: BEHIND } : []
       })
@@ -161,7 +164,10 @@ export class SettingsService {
     }
   }
 
-  #reports(watched?: { key: Key; keyRevision: number }): Promise<
+  #reports(
+    feature: Feature,
+    watched?: { key: Key; keyRevision: number },
+  ): Promise<
     {
       name: string
       report: MemberReport | undefined
@@ -172,7 +178,7 @@ export class SettingsService {
     return Promise.all(
       applier.membership.members.map(async ({ id, name }) => {
         const report = await reports.of(id, [], watched)
-        const isOlder = report === undefined ? await reports.isOlder(id) : !report.hasSettings
+        const isOlder = report === undefined ? await reports.isOlder(id) : !report[feature]
         return {
           name: name || id,
           report,

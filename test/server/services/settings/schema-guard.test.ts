@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest'
 import type { Caller } from '../../../../src/server/caller.ts'
+import type { CheckedWrite } from '../../../../src/server/services/kv/key-writes.ts'
 import {
   SchemaGuard,
-  type CheckedWrite,
   type SchemaGuardParts,
 } from '../../../../src/server/services/settings/schema-guard.ts'
 import { recordingLogger } from '../../support/doubles.ts'

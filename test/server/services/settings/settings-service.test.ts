@@ -29,7 +29,10 @@ test('waits for a member that lags or misses one report, and names those that ca
         isOlder: async () => false,
       },
     }
-    return new SettingsService(parts as unknown as SettingsParts).awaitSchemas(SERVER)
+    return new SettingsService(parts as unknown as SettingsParts).awaitMembers(
+      SERVER,
+      'hasSettings',
+    )
   }
   expect(await awaited('lagging')).toEqual({ missing: [] })
   expect(await awaited('busy', 'down', 'old')).toEqual({

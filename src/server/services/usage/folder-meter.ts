@@ -1,0 +1,107 @@
+/** Measures a folder's entries in slices, for `du` and the console. */
+
+import { endOfPrefix, prefixRange } from '../../../base/key-range.ts'
+import type { Key } from '../../../base/key.ts'
+import type { Clock } from '../../../base/ports.ts'
+import type { FolderSizes } from '../../../codec/usagepb.ts'
+import { countUpTo } from '../../../mvcc/key-index.ts'
+import { SizeWalk } from '../../../mvcc/size-walk.ts'
+import type { Store } from '../../../mvcc/store.ts'
+import type { ClientCall } from '../../caller.ts'
+import { etcdError } from '../../errors.ts'
+import type { SlicedReads, Yield } from '../../reads/sliced-reads.ts'
+import { Slots } from '../../reads/slots.ts'
+import type { KeyAccess } from '../auth/key-access.ts'
+import { LargestEntries } from './largest-entries.ts'
+import { sliceTimer } from './slice-timer.ts'
+
+export interface FolderMeterParts {
+  readonly applier: { readonly store: Store }
+  readonly access: Pick<KeyAccess, 'readableKeys'>
+  readonly reads: SlicedReads
+  readonly clock: Clock
+}
+
+/** Both numbers are versions of keys. */
+type OnProgress = (done: number, total: number) => void
+
+const RUNNING_MAX = 2
+const ENTRIES_MAX = 1000
+const KEYS_PER_SLICE = 5000
+
+export class FolderMeter {
+  readonly #parts: FolderMeterParts
+  readonly #slots = new Slots(RUNNING_MAX)
+
+  constructor(parts: FolderMeterParts) {
+    this.#parts = parts
+  }
+
+  async measure(
+    prefix: Key,
+    limit: number,
+    call: ClientCall,
+    onProgress?: OnProgress,
+  ): Promise<FolderSizes> {
+    const { access, reads } = this.#parts
+    if (!access.readableKeys(call).holds(prefixRange(prefix))) throw etcdError('permission-denied')
+    const kept = limit > 0 ? Math.min(limit, ENTRIES_MAX) : ENTRIES_MAX
+    return this.#slots.run(call, () =>
+      reads.run(call, (yieldTurn) => {
+        const pause: Yield = async (records) => {
+          await yieldTurn(records)
+          // A snapshot must not wait for a walk of the whole store.
+          if (!reads.isOpen) throw etcdError('leader-changed')
+        }
+        return this.#walk(prefix, kept, pause, onProgress)
+      }),
+    )
+  }
+
+  async #walk(
+    prefix: Key,
+    limit: number,
+    pause: Yield,
+    onProgress?: OnProgress,
+  ): Promise<FolderSizes> {
+    const {
+      applier: { store },
+      clock,
+    } = this.#parts
+    const total = onProgress === undefined ? 0 : await countVersions(store, prefix, pause)
+    const entries = new LargestEntries(prefix, limit)
+    let done = 0
+    const walk = new SizeWalk(store, prefix, (key, bytes, isCurrent) => {
+      entries.add(key, bytes, isCurrent)
+      done++
+    })
+    // Without the pin, a compaction could hide a key that is rewritten during the walk.
+    const pin = store.pin(walk.revision)
+    try {
+      while (!walk.isDone) {
+        walk.step(sliceTimer(clock))
+        onProgress?.(done, total)
+        await pause(walk.records)
+      }
+    } finally {
+      pin.release()
+    }
+    return { revision: walk.revision, ...entries.finish() }
+  }
+}
+
+/** Reads only the index, which takes a small part of the time of the walk. */
+async function countVersions(store: Store, prefix: Key, pause: Yield): Promise<number> {
+  let count = 0
+  for (let next: Key | undefined = prefix; next !== undefined; await pause()) {
+    const start = next
+    let keys = 0
+    next = undefined
+    store.index.ascendChanged(start, endOfPrefix(prefix), 0, (key, index) => {
+      if (keys++ === KEYS_PER_SLICE) next = key
+      else count += countUpTo(index, Infinity)
+      return next === undefined
+    })
+  }
+  return count
+}

@@ -1,0 +1,87 @@
+/** Decides whether a set of writes would take a folder beyond its quota. */
+
+import { keysText, sizeText } from '../../../base/amounts.ts'
+import {
+  endOfPrefix,
+  endsAfter,
+  keyRange,
+  prefixRange,
+  rangeEnd,
+  rangeStart,
+} from '../../../base/key-range.ts'
+import { ZERO_KEY, type Key } from '../../../base/key.ts'
+import { QUOTA_PREFIX, quotedPrefix } from '../../../base/quota-keys.ts'
+import type { PutRequest } from '../../../codec/etcdserverpb.ts'
+import type { Store } from '../../../mvcc/store.ts'
+import { STATUS, StatusError } from '../../../rpc/status.ts'
+import type { KeyWrite } from '../kv/key-writes.ts'
+import type { FolderQuota } from './quota-table.ts'
+
+/** An estimate of a record's bytes beside its key and value. */
+const RECORD_OVERHEAD_BYTES = 32
+
+type Resource = 'keys' | 'bytes'
+
+export class QuotaError extends StatusError {
+  constructor({ prefix, limits: { keys = 0, bytes = 0 } }: FolderQuota, resource: Resource) {
+    const [limit, remedy] =
+      resource === 'keys'
+        ? [keysText(keys), 'delete keys there']
+        : [sizeText(bytes), 'delete unused keys there and compact the history']
+    super(
+      STATUS.RESOURCE_EXHAUSTED,
+      `etcdserver: the folder ${quotedPrefix(prefix)} would exceed its quota of ${limit}: ` +
+        `${remedy}, or raise the limit with "quorate quota set"`,
+    )
+  }
+}
+
+export function exceededLimit(
+  store: Store,
+  { prefix, limits, count }: FolderQuota,
+  writes: readonly KeyWrite[],
+): Resource | undefined {
+  if (!writes.some((write) => isPutInto(prefix, write))) return undefined
+  const puts = writes.filter((write) => isPutInto(prefix, write)).map(({ value }) => value)
+  const cost = puts.reduce((sum, put) => sum + bytesOf(put), 0)
+  if (count.bytes !== undefined && count.bytes + cost > (limits.bytes ?? Infinity)) return 'bytes'
+  if (limits.keys === undefined) return undefined
+  const room = Math.max(0, limits.keys - store.count(prefixRange(prefix), store.currentRevision))
+  if (puts.length <= room) return undefined
+  return createdCount(store, puts) - deletedCount(store, prefix, writes) > room ? 'keys' : undefined
+}
+
+export function createdCount(store: Store, puts: readonly PutRequest[]): number {
+  const keys = [...new Set(puts.map(({ key }) => key))]
+  return keys.filter((key) => store.versionAt(key, store.currentRevision) === undefined).length
+}
+
+/** Counts the keys below `prefix` that the writes delete. Their ranges may overlap. */
+export function deletedCount(store: Store, prefix: Key, writes: readonly KeyWrite[]): number {
+  const ranges = writes
+    .flatMap((one) => (one.case === 'put' ? [] : keyRange(one.value.key, one.value.rangeEnd)))
+    .toSorted((a, b) => (rangeStart(a) < rangeStart(b) ? -1 : 1))
+  const folderEnd = endOfPrefix(prefix)
+  let count = 0
+  let from = prefix
+  for (const range of ranges) {
+    const start = rangeStart(range) > from ? rangeStart(range) : from
+    const ownEnd = rangeEnd(range)
+    const end = ownEnd !== undefined && endsAfter(folderEnd, ownEnd) ? ownEnd : folderEnd
+    if (!endsAfter(end, start)) continue
+    count += store.count(keyRange(start, end ?? ZERO_KEY), store.currentRevision)
+    if (end === undefined) break
+    from = end
+  }
+  return count
+}
+
+/** No quota limits the quotas themselves, so that each can always be raised. */
+function isPutInto(prefix: Key, write: KeyWrite): write is KeyWrite & { case: 'put' } {
+  const { key } = write.value
+  return write.case === 'put' && key.startsWith(prefix) && !key.startsWith(QUOTA_PREFIX)
+}
+
+function bytesOf({ key, value }: PutRequest): number {
+  return RECORD_OVERHEAD_BYTES + key.length + value.length
+}

@@ -1,0 +1,99 @@
+import fc from 'fast-check'
+import { expect, test } from 'vitest'
+import { ALL_PERMISSIONS } from '../../../../src/auth/key-permissions.ts'
+import { Store } from '../../../../src/mvcc/store.ts'
+import { SERVER } from '../../../../src/server/caller.ts'
+import { SlicedReads } from '../../../../src/server/reads/sliced-reads.ts'
+import { FolderMeter } from '../../../../src/server/services/usage/folder-meter.ts'
+import { LargestEntries } from '../../../../src/server/services/usage/largest-entries.ts'
+import { CONTEXT } from '../../../support/members/call-context.ts'
+import { MemoryBackend } from '../../../support/storage/memory-backend.ts'
+import { bytes, k } from '../../support/requests.ts'
+
+/** Ten keys, on a clock that ends each slice after one record. */
+function setUp(backend = new MemoryBackend()) {
+  let nowMs = 0
+  const clock = { nowMs: () => nowMs++ }
+  const store = new Store(backend)
+  const reads = new SlicedReads(clock)
+  const access = { readableKeys: () => ALL_PERMISSIONS.readable }
+  const meter = new FolderMeter({ applier: { store }, access, reads, clock })
+  const write = (): void => {
+    const transaction = store.beginWrite()
+    for (let i = 0; i < 10; i++) transaction.put(k(`k${i}`), bytes('v'), 0n)
+    transaction.end()
+  }
+  write()
+  const call = { ...CONTEXT, identity: SERVER.identity }
+  const measure = (onProgress?: (done: number, total: number) => void) =>
+    meter.measure(k(''), 0, call, onProgress)
+  return { store, reads, call, write, measure }
+}
+
+test('reports its progress, and the sizes at its start despite writes and compactions', async () => {
+  const { store, write, measure } = setUp()
+  const before = await measure()
+  const reports: string[] = []
+  const during = await measure((done, total) => {
+    reports.push(`${done}/${total}`)
+    write()
+    store.markCompacted(store.currentRevision)
+    store.compaction()?.step(100)
+  })
+  expect(during).toEqual(before)
+  expect(reports.slice(-2)).toEqual(['9/10', '10/10'])
+  expect(store.compaction()?.blocked).toBe(false)
+})
+
+test('prefetches its records from a slow disk', async () => {
+  let prefetched = 0
+  const prefetch = async (keys: readonly unknown[]): Promise<number> => (prefetched += keys.length)
+  const { measure } = setUp(Object.assign(new MemoryBackend(), { isDiskSlow: true, prefetch }))
+  expect(await measure()).toEqual(await setUp().measure())
+  expect(prefetched).toBe(10)
+})
+
+test('runs two measurements at a time', async () => {
+  const { reads, measure } = setUp()
+  const running: number[] = []
+  await Promise.all([1, 2, 3, 4].map(() => measure(() => running.push(reads.runningCount))))
+  expect(Math.max(...running)).toBe(2)
+})
+
+test('stops when its caller cancels, and when a snapshot arrives', async () => {
+  const { reads, call, measure } = setUp()
+  await expect(measure(() => (call.cancelled = true))).rejects.toThrow('canceled')
+  call.cancelled = false
+  await expect(measure(() => void reads.pause())).rejects.toThrow('leader changed')
+})
+
+test('keeps the largest entries, and the total of all', () => {
+  const sizes = fc.array(fc.nat(50), { maxLength: 60 })
+  const law = fc.property(sizes, fc.integer({ min: 1, max: 8 }), (all, limit) => {
+    const largest = new LargestEntries(k('/'), limit)
+    for (const [i, size] of all.entries()) {
+      largest.add(k(`/${100 + i}/a`), size, false)
+      largest.add(k(`/${100 + i}/b`), 1, true)
+    }
+    const { entries, ...total } = largest.finish()
+    expect(entries.map(({ historyBytes }) => historyBytes)).toEqual(
+      all.toSorted((a, b) => b - a).slice(0, limit),
+    )
+    const historyBytes = all.reduce((sum, size) => sum + size, 0)
+    const { length } = all
+    expect(total).toEqual({
+      entryCount: length,
+      keyCount: length,
+      currentBytes: length,
+      historyBytes,
+    })
+  })
+  fc.assert(law)
+})
+
+test('truncates long names, and keeps their entries apart', () => {
+  const largest = new LargestEntries(k(''), 5)
+  for (const end of 'ab') largest.add(k('x'.repeat(5000) + end), 1, true)
+  const entry = { key: 'x'.repeat(1024), isTruncated: true }
+  expect(largest.finish().entries).toMatchObject([entry, entry])
+})
