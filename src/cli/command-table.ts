@@ -9,6 +9,7 @@ import { DATA_COMMANDS } from './tables/data.ts'
 import { KEY_COMMANDS } from './tables/keys.ts'
 import { SETTINGS_COMMANDS } from './tables/settings.ts'
 import { TOOL_COMMANDS } from './tables/tools.ts'
+import { USAGE_COMMANDS } from './tables/usage.ts'
 
 /** The manual describes every table, so no table can contain it. */
 const MANUAL: CommandEntry = {
@@ -23,7 +24,7 @@ const MANUAL: CommandEntry = {
 }
 
 export const SECTIONS: Readonly<Record<string, CommandTable>> = {
-  Keys: KEY_COMMANDS,
+  Keys: { ...KEY_COMMANDS, ...USAGE_COMMANDS },
   Settings: SETTINGS_COMMANDS,
   Coordination: COORDINATION_COMMANDS,
   Cluster: CLUSTER_COMMANDS,

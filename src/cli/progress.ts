@@ -24,7 +24,7 @@ export interface ProgressTerminal {
 interface Stage {
   readonly label: string
   readonly total: number
-  readonly unit: 'keys' | 'bytes'
+  readonly unit: 'keys' | 'versions' | 'bytes'
   readonly startMs: number
   done: number
 }
@@ -77,10 +77,11 @@ function lineOf({ label, total, unit, startMs, done: counted }: Stage, nowMs: nu
   const full = Math.round(BAR_WIDTH * share)
   const bar = '█'.repeat(full) + '░'.repeat(BAR_WIDTH - full)
   const percent = `${Math.floor(share * 100)}%`.padStart(4)
-  const amounts =
-    unit === 'keys'
-      ? `${grouped(done)} of ${keysText(total)}`
-      : `${sizeText(done)} of ${sizeText(total)}`
+  const amounts = {
+    keys: `${grouped(done)} of ${keysText(total)}`,
+    versions: `${grouped(done)} of ${grouped(total)} versions`,
+    bytes: `${sizeText(done)} of ${sizeText(total)}`,
+  }[unit]
   const leftMs = ((nowMs - startMs) * (1 - share)) / share
   const isKnown = nowMs - startMs >= ESTIMATE_AFTER_MS && share > 0 && share < 1
   const left = isKnown ? `, ${roughDurationText(leftMs)} left` : ''

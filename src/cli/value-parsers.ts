@@ -2,7 +2,7 @@
 
 import { InvalidArgumentError } from 'commander'
 import { daysAsHours, MAX_TIMER_MS, parseDurationMs, timerMs } from '../config/durations.ts'
-import { invisibleIn, listItems, parseInteger } from '../config/texts.ts'
+import { invisibleIn, listItems, parseInteger, parseSize } from '../config/texts.ts'
 
 export const DEFAULT_ENDPOINTS: readonly string[] = ['127.0.0.1:2379']
 
@@ -52,6 +52,12 @@ export function parseWholeNumber(text: string): number {
   const value = parseInteger(text)
   if (value !== undefined && value >= 0 && Number.isSafeInteger(value)) return value
   throw new InvalidArgumentError('It is not a whole number.')
+}
+
+export function parseByteSize(text: string): number {
+  const value = parseSize(text)
+  if (value !== undefined && Number.isSafeInteger(value)) return value
+  throw new InvalidArgumentError('It is not a size, such as 100MB or 1GiB.')
 }
 
 export function parsePort(text: string): number {

@@ -15,11 +15,8 @@ export const REPEATABLE: ReadonlySet<string> = new Set(
     Auth: ['UserGet', 'UserList', 'RoleGet', 'RoleList'],
   })
     .flatMap(([service, methods]) => methods.map((name) => `/etcdserverpb.${service}/${name}`))
-    .concat(
-      '/historypb.History/RevisionAt',
-      '/historypb.History/Changes',
-      '/clientspb.Clients/List',
-    )
+    .concat('/usagepb.Usage/Quotas', '/usagepb.Usage/AwaitQuotas', '/clientspb.Clients/List')
+    .concat('/historypb.History/RevisionAt', '/historypb.History/Changes')
     .concat(
       ['Check', 'AwaitSchemas', 'Schemas', 'Watchers'].map(
         (name) => `/settingspb.Settings/${name}`,

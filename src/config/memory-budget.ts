@@ -10,6 +10,7 @@ import { totalmem } from 'node:os'
 import { assert } from '../base/assert.ts'
 import { containerLimitBytes } from './container-limit.ts'
 import type { Parsed } from './flag-values.ts'
+import { parseSize } from './texts.ts'
 
 const KIB = 1024
 const MIB = 1024 * KIB
@@ -137,15 +138,10 @@ export function writeBufferFor(quotaBytes: number, maxBytes: number): number {
   return Math.min(wanted, maxBytes)
 }
 
-const SIZE = /^(\d+(?:\.\d+)?) ?(?:([kmgt])(i?))?b?$/i
-const PREFIXES = 'kmgt'
-
-/** Accepts bytes, or a unit as Kubernetes and Go write it: 512Mi, 512MiB, 2G. 0 means no setting. */
+/** 0 means no setting. */
 export function parseMemoryBudget(text: string): Parsed<number> {
-  const [, amount, prefix, binary] = SIZE.exec(text) ?? []
-  if (amount === undefined) return { ok: false, reason: 'expected a size, such as 512MiB or 2GiB' }
-  const power = prefix === undefined ? 0 : PREFIXES.indexOf(prefix.toLowerCase()) + 1
-  const value = Math.floor(Number(amount) * (binary ? 1024 : 1000) ** power)
+  const value = parseSize(text)
+  if (value === undefined) return { ok: false, reason: 'expected a size, such as 512MiB or 2GiB' }
   if (value === 0 || value >= BUDGET_BYTES_MIN) return { ok: true, value }
   return { ok: false, reason: 'expected 128MiB or more' }
 }

@@ -51,6 +51,17 @@ export function parseInteger(text: string): number | undefined {
   return sign === '-' ? 0 - size : size
 }
 
+const SIZE = /^(\d+(?:\.\d+)?) ?(?:([kmgt])(i?))?b?$/i
+const PREFIXES = 'kmgt'
+
+/** Accepts bytes, or a unit as Kubernetes and Go write it: 512Mi, 512MiB, 2G. */
+export function parseSize(text: string): number | undefined {
+  const [, amount, prefix, binary] = SIZE.exec(text) ?? []
+  if (amount === undefined) return undefined
+  const power = prefix === undefined ? 0 : PREFIXES.indexOf(prefix.toLowerCase()) + 1
+  return Math.floor(Number(amount) * (binary ? 1024 : 1000) ** power)
+}
+
 /** Accepts the same spellings as Go. */
 export function parseBoolean(value: string): boolean | undefined {
   if (/^(1|t|T|true|TRUE|True)$/.test(value)) return true

@@ -110,6 +110,22 @@ export interface ListedChange {
   readonly user: string
 }
 
+export interface SizeSums {
+  readonly keyCount: number
+  readonly currentBytes: number
+  readonly historyBytes: number
+}
+
+/** The sums of a whole folder, and its largest entries. */
+export interface FolderSizesResponse extends SizeSums {
+  readonly entryCount: number
+  readonly entries: readonly (SizeSums & {
+    readonly key: string
+    readonly isFolder: boolean
+    readonly isTruncated: boolean
+  })[]
+}
+
 /** The watches that cover a key, on all members. */
 export interface WatchersResponse {
   readonly watches: readonly {
@@ -271,18 +287,9 @@ export interface DiagnosisResponse {
 
 export interface Finding {
   readonly check:
-    | (
-        | 'reachability'
-        | 'identity'
-        | 'leader'
-        | 'voters'
-        | 'lag'
-        | 'versions'
-        | 'standby'
-        | 'clients'
-      )
-    | ('alarms' | 'quota' | 'compaction' | 'disk' | 'jobs' | 'schemas')
-    | ('certificates' | 'access')
+    | ('reachability' | 'identity' | 'leader' | 'voters' | 'lag' | 'versions' | 'standby')
+    | ('alarms' | 'quota' | 'folders' | 'compaction' | 'disk' | 'jobs' | 'schemas')
+    | ('clients' | 'certificates' | 'access')
   readonly severity: 'warning' | 'critical'
   readonly problem: string
   readonly advice: string

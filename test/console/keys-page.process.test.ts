@@ -57,6 +57,17 @@ describe.skipIf(isMissing(chromium))(suiteName('the Keys page', chromium), () =>
     }
   }
 
+  test("shows a folder's sizes on request, the largest first", async () => {
+    await client.put('/sizes/a', 'x')
+    for (let i = 0; i < 3; i++) await client.put('/sizes/b/<i>hot', 'x'.repeat(10_240))
+    await person.goTo('#keys?folder=/sizes/')
+    await person.button('Sizes').click()
+    const first = person.page.getByRole('dialog').getByRole('row').nth(1)
+    expect(await first.innerText()).toBe('b/\t30 KiB\t10 KiB\t20 KiB\t1')
+    await first.getByRole('link').click()
+    await person.sees('<i>hot')
+  })
+
   test('edits JSON by keyboard, and keeps the draft through Escape and a reload', async () => {
     const config = '{"currency": "EUR","id":12345678901234567890}'
     await client.putAll([

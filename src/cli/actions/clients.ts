@@ -6,9 +6,8 @@ import { visibleName } from '../../config/texts.ts'
 import type { Invocation } from '../command-spec.ts'
 import { tableLines } from '../formats/table.ts'
 import { print, warn } from '../output.ts'
-import { explainAbsence, warnOfMissing } from './settings-gaps.ts'
+import { needsRelease, USAGE_RELEASE, warnOfMissing } from './settings-gaps.ts'
 
-const RELEASE = '0.9.0'
 const HEADINGS = [
   'name',
   'address',
@@ -24,7 +23,7 @@ export async function listClients({ flags, client }: Invocation): Promise<void> 
   const { clients, more, missing, otherLeases } = await client
     .service(ClientsService)
     .list({})
-    .catch((error: unknown) => explainAbsence(error, RELEASE))
+    .catch(needsRelease(USAGE_RELEASE))
   if (flags.writeOut === 'json') {
     print([
       JSON.stringify({ clients, more, otherLeases, missing: missing.map(({ name }) => name) }),
@@ -35,7 +34,7 @@ export async function listClients({ flags, client }: Invocation): Promise<void> 
     if (otherLeases > 0)
       warn(`Not listed: ${counted(otherLeases, 'lease')} whose client is unknown.`)
   }
-  warnOfMissing(missing, 'so its clients are not listed', RELEASE)
+  warnOfMissing(missing, 'so its clients are not listed', USAGE_RELEASE)
 }
 
 function cellsOf(use: ClientUse): string[] {

@@ -1,7 +1,7 @@
 /** `ls`. */
 
 import { once } from 'node:events'
-import { keyToBytes } from '../../base/key.ts'
+import { keyToBytes, type Key } from '../../base/key.ts'
 import { walkFolder, type FolderChild } from '../../client/folder-walk.ts'
 import type { Invocation } from '../command-spec.ts'
 import { print } from '../output.ts'
@@ -41,8 +41,12 @@ export async function ls({
   if (isJson) print([']}'])
 }
 
-/** `key` is base64, as in the other commands, because a name need not be text. */
 function jsonOf({ key, isFolder }: FolderChild): string {
+  return JSON.stringify({ ...jsonName(key), folder: isFolder })
+}
+
+/** `key` is base64, as in the other commands, because a name need not be text. */
+export function jsonName(key: Key): { name: string; key: string } {
   const bytes = Buffer.from(keyToBytes(key))
-  return JSON.stringify({ name: bytes.toString(), key: bytes.toString('base64'), folder: isFolder })
+  return { name: bytes.toString(), key: bytes.toString('base64') }
 }

@@ -6,9 +6,10 @@ import { visible } from '../../config/texts.ts'
 import { STATUS } from '../../rpc/status.ts'
 import { warn } from '../output.ts'
 
+/** The first release with each service. */
 const SETTINGS_RELEASE = '0.4.0'
+export const USAGE_RELEASE = '0.9.0'
 
-/** `release` is the first one that has the call. */
 export function warnOfMissing(
   missing: readonly MissingMember[],
   consequence: string,
@@ -23,9 +24,14 @@ export function warnOfMissing(
     warn(`Warning: ${visible(name)} ${reasons[reason]}, ${consequence}`)
 }
 
-export function explainAbsence(error: unknown, release = SETTINGS_RELEASE): never {
-  if (!hasCode(error, STATUS.UNIMPLEMENTED)) throw error
-  throw new Error(
-    `this needs Quorate ${release} or later, and the server is etcd or an older release`,
-  )
+/** Returns a handler for the failure of a call that this release introduced. */
+export function needsRelease(release: string): (error: unknown) => never {
+  return (error) => {
+    if (!hasCode(error, STATUS.UNIMPLEMENTED)) throw error
+    throw new Error(
+      `this needs Quorate ${release} or later, and the server is etcd or an older release`,
+    )
+  }
 }
+
+export const explainAbsence = needsRelease(SETTINGS_RELEASE)

@@ -19,6 +19,7 @@ import { isRefusal } from '../../client/refusals.ts'
 import { findInvalidSchemas } from '../../client/schema-check.ts'
 import { standbyPhaseOf } from '../../client/standby-phase.ts'
 import type * as pb from '../../codec/etcdserverpb.ts'
+import { UsageService } from '../../codec/usagepb.ts'
 import { STATUS } from '../../rpc/status.ts'
 import { activeAlarms, alarmName } from '../actions/maintenance.ts'
 import { textOfKey } from '../raw-text.ts'
@@ -57,6 +58,7 @@ export async function gatherFacts(options: ClientOptions): Promise<ClusterFacts>
     ...[...given, ...found].map(({ endpoint }) => endpoint).filter((one) => usesTls(one, options)),
     ...listed.flatMap(({ peerUrls }) => peerUrls).filter((url) => url.startsWith('https:')),
   ])
+  const folderQuotas = readFolderQuotas(first, options)
   const [servers, alarms, invalidSchemas, requiresLogin, certificates] = await Promise.all([
     Promise.all(
       first.map(async (server) => withMove(await withNewStatus(server, options), listed)),
@@ -85,6 +87,7 @@ export async function gatherFacts(options: ClientOptions): Promise<ClusterFacts>
     certificates,
     sharedCaNames: (await options.tls?.credentials?.())?.sharedNames,
     invalidSchemas,
+    folderQuotas: await folderQuotas,
     requiresLogin,
   }
 }
@@ -232,6 +235,25 @@ async function readInvalidSchemas(servers: readonly Server[], options: ClientOpt
   return fromAny(able, options, async (reachable) =>
     (await withClient(reachable, findInvalidSchemas)).map(({ key }) => textOfKey(key)),
   )
+}
+
+/** The list needs root, so it is not requested if the metrics show that there is no quota. */
+async function readFolderQuotas(servers: readonly Server[], options: ClientOptions) {
+  const able = servers.filter(
+    ({ responds, metrics }) => responds && (!metrics.ok || metrics.value.hasFolderQuotas === true),
+  )
+  if (able.length === 0) return undefined
+  return fromAny(able, options, async (reachable) => {
+    if (able.every((one) => hasLeader(one) === false))
+      throw new Error('listing them needs a leader')
+    try {
+      return (await withClient(reachable, (client) => client.service(UsageService).quotas({})))
+        .quotas
+    } catch (error) {
+      if (hasCode(error, STATUS.UNIMPLEMENTED)) return []
+      throw error
+    }
+  })
 }
 
 /** Without a leader, the request would only time out. */

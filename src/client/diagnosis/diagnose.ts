@@ -3,6 +3,7 @@
 import { backupSummary, type BackupSummary } from './backup-summary.ts'
 import { clients } from './client-rules.ts'
 import type { ClusterFacts } from './facts.ts'
+import { folders } from './folder-rules.ts'
 import { jobs } from './job-rules.ts'
 import { identity, lag, leader, reachability, standby, versions, voters } from './member-rules.ts'
 import { access, certificates } from './security-rules.ts'
@@ -21,6 +22,7 @@ const RULES = {
   clients,
   alarms,
   quota,
+  folders,
   compaction,
   disk,
   jobs,

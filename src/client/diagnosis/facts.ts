@@ -1,5 +1,7 @@
 /** The facts about a cluster that the rules judge. They are plain data, however they were gathered. */
 
+import type { QuotaUse } from '../../codec/usagepb.ts'
+
 export type Seen<Value> =
   | { readonly ok: true; readonly value: Value }
   | { readonly ok: false; readonly reason: string }
@@ -23,6 +25,8 @@ export interface ClusterFacts {
   readonly sharedCaNames?: readonly string[] | undefined
   /** The keys of schemas whose values are no schemas. Undefined where that is not checked. */
   readonly invalidSchemas?: Seen<readonly string[]> | undefined
+  /** Undefined if the cluster is known to have none. */
+  readonly folderQuotas?: Seen<readonly QuotaUse[]> | undefined
   /** Whether authentication is on. Undefined where that is not checked. */
   readonly requiresLogin?: Seen<boolean> | undefined
 }
@@ -80,6 +84,7 @@ export interface MetricFacts {
   /** Client connections refused at the limit since the server started. */
   readonly refusedConnections?: number | undefined
   readonly quotaBytes: number | undefined
+  readonly hasFolderQuotas?: boolean
   /** Undefined for etcd, and up to 0.5.0. */
   readonly keyMemoryBytes?: number | undefined
   readonly keyMemoryLimitBytes?: number | undefined

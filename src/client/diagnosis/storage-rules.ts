@@ -15,10 +15,11 @@ const QUOTA_CRITICAL = 0.95
 /** The revisions that may be kept before any compaction, and since the last one. */
 const MAX_UNCOMPACTED = 10_000
 const MAX_HISTORY = 1_000_000
+const SEE_DU = '"quorate du" shows which folders take the space.'
 const FREE_KEY_MEMORY =
   'Give the member more memory, or free some: delete the keys and revoke the leases that you do ' +
   'not need, and drop old versions with "quorate compaction --physical REVISION". ' +
-  'The first lines of its log say what limits that memory.'
+  'The first lines of its log say what limits that memory, and "quorate du" counts the keys of each folder.'
 
 export const disk = eachServer(({ metrics }, name) => {
   if (!metrics.ok) return metrics.reason
@@ -50,7 +51,7 @@ export const quota = eachServer(({ status, metrics }, name) => {
   const defrag = metrics.ok && !isEtcd ? '' : ' and then "quorate defrag"'
   return (bytes < limit * QUOTA_CRITICAL ? warning : critical)(
     `${name} uses ${Math.floor((100 * bytes) / limit)}% of its quota of ${sizeText(limit)}.`,
-    `Writes fail at 100%. Run "quorate compaction REVISION"${defrag}, or raise --quota-backend-bytes.`,
+    `Writes fail at 100%. Run "quorate compaction REVISION"${defrag}, or raise --quota-backend-bytes.${isEtcd ? '' : ` ${SEE_DU}`}`,
   )
 })
 
@@ -150,7 +151,9 @@ function adviceFor(alarm: string, { servers }: ClusterFacts): string {
   const lacksMemory = servers.some(({ metrics }) => metrics.ok && isKeyMemoryLow(metrics.value))
   if (alarm === 'NOSPACE' && lacksMemory)
     return `Writes that need space fail. ${FREE_KEY_MEMORY} Then run "quorate alarm disarm".`
-  return ALARM_ADVICE[alarm] ?? "Read the member's log."
+  const advice = ALARM_ADVICE[alarm] ?? "Read the member's log."
+  const isEtcd = servers.some(({ metrics }) => metrics.ok && !metrics.value.isQuorate)
+  return alarm === 'NOSPACE' && !isEtcd ? `${advice} ${SEE_DU}` : advice
 }
 
 export function schemas({ invalidSchemas }: ClusterFacts): Verdict[] {

@@ -24,7 +24,14 @@ const REFUSING_CODES = [
  */
 export function provesNotApplied(error: unknown): boolean {
   if (hasCode(error, ...REFUSING_CODES) || isStaleLogin(error)) return true
-  return isRefusal(error, 'no-leader', 'too-many-requests', 'received-too-large', 'not-taken')
+  return isRefusal(
+    error,
+    'no-leader',
+    'too-many-requests',
+    'received-too-large',
+    'not-taken',
+    'folder-quota',
+  )
 }
 
 export function unknownOutcome(cause: unknown): ClientError {

@@ -31,6 +31,7 @@ import { pastFolder } from './revert/past-folder.ts'
 import { previewStep, revertStep, valuesToWrite, type RevertPorts } from './revert/revert-steps.ts'
 import { viewServices } from './service-view.ts'
 import { viewClients } from './client-view.ts'
+import { viewSizes } from './size-view.ts'
 import { viewSlow } from './slow-view.ts'
 import { viewTraffic } from './traffic-view.ts'
 
@@ -82,6 +83,9 @@ export class ConsoleService {
       this.#read('/quorate.Keys/traffic', everything, (_request, yieldTurn) =>
         viewTraffic(store, yieldTurn),
       ),
+      own('/quorate.Keys/sizes', (request, call) =>
+        viewSizes(this.#ports, request.key('prefix'), call),
+      ),
       own('/quorate.Keys/past', (request, call) => pastFolder(this.#ports, request, call)),
       own('/quorate.Keys/preview', (request, call) => previewStep(this.#ports, request, call)),
       own('/quorate.Keys/revert', (request, call) => revertStep(this.#ports, request, call)),
@@ -110,7 +114,9 @@ export class ConsoleService {
         return { watches: rows, count, missing: missing.map(({ name }) => name) }
       }),
       own('/quorate.Keys/deletion', (request, call) => viewDeletion(this.#ports, request, call)),
-      own('/quorate.Member/diagnosis', () => viewDiagnosis(this.#ports, this.#ports.listening)),
+      own('/quorate.Member/diagnosis', (_request, call) =>
+        viewDiagnosis(this.#ports, this.#ports.listening, call),
+      ),
       own('/quorate.Member/member', (request, call) =>
         viewMember(this.#ports, call, request.limit('seconds', SECONDS_MAX, SECONDS_MAX)),
       ),

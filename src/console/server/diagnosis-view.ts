@@ -17,11 +17,14 @@ import {
   BackupReport_Restorability as Restorability,
   type MemberReport,
 } from '../../codec/quoratepb.ts'
+import type { QuotaUse } from '../../codec/usagepb.ts'
 import type { Config } from '../../config/config.ts'
 import { exposedUrls } from '../../config/exposure.ts'
 import { isSecure, type ServerUrl } from '../../config/server-url.ts'
 import { ETCD_VERSION } from '../../config/version.ts'
 import type { ClusterMember } from '../../server/apply/membership.ts'
+import { problemWithAdministrator } from '../../server/apply/permission-check.ts'
+import type { Caller } from '../../server/caller.ts'
 import type { MemberView } from '../../server/member-view.ts'
 import { pemBlocks } from '../../tls/pem.ts'
 import type { TlsSettings } from '../../tls/tls-settings.ts'
@@ -37,6 +40,7 @@ const OLDER = 'its version does not report to other members'
 export async function viewDiagnosis(
   view: MemberView,
   listening: Listening,
+  caller: Caller,
 ): Promise<DiagnosisResponse> {
   const { applier, raftNode, reports, wallMs } = view
   const members = applier.membership.members.toSorted((a, b) => (a.name < b.name ? -1 : 1))
@@ -59,6 +63,7 @@ export async function viewDiagnosis(
     ),
     servers: await Promise.all(started.map((member) => serverFacts(view, member, listening))),
     committedIndex,
+    folderQuotas: folderQuotas(view, caller),
     certificates: [
       ...(await ownCertificates(listening.listenClientUrls, listening.clientTls)),
       ...(await ownCertificates(listening.listenPeerUrls, listening.peerTls)),
@@ -66,6 +71,13 @@ export async function viewDiagnosis(
     ],
   })
   return { findings, unchecked, backup }
+}
+
+/** Quotas reveal the names of folders. */
+function folderQuotas({ applier, quotas }: MemberView, { identity }: Caller): Seen<QuotaUse[]> {
+  const uses = quotas.uses()
+  const isHidden = uses.length > 0 && problemWithAdministrator(applier.auth, identity) !== undefined
+  return isHidden ? unseen('only root may see the quotas of folders') : seen(uses)
 }
 
 async function serverFacts(

@@ -126,7 +126,7 @@ describe.skipIf(isMissing(release, beforeKeptRecords, beforeSchemas))(
       expect(member.output).toMatch(/from-saved-index\W+false/)
     })
 
-    it('names the members that cannot check a schema, until they are upgraded', async (test) => {
+    it('names the members that cannot check a schema or a quota, until they are upgraded', async (test) => {
       builtRelease('0.3.0')
       const { cluster, steps } = await startRelease(test, [], beforeSchemas)
       const words = ['schema', 'set', '/n', '-', '--endpoints', cluster.member(0).clientUrl]
@@ -138,6 +138,17 @@ describe.skipIf(isMissing(release, beforeKeptRecords, beforeSchemas))(
         const named = [...stderr.matchAll(/(\w+) runs a release before/g)].map(([, name]) => name!)
         expect(named.toSorted()).toEqual(cluster.members.slice(done + 1).map(({ name }) => name))
         expect(code).toBe(done === 2 ? 0 : 3)
+        const setQuota = (url: string) =>
+          runInProcess(['quota', 'set', '/n', '--keys', '9', '--endpoints', url])
+        const quota = await setQuota(member.clientUrl)
+        expect([quota.code, quota.stderr.split('before 0.9.0').length - 1]).toEqual([
+          code,
+          2 - done,
+        ])
+        if (done > 0) continue
+        expect((await setQuota(cluster.member(2).clientUrl)).stderr).toContain(
+          'needs Quorate 0.9.0',
+        )
       }
     })
 

@@ -15,6 +15,7 @@ import { linkToPast } from '../undo/undo-button.tsx'
 import { folderLink, follow, newKeyLink, parentOf } from './address.ts'
 import { Comparison } from './comparison.tsx'
 import { FolderDeletion } from './folder-deletion.tsx'
+import { Sizes } from './folder-sizes.tsx'
 import { KeyTable } from './key-table.tsx'
 import { askFolder, rowsOf, storeRevision, useRefreshed } from './listing.ts'
 import { t } from './texts.ts'
@@ -117,6 +118,7 @@ function Toolbar({ folder, page: { count, isPartial }, mayAdd }: ToolbarProps): 
       )}
       {mayAdd && <Import folder={folder} />}
       {isWhole && <Export folder={folder} />}
+      {!isPartial && <Sizes folder={folder} />}
       {!isPartial && folder !== '' && <Comparison folder={folder} />}
       {isWhole && folder !== '' && mayAdd && <FolderDeletion folder={folder} count={count} />}
     </div>

@@ -66,6 +66,10 @@ export const t = translator({
     'The quota is nearly used.',
     '配额即将用完，用完后写入会失败。请压缩历史或提高配额。',
   ],
+  foldersFinding: [
+    'A folder’s quota needs attention.',
+    '有文件夹的配额即将用完或无效。请运行 quorate quota list 查看。',
+  ],
   compactionFinding: [
     'History is not compacted.',
     '历史记录长期未压缩，最终会占满配额。请开启自动压缩。',

@@ -1,0 +1,42 @@
+/** The rule about the quotas of folders. */
+
+import { keysText, sizeText } from '../../base/amounts.ts'
+import { quotedPrefix, usedShare } from '../../base/quota-keys.ts'
+import type { QuotaUse } from '../../codec/usagepb.ts'
+import type { ClusterFacts } from './facts.ts'
+import { warning, type Verdict } from './verdict.ts'
+
+const WARNING_SHARE = 0.8
+
+/** A full folder is never critical, because the rest of the cluster goes on. */
+export function folders({ folderQuotas }: ClusterFacts): Verdict[] {
+  if (folderQuotas === undefined) return []
+  return folderQuotas.ok ? folderQuotas.value.flatMap(judge) : [{ reason: folderQuotas.reason }]
+}
+
+function judge({ key, usedKeys, maxKeys, usedBytes, maxBytes, problem }: QuotaUse): Verdict[] {
+  const name = quotedPrefix(key)
+  if (problem !== '') {
+    const advice = 'Replace it with "quorate quota set", or remove it with "quorate quota delete".'
+    return [warning(`The quota of ${name} is ignored: ${problem}.`, advice)]
+  }
+  const check = (share: number, limit: string, remedy: string): Verdict[] => {
+    if (share < WARNING_SHARE) return []
+    return [
+      warning(
+        `The folder ${name} uses ${Math.floor(100 * share)}% of its quota of ${limit}.`,
+        `Puts beyond it fail. "quorate du PREFIX" shows what fills it. ${remedy}, or raise the limit with "quorate quota set".`,
+      ),
+    ]
+  }
+  const isCounting = maxBytes >= 0 && usedBytes < 0
+  return [
+    ...check(usedShare(usedKeys, maxKeys), keysText(maxKeys), 'Delete keys'),
+    ...check(
+      usedShare(usedBytes, maxBytes),
+      sizeText(maxBytes),
+      'Delete unused keys and compact the history',
+    ),
+    ...(isCounting ? [{ subject: name, reason: 'its bytes are still being counted' }] : []),
+  ]
+}
