@@ -88,6 +88,14 @@ groups:
           summary: '{{ $labels.instance }} and {{ $labels.To }} have a round trip of {{ $value | humanizeDuration }}'
           runbook: docs/outages.md#the-cluster-is-slow
 
+      - alert: QuorateFolderQuotaLow
+        expr: max by (job, resource) (quorate_folder_quota_used_ratio) >= 0.8
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: 'A folder in {{ $labels.job }} has used {{ $value | humanizePercentage }} of its quota of {{ $labels.resource }}'
+          runbook: docs/outages.md#the-quota-is-full
+
       - alert: QuorateSpaceLow
         expr: etcd_mvcc_db_total_size_in_use_in_bytes / (etcd_server_quota_backend_bytes > 0) > 0.9
         for: 10m

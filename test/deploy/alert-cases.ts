@@ -128,6 +128,9 @@ const MEMBER_CASES: readonly AlertCase[] = [
   ...limit('SlowNetwork', 0.2, 0.02, (s) =>
     histogram('etcd_network_peer_round_trip_time_seconds', s, 2 * s),
   ),
+  ...limit('FolderQuotaLow', 0.8, 0.79, (share) => ({
+    [ofPod('quorate_folder_quota_used_ratio', 0, ', resource="bytes"')]: steady(share),
+  })),
   ...limit('SpaceLow', 100, -1, (quota) => ({
     [ofPod('etcd_mvcc_db_total_size_in_use_in_bytes')]: steady(95),
     [ofPod('etcd_server_quota_backend_bytes')]: steady(quota),
