@@ -59,8 +59,8 @@ export const t = translator({
   sizesOf: ['Sizes in {folder}', '{folder} 的占用空间'],
   allSizes: ['Sizes of all keys', '全部键的占用空间'],
   measuring: [
-    'Measuring… A large folder can take a minute.',
-    '正在统计… 较大的文件夹可能需要一分钟。',
+    'Measuring… A large folder can take minutes.',
+    '正在统计… 较大的文件夹可能需要几分钟。',
   ],
   aboutHistoryBytes: [
     'History is the old versions and deleted keys that a compaction would free.',
