@@ -1,6 +1,6 @@
 /** The facts about a cluster that the rules judge. They are plain data, however they were gathered. */
 
-import type { QuotaUse } from '../../codec/usagepb.ts'
+import type { ByteString } from '../../base/byte-string.ts'
 
 export type Seen<Value> =
   | { readonly ok: true; readonly value: Value }
@@ -26,7 +26,7 @@ export interface ClusterFacts {
   /** The keys of schemas whose values are no schemas. Undefined where that is not checked. */
   readonly invalidSchemas?: Seen<readonly string[]> | undefined
   /** Undefined if the cluster is known to have none. */
-  readonly folderQuotas?: Seen<readonly QuotaUse[]> | undefined
+  readonly folderQuotas?: Seen<readonly FolderQuotaFacts[]> | undefined
   /** Whether authentication is on. Undefined where that is not checked. */
   readonly requiresLogin?: Seen<boolean> | undefined
 }
@@ -130,6 +130,18 @@ export interface ShortageFacts {
   readonly watches: number
   readonly leases: number
   readonly memoryBytes: number
+}
+
+/** A negative number stands for no limit, or for a use that is not counted yet. */
+export interface FolderQuotaFacts {
+  /** The prefix. */
+  readonly key: ByteString
+  readonly usedKeys: number
+  readonly maxKeys: number
+  readonly usedBytes: number
+  readonly maxBytes: number
+  /** Empty unless the quota is ignored. */
+  readonly problem: string
 }
 
 export interface FollowerFacts {

@@ -2,8 +2,7 @@
 
 import { keysText, sizeText } from '../../base/amounts.ts'
 import { quotedPrefix, usedShare } from '../../base/quota-keys.ts'
-import type { QuotaUse } from '../../codec/usagepb.ts'
-import type { ClusterFacts } from './facts.ts'
+import type { ClusterFacts, FolderQuotaFacts } from './facts.ts'
 import { warning, type Verdict } from './verdict.ts'
 
 const WARNING_SHARE = 0.8
@@ -14,7 +13,14 @@ export function folders({ folderQuotas }: ClusterFacts): Verdict[] {
   return folderQuotas.ok ? folderQuotas.value.flatMap(judge) : [{ reason: folderQuotas.reason }]
 }
 
-function judge({ key, usedKeys, maxKeys, usedBytes, maxBytes, problem }: QuotaUse): Verdict[] {
+function judge({
+  key,
+  usedKeys,
+  maxKeys,
+  usedBytes,
+  maxBytes,
+  problem,
+}: FolderQuotaFacts): Verdict[] {
   const name = quotedPrefix(key)
   if (problem !== '') {
     const advice = 'Replace it with "quorate quota set", or remove it with "quorate quota delete".'

@@ -18,7 +18,9 @@ it('draws from all RPCs, and each of etcd has a JSON path except RangeStream', a
     paths.toSorted(),
   )
   expect(
-    paths.filter((path) => !JSON_PATHS.has(path) && !/^\/(usage|standby|history|settings)pb/.test(path)),
+    paths.filter(
+      (path) => !JSON_PATHS.has(path) && !/^\/(usage|standby|history|settings)pb/.test(path),
+    ),
   ).toEqual(['/etcdserverpb.KV/RangeStream'])
 })
 
