@@ -3,6 +3,7 @@
 import { expect, test } from 'vitest'
 import { connect } from '../../src/client.ts'
 import { base64, JsonClient } from '../console/json-client.ts'
+import { until } from '../support/until.ts'
 import { useSettingsBed } from './settings-bed.ts'
 
 const bed = useSettingsBed()
@@ -30,9 +31,8 @@ test('du shows a rewritten key and a deleted folder first, and adds up to the by
   expect(await out('du /a/')).toContain(String.raw`"/a/\x1b[2J"`)
   const { entries, total } = JSON.parse(await out('du -w json'))
   expect(entries[1]).toMatchObject({ name: '/old/', folder: true, keys: 0, currentBytes: 0 })
-  const status = await client.call('v3/maintenance/status', {})
-  // The status includes the checkpoint.
-  expect(total.currentBytes + total.historyBytes).toBeCloseTo(Number(status['dbSizeInUse']), -3)
+  const line = `size_in_use_in_bytes ${total.currentBytes + total.historyBytes}\n`
+  await until('the same bytes in use', async () => (await metrics()).includes(line))
 })
 
 test('du works under NOSPACE, and doctor points to it', async () => {
