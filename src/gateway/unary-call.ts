@@ -14,6 +14,7 @@ import { STATUS, StatusError } from '../rpc/status.ts'
 import { encodeRequest, GatewayContext, type GatewayOptions, type Route } from './gateway-call.ts'
 import { errorReply } from './gateway-errors.ts'
 import { hasLeft } from '../server/caller.ts'
+import { afterDisconnects } from '../server/consensus/pause-recovery.ts'
 
 /** Responses of this size or more are sent in pieces, yielding after each. */
 const LARGE_BYTES = 256 * 1024
@@ -76,11 +77,10 @@ export class UnaryCall implements PendingListener<unknown>, PooledCall {
    */
   runUnlessLeft(method: UnaryMethod, body: Buffer, endUpload?: () => void): void {
     this.#endUpload = endUpload
-    const decide = (): void => {
+    afterDisconnects(() => {
       if (!this.#response.isGone && !hasLeft(this.#context)) this.run(method, body, endUpload)
       else this.onFailure(new StatusError(STATUS.CANCELLED, 'context canceled'))
-    }
-    setImmediate(() => setImmediate(decide))
+    })
   }
 
   onAdmitted(): void {

@@ -19,7 +19,7 @@ import { NeedLeader } from './need-leader.ts'
 
 /** Services that read or write keys and leases. */
 const DATA_SERVICES =
-  /^\/(etcdserverpb\.(KV|Watch|Lease)|v3lockpb\.Lock|v3electionpb\.Election|historypb\.History|settingspb\.Settings|standbypb\.Standby|quorate\.Keys)\//
+  /^\/(etcdserverpb\.(KV|Watch|Lease)|v3lockpb\.Lock|v3electionpb\.Election|historypb\.History|settingspb\.Settings|usagepb\.Usage|standbypb\.Standby|quorate\.Keys)\//
 /** The console's services, which report on this member and its data. */
 const CONSOLE_SERVICES = /^\/quorate\./
 

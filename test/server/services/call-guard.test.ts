@@ -150,6 +150,8 @@ describe('a member in quarantine', () => {
     ['/etcdserverpb.Lease/LeaseTimeToLive', true],
     ['/v3lockpb.Lock/Lock', true],
     ['/historypb.History/Changes', true],
+    ['/usagepb.Usage/Sizes', true],
+    ['/clientspb.Clients/List', false],
     ['/v3electionpb.Election/Observe', true],
     ['/etcdserverpb.Maintenance/Status', false],
     ['/etcdserverpb.Maintenance/Alarm', false],

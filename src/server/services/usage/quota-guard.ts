@@ -11,7 +11,7 @@ import type { PutRequest, TxnRequest } from '../../../codec/etcdserverpb.ts'
 import type { Store } from '../../../mvcc/store.ts'
 import { STATUS, StatusError } from '../../../rpc/status.ts'
 import { problemWithAdministrator } from '../../apply/permission-check.ts'
-import { checkNotCancelled, type Caller } from '../../caller.ts'
+import { checkNotLeft, type Caller } from '../../caller.ts'
 import type { ReadIndex } from '../../consensus/read-index.ts'
 import { etcdError } from '../../errors.ts'
 import { runToEnd } from '../../reads/kv-reads.ts'
@@ -59,7 +59,7 @@ export class QuotaGuard {
     access.check(write, caller)
     this.#checkQuotaChanges(write.case === 'txn' ? writesOf(write.value) : [write], caller)
     const taken = write.case === 'txn' ? await this.#takenWrites(write.value, caller) : [write]
-    checkNotCancelled(caller)
+    checkNotLeft(caller)
     for (const quota of quotas.all) {
       const resource = exceededLimit(applier.store, quota, taken)
       if (resource !== undefined) throw new QuotaError(quota, resource)
