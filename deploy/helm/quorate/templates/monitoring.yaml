@@ -24,7 +24,7 @@ spec:
 {{- $text := .Files.Get "files/alerts.yaml" | replace "job=~\".*quorate.*\"" $job }}
 {{- /* The chart knows which pods should exist, also those that have never run. */}}
 {{- $text = replace "max by (job) (count by (job, instance) (etcd_network_known_peers))" (toString .Values.members) $text }}
-{{- $text = regexReplaceAll "\\b(etcd|nodejs|os|quorate_key|quorate_folder)_\\w+" $text (printf "${0}{%s}" $job) }}
+{{- $text = regexReplaceAll "\\b(etcd|nodejs|os|quorate_(key|folder|client|memory))_\\w+" $text (printf "${0}{%s}" $job) }}
 {{- $text = regexReplaceAll "\\bquorate_job_\\w+\\{" $text (printf "${0}%s, " $job) }}
 {{- $text = regexReplaceAll "\\bquorate_(backup|standby)_\\w+" $text (printf "${0}{%s}" $commandJobs) }}
 {{- $spec := fromYaml $text }}
