@@ -71,8 +71,10 @@ export class ClientListService {
 
   /** Every member holds every lease, so only the sum shows who has filled the memory with them. */
   #leaseShortages(clients: readonly pb.ClientUse[]): pb.Shortage[] {
-    const { bytes, limitBytes } = this.#parts.keyMemory
-    if (bytes < SHORT_SHARE * limitBytes) return []
+    const { keyMemory, applier } = this.#parts
+    // A lease takes more memory on the leader, so a follower cannot go by its own use alone.
+    const bytes = Math.max(keyMemory.bytes, applier.leases.size * LEASE_BYTES)
+    if (bytes < SHORT_SHARE * keyMemory.limitBytes) return []
     return clients
       .filter(({ leases }) => leases * LEASE_BYTES > bytes / 2)
       .map((client) => ({ resource: pb.Shortage_Resource.LEASES, member: '', client }))

@@ -71,6 +71,7 @@ test.each([
 test.each([
   { leases: 200, bytes: 800_000, resources: [Resource.LEASES] },
   { leases: 200, bytes: 790_000, resources: [] },
+  { leases: 400, bytes: 700_000, resources: [Resource.LEASES] },
   { leases: 150, bytes: 800_000, resources: [] },
 ])('judges $leases leases on each of three members, in $bytes bytes of a million', async (row) => {
   connect('leak').client.leases = row.leases
