@@ -1,12 +1,8 @@
 /** A unary call that an HTTP route makes inside the member. It waits for memory like any other read. */
 
 import { listenTo, type PendingListener } from '../base/pending.ts'
-import {
-  COUNTED_RESPONSE_BYTES,
-  type PoolClaim,
-  type PooledCall,
-  type ResponsePool,
-} from '../rpc/account/response-pool.ts'
+import type { PoolClaim, PooledCall } from '../rpc/account/response-claims.ts'
+import { COUNTED_RESPONSE_BYTES, type ResponsePool } from '../rpc/account/response-pool.ts'
 import type { UnaryMethod } from '../rpc/engine.ts'
 import { STATUS, StatusError } from '../rpc/status.ts'
 import type { GatewayContext } from './gateway-call.ts'

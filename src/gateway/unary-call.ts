@@ -4,12 +4,8 @@ import { listenTo, type PendingListener } from '../base/pending.ts'
 import { jsonOf, jsonPieces } from '../codec/json-writer.ts'
 import { isLargeWrite, isRead, type UnaryMethod } from '../rpc/engine.ts'
 import { sendReply, type HttpRequest, type HttpResponse } from '../rpc/http-exchange.ts'
-import {
-  COUNTED_RESPONSE_BYTES,
-  type PoolClaim,
-  type PooledCall,
-  type ResponsePool,
-} from '../rpc/account/response-pool.ts'
+import type { PoolClaim, PooledCall } from '../rpc/account/response-claims.ts'
+import { COUNTED_RESPONSE_BYTES, type ResponsePool } from '../rpc/account/response-pool.ts'
 import { STATUS, StatusError } from '../rpc/status.ts'
 import { encodeRequest, GatewayContext, type GatewayOptions, type Route } from './gateway-call.ts'
 import { errorReply } from './gateway-errors.ts'

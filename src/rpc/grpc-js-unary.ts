@@ -5,12 +5,8 @@ import { constants } from 'node:http2'
 import { listenTo, type PendingListener } from '../base/pending.ts'
 import { isLargeWrite, isRead, type EngineOptions, type UnaryMethod } from './engine.ts'
 import { GrpcJsContext, streamOf, type GrpcJsUnaryCall } from './grpc-js-call.ts'
-import {
-  COUNTED_RESPONSE_BYTES,
-  type PoolClaim,
-  type PooledCall,
-  type ResponsePool,
-} from './account/response-pool.ts'
+import type { PoolClaim, PooledCall } from './account/response-claims.ts'
+import { COUNTED_RESPONSE_BYTES, type ResponsePool } from './account/response-pool.ts'
 import { STATUS } from './status.ts'
 
 /** More than pings and their responses add up to. */

@@ -19,11 +19,18 @@
 
 import { sizeText } from '../../base/amounts.ts'
 import { assert } from '../../base/assert.ts'
-import { FairQueue } from '../../base/fair-queue.ts'
 import type { Logger } from '../../base/ports.ts'
 import { STATUS, StatusError } from '../status.ts'
 import type { Holder } from './holder.ts'
 import type { MemoryLedger } from './ledger.ts'
+import {
+  bytesToCome,
+  Lane,
+  PLACES,
+  Reader,
+  type PoolClaim,
+  type PooledCall,
+} from './response-claims.ts'
 import { unlimitedLedger } from './socket-holders.ts'
 
 const MIB = 1024 * 1024
@@ -32,9 +39,6 @@ const MIB = 1024 * 1024
 export const COUNTED_RESPONSE_BYTES = 64 * 1024
 /** The limit of a small response, and what a connection may hold of them in a full pool. */
 const SMALL_BYTES = 2 * MIB
-/** This many small responses are built at once, and as many large ones. */
-const PLACES = 8
-const PLACES_PER_CONNECTION = 4
 /** A connection may hold this many whatever their size, so one huge response blocks no other. */
 const RESPONSES_MIN = 8
 
@@ -62,67 +66,8 @@ export interface PoolLimits {
   readonly readAheadBytes?: number
 }
 
-export interface PooledCall {
-  /** Changes whenever the client takes bytes of the response. */
-  readonly progress: number
-  /** How many times the whole response is in memory at once, while it is encoded. */
-  readonly copies: number
-  /** Runs the handler now that there is room. Called in its own event-loop turn. */
-  onAdmitted(): void
-  /** Breaks off the response, in a way that makes the client retry a read. */
-  dropResponse(): void
-}
-
 /** Unwinds a refused read. No client sees it, so one instance saves a stack trace for each. */
 const NO_ROOM = new StatusError(STATUS.UNAVAILABLE, 'there is no room for the response')
-
-/** One connection's part of the pool. Only the pool changes it. */
-class Reader {
-  readonly holder: Holder
-  /** Its reads that are being built, and its unread responses. */
-  readonly held = { count: 0, bytes: 0 }
-  /** Its writes that are running, with their estimates. */
-  readonly writing = { count: 0, bytes: 0 }
-  estimateBytes = FIRST_ESTIMATE_BYTES
-  /** The checks since the client last took bytes. */
-  stalledChecks = 0
-
-  constructor(holder: Holder) {
-    this.holder = holder
-  }
-}
-
-type ClaimState = 'new' | 'refused' | 'queued' | 'building' | 'writing' | 'unread' | 'ended'
-
-/** One call's part of the pool. Only the pool changes it. */
-export interface PoolClaim {
-  readonly call: PooledCall
-  readonly reader: Reader
-  state: ClaimState
-  /** The bytes that it holds, or that it waits for. */
-  bytes: number
-  /** The part of them that it has read. */
-  builtBytes: number
-  promisedBytes: number
-  /** Whether it was let in as the only large read, although its forecast does not fit. */
-  isOnTrial: boolean
-  /** Set while it is queued or building. */
-  lane: Lane | undefined
-  /** The call's progress at the last check. */
-  progress: number | undefined
-}
-
-class Lane {
-  readonly queue = new FairQueue<Reader, PoolClaim>()
-  readonly building = new Set<PoolClaim>()
-
-  hasPlaceFor(reader: Reader): boolean {
-    if (this.building.size >= PLACES) return false
-    let own = 0
-    for (const claim of this.building) if (claim.reader === reader) own++
-    return own < PLACES_PER_CONNECTION
-  }
-}
 
 export class ResponsePool {
   readonly #ledger: MemoryLedger
@@ -165,7 +110,7 @@ export class ResponsePool {
 
   /** The caller must `end` the claim. */
   open(call: PooledCall, holder: Holder): PoolClaim {
-    const reader = this.#readers.get(holder) ?? new Reader(holder)
+    const reader = this.#readers.get(holder) ?? new Reader(holder, FIRST_ESTIMATE_BYTES)
     this.#readers.set(holder, reader)
     return {
       call,
@@ -456,11 +401,6 @@ export class ResponsePool {
     const waiting = [...this.#large.queue.owners(), ...this.#small.queue.owners()]
     return waiting.some((other) => other !== reader)
   }
-}
-
-/** Returns the memory that a read has yet to allocate. A trial does not trust the forecast. */
-function bytesToCome({ call, bytes, builtBytes, isOnTrial }: PoolClaim): number {
-  return call.copies * (isOnTrial ? builtBytes : Math.max(bytes, builtBytes)) - builtBytes
 }
 
 function tooLong(longestBytes: number): StatusError {

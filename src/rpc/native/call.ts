@@ -14,12 +14,8 @@ import {
   type ResponseStream,
 } from '../engine.ts'
 import type { EncodedMessage } from '../message-parts.ts'
-import {
-  COUNTED_RESPONSE_BYTES,
-  type PoolClaim,
-  type PooledCall,
-  type ResponsePool,
-} from '../account/response-pool.ts'
+import type { PoolClaim, PooledCall } from '../account/response-claims.ts'
+import { COUNTED_RESPONSE_BYTES, type ResponsePool } from '../account/response-pool.ts'
 import { STATUS, StatusError } from '../status.ts'
 import { BidiRequests, type BidiHost } from '../bidi-requests.ts'
 import type { Decompressor } from './compression.ts'

@@ -9,7 +9,7 @@
  */
 
 import type { EncodedMessage } from '../message-parts.ts'
-import type { PoolClaim } from '../account/response-pool.ts'
+import type { PoolClaim } from '../account/response-claims.ts'
 import type { StatusError } from '../status.ts'
 import { ERROR, MAX_WINDOW_BYTES, MESSAGE_PREFIX_BYTES, type ErrorCode } from './protocol.ts'
 import { ReceiveWindow } from './receive-window.ts'

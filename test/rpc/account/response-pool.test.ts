@@ -1,5 +1,6 @@
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest'
-import { ResponsePool, STALL_MS, type PoolClaim } from '../../../src/rpc/account/response-pool.ts'
+import type { PoolClaim } from '../../../src/rpc/account/response-claims.ts'
+import { ResponsePool, STALL_MS } from '../../../src/rpc/account/response-pool.ts'
 import { unlimitedHolder } from '../../../src/rpc/account/socket-holders.ts'
 import { MemoryLedger } from '../../../src/rpc/account/ledger.ts'
 import { recordingLogger, turns } from '../../server/support/doubles.ts'

@@ -2,7 +2,8 @@
 
 import type { CallContext } from '../../../src/rpc/engine.ts'
 import type { Holder } from '../../../src/rpc/account/holder.ts'
-import type { PoolClaim, ResponsePool } from '../../../src/rpc/account/response-pool.ts'
+import type { PoolClaim } from '../../../src/rpc/account/response-claims.ts'
+import type { ResponsePool } from '../../../src/rpc/account/response-pool.ts'
 import { CONTEXT } from '../../support/members/call-context.ts'
 
 export interface PooledConnection {

@@ -1,0 +1,74 @@
+/** The response pool's records of calls, connections and queues. */
+
+import { FairQueue } from '../../base/fair-queue.ts'
+import type { Holder } from './holder.ts'
+
+/** This many small responses are built at once, and as many large ones. */
+export const PLACES = 8
+const PLACES_PER_CONNECTION = 4
+
+export interface PooledCall {
+  /** Changes whenever the client takes bytes of the response. */
+  readonly progress: number
+  /** How many times the whole response is in memory at once, while it is encoded. */
+  readonly copies: number
+  /** Runs the handler now that there is room. Called in its own event-loop turn. */
+  onAdmitted(): void
+  /** Breaks off the response, in a way that makes the client retry a read. */
+  dropResponse(): void
+}
+
+/** One connection's part of the pool. Only the pool changes it. */
+export class Reader {
+  readonly holder: Holder
+  /** Its reads that are being built, and its unread responses. */
+  readonly held = { count: 0, bytes: 0 }
+  /** Its writes that are running, with their estimates. */
+  readonly writing = { count: 0, bytes: 0 }
+  /** The assumed size of its next write's response. */
+  estimateBytes: number
+  /** The checks since the client last took bytes. */
+  stalledChecks = 0
+
+  constructor(holder: Holder, estimateBytes: number) {
+    this.estimateBytes = estimateBytes
+    this.holder = holder
+  }
+}
+
+type ClaimState = 'new' | 'refused' | 'queued' | 'building' | 'writing' | 'unread' | 'ended'
+
+/** One call's part of the pool. Only the pool changes it. */
+export interface PoolClaim {
+  readonly call: PooledCall
+  readonly reader: Reader
+  state: ClaimState
+  /** The bytes that it holds, or that it waits for. */
+  bytes: number
+  /** The part of them that it has read. */
+  builtBytes: number
+  promisedBytes: number
+  /** Whether it was let in as the only large read, although its forecast does not fit. */
+  isOnTrial: boolean
+  /** Set while it is queued or building. */
+  lane: Lane | undefined
+  /** The call's progress at the last check. */
+  progress: number | undefined
+}
+
+export class Lane {
+  readonly queue = new FairQueue<Reader, PoolClaim>()
+  readonly building = new Set<PoolClaim>()
+
+  hasPlaceFor(reader: Reader): boolean {
+    if (this.building.size >= PLACES) return false
+    let own = 0
+    for (const claim of this.building) if (claim.reader === reader) own++
+    return own < PLACES_PER_CONNECTION
+  }
+}
+
+/** Returns the memory that a read has yet to allocate. A trial does not trust the forecast. */
+export function bytesToCome({ call, bytes, builtBytes, isOnTrial }: PoolClaim): number {
+  return call.copies * (isOnTrial ? builtBytes : Math.max(bytes, builtBytes)) - builtBytes
+}
