@@ -12,7 +12,7 @@ const searches = new Map<string, SerialQueue>()
 
 export const ANOTHER_SERVER = 'another server answers at that address'
 
-export interface MemberResponse {
+export interface IdentifiedResponse {
   /** The member that has answered, if the answer says so. */
   readonly memberId: string | undefined
 }
@@ -21,7 +21,7 @@ export interface MemberResponse {
  * Repeats `ask`, which must open a new connection to the endpoint each time, until its answer is the
  * wanted one. Returns undefined if none is.
  */
-export async function redialUntil<Answer extends MemberResponse>(
+export async function redialUntil<Answer extends IdentifiedResponse>(
   endpoint: string,
   ask: () => Promise<Answer>,
   isWanted: (answer: Answer) => boolean,
@@ -43,7 +43,7 @@ export async function redialUntil<Answer extends MemberResponse>(
 }
 
 /** Returns the answer of this member, or throws. Without an ID, any member will do. */
-export async function answerOf<Answer extends MemberResponse>(
+export async function answerOf<Answer extends IdentifiedResponse>(
   endpoint: string,
   memberId: string | undefined,
   ask: () => Promise<Answer>,

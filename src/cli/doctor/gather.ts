@@ -14,7 +14,7 @@ import { connectionReason, DialError } from '../../client/dial-errors.ts'
 import { withClient, withEndpoint } from '../../client/endpoints.ts'
 import type { ClientOptions } from '../../client/etcd-client.ts'
 import { readPage } from '../../client/page.ts'
-import { ANOTHER_SERVER, answerOf, type MemberResponse } from '../../client/redial.ts'
+import { ANOTHER_SERVER, answerOf, type IdentifiedResponse } from '../../client/redial.ts'
 import { isRefusal } from '../../client/refusals.ts'
 import { findInvalidSchemas } from '../../client/schema-check.ts'
 import { standbyPhaseOf } from '../../client/standby-phase.ts'
@@ -128,7 +128,7 @@ async function findBehind(given: Server[], { id }: pb.Member, options: ClientOpt
         // The metrics cost more, but need no login.
         const read = status.ok ? readStatus : readMetrics
         const { ok } = await seen(
-          answerOf<MemberResponse>(endpoint, id, () => read(endpoint, options)),
+          answerOf<IdentifiedResponse>(endpoint, id, () => read(endpoint, options)),
         )
         return ok ? examine(endpoint, options, id) : undefined
       }),
