@@ -113,7 +113,7 @@ export class GarbagePacer {
 /** Paces the calling thread. It sets flags of the whole process, so an embedded server does not call it. */
 export function paceGarbageCollection(budget: Budget): void {
   const pacer = new GarbagePacer(budget)
-  const scavenge = scavenger()
+  const gc = blockingCollector()
   let isMarking = false
   let percent = 0
   let resident = { bytes: 0, atMs: -Infinity }
@@ -136,7 +136,7 @@ export function paceGarbageCollection(budget: Budget): void {
       countBuffersWithHeap()
     }
     if (collection === undefined) return
-    scavenge()
+    gc({ type: 'minor' })
     if (collection === 'scavenge' || isMarking) return
     isMarking = true
     void collectIncrementally().finally(() => (isMarking = false))
@@ -167,11 +167,14 @@ function countBuffersWithHeap(): void {
     setFlagsFromString('--external-memory-accounted-in-global-limit')
 }
 
-function scavenger(): () => void {
+type Collector = (options: { type: 'minor' | 'major'; flavor?: 'last-resort' }) => void
+
+/** Returns V8's `gc`. */
+export function blockingCollector(): Collector {
   setFlagsFromString('--expose-gc')
-  const gc = runInNewContext('gc') as (options: { type: 'minor' }) => void
+  const gc = runInNewContext('gc') as Collector
   setFlagsFromString('--no-expose-gc')
-  return () => gc({ type: 'minor' })
+  return gc
 }
 
 /** `gc()` would block for the whole collection. This is Node's only way to start an incremental one. */

@@ -100,7 +100,8 @@ export class ClientAccount {
     holder.client = this.clients.enter(name, client.host)
     holder.client.holders.add(holder)
     holder.client.bytes += bytes
-    if (!holder.isLargest || this.ledger.shortfallAt('lasting') <= 0) return
+    if (holder.client.isModest || !holder.isLargest || this.ledger.shortfallAt('lasting') <= 0)
+      return
     holder.isRefused = true
     if (this.#explained.size >= EXPLAINED.count) this.#disconnect(holder)
     else this.#explained.set(holder, this.#ports.clock.nowMs())
@@ -165,6 +166,7 @@ export class ClientAccount {
   #collectIfUseful(): void {
     const { ledger } = this
     const isNeeded = ledger.hasDenied || ledger.freeBytes < TIGHT_STEPS.from * ledger.stepBytes
+    if (isNeeded) this.#ports.gauge?.trim?.()
     if (ledger.shortfallAt('work') > 0 || (isNeeded && ledger.mayHaveGarbage)) void this.#collect()
     else this.#failedCollections = 0
   }

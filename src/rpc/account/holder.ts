@@ -5,7 +5,7 @@ import type { MemoryLedger, Level } from './ledger.ts'
 
 /** Clients of about the same size all count as the largest, so that they do not take turns. */
 const LARGEST_SHARE = 0.9
-/** Enough calls and watches for a session, a few watches and some requests. */
+/** A connection with this many calls and watches, or a client with this many connections, has no leak. */
 const MODEST_COUNT = 16
 /** A connection may renew its leases while its other streams are stuck, so less is no progress. */
 const PROGRESS_BYTES = 4096
@@ -33,6 +33,11 @@ export class AccountClient {
   constructor(name = '', host = '') {
     this.name = name
     this.host = host
+  }
+
+  /** Its connections are not the cause of an overload, and an operator may share its name and address. */
+  get isModest(): boolean {
+    return this.holders.size <= MODEST_COUNT
   }
 
   get recentCalls(): number {

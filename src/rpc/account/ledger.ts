@@ -23,6 +23,8 @@ export interface MemoryGauge {
   freeBytes(connections: number): number
   /** Resolves after a full garbage collection. */
   collect(): Promise<unknown>
+  /** Returns freed memory to the system, if that is worth a pause. */
+  trim?(): void
 }
 
 export interface AccountLimits {

@@ -42,6 +42,10 @@ function connect(host: string, name = ''): Holder {
   return holder
 }
 
+function connectMany(host: string, length: number): Holder[] {
+  return Array.from({ length }, () => connect(host))
+}
+
 function setFree(bytes: number): void {
   gauge.bytes = bytes
   account.ledger.refresh()
@@ -66,7 +70,7 @@ function newCall(holder: Holder, path = '/etcdserverpb.KV/Range'): CallState {
 
 describe('the levels', () => {
   test.each<[string, number, (holder: Holder) => boolean]>([
-    ['connections', 2, ({ client }) => !connect(client.host).isRefused],
+    ['connections', 2, ({ client }) => !connectMany(client.host, 17).at(-1)!.isRefused],
     ['streams and watches', 2, (holder) => holder.refusalAt('lasting') === undefined],
     ['calls', 1.5, (holder) => holder.refusalAt('call') === undefined],
     ['work', 1, (holder) => holder.hasRoom()],
@@ -165,7 +169,7 @@ describe('a client', () => {
     large.onUser?.('ann')
     setFree(STEP)
     const all = [connect('large', 'ann'), connect('large', 'bob'), connect('other', 'ann')]
-    expect(all.map(({ isRefused }) => isRefused)).toEqual([true, false, false])
+    expect(all.map(({ isLargest }) => isLargest)).toEqual([true, false, false])
   })
 
   test('takes over the charges of a connection on which it is the first user', () => {
@@ -192,12 +196,13 @@ describe('a client', () => {
 describe('disconnecting', () => {
   test('a few refused connections stay open for a second, to give the reason', async () => {
     setFree(STEP)
-    const refused = Array.from({ length: 40 }, () => connect('large'))
+    expect(connectMany('large', 15).some(({ isRefused }) => isRefused)).toBe(false)
+    const refused = connectMany('large', 40)
     await pass(TICK_MS)
     expect(disconnected.size).toBe(8)
     expect(refused[0]?.refusalAt('call')?.code).toBe(STATUS.RESOURCE_EXHAUSTED)
     await pass(TICK_MS)
-    expect([disconnected.size, account.ledger.connections]).toEqual([40, 2])
+    expect([disconnected.size, account.ledger.connections]).toEqual([40, 17])
   })
 
   test('the largest client loses its largest connection after two collections', async () => {
