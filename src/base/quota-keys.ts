@@ -30,7 +30,8 @@ export function parseQuota(prefix: Key, value: Uint8Array): ParsedQuota {
 
 /** Returns 1 at the limit, and 0 if either number is negative, which stands for none. */
 export function usedShare(used: number, limit: number): number {
-  return used < 0 || limit < 0 ? 0 : used / Math.max(limit, 1)
+  if (used < 0 || limit < 0) return 0
+  return limit === 0 ? 1 : used / limit
 }
 
 /** Formats a quota's prefix for a message. */

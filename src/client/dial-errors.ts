@@ -37,7 +37,7 @@ export class SilenceError extends Error {
 export function hangUpReason(url: URL, flagNames?: DialOptions['flagNames']): string {
   const { ca, cert } = settingNames(flagNames)
   const need = url.protocol === 'https:' ? `trust the issuer of ${cert}` : `want https:// and ${ca}`
-  return `closed the connection; does it ${need}, or is it the port for members?`
+  return `closed the connection; does it ${need}, or is it overloaded or the port for members?`
 }
 
 const UNKNOWN_AUTHORITY_CODES = [

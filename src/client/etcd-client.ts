@@ -46,6 +46,11 @@ export interface ClientOptions extends DialOptions {
 
 /** These calls go ahead of a burst, because the time of their lease runs while they wait. */
 const LEASE_PATHS = '/etcdserverpb.Lease/'
+/** These streams can read a member's local state, so they may start without a leader. */
+const LEADERLESS_STREAMS: readonly string[] = [
+  MaintenanceService.snapshot.path,
+  '/usagepb.Usage/Sizes',
+]
 
 export class EtcdClient implements Channel {
   readonly kv = this.service(KVService)
@@ -161,7 +166,7 @@ export class EtcdClient implements Channel {
     timeoutMs?: number,
     metadata?: CallOptions['metadata'],
   ): Promise<OutgoingCall> {
-    const needsLeader = path !== MaintenanceService.snapshot.path
+    const needsLeader = !LEADERLESS_STREAMS.includes(path)
     const { limits, trace } = this.#options
     for (;;) {
       const connection = await this.#connect()

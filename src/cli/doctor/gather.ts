@@ -51,9 +51,7 @@ export async function gatherFacts(options: ClientOptions): Promise<ClusterFacts>
     (one) => !found.some((other) => isSame(one, other) || urlOf(one) === urlOf(other)),
   )
   const first = [...found, ...strangers]
-  const ours = first.filter(({ metrics }) => metrics.ok && metrics.value.isQuorate)
-  const shortages =
-    ours.length === 0 ? undefined : fromAny(ours, options, (up) => withClient(up, readShortages))
+  const shortages = readClients(first, options)
   const tlsUrls = new Set([
     ...[...given, ...found].map(({ endpoint }) => endpoint).filter((one) => usesTls(one, options)),
     ...listed.flatMap(({ peerUrls }) => peerUrls).filter((url) => url.startsWith('https:')),
@@ -235,6 +233,14 @@ async function readInvalidSchemas(servers: readonly Server[], options: ClientOpt
   return fromAny(able, options, async (reachable) =>
     (await withClient(reachable, findInvalidSchemas)).map(({ key }) => textOfKey(key)),
   )
+}
+
+async function readClients(servers: readonly Server[], options: ClientOptions) {
+  const able = servers.filter(
+    ({ metrics }) => metrics.ok && metrics.value.freeClientBytes !== undefined,
+  )
+  if (able.length === 0) return undefined
+  return fromAny(able, options, (reachable) => withClient(reachable, readShortages))
 }
 
 /** The list needs root, so it is not requested if the metrics show that there is no quota. */

@@ -33,6 +33,7 @@ export function metricFacts(page: string): MetricFacts & { readonly memberId: st
     peerUrls: [...page.matchAll(PEER_URLS)].map(([, url = '']) => url),
     refusedConnections: valueOf('quorate_connections_closed_total{limit="max-connections"}'),
     quotaBytes: valueOf('etcd_server_quota_backend_bytes'),
+    freeClientBytes: valueOf('quorate_client_memory_free_bytes'),
     hasFolderQuotas: /^quorate_folder_quota_used_ratio/m.test(page),
     keyMemoryBytes: valueOf('quorate_key_memory_bytes'),
     keyMemoryLimitBytes: valueOf('quorate_key_memory_limit_bytes'),

@@ -2,9 +2,30 @@
 
 import { grouped, sizeText } from '../../base/amounts.ts'
 import type { ClusterFacts, ShortageFacts } from './facts.ts'
-import { warning, type Problem, type Verdict } from './verdict.ts'
+import { serverName, warning, type Problem, type Verdict } from './verdict.ts'
 
-export function clients({ shortages }: ClusterFacts): Verdict[] {
+export function clients(facts: ClusterFacts): Verdict[] {
+  return [...culprits(facts), ...unexplained(facts)]
+}
+
+/** A member can also run short because of its keys, or of many small clients. */
+function unexplained(facts: ClusterFacts): Verdict[] {
+  const found = facts.shortages?.ok === true ? facts.shortages.value.found : []
+  return facts.servers
+    .filter(({ metrics }) => metrics.ok && metrics.value.freeClientBytes === 0)
+    .map((server) => serverName(facts, server))
+    .filter(
+      (name) => !found.some(({ resource, member }) => resource === 'memory' && member === name),
+    )
+    .map((name) =>
+      warning(
+        `${name} is short of memory, and limits its largest clients.`,
+        'Run "quorate clients" and "quorate du" to see what takes it, or give the members more memory.',
+      ),
+    )
+}
+
+function culprits({ shortages }: ClusterFacts): Verdict[] {
   if (shortages === undefined) return []
   if (!shortages.ok) return [{ reason: shortages.reason }]
   const { found, missing } = shortages.value

@@ -84,6 +84,8 @@ export interface MetricFacts {
   /** Client connections refused at the limit since the server started. */
   readonly refusedConnections?: number | undefined
   readonly quotaBytes: number | undefined
+  /** Undefined for etcd, and up to 0.8.0. Those do not list their clients either. */
+  readonly freeClientBytes?: number | undefined
   readonly hasFolderQuotas?: boolean
   /** Undefined for etcd, and up to 0.5.0. */
   readonly keyMemoryBytes?: number | undefined

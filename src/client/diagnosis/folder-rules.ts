@@ -31,7 +31,7 @@ function judge({
     return [
       warning(
         `The folder ${name} uses ${Math.floor(100 * share)}% of its quota of ${limit}.`,
-        `Puts beyond it fail. "quorate du PREFIX" shows what fills it. ${remedy}, or raise the limit with "quorate quota set".`,
+        `Puts beyond it fail. "quorate du" with that prefix shows what fills it. ${remedy}, or raise the limit with "quorate quota set".`,
       ),
     ]
   }

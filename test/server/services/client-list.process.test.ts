@@ -82,6 +82,13 @@ test('names the members that do not respond, and needs no leader', async () => {
     expect(stderr).toContain(`${name} is unreachable`)
 })
 
+test('a serializable du needs no leader either', async () => {
+  cluster.partition([cluster.members[0]!])
+  onTestFinished(() => cluster.heal())
+  await expect.poll(async () => (await quorate('endpoint status')).stdout).toContain('no leader')
+  expect((await quorate('du --consistency s')).stdout).toContain('(in total)')
+})
+
 test("prints the control characters of a user's name as text", async () => {
   await expect.poll(async () => (await quorate('put k v')).code).toBe(0)
   const name = 'a\u001b[2J\nb'
