@@ -19,7 +19,7 @@ it('draws from all RPCs, and each of etcd has a JSON path except RangeStream', a
   )
   expect(
     paths.filter(
-      (path) => !JSON_PATHS.has(path) && !/^\/(usage|standby|history|settings)pb/.test(path),
+      (path) => !JSON_PATHS.has(path) && !/^\/(clients|usage|standby|history|settings)pb/.test(path),
     ),
   ).toEqual(['/etcdserverpb.KV/RangeStream'])
 })
