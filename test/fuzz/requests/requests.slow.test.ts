@@ -19,7 +19,8 @@ it('draws from all RPCs, and each of etcd has a JSON path except RangeStream', a
   )
   expect(
     paths.filter(
-      (path) => !JSON_PATHS.has(path) && !/^\/(clients|usage|standby|history|settings)pb/.test(path),
+      (path) =>
+        !JSON_PATHS.has(path) && !/^\/(clients|usage|standby|history|settings)pb/.test(path),
     ),
   ).toEqual(['/etcdserverpb.KV/RangeStream'])
 })
