@@ -19,7 +19,7 @@ export interface PooledCall {
 }
 
 /** One connection's part of the pool. Only the pool changes it. */
-export class Reader {
+export class PoolReader {
   readonly holder: Holder
   /** Its reads that are being built, and its unread responses. */
   readonly held = { count: 0, bytes: 0 }
@@ -41,7 +41,7 @@ type ClaimState = 'new' | 'refused' | 'queued' | 'building' | 'writing' | 'unrea
 /** One call's part of the pool. Only the pool changes it. */
 export interface PoolClaim {
   readonly call: PooledCall
-  readonly reader: Reader
+  readonly reader: PoolReader
   state: ClaimState
   /** The bytes that it holds, or that it waits for. */
   bytes: number
@@ -51,16 +51,16 @@ export interface PoolClaim {
   /** Whether it was let in as the only large read, although its forecast does not fit. */
   isOnTrial: boolean
   /** Set while it is queued or building. */
-  lane: Lane | undefined
+  lane: PoolLane | undefined
   /** The call's progress at the last check. */
   progress: number | undefined
 }
 
-export class Lane {
-  readonly queue = new FairQueue<Reader, PoolClaim>()
+export class PoolLane {
+  readonly queue = new FairQueue<PoolReader, PoolClaim>()
   readonly building = new Set<PoolClaim>()
 
-  hasPlaceFor(reader: Reader): boolean {
+  hasPlaceFor(reader: PoolReader): boolean {
     if (this.building.size >= PLACES) return false
     let own = 0
     for (const claim of this.building) if (claim.reader === reader) own++

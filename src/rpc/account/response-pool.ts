@@ -25,9 +25,9 @@ import type { Holder } from './holder.ts'
 import type { MemoryLedger } from './ledger.ts'
 import {
   bytesToCome,
-  Lane,
+  PoolLane,
   PLACES,
-  Reader,
+  PoolReader,
   type PoolClaim,
   type PooledCall,
 } from './response-claims.ts'
@@ -73,13 +73,13 @@ export class ResponsePool {
   readonly #ledger: MemoryLedger
   readonly #limits: Required<PoolLimits>
   readonly #logger: Logger
-  readonly #small = new Lane()
-  readonly #large = new Lane()
+  readonly #small = new PoolLane()
+  readonly #large = new PoolLane()
   /** Only its queue is used, because writes need no place. */
-  readonly #writes = new Lane()
+  readonly #writes = new PoolLane()
   /** Oldest first. */
   readonly #unread = new Set<PoolClaim>()
-  readonly #readers = new WeakMap<Holder, Reader>()
+  readonly #readers = new WeakMap<Holder, PoolReader>()
   #usedBytes = 0
   #stallCheck: NodeJS.Timeout | undefined
 
@@ -110,7 +110,7 @@ export class ResponsePool {
 
   /** The caller must `end` the claim. */
   open(call: PooledCall, holder: Holder): PoolClaim {
-    const reader = this.#readers.get(holder) ?? new Reader(holder, FIRST_ESTIMATE_BYTES)
+    const reader = this.#readers.get(holder) ?? new PoolReader(holder, FIRST_ESTIMATE_BYTES)
     this.#readers.set(holder, reader)
     return {
       call,
@@ -217,23 +217,23 @@ export class ResponsePool {
     return isOnTrial ? !reader.holder.hasRoomToFinish() : this.#ledger.freeBytes < 0
   }
 
-  #laneOf({ bytes }: PoolClaim): Lane {
+  #laneOf({ bytes }: PoolClaim): PoolLane {
     return bytes <= SMALL_BYTES ? this.#small : this.#large
   }
 
   /** The response's own size does not count, so one that is larger than the pool gets its turn. */
-  #hasRoom(lane: Lane, { held }: Reader): boolean {
+  #hasRoom(lane: PoolLane, { held }: PoolReader): boolean {
     if (this.#isFull) return lane === this.#small && held.bytes < SMALL_BYTES
     return held.count < RESPONSES_MIN || held.bytes < this.#limits.readAheadBytes
   }
 
-  #mayBuild(lane: Lane, claim: PoolClaim): boolean {
+  #mayBuild(lane: PoolLane, claim: PoolClaim): boolean {
     const { reader } = claim
     if (!this.#hasRoom(lane, reader) || !lane.hasPlaceFor(reader)) return false
     return reader.holder.hasRoom(lane === this.#large ? bytesToCome(claim) : 0)
   }
 
-  #mayWrite({ held, writing, holder }: Reader): boolean {
+  #mayWrite({ held, writing, holder }: PoolReader): boolean {
     const count = held.count + writing.count
     if (count > 0 && !holder.hasRoom()) return false
     return count < RESPONSES_MIN || held.bytes + writing.bytes < this.#limits.readAheadBytes
@@ -256,7 +256,7 @@ export class ResponsePool {
     return this.waitingCount + this.#writes.queue.size === 0
   }
 
-  #admitReads(lane: Lane): void {
+  #admitReads(lane: PoolLane): void {
     while (lane.queue.size > 0 && lane.building.size < PLACES) {
       const claim = lane.queue.take((_, next) => this.#mayBuild(lane, next))
       if (claim === undefined) return
@@ -264,12 +264,12 @@ export class ResponsePool {
     }
   }
 
-  #rerun(claim: PoolClaim, lane: Lane): void {
+  #rerun(claim: PoolClaim, lane: PoolLane): void {
     this.#build(claim, lane)
     setImmediate(() => claim.call.onAdmitted())
   }
 
-  #enqueue(claim: PoolClaim, lane: Lane): void {
+  #enqueue(claim: PoolClaim, lane: PoolLane): void {
     claim.state = 'queued'
     claim.lane = lane
     claim.builtBytes = 0
@@ -278,7 +278,7 @@ export class ResponsePool {
     this.#watchStalls()
   }
 
-  #build(claim: PoolClaim, lane: Lane): void {
+  #build(claim: PoolClaim, lane: PoolLane): void {
     claim.lane = lane
     lane.building.add(claim)
     this.#take(claim, 'building')
@@ -381,8 +381,8 @@ export class ResponsePool {
   }
 
   /** Returns the unread responses of each connection. A client may read them one after another. */
-  #checkProgress(): Map<Reader, PoolClaim[]> {
-    const holders = new Map<Reader, PoolClaim[]>()
+  #checkProgress(): Map<PoolReader, PoolClaim[]> {
+    const holders = new Map<PoolReader, PoolClaim[]>()
     for (const claim of this.#unread) {
       const { reader, call } = claim
       if (holders.get(reader)?.push(claim) === undefined) {
@@ -397,7 +397,7 @@ export class ResponsePool {
     return holders
   }
 
-  #isAwaitedBeside(reader: Reader): boolean {
+  #isAwaitedBeside(reader: PoolReader): boolean {
     const waiting = [...this.#large.queue.owners(), ...this.#small.queue.owners()]
     return waiting.some((other) => other !== reader)
   }
