@@ -85,7 +85,13 @@ test('names the members that do not respond, and needs no leader', async () => {
 test('a serializable du needs no leader either', async () => {
   cluster.partition([cluster.members[0]!])
   onTestFinished(() => cluster.heal())
-  await expect.poll(async () => (await quorate('endpoint status')).stdout).toContain('no leader')
+  // This watch ends once the member refuses streams that need a leader.
+  const watch = await fetch(`${cluster.endpoints[0]}/v3/watch`, {
+    method: 'POST',
+    headers: { 'grpc-metadata-hasleader': 'true' },
+    body: JSON.stringify({ create_request: { key: btoa('k') } }),
+  })
+  expect(await watch.text()).toContain('no leader')
   expect((await quorate('du --consistency s')).stdout).toContain('(in total)')
 })
 
