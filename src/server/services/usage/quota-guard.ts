@@ -68,8 +68,9 @@ export class QuotaGuard {
 
   #mayChangeQuotas({ case: type, value }: KeyWrite): boolean {
     if (type === 'put') return value.key.startsWith(QUOTA_PREFIX)
-    const { enabled } = this.#parts.applier.auth
-    return enabled && rangesOverlap(keyRange(value.key, value.rangeEnd), QUOTA_RANGE)
+    const { applier, quotas } = this.#parts
+    if (!applier.auth.enabled || quotas.all.length === 0) return false
+    return rangesOverlap(keyRange(value.key, value.rangeEnd), QUOTA_RANGE)
   }
 
   /** Checks both branches of a transaction, as permissions are. */

@@ -14,6 +14,10 @@ import {
   txnRequest,
 } from '../../support/requests.ts'
 import { fakeTimers, TestCluster, type TestMember } from '../../support/test-cluster.ts'
+import {
+  QuotaGuard,
+  type QuotaGuardParts,
+} from '../../../../src/server/services/usage/quota-guard.ts'
 
 const OK = 'answered'
 const FULL = 'would exceed its quota'
@@ -136,4 +140,14 @@ test('refuses bad quotas, and lets no quota block a change of the quotas', async
   expect(await run(...others)).toBe(OK)
   expect(await put(`${QUOTA_PREFIX}a`, '{"keys":1}')).toContain('at most 256')
   expect(await put(`${QUOTA_PREFIX}q`, '{"keys":1}')).toBe(OK)
+})
+
+test('with logins, a deletion of all keys waits for the guard only once there is a quota', async () => {
+  const { applier, quotas } = leader.server.view
+  const parts = { quotas, applier: { store: applier.store, auth: { enabled: true } } }
+  const guard = new QuotaGuard(parts as unknown as QuotaGuardParts)
+  const value = { key: k('\0'), rangeEnd: k('\0'), prevKv: false }
+  expect(guard.concerns({ case: 'deleteRange', value })).toBe(false)
+  await setQuota('a/', { keys: 1 })
+  expect(guard.concerns({ case: 'deleteRange', value })).toBe(true)
 })
