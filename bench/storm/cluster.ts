@@ -1,18 +1,21 @@
 /** Three members with a memory budget each, and the faults that a storm inflicts on them. */
 
-import { accessSync, constants, mkdtempSync, rmSync } from 'node:fs'
+import { accessSync, constants, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { createImage, LoopDisk, runDiskTool } from '../../test/support/storage/loop-disk.ts'
 import { ServerCluster } from '../servers/server-cluster.ts'
 import { newPlace, ServerProcess } from '../servers/server-process.ts'
 import type { Place, Target } from '../servers/server-process.ts'
 import { Cgroups } from './cgroup.ts'
-import { Cleanup } from './cleanup.ts'
-import { LoopDisk } from './loop-disk.ts'
+import { Cleanup, whenFree } from './cleanup.ts'
+import { Clients } from './clients.ts'
 import type { Fault } from './storms.ts'
 
 const PROBE_LIMIT_BYTES = 2 ** 29
 const MEMBERS = 3
 const SLOW_BYTES_PER_SECOND = 1_000_000
+const IMAGE_BYTES = 4 * 2 ** 30
+const MOUNT_LIMIT_MS = 10_000
 
 export interface Member {
   readonly process: ServerProcess
@@ -47,14 +50,14 @@ export class StormCluster {
     const { target, faults, hasCgroups, memoryMib } = setup
     const folder = newFolder(setup.parentDir, cleanup)
     const diskFor = (fault: Fault, name: string): LoopDisk | undefined =>
-      faults.includes(fault) ? new LoopDisk(join(folder, name), cleanup) : undefined
+      faults.includes(fault) ? mountDisk(join(folder, name), cleanup) : undefined
     const hasLatency = faults.includes('read-latency')
     const backup = diskFor('hung-backup', 'backup')
     const parts: (Omit<Member, 'process'> & { readonly place: Place })[] = []
     for (let n = 1; n <= MEMBERS; n++) {
       const disk =
         hasLatency && n === 1
-          ? await LoopDisk.withLatency(join(folder, 'state1'), setup.program, cleanup)
+          ? await mountWithLatency(join(folder, 'state1'), setup.program, cleanup)
           : diskFor('slow-disk', `state${n}`)
       const cgroups = new Cgroups(cleanup)
       if (hasCgroups) cgroups.limitMemory(memoryMib * 2 ** 20)
@@ -118,7 +121,7 @@ export class StormCluster {
 /** Why this machine cannot limit memory or cause a fault; undefined where it can. */
 export function findObstacles(parentDir: string): Partial<Record<Fault | 'memory', string>> {
   const newDisk = (cleanup: Cleanup): LoopDisk =>
-    new LoopDisk(join(newFolder(parentDir, cleanup), 'disk'), cleanup)
+    mountDisk(join(newFolder(parentDir, cleanup), 'disk'), cleanup)
   return {
     ...attempt('memory', 'make a memory cgroup', (cleanup) =>
       new Cgroups(cleanup).limitMemory(PROBE_LIMIT_BYTES),
@@ -157,6 +160,38 @@ function attempt(
   } finally {
     cleanup.run()
   }
+}
+
+function mountDisk(folder: string, cleanup: Cleanup, image = newImage(folder)): LoopDisk {
+  mkdirSync(folder)
+  const disk = new LoopDisk(image, folder, 'noinit_itable')
+  cleanup.add(() => whenFree(() => runDiskTool('umount', folder)))
+  return disk
+}
+
+/** Mounts a disk whose reads take 1 ms each. `program` serves it; see `go/latency.go`. */
+async function mountWithLatency(
+  folder: string,
+  program: string,
+  cleanup: Cleanup,
+): Promise<LoopDisk> {
+  const served = `${folder}.served`
+  mkdirSync(served)
+  const server = new Clients(program, ['latency', newImage(folder), served], 2)
+  cleanup.add(() => server.kill())
+  await server.first('ready', MOUNT_LIMIT_MS)
+  // The kernel may release the loop device much later.
+  cleanup.add(() => runDiskTool('umount', '--lazy', served))
+  const disk = mountDisk(folder, cleanup, join(served, 'image'))
+  // With direct I/O, the device serves several reads at once.
+  runDiskTool('losetup', '--direct-io=on', runDiskTool('findmnt', '-no', 'SOURCE', folder))
+  // The default varies, and decides how much is read around a record.
+  writeFileSync(`/sys/class/bdi/${disk.device}/read_ahead_kb`, '128')
+  return disk
+}
+
+function newImage(folder: string): string {
+  return createImage(`${folder}.img`, IMAGE_BYTES, ['-E', 'lazy_journal_init=1'])
 }
 
 function newFolder(parentDir: string, cleanup: Cleanup): string {

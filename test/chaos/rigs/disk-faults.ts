@@ -285,12 +285,12 @@ const diskStall: Fault = {
   lastsMs: [100, 500],
   apply: async (site, draws) => {
     const victim = await victimOf(site, draws)
-    const volume = imageOf(site, victim)
+    const disk = imageOf(site, victim)?.disk
     const stallMs = draws.between(100, 3000)
     site.note(`the disk of ${victim.name} stalls for ${stallMs} ms`)
-    await volume?.freeze()
+    disk?.freeze()
     // Thaws on a separate timer, because a process with blocked writes cannot be killed.
-    const thawed = site.elapse(stallMs).then(async () => await volume?.thaw())
+    const thawed = site.elapse(stallMs).then(() => disk?.thaw())
     return { touches: { members: [victim] }, undo: async () => await thawed }
   },
 }

@@ -8,10 +8,11 @@
  */
 
 import { existsSync, mkdirSync, mkdtempSync, rmSync } from 'node:fs'
-import { open, readdir, readFile, rename, rm, statfs, truncate, writeFile } from 'node:fs/promises'
+import { open, readdir, readFile, rename, rm, statfs } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
-import { basename, join } from 'node:path'
+import { join } from 'node:path'
 import type { SeededRandom } from '../../support/seeded-random.ts'
+import { createImage, LoopDisk } from '../../support/storage/loop-disk.ts'
 import type { DataVolume } from '../ports.ts'
 import { until } from '../../support/until.ts'
 import { killAll, serversIn } from './server-processes.ts'
@@ -21,10 +22,10 @@ const UNMOUNT_TIMEOUT_MS = 5000
 const QUIET_TIMEOUT_MS = 20_000
 const IMAGE_BYTES = 96 * 1024 * 1024
 /** Disables periodic journal commits, so that a cut keeps only explicit syncs. */
-const MOUNT_OPTIONS = 'loop,noatime,commit=3600'
+const MOUNT_OPTIONS = 'noatime,commit=3600'
 /** Also disables ext4's help for programs that rename without a sync. */
 const HARSH = `${MOUNT_OPTIONS},noauto_da_alloc`
-const MKFS = ['-q', '-F', '-J', 'size=4', '-E', 'lazy_itable_init=0,lazy_journal_init=0']
+const MKFS = ['-J', 'size=4', '-E', 'lazy_itable_init=0,lazy_journal_init=0']
 
 /** A mount point that outlives this process only after a SIGKILL. */
 class Mounted {
@@ -69,29 +70,23 @@ class Mounted {
 }
 
 export class Ext4Volume implements DataVolume {
+  readonly disk: LoopDisk
   readonly #mounted: Mounted
-  readonly #image: string
   readonly #copy: string
-  readonly #options: string
-  #isFrozen = false
 
   private constructor(mounted: Mounted, isHarsh: boolean) {
+    const image = createImage(join(mounted.folder, 'image'), IMAGE_BYTES, MKFS)
+    this.disk = new LoopDisk(image, mounted.path, isHarsh ? HARSH : MOUNT_OPTIONS)
     this.#mounted = mounted
-    this.#image = join(mounted.folder, 'image')
     this.#copy = join(mounted.folder, 'copy')
-    this.#options = isHarsh ? HARSH : MOUNT_OPTIONS
   }
 
   static async make(name: string, isHarsh = false): Promise<Ext4Volume> {
-    const volume = new Ext4Volume(new Mounted(name), isHarsh)
+    const mounted = new Mounted(name)
     try {
-      await writeFile(volume.#image, '')
-      await truncate(volume.#image, IMAGE_BYTES)
-      await shell('mkfs.ext4', ...MKFS, volume.#image)
-      await volume.#mount()
-      return volume
+      return new Ext4Volume(mounted, isHarsh)
     } catch (error) {
-      await volume.dispose()
+      await mounted.dispose()
       throw error
     }
   }
@@ -109,9 +104,9 @@ export class Ext4Volume implements DataVolume {
     await until(
       `nothing is written to ${this.path}`,
       async () => {
-        const before = await this.#writes()
-        await shell('cp', '--sparse=always', this.#image, this.#copy)
-        const isQuiet = before.endsWith(' 0') && before === (await this.#writes())
+        const before = await writesOf(this.disk)
+        await shell('cp', '--sparse=always', this.disk.image, this.#copy)
+        const isQuiet = before.endsWith(' 0') && before === (await writesOf(this.disk))
         return isQuiet ? true : undefined
       },
       QUIET_TIMEOUT_MS,
@@ -121,8 +116,8 @@ export class Ext4Volume implements DataVolume {
   /** Restores the copy, like a boot after the cut. No process may be using the disk. */
   async goBack(): Promise<void> {
     await this.#mounted.unmount()
-    await rename(this.#copy, this.#image)
-    await this.#mount()
+    await rename(this.#copy, this.disk.image)
+    this.disk.mount()
   }
 
   /** Syncs a random file, like the kernel's background writeback. */
@@ -134,35 +129,16 @@ export class Ext4Volume implements DataVolume {
     await handle?.close()
   }
 
-  /** Blocks every write until the volume is thawed. */
-  async freeze(): Promise<void> {
-    this.#isFrozen = true
-    await shell('fsfreeze', '--freeze', this.path)
-  }
-
-  async thaw(): Promise<void> {
-    if (!this.#isFrozen) return
-    this.#isFrozen = false
-    await shell('fsfreeze', '--unfreeze', this.path)
-  }
-
   async dispose(): Promise<void> {
-    await this.thaw().catch(() => undefined)
+    this.disk.thaw()
     await this.#mounted.dispose()
   }
+}
 
-  /** Returns the device's counts of completed writes and of requests in flight. */
-  async #writes(): Promise<string> {
-    const mounts = await readFile('/proc/mounts', 'utf8')
-    const device = mounts.split('\n').find((line) => line.split(' ')[1] === this.path)
-    const name = basename(device?.split(' ')[0] ?? '')
-    const stat = (await readFile(`/sys/block/${name}/stat`, 'utf8')).trim().split(/\s+/)
-    return `${stat[4]} ${stat[8]}`
-  }
-
-  async #mount(): Promise<void> {
-    await shell('mount', '-t', 'ext4', '-o', this.#options, this.#image, this.path)
-  }
+/** Returns the device's counts of completed writes and of requests in flight. */
+async function writesOf({ device }: LoopDisk): Promise<string> {
+  const stat = (await readFile(`/sys/dev/block/${device}/stat`, 'utf8')).trim().split(/\s+/)
+  return `${stat[4]} ${stat[8]}`
 }
 
 export class TmpfsVolume implements DataVolume {
