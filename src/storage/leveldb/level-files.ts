@@ -135,36 +135,35 @@ function largestSize(tables: readonly LiveTable[]): number {
   return tables.reduce((largest, { size }) => Math.max(largest, size), 0)
 }
 
-/** Reads a table into `memory`, which must be large enough. */
+/** Reads a table into `memory`, which must be large enough, or only the bytes from `start` to `end`. */
 export async function readTable(
   directory: string,
   { number, size }: Pick<LiveTable, 'number' | 'size'>,
   memory: Buffer,
+  { start, end } = { start: 0, end: size },
 ): Promise<ReadTable> {
   const name = fileName(number, 'ldb')
-  const content = memory.subarray(0, size)
+  const content = memory.subarray(0, end - start)
   try {
-    const found = await readWhole(join(directory, name), content)
-    if (found === size) return { name, content }
-    return { name, content: `has ${found} bytes instead of ${size}` }
+    const found = await readAt(join(directory, name), content, start)
+    if (found === size && end <= size) return { name, content }
+    return { name, content: `has ${found} bytes instead of ${Math.max(size, end)}` }
   } catch (error) {
     if (isNotFound(error)) return { name, content: 'is missing' }
     return { name, content: new Error(`table ${name} cannot be read: ${reasonOf(error)}`) }
   }
 }
 
-/** Returns the file's size. Reads the file only if that equals the length of `content`. */
-async function readWhole(path: string, content: Buffer): Promise<number> {
+/** Fills `content` unless the file ends first, and returns the file's size. */
+async function readAt(path: string, content: Buffer, start: number): Promise<number> {
   const file = await open(path)
   try {
-    const { size } = await file.stat()
-    let at = 0
-    while (at < size && size === content.length) {
-      const { bytesRead } = await file.read(content, at)
-      if (bytesRead === 0) return at
+    for (let at = 0; at < content.length;) {
+      const { bytesRead } = await file.read(content, at, content.length - at, start + at)
+      if (bytesRead === 0) return start + at
       at += bytesRead
     }
-    return size
+    return (await file.stat()).size
   } finally {
     await file.close()
   }

@@ -24,7 +24,7 @@ const UNCOMPRESSED = 0
 const DELETION = 0
 const TWO_24 = 2 ** 24
 
-interface BlockHandle {
+export interface BlockHandle {
   readonly offset: number
   readonly size: number
 }
@@ -87,20 +87,6 @@ function handlesIn(table: Buffer, { offset, size }: BlockHandle): readonly Block
   return handles
 }
 
-/**
- * Returns the data blocks. The index is verified again, because a damaged one would hide entries.
- */
-function blocksOf(table: Buffer, view: DataView): readonly BlockHandle[] {
-  const roots = rootsOf(table)
-  if (typeof roots === 'string') throw new DamageError(roots)
-  const [, index] = roots
-  const damage = blockDamage(view, index)
-  if (damage !== undefined) throw new DamageError(damage)
-  if (table[index.offset + index.size] !== UNCOMPRESSED)
-    throw new DamageError('its index is compressed')
-  return handlesIn(table, index)
-}
-
 /** The entries are followed by the offsets of the restart points and their count. */
 function entriesEnd(table: Buffer, offset: number, size: number): number {
   const restarts = table.readUInt32LE(offset + size - RESTART_BYTES)
@@ -110,6 +96,43 @@ function entriesEnd(table: Buffer, offset: number, size: number): number {
 export interface TableFile {
   readonly size: number
   read(start: number, end: number): Promise<Buffer>
+}
+
+/** Adjacent blocks of a table, from `start` to `end` in its file. Their offsets count from `start`. */
+export interface TablePart {
+  readonly start: number
+  end: number
+  readonly blocks: BlockHandle[]
+}
+
+/**
+ * Divides a table into parts of at most `partBytes`, or of one larger block. The index is verified again,
+ * because a damaged one would hide entries.
+ */
+export async function partsOf(file: TableFile, partBytes: number): Promise<TablePart[]> {
+  const parts: TablePart[] = []
+  for (const { offset, size } of await blocksOf(file)) {
+    const end = offset + size + BLOCK_TRAILER_BYTES
+    let part = parts.at(-1)
+    if (part === undefined || end - part.start > partBytes) {
+      part = { start: offset, end, blocks: [] }
+      parts.push(part)
+    }
+    part.blocks.push({ offset: offset - part.start, size })
+    part.end = end
+  }
+  return parts
+}
+
+async function blocksOf(file: TableFile): Promise<readonly BlockHandle[]> {
+  const roots = rootsOf(await file.read(Math.max(0, file.size - FOOTER_BYTES), file.size))
+  if (typeof roots === 'string') throw new DamageError(`is damaged: ${roots}`)
+  const [, { offset, size }] = roots
+  const bytes = await file.read(Math.min(offset, file.size), file.size)
+  const index = { offset: 0, size }
+  if (blockDamage(viewOf(bytes), index) !== undefined) throw new DamageError('has a damaged index')
+  if (bytes[size] !== UNCOMPRESSED) throw new DamageError('is compressed')
+  return handlesIn(bytes, index)
 }
 
 /** Returns the values from `firstKey` to `lastKey`. It reads only the index and their blocks. */
@@ -170,12 +193,12 @@ function entriesIn(table: Buffer, { offset, size }: BlockHandle): TableEntry[] {
 /* oxlint-disable typescript/no-non-null-assertion */
 
 /**
- * Iterates over a table that was verified before LevelDB opened it, or that LevelDB has written
- * since. It starts before the first entry, and throws if it still finds damage.
+ * Iterates over a part of a table that was verified before LevelDB opened it, or that LevelDB has
+ * written since. It starts before the first entry, and throws if it still finds damage.
  */
 export class TableCursor {
-  readonly table: Buffer
-  readonly tableView: DataView
+  readonly bytes: Buffer
+  readonly view: DataView
   readonly #blocks: readonly BlockHandle[]
   #nextBlock: number
   #at: number
@@ -188,10 +211,10 @@ export class TableCursor {
   #valueStart: number
   #valueEnd: number
 
-  constructor(table: Buffer) {
-    this.table = table
-    this.tableView = viewOf(table)
-    this.#blocks = blocksOf(table, this.tableView)
+  constructor(bytes: Buffer, blocks: readonly BlockHandle[]) {
+    this.bytes = bytes
+    this.view = viewOf(bytes)
+    this.#blocks = blocks
     this.#nextBlock = 0
     this.#at = 0
     this.#blockEnd = 0
@@ -210,9 +233,9 @@ export class TableCursor {
     const valueLength = this.#varint()
     const length = shared + unshared
     if (length > this.#key.length) this.#growKey(length)
-    const { table } = this
+    const { bytes } = this
     const key = this.#key
-    for (let i = shared, at = this.#at; i < length; i++, at++) key[i] = table[at]!
+    for (let i = shared, at = this.#at; i < length; i++, at++) key[i] = bytes[at]!
     this.#keyLength = length - KEY_TRAILER_BYTES
     this.#valueStart = this.#at + unshared
     this.#valueEnd = this.#valueStart + valueLength
@@ -279,22 +302,22 @@ export class TableCursor {
     const block = this.#blocks[this.#nextBlock++]
     if (block === undefined) return false
     const { offset, size } = block
-    if (this.table[offset + size] !== UNCOMPRESSED) throw new DamageError('a block is compressed')
+    if (this.bytes[offset + size] !== UNCOMPRESSED) throw new DamageError('a block is compressed')
     this.#at = offset
-    this.#blockEnd = entriesEnd(this.table, offset, size)
-    if (this.#blockEnd <= offset) throw new DamageError(`the block at ${offset} has no entries`)
+    this.#blockEnd = entriesEnd(this.bytes, offset, size)
+    if (this.#blockEnd <= offset) throw new DamageError('a block has no entries')
     return true
   }
 
   #varint(): number {
-    const first = this.table[this.#at++]!
+    const first = this.bytes[this.#at++]!
     return first < 128 ? first : this.#longVarint(first)
   }
 
   #longVarint(first: number): number {
     let value = first & 127
     for (let shift = 7; ; shift += 7) {
-      const byte = this.table[this.#at++]!
+      const byte = this.bytes[this.#at++]!
       value |= (byte & 127) << shift
       if (byte < 128) return value
     }

@@ -1,9 +1,10 @@
 /**
- * Reads a database's tables for a scan, one at a time. For a large database, a worker thread reads
- * them and verifies their records, because checksums are a fifth of a restore's time.
+ * Reads a database's tables for a scan, a megabyte at a time. A table may have 16 MiB, and a member may
+ * run several scans beside its clients. For a large database, a worker thread reads the parts and verifies
+ * their records, because checksums are a fifth of a restore's time.
  *
- *     scan     ── table 2 ──►  thread: file → shared memory, checksums of its records
- *     table 1  ◄── verified ───┘
+ *     scan    ── part 2 ──►  thread: file → shared memory, checksums of its records
+ *     part 1  ◄── verified ──┘
  *
  * Without a thread (a small database, one CPU, or none available), the scan verifies them itself.
  */
@@ -11,22 +12,33 @@
 import { availableParallelism } from 'node:os'
 import { Worker } from 'node:worker_threads'
 
-import { readTable, type ReadTable } from './level-files.ts'
-import { fileName, type LiveTable } from './level-manifest.ts'
+import { DamageError } from '../failure.ts'
+import { readTable } from './level-files.ts'
+import type { LiveTable } from './level-manifest.ts'
+import { partsOf, TableCursor, type TablePart } from './level-table.ts'
+
+const PART_BYTES = 1024 * 1024
 
 /** A request to the worker thread (table-worker.ts). */
 export interface TableRequest {
+  readonly id: number
   readonly directory: string
   readonly number: number
   readonly size: number
+  readonly part: TablePart
   readonly memory: SharedArrayBuffer
+}
+
+export interface TableResponse {
+  readonly id: number
+  /** Whether the part was read, and all its records are intact. */
+  readonly isWhole: boolean
 }
 
 /** The part of Worker that the reader uses. */
 export interface TableThread {
   postMessage(request: TableRequest): void
-  /** The message says whether the table was read and all its records are intact. */
-  on(event: 'message', listener: (isWhole: boolean) => void): unknown
+  on(event: 'message', listener: (response: TableResponse) => void): unknown
   on(event: 'error' | 'exit', listener: () => void): unknown
   terminate(): unknown
 }
@@ -51,59 +63,106 @@ export const NO_THREADS: TableThreads = {
   },
 }
 
-export type CheckedTable = ReadTable & {
+export interface ReadPart {
+  readonly cursor: TableCursor
   /** Whether all its records have been verified. */
   readonly isChecked: boolean
-}
-
-interface Reading {
-  readonly table: LiveTable
+  /** Pass it to `recycle` once no record points into it. */
   readonly memory: Buffer
-  readonly resolve: (read: CheckedTable | Promise<CheckedTable>) => void
+  /** The table's later parts. */
+  readonly rest: readonly TablePart[]
 }
 
 export class TableReader {
   readonly #directory: string
   #thread: TableThread | undefined
-  #reading: Reading | undefined
+  /** Settles the requests that the thread has, by their ids. */
+  readonly #requests = new Map<number, (isWhole: boolean) => void>()
+  #lastId = 0
+  readonly #reads = new Set<Promise<unknown>>()
+  readonly #memories: Buffer[] = []
 
   /** `bytes` is the total size of the tables to be read. */
   constructor(directory: string, bytes: number, threads: TableThreads) {
     this.#directory = directory
     this.#thread = bytes < threads.fromBytes ? undefined : this.#start(threads)
-    this.#reading = undefined
   }
 
-  /** Allocates a buffer for tables up to this size. */
-  memory(bytes: number): Buffer {
-    return this.#thread === undefined
-      ? Buffer.allocUnsafeSlow(bytes)
-      : Buffer.from(new SharedArrayBuffer(bytes))
+  /**
+   * Reads the first of `parts`, or of the whole table. It never rejects, because nobody may await it: a
+   * failed read gives its error, and damage a DamageError whose message follows the table's name.
+   */
+  read(table: LiveTable, parts?: readonly TablePart[]): Promise<ReadPart | Error> {
+    const reading = this.#read(table, parts)
+      .catch((error: unknown) => error as Error)
+      .finally(() => this.#reads.delete(reading))
+    this.#reads.add(reading)
+    return reading
   }
 
-  /** Reads a table into a buffer from `memory()`. One call at a time. */
-  read(table: LiveTable, memory: Buffer): Promise<CheckedTable> {
-    const { buffer } = memory
-    const thread = this.#thread
-    if (thread === undefined || !(buffer instanceof SharedArrayBuffer)) {
-      return this.#readHere(table, memory)
-    }
-    return new Promise((resolve) => {
-      this.#reading = { table, memory, resolve }
-      const { number, size } = table
-      thread.postMessage({ directory: this.#directory, number, size, memory: buffer })
-    })
+  recycle(memory: Buffer): void {
+    this.#memories.push(memory)
   }
 
-  /** A read in flight still resolves. */
-  close(): void {
+  /** Resolves once the reads in flight have. */
+  async close(): Promise<void> {
     this.#thread?.terminate()
+    await Promise.all(this.#reads)
+  }
+
+  async #read(table: LiveTable, parts: readonly TablePart[] | undefined): Promise<ReadPart> {
+    const read = (start: number, end: number): Promise<Buffer> =>
+      this.#readHere(table, Buffer.allocUnsafeSlow(end - start), { start, end })
+    const [part, ...rest] = parts ?? (await partsOf({ size: table.size, read }, PART_BYTES))
+    if (part === undefined) throw new DamageError('has an empty index')
+    const memory = this.#memoryFor(part.end - part.start)
+    // A part that failed in the thread is read again, so errors are the same as without a thread.
+    const isChecked = await this.#readInThread(table, memory, part)
+    if (!isChecked) await this.#readHere(table, memory, part)
+    return { cursor: new TableCursor(memory, part.blocks), isChecked, memory, rest }
+  }
+
+  /** Drops a buffer that is too small, so that such buffers do not pile up. */
+  #memoryFor(bytes: number): Buffer {
+    const memory = this.#memories.pop()
+    if (memory !== undefined && memory.length >= bytes) return memory
+    const length = Math.ceil(bytes / PART_BYTES) * PART_BYTES
+    return this.#thread === undefined
+      ? Buffer.allocUnsafeSlow(length)
+      : Buffer.from(new SharedArrayBuffer(length))
+  }
+
+  async #readHere(
+    table: LiveTable,
+    memory: Buffer,
+    range: Pick<TablePart, 'start' | 'end'>,
+  ): Promise<Buffer> {
+    const { content } = await readTable(this.#directory, table, memory, range)
+    if (typeof content === 'string') throw new DamageError(content)
+    if (content instanceof Error) throw content
+    return content
+  }
+
+  /** Resolves with whether the thread has read and verified the part. */
+  #readInThread(
+    { number, size }: LiveTable,
+    { buffer }: Buffer,
+    part: TablePart,
+  ): Promise<boolean> {
+    const thread = this.#thread
+    if (thread === undefined || !(buffer instanceof SharedArrayBuffer))
+      return Promise.resolve(false)
+    const id = ++this.#lastId
+    return new Promise((resolve) => {
+      this.#requests.set(id, resolve)
+      thread.postMessage({ id, directory: this.#directory, number, size, part, memory: buffer })
+    })
   }
 
   #start(threads: TableThreads): TableThread | undefined {
     try {
       const thread = threads.start()
-      thread.on('message', (isWhole) => this.#onAnswer(isWhole))
+      thread.on('message', (response) => this.#onResponse(response))
       thread.on('error', () => this.#onEnded())
       thread.on('exit', () => this.#onEnded())
       return thread
@@ -112,27 +171,13 @@ export class TableReader {
     }
   }
 
-  /**
-   * A table that failed in the thread is read again here, so errors are the same as without a
-   * thread.
-   */
-  #onAnswer(isWhole: boolean): void {
-    const reading = this.#reading
-    this.#reading = undefined
-    if (reading === undefined) return
-    const { table, memory, resolve } = reading
-    const { number, size } = table
-    if (!isWhole) resolve(this.#readHere(table, memory))
-    else
-      resolve({ name: fileName(number, 'ldb'), content: memory.subarray(0, size), isChecked: true })
+  #onResponse({ id, isWhole }: TableResponse): void {
+    this.#requests.get(id)?.(isWhole)
+    this.#requests.delete(id)
   }
 
   #onEnded(): void {
     this.#thread = undefined
-    this.#onAnswer(false)
-  }
-
-  async #readHere(table: LiveTable, memory: Buffer): Promise<CheckedTable> {
-    return { ...(await readTable(this.#directory, table, memory)), isChecked: false }
+    for (const id of this.#requests.keys()) this.#onResponse({ id, isWhole: false })
   }
 }

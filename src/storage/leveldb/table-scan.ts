@@ -14,15 +14,15 @@
 
 import { DamageError } from '../failure.ts'
 import type { BackendRecord } from '../../base/ports.ts'
-import { readVersion, type LiveTable, type Version } from './level-manifest.ts'
-import { TableCursor } from './level-table.ts'
+import { fileName, readVersion, type LiveTable, type Version } from './level-manifest.ts'
+import type { TableCursor, TablePart } from './level-table.ts'
 import { PinnedTables } from './pinned-tables.ts'
 import { CHECKSUM_BYTES, isRecordIntact } from '../record-codec.ts'
 import {
   NO_THREADS,
   TABLE_THREADS,
   TableReader,
-  type CheckedTable,
+  type ReadPart,
   type TableThreads,
 } from './table-reader.ts'
 import { ViewEndedError } from '../transfer-errors.ts'
@@ -36,16 +36,13 @@ const PREFIX_BYTES = 1
 
 interface ReadAhead {
   readonly table: LiveTable
-  readonly memory: Buffer
-  readonly reading: Promise<CheckedTable>
+  readonly reading: Promise<ReadPart | Error>
 }
 
-interface OpenTable {
-  readonly cursor: TableCursor
+interface OpenTable extends ReadPart {
   readonly largest: Buffer
-  readonly isChecked: boolean
-  /** The buffer that holds the table. */
-  readonly memory: Buffer
+  /** Its next part. */
+  readonly ahead: ReadAhead | undefined
 }
 
 export class TableScan implements OpenRead {
@@ -65,13 +62,10 @@ export class TableScan implements OpenRead {
   #lastEnd: number
   /** The next table, prefetched while the open ones are in use. */
   #ahead: ReadAhead | undefined
-  /**
-   * Buffers of finished tables. They are reused only between batches, because records point into
-   * them.
-   */
-  #memories: Buffer[]
-  /** The size of the largest waiting table when the manifest was last read. */
-  #largestBytes: number
+  /** The next part of a table whose cursor has ended. No record is taken until it is open. */
+  #due: ReadAhead | undefined
+  /** Buffers of finished parts. The current batch's records may still point into them. */
+  readonly #finished: Buffer[]
   /** Entries that were written later are left out. */
   #lastSequence: number
   /** The store aborted the scan while it was being read. */
@@ -95,8 +89,8 @@ export class TableScan implements OpenRead {
     this.#lastStart = 0
     this.#lastEnd = 0
     this.#ahead = undefined
-    this.#memories = []
-    this.#largestBytes = 0
+    this.#due = undefined
+    this.#finished = []
     this.#lastSequence = Infinity
     this.#isEnded = false
   }
@@ -135,15 +129,14 @@ export class TableScan implements OpenRead {
     } catch (error) {
       throw this.#isEnded ? new ViewEndedError() : this.#host.onReadError(error)
     } finally {
-      this.#reader?.close()
+      await this.#reader?.close()
       this.#host.onEnded(this)
     }
   }
 
   async end(): Promise<void> {
     this.#isEnded = true
-    await this.#ahead?.reading
-    this.#reader?.close()
+    await this.#reader?.close()
     await this.#pinned?.close()
   }
 
@@ -158,12 +151,10 @@ export class TableScan implements OpenRead {
     this.#waiting = [...version.tables.values()]
       .filter(({ largest }) => largest.compare(last) > 0 && largest.compare(this.#start) >= 0)
       .sort((a, b) => a.smallest.compare(b.smallest))
-    this.#memories.push(...this.#open.map(({ memory }) => memory))
     this.#open = []
     const bytes = this.#waiting.reduce((sum, { size }) => sum + size, 0)
-    this.#largestBytes = this.#waiting.reduce((largest, { size }) => Math.max(largest, size), 0)
     this.#reader ??= new TableReader(this.#pinned?.folder ?? this.#directory, bytes, this.#threads)
-    this.#readAhead()
+    this.#ahead = this.#read(this.#waiting.shift())
   }
 
   async #version(): Promise<Version> {
@@ -181,61 +172,56 @@ export class TableScan implements OpenRead {
   async #openTables(): Promise<boolean> {
     for (;;) {
       this.#checkNotAborted()
-      const [first] = this.#open
-      const next = this.#ahead
-      if (next === undefined) return first !== undefined
-      if (first !== undefined && first.cursor.compareKey(next.table.smallest) < 0) return true
-      await this.#openNext(next)
+      for (const memory of this.#finished.splice(0)) this.#reader?.recycle(memory)
+      const next = this.#due ?? this.#nextTableIfNeeded()
+      if (next === undefined) return this.#open.length > 0
+      if (next === this.#due) this.#due = undefined
+      else this.#ahead = this.#read(this.#waiting.shift())
+      await this.#openPart(next)
     }
   }
 
-  async #openNext({ table, memory, reading }: ReadAhead): Promise<void> {
-    const { name, content, isChecked } = await reading
-    if (content instanceof Error) throw content
-    if (typeof content === 'string') {
-      const version = this.#pinned?.version ?? (await readVersion(this.#directory))
-      const isReplaced = typeof version === 'object' && !version.tables.has(table.number)
-      if (!isReplaced) throw new DamageError(`table ${name} ${content}`)
-      await this.#findTables()
-      return
-    }
-    await this.#pinned?.release(name)
-    const cursor = new TableCursor(content)
+  #nextTableIfNeeded(): ReadAhead | undefined {
+    const [first] = this.#open
+    const next = this.#ahead
+    if (next === undefined || first === undefined) return next
+    return first.cursor.compareKey(next.table.smallest) < 0 ? undefined : next
+  }
+
+  async #openPart({ table, reading }: ReadAhead): Promise<void> {
+    const part = await reading
+    if (part instanceof Error) return this.#onUnreadable(table, part)
+    const { cursor, rest } = part
+    if (rest.length === 0) await this.#pinned?.release(fileName(table.number, 'ldb'))
+    const ahead = rest.length === 0 ? undefined : this.#read(table, rest)
     const last = this.#lastKey
     let hasMore = cursor.next()
     while (hasMore && (cursor.compareKey(last) <= 0 || cursor.compareKey(this.#start) < 0)) {
       hasMore = cursor.next()
     }
-    if (hasMore) this.#place({ cursor, largest: table.largest, isChecked, memory })
-    else this.#memories.push(memory)
-    this.#readAhead()
+    this.#place({ ...part, largest: table.largest, ahead }, hasMore)
   }
 
-  #readAhead(): void {
-    const table = this.#waiting.shift()
-    const reader = this.#reader
-    this.#ahead = undefined
-    if (table === undefined || reader === undefined || this.#isEnded) return
-    const memory = this.#memoryFor(table.size, reader)
-    this.#ahead = { table, memory, reading: reader.read(table, memory) }
+  /** Continues with the other tables if LevelDB has replaced this one. */
+  async #onUnreadable({ number }: LiveTable, error: Error): Promise<void> {
+    if (!(error instanceof DamageError)) throw error
+    const version = this.#pinned?.version ?? (await readVersion(this.#directory))
+    const isReplaced = typeof version === 'object' && !version.tables.has(number)
+    if (!isReplaced) throw new DamageError(`table ${fileName(number, 'ldb')} ${error.message}`)
+    await this.#findTables()
   }
 
-  /** New buffers fit the largest table, so that they need not be replaced as larger tables come. */
-  #memoryFor(bytes: number, reader: TableReader): Buffer {
-    const at = this.#memories.findIndex(({ length }) => length >= bytes)
-    // If all are too small, drop one so that they do not pile up.
-    const [memory] = this.#memories.splice(at, 1)
-    return at < 0 || memory === undefined ? reader.memory(this.#largestBytes) : memory
+  #read(table: LiveTable | undefined, parts?: readonly TablePart[]): ReadAhead | undefined {
+    if (table === undefined || this.#reader === undefined || this.#isEnded) return undefined
+    return { table, reading: this.#reader.read(table, parts) }
   }
 
-  /** Takes records from the open tables until another table must be opened. */
+  /** Takes records from the open tables until another part must be opened. */
   #nextBatch(): readonly BackendRecord[] {
     const batch = new Batch()
-    while (!batch.isFull) {
+    while (!batch.isFull && this.#due === undefined) {
       const [first] = this.#open
-      const next = this.#ahead?.table
-      if (first === undefined) break
-      if (next !== undefined && first.cursor.compareKey(next.smallest) >= 0) break
+      if (first === undefined || this.#nextTableIfNeeded() !== undefined) break
       this.#takeRun(first, batch)
     }
     return batch.records
@@ -243,7 +229,7 @@ export class TableScan implements OpenRead {
 
   /** Takes records from the first table, up to the next key in any other table. */
   #takeRun(table: OpenTable, batch: Batch): void {
-    const { cursor, largest, isChecked, memory } = table
+    const { cursor, largest, isChecked } = table
     const bound = this.#nextElsewhere()
     // This is the usual case, since record tables rarely overlap.
     const isAlone = bound === undefined || largest.compare(bound) < 0
@@ -254,8 +240,7 @@ export class TableScan implements OpenRead {
       hasMore = cursor.next()
     } while (hasMore && !batch.isFull && (isAlone || cursor.compareKey(bound) < 0))
     this.#open.shift()
-    if (hasMore) this.#place(table)
-    else this.#memories.push(memory)
+    this.#place(table, hasMore)
   }
 
   #nextElsewhere(): Buffer | undefined {
@@ -265,7 +250,12 @@ export class TableScan implements OpenRead {
     return open.compare(waiting) < 0 ? open : waiting
   }
 
-  #place(table: OpenTable): void {
+  #place(table: OpenTable, hasMore: boolean): void {
+    if (!hasMore) {
+      this.#finished.push(table.memory)
+      this.#due = table.ahead
+      return
+    }
     const at = this.#open.findIndex(({ cursor }) => isBefore(table.cursor, cursor))
     this.#open.splice(at < 0 ? this.#open.length : at, 0, table)
   }
@@ -276,11 +266,11 @@ export class TableScan implements OpenRead {
     if (cursor.hasKey(this.#keys, this.#lastStart, this.#lastEnd)) return undefined
     this.#keepKey(cursor)
     if (cursor.isDeletion) return undefined
-    const { keyView, keyLength, tableView, valueStart, valueEnd } = cursor
-    const isWhole = isChecked || isRecordIntact(keyView, keyLength, tableView, valueStart, valueEnd)
+    const { keyView, keyLength, view, valueStart, valueEnd } = cursor
+    const isWhole = isChecked || isRecordIntact(keyView, keyLength, view, valueStart, valueEnd)
     const value = isWhole
-      ? cursor.table.subarray(valueStart, valueEnd - CHECKSUM_BYTES)
-      : this.#host.decode(cursor.key, cursor.table.subarray(valueStart, valueEnd))
+      ? cursor.bytes.subarray(valueStart, valueEnd - CHECKSUM_BYTES)
+      : this.#host.decode(cursor.key, cursor.bytes.subarray(valueStart, valueEnd))
     return { key: this.#keys.subarray(this.#lastStart + PREFIX_BYTES, this.#lastEnd), value }
   }
 

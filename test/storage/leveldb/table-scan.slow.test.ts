@@ -15,6 +15,7 @@ import type { StateStore } from '../../../src/storage/ports.ts'
 import { openStateStore } from '../../../src/storage/state/state-store.ts'
 import type {
   TableRequest,
+  TableResponse,
   TableThread,
   TableThreads,
 } from '../../../src/storage/leveldb/table-reader.ts'
@@ -144,6 +145,36 @@ describe.each([
     await third.close()
   })
 
+  test('holds a few megabytes, however large the tables are', async () => {
+    const { store } = await filled(files)
+    const buffers = new Set<ArrayBufferLike>()
+    for await (const batch of store.readAll())
+      for (const { value } of batch) buffers.add(value.buffer)
+    const heldBytes = [...buffers].reduce((sum, { byteLength }) => sum + byteLength, 0)
+    expect(heldBytes).toBeLessThanOrEqual(3 * 1024 * 1024)
+    await store.close()
+  })
+
+  test('the newest entry wins if the entries of a key span several parts of a table', async () => {
+    const directory = await temporaryDirectory()
+    const first = (await mustOpenState(directory)).store
+    for (const round of [1, 2, 3]) {
+      for (const key of ['a', 'b']) first.put(bytes(key), Buffer.alloc(700_000, round))
+      await first.flush()
+    }
+    const second = await reopened(first, directory, files)
+    expect(await boundsIn(directory)).toEqual([['a', 'b']])
+    const found: unknown[] = []
+    for await (const batch of second.readAll()) {
+      for (const { key, value } of batch) found.push([Buffer.from(key).toString(), value.at(-1)])
+    }
+    expect(found).toEqual([
+      ['a', 3],
+      ['b', 3],
+    ])
+    await second.close()
+  })
+
   test('the tables keep no trace of deleted records after a defragment from that key on', async () => {
     const directory = await temporaryDirectory()
     const first = (await mustOpenState(directory)).store
@@ -271,7 +302,7 @@ class FailingThread implements TableThread {
     else void this.#worker.terminate()
   }
 
-  on(event: 'message' | 'error' | 'exit', listener: (isWhole: boolean) => void): void {
+  on(event: 'message' | 'error' | 'exit', listener: (response: TableResponse) => void): void {
     this.#worker.on(event, listener)
   }
 
