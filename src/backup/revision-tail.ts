@@ -122,7 +122,7 @@ class RevisionTail {
     const start = this.#start
     const last = this.#last
     const lastAt = this.#lastAt
-    this.#shared.size = 0
+    this.#shared.clear()
     this.#shared.append(this.#output.bytes)
     const { bytes } = this.#shared
     const leases = [...this.#leases]
@@ -146,7 +146,7 @@ class RevisionTail {
 
   #restart(revision: number): void {
     this.#start = this.#last = revision
-    this.#output.size = 0
+    this.#output.clear()
     this.#leases.clear()
   }
 }

@@ -8,6 +8,8 @@ const MAP_32 = 0xdf
 /** The length that fits in the first byte of an array or a map. */
 const LONGEST_FIX = 15
 const LONG_BYTES = 4096
+/** `clear` keeps this much memory, or this multiple of the contents. */
+const KEPT = { bytes: 1024 * 1024, factor: 8 }
 
 export class PackBuffer {
   /** Lower it to drop the end. The memory is kept. */
@@ -63,6 +65,13 @@ export class PackBuffer {
     this.reserve(5)
     this.#memory[this.size] = type
     this.size = this.#memory.writeUInt32BE(length, this.size + 1)
+  }
+
+  /** Empties the buffer. It frees the memory of a burst, if the contents were far smaller. */
+  clear(): void {
+    if (this.#memory.length > Math.max(KEPT.bytes, KEPT.factor * this.size))
+      this.#memory = Buffer.alloc(0)
+    this.size = 0
   }
 
   /** Makes room for this many more bytes. */

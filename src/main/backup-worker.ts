@@ -26,6 +26,8 @@ import { paceGarbageCollection, releaseBuffersEarly } from './garbage-pacer.ts'
 
 /** Limits the files of a repository that hold no revisions. A member's note has under a kilobyte for each member. */
 const NOTE_BYTES_MAX = 1024 * 1024
+/** This thread's heap is small and quick to collect, so it needs less garbage than the main one. */
+const GARBAGE_SHARE = 1 / 4
 
 /** The thread's only messages to its parent are the ports of new client connections. */
 export interface ThreadData {
@@ -44,7 +46,7 @@ export interface ThreadData {
 }
 
 async function serve(data: ThreadData): Promise<void> {
-  const { settings, scratchFolder } = data
+  const { settings, scratchFolder, memory } = data
   const { location } = settings
   const beat = (): void => {
     Atomics.add(data.pulse, 0, 1)
@@ -52,13 +54,13 @@ async function serve(data: ThreadData): Promise<void> {
   }
   beat()
   if (data.ownsProcess) {
-    paceGarbageCollection(data.memory)
+    paceGarbageCollection({ ...memory, garbageBytes: memory.garbageBytes * GARBAGE_SHARE })
     releaseBuffersEarly()
   }
   parentPort?.on('message', beat)
   await rm(scratchFolder, { recursive: true, force: true })
   const readLimit = (name: string): number =>
-    parseChainName(name)?.kind === 'revisions' ? data.memory.longestResponseBytes : NOTE_BYTES_MAX
+    parseChainName(name)?.kind === 'revisions' ? memory.longestResponseBytes : NOTE_BYTES_MAX
   const options = { ...settings, scratchFolder, readLimit }
   const store =
     schemeOf(location) === undefined
@@ -68,10 +70,10 @@ async function serve(data: ThreadData): Promise<void> {
     ...localClientOptions((port) => parentPort?.postMessage(port, [port])),
     // A lagging backup reads from a watch instead of the revision tail, so the watch can use the
     // tail's memory budget.
-    windowBytes: data.memory.backupTailBytes,
+    windowBytes: memory.backupTailBytes,
   })
   const backup = new MemberBackup({
-    settings: { ...settings, fileBytes: data.memory.backupFileBytes },
+    settings: { ...settings, fileBytes: memory.backupFileBytes },
     repository: settings,
     store,
     clock: SYSTEM_CLOCK,

@@ -70,19 +70,21 @@ export async function checkLog(
   chain: Chain,
   base: { readonly at: Position; readonly keys: number },
   next: SnapshotSummary,
+  aheadBytes?: number,
 ): Promise<void> {
   const { revision, compactedRevision } = next.state
   const digest = new HistoryDigest()
   const fields = new StoredFields()
   let { keys } = base
-  const reached = await readLog(store, chain, base.at, revision, (records) => {
+  const add: AddHistory = (records) => {
     for (const { value } of records) {
       fields.read(value)
       // A deletion has version 0, and a new key has version 1.
       if (fields.version <= 1) keys += fields.version === 0 ? -1 : 1
     }
     return digest.add(records, compactedRevision)
-  })
+  }
+  const reached = await readLog(store, chain, base.at, revision, add, aheadBytes)
   if (reached < revision) {
     throw new ChainDamage(`its files after revision ${reached} are missing`, undefined)
   }

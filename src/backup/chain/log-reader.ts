@@ -34,6 +34,7 @@ type Fetched = { readonly bytes: Buffer } | { readonly error: unknown }
 export class LogReader {
   readonly #store: SmallFiles
   readonly #base: Position
+  readonly #aheadBytes: number
   #chain: Chain
   #reached: Position
   /** The end of the last file read, by writer. The parts of a merged file lie before it. */
@@ -42,7 +43,9 @@ export class LogReader {
   readonly #checksums = new Map<number, number>()
   readonly #damaged: { readonly file: LogFile; readonly phrase: string }[] = []
 
-  constructor(store: SmallFiles, chain: Chain, base: Position) {
+  /** Fetches files ahead until they exceed `aheadBytes`. */
+  constructor(store: SmallFiles, chain: Chain, base: Position, aheadBytes = AHEAD_BYTES_MAX) {
+    this.#aheadBytes = aheadBytes
     this.#store = store
     this.#chain = chain
     this.#base = base
@@ -93,7 +96,7 @@ export class LogReader {
   #fetchAhead(files: Chain['log'], fetches: Map<LogFile, Promise<Fetched>>): void {
     const largestBytes = Math.max(...files.map(({ bytes }) => bytes))
     const wantedBytes = Math.max(AHEAD_BYTES_MIN, AHEAD_LARGEST_FILES * largestBytes)
-    const maxBytes = Math.min(wantedBytes, AHEAD_BYTES_MAX)
+    const maxBytes = Math.min(wantedBytes, this.#aheadBytes)
     let bytesAhead = 0
     for (const file of files) {
       if (!fetches.has(file)) {

@@ -100,10 +100,11 @@ export async function readLog(
   base: Position,
   revision: number,
   add: AddHistory,
+  aheadBytes?: number,
 ): Promise<number> {
   const replay = new Replay(base, -1, { revision }, { add })
   try {
-    for await (const entries of new LogReader(store, chain, base).entries()) {
+    for await (const entries of new LogReader(store, chain, base, aheadBytes).entries()) {
       if ((await replay.add(entries)).length > 0) break
     }
   } catch (error) {

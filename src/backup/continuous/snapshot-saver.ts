@@ -41,6 +41,9 @@ interface FailedCheck extends Break {
   readonly trusted?: Position | undefined
 }
 
+/** A member's memory budget has room for one large file of the log, so only small ones are fetched ahead. */
+const CHECK_AHEAD_BYTES = 512 * 1024
+
 export class SnapshotSaver {
   readonly #parts: SnapshotSaverParts
   #saved: (SavedSnapshot & { readonly name?: string; readonly keys?: number }) | undefined
@@ -140,7 +143,8 @@ export class SnapshotSaver {
       const known = this.#saved?.name === base.name ? this.#saved.keys : undefined
       const keys = known ?? (await store.withFile(base.name, summarize)).keys
       // The check reads the repository, as a restore would, and not the remembered files.
-      await checkLog(store, await readChain(store, recorder.chain), { ...base, keys }, summary)
+      const chain = await readChain(store, recorder.chain)
+      await checkLog(store, chain, { ...base, keys }, summary, CHECK_AHEAD_BYTES)
       return undefined
     } catch (error) {
       if (!(error instanceof ChainDamage)) throw error
