@@ -3,7 +3,8 @@
  *
  *     | program | storage, replication and backup | keys and leases | record cache and clients |
  *
- * The last part gets whatever the others really leave (src/rpc/account).
+ * The last part gets whatever the others really leave (src/rpc/account). If they leave nothing, the limit
+ * for keys falls (src/server/cluster/key-room.ts).
  */
 
 import { totalmem } from 'node:os'
@@ -17,6 +18,8 @@ const MIB = 1024 * KIB
 const GIB = 1024 * MIB
 
 export const BUDGET_BYTES_MIN = 128 * MIB
+/** Up to this much memory, a member gives up some speed to save it. */
+export const TIGHT_BYTES = 512 * MIB
 /** Node, the compiled program, and the threads of the log and the backup. */
 export const PROGRAM_BYTES = 64 * MIB
 /** The program, and a margin for connections, the allocator and the kernel's cache of files. */
@@ -89,6 +92,7 @@ export function memoryBudgetOf(
 function divide(totalBytes: number, source: MemoryBudget['source']): MemoryBudget {
   const budgetBytes = Math.max(totalBytes, BUDGET_BYTES_MIN)
   const roomBytes = budgetBytes - FIXED_BYTES
+  const isTight = budgetBytes <= TIGHT_BYTES
   let sharedBytes = 0
   /** Takes that many 64ths of the room, and adds them to the sum `count` times. */
   const share = (parts: number, max: number, count = 1): number => {
@@ -97,7 +101,7 @@ function divide(totalBytes: number, source: MemoryBudget['source']): MemoryBudge
     return bytes
   }
   const shares = {
-    writeBufferBytes: share(4, 16 * MIB, 2),
+    writeBufferBytes: share(4, (isTight ? 8 : 16) * MIB, 2),
     blockCacheBytes: share(0.5, 8 * MIB),
     extraOpenTables: Math.floor(share(1, 2 * GIB) / TABLE_INDEX_BYTES),
     recentBytes: share(1, 8 * MIB),
@@ -105,7 +109,7 @@ function divide(totalBytes: number, source: MemoryBudget['source']): MemoryBudge
     uncommittedBytes: share(2, GIB),
     unwrittenBytes: share(2, 64 * MIB, 2),
     backupTailBytes: share(1, 16 * MIB, 2),
-    backupFileBytes: share(1, 8 * MIB, 3),
+    backupFileBytes: share(1, (isTight ? 3 : 8) * MIB, 3),
     // These shrink as memory runs short, so they are not part of the sum.
     recordCacheBytes: share(3, 128 * MIB, 0),
     garbageBytes: share(6, 160 * MIB, 0),

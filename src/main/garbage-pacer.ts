@@ -12,7 +12,8 @@
  * heavy load gets more, or large values would run full GCs back to back. A large or crowded heap gets less.
  *
  * A forced collection makes V8 finish any marking in one pause, which takes seconds in a heap of a
- * gigabyte. So a large heap gets none, as long as there is memory to spare.
+ * gigabyte. So a large heap gets none, as long as there is memory to spare. A small container has none,
+ * because glibc keeps the memory that dead buffers once took, and keys cannot use it later.
  *
  * Without forced collections, a member full of keys is killed. Without the faster growth, a 20 kB
  * put takes a fifth more CPU time.
@@ -22,7 +23,7 @@
 import { getHeapStatistics, setFlagsFromString } from 'node:v8'
 import { measureMemory, runInNewContext } from 'node:vm'
 import { isMainThread } from 'node:worker_threads'
-import type { MemoryBudget } from '../config/memory-budget.ts'
+import { TIGHT_BYTES, type MemoryBudget } from '../config/memory-budget.ts'
 import { residentBytes } from './resident-memory.ts'
 
 const MIB = 1024 * 1024
@@ -64,10 +65,11 @@ export class GarbagePacer {
 
   /** `bytes` are those of the heap and of all buffers. Buffers are freed a while after a GC. */
   onSample(bytes: number, heapBytes: number, processBytes: number, nowMs: number): Collection {
-    const spareBytes = this.#budget.limitBytes - processBytes
-    const boundBytes = Math.min(
-      this.#budget.garbageBytes,
-      Math.max(spareBytes * BOUND.spareShare, BOUND.bytesMin),
+    const { garbageBytes, limitBytes } = this.#budget
+    const spareBytes = limitBytes - processBytes
+    const boundBytes = Math.max(
+      Math.min(garbageBytes, spareBytes * BOUND.spareShare),
+      BOUND.bytesMin,
     )
     const change = bytes - this.#lastBytes
     this.#lastBytes = bytes
@@ -78,7 +80,8 @@ export class GarbagePacer {
     } else if (this.#hasBeenHeavy(Math.max(0, change), nowMs)) {
       this.growingPercent = 100 * Math.floor(boundBytes / heapBytes)
     }
-    if (heapBytes >= LARGE_HEAP_BYTES && spareBytes >= SPARE_BYTES) return undefined
+    const hasSpare = limitBytes > TIGHT_BYTES && spareBytes >= SPARE_BYTES
+    if (heapBytes >= LARGE_HEAP_BYTES && hasSpare) return undefined
     return this.#collectionAt(bytes, boundBytes / 2, Math.min(heapBytes, spareBytes) / 8)
   }
 
@@ -136,6 +139,8 @@ export function paceGarbageCollection(budget: Budget): void {
       countBuffersWithHeap()
     }
     if (collection === undefined) return
+    // No client waits for another thread, and marking there would lag behind its buffers.
+    if (collection === 'full' && !isMainThread) return gc({ type: 'major' })
     gc({ type: 'minor' })
     if (collection === 'scavenge' || isMarking) return
     isMarking = true

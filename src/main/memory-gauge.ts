@@ -26,7 +26,7 @@ export function memoryGauge(limitBytes: number, heapLimitBytes: number): MemoryG
   return {
     trim: () => trimmer.trim(),
     collect: collectIncrementally,
-    freeBytes(connections) {
+    read(connections) {
       const heap = getHeapStatistics()
       trimmer.onSample(heap.total_physical_size)
       const resident = residentBytes()
@@ -35,10 +35,14 @@ export function memoryGauge(limitBytes: number, heapLimitBytes: number): MemoryG
         trimmer.freeBytes,
         resident - nativeBytes - heap.total_physical_size,
       )
-      const reusableBytes = Math.min(keptBytes, limitBytes * REUSABLE_SHARE)
-      const usedBytes = resident - reusableBytes + connections * SOCKET_BYTES.kernel
+      const unusedBytes = limitBytes * USABLE_SHARE - resident - connections * SOCKET_BYTES.kernel
+      const freeWith = (bytes: number): number =>
+        unusedBytes + Math.min(bytes, limitBytes * REUSABLE_SHARE)
       const freeHeapShare = USABLE_HEAP_SHARE - heap.used_heap_size / heapLimitBytes
-      return Math.min(limitBytes * USABLE_SHARE - usedBytes, limitBytes * freeHeapShare)
+      return {
+        forClients: Math.min(freeWith(keptBytes), limitBytes * freeHeapShare),
+        forKeys: freeWith(trimmer.freeBytes),
+      }
     },
   }
 }

@@ -5,14 +5,12 @@
 
 import type { Environment } from '../config/given-settings.ts'
 import { heapBytesForKeys, heapFlagFor } from '../config/heap-limits.ts'
-import type { MemoryBudget } from '../config/memory-budget.ts'
+import { TIGHT_BYTES, type MemoryBudget } from '../config/memory-budget.ts'
 
 type Budget = Pick<MemoryBudget, 'totalBytes' | 'keyBytes'>
 
 const MIB = 1024 * 1024
 const HEAP_FLAG = /--max[-_](old[-_]space|heap)[-_]size/
-/** Up to this budget, a member gives up some speed for memory. */
-const TIGHT_BYTES = 512 * MIB
 
 /** Returns the variables that the process lacks. The user's own stay, but the launcher's `presets` may change. */
 export function missingSettings(

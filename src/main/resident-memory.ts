@@ -4,6 +4,8 @@ import { openSync, readSync } from 'node:fs'
 import { getHeapStatistics } from 'node:v8'
 import { PROGRAM_BYTES } from '../config/memory-budget.ts'
 
+/** Page tables count toward a container's limit, and V8's scattered pages need 4% of their size. */
+const SIZES = /RssAnon:\s*(\d+) kB(?:.*?VmPTE:\s*(\d+) kB)?/s
 const STATUS = Buffer.alloc(4096)
 /** It stays open, because clients may use up the file descriptors. Null if there is no such file. */
 let statusFile: number | null | undefined
@@ -12,8 +14,8 @@ let statusFile: number | null | undefined
 export function residentBytes(): number {
   if (statusFile === undefined) statusFile = openStatus()
   const length = statusFile === null ? 0 : readSync(statusFile, STATUS, 0, STATUS.length, 0)
-  const [, kib] = /RssAnon:\s*(\d+) kB/.exec(STATUS.toString('latin1', 0, length)) ?? []
-  if (kib !== undefined) return Number(kib) * 1024
+  const [, ownKib, tablesKib = 0] = SIZES.exec(STATUS.toString('latin1', 0, length)) ?? []
+  if (ownKib !== undefined) return (Number(ownKib) + Number(tablesKib)) * 1024
   const heap = getHeapStatistics()
   return PROGRAM_BYTES + heap.total_physical_size + heap.external_memory
 }

@@ -260,11 +260,12 @@ function buildAutoCompactor(
 }
 
 function buildKeyMemory(
-  { applier, proposer, raftNode, metrics }: Core,
+  { account, applier, proposer, raftNode, metrics }: Core,
   { memory, heap = UNKNOWN_HEAP }: MemberOptions,
 ): KeyMemory {
   const raiseAlarm = () => raiseSpaceAlarm(proposer, raftNode.memberId)
-  const keyMemory = new KeyMemory({ applier, heap, raiseAlarm }, memory.keyBytes)
+  const spareBytes = (): number => account.ledger.roomForKeys
+  const keyMemory = new KeyMemory({ applier, heap, raiseAlarm, spareBytes }, memory.keyBytes)
   registerKeyMemory(metrics.registry, keyMemory)
   return keyMemory
 }

@@ -270,7 +270,7 @@ export class MemberServer {
     parts.confirmations.tick()
     parts.removal.tick()
     if (!this.#isCaughtUp) return
-    parts.keyMemory.tick()
+    parts.keyMemory.tick(afterMs)
     parts.promotion?.tick()
   }
 

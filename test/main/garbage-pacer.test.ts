@@ -65,6 +65,10 @@ test('a large heap that nearly fills its container is collected, and leaves litt
   expect(run(100, load).percent).toBe(6)
 })
 
+test('a small container collects a large heap while it still has memory to spare', () => {
+  expect(run(100, { heapMib: 140, limitMib: 512, boundMib: 39, kept: 1 }).peakMib).toBeLessThan(78)
+})
+
 test('a narrow bound is looked at in every turn of an idle member', () => {
   expect(run(0, { boundMib: 3 }).looks).toBeGreaterThan(10_000)
 })

@@ -18,9 +18,15 @@ export const STEP_SHARE = 1 / 32
 /** The gauge is read again once this share of the free memory has been charged. */
 const SAMPLE = { share: 1 / 64, bytesMin: 64 * 1024 }
 
+/** The bytes that the process can safely add. They are negative beyond that point. */
+export interface FreeMemory {
+  readonly forClients: number
+  /** Keys cannot use the memory that glibc has kept. V8's limit applies to them separately. */
+  readonly forKeys: number
+}
+
 export interface MemoryGauge {
-  /** Returns the bytes that the process can safely add. It is negative beyond that point. */
-  freeBytes(connections: number): number
+  read(connections: number): FreeMemory
   /** Resolves after a full garbage collection. */
   collect(): Promise<unknown>
   /** Returns freed memory to the system, if that is worth a pause. */
@@ -49,6 +55,8 @@ export class MemoryLedger {
   hasDenied = false
   /** The most that clients could have held since the last collection. */
   peakCapacityBytes = 0
+  /** The bytes that keys could add if there were no clients, at the last reading of the gauge. */
+  roomForKeys = Infinity
   readonly #limits: AccountLimits
   readonly #gauge: MemoryGauge | undefined
   readonly #waiting = new Set<() => boolean>()
@@ -66,7 +74,9 @@ export class MemoryLedger {
   get freeBytes(): number {
     if (this.#gauge === undefined) return this.#limits.limitBytes - this.bytes
     if (this.#bytesUntilSample <= 0) {
-      this.#sampledBytes = this.#gauge.freeBytes(this.connections)
+      const { forClients, forKeys } = this.#gauge.read(this.connections)
+      this.#sampledBytes = forClients
+      this.roomForKeys = forKeys + this.bytes
       this.#bytesUntilSample = Math.max(this.#sampledBytes * SAMPLE.share, SAMPLE.bytesMin)
     }
     return Math.max(this.#sampledBytes, 3 * this.stepBytes - 2 * this.bytes)

@@ -13,11 +13,14 @@ import { keyBytesInHeap, keyBytesInMemory } from '../../config/heap-limits.ts'
 import type { Applier } from '../apply/applier.ts'
 import { fitsInHeap, loadedBytes, reportFullHeap } from '../heap-check.ts'
 import { inBackground } from '../job.ts'
+import { KeyRoom } from './key-room.ts'
 
 export interface KeyMemoryPorts {
   readonly applier: Pick<Applier, 'store' | 'leases' | 'alarms'>
   readonly heap: HeapUsage
   readonly raiseAlarm: () => Promise<unknown>
+  /** Returns the memory that would be free without any client, or Infinity if that is unknown. */
+  readonly spareBytes: () => number
 }
 
 /** A lease takes these bytes for each of its keys, and may hold a copy of the key. */
@@ -37,6 +40,7 @@ export const LEASE_BYTES = 750
 export class KeyMemory {
   readonly #keyBytes: number
   readonly #ports: KeyMemoryPorts
+  readonly #room: KeyRoom
   #isRaising = false
   #hasStopped = false
   #lastEstimate = Infinity
@@ -46,12 +50,13 @@ export class KeyMemory {
   constructor(ports: KeyMemoryPorts, keyBytes: number) {
     this.#ports = ports
     this.#keyBytes = keyBytes
+    this.#room = new KeyRoom(keyBytes)
   }
 
   get limitBytes(): number {
     const { heap, applier } = this.#ports
     return Math.min(
-      keyBytesInMemory(this.#keyBytes, applier.store.index.size),
+      this.#room.limit(keyBytesInMemory(this.#keyBytes, applier.store.index.size)),
       keyBytesInHeap(heap.limitBytes, this.#count),
     )
   }
@@ -91,8 +96,9 @@ export class KeyMemory {
   }
 
   /** A member with less memory than the others may get all its writes through them. */
-  tick(): void {
-    const { applier, raiseAlarm } = this.#ports
+  tick(afterMs: number): void {
+    const { applier, raiseAlarm, spareBytes } = this.#ports
+    this.#room.tick(this.bytes + spareBytes(), applier.leases.size, afterMs)
     this.#noteCompaction()
     const hasGrown = this.#estimate > this.#lastEstimate
     this.#lastEstimate = this.#estimate

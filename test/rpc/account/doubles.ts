@@ -1,7 +1,7 @@
 /** Parts of the client account whose free memory a test decides. */
 
 import { AccountClient, Holder } from '../../../src/rpc/account/holder.ts'
-import { MemoryLedger, type MemoryGauge } from '../../../src/rpc/account/ledger.ts'
+import { MemoryLedger, type FreeMemory, type MemoryGauge } from '../../../src/rpc/account/ledger.ts'
 import { ResponsePool } from '../../../src/rpc/account/response-pool.ts'
 import { unlimitedLedger } from '../../../src/rpc/account/socket-holders.ts'
 import { recordingLogger } from '../../server/support/doubles.ts'
@@ -16,8 +16,8 @@ export class FakeGauge implements MemoryGauge {
     this.bytes = bytes
   }
 
-  freeBytes(): number {
-    return this.bytes
+  read(): FreeMemory {
+    return { forClients: this.bytes, forKeys: this.bytes }
   }
 
   async collect(): Promise<void> {

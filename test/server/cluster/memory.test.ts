@@ -4,6 +4,7 @@ import { describe, expect, test, vi } from 'vitest'
 import { AlarmRequest_AlarmAction, AlarmType } from '../../../src/codec/etcdserverpb.ts'
 import { memoryBudgetOf } from '../../../src/config/memory-budget.ts'
 import type { Applier } from '../../../src/server/apply/applier.ts'
+import { FakeGauge } from '../../rpc/account/doubles.ts'
 import { GuardedServer } from '../services/auth/support/identities.ts'
 import { compact, contents, grant, put, remove } from '../support/client.ts'
 import type { Message } from '../../support/clients/grpc-client.ts'
@@ -49,6 +50,53 @@ describe('the memory of keys and leases', () => {
     const disarm = { action, memberId: member.id, alarm: AlarmType.NOSPACE }
     await cluster.run(member.test.call('Maintenance.Alarm', disarm))
     await cluster.run(put(member, 'one more'))
+  })
+
+  describe('in a process that is short of memory', () => {
+    const options = { memory: { ...MEMORY, keyBytes: 100_000, limitBytes: 320_000 } }
+
+    /** Stores keys up to this share of their limit, and then takes too much memory for `shortMs`. */
+    async function start(percent: number, shortMs: number) {
+      const gauge = new FakeGauge(200_000)
+      const cluster = await TestCluster.start({ size: 1, options: { ...options, gauge } })
+      const member = await cluster.leader()
+      await cluster.run(put(member, 'k'.repeat(percent * 1000), ''))
+      gauge.bytes = -10_000
+      await cluster.advance(shortMs)
+      return { cluster, member, gauge }
+    }
+
+    test('refuses puts before its limit, until the memory is back', async () => {
+      const { cluster, member, gauge } = await start(85, 15_000)
+      expect(await cluster.refusal(put(member, 'one more'))).toContain(NO_SPACE)
+      gauge.bytes = 50_000
+      await cluster.advance(3000)
+      expect(member.server.isKeyMemoryFull).toBe(false)
+    })
+
+    test.each([
+      [30_000, false],
+      [10_000, true],
+    ])('keeps room for a checkpoint of its leases: %i free bytes', async (freeBytes, isFull) => {
+      const gauge = new FakeGauge(freeBytes)
+      const heap = { ...smallHeap(), limitBytes: 2 ** 30 }
+      const cluster = await TestCluster.start({ size: 1, options: { ...options, gauge, heap } })
+      const member = await cluster.leader()
+      // They count as 78,750 bytes, and their checkpoint needs 18,000 more than the margin has.
+      for (let id = 1; id <= 105; id++)
+        await cluster.run(Promise.allSettled([grant(member, id, 600)]))
+      await cluster.advance(15_000)
+      expect(member.server.isKeyMemoryFull).toBe(isFull)
+    })
+
+    test.each([
+      ['the shortage is brief', 85, 1000],
+      ['the keys are far below their limit', 60, 15_000],
+    ])('takes more keys if %s', async (_, percent, shortMs) => {
+      const { cluster, member } = await start(percent, shortMs)
+      await cluster.run(put(member, 'one more'))
+      expect(await cluster.run(contents(member))).toHaveLength(2)
+    })
   })
 
   describe('with 100 keys', () => {
