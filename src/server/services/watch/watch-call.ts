@@ -113,6 +113,12 @@ export class WatchCall {
     }
   }
 
+  /** Whether the next output is a revision that is large enough for the streams to share it. */
+  get isNextLarge(): boolean {
+    const output = this.stream.nextOutput
+    return output?.type === 'events' && output.shared !== undefined
+  }
+
   /** Describes the watches of a key whose latest change has this revision. */
   watchesOf(key: Key, revision: number): KeyWatch[] {
     const { identity, peerAddress: address } = this.#client

@@ -35,8 +35,11 @@ export class WatchService {
   readonly #options: WatchServiceOptions
   readonly #parts: WatchCallParts
   readonly #calls = new Set<WatchCall>()
-  /** Calls with pending output, oldest first. */
-  readonly #dirty = new Set<WatchCall>()
+  /**
+   * Calls with pending output, oldest first. Large events have a queue of their own, because sending
+   * one to a fleet takes seconds, and the other watches must not wait for that.
+   */
+  readonly #dirty = { small: new Set<WatchCall>(), large: new Set<WatchCall>() }
   readonly #progressTimers = new Map<WatchCall, NodeJS.Timeout>()
   #isFlushPlanned = false
   /** The calls of the member's own jobs, which outlast those of its clients. */
@@ -58,7 +61,7 @@ export class WatchService {
       responses: new WatchResponses(headers, options.fragmentBytes),
       onOutput: (call) => this.#plan(call),
       // A socket can drain many times in one turn, so its call lines up if many others wait.
-      onDrained: (call) => (this.#dirty.size > FLUSH_BATCH ? this.#plan(call) : call.flush()),
+      onDrained: (call) => (this.#dirtyCount > FLUSH_BATCH ? this.#plan(call) : call.flush()),
       onProgressWanted: (call) => this.#startProgress(call),
       onSentEvents: (count) => (this.sentEvents += count),
     }
@@ -124,7 +127,8 @@ export class WatchService {
   #forget(call: WatchCall): void {
     this.#calls.delete(call)
     this.#ownCalls.delete(call)
-    this.#dirty.delete(call)
+    this.#dirty.small.delete(call)
+    this.#dirty.large.delete(call)
     clearInterval(this.#progressTimers.get(call))
     this.#progressTimers.delete(call)
   }
@@ -134,29 +138,39 @@ export class WatchService {
    * writes. The rest follows later in the turn, so that many streams do not delay those responses.
    */
   #plan(call: WatchCall): void {
-    this.#dirty.add(call)
+    this.#dirty[call.isNextLarge ? 'large' : 'small'].add(call)
     if (this.#isFlushPlanned) return
     this.#isFlushPlanned = true
-    atCallbackEnd(() => this.#flushSlice(FLUSH_BATCH))
+    atCallbackEnd(() => this.#flushQueues(FLUSH_BATCH))
     setImmediate(() => this.#flush())
   }
 
   #flush(): void {
-    this.#flushSlice(Infinity)
-    this.#isFlushPlanned = this.#dirty.size > 0
+    this.#flushQueues(Infinity)
+    this.#isFlushPlanned = this.#dirtyCount > 0
     if (this.#isFlushPlanned) setImmediate(() => this.#flush())
     else this.#parts.responses.clearCache()
   }
 
+  get #dirtyCount(): number {
+    return this.#dirty.small.size + this.#dirty.large.size
+  }
+
+  #flushQueues(callsMax: number): void {
+    this.#flushSlice(this.#dirty.small, callsMax)
+    this.#flushSlice(this.#dirty.large, callsMax)
+  }
+
   /** A call that has more to send counts as a whole batch. */
-  #flushSlice(callsMax: number): void {
+  #flushSlice(queue: Set<WatchCall>, callsMax: number): void {
+    if (queue.size === 0) return
     const { clock } = this.#options
     const endMs = clock.nowMs() + FLUSH_SLICE_MS
     let flushed = 0
-    for (const call of this.#dirty) {
-      this.#dirty.delete(call)
+    for (const call of queue) {
+      queue.delete(call)
       call.flush()
-      flushed += this.#dirty.has(call) ? FLUSH_BATCH : 1
+      flushed += queue.has(call) ? FLUSH_BATCH : 1
       if (flushed >= callsMax || clock.nowMs() >= endMs) break
     }
   }

@@ -549,3 +549,26 @@ test('yields after each stream whose event takes long to encode', async () => {
   await turns(clients.length)
   expect(sent).toBe(clients.length)
 })
+
+test("a new watch and its events do not wait for a fleet's large event", async () => {
+  const setting = new Setting()
+  const fleet = Array.from({ length: 20 }, () => new Client(setting.service))
+  for (const client of fleet) client.create()
+  await turns(3)
+  let sent = 0
+  for (const client of fleet) {
+    client.send = () => {
+      setting.clock.advance(20)
+      return ++sent > 0
+    }
+  }
+  setting.put('x'.repeat(100_000))
+  const other = new Client(setting.service)
+  other.create({ key: keyFromText('b') })
+  setting.put('small', ['b'])
+  await turns(1)
+  expect(valuesOf(other.take())).toEqual(['small'])
+  expect(sent).toBeLessThan(fleet.length)
+  await turns(fleet.length)
+  expect(sent).toBe(fleet.length)
+})
