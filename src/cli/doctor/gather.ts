@@ -235,12 +235,21 @@ async function readInvalidSchemas(servers: readonly Server[], options: ClientOpt
   )
 }
 
+/** Without metrics, only the call itself can tell whether a server lists its clients. */
 async function readClients(servers: readonly Server[], options: ClientOptions) {
   const able = servers.filter(
-    ({ metrics }) => metrics.ok && metrics.value.freeClientBytes !== undefined,
+    ({ responds, metrics }) =>
+      responds && (!metrics.ok || metrics.value.freeClientBytes !== undefined),
   )
   if (able.length === 0) return undefined
-  return fromAny(able, options, (reachable) => withClient(reachable, readShortages))
+  return fromAny(able, options, async (reachable) => {
+    try {
+      return await withClient(reachable, readShortages)
+    } catch (error) {
+      if (hasCode(error, STATUS.UNIMPLEMENTED)) return { found: [], missing: [] }
+      throw error
+    }
+  })
 }
 
 /** The list needs root, so it is not requested if the metrics show that there is no quota. */

@@ -124,3 +124,11 @@ test("doctor's advice mends a lone member that has added a voter that never star
   expect(await doctor(member.endpoint)).toEqual([0])
   await readyToServe(await cluster.add())
 })
+
+test('doctor asks for the clients of a member whose metrics it cannot read', async () => {
+  const server = await startServer({ listenClientHttpUrls: ['http://127.0.0.1:0'] })
+  onTestFinished(() => server.stop())
+  const facts = await gatherFacts(await clientOptions({ endpoints: server.endpoints, ...TIMES }))
+  expect(facts.servers).toMatchObject([{ metrics: { ok: false } }])
+  expect(facts.shortages).toEqual({ ok: true, value: { found: [], missing: [] } })
+})
