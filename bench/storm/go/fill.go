@@ -6,6 +6,7 @@ import (
 	"io"
 	"regexp"
 	"strconv"
+	"strings"
 
 	clientv3 "go.etcd.io/etcd/client/v3"
 )
@@ -23,7 +24,7 @@ const (
 // fillKeys adds keys until they and the leases to come take `fullShare` of the memory for keys.
 func fillKeys(setup *clientv3.Client) {
 	leasesBytes := float64(scaled(expiringLeaseCount) * leaseBytes)
-	for used, limit := keyMemory(); used+leasesBytes < fullShare*limit; used, limit = keyMemory() {
+	for used, limit := keyMemory(members[0]); used+leasesBytes < fullShare*limit; used, limit = keyMemory(members[0]) {
 		inParallel(max(1, scaled(fillers)), func(int) {
 			keys := make([]clientv3.Op, fillBatch)
 			for index := range keys {
@@ -37,17 +38,24 @@ func fillKeys(setup *clientv3.Client) {
 	}
 }
 
+// reportFill names each member's limit, which falls if its process lacks the memory.
 func reportFill() {
 	text := "ran without the fill: the server reports no memory limit for keys"
-	if used, limit := keyMemory(); limit > 0 {
-		text = fmt.Sprintf("keys and leases began at %.0f%% of their %.0f MiB", 100*used/limit, limit/(1<<20))
+	var shares []string
+	for _, member := range members {
+		if used, limit := keyMemory(member); limit > 0 {
+			shares = append(shares, fmt.Sprintf("%.0f%% of %.0f MiB", 100*used/limit, limit/(1<<20)))
+		}
+	}
+	if len(shares) > 0 {
+		text = "keys and leases began at " + strings.Join(shares, ", ")
 	}
 	emit(fields{"type": "note", "text": text})
 }
 
 // keyMemory returns zeros for etcd, which has no such metrics.
-func keyMemory() (usedBytes, limitBytes float64) {
-	response := must(healthClient().Get("https://" + members[0] + "/metrics"))
+func keyMemory(member string) (usedBytes, limitBytes float64) {
+	response := must(healthClient().Get("https://" + member + "/metrics"))
 	defer response.Body.Close()
 	metrics := string(must(io.ReadAll(response.Body)))
 	gauge := func(name string) float64 {
