@@ -1,6 +1,7 @@
 import { availableParallelism } from 'node:os'
 import { defineConfig } from 'vitest/config'
 
+import { mutantPlugin } from './test/sim/mutants/mutant-plugin.ts'
 import { PATIENCE_MS } from './test/support/patience.ts'
 import { TEST_FACTOR } from './test/support/test-factor.ts'
 import { filesOf, TIERS, type Tier } from './test/support/tiers.ts'
@@ -12,6 +13,9 @@ const TIMEOUT_MS = 3 * PATIENCE_MS * TEST_FACTOR
 const SIMULATION = /^test\/sim\/((rules\/|world\/)?[^/]+$|drills\/recovery\/.*\.process\.)/
 /** These files are small but take long, so vitest would start them last among the others. */
 const CHAOS = /^test\/chaos\/(chaos|laws\/laws)\.slow\./
+
+/** Runs the tests with one known bug. See docs/development/mutants.md. */
+const MUTANT = process.env['QUORATE_TEST_MUTANT']
 
 const COMMON = {
   setupFiles: ['test/support/setup.ts'],
@@ -29,9 +33,10 @@ const COMMON = {
 function projectsOf(tier: Tier) {
   const files = filesOf(tier)
   const isolated = files.filter((path) => SIMULATION.test(path) || CHAOS.test(path))
+  const plugins = MUTANT ? [mutantPlugin(MUTANT)] : []
   return [
-    { test: { ...COMMON, name: `isolated-${tier}`, include: isolated, isolate: true } },
-    { test: { ...COMMON, name: tier, include: files, exclude: isolated } },
+    { plugins, test: { ...COMMON, name: `isolated-${tier}`, include: isolated, isolate: true } },
+    { plugins, test: { ...COMMON, name: tier, include: files, exclude: isolated } },
   ]
 }
 

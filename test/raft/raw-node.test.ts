@@ -2,6 +2,7 @@ import { describe, expect, test } from 'vitest'
 import { AssertionError } from '../../src/base/assert.ts'
 import type { Entry, Message } from '../../src/raft/types.ts'
 import { bytes } from '../support/bytes.ts'
+import { accepted } from './paper-member.ts'
 import { confStateOf, Disk, Member, text } from './support/member.ts'
 import type { Options } from './support/member.ts'
 import { Network } from './support/network.ts'
@@ -346,6 +347,18 @@ describe('unusual messages and logs', () => {
     raw.step({ ...answer, from: '7', rejectHint: 0, logTerm: 0 })
     raw.step({ ...answer, from: '8', rejectHint: 0, logTerm: 0 })
     expect(raw.committed).toBe(index - 1)
+  })
+
+  test('an acknowledgement from an earlier term does not count', () => {
+    const network = threeWithLeader()
+    network.loses = () => true
+    const { raw } = network.member('1')
+    const { index } = raw.propose(bytes('a')) as { index: number }
+    network.run()
+    raw.step(accepted('2', raw.term - 1, index))
+    expect(raw.committed).toBe(index - 1)
+    raw.step(accepted('2', raw.term, index))
+    expect(raw.committed).toBe(index)
   })
 
   test('a response to a message of an earlier term does not restart replication', () => {

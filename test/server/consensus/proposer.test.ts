@@ -483,6 +483,14 @@ test('installing a snapshot fails only the upkeep proposals that it may contain'
   expect(await isSettled(held)).toBe(false)
 })
 
+test('a proposal that an installed snapshot may contain is not proposed again', () => {
+  const { sink, proposer } = setUp()
+  void put(proposer)
+  proposer.onInstalled()
+  proposer.onAppliedTerm(sink.term + 1)
+  expect(sink.proposed).toHaveLength(1)
+})
+
 test('a membership change carries its proposer and an ID, and waits like a request', async () => {
   const { sink, proposer } = setUp()
   sink.error = 'pending-conf-change'

@@ -477,6 +477,18 @@ describe('on a follower', () => {
     return subject
   }
 
+  test('a lookup waits for a grant that this member has not yet applied', async () => {
+    const subject = follower()
+    let confirm: (outcome: ReadOutcome) => void = () => undefined
+    subject.confirmRead = () => new Promise((resolve) => (confirm = resolve))
+    subject.remainingAt = async () => ({ ok: true, remainingMs: 5000 })
+    const lookup = subject.loop.lookUp(2n)
+    await turns()
+    subject.grant(2n, 5)
+    confirm('ready')
+    expect(await lookup).toMatchObject({ lease: { id: 2n }, remainingMs: 5000 })
+  })
+
   test('a renewal is forwarded to the leader', async () => {
     const subject = follower()
     const asked: unknown[] = []

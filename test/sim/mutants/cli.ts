@@ -1,6 +1,6 @@
 /**
  * `npm run sim:mutants`: tests that the simulator finds bugs. Each mutant is a separate build of
- * the server with one known bug, and some schedule must catch it.
+ * the server with one known bug, and some schedule must catch it, or else the test that it names.
  */
 
 import { readFileSync, writeFileSync } from 'node:fs'
@@ -9,6 +9,7 @@ import path from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { parseArgs } from 'node:util'
 import { MUTANTS } from './catalogue.ts'
+import { tryDirected } from './directed-trial.ts'
 import type { Mutant } from './mutant.ts'
 import { tryMutant, type Outcome } from './trial.ts'
 
@@ -25,7 +26,8 @@ npm run sim:mutants -- --quick               at most 300 schedules each; keep th
 npm run sim:mutants -- --keep-seeds          keep the seeds as they are
 
   --schedules N    the most schedules per mutant (default 2000)
-  --from SEED      the first seed (default: the one in seeds.json, then 1)
+  --from SEED      the first seed (default: the one in seeds.json, then 1);
+                   also runs schedules for a mutant that names a test
   --workers N      mutants at a time (default: cores minus one)
 Exit code 1 if a mutant survives.`
 
@@ -51,12 +53,16 @@ function print(line: string): void {
 function wanted(): readonly Mutant[] {
   const unknown = positionals.filter((name) => !MUTANTS.some((mutant) => mutant.name === name))
   if (unknown.length > 0) throw new Error(`there is no mutant ${unknown.join(', ')}`)
-  if (positionals.length === 0) return MUTANTS.filter(({ isOutOfReach }) => isOutOfReach !== true)
+  if (positionals.length === 0) return MUTANTS
   return MUTANTS.filter(({ name }) => positionals.includes(name))
 }
 
 function sentenceOf(outcome: Outcome): string {
   if (outcome.type === 'survived') return `SURVIVES ${outcome.schedules} schedules`
+  if (outcome.type !== 'caught') {
+    const verdict = outcome.type === 'caught-by-test' ? 'fails' : 'SURVIVES'
+    return `${verdict} its test: ${outcome.test.name}`
+  }
   const { by, schedules, seed, profile, sentence } = outcome
   return `${by} after ${schedules} (seed ${seed}, ${profile}): ${sentence.slice(0, 160)}`
 }
@@ -77,11 +83,10 @@ async function tryAll(
       if (mutant === undefined) return
       const startMs = performance.now()
       const knownSeed = values.from === undefined ? seeds[mutant.name] : undefined
-      const outcome = await tryMutant(mutant, {
-        from: Number(values.from ?? 1),
-        knownSeed,
-        schedulesMax,
-      })
+      const outcome =
+        mutant.test !== undefined && values.from === undefined
+          ? await tryDirected(mutant.name, mutant.test)
+          : await tryMutant(mutant, { from: Number(values.from ?? 1), knownSeed, schedulesMax })
       const tookS = Math.round((performance.now() - startMs) / 1000)
       outcomes.set(mutant.name, outcome)
       if (isWritten && outcome.type === 'caught') saveSeed(mutant.name, outcome.seed)
@@ -108,7 +113,8 @@ function summary(mutants: readonly Mutant[], outcomes: ReadonlyMap<string, Outco
     .flatMap((outcome) => (outcome.type === 'caught' ? [outcome.schedules] : []))
     .sort((a, b) => a - b)
   const median = counts[Math.floor(counts.length / 2)] ?? 0
-  return `${counts.length} of ${all.length} caught, the median after ${median} schedules`
+  const byTests = all.filter(({ type }) => type === 'caught-by-test').length
+  return `${counts.length + byTests} of ${all.length} caught, ${byTests} by their tests, the median of the others after ${median} schedules`
 }
 
 if (values.help) {
@@ -119,9 +125,7 @@ const mutants = wanted()
 const workers = Number(values.workers ?? Math.max(1, availableParallelism() - 1))
 const outcomes = await tryAll(mutants, workers)
 print(summary(mutants, outcomes))
-const untried = MUTANTS.filter((mutant) => positionals.length === 0 && !mutants.includes(mutant))
-for (const { name } of untried) print(`not tried: ${name} runs only when you name it`)
-const holes = mutants.filter(({ name }) => outcomes.get(name)?.type === 'survived')
+const holes = mutants.filter(({ name }) => outcomes.get(name)?.type.startsWith('survived'))
 if (holes.length > 0) {
   print(`survivors: ${holes.map(({ name }) => name).join(', ')}`)
   process.exitCode = 1

@@ -37,6 +37,10 @@ export const ELECTION_MUTANTS: readonly Mutant[] = [
     was: 'leadership = await this.#leadershipAt(end)',
     is: 'leadership = await this.#leadershipNow(end !== undefined)',
     uses: ['let leadership = await this.#leadershipNow(false)'],
+    test: {
+      file: 'server/services/recipes/election-service.test.ts',
+      name: 'Observe misses no short-lived leader, however slowly its client reads',
+    },
   },
   {
     name: 'leader-of-long-ago',

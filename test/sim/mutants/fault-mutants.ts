@@ -73,5 +73,9 @@ export const FAULT_MUTANTS: readonly Mutant[] = [
     was: '      if (message.term < this.term) {\n',
     is: "      if (message.term < this.term && message.type !== 'MsgAppResp') {\n",
     profile: 'hostile-network',
+    test: {
+      file: 'raft/raw-node.test.ts',
+      name: 'an acknowledgement from an earlier term does not count',
+    },
   },
 ]

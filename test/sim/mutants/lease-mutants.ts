@@ -16,6 +16,10 @@ export const LEASE_MUTANTS: readonly Mutant[] = [
     if (outcome !== 'ready') return { ok: false, error: outcome }
     const remainder`,
     is: '    const remainder',
+    test: {
+      file: 'server/upkeep/lease-loop.test.ts',
+      name: 'a lookup waits for a grant that this member has not yet applied',
+    },
   },
   {
     name: 'ttl-of-demoted',
@@ -51,7 +55,10 @@ export const LEASE_MUTANTS: readonly Mutant[] = [
     was: 'if (hasExpired && term !== entry.term)',
     is: 'if (hasExpired && term > entry.term)',
     profile: 'stale-leader',
-    isOutOfReach: true,
+    test: {
+      file: 'server/apply/lease-apply.test.ts',
+      name: 'an expiry takes effect only in the term of the leader that proposed it',
+    },
   },
   {
     name: 'stale-keep-alive',
@@ -90,6 +97,10 @@ export const LEASE_MUTANTS: readonly Mutant[] = [
     was: 'mustClearCheckpoint: term.mayBeCheckpointed',
     is: 'mustClearCheckpoint: false',
     profile: 'elections',
+    test: {
+      file: 'lease/lessor.test.ts',
+      name: 'a renewal must clear a proposed or applied checkpoint',
+    },
   },
   {
     name: 'stale-checkpoint',

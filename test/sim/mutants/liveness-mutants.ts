@@ -27,6 +27,10 @@ export const LIVENESS_MUTANTS: readonly Mutant[] = [
     was: 'if (!outcome.ok) return outcome\nconst voters =',
     is: 'if (outcome.ok || !outcome.ok) return outcome\nconst voters =',
     profile: 'lasting',
+    test: {
+      file: 'server/cluster/removal.test.ts',
+      name: 'gets its response only once the other has recorded it',
+    },
   },
   {
     name: 'removed-leaves-at-once',
@@ -35,6 +39,10 @@ export const LIVENESS_MUTANTS: readonly Mutant[] = [
     was: 'if (this.isLeaving && !this.#hasAsked) this.#askOthers()',
     is: 'if (this.isLeaving) this.release()',
     profile: 'lasting',
+    test: {
+      file: 'server/cluster/removal.test.ts',
+      name: 'keeps the removed member running until the other is back from a crash',
+    },
   },
   {
     name: 'leaver-cannot-restart',
@@ -43,6 +51,10 @@ export const LIVENESS_MUTANTS: readonly Mutant[] = [
     was: ' && !checkpoint.leaving',
     is: '',
     profile: 'lasting',
+    test: {
+      file: 'server/cluster/removal.test.ts',
+      name: 'lets the removed member restart while the other needs it',
+    },
   },
   {
     name: 'slow-reads-starve',
@@ -60,7 +72,10 @@ export const LIVENESS_MUTANTS: readonly Mutant[] = [
     was: 'backlog.isBehind || holdsUpFollower',
     is: 'backlog.isBehind',
     profile: 'lasting',
-    isOutOfReach: true,
+    test: {
+      file: 'server/catch-up.test.ts',
+      name: 'a leader whose read hangs starts no other, reports the follower, and then hands over',
+    },
   },
   {
     name: 'any-removal-ends',

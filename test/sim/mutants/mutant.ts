@@ -11,8 +11,14 @@ export interface Mutant extends Patch {
   readonly also?: readonly Patch[]
   /** The profile that exposes the bug. Defaults to the usual mix of profiles. */
   readonly profile?: ProfileName
-  /** Schedules almost never reach this bug, so it runs only when it is named. */
-  readonly isOutOfReach?: boolean
+  /** Replaces the schedules, for a bug that they rarely reach. */
+  readonly test?: DirectedTest
+}
+
+export interface DirectedTest {
+  /** The path below `test`. */
+  readonly file: string
+  readonly name: string
 }
 
 export function patchesOf(mutant: Mutant): Patch[] {

@@ -14,6 +14,11 @@ test.each(MUTANTS)('the patch of $name still matches the sources', (mutant) => {
   }
 })
 
+test.each(MUTANTS.filter((mutant) => mutant.test))('the test of $name still exists', (mutant) => {
+  const { file, name } = mutant.test!
+  expect(readFileSync(new URL(`../../${file}`, import.meta.url), 'utf8')).toContain(name)
+})
+
 test('no two mutants have the same name', () => {
   const names = MUTANTS.map(({ name }) => name)
   expect(new Set(names).size).toBe(names.length)

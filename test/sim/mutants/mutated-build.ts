@@ -9,7 +9,7 @@ import { applyPatch, type Patch } from './patch.ts'
 
 /** The folder in `dist-bench` that contains the compiled form of this file. */
 const build = fileURLToPath(new URL('../../../', import.meta.url))
-const root = path.resolve(build, '../..')
+export const root = path.resolve(build, '../..')
 
 export interface MutatedBuild {
   /** Returns the copy of a module of the running build. */

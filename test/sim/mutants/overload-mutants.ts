@@ -76,6 +76,10 @@ export const OVERLOAD_MUTANTS: readonly Mutant[] = [
     was: 'intake?.isBelowLowWater === true',
     is: 'intake !== undefined',
     profile: 'overload',
+    test: {
+      file: 'server/cluster/leadership.test.ts',
+      name: 'stays while no disk is better, and asks once in each election timeout',
+    },
   },
   {
     name: 'stuck-leader-stays',
@@ -100,6 +104,9 @@ export const OVERLOAD_MUTANTS: readonly Mutant[] = [
     was: "this.#move(proposal, 'in-doubt')",
     is: 'continue',
     profile: 'snapshots',
-    isOutOfReach: true,
+    test: {
+      file: 'server/consensus/proposer.test.ts',
+      name: 'a proposal that an installed snapshot may contain is not proposed again',
+    },
   },
 ]

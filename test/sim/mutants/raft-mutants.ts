@@ -120,6 +120,10 @@ export const RAFT_MUTANTS: readonly Mutant[] = [
     was: 'const granted = free && raft.log',
     is: 'const granted = free && raft.promotable && raft.log',
     profile: 'churn',
+    test: {
+      file: 'raft/paper-thesis.test.ts',
+      name: 'a learner votes when it is asked, and never campaigns',
+    },
   },
   {
     name: 'two-conf-changes',
@@ -266,6 +270,10 @@ export const RAFT_MUTANTS: readonly Mutant[] = [
     was: 'of raft.earlyProposals.splice(0)) refuseProposal',
     is: 'of raft.earlyProposals) refuseProposal',
     profile: 'elections',
+    test: {
+      file: 'raft/paper-thesis.test.ts',
+      name: 'the transfer target holds an early proposal for one tick, then refuses and drops it',
+    },
   },
   {
     name: 'second-snapshot',

@@ -8,7 +8,7 @@ import type { Problem } from '../run.ts'
 import { Runner } from '../runner/runner.ts'
 import { runJob, WORKER, type Job, type JobResult } from '../runner/worker.ts'
 import { catcherOf } from './catcher.ts'
-import type { Mutant } from './mutant.ts'
+import type { DirectedTest, Mutant } from './mutant.ts'
 
 const DURATION_MS = 15_000
 
@@ -25,6 +25,7 @@ export type Outcome =
       readonly sentence: string
     }
   | { readonly type: 'survived'; readonly schedules: number }
+  | { readonly type: 'caught-by-test' | 'survived-test'; readonly test: DirectedTest }
 
 export interface TrialOptions {
   readonly from: number
