@@ -9,6 +9,7 @@ import { join } from 'node:path'
 import { text } from 'node:stream/consumers'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { fileURLToPath } from 'node:url'
+import type { Message } from '../../../../src/raft/types.ts'
 import type { StoredBlock } from '../../../../src/storage/log/log-block.ts'
 
 type Method = (this: unknown, ...args: unknown[]) => unknown
@@ -20,6 +21,8 @@ interface Place {
   /** etcd's names for the moments before the call, and after it has completed. */
   readonly before?: string
   readonly after?: string
+  /** Only a member that receives a snapshot gets here. */
+  readonly needsSnapshot?: boolean
 }
 
 // prettier-ignore
@@ -31,16 +34,19 @@ const PLACES: readonly Place[] = [
   { owner: 'ReusedBatch', method: 'write', before: 'beforeCommit', after: 'afterCommit' },
   { owner: 'StateDatabase', method: 'writeCopy', before: 'commitBeforePreCommitHook', after: 'commitAfterPreCommitHook' },
   { owner: 'StateDatabase', method: 'rewriteRecords', before: 'defragBeforeCopy' },
-  { owner: 'LevelStagedState', method: 'finish', before: 'raftBeforeSaveSnap', after: 'raftAfterSaveSnap' },
-  { owner: 'SnapshotReceiver', method: 'install', before: 'raftBeforeApplySnap', after: 'raftAfterApplySnap' },
-  { owner: 'StateDirectory', method: 'switch', after: 'applyBeforeOpenSnapshot' },
-  { owner: 'LevelRaftLogStore', method: 'reset', after: 'raftAfterWALRelease' },
+  { owner: 'LevelStagedState', method: 'finish', before: 'raftBeforeSaveSnap', after: 'raftAfterSaveSnap', needsSnapshot: true },
+  { owner: 'SnapshotReceiver', method: 'install', before: 'raftBeforeApplySnap', after: 'raftAfterApplySnap', needsSnapshot: true },
+  { owner: 'StateDirectory', method: 'switch', after: 'applyBeforeOpenSnapshot', needsSnapshot: true },
+  { owner: 'LevelRaftLogStore', method: 'reset', after: 'raftAfterWALRelease', needsSnapshot: true },
   { owner: 'WatchCall', method: 'flush', before: 'beforeSendWatchResponse' },
 ]
 const FAILPOINTS = PLACES.flatMap(({ before, after }) => [before ?? [], after ?? []].flat())
 /** Its `add` sees each block once the write is synced, and again when a start recovers it. */
 const LOG_CLASS = 'LogReplay'
 const LAG_CLASS = 'FollowerLags'
+const RAFT_CLASS = 'RawNode'
+/** Well below the minute that the suite allows for a fault. */
+const RECEIVER_PATIENCE_MS = 10_000
 
 export const HOOKS_FILE = fileURLToPath(import.meta.url)
 export const HOOKED_CLASSES = new Set([LOG_CLASS, LAG_CLASS, ...PLACES.map(({ owner }) => owner)])
@@ -94,11 +100,18 @@ function withJournal(add: Method): Method {
 
 /**
  * The suite cuts a member off for a few seconds to force a snapshot. A leader would hold its log for
- * that member, unless it counts as stalled. A snapshot's receiver keeps its hold, or it would need one after another.
+ * that member, unless it counts as stalled. A snapshot's receiver keeps its hold while it advances, or it
+ * would need one after another.
  */
 function stallUntilSnapshot(prototype: Prototype): void {
   const receivers = new Set<unknown>()
-  wrap(prototype, 'stalledMs', () => (id) => (receivers.has(id) ? 0 : Infinity))
+  wrap(prototype, 'stalledMs', (stalledMs) => {
+    return function (id) {
+      return receivers.has(id) && Number(stalledMs.call(this, id)) < RECEIVER_PATIENCE_MS
+        ? 0
+        : Infinity
+    }
+  })
   wrap(prototype, 'onSnapshot', (onSnapshot) => {
     return function (id) {
       receivers.add(id)
@@ -107,9 +120,22 @@ function stallUntilSnapshot(prototype: Prototype): void {
   })
 }
 
+/**
+ * The suite heals its partition after a fixed number of entries, but a leader trims its log in the
+ * background, maybe later. So a member drops appends while a failpoint waits for a snapshot.
+ */
+function withoutCatchUp(step: Method): Method {
+  const places = PLACES.filter(({ needsSnapshot }) => needsSnapshot)
+  return function (message) {
+    const isWaiting = places.some(({ before, after }) => actions.has(before) || actions.has(after))
+    if (!isWaiting || (message as Message).type !== 'MsgApp') step.call(this, message)
+  }
+}
+
 export function hookClass(name: string, prototype: Prototype): void {
   if (name === LOG_CLASS) wrap(prototype, 'add', withJournal)
   if (name === LAG_CLASS) stallUntilSnapshot(prototype)
+  if (name === RAFT_CLASS) wrap(prototype, 'step', withoutCatchUp)
   for (const place of PLACES) {
     if (place.owner === name) wrap(prototype, place.method, (one) => withFailpoints(one, place))
   }
