@@ -222,10 +222,6 @@ export class Listener {
     return bytes
   }
 
-  get connectionCount(): number {
-    return this.#sockets.size
-  }
-
   /**
    * Stops accepting connections and lets calls and requests in flight finish. Closes the remaining
    * connections after `graceMs`. The engine accepts no new calls afterwards.

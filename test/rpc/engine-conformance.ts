@@ -881,7 +881,7 @@ export function engineConformance(
         const { client } = bind(await serve([unary((text) => text)]))
         await client().call('/test.Text/Unary', '')
         await harness!.engine.drain()
-        expect(harness!.listener.connectionCount).toBe(0)
+        expect(harness!.connections.count).toBe(0)
       })
 
       test('close aborts the remaining calls', async () => {

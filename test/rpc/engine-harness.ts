@@ -72,6 +72,7 @@ export class EngineHarness {
   readonly log: LogLine[]
   readonly started: string[]
   readonly finished: Finished[]
+  readonly connections: Records['connections']
   readonly #clients: TextClient[] = []
   /** Maps each socket to the raw socket under it. */
   readonly #sockets = new Map<Socket, Socket>()
@@ -91,6 +92,7 @@ export class EngineHarness {
     this.log = records.log
     this.started = records.started
     this.finished = records.finished
+    this.connections = records.connections
   }
 
   /** With `certificates`, the listener and the clients use TLS. */
@@ -102,7 +104,7 @@ export class EngineHarness {
     certificates?: CertificateFolder,
     onHttp: HttpHandler = echoTarget,
   ): Promise<EngineHarness> {
-    const records: Records = { log: [], started: [], finished: [] }
+    const records: Records = { log: [], started: [], finished: [], connections: { count: 0 } }
     const logger = recordingLogger(records.log)
     // Bytes since the last call finished. Exact only if calls do not overlap.
     let receivedBytes = 0
@@ -138,6 +140,7 @@ export class EngineHarness {
         closed,
         limits,
         onHttp,
+        connections: records.connections,
         ...(account && { account }),
       },
     )
@@ -193,6 +196,8 @@ export function clientTls({ authority, client }: ClientCertificates): Connection
 }
 
 interface Records {
+  /** The listener's open connections. */
+  readonly connections: { count: number }
   readonly log: LogLine[]
   readonly started: string[]
   readonly finished: Finished[]

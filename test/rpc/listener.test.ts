@@ -112,7 +112,7 @@ test('an h2c upgrade offer with a chunked body is answered over HTTP/1.1', async
 })
 
 test('a client that sends too little to detect its protocol is closed after the timeout', async () => {
-  const { listener, socket } = bound(await serve({ sniffTimeoutMs: 50 }))
+  const { socket } = bound(await serve({ sniffTimeoutMs: 50 }))
   const silent = socket()
   const partial = socket()
   partial.write('PRI * HT')
@@ -120,7 +120,7 @@ test('a client that sends too little to detect its protocol is closed after the 
   partial.resume()
   await Promise.all([once(silent, 'close'), once(partial, 'close')])
   expect(harness!.closed.counts.get('handshake-timeout')).toBe(2)
-  await expect.poll(() => listener.connectionCount).toBe(0)
+  await expect.poll(() => harness!.connections.count).toBe(0)
 })
 
 test('a connection that was recognised in time is not closed by the sniff timeout', async () => {
@@ -137,14 +137,14 @@ test('a connection that was recognised in time is not closed by the sniff timeou
 })
 
 test('a connection that is reset before it is recognised does not affect others', async () => {
-  const { listener, socket, client } = bound(await serve())
+  const { socket, client } = bound(await serve())
   const reset = socket()
   await once(reset, 'connect')
   reset.write('PRI')
   const other = client()
   for (let i = 0; i < 5; i++) await other.call('/test.Text/Unary', 'meanwhile it is read')
   reset.resetAndDestroy()
-  await expect.poll(() => listener.connectionCount).toBe(1)
+  await expect.poll(() => harness!.connections.count).toBe(1)
   expect(await other.call('/test.Text/Unary', 'x')).toBe('x')
 })
 
@@ -193,9 +193,10 @@ test('a port in use is reported with its error code', async () => {
 test('a held listener serves early connections once it opens', async () => {
   const logger = recordingLogger([])
   const engine = new GrpcJsEngine([], { logger, maxReceiveBytes: 1 })
+  const connections = { count: 0 }
   const result = await Listener.listen(
     { host: '127.0.0.1', port: 0 },
-    { engine, logger, isHeld: true, onHttp: answer('late') },
+    { engine, logger, connections, isHeld: true, onHttp: answer('late') },
   )
   if (!result.ok) throw new Error(result.message)
   const { listener } = result
@@ -207,7 +208,7 @@ test('a held listener serves early connections once it opens', async () => {
   })
   const gone = connect(listener.port, '127.0.0.1')
   await once(gone, 'connect')
-  await expect.poll(() => listener.connectionCount).toBe(2)
+  await expect.poll(() => connections.count).toBe(2)
   expect(isAnswered).toBe(false)
   gone.destroy()
   listener.open()
@@ -225,7 +226,7 @@ test('close ends idle and undecided connections immediately', async () => {
   const undecided = socket()
   await once(undecided, 'connect')
   await listener.close(GRACE_MS)
-  expect(listener.connectionCount).toBe(0)
+  expect(harness!.connections.count).toBe(0)
   keep.destroy()
 })
 

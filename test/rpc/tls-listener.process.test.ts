@@ -45,6 +45,7 @@ const authenticated = clientTls(files)
 
 const sockets: Socket[] = []
 let listener: Listener | undefined
+let connections = { count: 0 }
 let log: LogLine[] = []
 let reasons: unknown[] = []
 afterEach(async () => {
@@ -60,6 +61,7 @@ interface Serving {
 }
 
 async function serve({ tls = {}, address = {}, limits = {} }: Serving = {}): Promise<number> {
+  connections = { count: 0 }
   log = []
   const told: unknown[] = []
   reasons = told
@@ -77,6 +79,7 @@ async function serve({ tls = {}, address = {}, limits = {} }: Serving = {}): Pro
       engine: new NativeEngine([UNARY, ECHO], { logger, maxReceiveBytes: 1024 }),
       logger,
       limits,
+      connections,
       onHttp: ({ target }, _body, response) => {
         sendReply(response, { status: 200, headers: {}, body: `answer to ${target}` })
       },
@@ -184,7 +187,7 @@ test('a TLS handshake times out even if bytes keep trickling in', async () => {
   const trickle = setInterval(() => busy.write('\0'), 20)
   await Promise.all([closed(silent), closed(busy)])
   clearInterval(trickle)
-  await expect.poll(() => listener!.connectionCount).toBe(0)
+  await expect.poll(() => connections.count).toBe(0)
   expect(log.map(({ message }) => message)).toEqual([expect.stringMatching(/in time$/), REJECTED])
   expect(reasons).toEqual([undefined, 'the TLS handshake timed out'])
 })
@@ -232,7 +235,7 @@ test('close aborts a handshake in progress immediately', async () => {
   const port = await serve()
   const socket = kept(connect(port, '127.0.0.1'))
   await once(socket, 'connect')
-  await expect.poll(() => listener!.connectionCount).toBe(1)
+  await expect.poll(() => connections.count).toBe(1)
   await listener!.close(GRACE_MS)
 })
 

@@ -505,7 +505,7 @@ describe('garbage input', () => {
       await one.closed()
     }
     await harness.engine.drain()
-    expect(harness.listener.connectionCount).toBe(0)
+    expect(harness.connections.count).toBe(0)
     expect(harness.finished).toHaveLength(50)
     expect(account.ledger.bytes).toBe(0)
   })
