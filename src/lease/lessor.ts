@@ -18,6 +18,9 @@ import { Heap } from '../base/heap.ts'
 import type { Clock } from '../base/ports.ts'
 import type { Lease, LeaseObserver, LeaseTable } from './lease-table.ts'
 
+/** About 10 ms of work. Starting every timer at once would delay the first renewals after an election. */
+export const TIMERS_PER_SLICE = 10_000
+
 export interface LessorOptions {
   readonly clock: Clock
   /** A new leader extends every lease by this much. */
@@ -83,6 +86,9 @@ export class Lessor implements LeaseObserver {
   readonly #expiryQueue: Heap<QueueNode>
   readonly #checkpointQueue: Heap<QueueNode>
   #epoch: number | undefined
+  #promotedMs = 0
+  /** The leases that may still lack a timer under this leader. */
+  #unstarted: Iterator<Lease, undefined> | undefined
   #heldBefore = 0
 
   /** The caller must forward the table's observer events to the lessor. */
@@ -100,8 +106,9 @@ export class Lessor implements LeaseObserver {
     return this.#epoch
   }
 
-  /** Whether any lease is past its deadline but not yet revoked. */
+  /** Whether any lease may be past its deadline but not yet revoked. */
   get hasExpired(): boolean {
+    if (this.#unstarted !== undefined) return true
     const nowMs = this.#options.clock.nowMs()
     for (const { deadlineMs } of this.#terms.values()) if (deadlineMs <= nowMs) return true
     return false
@@ -109,18 +116,30 @@ export class Lessor implements LeaseObserver {
 
   /** The earliest time at which an expiry or checkpoint can be due; Infinity if none is queued. */
   get nextMs(): number {
+    if (this.#unstarted !== undefined) return this.#promotedMs
     const expiryMs = this.#expiryQueue.first?.rank ?? Infinity
     return Math.min(expiryMs, this.#checkpointQueue.first?.rank ?? Infinity)
   }
 
   /**
    * Starts every lease's timer from its last checkpoint or its full TTL, plus an election timeout.
-   * Call this only after all entries of earlier terms are applied.
+   * Call this only after all entries of earlier terms are applied, and then `startTimers` on every tick.
    */
   promote(epoch: number): void {
     assert(this.#epoch === undefined, 'only a demoted lessor is promoted')
     this.#epoch = epoch
-    for (const lease of this.#table.all()) this.#start(lease, this.#options.electionTimeoutMs)
+    this.#promotedMs = this.#options.clock.nowMs()
+    this.#unstarted = this.#table.all()
+    this.startTimers()
+  }
+
+  /** Continues a promotion. A timer counts from the promotion, however late it is made. */
+  startTimers(limit = TIMERS_PER_SLICE): void {
+    for (let count = 0; count < limit && this.#unstarted !== undefined; count++) {
+      const { value: lease } = this.#unstarted.next()
+      if (lease === undefined) this.#unstarted = undefined
+      else this.#termOf(lease)
+    }
   }
 
   /**
@@ -129,24 +148,26 @@ export class Lessor implements LeaseObserver {
    */
   holdBefore(index: number): void {
     if (index === this.#heldBefore) return
+    this.startTimers(Infinity)
     this.#heldBefore = index
     for (const { lease, deadlineMs } of [...this.#terms.values()]) {
       if (deadlineMs !== Infinity) continue
       this.onRevoked(lease)
-      this.#start(lease, this.#options.electionTimeoutMs)
+      this.#start(lease, this.#options.clock.nowMs(), this.#options.electionTimeoutMs)
     }
   }
 
   /** Forgets all deadlines. */
   demote(): void {
     this.#epoch = undefined
+    this.#unstarted = undefined
     this.#expiryQueue.clear()
     this.#checkpointQueue.clear()
     this.#terms.clear()
   }
 
   onGranted(lease: Lease): void {
-    if (this.#epoch !== undefined) this.#start(lease, 0)
+    if (this.#epoch !== undefined) this.#start(lease, this.#options.clock.nowMs(), 0)
   }
 
   onRevoked(lease: Lease): void {
@@ -187,6 +208,7 @@ export class Lessor implements LeaseObserver {
   /** Returns all leases, earliest deadline first; in grant order while demoted. */
   byExpiry(): Lease[] {
     if (this.#epoch === undefined) return [...this.#table.all()]
+    this.startTimers(Infinity)
     const terms = Array.from(this.#terms.values()).sort((a, b) => a.deadlineMs - b.deadlineMs)
     return terms.map(({ lease }) => lease)
   }
@@ -256,14 +278,15 @@ export class Lessor implements LeaseObserver {
     return nowMs - (this.#options.lagMs?.() ?? 0)
   }
 
-  #start(lease: Lease, electionTimeoutMs: number): void {
+  #start(lease: Lease, fromMs: number, electionTimeoutMs: number): LeaseTimer {
     const { remainingTtl, ttl } = lease
     const seconds = remainingTtl > 0 ? remainingTtl : ttl
-    const deadlineMs = this.#options.clock.nowMs() + seconds * 1000 + electionTimeoutMs
+    const deadlineMs = fromMs + seconds * 1000 + electionTimeoutMs
     const term = new LeaseTimer(lease, lease.grantIndex < this.#heldBefore ? Infinity : deadlineMs)
     this.#terms.set(lease, term)
     this.#expiryQueue.push(term.expiry)
     this.#queueCheckpoint(term)
+    return term
   }
 
   /** Skips a lease that would expire before its next checkpoint. */
@@ -278,7 +301,8 @@ export class Lessor implements LeaseObserver {
 
   #termOf(lease: Lease): LeaseTimer {
     const term = this.#terms.get(lease)
-    assert(term !== undefined, 'under a primary lessor every lease has a deadline')
-    return term
+    if (term !== undefined) return term
+    assert(this.#unstarted !== undefined, 'under a primary lessor every lease has a deadline')
+    return this.#start(lease, this.#promotedMs, this.#options.electionTimeoutMs)
   }
 }

@@ -3,7 +3,7 @@ import { describe, expect, test } from 'vitest'
 
 import { AssertionError } from '../../src/base/assert.ts'
 import { LeaseTable, type Lease } from '../../src/lease/lease-table.ts'
-import { Lessor } from '../../src/lease/lessor.ts'
+import { Lessor, TIMERS_PER_SLICE } from '../../src/lease/lessor.ts'
 import { ManualClock } from '../server/support/doubles.ts'
 import { TEST_FACTOR } from '../support/test-factor.ts'
 
@@ -64,6 +64,51 @@ test('the lessor follows an adopted table, whether primary or demoted', () => {
     clock.advance(60_000)
     expect(subject.expired()).toEqual([3n, 2n])
   }
+})
+
+describe('a promotion with many leases', () => {
+  const last = BigInt(TIMERS_PER_SLICE + 3)
+
+  /** The last three leases are beyond the first slice. */
+  function promoted(heldBefore = 0): Subject {
+    const subject = new Subject()
+    for (let id = 1n; id <= last; id++) subject.grant(id, 10)
+    subject.lessor.holdBefore(heldBefore)
+    subject.lessor.promote(1)
+    subject.clock.advance(5000)
+    return subject
+  }
+
+  test('starts the timers in slices, and serves any lease in the meantime', () => {
+    const subject = promoted()
+    const { lessor, table, clock } = subject
+    expect(lessor.renew(last)).toMatchObject({ ok: true })
+    expect(lessor.remainingMs(table.get(last - 1n)!)).toBe(6000)
+    expect(lessor.nextMs).toBeLessThan(clock.nowMs())
+    clock.advance(6000)
+    expect(subject.expired()).toHaveLength(TIMERS_PER_SLICE + 1)
+    lessor.startTimers()
+    expect(subject.expired()).toEqual([last - 2n])
+    clock.advance(4000)
+    expect(subject.expired()).toEqual([last])
+  })
+
+  test('gives the held leases their whole TTL from their release', () => {
+    const { lessor, table } = promoted(Infinity)
+    lessor.holdBefore(0)
+    expect(lessor.remainingMs(table.get(last)!)).toBe(11_000)
+  })
+
+  test('lists every lease', () => {
+    expect(promoted().lessor.byExpiry()).toHaveLength(Number(last))
+  })
+
+  test('starts no timer after a demotion', () => {
+    const { lessor } = promoted()
+    lessor.demote()
+    lessor.startTimers()
+    expect(lessor.nextMs).toBe(Infinity)
+  })
 })
 
 describe('expiry', () => {

@@ -129,7 +129,7 @@ export class LeaseLoop {
     return this.#expiredCount
   }
 
-  /** On the leader: whether any lease is past its deadline but not yet revoked. */
+  /** On the leader: whether any lease may be past its deadline but not yet revoked. */
   get hasExpired(): boolean {
     return this.#lessor.hasExpired
   }
@@ -150,6 +150,7 @@ export class LeaseLoop {
     this.onAdvanced()
     this.#lag.tick(afterMs)
     this.#hasRevokeFailed = false
+    this.#lessor.startTimers()
     this.#revokeExpired()
     this.#saveRemaining()
     this.#waits.expire(this.#ports.clock.nowMs())

@@ -1,6 +1,7 @@
 import { describe, expect, test } from 'vitest'
 
 import { LeaseTable } from '../../../src/lease/lease-table.ts'
+import { TIMERS_PER_SLICE } from '../../../src/lease/lessor.ts'
 import { LeaseLoop, type LeaseLoopPorts } from '../../../src/server/upkeep/lease-loop.ts'
 import type { ProposedRequest } from '../../../src/server/consensus/proposer.ts'
 import type { ReadOutcome } from '../../../src/server/consensus/read-index.ts'
@@ -120,6 +121,16 @@ describe('expiry', () => {
     expect([subject.loop.expiredCount, subject.loop.revokedCount]).toEqual([1, 1])
     subject.advance(5000)
     expect(subject.proposals).toEqual([])
+  })
+
+  test('a new leader expires a lease that is far down in a large table', async () => {
+    const subject = new Subject()
+    subject.lead(undefined)
+    subject.grantMany(2 * TIMERS_PER_SLICE, 600)
+    subject.grant(-1n, 2)
+    subject.lead(2)
+    subject.advance(2000 + ELECTION_MS)
+    expect(await subject.applyAll()).toMatchObject([{ value: { lease: -1n } }])
   })
 
   test('drains a backlog 256 leases at a time, without waiting for ticks', async () => {
