@@ -22,10 +22,16 @@ export function forgetLeader(raft: RaftState, id: MemberId): void {
   if (!raft.config.preVote || raft.role !== 'follower' || raft.leader !== id) return
   raft.logger.info('leader process exited', { leader: id, term: raft.term })
   raft.leader = NO_MEMBER
-  const { unansweredPreVote } = raft
   raft.ticksToCampaign = turnOf(raft, id) + 1
-  if (unansweredPreVote !== undefined) raft.step(unansweredPreVote)
-  else campaignIfDue(raft)
+  if (!answerIgnoredPreVote(raft)) campaignIfDue(raft)
+}
+
+/** Answers a pre-vote that arrived while this member still heard its leader. Returns whether there was one. */
+export function answerIgnoredPreVote(raft: RaftState): boolean {
+  const message = raft.unansweredPreVote
+  raft.unansweredPreVote = undefined
+  if (message !== undefined) raft.step(message)
+  return message !== undefined
 }
 
 /** The member that asked for a pre-vote has a shorter log and cannot win. */

@@ -17,6 +17,7 @@ import {
   type LogFetch,
   type MemberId,
   type Message,
+  type MsgVote,
   type MessageType,
   type MsgProp,
   NO_MEMBER,
@@ -107,8 +108,8 @@ export abstract class RaftState {
   transferTicks = 0
   /** Ticks until this member campaigns to replace a leader whose process has exited. */
   ticksToCampaign = Infinity
-  /** The latest pre-vote of this tick that was ignored because of leader stickiness. */
-  unansweredPreVote: Message | undefined
+  /** The latest pre-vote that was ignored because of leader stickiness. A tick drops it if the leader was heard. */
+  unansweredPreVote: MsgVote | undefined
   /** The leader has asked for an election that has to wait for a membership change to be applied. */
   campaignDue = false
 

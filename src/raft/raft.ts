@@ -4,6 +4,7 @@
  */
 
 import { assert } from '../base/assert.ts'
+import { answerIgnoredPreVote } from './lost-leader.ts'
 import { isWellFormed } from './message-check.ts'
 import { onProposal, refuseEarlyProposals } from './proposals.ts'
 import { type HandlerTable, RaftState } from './raft-state.ts'
@@ -74,7 +75,9 @@ export class Raft extends RaftState {
     if (this.#hadEarlyProposals) refuseEarlyProposals(this)
     this.#hadEarlyProposals = this.earlyProposals.length > 0
     this.forwardedReads.expire(this.ticks - READ_LIFETIME * this.config.electionTicks)
-    this.unansweredPreVote = undefined
+    const hasJustHeardLeader = this.electionElapsed === 1
+    if (hasJustHeardLeader) this.unansweredPreVote = undefined
+    else if (!this.#hearsLeader()) this.#answerEarlyPreVote()
     this.ticksToCampaign--
     const isDue = this.electionElapsed >= this.electionTimeout || this.ticksToCampaign <= 0
     if (this.promotable && isDue) {
@@ -82,6 +85,20 @@ export class Raft extends RaftState {
       this.ticksToCampaign = Infinity
       this.campaign(false)
     }
+  }
+
+  /**
+   * A busy member's ticks come late, and the asker would otherwise wait for another timeout. If the
+   * asker can win, this member gives it time, because a campaign of its own would split the vote.
+   */
+  #answerEarlyPreVote(): void {
+    const message = this.unansweredPreVote
+    if (message === undefined) return
+    if (this.log.isUpToDate(message.index, message.logTerm)) {
+      const laterTimeout = this.electionElapsed + this.config.electionTicks / 2
+      this.electionTimeout = Math.max(this.electionTimeout, laterTimeout)
+    }
+    answerIgnoredPreVote(this)
   }
 
   campaign(transfer: boolean): void {

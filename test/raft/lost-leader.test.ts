@@ -43,6 +43,38 @@ test('a leader that resigns lets the others campaign first, but not for ever', (
   expect(raw.role).toBe('pre-candidate')
 })
 
+describe('a pre-vote that reaches a member whose ticks are late', () => {
+  function pass(network: Network, id: MemberId, ticks: number): void {
+    network.tick(id, ticks)
+    network.run()
+  }
+
+  /** Member 2 has timed out and asked, while member 3 has counted only three ticks of silence. */
+  function asked(): Network {
+    const network = cluster(3)
+    network.isolate('1')
+    pass(network, '3', 3)
+    pass(network, '2', 10)
+    return network
+  }
+
+  test('gets its answer once that member has not heard the leader for an election timeout', () => {
+    const network = asked()
+    pass(network, '3', 6)
+    expect(network.member('2').raw.role).toBe('pre-candidate')
+    pass(network, '3', 1)
+    expect(network.member('2').raw.role).toBe('leader')
+  })
+
+  test('gets no answer if the leader is heard in between', () => {
+    const network = asked()
+    network.isolate('2')
+    pass(network, '1', 1)
+    pass(network, '3', 10)
+    expect(network.ofType('MsgPreVoteResp').filter(({ to }) => to === '2')).toEqual([])
+  })
+})
+
 describe('a leader whose process has ended', () => {
   test('a dead leader is replaced without a tick, in whatever order the others notice', () => {
     const order = fc
