@@ -108,7 +108,7 @@ function divide(totalBytes: number, source: MemoryBudget['source']): MemoryBudge
     checkpointBytes: share(2, 64 * MIB),
     uncommittedBytes: share(2, GIB),
     unwrittenBytes: share(2, 64 * MIB, 2),
-    backupTailBytes: share(1, 16 * MIB, 2),
+    backupTailBytes: share(1, (isTight ? 3 : 16) * MIB, 2),
     backupFileBytes: share(1, (isTight ? 3 : 8) * MIB, 3),
     // These shrink as memory runs short, so they are not part of the sum.
     recordCacheBytes: share(3, 128 * MIB, 0),
