@@ -97,9 +97,12 @@ describe.skipIf(isMissing(...needs))(suiteName('a Kubernetes API server', ...nee
       }
     }
     expect(writing.refusals).toEqual([])
-    const hashes = await cluster.hashes()
+    // The first compaction comes after two intervals, and the writes may be done before that.
+    const hashes = await until('the API server has compacted', async () => {
+      const found = await cluster.hashes()
+      return found.every(({ compacted }) => compacted > 1) ? found : undefined
+    })
     expect(new Set(hashes.map(({ hash }) => hash)).size).toBe(1)
-    expect(hashes[0]?.compacted).toBeGreaterThan(1)
 
     const before = await server.list(COLLECTIONS.configmaps)
     await server.restart()
@@ -136,7 +139,11 @@ describe.skipIf(isMissing(...needs))(suiteName('a Kubernetes API server', ...nee
     await create(apps, deployment('web', 5))
     await until('five pods', async () => (await count(pods)) === 5)
     await (await cluster.leader()).kill9()
-    await server.request('PATCH', `${apps}/web`, { spec: { replicas: 8 } })
+    // A write that was on its way to the killed leader fails.
+    await until('the deployment is scaled', async () => {
+      const { status } = await server.request('PATCH', `${apps}/web`, { spec: { replicas: 8 } })
+      return status === 200
+    })
     await until('eight pods', async () => (await count(pods)) === 8)
     const { items } = await server.list(pods)
     await server.request('DELETE', `${pods}/${items[0]?.metadata.name}`)
