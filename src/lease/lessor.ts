@@ -18,7 +18,7 @@ import { Heap } from '../base/heap.ts'
 import type { Clock } from '../base/ports.ts'
 import type { Lease, LeaseObserver, LeaseTable } from './lease-table.ts'
 
-/** About 10 ms of work. Starting every timer at once would delay the first renewals after an election. */
+/** About 20 ms of work. Starting every timer at once would delay the first renewals after an election. */
 export const TIMERS_PER_SLICE = 10_000
 
 export interface LessorOptions {

@@ -12,7 +12,7 @@
  * heavy load gets more, or large values would run full GCs back to back. A large or crowded heap gets less.
  *
  * A forced collection makes V8 finish any marking in one pause, which takes seconds in a heap of a
- * gigabyte. So a large heap gets none, as long as there is memory to spare. A small container has none,
+ * gigabyte. So a large heap gets none, as long as there is memory to spare. In a small container it always gets them,
  * because glibc keeps the memory that dead buffers once took, and keys cannot use it later.
  *
  * Without forced collections, a member full of keys is killed. Without the faster growth, a 20 kB

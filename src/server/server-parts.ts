@@ -264,8 +264,8 @@ function buildKeyMemory(
   { memory, heap = UNKNOWN_HEAP }: MemberOptions,
 ): KeyMemory {
   const raiseAlarm = () => raiseSpaceAlarm(proposer, raftNode.memberId)
-  const spareBytes = (): number => account.ledger.roomForKeys
-  const keyMemory = new KeyMemory({ applier, heap, raiseAlarm, spareBytes }, memory.keyBytes)
+  const roomForKeys = (): number => account.ledger.roomForKeys
+  const keyMemory = new KeyMemory({ applier, heap, raiseAlarm, roomForKeys }, memory.keyBytes)
   registerKeyMemory(metrics.registry, keyMemory)
   return keyMemory
 }

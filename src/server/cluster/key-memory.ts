@@ -20,7 +20,7 @@ export interface KeyMemoryPorts {
   readonly heap: HeapUsage
   readonly raiseAlarm: () => Promise<unknown>
   /** Returns the memory that would be free without any client, or Infinity if that is unknown. */
-  readonly spareBytes: () => number
+  readonly roomForKeys: () => number
 }
 
 /** A lease takes these bytes for each of its keys, and may hold a copy of the key. */
@@ -97,8 +97,8 @@ export class KeyMemory {
 
   /** A member with less memory than the others may get all its writes through them. */
   tick(afterMs: number): void {
-    const { applier, raiseAlarm, spareBytes } = this.#ports
-    this.#room.tick(this.bytes + spareBytes(), applier.leases.size, afterMs)
+    const { applier, raiseAlarm, roomForKeys } = this.#ports
+    this.#room.tick(this.bytes + roomForKeys(), applier.leases.size, afterMs)
     this.#noteCompaction()
     const hasGrown = this.#estimate > this.#lastEstimate
     this.#lastEstimate = this.#estimate
