@@ -234,21 +234,27 @@ describe.skipIf(isMissing(...SITE_NEEDS))(suiteName('the Debian package', ...SIT
   describe.skipIf(isMissing(last))(suiteName('over the last release', last), () => {
     beforeAll(async () => void (await oldPackage(LAST_RELEASE)), BUILD_TIMEOUT_MS)
 
-    test('keeps the data, the settings and a backup behind a link', async () => {
-      const link = 'sudo mkdir /mnt/ssd/backups; sudo ln -s /mnt/ssd/backups /var/backups/quorate'
-      const machine = await installed(LAST_RELEASE, link)
-      await machine.run(recipe('Back up'))
-      await upgrade(machine)
-      await expectServiceUser(machine)
-      await machine.until(isBackedUp('size'))
-    })
-
     test("keeps the manual's drop-in for etcd's user and folder", async () => {
       const before = `sudo useradd --system etcd; sudo install -d -o etcd -m 700 /var/lib/etcd
         ${dropIn(`${blockIn('docs/deployment.md', 'systemd', 'ini')}Environment=ETCD_DATA_DIR=/var/lib/etcd`)}`
       const machine = await installed(LAST_RELEASE, before)
       await upgrade(machine)
       await expectServiceUser(machine, 'etcd')
+    })
+  })
+
+  // Later packages write the link's drop-in when they are installed, which would hide a missing one.
+  const named = findRelease('0.7.0')
+  describe.skipIf(isMissing(named))(suiteName("over a unit with the backup's path", named), () => {
+    beforeAll(async () => void (await oldPackage('0.7.0')), BUILD_TIMEOUT_MS)
+
+    test('keeps the data, the settings and a backup behind a link', async () => {
+      const link = 'sudo mkdir /mnt/ssd/backups; sudo ln -s /mnt/ssd/backups /var/backups/quorate'
+      const machine = await installed('0.7.0', link)
+      await machine.run(recipe('Back up'))
+      await upgrade(machine)
+      await expectServiceUser(machine)
+      await machine.until(isBackedUp('size'))
     })
   })
 

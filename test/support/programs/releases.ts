@@ -13,11 +13,12 @@ export const RELEASES = {
   '0.5.0': { version: [0, 5, 0], commit: '52962a743e10299b41ff1bfca049d146b651cc9e' },
   '0.6.0': { version: [0, 6, 0], commit: 'eee99192e07719708974000b87cc942c948f6b9b' },
   '0.7.0': { version: [0, 7, 0], commit: '81803e634248c1d5dcc9c9dbda93f2a95ac03b3c' },
+  '0.8.0': { version: [0, 8, 0], commit: '790a05f67c45fa669ed71fbb9607686d0c5ca119' },
 } as const
 
 export type ReleaseName = keyof typeof RELEASES
 
-export const LAST_RELEASE: ReleaseName = '0.7.0'
+export const LAST_RELEASE: ReleaseName = '0.8.0'
 
 const ROOT = fileURLToPath(new URL('../../..', import.meta.url))
 const BUILD_TIMEOUT_MS = 600_000
