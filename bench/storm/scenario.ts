@@ -87,7 +87,6 @@ async function measure(run: Run, cleanup: Cleanup, notes: string[]): Promise<Fig
   const cluster = await StormCluster.start(setup, cleanup)
   const { members } = cluster
   const loads = await startClients(run, cluster, storm.loads, cleanup)
-  notes.push(...loads.all('note').map(({ text }) => text))
   const bystander = await startClients(run, cluster, ['bystander'], cleanup)
   const pids = members.map(({ process }) => process.pid)
   const peakBytes = trackPeaks(members, cleanup)
@@ -102,6 +101,7 @@ async function measure(run: Run, cleanup: Cleanup, notes: string[]): Promise<Fig
   cluster.freezeLeader()
   const { work } = await loads.first('work', stormMs + REPORT_LIMIT_MS)
   const clientCpuSeconds = readUsage(loads.pid).cpuSeconds - cpuBefore
+  notes.push(...loads.all('note').map(({ text }) => text))
   loads.kill()
   cluster.heal()
 

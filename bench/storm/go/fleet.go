@@ -2,18 +2,24 @@ package main
 
 import (
 	"context"
+	"fmt"
+	"slices"
 	"time"
 
 	clientv3 "go.etcd.io/etcd/client/v3"
 )
 
-// An event that has not arrived this long after the storm counts as missed.
-const fleetPatience = 25 * time.Second
+const (
+	// More memory does not enlarge the fleet, so that a server which needs more can be timed too.
+	fleetSize = 1000
+	// An event that has not arrived this long after the storm counts as missed.
+	fleetPatience = 25 * time.Second
+)
 
 // fleet has 1,000 clients watch one value of 1 MB, which changes as soon as all of them have it.
 func fleet(setup *clientv3.Client) func(context.Context, *tally) {
 	const key = "fleet"
-	watches := make([]clientv3.WatchChan, scaled(1000))
+	watches := make([]clientv3.WatchChan, min(fleetSize, scaled(fleetSize)))
 	inParallel(len(watches), func(index int) {
 		watches[index] = connect().Watch(context.Background(), key, clientv3.WithCreatedNotify())
 		created := <-watches[index]
@@ -24,7 +30,9 @@ func fleet(setup *clientv3.Client) func(context.Context, *tally) {
 		defer t.checking.Done()
 		patience, giveUp := context.WithCancel(context.Background())
 		context.AfterFunc(storm, func() { time.AfterFunc(fleetPatience, giveUp) })
+		var deliveries []time.Duration
 		for storm.Err() == nil {
+			start := time.Now()
 			put, err := setup.Put(storm, key, randomValue(1_000_000))
 			if err != nil {
 				t.count(storm, err)
@@ -38,8 +46,20 @@ func fleet(setup *clientv3.Client) func(context.Context, *tally) {
 					t.missed.Add(1)
 				}
 			})
+			deliveries = append(deliveries, time.Since(start))
+		}
+		if t.missed.Load() == 0 && len(deliveries) > 0 {
+			reportDelivery(deliveries, len(watches))
 		}
 	}
+}
+
+// reportDelivery reports the median time from the start of a put to its last event.
+func reportDelivery(deliveries []time.Duration, clients int) {
+	slices.Sort(deliveries)
+	median := deliveries[len(deliveries)/2].Seconds()
+	text := fmt.Sprintf("the last of %d clients had the value after %.1f s (median of %d)", clients, median, len(deliveries))
+	emit(fields{"type": "note", "text": text})
 }
 
 // receives skips earlier events, because a put that failed may still have been applied.
