@@ -37,9 +37,12 @@ export class UndoScenario implements Scenario {
   /** The last revision in the files. */
   #recorded = 1
   #reverting = Promise.resolve()
+  /** The members that have yet to apply AuthEnable. */
+  #withoutAuth: ClientContext['members']
 
   constructor(context: ClientContext) {
     this.clientContext = context
+    this.#withoutAuth = context.env.plan.hasUsers ? context.members : []
   }
 
   start(): void {
@@ -47,17 +50,12 @@ export class UndoScenario implements Scenario {
     const { env, members } = context
     const client = new ProductClient(env, members, 'revert')
     const isOver = (): boolean => env.world.nowMs > env.plan.durationMs
-    let withoutAuth = env.plan.hasUsers ? members : []
-    this.#reverting = repeat(context, 'reverts', 200, isOver, (draws) => {
-      // A call that overlaps AuthEnable is anonymous; see the differences in docs/compatibility.md.
-      withoutAuth = withoutAuth.filter(({ applier }) => applier?.auth.enabled !== true)
-      const mayBeAnonymous = withoutAuth.length > 0
-      return this.#revert(client, draws).catch((error: unknown) => {
-        if (mayBeAnonymous && isRefusal(error, 'user-empty')) return
+    this.#reverting = repeat(context, 'reverts', 200, isOver, (draws) =>
+      this.#excusingAuthEnable(() => this.#revert(client, draws)).catch((error: unknown) => {
         const isExpected = isTemporary(error) || /has been compacted/.test(reasonOf(error))
         if (!isExpected) env.report('revert-failed', reasonOf(error))
-      })
-    })
+      }),
+    )
     void compactBehind(context, () => this.#recorded)
     this.#record().catch((error: unknown) => env.report('feed-broken', reasonOf(error)))
   }
@@ -89,6 +87,15 @@ export class UndoScenario implements Scenario {
   /** A revert writes old values again, and the checkers need unique ones. */
   checkablePart(): History {
     return { operations: [], watches: [], observations: [], finals: [], logs: [] }
+  }
+
+  /** A call that overlaps AuthEnable is anonymous; see the differences in docs/compatibility.md. */
+  #excusingAuthEnable(work: () => Promise<void>): Promise<void> {
+    this.#withoutAuth = this.#withoutAuth.filter(({ applier }) => applier?.auth.enabled !== true)
+    const mayBeAnonymous = this.#withoutAuth.length > 0
+    return work().catch((error: unknown) => {
+      if (!mayBeAnonymous || !isRefusal(error, 'user-empty')) throw error
+    })
   }
 
   async #revert(client: ProductClient, draws: SeededRandom): Promise<void> {
@@ -124,7 +131,7 @@ export class UndoScenario implements Scenario {
     const client = new ProductClient(env, members, 'feed')
     const draws = new SeededRandom(env.plan.seed, 'backup')
     let records: readonly Uint8Array[] | undefined
-    for (;;) {
+    const follow = async (): Promise<void> => {
       for await (const batch of followRevisions(client, { revision: this.#recorded, records })) {
         const revisions = batch.revisions.map(({ changes }) => changes.map(({ record }) => record))
         const entry = { type: 'revisions', time: 0, first: this.#recorded + 1, revisions } as const
@@ -133,6 +140,9 @@ export class UndoScenario implements Scenario {
         records = revisions.at(-1) ?? records
         if (draws.chance(0.05)) break
       }
+    }
+    for (;;) {
+      await this.#excusingAuthEnable(follow)
       await env.world.sleep(draws.uniform(0, 500))
     }
   }
