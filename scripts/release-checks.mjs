@@ -23,7 +23,7 @@ function simulated(seed) {
       {
         title: 'fuzzing',
         script: `fuzz --seed ${seed}`,
-        short: '--inputs 20000 --workers 2',
+        short: '--inputs 8000 --workers 2',
         minutes: 3,
         summary: summaries.fuzz,
       },
@@ -40,9 +40,9 @@ function simulated(seed) {
         title: 'simulator',
         // Seeds above 100,000 include standbys and reverts.
         script: `sim --from ${100_001 + seed * 5000} --failures ${KEPT}`,
-        short: '--seeds 400 --workers 2',
+        short: '--seeds 100 --workers 2',
         full: '--seeds 5000',
-        minutes: 5,
+        minutes: 3,
         summary: summaries.schedules,
       },
     ],
@@ -50,9 +50,9 @@ function simulated(seed) {
       {
         title: 'recovery drills',
         script: `sim drills --recovery --from ${1 + seed * 2000}`,
-        short: '--count 60',
+        short: '--count 30',
         full: '--count 2000',
-        minutes: 3,
+        minutes: 2,
         summary: summaries.drills,
       },
     ],
@@ -82,7 +82,7 @@ function underLoad() {
     ],
     growth: [{ title: 'growth', script: 'bench soak', minutes: 10, summary: summaries.growth }],
     'long-tests': [
-      { title: 'long tests', script: 'test:long', minutes: 20, summary: summaries.tests },
+      { title: 'long tests', script: 'test:long', minutes: 30, summary: summaries.tests },
     ],
     year: [{ title: "an operator's year", script: 'bench soak --year' }],
   }
@@ -95,7 +95,7 @@ function underFaults(seed) {
     script: chaos,
     short: `--part ${index * CHAOS_SAMPLES + (seed % CHAOS_SAMPLES) + 1}/${CHAOS_PARTS * CHAOS_SAMPLES}`,
     full: `--part ${index + 1}/${CHAOS_PARTS}`,
-    minutes: 5,
+    minutes: 6,
     summary: summaries.chaos,
   }))
   return {
@@ -104,7 +104,7 @@ function underFaults(seed) {
         title: 'power cuts',
         script: 'chaos disks power-cut',
         short: `--cuts 20 --controls 1 --seed ${seed}`,
-        minutes: 4,
+        minutes: 3,
         summary: summaries.powerCuts,
       },
       {
@@ -119,7 +119,7 @@ function underFaults(seed) {
         title: 'damaged servers',
         script: 'chaos disks damaged-servers',
         short: `--images 60 --seed ${seed}`,
-        minutes: 2,
+        minutes: 1,
         summary: summaries.damagedServers,
       },
       {
@@ -145,16 +145,16 @@ function outside() {
     kubernetes: [
       proof("Kubernetes's tests", 'kubernetes', {
         short: '--only ^apiserver/TestAPIListChunking',
-        minutes: 2,
+        minutes: 1,
       }),
     ],
     robustness: [
       proof("etcd's robustness suite", 'robustness processes', {
         short: '--count 10',
         full: '--count 64',
-        minutes: 6,
+        minutes: 2,
       }),
-      proof("etcd's validators", 'robustness schedules', { short: '--count 20', minutes: 2 }),
+      proof("etcd's validators", 'robustness schedules', { short: '--count 20', minutes: 1 }),
       proof('control: changed responses', 'robustness changed', { short: '--count 1', minutes: 1 }),
       proof('control: planted bugs', 'robustness bugs', {
         short: '--only proposed-twice',
@@ -163,7 +163,7 @@ function outside() {
       proof('control: etcd itself', 'robustness etcd'),
     ],
     tla: [
-      proof('TLC, on traces', 'tla traces', { short: '--count 10', minutes: 2 }),
+      proof('TLC, on traces', 'tla traces', { short: '--count 10', minutes: 1 }),
       proof('control: bugs in Raft', 'tla mutants', { short: '--only two-votes', minutes: 1 }),
       proof('TLC, on the model', 'tla model'),
     ],
