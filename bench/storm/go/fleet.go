@@ -3,7 +3,6 @@ package main
 import (
 	"context"
 	"fmt"
-	"slices"
 	"time"
 
 	clientv3 "go.etcd.io/etcd/client/v3"
@@ -30,7 +29,7 @@ func fleet(setup *clientv3.Client) func(context.Context, *tally) {
 		defer t.checking.Done()
 		patience, giveUp := context.WithCancel(context.Background())
 		context.AfterFunc(storm, func() { time.AfterFunc(fleetPatience, giveUp) })
-		var deliveries []time.Duration
+		var slowest time.Duration
 		for storm.Err() == nil {
 			start := time.Now()
 			put, err := setup.Put(storm, key, randomValue(1_000_000))
@@ -46,20 +45,13 @@ func fleet(setup *clientv3.Client) func(context.Context, *tally) {
 					t.missed.Add(1)
 				}
 			})
-			deliveries = append(deliveries, time.Since(start))
+			slowest = max(slowest, time.Since(start))
 		}
-		if t.missed.Load() == 0 && len(deliveries) > 0 {
-			reportDelivery(deliveries, len(watches))
+		if t.missed.Load() == 0 && slowest > 0 {
+			text := fmt.Sprintf("the slowest put took %.1f s to reach all %d clients", slowest.Seconds(), len(watches))
+			emit(fields{"type": "note", "text": text})
 		}
 	}
-}
-
-// reportDelivery reports the median time from the start of a put to its last event.
-func reportDelivery(deliveries []time.Duration, clients int) {
-	slices.Sort(deliveries)
-	median := deliveries[len(deliveries)/2].Seconds()
-	text := fmt.Sprintf("the last of %d clients had the value after %.1f s (median of %d)", clients, median, len(deliveries))
-	emit(fields{"type": "note", "text": text})
 }
 
 // receives skips earlier events, because a put that failed may still have been applied.
