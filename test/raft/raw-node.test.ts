@@ -271,6 +271,21 @@ describe('reads', () => {
     expect(network.reads).toEqual([])
   })
 
+  test('a leader that is elected again does not answer the reads of its earlier term', () => {
+    const network = threeWithLeader()
+    network.isolate('1')
+    network.elect('2')
+    network.member('1').raw.readIndex('a')
+    network.run()
+    network.heal()
+    network.tick('2')
+    network.run()
+    network.elect('1')
+    network.member('1').raw.readIndex('b')
+    network.run()
+    expect(network.reads).toEqual([{ member: '1', read: { index: 6, context: 'b' } }])
+  })
+
   test.each([
     [3, 1],
     [4, 0],

@@ -254,6 +254,20 @@ describe('a follower behind the compacted log', () => {
     await cluster.stop()
   })
 
+  test('receives the alarms that were raised while it was away', async () => {
+    const setting = await lagging()
+    const { cluster, leader, far } = setting
+    await writeOn(setting)
+    const alarm = { memberId: leader.id, alarm: AlarmType.NOSPACE }
+    await cluster.run(leader.test.call('Maintenance.Alarm', { ...alarm, action: 1 }))
+    // Enough entries for another checkpoint, so that the log no longer has the alarm.
+    for (let i = 0; i < 24; i++) await cluster.run(remove(leader, `b${i}`))
+    cluster.heal()
+    await cluster.until(() => hasReceived(far))
+    expect((await status(far)).errors).toEqual([expect.stringContaining('alarm:NOSPACE')])
+    await cluster.stop()
+  })
+
   test('learns from the snapshot that it was found corrupt', async () => {
     const setting = await lagging()
     const { cluster, leader, far } = setting

@@ -71,6 +71,10 @@ export const ELECTION_MUTANTS: readonly Mutant[] = [
     file: 'server/apply/applier.ts',
     was: '    this.alarms.adopt(checkpoint.alarms)\n',
     is: '',
+    test: {
+      file: 'server/snapshot/snapshot-transfer.slow.test.ts',
+      name: 'receives the alarms that were raised while it was away',
+    },
   },
   {
     name: 'full-for-all',

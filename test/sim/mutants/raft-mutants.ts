@@ -282,5 +282,9 @@ export const RAFT_MUTANTS: readonly Mutant[] = [
     was: 'if (this.#isBusy || checkpoint === undefined',
     is: 'if (checkpoint === undefined',
     profile: 'snapshots',
+    test: {
+      file: 'server/snapshot/snapshot-transfer.slow.test.ts',
+      name: 'accepts one snapshot at a time',
+    },
   },
 ]

@@ -26,6 +26,10 @@ export const READ_MUTANTS: readonly Mutant[] = [
     was: 'new ForwardedReads(this.#random.below(2 ** 32).toString(16))',
     is: "new ForwardedReads('')",
     profile: 'hostile-network',
+    test: {
+      file: 'raft/raw-node.test.ts',
+      name: 'two processes of one member never share the id of an attempt',
+    },
   },
   {
     name: 'read-before-own-commit',
@@ -49,6 +53,10 @@ export const READ_MUTANTS: readonly Mutant[] = [
     was: '    this.#waiting = []\n    this.#rounds = []\n',
     is: '    this.#waiting = []\n',
     profile: 'stale-leader',
+    test: {
+      file: 'raft/raw-node.test.ts',
+      name: 'a leader that is elected again does not answer the reads of its earlier term',
+    },
   },
   {
     name: 'read-before-applied',

@@ -48,6 +48,10 @@ export const WATCH_MUTANTS: readonly Mutant[] = [
       watcher.next = Math.min(watcher.next, currentRevision + 1)
       watcher.state = 'starving'`,
     uses: ['assert(currentRevision >= this.#revision'],
+    test: {
+      file: 'mvcc/watch-hub.test.ts',
+      name: 'a synced watcher receives the missed revisions, then new ones',
+    },
   },
   {
     name: 'early-progress',
