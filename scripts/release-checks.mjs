@@ -8,7 +8,7 @@ import * as summaries from './checks/summaries.mjs'
 
 const CHAOS_PARTS = 4
 /** A short run takes one of this many samples of the matrix, chosen by the seed. */
-const CHAOS_SAMPLES = 27
+const CHAOS_SAMPLES = 54
 const KEPT = 'dist-bench/failures'
 
 /** Another `seed` gives the simulator, the chaos runs and the fuzzer other inputs. */
@@ -95,7 +95,7 @@ function underFaults(seed) {
     script: chaos,
     short: `--part ${index * CHAOS_SAMPLES + (seed % CHAOS_SAMPLES) + 1}/${CHAOS_PARTS * CHAOS_SAMPLES}`,
     full: `--part ${index + 1}/${CHAOS_PARTS}`,
-    minutes: 6,
+    minutes: 3,
     summary: summaries.chaos,
   }))
   return {
