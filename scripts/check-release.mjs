@@ -15,14 +15,15 @@ import { fail, ROOT, say } from './setup.mjs'
 const USAGE = `Usage: npm run check:release -- [options] [names]
 
 Runs the named checks, or some of every kind, in sizes planned for two hours on two cores.
-It needs root and an idle machine. It skips the steps that have passed on this build,
-continues after a failure, and exits with 1 unless every chosen step has passed.
+It needs root and an idle machine, and first installs missing programs, some with apt-get.
+It skips the steps that have passed on this build, continues after a failure, and exits
+with 1 unless every chosen step has passed.
 
   --full           use the full sizes, and add the remaining steps; this takes many hours
   --again          also run the steps that have passed
   --seed <number>  the seed of the inputs (default: this build's saved seed, or a random one)
   --list           print each check's name and commands, and run nothing
-  --write-proof    write the saved results into docs/proof.md, and run nothing
+  --write-proof    write the results of a whole run into docs/proof.md, and run nothing
 `
 const OPTIONS = {
   full: { type: 'boolean', default: false },
@@ -46,15 +47,18 @@ async function main(names, { full, again, seed, list, 'write-proof': writesProof
     throw new Error('--seed must be from 1 to 99999')
   const results = new Results()
   const newSeed = randomInt(1, 100_000)
-  const steps = planOf(names, full, (id) => Number(seed ?? results.seedOf(id) ?? newSeed))
-  const chosen = steps.filter(({ isChosen }) => isChosen)
+  const seedOf = (id) => Number(seed ?? results.seedOf(id) ?? newSeed)
+  const steps = planOf(writesProof ? [] : names, full, seedOf)
   const rows = () => steps.map((step) => ({ ...step, ...results.of(step) }))
-  const unpassed = () => chosen.filter((step) => results.of(step).verdict !== 'passed')
-  if (list) for (const { name, command } of chosen) console.log(`${name.padEnd(12)}${command}`)
+  const unpassed = () => steps.filter((step) => results.of(step).verdict !== 'passed')
+  if (list) for (const { name, command } of steps) console.log(`${name.padEnd(12)}${command}`)
   else if (writesProof) writeProofPage(rows(), results.build, full)
   else {
-    await runSteps(again ? chosen : unpassed(), results)
-    report(rows(), chosen[0].seed, results.folder)
+    const due = again ? steps : unpassed()
+    if (due.length < steps.length)
+      say(`${steps.length - due.length} of ${steps.length} steps have already passed on this build`)
+    await runSteps(due, results)
+    report(rows(), steps[0].seed, results.folder)
     if (unpassed().length > 0) process.exitCode = 1
   }
 }

@@ -2,7 +2,7 @@
 
 import { releaseChecks } from '../release-checks.mjs'
 
-/** Returns every step. `isChosen` marks those to run, and `seedOf` takes a step's id. */
+/** Returns the steps of the named checks, or of all. `seedOf` takes a step's id. */
 export function planOf(names, isFull, seedOf) {
   const checks = releaseChecks()
   const unknown = names.find((name) => !checks.some((check) => check.name === name))
@@ -10,14 +10,15 @@ export function planOf(names, isFull, seedOf) {
     throw new Error(`there is no check "${unknown}"; --list --full shows them`)
   return checks.flatMap(({ name, steps }, checkIndex) => {
     const isNamed = names.includes(name)
+    if (names.length > 0 && !isNamed) return []
     // A check without a short size still runs if it is named.
     const runsAll = isFull || (isNamed && !steps.some(isShort))
-    return steps.map((step, index) => {
+    return steps.flatMap((step, index) => {
+      if (!runsAll && !isShort(step)) return []
       const id = idOf(step, isFull)
       const seed = seedOf(id)
       const seeded = releaseChecks(seed)[checkIndex].steps[index]
-      const isChosen = (isNamed || names.length === 0) && (runsAll || isShort(step))
-      return { ...seeded, ...commandOf(seeded, isFull), name, id, seed, isChosen }
+      return { ...seeded, ...commandOf(seeded, isFull), name, id, seed }
     })
   })
 }

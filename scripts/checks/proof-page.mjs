@@ -10,28 +10,38 @@ const GENERATED = /(?<=<!-- results: .* -->\n)[^]*(?=<!-- end of results -->)/
 
 /** Each row is a step together with its result. */
 export function writeProofPage(rows, build, isFull) {
-  const ran = rows.filter(({ verdict }) => verdict !== 'not run')
-  if (ran.length === 0) throw new Error('this build has no results yet; run the checks first')
+  const text = resultsText(rows, build, isFull)
   const page = readFileSync(join(ROOT, PAGE), 'utf8')
   if (!GENERATED.test(page)) throw new Error(`${PAGE} lacks the comments around its results`)
+  writeFileSync(
+    join(ROOT, PAGE),
+    page.replace(GENERATED, () => `\n${text}\n\n`),
+  )
+}
+
+/** Throws unless every step has run, because the page would pass off a part as the whole check. */
+export function resultsText(rows, build, isFull) {
+  const command = `npm run check:release${isFull ? ' -- --full' : ''}`
+  const missing = rows.filter(({ verdict }) => verdict === 'not run').length
+  if (missing > 0)
+    throw new Error(
+      `${missing} of ${rows.length} steps have not run on this build; run "${command}" first`,
+    )
   const cells = rows.map((row) => [row.title, row.name, resultText(row)])
-  const blocks = [originOf(ran, build, isFull), table(['step', 'check', 'result'], cells)]
-  const repeated = ran.filter(({ verdict, failures }) => verdict === 'passed' && failures > 0)
+  const blocks = [originOf(rows, build, command), table(['step', 'check', 'result'], cells)]
+  const repeated = rows.filter(({ verdict, failures }) => verdict === 'passed' && failures > 0)
   if (repeated.length > 0)
     blocks.push(
       `These steps failed before they passed: ${repeated.map(({ title }) => title).join('; ')}.`,
     )
-  writeFileSync(
-    join(ROOT, PAGE),
-    page.replace(GENERATED, () => `\n${blocks.join('\n\n')}\n\n`),
-  )
+  return blocks.join('\n\n')
 }
 
-function originOf(ran, build, isFull) {
-  const all = (field) => [...new Set(ran.map((row) => row[field]))].join(' and ')
-  const minutes = Math.ceil(ran.reduce((sum, { seconds }) => sum + seconds, 0) / 60)
+function originOf(rows, build, command) {
+  const all = (field) => [...new Set(rows.map((row) => row[field]))].join(' and ')
+  const minutes = Math.ceil(rows.reduce((sum, { seconds }) => sum + seconds, 0) / 60)
   return (
-    `\`npm run check:release${isFull ? ' -- --full' : ''}\` ran on ${MANIFEST.version} (build \`${build}\`), with seed ${all('seed')}.\n` +
+    `\`${command}\` ran on ${MANIFEST.version} (source digest \`${build}\`), with seed ${all('seed')}.\n` +
     `It took ${minutes} min on ${all('machine')}.`
   )
 }
