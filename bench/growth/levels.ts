@@ -41,8 +41,20 @@ export function lastLevels(tenths: readonly number[]): { from: number; to: numbe
 }
 
 export function levelsOff(tenths: readonly number[], slack: number): boolean {
-  const { from, to } = lastLevels(tenths)
+  const { from, to } = lastLevels(withoutLoneStep(tenths.slice(-2 * WINDOW_TENTHS)))
   return to - from <= Math.max(slack, from * TOLERANCE)
+}
+
+/**
+ * Limits each rise to the second largest change. The allocator keeps what one burst took, so memory
+ * can rise by one step at any time. A leak rises more than once.
+ */
+function withoutLoneStep(values: readonly number[]): number[] {
+  const changes = values.slice(1).map((value, index) => value - values[index]!)
+  const limit = changes.map(Math.abs).toSorted((a, b) => b - a)[1]!
+  const result = [values[0]!]
+  for (const change of changes) result.push(result.at(-1)! + Math.min(change, limit))
+  return result
 }
 
 export function allLevelOff({ members }: GrowthSample): boolean {

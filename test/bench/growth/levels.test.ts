@@ -8,6 +8,9 @@ it.each([
   ['a rise during the warm-up', [50, 90, 120, 140, 150, 151, 149, 152, 150, 153], true],
   ['a single spike near the end', [150, 150, 150, 150, 150, 150, 150, 150, 150, 300], true],
   ['a rise within the slack', rising(10, 1), true],
+  ['a single step', [248, 283, 292, 294, 296, 297, 296, 315, 315, 315], true],
+  ['a rise in two steps', [248, 283, 292, 294, 296, 296, 296, 315, 315, 334], false],
+  ['a steady rise with a spike', [150, 154, 158, 162, 166, 170, 174, 178, 182, 300], false],
   ['a steady rise', rising(150, 4), false],
   ['a rise that starts late', [150, 150, 150, 150, 150, 150, 150, 160, 170, 180], false],
 ])('the soak judges whether %s levels off', (_, tenths, expected) => {
