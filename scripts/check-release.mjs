@@ -49,16 +49,19 @@ async function main(names, { full, again, seed, list, 'write-proof': writesProof
   const newSeed = randomInt(1, 100_000)
   const seedOf = (id) => Number(seed ?? results.seedOf(id) ?? newSeed)
   const steps = planOf(writesProof ? [] : names, full, seedOf)
+  const leftOut = planOf([], true, seedOf).filter(
+    ({ title }) => !steps.some((step) => step.title === title),
+  )
   const rows = () => steps.map((step) => ({ ...step, ...results.of(step) }))
   const unpassed = () => steps.filter((step) => results.of(step).verdict !== 'passed')
   if (list) for (const { name, command } of steps) console.log(`${name.padEnd(12)}${command}`)
-  else if (writesProof) writeProofPage(rows(), results.build, full)
+  else if (writesProof) writeProofPage(rows(), leftOut, results.build, full)
   else {
     const due = again ? steps : unpassed()
     if (due.length < steps.length)
       say(`${steps.length - due.length} of ${steps.length} steps have already passed on this build`)
     await runSteps(due, results)
-    report(rows(), steps[0].seed, results.folder)
+    report(rows(), leftOut, steps[0].seed, results.folder)
     if (unpassed().length > 0) process.exitCode = 1
   }
 }
@@ -89,7 +92,7 @@ async function runStep({ args, env }, log) {
   }
 }
 
-function report(rows, seed, folder) {
+function report(rows, leftOut, seed, folder) {
   console.log(`\nResults with --seed ${seed}:`)
   for (const { name, title, verdict, seconds, figures = '' } of rows) {
     const outcome = seconds === undefined ? verdict : `${verdict} in ${Math.ceil(seconds / 60)} min`
@@ -97,5 +100,9 @@ function report(rows, seed, folder) {
   }
   if (rows.some(({ verdict }) => verdict === 'INCOMPLETE'))
     console.log('An incomplete step exited with 0, but skipped some work or printed no result.')
+  if (leftOut.length > 0) {
+    const total = rows.length + leftOut.length
+    console.log(`Left out: ${leftOut.length} of ${total} steps; --list --full shows all.`)
+  }
   console.log(`The logs are in ${relative(ROOT, folder)}.`)
 }

@@ -61,7 +61,7 @@ function simulated(seed) {
         title: 'control: mutants',
         script: 'sim:mutants --keep-seeds',
         short: '--quick --workers 2',
-        minutes: 6,
+        minutes: 10,
         summary: summaries.mutants,
       },
     ],

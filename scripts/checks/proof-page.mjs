@@ -8,33 +8,30 @@ import { ROOT } from '../setup.mjs'
 const PAGE = 'docs/proof.md'
 const GENERATED = /(?<=<!-- results: .* -->\n)[^]*(?=<!-- end of results -->)/
 
-/** Each row is a step together with its result. */
-export function writeProofPage(rows, build, isFull) {
-  const text = resultsText(rows, build, isFull)
+/** Each row is a step together with its result. `leftOut` has the steps that this size lacks. */
+export function writeProofPage(rows, leftOut, build, isFull) {
+  const command = `npm run check:release${isFull ? ' -- --full' : ''}`
+  const missing = rows.filter(({ verdict }) => verdict === 'not run')
+  if (missing.length > 0)
+    throw new Error(
+      `${missing.length} of ${rows.length} steps have not run on this build; run "${command}" first`,
+    )
   const page = readFileSync(join(ROOT, PAGE), 'utf8')
   if (!GENERATED.test(page)) throw new Error(`${PAGE} lacks the comments around its results`)
-  writeFileSync(
-    join(ROOT, PAGE),
-    page.replace(GENERATED, () => `\n${text}\n\n`),
-  )
-}
-
-/** Throws unless every step has run, because the page would pass off a part as the whole check. */
-export function resultsText(rows, build, isFull) {
-  const command = `npm run check:release${isFull ? ' -- --full' : ''}`
-  const missing = rows.filter(({ verdict }) => verdict === 'not run').length
-  if (missing > 0)
-    throw new Error(
-      `${missing} of ${rows.length} steps have not run on this build; run "${command}" first`,
-    )
   const cells = rows.map((row) => [row.title, row.name, resultText(row)])
   const blocks = [originOf(rows, build, command), table(['step', 'check', 'result'], cells)]
   const repeated = rows.filter(({ verdict, failures }) => verdict === 'passed' && failures > 0)
   if (repeated.length > 0)
-    blocks.push(
-      `These steps failed before they passed: ${repeated.map(({ title }) => title).join('; ')}.`,
-    )
-  return blocks.join('\n\n')
+    blocks.push(`These steps failed before they passed: ${titles(repeated)}.`)
+  if (leftOut.length > 0) blocks.push(`These need \`--full\`, and did not run: ${titles(leftOut)}.`)
+  writeFileSync(
+    join(ROOT, PAGE),
+    page.replace(GENERATED, () => `\n${blocks.join('\n\n')}\n\n`),
+  )
+}
+
+function titles(steps) {
+  return steps.map(({ title }) => title).join('; ')
 }
 
 function originOf(rows, build, command) {

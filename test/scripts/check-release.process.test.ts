@@ -46,7 +46,7 @@ async function checkout() {
 describe.skipIf(isMissing(AS_ROOT))(suiteName('the checks before a release', AS_ROOT), () => {
   test('continue after a failure, and then repeat only that step, with its seed', async () => {
     const { check } = await checkout()
-    const stdout = expect.stringMatching(/^a +FAILED.*\nb +passed.*\nc +not run/m)
+    const stdout = expect.stringMatching(/^a +FAILED.*\nb +passed.*\nLeft out: 1 of 3 steps/m)
     expect(check(['--seed=7'], { a: 'exit 1' })).toMatchObject({ status: 1, stdout })
     expect(check()).toMatchObject({ status: 0, calls: ['a 7 few'] })
     expect(check(['--again', 'b']).calls).toEqual(['b 7'])
@@ -96,19 +96,26 @@ describe.skipIf(isMissing(AS_ROOT))(suiteName('the checks before a release', AS_
     expect(readdirSync(builds)).toHaveLength(5)
   })
 
-  test('write only saved results into the manual, failures included', async () => {
+  test('do not write a part of a run into the manual', async () => {
     const { check, read } = await checkout()
-    expect(check(['--write-proof']).status).toBe(1)
+    check(['a'])
+    const stderr = expect.stringContaining('1 of 2 steps have not run on this build')
+    expect(check(['--write-proof'])).toMatchObject({ status: 1, stderr })
     expect(read(PROOF)).toBe(readPage(PROOF))
+  })
+
+  test('write a whole run into the manual, failures included', async () => {
+    const { check, read } = await checkout()
     check([], { a: 'exit 1', b: 'exit 1' })
     check(['a'])
     expect(check(['--write-proof'])).toMatchObject({ status: 0, calls: [] })
     expect(read(PROOF)).toContain(`
 | first  | a     | 2 of 2 scenarios passed         |
 | second | b     | FAILED: 2 of 2 scenarios passed |
-| third  | c     | not run                         |
 
 These steps failed before they passed: first.
+
+These need \`--full\`, and did not run: third.
 `)
   })
 })

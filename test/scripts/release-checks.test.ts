@@ -2,8 +2,6 @@ import { expect, test } from 'vitest'
 // @ts-expect-error a script, without types
 import { planOf } from '../../scripts/checks/plan.mjs'
 // @ts-expect-error a script, without types
-import { resultsText } from '../../scripts/checks/proof-page.mjs'
-// @ts-expect-error a script, without types
 import * as summaries from '../../scripts/checks/summaries.mjs'
 
 interface PlannedStep {
@@ -24,23 +22,6 @@ test('the short release check plans two hours, and leaves out no check but the y
 test('no two steps of the release check share a result', () => {
   const ids = chosen(true).map(({ id }) => id)
   expect([...new Set(ids)]).toEqual(ids)
-})
-
-const RUN = { name: 'disks', seed: 7, seconds: 61, machine: '2 cores', failures: 0 }
-const PASSED = { ...RUN, title: 'power cuts', verdict: 'passed', figures: '40 cuts' }
-
-test('the proof page shows the failures of a whole run', () => {
-  const failed = { ...RUN, title: 'damage', verdict: 'FAILED', figures: '1 wrong', failures: 1 }
-  const text = resultsText([{ ...PASSED, failures: 1 }, failed], 'abc', false)
-  expect(text).toContain('It took 3 min on 2 cores.')
-  expect(text).toContain('| damage     | disks | FAILED: 1 wrong |')
-  expect(text).toContain('These steps failed before they passed: power cuts.')
-})
-
-test('the proof page refuses a part of a run', () => {
-  expect(() => resultsText([PASSED, { verdict: 'not run' }], 'abc', false)).toThrow(
-    '1 of 2 steps have not run on this build; run "npm run check:release" first',
-  )
 })
 
 const STORM_ROW = '| cold  | quorate | 3 |\n'
