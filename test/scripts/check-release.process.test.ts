@@ -110,8 +110,8 @@ describe.skipIf(isMissing(AS_ROOT))(suiteName('the checks before a release', AS_
     check(['a'])
     expect(check(['--write-proof'])).toMatchObject({ status: 0, calls: [] })
     expect(read(PROOF)).toContain(`
-| first  | a     | 2 of 2 scenarios passed         |
-| second | b     | FAILED: 2 of 2 scenarios passed |
+| first  | 2 of 2 scenarios passed         |
+| second | FAILED: 2 of 2 scenarios passed |
 
 These steps failed before they passed: first.
 
