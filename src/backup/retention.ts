@@ -29,6 +29,9 @@ const DAYS_BEFORE_THURSDAY = 3
 /** The log expires from one snapshot to the next, so its period keeps this many of them. */
 const LOG_STEPS = 8
 
+/** The first and the last of several periods may each contribute only a moment. */
+const PARTIAL_PERIODS = 2
+
 const PERIODS = [
   ['hourly', (timeMs: number) => Math.floor(timeMs / HOUR_MS)],
   ['daily', (timeMs: number) => Math.floor(timeMs / DAY_MS)],
@@ -61,17 +64,22 @@ function lastOfEach(
  * of removal that leaves no log without its snapshot. Plain and continuous backups prune only their
  * own kind.
  */
-export function expiredFiles(catalog: Catalog, own: Lineage, retention: Retention): string[] {
+export function expiredFiles(catalog: Catalog, own: Lineage, wanted: Retention): string[] {
   const family = catalog.lineages.filter((lineage) => lineage.family === own.family)
   assert(
     headOf(catalog, own.root.clusterId) === own,
     "a writer continues its cluster's last lineage",
   )
-  const expired = family.flatMap((lineage) => {
+  const pruned = family.flatMap((lineage) => {
     const later = successorsOf(lineage, family, own)
     // Another cluster may still be running, and then prunes its own files.
     if (lineage !== own && later.length === 0) return []
-    const timelines = [...lineage.timelines, ...later]
+    return { lineage, timelines: [...lineage.timelines, ...later] }
+  })
+  const replaced = pruned.flatMap(({ timelines }) => timelines.slice(0, -1))
+  const hasOldEnd = replaced.some((timeline) => snapshotsOf(timeline, wanted).length > 0)
+  const retention = hasOldEnd ? spanning(wanted) : wanted
+  const expired = pruned.flatMap(({ lineage, timelines }) => {
     const outlived = timelines.slice(0, countOutlived(timelines, retention))
     const isOver = outlived.includes(lineage.last)
     return isOver
@@ -81,6 +89,18 @@ export function expiredFiles(catalog: Catalog, own: Lineage, retention: Retentio
   const names = [...expired, ...leftovers(catalog, own)].filter((name) => catalog.names.has(name))
   assertNewestIsKept(own, new Set(names))
   return names
+}
+
+/**
+ * Returns a retention whose snapshots span the longest period in full. Four weeks with a snapshot may
+ * be only 14 days apart, from a Sunday night to a Monday morning, but six are more than 28.
+ */
+function spanning(retention: Retention): Retention {
+  const { hourly, daily, weekly } = retention
+  const spansMs = { hourly: hourly * HOUR_MS, daily: daily * DAY_MS, weekly: weekly * 7 * DAY_MS }
+  const [longest] = PERIODS.reduce((a, b) => (spansMs[b[0]] > spansMs[a[0]] ? b : a))
+  if (retention[longest] === 0) return retention
+  return { ...retention, [longest]: retention[longest] + PARTIAL_PERIODS }
 }
 
 /** A lineage is ended by a restore, by the next lineage of its own cluster, or by another owner. */
@@ -123,7 +143,7 @@ function assertNewestIsKept(own: Lineage, expired: ReadonlySet<string>): void {
 }
 
 /**
- * Counts the timelines at the start whose ends have expired. Like the oldest snapshot, an end lasts
+ * Counts the timelines at the start whose ends have expired. An end lasts
  * until the later timelines alone fill every period.
  */
 function countOutlived(timelines: readonly Timeline[], retention: Retention): number {

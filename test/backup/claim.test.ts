@@ -82,11 +82,11 @@ test('a claim still settles its times after the next restore', async () => {
   expect([await chosen(at(8.5)), await chosen({})]).toEqual([1, 3])
 })
 
-test("a rival's files expire once the owner's later ones fill every period, and a stranger's stay", async () => {
+test("a rival's files expire once the owner's later ones span every period, and a stranger's stay", async () => {
   const { store, own, begin, chosen, prune } = await contest()
   await begin(THIRD, 0)
   await claimRepository(store, CHAIN.clusterId)
-  for (const expected of [2, 'unknown-timeline']) {
+  for (const expected of [2, 2, 2, 'unknown-timeline']) {
     await saveHours(own, 1)
     await prune()
     expect(await chosen({ timeline: 2 })).toBe(expected)

@@ -120,7 +120,7 @@ class BackupDrill implements Site {
       await this[disaster]()
       await this.#pass(this.random.exponential(2))
     }
-    await this.#pass(36 + this.retention.revisionsMs / DAY_MS, 6)
+    await this.#pass(48 + this.retention.revisionsMs / DAY_MS, 6)
     this.#hasClients = false
     await this.#pass(1)
     if (this.laws.newest?.state !== this.cluster.state)

@@ -205,10 +205,9 @@ export class BackupLaws {
   #onBreak(): End | undefined {
     if (this.newest === undefined) return undefined
     const { world, retention } = this.#site
-    // The weeks at both ends may be a moment long.
     const end = {
       state: this.newest.state,
-      untilMs: world.nowMs + (retention.weekly - 2) * WEEK_MS,
+      untilMs: world.nowMs + retention.weekly * WEEK_MS,
     }
     this.counts.breaks++
     this.#ends.push(end)
