@@ -87,6 +87,14 @@ export function checkReadSize(path: string, bytes: number, limitBytes = Infinity
   throw new Error(`cannot read ${path}: ${sizes}; if it is damaged, move it away`)
 }
 
+/** Describes a listing that lacks something which the repository is known to have. */
+export function staleListingText(store: Pick<BackupStore, 'locationOf'>, missing: string): string {
+  return (
+    `the listing of ${store.locationOf('')} is cut short or stale, because it lacks ${missing}; ` +
+    'a repository must list every file as soon as it is written'
+  )
+}
+
 /** Describes the snapshot that has just been stored. */
 export function savedText(
   store: BackupStore,

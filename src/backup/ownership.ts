@@ -18,7 +18,7 @@
 
 import { randomBytes } from 'node:crypto'
 import { assert } from '../base/assert.ts'
-import { removeAll, type SmallFiles } from './backup-store.ts'
+import { removeAll, staleListingText, type SmallFiles } from './backup-store.ts'
 import {
   ownersOf,
   predecessorsOf,
@@ -110,7 +110,10 @@ function ownerAmong(
   return { ...top, formerOwners: predecessorsOf(top.owner, earlier), isClaimed }
 }
 
-/** Resolves with false if somebody else has taken a number since `seen`. */
+/**
+ * Resolves with false if somebody else has taken a number since `seen`. Rejects if the listing does
+ * not show the new file, because it would not show a rival's either.
+ */
 export async function takeRepository(
   store: SmallFiles,
   seen: Ownership,
@@ -122,10 +125,11 @@ export async function takeRepository(
   const names = await listNames(store)
   const known = new Set([own, ...seen.names])
   const isRival = (name: string): boolean => OWNER_NAME.test(name) && !known.has(name)
-  // If the new file is missing from the listing, the folder's mount has changed since the write.
-  if (names.some(isRival) || !names.includes(own)) {
+  const hasRival = names.some(isRival)
+  if (hasRival || !names.includes(own)) {
     await store.remove(own)
-    return false
+    if (hasRival) return false
+    throw new Error(staleListingText(store, own))
   }
   const isRecorded = await updateRecord(store, next)
   // Without the record, only these files show the former owners and a claim.

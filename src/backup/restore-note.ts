@@ -18,12 +18,15 @@ export interface ChosenState extends Target {
 /** The note's JSON, in which a timeline has its earlier name. */
 type StoredChoice = Target & { readonly history: number }
 
-/** Every member of a cluster leaves the same note, and the first one counts. */
+/**
+ * Every member of a cluster leaves the same note, and the first one counts. Resolves with false if
+ * the listing does not show the note.
+ */
 export async function leaveRestoreNote(
   store: SmallFiles,
   note: RestoreNote,
   chosen?: ChosenState,
-): Promise<void> {
+): Promise<boolean> {
   const name = noteName(note)
   const isThere = async (): Promise<boolean> => (await store.list(name)).length > 0
   const text = chosen === undefined ? '' : choiceText(chosen)
@@ -32,6 +35,7 @@ export async function leaveRestoreNote(
   } catch (error) {
     if (!(await isThere())) throw error
   }
+  return isThere()
 }
 
 /** Returns undefined if the cluster began with the newest state, or was not restored from here. */

@@ -10,7 +10,6 @@ import {
   GetObjectCommand,
   HeadObjectCommand,
   ListMultipartUploadsCommand,
-  paginateListObjectsV2,
   type S3Client,
 } from '@aws-sdk/client-s3'
 import {
@@ -37,6 +36,7 @@ import {
   s3Failure,
   type S3Verb,
 } from './s3-errors.ts'
+import { listObjects } from './s3-listing.ts'
 import { S3Uploads, type UploadSource } from './s3-uploads.ts'
 
 const LOCATION = /^s3:\/\/([\w.-]+)(?:\/(.*))?$/is
@@ -94,19 +94,14 @@ export class S3Store implements BackupStore {
 
   async list(prefix = ''): Promise<readonly StoredFile[]> {
     const request = { Bucket: this.#bucket, Prefix: this.#prefix + prefix, Delimiter: '/' }
-    const files: StoredFile[] = []
-    try {
-      for await (const page of paginateListObjectsV2({ client: this.#client }, request)) {
-        if (page.IsTruncated === undefined && page.Name === undefined) throw new NotS3Error()
-        this.#onListed?.()
-        for (const { Key = '', Size = 0 } of page.Contents ?? []) {
-          // Web consoles represent a folder by an empty object with the folder's name.
-          if (Key !== this.#prefix) files.push({ name: this.#nameOf(Key), bytes: Size })
-        }
-      }
-    } catch (error) {
-      throw this.#failure('list', '', error)
-    }
+    const sizes = await listObjects(this.#client, request, this.#onListed).catch(
+      (error: unknown) => {
+        throw this.#failure('list', '', error)
+      },
+    )
+    // Web consoles represent a folder by an empty object with the folder's name.
+    sizes.delete(this.#prefix)
+    const files = Array.from(sizes, ([key, bytes]) => ({ name: this.#nameOf(key), bytes }))
     return files.sort((a, b) => (a.name < b.name ? -1 : 1))
   }
 

@@ -5,7 +5,7 @@ import type { Position } from '../../backup/chain/position.ts'
 import { ContinuousBackup } from '../../backup/continuous/continuous-backup.ts'
 import { guardedStore } from '../../backup/guarded-store.ts'
 import { ownFeed } from '../../backup/own-feed.ts'
-import type { BackupSource, BackupStatus } from '../../backup/ports.ts'
+import type { BackupSource, BackupStatus, RecorderStatus } from '../../backup/ports.ts'
 import type { BackupSettings } from '../../config/backup-settings.ts'
 import type { KeeperParts, RepositoryKeeper } from '../repository/repository-keeper.ts'
 import type { LockedPeriod } from './locked-states.ts'
@@ -179,7 +179,7 @@ export class LeaderBackup {
     })
     // A snapshot checks the log before it.
     if (isClaimed) backup.requestSnapshot()
-    const chainId = (): string | undefined => backup.status.log?.recorder?.chainId
-    return { backup, check: new RestoreCheck({ ...this.#parts, chainId }) }
+    const recorder = (): RecorderStatus | undefined => backup.status.log?.recorder
+    return { backup, check: new RestoreCheck({ ...this.#parts, recorder }) }
   }
 }

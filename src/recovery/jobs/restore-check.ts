@@ -6,7 +6,7 @@
 import { isDeepStrictEqual } from 'node:util'
 import type { BackupStore } from '../../backup/backup-store.ts'
 import { keyPeriodText } from '../../backup/encryption/key-periods.ts'
-import type { BackupClock } from '../../backup/ports.ts'
+import type { BackupClock, RecorderStatus } from '../../backup/ports.ts'
 import { assert } from '../../base/assert.ts'
 import { reasonOf } from '../../base/reason.ts'
 import type { BackupReport } from '../../codec/quoratepb.ts'
@@ -27,8 +27,8 @@ export interface RestoreCheckParts {
   readonly store: BackupStore
   readonly clock: BackupClock
   readonly member: MemberPort
-  /** The chain of the running backup. Undefined while nothing is being recorded. */
-  readonly chainId: () => string | undefined
+  /** Undefined while nothing is being recorded. */
+  readonly recorder: () => RecorderStatus | undefined
 }
 
 const CHECK_MS = 60_000
@@ -55,7 +55,7 @@ export class RestoreCheck {
   }
 
   get verdict(): RestoreVerdict {
-    const isOutdated = this.#parts.chainId() !== this.#subject.chainId
+    const isOutdated = this.#parts.recorder()?.chainId !== this.#subject.chainId
     return isOutdated && this.#verdict.kind === 'restorable' ? CHECKING : this.#verdict
   }
 
@@ -66,7 +66,7 @@ export class RestoreCheck {
   async run(signal: AbortSignal): Promise<void> {
     const { clock, member, store } = this.#parts
     for (let dueMs = 0; !signal.aborted; await clock.sleep(POLL_MS, signal)) {
-      const chainId = this.#parts.chainId()
+      const chainId = this.#parts.recorder()?.chainId
       if (chainId === undefined) continue
       const members = (await member.facts()).members.join()
       const held = (await store.keys?.held().catch(() => []))?.join() ?? ''
@@ -87,6 +87,7 @@ export class RestoreCheck {
   async #look(): Promise<RestoreProblem | undefined> {
     const { repository, store, member } = this.#parts
     const peers = await member.peers()
+    const savedRevision = this.#parts.recorder()?.stored.revision ?? 0
     const survey = await surveyRepository(store)
     const facts = await member.facts()
     for (const known of [this.#reports, this.#memberKeys]) {
@@ -98,7 +99,7 @@ export class RestoreCheck {
     }
     await store.keys?.check()
     await this.#warnOfPlainText()
-    const outlook = { repository, facts, survey, reports: this.#reports }
+    const outlook = { repository, facts, savedRevision, survey, reports: this.#reports }
     await this.#findLocked(outlook)
     return (
       keyProblem(outlook, store.keys?.needed() ?? [], this.#memberKeys) ?? restoreProblem(outlook)

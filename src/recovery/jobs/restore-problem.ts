@@ -19,6 +19,7 @@ type Cause =
   | Exclude<NewestState['kind'], 'saved'>
   | 'damaged-file'
   | 'other-writer'
+  | 'behind'
   | 'unreported'
   | 'other-member'
   | Doubt['kind']
@@ -38,13 +39,15 @@ export interface Outlook {
   readonly repository: RepositoryName
   /** Read after the survey, so that the repository cannot have a later revision of this cluster. */
   readonly facts: OwnFacts
+  /** Read before the survey, so that a whole listing has it. */
+  readonly savedRevision: number
   readonly survey: Survey
   /** The last report of each other member that has checked its repository. */
   readonly reports: ReadonlyMap<string, BackupReport>
 }
 
 export function restoreProblem(outlook: Outlook): RestoreProblem | undefined {
-  const { repository, facts, survey } = outlook
+  const { repository, facts, survey, savedRevision } = outlook
   const { newest } = survey
   const remedies = runningRemedies(repository, headOf(survey.catalog, facts.clusterId)?.last.number)
   if (survey.damagedNote !== undefined)
@@ -56,6 +59,12 @@ export function restoreProblem(outlook: Outlook): RestoreProblem | undefined {
   if (clusterId !== facts.clusterId || revision > facts.revision) {
     const state = `revision ${revision} of history ${timeline}, which this cluster did not write`
     return { cause: 'other-writer', reason: `it would get ${state}` }
+  }
+  if (newest.chosen === undefined && revision < savedRevision) {
+    const reason =
+      `it would get revision ${revision}, although this cluster has saved ${savedRevision}; ` +
+      `files are missing from ${repository.location}, or its listing is stale`
+    return { cause: 'behind', reason }
   }
 
   const offers = new Map<string, Offer>()

@@ -9,19 +9,27 @@ import { MemoryStore } from '../../backup/memory-store.ts'
 const clusterId = '00000000000000c1'
 
 /** Member `a` leads, and all `members` without a report share a repository that has its newest state. */
-async function problemOf(members: string[], listed: string[], reports = new Map()) {
+async function problemOf(members: string[], listed: string[], reports = new Map(), saved = 5) {
   const notes = members.map((name) => ({ clusterId, name, members, appliedIndex: 1 }))
   const newest = { kind: 'saved', plan: { clusterId, revision: 5, timeline: 1 } }
   return restoreProblem({
     repository: { location: 'place', s3Endpoint: '' },
     facts: { clusterId, name: 'a', members, revision: 5, restart: { listed, foundingId: '' } },
     survey: { notes, newest, catalog: await readCatalog(new MemoryStore()) },
+    savedRevision: saved,
     reports,
   } as unknown as Outlook)
 }
 
 test('finds no problem if --initial-cluster lists exactly the members', async () => {
   expect(await problemOf(['a', 'b'], ['a', 'b'])).toBeUndefined()
+})
+
+test('reports a listing that lacks a revision which was saved before it began', async () => {
+  expect(await problemOf(['a'], ['a'], undefined, 4)).toBeUndefined()
+  expect((await problemOf(['a'], ['a'], undefined, 6))?.reason).toMatch(
+    /^it would get revision 5, although this cluster has saved 6; .* its listing is stale$/,
+  )
 })
 
 test('reports a member that --initial-cluster lacks without delay', async () => {

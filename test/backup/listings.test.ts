@@ -1,0 +1,117 @@
+/** Listings that come in pages, are cut short, or are stale. */
+
+import { once } from 'node:events'
+import { createServer } from 'node:http'
+import type { AddressInfo } from 'node:net'
+import { describe, expect, onTestFinished, test } from 'vitest'
+import { readCatalog } from '../../src/backup/chain/catalog.ts'
+import { claimRepository } from '../../src/backup/ownership.ts'
+import { REPOSITORY_RECORD } from '../../src/backup/repository-record.ts'
+import { S3Store } from '../../src/backup/s3-store.ts'
+import { stubS3Environment } from '../support/programs/seaweedfs.ts'
+import { CHAIN, ChainFiles } from './chain-files.ts'
+import { MemoryStore } from './memory-store.ts'
+
+const NAMES = ['a', 'b', 'c', 'd', 'e']
+
+/** Returns the fields of a response besides its name. */
+type Lister = (query: URLSearchParams) => string
+
+function element(name: string, text: string | number | boolean): string {
+  return `<${name}>${text}</${name}>`
+}
+
+function contents(names: readonly string[]): string {
+  return names.map((name) => element('Contents', element('Key', `p/${name}`))).join('')
+}
+
+/** Sends two names after the cursor. `announce` adds the fields about the rest. */
+function pages(cursor: string, announce: (last: string, hasMore: boolean) => string): Lister {
+  return (query) => {
+    const rest = NAMES.filter((name) => `p/${name}` > (query.get(cursor) ?? ''))
+    return contents(rest.slice(0, 2)) + announce(`p/${rest[1]}`, rest.length > 2)
+  }
+}
+
+function truncatedWith(field: string): Parameters<typeof pages>[1] {
+  return (last, hasMore) => element('IsTruncated', hasMore) + (hasMore ? element(field, last) : '')
+}
+
+async function listedBy(lister: Lister, end = '</ListBucketResult>'): Promise<string[]> {
+  const server = createServer(({ url = '' }, response) => {
+    const fields = lister(new URL(url, 'http://localhost').searchParams)
+    response.end(`<ListBucketResult><Name>bucket</Name>${fields}${end}`)
+  })
+  await once(server.listen(0, '127.0.0.1'), 'listening')
+  onTestFinished(() => server.close().closeAllConnections())
+  stubS3Environment(`http://127.0.0.1:${(server.address() as AddressInfo).port}`)
+  const files = await (await S3Store.open('s3://bucket/p')).list()
+  return files.map(({ name }) => name)
+}
+
+describe('a listing of a bucket', () => {
+  const byMarker = pages('marker', truncatedWith('NextMarker'))
+
+  test.for<[string, Lister]>([
+    ['sends tokens', pages('continuation-token', truncatedWith('NextContinuationToken'))],
+    ['knows only markers', byMarker],
+    ['names no marker', pages('marker', (_, hasMore) => element('IsTruncated', hasMore))],
+    ['does not say that a full page is truncated', pages('marker', () => element('MaxKeys', 2))],
+    [
+      'begins with an empty page',
+      (query) => (query.has('list-type') ? element('IsTruncated', true) : byMarker(query)),
+    ],
+  ])('is complete if the server %s', async ([, lister]) => {
+    expect(await listedBy(lister)).toEqual(NAMES)
+  })
+
+  let tokens = 0
+  test.for<[string, Lister]>([
+    ['ignores the marker', pages('nothing', truncatedWith('NextMarker'))],
+    ['ignores the token', pages('nothing', truncatedWith('NextContinuationToken'))],
+    ['sends only empty pages', () => element('IsTruncated', true)],
+    [
+      'repeats a page with new tokens',
+      pages('nothing', () => truncatedWith('NextContinuationToken')(`${tokens++}`, true)),
+    ],
+  ])('fails if the server %s', async ([, lister]) => {
+    await expect(listedBy(lister)).rejects.toThrow(
+      'cannot list s3://bucket/p/: the server cuts the listing short',
+    )
+  })
+
+  test('fails if the response ends in the middle', async () => {
+    const start = () => element('IsTruncated', false) + contents(['a'])
+    await expect(listedBy(start, '')).rejects.toThrow('cannot list s3://bucket/p/')
+  })
+})
+
+describe('a listing that claims to be complete', () => {
+  async function newRepository(): Promise<MemoryStore> {
+    const store = new MemoryStore()
+    await new ChainFiles(store).snapshot()
+    return store
+  }
+
+  test('is refused if it lacks the record, which sorts last', async () => {
+    const store = await newRepository()
+    await claimRepository(store, CHAIN.clusterId)
+    const list = store.list.bind(store)
+    store.list = async (prefix) => (await list(prefix)).slice(0, 1)
+    await expect(readCatalog(store)).rejects.toThrow(`because it lacks ${REPOSITORY_RECORD}`)
+  })
+
+  test('is accepted if a writer creates the record in the meantime', async () => {
+    const store = await newRepository()
+    const has = store.has.bind(store)
+    store.has = (name) => claimRepository(store, CHAIN.clusterId).then(() => has(name))
+    expect((await readCatalog(store)).names).toContain(REPOSITORY_RECORD)
+  })
+
+  test('stops a new owner if it lacks the file that was just written', async () => {
+    const store = await newRepository()
+    const stale = new MemoryStore('', new Map(store.files))
+    store.list = (prefix) => stale.list(prefix)
+    await expect(claimRepository(store, CHAIN.clusterId)).rejects.toThrow('cut short or stale')
+  })
+})
