@@ -162,7 +162,8 @@ async function generateBackup(folder: string, { keys, valueBytes }: Options): Pr
     const change = { key: keyOf(n), isDeletion: false, lease: 0n, record: recordOf(n, revision, 2) }
     revisions.push({ revision, changes: [change] })
     if (revisions.length < 1000 && n < keys - 1) continue
-    await log.addRevisions({ revision, sourceRevision: revision, revisions: revisions.splice(0) })
+    const batch = { revision, sourceRevision: revision, revisions: revisions.splice(0) }
+    await log.addRevisions(batch, Date.now())
   }
   await log.flush()
 }

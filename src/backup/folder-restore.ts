@@ -13,7 +13,7 @@ import {
   type RestoredIdentity,
 } from '../server/etcd-files/etcd-restore.ts'
 import type { AddHistory } from '../server/etcd-files/etcd-state.ts'
-import type { BackupStore } from './backup-store.ts'
+import { staleListingText, type BackupStore } from './backup-store.ts'
 import { endMsOf, headOf, readCatalog } from './chain/catalog.ts'
 import type { RestoreNote } from './chain/timeline-names.ts'
 import { usersEntry } from './chain/ledger.ts'
@@ -85,7 +85,12 @@ export async function restoreFolder(
       throw error
     })
     plan = planOf(point, evidence, found, history.checksum, options)
-    const { revisionMs: _revisionMs, readUntilMs: _readUntilMs, ...state } = found
+    const {
+      revisionMs: _revisionMs,
+      readUntilMs: _readUntilMs,
+      completeMs: _completeMs,
+      ...state
+    } = found
     const by = plan.exact.bumpRevision
     await options.unattended?.onRestored(noteOf(point, plan), plan.clusterId)
     return by === 0 ? state : bump(state, by, (records) => add(records, Infinity))
@@ -96,7 +101,7 @@ export async function restoreFolder(
   assert(plan !== undefined, 'a restore reads its point')
   for (const text of warningsAbout(point, plan, evidence.memberNotes)) warn(text)
   if (options.isDryRun !== true && options.isCopy !== true && options.unattended === undefined) {
-    await recordRestore(store, point, plan, options).catch((error: unknown) => {
+    await recordRestore(store, point, plan, options, warn).catch((error: unknown) => {
       warn(`the new cluster's backups will not be linked to their origin: ${reasonOf(error)}`)
     })
   }
@@ -226,6 +231,7 @@ async function recordRestore(
   point: ChosenPoint,
   restored: RestoredState,
   options: FolderRestoreOptions,
+  warn: (text: string) => void,
 ): Promise<void> {
   const note = noteOf(point, restored)
   if (note === undefined) return
@@ -233,7 +239,8 @@ async function recordRestore(
   const isEnd = (options.revision ?? options.timeMs) === undefined
   const chosen = isEnd ? { timeline } : { timeline, revision, timeMs }
   const isChosen = hasTarget(options) || options.clusterId !== undefined
-  await leaveRestoreNote(store, note, isChosen ? chosen : undefined)
+  if (!(await leaveRestoreNote(store, note, isChosen ? chosen : undefined)))
+    warn(`later writes may be missing: ${staleListingText(store, 'the note of this restore')}`)
   await placeBid(store, {
     clusterId: note.clusterId,
     endMs: endMsOf(point.catalog),

@@ -138,7 +138,7 @@ describe('restore FOLDER', () => {
     expect(await revisionAt(folder, '09:01:59')).toBe('restored revision 2')
     expect(await revisionAt(folder, '09:02:00')).toBe('restored revision 3')
     expect(await revisionAt(folder, '09:10:00')).toMatch(
-      /no contact .* is that of 09:03:00Z\nrestored revision 4$/,
+      /^it was behind its source at 09:10:00Z, .* is uncertain; use --rev 4, or a later/,
     )
     expect(await revisionAt(folder, '09:20:00')).toMatch(
       /^it has a hole from 09:13:00Z to 09:30:00Z; .* --rev 5\n$/,
@@ -156,6 +156,40 @@ describe('restore FOLDER', () => {
       '09:13:01Z  09:30:00Z 6 to 8 nothing: a hole',
       '09:30:00Z  09:30:00Z 9 one snapshot',
     ])
+  })
+
+  test('gives the state in an outage during which nothing can have been written', async () => {
+    const { folder, chain } = await newFolder()
+    await chain.outage(10 * MINUTE)
+    await chain.put(5000, 'd')
+    expect(await revisionAt(folder, '09:10:00')).toMatch(
+      /no contact .* is that of 09:03:00Z\nrestored revision 4$/,
+    )
+  })
+
+  test('warns of any time after the end of the backup', async () => {
+    const { folder } = await newFolder()
+    expect(await revisionAt(folder, '09:03:00')).toBe('restored revision 4')
+    expect(await revisionAt(folder, '09:03:01')).toMatch(
+      /^warning: later writes may be missing: .* is that of 09:03:00Z\nrestored revision 4$/,
+    )
+  })
+
+  test('reads past the leases that were logged during a catch-up, and selects that state again', async () => {
+    const { folder, chain } = await newFolder()
+    await chain.outage(10 * MINUTE)
+    await chain.latePut(1, 'd', NINE + 4 * MINUTE)
+    await chain.leases(1, [[1n, 100]])
+    await chain.latePut(1, 'e', NINE + 5 * MINUTE)
+    const last = await chain.latePut(1, 'f', NINE + 7 * MINUTE)
+    const { stdout } = await tryRestore(folder, '--at', '2025-03-01T09:06:00Z')
+    expect(stdout).toMatch(/^restored revision 6 with 5 keys and 0 leases/)
+    expect(await revisionAt(folder, '09:08:00')).toContain('uncertain; use --rev 7')
+
+    // The damaged file was logged after the time, but may have been written before it.
+    writeFileSync(join(folder, last), 'damaged')
+    expect(await revisionAt(folder, '09:06:00')).toMatch(/is damaged.* use --rev 6\n$/)
+    expect(await revisionAt(folder, '09:04:30')).toContain('restored revision 5')
   })
 
   test('leaves out a later revision that a slow writer has dated early, or refuses', async () => {

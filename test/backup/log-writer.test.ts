@@ -70,7 +70,7 @@ test('the files have every revision, although batches reuse their memory', async
       else {
         const added = one[0].map((records) => records.map(([size, of]) => Buffer.alloc(size, of)))
         const batch = batchOf(all.length + 2, added, one[1])
-        await log.addRevisions(batch)
+        await log.addRevisions(batch, timeMs)
         batch.packed?.bytes.fill(0)
         all.push(...added)
       }
@@ -88,7 +88,7 @@ test('a large batch is cut into files of about the limit', async () => {
   const store = new MemoryStore()
   const log = newWriter(store)
   const revisions = Array.from({ length: 10 }, () => [Buffer.alloc(FILE_BYTES / 4)])
-  await log.addRevisions(batchOf(2, revisions, false))
+  await log.addRevisions(batchOf(2, revisions, false), timeMs)
   await log.flush()
   const quarters = [...store.files.values()].map(({ length }) => (4 * length) / FILE_BYTES)
   expect(quarters.map(Math.round)).toEqual([4, 4, 2])

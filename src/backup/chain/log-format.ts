@@ -14,6 +14,8 @@ import type { PackedRevisions, StampRun } from '../ports.ts'
 export interface RevisionsEntry<Revisions = readonly (readonly Uint8Array[])[]> {
   readonly type: 'revisions'
   readonly time: number
+  /** The source had none of these revisions at this time. Releases up to 0.9.0 did not record it. */
+  readonly afterMs?: number
   readonly first: number
   readonly revisions: Revisions
   /** Ascending, if the source has them. They may omit revisions, and cover others. */

@@ -5,7 +5,7 @@ import { isNotFound } from '../../storage/failure.ts'
 import type { BackupStore } from '../backup-store.ts'
 import { timelineIn, type Catalog } from './catalog.ts'
 import { ChainDamage } from './log-reader.ts'
-import { adviceText, warningText } from './plan-texts.ts'
+import { adviceText, uncertaintyText, warningText } from './plan-texts.ts'
 import { readPoint, type PointSink, type PointState } from './point-reader.ts'
 import type { Refusal, RestorePlan, SavedRevision, SnapshotSearch } from './restore-plan.ts'
 
@@ -55,7 +55,8 @@ async function checkStored(store: BackupStore, name: string): Promise<CheckedSna
 
 /**
  * Starts from the plan's best snapshot, or with `isFromStart` from the first that the log connects.
- * Rejects with a DamagedPlan if a file is damaged or missing.
+ * Rejects with a DamagedPlan if a file is damaged or missing. Rejects too if the plan promises the state
+ * at a time, and the log does not prove it.
  */
 export async function readPlan(
   store: BackupStore,
@@ -68,11 +69,15 @@ export async function readPlan(
   const chain = plan.log === undefined ? undefined : timelineIn(catalog, plan)
   try {
     const state = await readPoint(store, { ...plan.until, bases, chain }, sink)
+    const { revision, completeMs } = state
+    const { askedMs = -Infinity } = plan.until
+    if (completeMs < askedMs && !plan.warnings.some(({ kind }) => kind === 'stale'))
+      throw new Error(uncertaintyText(catalog, askedMs, { timeline: plan.timeline, revision }))
     // The state is known to have lasted until an outage began, unless it was written during it.
     const outage = plan.warnings.find((warning) => warning.kind === 'outage')
-    const revisionMs = Math.max(state.revisionMs, outage?.sinceMs ?? 0)
-    for (const warning of plan.warnings) sink.warn?.(warningText(warning, revisionMs))
-    return { ...state, revisionMs }
+    const dated = { ...state, revisionMs: Math.max(state.revisionMs, outage?.sinceMs ?? 0) }
+    for (const warning of plan.warnings) sink.warn?.(warningText(warning, dated))
+    return dated
   } catch (error) {
     if (!(error instanceof ChainDamage)) throw error
     const { reached } = error

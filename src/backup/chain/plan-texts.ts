@@ -3,6 +3,7 @@
 import { unreachable } from '../../base/assert.ts'
 import type { Catalog } from './catalog.ts'
 import { REASONS } from './timeline-names.ts'
+import type { PointState } from './point-reader.ts'
 import { timeText } from './position.ts'
 import type {
   Disagreement,
@@ -55,13 +56,17 @@ export function refusalText(
   }
 }
 
-/** `readMs` is the time of the state that was read. */
-export function warningText(warning: PlanWarning, readMs: number): string {
+export function warningText(warning: PlanWarning, { revisionMs, completeMs }: PointState): string {
   switch (warning.kind) {
-    case 'stale':
-      return staleText(warning.targetMs, warning.stateMs)
+    case 'stale': {
+      const stateMs = Math.min(warning.stateMs, completeMs)
+      return `later writes may be missing: the last saved state ${datedText(warning.targetMs, stateMs)}`
+    }
     case 'outage':
-      return `the backup had no contact to the source: ${staleText(warning.targetMs, readMs)}`
+      return (
+        `the backup had no contact to the source, so the users and leases are those of ${timeText(warning.sinceMs)}; ` +
+        `the last state ${datedText(warning.targetMs, revisionMs)}`
+      )
     case 'later-snapshot':
       return `the users and leases are those of ${timeText(warning.at.timeMs)}, at revision ${warning.at.revision}`
     default:
@@ -72,9 +77,19 @@ export function warningText(warning: PlanWarning, readMs: number): string {
 /** Advises the flags that restore the last state before a problem. */
 export function adviceText(catalog: Catalog, before: SavedRevision | undefined): string {
   if (before === undefined) return SEE_LIST
-  const { timeline, revision } = before
-  const flag = catalog.lineages.length > 1 ? `--history ${timeline} ` : ''
-  return `the last revision before that is ${revision}: use ${flag}--rev ${revision}`
+  return `the last revision before that is ${before.revision}: use ${flagsOf(catalog, before)}`
+}
+
+/** `known` is the last revision that the source certainly had at the time. */
+export function uncertaintyText(catalog: Catalog, timeMs: number, known: SavedRevision): string {
+  return (
+    `it was behind its source at ${timeText(timeMs)}, so the state at that time is uncertain; ` +
+    `use ${flagsOf(catalog, known)}, or a later revision that "quorate history --from" shows`
+  )
+}
+
+function flagsOf({ lineages }: Catalog, { timeline, revision }: SavedRevision): string {
+  return `${lineages.length > 1 ? `--history ${timeline} ` : ''}--rev ${revision}`
 }
 
 function disagreementText(
@@ -97,6 +112,6 @@ function obstacleText({ kind, name }: Obstacle): string {
   return `the later revisions failed a check, as ${name} says`
 }
 
-function staleText(targetMs: number, stateMs: number): string {
-  return `the last state before ${timeText(targetMs)} is that of ${timeText(stateMs)}`
+function datedText(targetMs: number, stateMs: number): string {
+  return `before ${timeText(targetMs)} is that of ${timeText(stateMs)}`
 }

@@ -15,10 +15,11 @@ import type { BackupStore, SmallFiles } from '../backup-store.ts'
 import type { StampRun } from '../ports.ts'
 import { Ledger } from './ledger.ts'
 import { stampsOf, type LogEntry } from './log-format.ts'
+import { LogLag } from './log-lag.ts'
 import { ChainDamage, LogReader } from './log-reader.ts'
-import type { Position } from './position.ts'
-import type { ReadEnd, Target } from './restore-plan.ts'
-import type { Chain, Snapshot } from './restorable-ranges.ts'
+import { furthest, type Position } from './position.ts'
+import type { ReadEnd } from './restore-plan.ts'
+import { outagesOf, type Chain, type Snapshot } from './restorable-ranges.ts'
 
 /** Without a revision or a time, it is the end of the chain. */
 export interface Point extends ReadEnd {
@@ -37,6 +38,8 @@ export interface PointState extends EtcdState {
   readonly revisionMs: number
   /** This time and the revision select the same state again, while the log grows. */
   readonly readUntilMs: number
+  /** The state has every write up to this time. The source may have had more at any later one. */
+  readonly completeMs: number
 }
 
 export interface PointSink {
@@ -65,8 +68,12 @@ export async function readPoint(
   sink.onRevision?.(state.revision, timeMs, undefined)
   const ledger = new Ledger(state, timeMs)
   const base = { revision: state.revision, timeMs }
-  const log = point.chain && new LogReader(store, point.chain, base).entries()
-  const replay = new Replay(base, state.compactedRevision, point, sink, ledger)
+  const { chain } = point
+  const log = chain && new LogReader(store, chain, base).entries()
+  const end = chain ? lastContactOf(chain, base) : base
+  const lag = new LogLag(chain ? outagesOf({ chain, from: base, to: end }) : [])
+  const replay = new Replay(base, state.compactedRevision, point, sink, { ledger, lag })
+  let intactMs = end.timeMs
   let rest: readonly LogEntry[] = []
   try {
     while (log !== undefined && rest.length === 0) {
@@ -75,7 +82,13 @@ export async function readPoint(
       rest = await replay.add(entries)
     }
   } catch (error) {
-    if (!isAfterTarget(error, point)) throw error
+    const intact = intactPartOf(error)
+    intactMs = Math.min(intactMs, intact.timeMs)
+    const isAfterTarget =
+      point.revision === undefined
+        ? lag.completeAt(intactMs) >= (point.timeMs ?? Infinity)
+        : intact.revision >= point.revision
+    if (!isAfterTarget) throw error
   }
   await replay.flush()
   const inUse = sink.leasesInUse?.() ?? new Set<bigint>()
@@ -87,6 +100,7 @@ export async function readPoint(
     revision,
     revisionMs,
     readUntilMs,
+    completeMs: replay.completeMs ?? lag.completeAt(intactMs),
     alarms: [],
     auth,
     leases: ledger.leases(inUse),
@@ -108,7 +122,7 @@ export async function readLog(
       if ((await replay.add(entries)).length > 0) break
     }
   } catch (error) {
-    if (!isAfterTarget(error, { revision })) throw error
+    if (intactPartOf(error).revision < revision) throw error
   }
   await replay.flush()
   return replay.revision
@@ -160,10 +174,16 @@ async function readBase(
   throw new ChainDamage(problems.join('; '), undefined)
 }
 
-function isAfterTarget(error: unknown, { revision, timeMs }: Target): boolean {
-  if (!(error instanceof ChainDamage) || error.reached === undefined) return false
-  const { reached } = error
-  return reached.revision >= (revision ?? Infinity) || reached.timeMs >= (timeMs ?? Infinity)
+/** Returns the end of the chain's last file that is not an outage. */
+function lastContactOf(chain: Chain, base: Position): Position {
+  const contacts = chain.log.filter(({ kind }) => kind !== 'outage')
+  return contacts.reduce((last, { to }) => furthest(last, to), base)
+}
+
+/** Returns the position up to which the log is intact, or throws any error but such damage. */
+function intactPartOf(error: unknown): Position {
+  if (error instanceof ChainDamage && error.reached !== undefined) return error.reached
+  throw error
 }
 
 /** Reads on from `rest`, the first entries after the target, until every lease has its TTL. */
@@ -190,15 +210,28 @@ async function findTtls(
   }
 }
 
-/** Applies the log up to a target: revisions become the store's records, and the rest goes to the ledger. */
+/** The parts of a state besides its records. */
+interface Followers {
+  readonly ledger: Ledger
+  readonly lag: LogLag
+}
+
+/**
+ * Applies the log up to a target: revisions become the store's records, and the rest goes to the
+ * ledger. Only a revision can end the replay. Leases and users have the time of their logging, and
+ * revisions that were written earlier may follow them.
+ */
 class Replay {
   revision: number
   revisionMs: number
   readUntilMs: number
+  /** See `PointState`. Undefined unless a revision has ended the replay. */
+  completeMs: number | undefined
   readonly #compactedRevision: number
   readonly #target: ReadEnd
   readonly #sink: PointSink
   readonly #ledger: Ledger | undefined
+  readonly #lag: LogLag | undefined
   #batch: BackendRecord[] = []
 
   constructor(
@@ -206,7 +239,7 @@ class Replay {
     compacted: number,
     target: ReadEnd,
     sink: PointSink,
-    ledger?: Ledger,
+    followers?: Followers,
   ) {
     this.revision = base.revision
     this.revisionMs = base.timeMs
@@ -214,7 +247,8 @@ class Replay {
     this.#compactedRevision = compacted
     this.#target = target
     this.#sink = sink
-    this.#ledger = ledger
+    this.#ledger = followers?.ledger
+    this.#lag = followers?.lag
   }
 
   /** Returns the entries that go beyond the target. */
@@ -222,9 +256,11 @@ class Replay {
     const { revision: last, timeMs = Infinity } = this.#target
     for (const [index, entry] of entries.entries()) {
       if (entry.type !== 'revisions') {
-        if (entry.time > timeMs) return entries.slice(index)
-        this.#ledger?.apply(entry)
-        this.readUntilMs = Math.max(this.readUntilMs, entry.time)
+        if (entry.time > timeMs) this.#ledger?.learnTtls(entry)
+        else {
+          this.#ledger?.apply(entry)
+          this.readUntilMs = Math.max(this.readUntilMs, entry.time)
+        }
         continue
       }
       const stamps = stampsOf(entry)
@@ -233,8 +269,12 @@ class Replay {
         // A stamp has the time of the write, and the entry the time at which the backup received it.
         const [, , stampMs = Infinity] = stamp ?? []
         const revisionMs = Math.min(entry.time, stampMs)
-        if (this.revision === last || revisionMs > timeMs) return entries.slice(index)
-        if (stamp && this.#isStampedLater(stampMs, entry.time)) return entries.slice(index)
+        const isBeyond = this.revision === last || revisionMs > timeMs
+        if (isBeyond || (stamp && this.#isStampedLater(stampMs, entry.time))) {
+          this.completeMs = this.#lag?.completeBefore(entry, stamp)
+          return entries.slice(index)
+        }
+        this.#lag?.onRevision(entry, stamp)
         this.revisionMs = revisionMs
         this.readUntilMs = Math.max(this.readUntilMs, revisionMs)
         this.#sink.onRevision?.(this.revision + 1, entry.time, stamp)

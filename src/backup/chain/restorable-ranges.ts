@@ -145,7 +145,11 @@ export function gapsOf(ranges: readonly RestorableRange[]): BackupGap[] {
 }
 
 /** Returns the times within a range at which no writer had contact to the source. */
-export function outagesOf({ chain: { log }, from, to }: RestorableRange): BackupGap[] {
+export function outagesOf({
+  chain: { log },
+  from,
+  to,
+}: Pick<RestorableRange, 'chain' | 'from' | 'to'>): BackupGap[] {
   const outages: BackupGap[] = []
   let reached = from
   for (const file of log) {

@@ -27,6 +27,7 @@ import type {
 import {
   endOf,
   hasKnownRevision,
+  hasLog,
   gapsOf,
   outagesOf,
   type Snapshot,
@@ -272,7 +273,8 @@ function planTime(
   }
   // A range with a missing file claims the later times too, so that the refusal names the file.
   const isWithin = targetMs <= range.to.timeMs || isBeyond(range.extent, range.to)
-  return isWithin
+  // A snapshot is older than its name, which has the end of its download.
+  return isWithin && hasLog(range)
     ? planTimeWithin(timelines, range, targetMs)
     : planAfter(timelines, range, targetMs)
 }
@@ -311,7 +313,7 @@ function planAfter(
     until: { timeMs: stateMs, askedMs: targetMs },
     revision: range.from.revision,
     timeMs: stateMs,
-    warnings: targetMs - stateMs > STALE_MS ? [{ kind: 'stale', targetMs, stateMs }] : [],
+    warnings: [{ kind: 'stale', targetMs, stateMs }],
   })
 }
 

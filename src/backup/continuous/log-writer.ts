@@ -73,14 +73,17 @@ export class LogWriter {
     return this.#encoder.size >= this.#fileBytes
   }
 
-  /** Records contact to the source, with any new revisions. Resolves when there is room for more. */
-  async addRevisions(batch: SourceBatch): Promise<void> {
+  /**
+   * Records contact to the source, with any new revisions, of which it had none at `afterMs`. Resolves
+   * when there is room for more.
+   */
+  async addRevisions(batch: SourceBatch, afterMs: number): Promise<void> {
     const { revisions: whole, packed, stamps } = batch
     const stamped = stamps && { stampRuns: stamps }
     const append = async (last: number, revisions: Uint8Array[][] | PackedRevisions) => {
       const time = this.#entryTime()
       const first = last + 1 - revisions.length
-      this.#encoder.add({ type: 'revisions', time, first, revisions, ...stamped })
+      this.#encoder.add({ type: 'revisions', time, afterMs, first, revisions, ...stamped })
       this.received = { revision: last, timeMs: time }
       if (this.isFull) await this.flush()
     }

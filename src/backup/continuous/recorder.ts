@@ -30,6 +30,8 @@ export interface RecorderStart {
   /** The records of the position's revision, unless it has been compacted. */
   readonly records: readonly Uint8Array[] | undefined
   readonly usersVersion: string
+  /** The position has every write up to this time. Defaults to the position's own. */
+  readonly completeMs?: number
 }
 
 /** Listing this many leases costs the source enough to double the pause between polls. */
@@ -89,10 +91,13 @@ export class Recorder {
   #hasFollowed = false
   /** The current watch has shown that the source continues this chain. */
   #isConfirmed = false
+  /** The monotonic time of the last batch. */
+  #batchMs = -Infinity
   /** The end of the log after the first poll of the leases. */
   #leasesAt: Position | undefined
 
-  constructor(parts: RecorderParts, { chain, position, records, usersVersion }: RecorderStart) {
+  constructor(parts: RecorderParts, start: RecorderStart) {
+    const { chain, position, records, usersVersion, completeMs = position.timeMs } = start
     const { source, failures } = parts
     const { signal } = this.#stop
     const onWrite = (error: unknown): void => failures.set('write', error)
@@ -101,7 +106,7 @@ export class Recorder {
     this.writer = parts.writer
     this.#records = records
     this.#recordsAt = position.revision
-    this.#inStepMs = position.timeMs
+    this.#inStepMs = completeMs
     this.log = new LogWriter({ ...parts, chain, signal, onWrite }, position, usersVersion)
     this.#leases = new LeaseTracker(source, this.log)
     this.#loops = Promise.all([this.#follow(signal), this.#write(signal)])
@@ -230,11 +235,12 @@ export class Recorder {
       this.break = clockBreak(this.log.received, nowMs)
       if (this.break !== undefined) return
       failures.set('follow', undefined)
+      this.#batchMs = this.#parts.clock.nowMs()
       this.#sourceRevision = batch.sourceRevision
       this.#hasFollowed ||= batch.revision > this.#recordsAt
       if (!this.log.hasPending) this.#completeMs = this.#inStepMs
       this.#leases.notice(batch.revisions, batch.packed?.leases)
-      await this.log.addRevisions(batch)
+      await this.log.addRevisions(batch, this.#inStepMs)
       if (signal.aborted) return
       this.#records = lastRecordsOf(batch) ?? this.#records
       this.#recordsAt = batch.revision
@@ -253,29 +259,31 @@ export class Recorder {
     const { writeIntervalMs, clock } = this.#parts
     while (!signal.aborted) {
       const startMs = clock.nowMs()
-      await this.#pollUsers()
+      // A file that fills up sooner may precede its users by one interval.
+      if (this.#isFollowing()) await this.#pollUsers()
       await this.log.flushIfDue()
       await clock.sleep(Math.max(1, startMs + writeIntervalMs - clock.nowMs()), signal)
     }
   }
 
   async #poll(signal: AbortSignal): Promise<void> {
-    const { pollMs, failures } = this.#parts
+    const { pollMs } = this.#parts
     for (;;) {
       await this.#parts.clock.sleep(pollMs * (1 + this.#leases.count / MANY_LEASES), signal)
       if (signal.aborted || this.break !== undefined) return
-      // A restore takes the time of any entry as proof that no revision was missing then.
-      if (this.log.isFull || !this.#isConfirmed || failures.has('follow')) continue
-      await this.#pollLeases()
+      if (this.#isFollowing()) await this.#pollLeases()
     }
   }
 
-  /** Runs before each timed write. A file that fills up sooner may precede its users by one interval. */
+  /** Leases and users wait for this, because a restore takes any entry as a sign of a working watch. */
+  #isFollowing(): boolean {
+    const { clock, pollMs, failures } = this.#parts
+    if (!this.#isConfirmed || this.break !== undefined || failures.has('follow')) return false
+    return !this.log.isFull && clock.nowMs() - this.#batchMs <= Math.max(pollMs, 1000)
+  }
+
   async #pollUsers(): Promise<void> {
-    const { source, failures } = this.#parts
-    if (source.usersUnless === undefined || this.log.isFull) return
-    if (!this.#isConfirmed || this.break !== undefined || failures.has('follow')) return
-    const changed = await source.usersUnless(this.log.usersVersion)
+    const changed = await this.#parts.source.usersUnless?.(this.log.usersVersion)
     if (changed !== undefined) this.#logUsers(changed)
   }
 

@@ -104,7 +104,8 @@ export class SnapshotSaver {
       await store.store(name, path)
       this.#saved = { timeMs: startMs, revision, bytes, name, keys: summary.keys }
       if (failed !== undefined) {
-        record({ chain, position: at, records: summary.lastRecords, usersVersion })
+        const { lastRecords: records } = summary
+        record({ chain, position: at, records, usersVersion, completeMs: startMs })
         if (old !== undefined) await this.#abandon(old, failed)
       }
       const saved = savedText(store, name, revision, bytes)

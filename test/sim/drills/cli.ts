@@ -4,6 +4,8 @@ import { parseArgs } from 'node:util'
 import { mutatedBuild } from '../mutants/mutated-build.ts'
 import type * as BackupDrill from './backup-drill.ts'
 import { BACKUP_MUTANTS } from './backup-mutants.ts'
+import type * as CatchUpDrill from './catch-up-drill.ts'
+import { CATCH_UP_MUTANTS } from './catch-up-mutants.ts'
 import type * as RecoveryDrill from './recovery/recovery-drill.ts'
 import { RECOVERY_MUTANTS } from './recovery/recovery-mutants.ts'
 
@@ -45,9 +47,20 @@ const RECOVERY: DrillKind = {
   },
 }
 
+const CATCH_UP: DrillKind = {
+  unit: 'second',
+  mutants: CATCH_UP_MUTANTS,
+  async run(seed, locate) {
+    const url = locate(new URL('catch-up-drill.js', import.meta.url))
+    const result = await ((await import(url.href)) as typeof CatchUpDrill).runCatchUpDrill(seed)
+    return { ...result, time: result.seconds }
+  },
+}
+
 const HELP = `npm run sim -- drills [options]
 
   --recovery     run recovery drills instead of backup drills
+  --catch-up     run catch-up drills, which check --at; they have no key
   --encrypted    give the backups a key, and change it at each disaster
   --count N      the number of drills (default 100)
   --from SEED    the first seed (default 1)
@@ -58,6 +71,7 @@ Exit code 1 if a drill fails, or a mutant survives.`
 const { values } = parseArgs({
   options: {
     recovery: { type: 'boolean', default: false },
+    'catch-up': { type: 'boolean', default: false },
     encrypted: { type: 'boolean', default: false },
     count: { type: 'string', default: '100' },
     from: { type: 'string', default: '1' },
@@ -66,7 +80,7 @@ const { values } = parseArgs({
     help: { type: 'boolean', default: false },
   },
 })
-const kind = values.recovery ? RECOVERY : BACKUP
+const kind = values.recovery ? RECOVERY : values['catch-up'] ? CATCH_UP : BACKUP
 const first = Number(values.seed ?? values.from)
 const count = values.seed === undefined ? Number(values.count) : 1
 const seeds = Array.from({ length: count }, (_, index) => first + index)

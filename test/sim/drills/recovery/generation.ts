@@ -44,6 +44,8 @@ export class Generation {
   readonly clusterId: string
   /** By revision: the digest of all keys, and the time of the write. */
   readonly states = new Map<number, { readonly digest: string; readonly atMs: number }>()
+  /** By revision: the time that the cluster has recorded for it, if a leader was seen to have one. */
+  readonly stamps = new Map<number, number>()
   readonly moments: Moment[] = []
   revision: number
   /** The newest of its states that a repository has stored. */
@@ -74,7 +76,12 @@ export class Generation {
     this.states.set(revision, { digest: digestOf(this.#keys), atMs })
   }
 
-  observe({ store, auth, leases }: AppliedState, atMs: number): Moment {
+  observe({ store, auth, leases, stamps }: AppliedState, atMs: number): Moment {
+    for (let revision = store.currentRevision; !this.stamps.has(revision); revision--) {
+      const timeMs = stamps.timeOf(revision)
+      if (timeMs === undefined) break
+      this.stamps.set(revision, timeMs)
+    }
     const ttls = new Map(Array.from(leases.all(), ({ id, ttl }) => [id, ttl]))
     const moment = { atMs, revision: store.currentRevision, auth: auth.state(), leases: ttls }
     this.moments.push(moment)

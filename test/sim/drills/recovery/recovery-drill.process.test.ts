@@ -9,5 +9,6 @@ test('the laws of repositories and restores hold in a drill, which repeats exact
   expect(counts['restores']).toBeGreaterThan(1)
   expect(counts['probes']).toBeGreaterThan(3)
   expect(counts['stamped files']).toBeGreaterThan(10)
+  expect(counts['instants']).toBeGreaterThan(20)
   expect((await runRecoveryDrill(SEED)).traceHash).toBe(traceHash)
 })

@@ -8,6 +8,7 @@ import { installGlobals } from '../../world/virtual-globals.ts'
 import { LawBreach } from '../backup-laws.ts'
 import { DrillKeys } from '../drill-keys.ts'
 import { DEFAULT_TOKEN, DISASTERS, type Scene } from './disasters.ts'
+import { InstantLaw } from './instant-law.ts'
 import { LossProbe } from './loss-probe.ts'
 import { Operator } from './operator.ts'
 import { Repository } from './repository.ts'
@@ -74,15 +75,16 @@ export async function runRecoveryDrill(seed: number, isEncrypted = false): Promi
   const stage = new Stage(seed)
   const { world, lines, counts } = stage
   if (isEncrypted) stage.keys = await DrillKeys.create(stage.scratch)
+  const instants = new InstantLaw(stage, seed)
   const restoreGlobals = installGlobals(world)
   world.onError = (_owner, error) => stage.fail(error)
   let problem: string | undefined
   try {
-    await world.run(Promise.race([drill(stage), stage.failed]))
+    await world.run(Promise.race([drill(stage, instants), stage.failed])).finally(restoreGlobals)
+    await instants.check()
   } catch (error) {
     problem = error instanceof LawBreach ? error.message : String((error as Error).stack)
   } finally {
-    restoreGlobals()
     await stage.keys?.close()
     rmSync(stage.scratch, { recursive: true, force: true })
   }
@@ -90,10 +92,10 @@ export async function runRecoveryDrill(seed: number, isEncrypted = false): Promi
   return { problem, seconds, counts, log: lines, traceHash: world.traceHash }
 }
 
-async function drill(stage: Stage): Promise<void> {
+async function drill(stage: Stage, instants: InstantLaw): Promise<void> {
   const { random } = stage
   const layout = random.pick(Object.keys(LAYOUTS) as Layout[])
-  const scene = sceneOf(stage, layout)
+  const scene = sceneOf(stage, layout, instants)
   const { site, probe } = scene
   stage.log(`${site.machines.length} members and ${layout}, with the token ${site.flags.token}`)
   site.start()
@@ -113,7 +115,7 @@ async function drill(stage: Stage): Promise<void> {
   await probe.probe()
 }
 
-function sceneOf(stage: Stage, layout: Layout): Scene {
+function sceneOf(stage: Stage, layout: Layout, instants: InstantLaw): Scene {
   const { random } = stage
   const isShared = layout !== 'a folder on each disk'
   const shared = new Repository(stage, layout.endsWith('bucket') ? 'bucket' : 'folder')
@@ -129,7 +131,7 @@ function sceneOf(stage: Stage, layout: Layout): Scene {
     location: shared.kind === 'bucket' ? 's3://backups/quorate' : '/backups',
     restoresIfEmpty: true,
   } as const
-  const laws = new RecoveryLaws(stage)
+  const laws = new RecoveryLaws(stage, instants)
   const site = new Site(stage, laws, 'production', flags, repositories)
   const workload = new Workload(stage, site)
   const operator = new Operator(stage, laws, site)

@@ -1,7 +1,7 @@
 /**
  * The laws of repositories and restores. They compare each start of a cluster with the states that
- * the drill saw it commit, and its repositories store. `loss-probe.ts` checks law 7, and
- * `owner-law.ts` the last two.
+ * the drill saw it commit, and its repositories store. `loss-probe.ts` checks law 7,
+ * `owner-law.ts` laws 9 and 10, and `instant-law.ts` the last.
  *
  * 6. A restore by itself serves the newest saved state that the operator has not undone, or refuses. A
  *    cluster never changes an unrelated cluster's backup.
@@ -9,6 +9,7 @@
  * 8. No revision is used twice for different data.
  * 9. A replaced cluster saves nothing. If it was down as a whole then, it does not serve its old state.
  * 10. Whatever another cluster or a person does to the repository, a serving cluster keeps serving.
+ * 11. At every instant that a backup offers, `--at` gives the keys that the cluster had then.
  */
 
 import { parseChainName } from '../../../../src/backup/chain/chain-names.ts'
@@ -16,6 +17,7 @@ import { decodeLog } from '../../../../src/backup/chain/log-format.ts'
 import { watcherOf } from '../../../../src/backup/ownership.ts'
 import { usersIn } from '../../../../src/server/etcd-files/snapshot-users.ts'
 import { digestOf, Generation, Line, usersRankOf, type SavedPoint } from './generation.ts'
+import type { InstantLaw } from './instant-law.ts'
 import type { Machine } from './machine.ts'
 import { OwnerLaw } from './owner-law.ts'
 import type { Repository, RepositoryChange } from './repository.ts'
@@ -31,13 +33,15 @@ const IN_FLIGHT_MAX = 3
 export class RecoveryLaws implements SiteEvents {
   readonly owners: OwnerLaw
   readonly #stage: Stage
+  readonly #instants: InstantLaw
   readonly #lines = new Map<Site, Line>()
   /** The first site that has written to each repository. */
   readonly #owners = new Map<Repository, Site>()
   readonly #rehearsals = new Set<Site>()
 
-  constructor(stage: Stage) {
+  constructor(stage: Stage, instants: InstantLaw) {
     this.#stage = stage
+    this.#instants = instants
     this.owners = new OwnerLaw(stage)
   }
 
@@ -115,6 +119,7 @@ export class RecoveryLaws implements SiteEvents {
     const { generation } = machine.volume
     const file = parseChainName(name)
     if (generation && file && bytes) this.owners.onSaved(generation, repository, name)
+    if (generation && bytes) this.#instants.onChange(generation, change)
     if (this.#rehearsals.has(site) || watcherOf(name) !== undefined) return undefined
     const owner = this.#owners.get(repository) ?? site
     this.#owners.set(repository, owner)
