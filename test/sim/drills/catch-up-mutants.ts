@@ -6,7 +6,7 @@ import type { Mutant } from '../mutants/mutant.ts'
 export const CATCH_UP_MUTANTS: readonly (Mutant & { readonly seed: number })[] = [
   {
     name: 'lease-ends-replay',
-    seed: 1,
+    seed: 2,
     bug: 'an entry about leases or users hides the earlier revisions that were logged after it',
     file: 'backup/chain/point-reader.ts',
     was: 'if (entry.time > timeMs) this.#ledger?.learnTtls(entry)',
@@ -15,7 +15,7 @@ export const CATCH_UP_MUTANTS: readonly (Mutant & { readonly seed: number })[] =
   },
   {
     name: 'late-end',
-    seed: 1,
+    seed: 2,
     bug: 'a log that ends while it catches up passes for complete',
     file: 'backup/chain/log-lag.ts',
     was: 'contactMs - lag.seenMs < CAUGHT_UP_MS',
@@ -31,7 +31,7 @@ export const CATCH_UP_MUTANTS: readonly (Mutant & { readonly seed: number })[] =
   },
   {
     name: 'polls-hide-a-stall',
-    seed: 1,
+    seed: 7,
     bug: 'entries about leases and users extend the log while the watch is silent',
     file: 'backup/continuous/recorder.ts',
     was: 'clock.nowMs() - this.#batchMs <= Math.max(pollMs, 1000)',
