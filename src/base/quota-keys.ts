@@ -8,6 +8,8 @@ import { keyToBytes, type Key } from './key.ts'
 export const QUOTA_PREFIX = 'quorate/quotas/' as Key
 export const QUOTA_NAME_BYTES_MAX = 512
 const VALUE_BYTES_MAX = 1024
+/** An estimate of a record's bytes beside its key and value. */
+const RECORD_OVERHEAD_BYTES = 32
 const BAD_VALUE = 'a quota must be a JSON object with whole numbers for "keys", "bytes" or both'
 
 export interface QuotaLimits {
@@ -32,6 +34,16 @@ export function parseQuota(prefix: Key, value: Uint8Array): ParsedQuota {
 export function usedShare(used: number, limit: number): number {
   if (used < 0 || limit < 0) return 0
   return limit === 0 ? 1 : used / limit
+}
+
+/** Estimates the bytes that a put adds to a folder, or a deletion if there is no value. */
+export function recordBytesOf(key: Key, value?: Uint8Array): number {
+  return RECORD_OVERHEAD_BYTES + key.length + (value?.length ?? 0)
+}
+
+/** Whether a copy of one prefix to another cluster includes the quotas. */
+export function copiesQuotas({ from, to }: { readonly from: Key; readonly to: Key }): boolean {
+  return from === to && QUOTA_PREFIX.startsWith(to)
 }
 
 /** Formats a quota's prefix for a message. */

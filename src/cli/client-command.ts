@@ -3,6 +3,7 @@
 import { CommanderError, type Command } from 'commander'
 import { reasonOf } from '../base/reason.ts'
 import { UsageError } from '../base/usage-error.ts'
+import { SPACE_ADVICE, STANDBY_SPACE_ADVICE } from '../client/no-room.ts'
 import { REFUSAL_TEXTS } from '../client/refusals.ts'
 import { visible } from '../config/texts.ts'
 import { warn } from './output.ts'
@@ -37,7 +38,7 @@ function hintFor(reason: string, { options }: Command): string | undefined {
     return 'check "quorate health --cluster", or raise --command-timeout'
   }
   if (reason.endsWith(REFUSAL_TEXTS['no-space'])) {
-    return 'compact the history, then run "quorate alarm disarm"; "quorate doctor" shows whether that is enough'
+    return reason.includes('the standby: ') ? STANDBY_SPACE_ADVICE : SPACE_ADVICE
   }
   return undefined
 }

@@ -8,6 +8,7 @@
 import { counted } from '../base/amounts.ts'
 import { Lag } from '../base/lag.ts'
 import { reasonOf } from '../base/reason.ts'
+import { lacksRoom, STANDBY_SPACE_ADVICE } from '../client/no-room.ts'
 import { isRefusal } from '../client/refusals.ts'
 import { problemOf, type StandbyFigures } from '../server/monitoring/standby-health.ts'
 import { BrokenStandby } from './comparison.ts'
@@ -98,7 +99,7 @@ export class Follower {
   #noteFailure(job: Job, error: unknown): void {
     if (isRace(error)) return
     if (this.#failing.size === 0) {
-      const hint = isFenced(error) ? ' ("quorate promote" may have fenced it)' : ''
+      const hint = hintFor(error)
       this.#ports.report(`waiting for ${reasonOf(error)}${hint}`)
       this.onOutage(reasonOf(error) + hint)
       this.outages++
@@ -250,3 +251,8 @@ export class Follower {
 }
 
 class Promoted extends Error {}
+
+function hintFor(error: unknown): string {
+  if (isFenced(error)) return ' ("quorate promote" may have fenced it)'
+  return lacksRoom(error) ? ` (${STANDBY_SPACE_ADVICE})` : ''
+}

@@ -3,6 +3,7 @@
 import type { AuthState } from '../auth/auth-state.ts'
 import type { Key } from '../base/key.ts'
 import { CallError, hasCode } from '../client/client-call.ts'
+import { lacksRoom } from '../client/no-room.ts'
 import { isRefusal } from '../client/refusals.ts'
 import { isTemporary } from '../client/retry-policy.ts'
 import type { FeedBatch, FeedPosition } from '../client/revision-feed.ts'
@@ -127,7 +128,7 @@ export function isRace(error: unknown): boolean {
 }
 
 export function mayRetry(error: unknown): boolean {
-  return isTemporary(error) || isRace(error) || isFenced(error) || isRefusal(error, 'no-space')
+  return isTemporary(error) || isRace(error) || isFenced(error) || lacksRoom(error)
 }
 
 /** Resolves with undefined for an ordinary cluster. */

@@ -27,6 +27,11 @@ test.each([
   expect(meaningOf(errorText(name))).toBe(meaning)
 })
 
+test('a full folder is explained, whatever its name', () => {
+  const text = 'etcdserver: the folder "/no leader/" would exceed its quota of 1 key: raise it'
+  expect(meaningOf(text)).toBe('folderQuotaError')
+})
+
 test('an error that ends a watch is explained too, and an unknown error is not', () => {
   expect(meaningOf(goErrorText('permission-denied'))).toBe('permissionError')
   expect(meaningOf('invalid JSON: Unexpected end')).toBeUndefined()

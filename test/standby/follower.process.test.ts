@@ -2,16 +2,19 @@
 
 import { cpSync } from 'node:fs'
 import { join } from 'node:path'
+import { Command } from 'commander'
 import { expect, onTestFinished, test, vi } from 'vitest'
 import { Follower } from '../../src/standby/follower.ts'
-import type { Source, StandbyPorts } from '../../src/standby/ports.ts'
+import { CallFailure, type Source, type StandbyPorts } from '../../src/standby/ports.ts'
 import { promote } from '../../src/standby/promotion.ts'
 import { Replicator } from '../../src/standby/replicator.ts'
 import { standbyMetrics } from '../../src/standby/standby-metrics.ts'
+import { withHint } from '../../src/cli/client-command.ts'
 import { CallError } from '../../src/client/client-call.ts'
 import { EtcdClient } from '../../src/client/etcd-client.ts'
 import { startCluster, startServer } from '../../src/embed.ts'
 import { STATUS } from '../../src/rpc/status.ts'
+import { errorText } from '../../src/server/errors.ts'
 import { PasswordThreads } from '../../src/server/services/auth/password-threads.ts'
 import { PATIENCE_MS } from '../support/patience.ts'
 import { until } from '../support/until.ts'
@@ -146,6 +149,18 @@ test('outlasts a proposal that etcd drops, but not a missing permission', async 
   })
   expect(await follow(ports).ended).toMatch(/the source: etcdserver: permission denied/)
   expect(ports.reports).toEqual(['waiting for the source: raft proposal dropped'])
+})
+
+test('waits for a full standby, and neither it nor a promotion advises a compaction', async () => {
+  const { from, to, ports } = await pair()
+  await to.ok('Maintenance.Alarm', { action: 'ACTIVATE', alarm: 'NOSPACE', memberID: 1 })
+  await put(from, 'b')
+  follow(ports)
+  await until('it waits', () => ports.reports.some((text) => text.includes('space exceeded')))
+  const waiting = ports.reports.find((text) => text.includes('space exceeded'))
+  expect(waiting).toContain('raise its --quota-backend-bytes')
+  const failure = new CallFailure('standby', errorText('no-space'))
+  expect(withHint(failure.message, new Command())).not.toContain('compact')
 })
 
 test('says what to do when a compaction has overtaken the standby', async () => {

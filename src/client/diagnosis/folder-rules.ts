@@ -2,6 +2,7 @@
 
 import { keysText, sizeText } from '../../base/amounts.ts'
 import { quotedPrefix, usedShare } from '../../base/quota-keys.ts'
+import { COMPACTION_CAUTION, RAISE_FOLDER_QUOTA } from '../no-room.ts'
 import type { ClusterFacts, FolderQuotaFacts } from './facts.ts'
 import { warning, type Verdict } from './verdict.ts'
 
@@ -31,7 +32,7 @@ function judge({
     return [
       warning(
         `The folder ${name} uses ${Math.floor(100 * share)}% of its quota of ${limit}.`,
-        `Puts beyond it fail. "quorate du" with that prefix shows what fills it. ${remedy}, or raise the limit with "quorate quota set".`,
+        `Puts beyond it fail. "quorate du" with that prefix shows what fills it. ${remedy}, or ${RAISE_FOLDER_QUOTA}.`,
       ),
     ]
   }
@@ -41,7 +42,7 @@ function judge({
     ...check(
       usedShare(usedBytes, maxBytes),
       sizeText(maxBytes),
-      'Delete unused keys and compact the history',
+      `Delete unused keys and compact the history (${COMPACTION_CAUTION})`,
     ),
     ...(isCounting ? [{ subject: name, reason: 'its bytes are still being counted' }] : []),
   ]

@@ -3,6 +3,7 @@
 import { grouped, keysText } from '../../base/amounts.ts'
 import { AlarmType } from '../../codec/etcdserverpb.ts'
 import { isFence, SUPERSEDED_FENCE } from '../fence.ts'
+import { COMPACTION_CAUTION } from '../no-room.ts'
 import { SLOW_SYNC_MS, type ClusterFacts, type MetricFacts } from './facts.ts'
 import { critical, eachServer, listed, memberName, warning, type Verdict } from './verdict.ts'
 
@@ -18,7 +19,7 @@ const MAX_HISTORY = 1_000_000
 const SEE_DU = '"quorate du" shows which folders take the space.'
 const FREE_KEY_MEMORY =
   'Give the member more memory, or free some: delete the keys and revoke the leases that you do ' +
-  'not need, and drop old versions with "quorate compaction --physical REVISION". ' +
+  `not need, and drop old versions with "quorate compaction --physical REVISION" (${COMPACTION_CAUTION}). ` +
   'The first lines of its log say what limits that memory, and "quorate du" counts the keys of each folder.'
 
 export const disk = eachServer(({ metrics }, name) => {
@@ -51,7 +52,7 @@ export const quota = eachServer(({ status, metrics }, name) => {
   const defrag = metrics.ok && !isEtcd ? '' : ' and then "quorate defrag"'
   return (bytes < limit * QUOTA_CRITICAL ? warning : critical)(
     `${name} uses ${Math.floor((100 * bytes) / limit)}% of its quota of ${sizeText(limit)}.`,
-    `Writes fail at 100%. Run "quorate compaction REVISION"${defrag}, or raise --quota-backend-bytes.${isEtcd ? '' : ` ${SEE_DU}`}`,
+    `Writes fail at 100%. Run "quorate compaction REVISION" (${COMPACTION_CAUTION})${defrag}, or raise --quota-backend-bytes.${isEtcd ? '' : ` ${SEE_DU}`}`,
   )
 })
 
@@ -109,8 +110,8 @@ export function compaction({ servers }: ClusterFacts): Verdict[] {
 
 const ALARM_ADVICE: Readonly<Record<string, string>> = {
   NOSPACE:
-    'Writes that need space fail. Run "quorate compaction REVISION", "quorate defrag --cluster" and then ' +
-    '"quorate alarm disarm". You cannot revert to a revision before the compaction. If current values fill the quota, ' +
+    `Writes that need space fail. Run "quorate compaction REVISION" (${COMPACTION_CAUTION}), ` +
+    '"quorate defrag --cluster" and then "quorate alarm disarm". If current values fill the quota, ' +
     'delete keys first, or raise --quota-backend-bytes.',
   CORRUPT:
     "A member's data differs from the others'. Remove that member, add a new one, and then run " +

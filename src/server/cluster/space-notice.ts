@@ -1,16 +1,17 @@
 /** Logs when the cluster starts and stops rejecting writes because of the space quota. */
 
 import type { Logger } from '../../base/ports.ts'
+import { COMPACTION_CAUTION } from '../../client/no-room.ts'
 import { AlarmType } from '../../codec/etcdserverpb.ts'
 import type { Alarm } from '../apply/alarms.ts'
 import type { KeyMemory } from './key-memory.ts'
 
 const QUOTA_EXHAUSTED =
-  'the space quota is exhausted: all members reject writes that need space. Compact the history or raise ' +
-  '--quota-backend-bytes, then run "etcdctl alarm disarm"'
+  'the space quota is exhausted: all members reject writes that need space. Compact the history ' +
+  `(${COMPACTION_CAUTION}) or raise --quota-backend-bytes, then run "etcdctl alarm disarm"`
 const memoryFull = (advice: string): string =>
   'keys and leases fill the memory of this member: all members reject writes that need space. Delete ' +
-  `some and compact, or ${advice}, then run "etcdctl alarm disarm"`
+  `some and compact (${COMPACTION_CAUTION}), or ${advice}, then run "etcdctl alarm disarm"`
 
 export class SpaceNotice {
   readonly #logger: Logger

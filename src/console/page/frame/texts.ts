@@ -27,8 +27,8 @@ export const t = translator({
     '成员之间数据不一致（CORRUPT 警报）：清除之前不提供服务。',
   ],
   noSpace: [
-    'The database is full (NOSPACE alarm), so writes are rejected. Compact, defragment, then disarm the alarm.',
-    '数据库已满（NOSPACE 警报）：写入被拒绝。请压缩、整理碎片，然后解除警报。',
+    'The database is full (NOSPACE alarm), so writes are rejected. Compact (not beyond a revision that you may still revert to), defragment, then disarm the alarm.',
+    '数据库已满（NOSPACE 警报）：写入被拒绝。请压缩（不要超过仍需还原到的修订版本）、整理碎片，然后解除警报。',
   ],
   unreachable: [
     'Cannot reach {names} from this member. Writes still work.',

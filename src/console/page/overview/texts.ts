@@ -64,7 +64,7 @@ export const t = translator({
   alarmsFinding: ['An alarm is active.', '有警报尚未解除。'],
   quotaFinding: [
     'The quota is nearly used.',
-    '配额即将用完，用完后写入会失败。请压缩历史或提高配额。',
+    '配额即将用完，用完后写入会失败。请压缩历史（不要超过仍需还原到的修订版本）或提高配额。',
   ],
   foldersFinding: [
     'A folder’s quota needs attention.',

@@ -4,6 +4,7 @@ import type { CommonText } from '../texts.ts'
 
 /** The first match wins. */
 const MEANINGS: readonly (readonly [text: RegExp, meaning: CommonText])[] = [
+  [/would exceed its quota/, 'folderQuotaError'],
   [/no leader|leader changed|not leader/, 'noLeaderError'],
   [/timed out|deadline exceeded/, 'timeoutError'],
   [/permission denied/, 'permissionError'],

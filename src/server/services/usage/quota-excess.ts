@@ -10,15 +10,13 @@ import {
   rangeStart,
 } from '../../../base/key-range.ts'
 import { ZERO_KEY, type Key } from '../../../base/key.ts'
-import { QUOTA_PREFIX, quotedPrefix } from '../../../base/quota-keys.ts'
+import { QUOTA_PREFIX, quotedPrefix, recordBytesOf } from '../../../base/quota-keys.ts'
+import { COMPACTION_CAUTION, RAISE_FOLDER_QUOTA } from '../../../client/no-room.ts'
 import type { PutRequest } from '../../../codec/etcdserverpb.ts'
 import type { Store } from '../../../mvcc/store.ts'
 import { STATUS, StatusError } from '../../../rpc/status.ts'
 import type { KeyWrite } from '../kv/key-writes.ts'
 import type { FolderQuota } from './quota-table.ts'
-
-/** An estimate of a record's bytes beside its key and value. */
-const RECORD_OVERHEAD_BYTES = 32
 
 type Resource = 'keys' | 'bytes'
 
@@ -27,11 +25,14 @@ export class QuotaError extends StatusError {
     const [limit, remedy] =
       resource === 'keys'
         ? [keysText(keys), 'delete keys there']
-        : [sizeText(bytes), 'delete unused keys there and compact the history']
+        : [
+            sizeText(bytes),
+            `delete unused keys there and compact the history (${COMPACTION_CAUTION})`,
+          ]
     super(
       STATUS.RESOURCE_EXHAUSTED,
       `etcdserver: the folder ${quotedPrefix(prefix)} would exceed its quota of ${limit}: ` +
-        `${remedy}, or raise the limit with "quorate quota set"`,
+        `${remedy}, or ${RAISE_FOLDER_QUOTA}`,
     )
   }
 }
@@ -43,7 +44,7 @@ export function exceededLimit(
 ): Resource | undefined {
   if (!writes.some((write) => isPutInto(prefix, write))) return undefined
   const puts = writes.filter((write) => isPutInto(prefix, write)).map(({ value }) => value)
-  const cost = puts.reduce((sum, put) => sum + bytesOf(put), 0)
+  const cost = puts.reduce((sum, { key, value }) => sum + recordBytesOf(key, value), 0)
   if (count.bytes !== undefined && count.bytes + cost > (limits.bytes ?? Infinity)) return 'bytes'
   if (limits.keys === undefined) return undefined
   const room = Math.max(0, limits.keys - store.count(prefixRange(prefix), store.currentRevision))
@@ -80,8 +81,4 @@ export function deletedCount(store: Store, prefix: Key, writes: readonly KeyWrit
 function isPutInto(prefix: Key, write: KeyWrite): write is KeyWrite & { case: 'put' } {
   const { key } = write.value
   return write.case === 'put' && key.startsWith(prefix) && !key.startsWith(QUOTA_PREFIX)
-}
-
-function bytesOf({ key, value }: PutRequest): number {
-  return RECORD_OVERHEAD_BYTES + key.length + value.length
 }
