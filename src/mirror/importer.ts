@@ -9,7 +9,9 @@
  */
 
 import { randomUUID } from 'node:crypto'
+import { copiesQuotas } from '../base/quota-keys.ts'
 import { reasonOf } from '../base/reason.ts'
+import { lacksRoom, withRoomAdvice, type BulkWriter } from '../client/no-room.ts'
 import { isRefusal } from '../client/refusals.ts'
 import { ONE_SERVER, RetryPauses } from '../client/retry-pauses.ts'
 import { isTemporary } from '../client/retry-policy.ts'
@@ -46,9 +48,10 @@ export async function runImport(
         continue
       }
       if (run.stage === 'started' && error instanceof ImportOverError) return undefined
-      if (!mayResume(run, error)) throw error
+      const explained = withRoomAdvice(error, writerOf(options))
+      if (!mayResume(run, error)) throw explained
       ports.metrics.countBreak()
-      ports.report(`interrupted: ${reasonOf(error)}; resuming from the last saved position`)
+      ports.report(`interrupted: ${reasonOf(explained)}; resuming from the last saved position`)
     } finally {
       await Promise.all([ports.source.close(), ports.to.close()])
     }
@@ -66,8 +69,12 @@ async function runSession(parts: SessionParts, run: ImportRun): Promise<CutoverS
 /** Until both clusters have answered, a failure may be a wrong address, and stops the import. */
 function mayResume({ stage }: ImportRun, error: unknown): boolean {
   if (stage !== 'started') return stage === 'checked' && isTemporary(error)
-  // An operator can free space on a full target.
-  return (
-    isTemporary(error) || error instanceof PositionKeyChangedError || isRefusal(error, 'no-space')
-  )
+  return isTemporary(error) || error instanceof PositionKeyChangedError || lacksRoom(error)
+}
+
+function writerOf({ targetEndpoints, sections }: ImportOptions): BulkWriter {
+  return {
+    cluster: `the target ${targetEndpoints.join()}`,
+    writesQuotas: sections.some(copiesQuotas),
+  }
 }

@@ -9,6 +9,8 @@ import type { Section } from './sections.ts'
 
 export interface ImportOptions {
   readonly sections: readonly Section[]
+  /** Only for messages. */
+  readonly targetEndpoints: readonly string[]
   readonly maxTxnOps: number
   /** Allows changing and deleting keys that already exist in the target. */
   readonly overwrites: boolean

@@ -74,6 +74,7 @@ function start(
   }
   const defaults = {
     sections: [{ from: keyFromText(''), to: keyFromText('') }],
+    targetEndpoints: clientOf(to).endpoints,
     ...{ maxTxnOps: 10, overwrites: false, cutsOver: false },
   }
   const end = runImport({ ...defaults, ...options }, ports)

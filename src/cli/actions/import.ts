@@ -26,7 +26,11 @@ interface Flags extends SourceFlags {
   readonly listenMetricsUrl?: string
 }
 
-export async function importKeys({ flags, client: to }: Invocation<[], Flags>): Promise<void> {
+export async function importKeys({
+  flags,
+  options,
+  client: to,
+}: Invocation<[], Flags>): Promise<void> {
   const source = new EtcdClient(await sourceOptions(flags))
   const sections = sectionsOf(flags)
   const nowMs = (): number => performance.now()
@@ -40,7 +44,7 @@ export async function importKeys({ flags, client: to }: Invocation<[], Flags>): 
   const { maxTxnOps, overwrite: overwrites = false, cutOver: cutsOver = false } = flags
   const progress = new Progress()
   const summary = await runImport(
-    { sections, maxTxnOps, overwrites, cutsOver },
+    { sections, targetEndpoints: options.endpoints, maxTxnOps, overwrites, cutsOver },
     {
       source,
       to,

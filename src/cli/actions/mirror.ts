@@ -1,11 +1,13 @@
 /** `make-mirror`: copies keys and their later changes to another cluster, without leases. */
 
 import type { Key } from '../../base/key.ts'
+import { copiesQuotas } from '../../base/quota-keys.ts'
 import { reasonOf } from '../../base/reason.ts'
 import { UsageError } from '../../base/usage-error.ts'
 import { EtcdClient } from '../../client/etcd-client.ts'
 import { keyPages } from '../../client/key-pages.ts'
 import { watchWithProgress } from '../../client/library/watch-progress.ts'
+import { withRoomAdvice } from '../../client/no-room.ts'
 import { retrying } from '../../client/retries.ts'
 import { currentRevision } from '../../client/revision-feed.ts'
 import { cancellationOf } from '../../client/watch.ts'
@@ -37,7 +39,7 @@ const REPORT_EVERY_MS = 30_000
 export async function makeMirror(
   invocation: Invocation<[destination: string], MirrorFlags>,
 ): Promise<void> {
-  const { client: source, flags } = invocation
+  const { client: source, args, flags } = invocation
   const { prefix = '', destPrefix = '', noDestPrefix, rev = 0 } = flags
   if (noDestPrefix && destPrefix !== '') {
     throw new UsageError('--dest-prefix and --no-dest-prefix cannot be used together')
@@ -71,6 +73,9 @@ export async function makeMirror(
         await write(success.length, () => destination.kv.txn({ success }))
       }
     }
+  } catch (error) {
+    const cluster = `the destination ${args[0]}`
+    throw withRoomAdvice(error, { cluster, writesQuotas: copiesQuotas({ from, to }) })
   } finally {
     clearInterval(reporter)
     await destination.close()
