@@ -19,7 +19,7 @@ export function remoteCheck(client: EtcdClient, only?: Key): CheckPort {
       return await client.service(SettingsService).check({ values, pattern })
     } catch (error) {
       if (!hasCode(error, STATUS.UNIMPLEMENTED)) throw error
-      return { problems: [], warnings: [], hasSchemas: false, maxRequestBytes: 0 }
+      return { problems: [], warnings: [], hasSchemas: false, maxRequestBytes: 0, rooms: [] }
     }
   }
 }

@@ -479,6 +479,12 @@ export const MESSAGES: Readonly<Record<string, readonly FieldRow[]>> = {
     [2, 'warnings', 'string', 'repeated'],
     [3, 'has_schemas', 'bool'],
     [4, 'max_request_bytes', 'int64'],
+    [5, 'rooms', 'settingspb.QuotaRoom', 'repeated'],
+  ],
+  'settingspb.QuotaRoom': [
+    [1, 'key', 'bytes'],
+    [2, 'keys', 'int64'],
+    [3, 'bytes', 'int64'],
   ],
   'settingspb.AwaitSchemasRequest': [],
   'settingspb.AwaitSchemasResponse': [[1, 'missing', 'settingspb.MissingMember', 'repeated']],

@@ -183,6 +183,7 @@ export interface CheckResponse {
   readonly warnings: readonly string[]
   readonly hasSchemas: boolean
   readonly maxRequestBytes: number
+  readonly rooms: readonly QuotaRoom[]
 }
 
 export interface CheckResponseInput {
@@ -190,6 +191,7 @@ export interface CheckResponseInput {
   warnings?: readonly string[] | undefined
   hasSchemas?: boolean | undefined
   maxRequestBytes?: number | undefined
+  rooms?: readonly QuotaRoomInput[] | undefined
 }
 
 export function readCheckResponse(reader: Reader): CheckResponse {
@@ -197,6 +199,7 @@ export function readCheckResponse(reader: Reader): CheckResponse {
   const warnings: string[] = []
   let hasSchemas = false
   let maxRequestBytes = 0
+  const rooms: QuotaRoom[] = []
   while (reader.pos < reader.end) {
     const tag = reader.tag()
     switch (tag) {
@@ -212,15 +215,21 @@ export function readCheckResponse(reader: Reader): CheckResponse {
       case 0x20:
         maxRequestBytes = reader.int64()
         break
+      case 0x2a: {
+        const outer = reader.enter()
+        rooms.push(readQuotaRoom(reader))
+        reader.leave(outer)
+        break
+      }
       default:
         reader.skip(tag)
     }
   }
-  return { problems, warnings, hasSchemas, maxRequestBytes }
+  return { problems, warnings, hasSchemas, maxRequestBytes, rooms }
 }
 
 export function sizeOfCheckResponse(message: CheckResponseInput): number {
-  const { problems, warnings, hasSchemas, maxRequestBytes } = message
+  const { problems, warnings, hasSchemas, maxRequestBytes, rooms } = message
   let size = 0
   if (problems !== undefined) {
     for (const value of problems) size += 1 + sizeOfString(value)
@@ -234,6 +243,9 @@ export function sizeOfCheckResponse(message: CheckResponseInput): number {
   if (maxRequestBytes !== undefined && maxRequestBytes !== 0) {
     size += 1 + sizeOfInt(maxRequestBytes)
   }
+  if (rooms !== undefined) {
+    for (const value of rooms) size += 1 + sizeOfDelimited(sizeOfQuotaRoom(value))
+  }
   return size
 }
 
@@ -242,8 +254,18 @@ export function writeCheckResponse(
   end: number,
   message: CheckResponseInput,
 ): number {
-  const { problems, warnings, hasSchemas, maxRequestBytes } = message
+  const { problems, warnings, hasSchemas, maxRequestBytes, rooms } = message
   let pos = end
+  if (rooms !== undefined) {
+    for (let i = rooms.length - 1; i >= 0; i--) {
+      const value = rooms[i]!
+      {
+        const start = writeQuotaRoom(buffer, pos, value)
+        pos = writeLength(buffer, start, pos - start)
+        buffer[--pos] = 0x2a
+      }
+    }
+  }
   if (maxRequestBytes !== undefined && maxRequestBytes !== 0) {
     pos = writeInt(buffer, pos, maxRequestBytes)
     buffer[--pos] = 0x20
@@ -277,6 +299,84 @@ export function encodeCheckResponse(message: CheckResponseInput): Uint8Array {
   const size = sizeOfCheckResponse(message)
   const buffer = Buffer.allocUnsafe(size)
   return finish(buffer, writeCheckResponse(buffer, size, message))
+}
+
+export interface QuotaRoom {
+  readonly key: Key
+  readonly keys: number
+  readonly bytes: number
+}
+
+export interface QuotaRoomInput {
+  key?: Key | undefined
+  keys?: number | undefined
+  bytes?: number | undefined
+}
+
+export function readQuotaRoom(reader: Reader): QuotaRoom {
+  let key = '' as Key
+  let keys = 0
+  let bytes = 0
+  while (reader.pos < reader.end) {
+    const tag = reader.tag()
+    switch (tag) {
+      case 0x0a:
+        key = reader.key()
+        break
+      case 0x10:
+        keys = reader.int64()
+        break
+      case 0x18:
+        bytes = reader.int64()
+        break
+      default:
+        reader.skip(tag)
+    }
+  }
+  return { key, keys, bytes }
+}
+
+export function sizeOfQuotaRoom(message: QuotaRoomInput): number {
+  const { key, keys, bytes } = message
+  let size = 0
+  if (key !== undefined && key.length !== 0) {
+    size += 1 + sizeOfDelimited(key.length)
+  }
+  if (keys !== undefined && keys !== 0) {
+    size += 1 + sizeOfInt(keys)
+  }
+  if (bytes !== undefined && bytes !== 0) {
+    size += 1 + sizeOfInt(bytes)
+  }
+  return size
+}
+
+export function writeQuotaRoom(buffer: Buffer, end: number, message: QuotaRoomInput): number {
+  const { key, keys, bytes } = message
+  let pos = end
+  if (bytes !== undefined && bytes !== 0) {
+    pos = writeInt(buffer, pos, bytes)
+    buffer[--pos] = 0x18
+  }
+  if (keys !== undefined && keys !== 0) {
+    pos = writeInt(buffer, pos, keys)
+    buffer[--pos] = 0x10
+  }
+  if (key !== undefined && key.length !== 0) {
+    pos = writeKey(buffer, pos, key)
+    buffer[--pos] = 0x0a
+  }
+  return pos
+}
+
+export function decodeQuotaRoom(bytes: Uint8Array): QuotaRoom {
+  return readQuotaRoom(new Reader(bytes))
+}
+
+export function encodeQuotaRoom(message: QuotaRoomInput): Uint8Array {
+  const size = sizeOfQuotaRoom(message)
+  const buffer = Buffer.allocUnsafe(size)
+  return finish(buffer, writeQuotaRoom(buffer, size, message))
 }
 
 export interface SchemasRequest {

@@ -43,9 +43,23 @@ export interface PreviewResponse {
   readonly revision: number
   readonly counts: Readonly<Record<Kind, number>>
   readonly samples: readonly RevertSample[]
+  /** Absent from members up to release 0.9.0. */
+  readonly quotas?: readonly QuotaNeed[]
   /** Whether the user's permissions hide a part of the folder. */
   readonly isPartial: boolean
   readonly next: string | null
+}
+
+/** The room in a quota, and how much of it the writes would take; see `room-forecast.ts`. */
+export interface QuotaNeed {
+  /** Empty for the cluster's quota. */
+  readonly prefix: string
+  /** -1 for no limit. */
+  readonly room: { readonly keys: number; readonly bytes: number }
+  readonly keys: number
+  readonly peakKeys: number
+  readonly bytes: number
+  readonly peakBytes: number
 }
 
 export interface RevertSample {

@@ -64,6 +64,22 @@ describe.skipIf(isMissing(chromium))(suiteName('undo in the console', chromium),
     await person.close()
   })
 
+  test("warns of a folder's quota across steps, and continues once it is raised", async () => {
+    await client.putAll(Array.from({ length: 2100 }, (_, i) => [`/full/${i}`, 'v'] as const))
+    await client.call('v3/kv/deleterange', { key: base64('/full/'), range_end: base64('/full0') })
+    await client.put('quorate/quotas//full/', '{"keys":2050}')
+    const person = await browser.open(url, '#past?folder=/full/')
+    await person.button('Put this folder back as it was').click()
+    await person.page.getByRole('dialog').getByText('may not fit in the quota of /full/').waitFor()
+    await person.button('Revert 2,100 keys').click()
+    await person.sees('A folder has reached its quota.')
+    await person.sees('so compact no further than that')
+    await client.put('quorate/quotas//full/', '{"keys":2100}')
+    await person.button('Continue').click()
+    await person.sees('Reverted 2,100 keys.')
+    await person.close()
+  })
+
   test("undoes a key's change by keyboard, and goes back to an older value", async () => {
     for (const value of ['error', 'info', 'debug']) await client.put('/level', value)
     const person = await browser.open(url, '#history?key=/level')

@@ -19,6 +19,7 @@ import {
   EXIT_KEYS_LEFT,
   revertLine,
   review,
+  warnOfRoom,
   writeReviewed,
   type Goal,
   type Review,
@@ -198,4 +199,5 @@ function printReview({ flags }: FileInvocation, reviewed: FolderReview): void {
     ...reviewed.refused.linesOf('too-large', 'Cannot write'),
   ]
   print(lines.length > 0 ? lines : ['Nothing to change.'])
+  warnOfRoom(reviewed)
 }

@@ -1,7 +1,7 @@
 /** `quorate revert`: shows the difference to an earlier state, asks, and writes that state again. */
 
 import { keysText } from '../../base/amounts.ts'
-import { reasonOf } from '../../base/reason.ts'
+import { QUOTA_PREFIX } from '../../base/quota-keys.ts'
 import { UsageError } from '../../base/usage-error.ts'
 import { isRefusal } from '../../client/refusals.ts'
 import { visible } from '../../config/texts.ts'
@@ -16,6 +16,7 @@ import {
   EXIT_KEYS_LEFT,
   revertLine,
   review,
+  warnOfRoom,
   writeReviewed,
   type Review,
 } from './reviewed-write.ts'
@@ -36,10 +37,13 @@ export async function revertKeys(invocation: RevertInvocation): Promise<number> 
   if (range.key === '') throw new UsageError('the key is empty; add --prefix to revert all keys')
   try {
     const past = await pastOf(client, range, flags)
-    const goal = { ...past, range }
+    const neededRevision = flags.from === undefined ? past.revision : undefined
+    const writesQuotas = flags.prefix === true && QUOTA_PREFIX.startsWith(args[0])
+    const goal = { ...past, range, neededRevision, writesQuotas }
     const reviewed = await review(invocation, goal)
     print(reviewLines(invocation, past, reviewed))
     const { total, refused, problems } = reviewed
+    warnOfRoom(reviewed)
     for (const problem of problems.slice(0, SHOWN)) warn(visible(problem))
     if (total === 0 || flags.dryRun) return refused.skipped > 0 ? EXIT_KEYS_LEFT : 0
     if (!flags.yes) await confirm(invocation, `Revert ${keysText(total - refused.skipped)}?`)
@@ -48,10 +52,7 @@ export async function revertKeys(invocation: RevertInvocation): Promise<number> 
       done: 'Reverted',
       undo: (revision) => commandLine(invocation, revision),
       finish: commandLine(invocation, past.revision, flags.from),
-      explain: (error) =>
-        isRefusal(error, 'no-space') && flags.from === undefined
-          ? overQuota(error, past.revision)
-          : explained(error, flags),
+      explain: (error) => explained(error, flags),
     })
   } catch (error) {
     throw explained(error, flags)
@@ -91,15 +92,6 @@ function commandLine(invocation: RevertInvocation, revision: number, from?: stri
     ...(from && flags.s3Endpoint ? ['--s3-endpoint', flags.s3Endpoint] : []),
     ...(from && flags.backupKeyFile ? ['--backup-key-file', flags.backupKeyFile] : []),
   ])
-}
-
-/** The usual advice is to compact, which could discard the very revision to go back to. */
-function overQuota(error: unknown, revision: number): Error {
-  return new Error(
-    `${reasonOf(error)}: this revert needs revision ${revision}, so compact no further than that ` +
-      `("quorate compaction ${revision}", and on etcd "quorate defrag --cluster"), or raise ` +
-      '--quota-backend-bytes; then run "quorate alarm disarm", and revert again',
-  )
 }
 
 function explained(error: unknown, { from }: PastFlags): unknown {

@@ -5,6 +5,7 @@ import { grouped, keysText } from '../../base/amounts.ts'
 import { reasonOf } from '../../base/reason.ts'
 import { UsageError } from '../../base/usage-error.ts'
 import type { KeyPages, WireRange } from '../../client/key-pages.ts'
+import { lacksRoom, withRoomAdvice, type BulkWriter } from '../../client/no-room.ts'
 import { isTemporary } from '../../client/retry-policy.ts'
 import {
   differencesOf,
@@ -14,14 +15,17 @@ import {
 } from '../../client/revert/differences.ts'
 import { RemoteKeys } from '../../client/revert/remote-keys.ts'
 import { previewOf, revert, type RevertOutcome, type Preview } from '../../client/revert/revert.ts'
+import { RoomForecast, type RoomNeed } from '../../client/revert/room-forecast.ts'
 import { ValueScreen } from '../../client/revert/value-screen.ts'
 import { remoteCheck } from '../../client/schema-check.ts'
+import { visible } from '../../config/texts.ts'
 import { withInterruption } from '../actions/interruption.ts'
 import type { Invocation } from '../command-spec.ts'
-import { print } from '../output.ts'
+import { print, warn } from '../output.ts'
 import { Progress } from '../progress.ts'
 import { withWarnings } from './check-warnings.ts'
 import { shellWord } from './revert-text.ts'
+import { roomWarnings } from './room-warnings.ts'
 import { SHOWN, Tally } from './tally.ts'
 
 /** The most errors of schemas that a review keeps. */
@@ -34,7 +38,7 @@ const TLS_SWITCHES = {
 }
 
 /** The state that a range of keys should get. */
-export interface Goal {
+export interface Goal extends BulkWriter {
   readonly range: WireRange
   /** The number of keys in that state. */
   readonly count: number
@@ -55,6 +59,7 @@ export interface Review extends Preview {
   readonly refused: Tally
   /** The reasons of their schemas. */
   readonly problems: readonly string[]
+  readonly needs: readonly RoomNeed[]
 }
 
 export interface Wording {
@@ -79,11 +84,14 @@ export async function review(
   const { header, count: keyCount } = await keys.range({ ...range, countOnly: true })
   const base = header?.revision ?? 0
   const screen = new ValueScreen(withWarnings(remoteCheck(client)))
+  const forecast = new RoomForecast(await screen.rooms())
   const refused = new Tally()
   const problems: string[] = []
   async function* screened(pages: DifferencePages): AsyncGenerator<readonly Difference[], void> {
     for await (const page of pages) {
-      for (const [key, refusal] of await screen.refusalsOf(page)) {
+      const refusals = await screen.refusalsOf(page)
+      forecast.add(page.filter(({ key }) => !refusals.has(key)))
+      for (const [key, refusal] of refusals) {
         refused.add(key, refusal.outcome)
         if ('problem' in refusal && problems.length < PROBLEMS_MAX) problems.push(refusal.problem)
       }
@@ -102,7 +110,12 @@ export async function review(
     return previewOf(screened(compare(states)), shown)
   })
   const { restore, change, delete: deleted } = preview.counts
-  return { ...preview, base, keyCount, total: restore + change + deleted, refused, problems }
+  const total = restore + change + deleted
+  return { ...preview, base, keyCount, total, refused, problems, needs: forecast.finish() }
+}
+
+export function warnOfRoom({ needs }: Review): void {
+  for (const warning of needs.flatMap(roomWarnings)) warn(visible(warning))
 }
 
 export async function confirm({ input }: Invocation<unknown>, question: string): Promise<void> {
@@ -149,11 +162,10 @@ export async function writeReviewed(
     const isInDoubt = isTemporary(error) || stop.signal.aborted
     print(tally.leftLines())
     if (isInDoubt || tally.written > 0) print([undo])
-    if (isInDoubt) print([`To finish: ${wording.finish}`])
+    if (isInDoubt || lacksRoom(error)) print([`To finish: ${wording.finish}`])
     const done = `${isInDoubt ? 'at least ' : ''}${grouped(tally.written)} of ${keysText(total)}`
-    throw new Error(
-      `stopped after ${wording.doing} ${done}: ${reasonOf(await wording.explain(error))}`,
-    )
+    const reason = reasonOf(withRoomAdvice(wording.explain(error), goal))
+    throw new Error(`stopped after ${wording.doing} ${done}: ${reason}`)
   }
   const left = tally.leftLines()
   print([

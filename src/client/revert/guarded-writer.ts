@@ -41,7 +41,7 @@ export interface WriteListener {
 }
 
 /** The default --max-txn-ops, less the one that a nested transaction needs for itself. */
-const BATCH_KEYS = 127
+export const BATCH_KEYS = 127
 /** Stays below the default request limit of 1.5 MiB. */
 const BATCH_BYTES = 1024 * 1024
 /** The bytes of a change in a request, apart from its value and two copies of its key. */

@@ -3,7 +3,7 @@
 import { inBatches } from '../../base/batches.ts'
 import type { Key } from '../../base/key.ts'
 import { SCHEMA_PREFIX } from '../../base/schema-keys.ts'
-import type { CheckedValue, CheckResponse } from '../../codec/settingspb.ts'
+import type { CheckedValue, CheckResponse, QuotaRoom } from '../../codec/settingspb.ts'
 import { isRefusal } from '../refusals.ts'
 import { isWritten, type Difference } from './differences.ts'
 import { exceeds } from './guarded-writer.ts'
@@ -19,18 +19,23 @@ const BATCH_BYTES = 256 * 1024
 
 export class ValueScreen {
   readonly #check: CheckPort
-  /** The answer to an empty check, which has the server's limit and whether it has schemas. */
+  /** The answer to an empty check, which has the server's limits and whether it has schemas. */
   #server: CheckResponse | undefined
 
   constructor(check: CheckPort) {
     this.#check = check
   }
 
+  /** Returns the room in the quotas that the user may see. */
+  async rooms(): Promise<readonly QuotaRoom[]> {
+    return (await this.#limits()).rooms
+  }
+
   /** Screens the guarded writes of these differences. */
   async refusalsOf(differences: readonly Difference[]): Promise<Map<Key, ValueRefusal>> {
     const values = differences.filter(isWritten).flatMap(({ past }) => past ?? [])
     if (values.length === 0) return new Map()
-    const { hasSchemas, maxRequestBytes } = (this.#server ??= await this.#check([]))
+    const { hasSchemas, maxRequestBytes } = await this.#limits()
     const refusals = await this.check(
       values.filter(({ key }) => hasSchemas || key.startsWith(SCHEMA_PREFIX)),
     )
@@ -48,6 +53,10 @@ export class ValueScreen {
     const refusals = new Map<Key, ValueRefusal>()
     for (const batch of batchesOf(values)) await this.#checkBatch(batch, refusals)
     return refusals
+  }
+
+  async #limits(): Promise<CheckResponse> {
+    return (this.#server ??= await this.#check([]))
   }
 
   /** A response does not say which value has which problem, so a mixed batch is halved. */

@@ -27,6 +27,11 @@ export class SpaceGuard {
     this.#quotaBackendBytes = quotaBackendBytes
   }
 
+  /** Infinity without a quota. */
+  get freeBytes(): number {
+    return Math.max(0, this.#quotaBackendBytes - this.#ports.usedBytes())
+  }
+
   hasRoom(request: GrowingRequest): boolean {
     return this.hasRoomFor(requestCost(request))
   }

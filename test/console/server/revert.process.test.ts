@@ -174,6 +174,21 @@ test('a step that fails reports its writes, and can be repeated', async () => {
   expect(await revert(request)).toMatchObject([{ reverted: 73, error: null, revisions: null }])
 })
 
+test('a step without room names the revision to keep', async () => {
+  await fill(3)
+  const deleted = await deleteFolder()
+  await client.put('quorate/quotas//f/', '{"keys":2}')
+  const request = { ...FOLDER, revisions: [deleted] }
+  const keep = `this revert needs revision ${deleted - 1}, so compact no further than that`
+  expect((await client.call('ui/api/revert', request))['error']).toContain(keep)
+  const spy = vi.spyOn(LocalWrites.prototype, 'txn').mockRejectedValueOnce(etcdError('no-space'))
+  onTestFinished(() => spy.mockRestore())
+  expect((await client.call('ui/api/revert', request))['error']).toContain(keep)
+  const entries = ['a', 'b', 'c'].map((name) => [base64(`/f/${name}`), base64('1')])
+  const { error } = await client.call('ui/api/revert', { ...FOLDER, entries })
+  expect(error).toMatch(/of 2 keys: raise the limit with "quorate quota set"$/)
+})
+
 test('a user sees only readable keys, and reverts only writable ones', async () => {
   const spies = [
     vi.spyOn(PasswordThreads.prototype, 'hash').mockResolvedValue(`$2a$10$${'.'.repeat(53)}`),

@@ -20,7 +20,7 @@ import { Problem } from '../ui/problem.tsx'
 import { maskedText } from '../ui/secret.tsx'
 import { excerptText } from './excerpt-text.ts'
 import type { RevertTarget } from './revert-target.ts'
-import { differentCount, previewSteps } from './steps.ts'
+import { differentCount, exceededQuotas, previewSteps } from './steps.ts'
 import { t, textsOf } from './texts.ts'
 
 /** A group shows this many keys until the user asks for more. */
@@ -68,6 +68,11 @@ export function Preview({
           samples={preview.samples.filter((one) => one.kind === kind)}
           isOpen={count === 1}
         />
+      ))}
+      {exceededQuotas(preview).map((prefix) => (
+        <p key={prefix} class="caution">
+          {prefix === '' ? t('overSpace') : t('overQuota', { folder: shown(fromBase64(prefix)) })}
+        </p>
       ))}
       {preview.isPartial && <p class="scope">{t('partial')}</p>}
     </>

@@ -7,6 +7,7 @@ import {
   type Kind,
   type LeftKeys,
   type PreviewResponse,
+  type QuotaNeed,
   type RevertRequest,
   type RevertResponse,
 } from '../../revert-types.ts'
@@ -62,6 +63,14 @@ export function writtenCount({ counts }: PreviewResponse): number {
   return counts.restore + counts.change + counts.delete
 }
 
+/** Returns the prefixes of the quotas that have too little room. */
+export function exceededQuotas({ quotas = [] }: PreviewResponse): string[] {
+  const exceeds = (needed: number, left: number): boolean => left >= 0 && needed > left
+  return quotas
+    .filter((one) => exceeds(one.peakKeys, one.room.keys) || exceeds(one.peakBytes, one.room.bytes))
+    .map(({ prefix }) => prefix)
+}
+
 export function differentCount({ counts }: PreviewResponse): number {
   return KINDS.reduce((sum, kind) => sum + (counts[kind] ?? 0), 0)
 }
@@ -101,7 +110,21 @@ function addPreview(sum: PreviewResponse, step: PreviewResponse): PreviewRespons
   const samples = KINDS.flatMap((kind) =>
     all.filter((one) => one.kind === kind).slice(0, SAMPLES_MAX),
   )
-  return { ...sum, counts, samples, next: step.next }
+  const quotas = new Map(sum.quotas?.map((need) => [need.prefix, need]))
+  for (const need of step.quotas ?? [])
+    quotas.set(need.prefix, addNeed(quotas.get(need.prefix), need))
+  return { ...sum, counts, samples, quotas: [...quotas.values()], next: step.next }
+}
+
+function addNeed(sum: QuotaNeed | undefined, step: QuotaNeed): QuotaNeed {
+  if (sum === undefined) return step
+  return {
+    ...step,
+    keys: sum.keys + step.keys,
+    peakKeys: Math.max(sum.peakKeys, sum.keys + step.peakKeys),
+    bytes: sum.bytes + step.bytes,
+    peakBytes: step.peakBytes > 0 ? sum.bytes + step.peakBytes : sum.peakBytes,
+  }
 }
 
 function addLeft(sum: LeftKeys, step: LeftKeys): LeftKeys {

@@ -53,6 +53,14 @@ const TEXTS = {
     'This covers only the keys that your roles let you read.',
     '这里只包含您的角色允许读取的键。',
   ],
+  overQuota: [
+    'This may not fit in the quota of {folder}, and would then stop partway. First raise the limit with “quorate quota set”.',
+    '这可能超出 {folder} 的配额而中途停止。请先用 quorate quota set 提高上限。',
+  ],
+  overSpace: [
+    'This may not fit in the cluster’s quota, and would then stop all writes. First raise --quota-backend-bytes.',
+    '这可能超出集群的配额，导致所有写入停止。请先提高 --quota-backend-bytes。',
+  ],
   absentNow: ['deleted', '已删除'],
   confirm: ['Revert {count} {count|key|keys}', '还原 {count} 个键'],
   progress: ['Reverted {done} of {count} {count|key|keys}…', '已还原 {done} / {count} 个键……'],

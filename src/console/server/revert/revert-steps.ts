@@ -5,9 +5,12 @@
 
 import { prefixRange, type KeyRange } from '../../../base/key-range.ts'
 import { EMPTY_KEY, type Key } from '../../../base/key.ts'
+import { reasonOf } from '../../../base/reason.ts'
+import { withRoomAdvice } from '../../../client/no-room.ts'
 import { isWritten, type Difference } from '../../../client/revert/differences.ts'
 import { revert, type RevertOutcome } from '../../../client/revert/revert.ts'
-import { ValueScreen, type ValueRefusal } from '../../../client/revert/value-screen.ts'
+import { RoomForecast } from '../../../client/revert/room-forecast.ts'
+import { ValueScreen } from '../../../client/revert/value-screen.ts'
 import type { Method } from '../../../rpc/engine.ts'
 import type { CheckedValue } from '../../../codec/settingspb.ts'
 import { StatusError } from '../../../rpc/status.ts'
@@ -33,6 +36,13 @@ export interface RevertPorts extends Pick<MemberView, 'applier' | 'reads' | 'acc
   readonly api: readonly Method[]
 }
 
+interface ReadableStep extends Step {
+  readonly revision: number
+  readonly isPartial: boolean
+  /** The oldest revision that a revert reads. An import has none. */
+  readonly neededRevision?: number
+}
+
 const REFUSED_KINDS = { 'bad-value': 'badValue', 'too-large': 'tooLarge' } as const
 
 export async function previewStep(
@@ -41,7 +51,8 @@ export async function previewStep(
   call: ClientCall,
 ): Promise<PreviewResponse> {
   const { differences, next, revision, isPartial } = await readable(ports, request, call)
-  const refusals = await refusalsOf(ports, differences, call)
+  const screen = screenOf(ports, call)
+  const refusals = await screen.refusalsOf(differences)
   if (request.entries('entries', STEP_KEYS) !== undefined) {
     // A bad value stops a whole import, so the page reports it through `api/check`.
     for (const [key, { outcome }] of refusals) if (outcome === 'bad-value') refusals.delete(key)
@@ -58,10 +69,12 @@ export async function previewStep(
     tooLarge: 0,
   }
   const samples: RevertSample[] = []
+  const forecast = new RoomForecast(await screen.rooms())
   for (const difference of differences) {
     const refusal = refusals.get(difference.key)
     let kind: Kind = refusal === undefined ? difference.kind : REFUSED_KINDS[refusal.outcome]
     if (isDenied(ports, difference, call)) kind = 'denied'
+    if (kind === difference.kind) forecast.add([difference])
     if (++counts[kind] > SAMPLES_MAX) continue
     const [past = null, now = null] = [difference.past, difference.now].map(
       (record) => record && excerptOf(record, compactedRevision),
@@ -69,7 +82,17 @@ export async function previewStep(
     const problem = refusal?.outcome === 'bad-value' ? refusal.problem : undefined
     samples.push({ kind, key: base64(difference.key), past, now, problem })
   }
-  return { revision, counts, samples, isPartial, next: next === undefined ? null : base64(next) }
+  const quotas = forecast.finish().map(({ room: { key, ...room }, growth }) => {
+    return { prefix: base64(key), room, ...growth }
+  })
+  return {
+    revision,
+    counts,
+    samples,
+    quotas,
+    isPartial,
+    next: next === undefined ? null : base64(next),
+  }
 }
 
 /** A failed write is a part of the response, because other writes of the step may have succeeded. */
@@ -92,7 +115,7 @@ export async function revertStep(
   let { next } = step
   let error: string | null = null
   try {
-    const refusals = await refusalsOf(ports, allowed, call)
+    const refusals = await screenOf(ports, call).refusalsOf(allowed)
     for (const [key, { outcome }] of refusals) keys[outcome].push(key)
     await revert([allowed.filter(({ key }) => !refusals.has(key))], writes, {
       onOutcome: (key, outcome) => keys[outcome].push(key),
@@ -100,7 +123,7 @@ export async function revertStep(
     })
   } catch (thrown) {
     if (!(thrown instanceof StatusError)) throw thrown
-    error = thrown.message
+    error = reasonOf(withRoomAdvice(thrown, step))
     next = request.key('after')
   }
   // A repeated step finds the same keys again, and must not count them twice.
@@ -143,7 +166,7 @@ function readable(
   { applier: { store }, reads, access }: RevertPorts,
   request: ConsoleRequest,
   call: ClientCall,
-): Promise<Step & { readonly revision: number; readonly isPartial: boolean }> {
+): Promise<ReadableStep> {
   return reads.run(call, async (yieldTurn) => {
     const key = request.key('key')
     const range: KeyRange = request.flag('isFolder') ? prefixRange(key) : { type: 'point', key }
@@ -160,16 +183,12 @@ function readable(
     }
     const target = targetOf(request, revision)
     const step = await readStep(store, target, intervals, request.key('after'), yieldTurn)
-    return { ...step, revision, isPartial: !allowed.holds(range) }
+    return { ...step, revision, isPartial: !allowed.holds(range), neededRevision: target.oldest }
   })
 }
 
-function refusalsOf(
-  { settings }: RevertPorts,
-  differences: readonly Difference[],
-  call: ClientCall,
-): Promise<Map<Key, ValueRefusal>> {
-  return new ValueScreen((values) => settings.checkLocally(values, call)).refusalsOf(differences)
+function screenOf({ settings }: RevertPorts, call: ClientCall): ValueScreen {
+  return new ValueScreen((values) => settings.checkLocally(values, call))
 }
 
 /** Keeps one forbidden key from failing its whole transaction. The applier has the last word. */

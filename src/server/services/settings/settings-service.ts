@@ -20,6 +20,8 @@ import { etcdError } from '../../errors.ts'
 import { delay } from '../../turn.ts'
 import type { KeyAccess } from '../auth/key-access.ts'
 import { unary, type ServiceMethod } from '../rpc.ts'
+import type { SpaceGuard } from '../space-guard.ts'
+import type { QuotaTable } from '../usage/quota-table.ts'
 import type { SchemaGuard } from './schema-guard.ts'
 import type { SchemaTable, StoredSchema } from './schema-table.ts'
 
@@ -27,6 +29,8 @@ export interface SettingsParts {
   readonly applier: Applier
   readonly schemas: SchemaTable
   readonly schemaGuard: SchemaGuard
+  readonly quotas: Pick<QuotaTable, 'uses'>
+  readonly spaceGuard: Pick<SpaceGuard, 'freeBytes'>
   readonly access: KeyAccess
   readonly reports: MemberReports
   readonly readIndex: ReadIndex
@@ -93,7 +97,24 @@ export class SettingsService {
       if (!mayWrite) access.check({ case: 'range', value }, caller)
     }
     const result = await schemaGuard.check(values, caller, pattern)
-    return { ...result, hasSchemas: schemas.all.length > 0, maxRequestBytes }
+    const rooms = values.length === 0 ? this.#rooms(caller) : []
+    return { ...result, hasSchemas: schemas.all.length > 0, maxRequestBytes, rooms }
+  }
+
+  /** Like `du`, this reveals a folder only to a caller who may read all of it. */
+  #rooms(caller: Caller): pb.QuotaRoom[] {
+    const { access, quotas, spaceGuard } = this.#parts
+    const readable = access.readableKeys(caller)
+    const left = (used: number, max: number): number =>
+      used < 0 || max < 0 ? -1 : Math.max(0, max - used)
+    const folders = quotas
+      .uses()
+      .filter(({ key, problem }) => problem === '' && readable.holds(prefixRange(key)))
+      .map(({ key, usedKeys, maxKeys, usedBytes, maxBytes }) => {
+        return { key, keys: left(usedKeys, maxKeys), bytes: left(usedBytes, maxBytes) }
+      })
+    const { freeBytes: bytes } = spaceGuard
+    return bytes === Infinity ? folders : [{ key: EMPTY_KEY, keys: -1, bytes }, ...folders]
   }
 
   /** A reader of the keys needs no right to read the schemas' own prefix. */
