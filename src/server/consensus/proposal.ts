@@ -92,6 +92,15 @@ export class Proposal {
     this.listener = listener
   }
 
+  get isClientWrite(): boolean {
+    return this.lane === 'client' && this.type === 'EntryNormal'
+  }
+
+  /** The connection among whose writes it keeps its place. The member's own calls have none. */
+  get connection(): Caller['holder'] {
+    return this.isClientWrite ? this.caller.holder : undefined
+  }
+
   get state(): ProposalState {
     return this.#state
   }
@@ -103,4 +112,9 @@ export class Proposal {
     }
     this.#state = to
   }
+}
+
+/** Sorts by arrival, which is also deadline order because all have the same timeout. */
+export function inOrder(proposals: readonly Proposal[]): Proposal[] {
+  return proposals.toSorted((a, b) => a.requestId - b.requestId)
 }

@@ -6,7 +6,6 @@
  * until a leader accepts it. proposal.ts draws the states.
  */
 
-import { assert } from '../../base/assert.ts'
 import { NumberMap } from '../../base/number-map.ts'
 import type { Clock, Random } from '../../base/ports.ts'
 import type { ProposeResult } from '../../raft/proposals.ts'
@@ -26,7 +25,10 @@ import type { ErrorName, Outcome } from '../errors.ts'
 import type { Identity } from '../../auth/identity.ts'
 import { type Caller, hasLeft } from '../caller.ts'
 import type { TimedOutWrite } from '../stages.ts'
+import { DelayedWrites } from './delayed-writes.ts'
+import { HeldProposals } from './held-proposals.ts'
 import {
+  inOrder,
   Proposal,
   type Lane,
   type OutcomeListener,
@@ -133,9 +135,12 @@ export class Proposer {
   readonly #sink: ProposalSink
   /** All proposals that are not settled, by request ID. */
   readonly #waiting = new NumberMap<Proposal>()
-  /** The held ones, in the order in which they were held. */
-  readonly #held = new Set<Proposal>()
-  #heldBytes = 0
+  readonly #held = new HeldProposals()
+  /** Writes that are not proposals yet. */
+  readonly #delayed = new DelayedWrites()
+  /** The number of clients' writes in the state `appended`, and their term. */
+  #appendedCount = 0
+  #appendedTerm = 0
   /** Proposals in flight to the leader, by the ID of the message that carries them. */
   readonly #forwarded = new Map<number, Forwarded>()
   /** The listeners of proposals that timed out and may still be applied, by request ID. */
@@ -192,9 +197,6 @@ export class Proposer {
     if (lane === 'client' && caller.cancelled) return listener.onOutcome(ABANDONED)
     const { identity } = caller
     if (identity.type === 'invalid-token') return listener.onOutcome(INVALID_TOKEN)
-    if (identity.type === 'client' && identity.user === '' && this.#options.needsUser()) {
-      return this.#rejectAnonymous(request, caller, lane, listener)
-    }
     const requestId = this.#nextRequestId++
     const { memberId: proposer } = this.#options
     const credentials = credentialsOf(identity)
@@ -213,44 +215,41 @@ export class Proposer {
     if (lane === 'client' && bytes > this.#options.maxRequestBytes && request.case !== 'standby') {
       return listener.onOutcome(TOO_LARGE)
     }
-    if (lane === 'client' && this.#sink.isRecovering()) {
-      return this.#beginUnlessLeft(requestId, caller, data, listener)
+    const isAnonymous =
+      identity.type === 'client' && identity.user === '' && this.#options.needsUser()
+    if (lane === 'client') {
+      if (isAnonymous || this.#sink.isRecovering() || this.#delayed.has(caller.holder)) {
+        return this.#beginLater(requestId, caller, data, listener, isAnonymous)
+      }
+      if (this.#isOverloaded(bytes, caller)) return listener.onOutcome(OVERLOADED)
     }
-    if (lane === 'client' && this.#isOverloaded(bytes, caller))
-      return listener.onOutcome(OVERLOADED)
     this.#begin(requestId, lane, caller, 'EntryNormal', data, listener)
   }
 
-  #beginUnlessLeft(
+  /**
+   * An anonymous client is rejected before its request is proposed, or anyone could fill the log.
+   * The member catches up first, because authentication may have been disabled in the meantime.
+   */
+  #beginLater(
     requestId: number,
     caller: Caller,
     data: Uint8Array,
     listener: OutcomeListener,
+    isAnonymous: boolean,
   ): void {
-    afterDisconnects(() => {
+    const inTurn = this.#delayed.add(caller.holder)
+    const begin = (read: ReadOutcome): void => {
+      if (read !== 'ready') return listener.onOutcome({ ok: false, error: read })
+      if (isAnonymous && this.#options.needsUser()) return listener.onOutcome(NO_USER)
       if (this.#stopped) return listener.onOutcome(STOPPED)
       if (hasLeft(caller)) return listener.onOutcome(ABANDONED)
       if (this.#isOverloaded(data.length, caller)) return listener.onOutcome(OVERLOADED)
       this.#begin(requestId, 'client', caller, 'EntryNormal', data, listener)
-    })
-  }
-
-  /**
-   * Rejects an anonymous client before its request is proposed, or anyone could fill the log. It
-   * catches up first, because authentication may have been disabled in the meantime.
-   */
-  #rejectAnonymous(
-    request: ProposedRequest,
-    caller: Caller,
-    lane: Lane,
-    listener: OutcomeListener,
-  ): void {
-    const onRead = (outcome: ReadOutcome): void => {
-      if (outcome !== 'ready') listener.onOutcome({ ok: false, error: outcome })
-      else if (this.#options.needsUser()) listener.onOutcome(NO_USER)
-      else this.submit(request, caller, lane, listener)
     }
-    this.#options.awaitReadIndex({ onRead })
+    const onRead = (read: ReadOutcome = 'ready'): void => inTurn(() => begin(read))
+    if (isAnonymous) this.#options.awaitReadIndex({ onRead })
+    else if (this.#sink.isRecovering()) afterDisconnects(onRead)
+    else onRead()
   }
 
   /**
@@ -286,7 +285,7 @@ export class Proposer {
       return false
     const { heldBytesMax } = this.#options
     const limit = heldBytesMax + reserveFor(bytes, 'held', heldBytesMax)
-    return this.#sink.applyBacklog > APPLY_BACKLOG_MAX || this.#heldBytes > limit
+    return this.#sink.applyBacklog > APPLY_BACKLOG_MAX || this.#held.bytes > limit
   }
 
   #begin(
@@ -300,15 +299,20 @@ export class Proposer {
     const requestedMs = this.#options.clock.nowMs()
     const proposal = new Proposal(requestId, lane, caller, type, data, requestedMs, listener)
     this.#waiting.set(requestId, proposal)
-    if (this.#mustWait(proposal)) this.#move(proposal, 'held')
+    if (this.#mustWait(proposal) || this.#held.blocks(proposal)) this.#move(proposal, 'held')
     else this.#offer(proposal)
     return proposal
   }
 
-  /** As in etcd, a heavy writer waits for the disk instead of getting an error. */
-  #mustWait({ lane, type, data }: Proposal): boolean {
+  /**
+   * As in etcd, a heavy writer waits for the disk instead of getting an error. A former leader
+   * first learns which of its writes it must propose again, so that none is overtaken.
+   */
+  #mustWait({ isClientWrite, data }: Proposal): boolean {
     if (!this.#sink.isReachable) return true
-    return lane === 'client' && type === 'EntryNormal' && !this.#sink.hasRoomFor(data.length)
+    if (!isClientWrite) return false
+    const mayRepeatEarlier = this.#appendedCount > 0 && this.#appendedTerm < this.#sink.term
+    return mayRepeatEarlier || !this.#sink.hasRoomFor(data.length)
   }
 
   #offer(proposal: Proposal): void {
@@ -327,16 +331,15 @@ export class Proposer {
 
   /** Every change of state goes through here, so that `#held` and `#waiting` follow it. */
   #move(proposal: Proposal, to: ProposalState): void {
-    if (proposal.state === 'held') {
-      this.#held.delete(proposal)
-      this.#heldBytes -= proposal.data.length
-      assert(this.#held.size > 0 || this.#heldBytes === 0, 'held bytes without a held proposal')
-    }
+    if (proposal.state === 'held') this.#held.delete(proposal)
+    else if (proposal.state === 'appended' && proposal.isClientWrite) this.#appendedCount--
     proposal.moveTo(to)
     if (to === 'held') {
       proposal.giveUpMs = Infinity
       this.#held.add(proposal)
-      this.#heldBytes += proposal.data.length
+    } else if (to === 'appended' && proposal.isClientWrite) {
+      this.#appendedCount++
+      this.#appendedTerm = proposal.term
     } else if (to === 'settled') {
       this.#waiting.delete(proposal.requestId)
     }
@@ -347,14 +350,12 @@ export class Proposer {
     const { clock, timeoutMs } = this.#options
     const nowMs = clock.nowMs()
     let room = this.#retryBudget.take(this.#sink.target)
-    const held = [...this.#held.values()]
+    for (const proposal of this.#held.values()) {
+      if (hasLeft(proposal.caller)) this.#fail(proposal, 'timeout')
+    }
     // The leader takes or refuses one turn's proposals together, so small ones go without the others.
-    const sendsOnlySmall = room < this.#heldBytes && held.some(isSmall)
-    for (const proposal of held) {
-      if (hasLeft(proposal.caller)) {
-        this.#fail(proposal, 'timeout')
-        continue
-      }
+    const sendsOnlySmall = room < this.#held.bytes && [...this.#held.unblocked()].some(isSmall)
+    for (const proposal of this.#held.unblocked()) {
       // The next tick fails one that is overdue.
       if (nowMs - proposal.requestedMs >= timeoutMs || this.#mustWait(proposal)) continue
       const hasRoom = room > 0 && (!sendsOnlySmall || isSmall(proposal))
@@ -505,11 +506,6 @@ export class Proposer {
 
 function isSmall({ data }: Proposal): boolean {
   return isSmallWrite(data.length)
-}
-
-/** Sorts by arrival, which is also deadline order because all have the same timeout. */
-function inOrder(proposals: readonly Proposal[]): Proposal[] {
-  return [...proposals].sort((a, b) => a.requestId - b.requestId)
 }
 
 function promised<Response extends object>(

@@ -570,3 +570,108 @@ test('stopping fails pending proposals and rejects new ones', async () => {
   expect(sink.proposed).toHaveLength(2)
   expect(proposer.pendingCount).toBe(0)
 })
+
+describe('the writes of one connection', () => {
+  const nextTurn = (): Promise<void> => new Promise((resolve) => setImmediate(resolve))
+  const idsOf = (sink: Sink): number[] => sink.proposed.map((_, i) => sink.id(i))
+
+  /** Returns a function that writes on a new connection. */
+  function connect(proposer: Proposer, caller = SERVER): (value?: string) => void {
+    const holder = unlimitedHolder()
+    return (value = 'v') => {
+      const request = putRequest({ key: k('a'), value: bytes(value) })
+      void proposer.propose({ case: 'put', value: request }, { ...caller, holder })
+    }
+  }
+
+  test('keep their order when the recovery from a pause ends', async () => {
+    const { sink, proposer } = setUp()
+    const write = connect(proposer)
+    sink.isRecovering = () => true
+    write()
+    sink.isRecovering = () => false
+    write()
+    connect(proposer)()
+    while (sink.proposed.length < 3) await nextTurn()
+    write()
+    expect(idsOf(sink)).toEqual([502, 500, 501, 503])
+  })
+
+  test('keep their order when a lagging member learns that authentication is disabled', () => {
+    const setting = setUp()
+    const write = connect(setting.proposer, { identity: ANONYMOUS, cancelled: false })
+    setting.users = true
+    write('first')
+    setting.users = false
+    write('second')
+    setting.waiters[0]?.onRead('ready', 0)
+    const texts = setting.sink.proposed.map((data) => Buffer.from(data).toString())
+    expect(texts).toEqual([expect.stringContaining('first'), expect.stringContaining('second')])
+  })
+
+  test.each<[string, Partial<Sink>]>([
+    ['an unreachable leader', { isReachable: false }],
+    ['a slow disk', { isFull: true }],
+    ['a full log', { error: 'uncommitted-size' }],
+  ])('wait behind one that %s has held up, and other connections do not', (_what, obstacle) => {
+    const { sink, proposer } = setUp()
+    const write = connect(proposer)
+    Object.assign(sink, obstacle)
+    write()
+    Object.assign(sink, { isReachable: true, isFull: false, error: undefined })
+    write()
+    connect(proposer)()
+    proposer.retryHeld()
+    write()
+    expect(idsOf(sink)).toEqual([502, 500, 501, 503])
+  })
+
+  test('keep their order when the disk has room only for the later, smaller one', () => {
+    const { sink, proposer } = setUp()
+    const write = connect(proposer)
+    sink.isReachable = false
+    write('v'.repeat(900))
+    write()
+    connect(proposer)()
+    Object.assign(sink, { isReachable: true, hasRoomFor: (size: number) => size < 900 })
+    proposer.retryHeld()
+    expect(idsOf(sink)).toEqual([502])
+    sink.hasRoomFor = () => true
+    proposer.retryHeld()
+    expect(idsOf(sink)).toEqual([502, 500, 501])
+  })
+
+  test('keep their order when the leader refuses one after a later one was held', () => {
+    const { sink, proposer } = setUp()
+    const write = connect(proposer)
+    sink.forwardId = 7
+    write()
+    sink.isReachable = false
+    write()
+    proposer.onRefused([7])
+    sink.isReachable = true
+    proposer.retryHeld()
+    expect(idsOf(sink)).toEqual([500, 500, 501])
+  })
+
+  test('keep their order when a former leader has lost one from its log', () => {
+    const { sink, proposer } = setUp()
+    const write = connect(proposer)
+    write()
+    Object.assign(sink, { term: 2, target: 'the next', forwardId: 7 })
+    write()
+    proposer.onAppliedTerm(2)
+    write()
+    expect(idsOf(sink)).toEqual([500, 500, 501, 502])
+  })
+
+  test('do not wait for a held membership change', () => {
+    const { sink, proposer } = setUp()
+    sink.error = 'pending-conf-change'
+    const caller = { ...SERVER, holder: unlimitedHolder() }
+    void proposer.proposeConfChange(() => ({}), caller)
+    sink.error = undefined
+    void proposer.propose({ case: 'put', value: putRequest({ key: k('a') }) }, caller)
+    expect(idsOf(sink)).toEqual([501])
+  })
+})
