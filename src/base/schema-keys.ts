@@ -6,6 +6,7 @@
 
 import type { Key } from './key.ts'
 import { QUOTA_PREFIX } from './quota-keys.ts'
+import { TextFinder } from './text-finder.ts'
 
 export const SCHEMA_PREFIX = 'quorate/schemas/' as Key
 
@@ -28,13 +29,13 @@ export function problemWithPattern(pattern: string): string | undefined {
 export function keyPattern(pattern: string): KeyPattern {
   const isOpen = pattern.endsWith('**')
   const isFolder = isFolderPattern(pattern)
-  const names = (isOpen ? pattern.slice(0, -1) : pattern).split('/').map((name) => name.split('*'))
+  const names = (isOpen ? pattern.slice(0, -1) : pattern).split('/').map(nameMatcher)
   const prefix = (pattern.split('*', 1)[0] ?? '') as Key
   const matches = (key: Key): boolean => {
     if (isFolder || !key.startsWith(prefix) || isReserved(key)) return false
     const parts = key.split('/', names.length + 1)
     if (isOpen ? parts.length < names.length : parts.length !== names.length) return false
-    return names.every((pieces, i) => hasPieces(parts[i] ?? '', pieces))
+    return names.every((fits, i) => fits(parts[i] ?? ''))
   }
   return { prefix, matches }
 }
@@ -56,10 +57,7 @@ export function matchingFolder(pattern: string, key: Key): Key | undefined {
 export function overlapsFolder(pattern: string, folder: Key): boolean {
   const wanted = pattern.split('/').slice(0, -1)
   const names = folder.split('/', wanted.length + 1).slice(0, -1)
-  return (
-    isFolderPattern(pattern) &&
-    names.every((name, i) => hasPieces(name, wanted[i]?.split('*') ?? []))
-  )
+  return isFolderPattern(pattern) && names.every((name, i) => nameMatcher(wanted[i] ?? '')(name))
 }
 
 /** No schema applies to schemas or quotas, so that a wide pattern cannot block changes to them. */
@@ -67,15 +65,19 @@ function isReserved(key: Key): boolean {
   return key.startsWith(SCHEMA_PREFIX) || key.startsWith(QUOTA_PREFIX)
 }
 
-/** Whether a name consists of these pieces, with anything between them. */
-function hasPieces(name: string, [first = '', ...rest]: readonly string[]): boolean {
+/** Returns a test for one name, in which each `*` of the pattern may stand for anything. */
+function nameMatcher(pattern: string): (name: string) => boolean {
+  const [first = '', ...rest] = pattern.split('*')
   const last = rest.pop()
-  if (last === undefined) return name === first
-  let at = first.length
-  for (const piece of rest) {
-    const found = name.indexOf(piece, at)
-    if (found === -1) return false
-    at = found + piece.length
+  if (last === undefined) return (name) => name === first
+  const pieces = rest.map((piece) => new TextFinder(piece))
+  return (name) => {
+    let at = first.length
+    for (const piece of pieces) {
+      const found = piece.indexIn(name, at)
+      if (found === -1) return false
+      at = found + piece.length
+    }
+    return name.startsWith(first) && name.endsWith(last) && at <= name.length - last.length
   }
-  return name.startsWith(first) && name.endsWith(last) && at <= name.length - last.length
 }

@@ -13,6 +13,8 @@ import { canonicalHost } from '../base/address.ts'
 
 export const SERVICE_PREFIX = '/skydns/'
 const NAME_MAX = 253
+/** Conversion to Punycode takes quadratic time. It may compose several characters into one. */
+const UNCONVERTED_MAX = 4 * NAME_MAX
 const LABEL = /^[^\0./]{1,63}$/
 const HOST_NAME = /^[\w-]+(\.[\w-]+)*$/
 const NON_ASCII = /[^\0-\x7f]/g
@@ -45,6 +47,7 @@ export function isRepeatable({ name }: { readonly name: string }): boolean {
  * Returns undefined if resolvers would refuse it.
  */
 export function readHostName(text: string): string | undefined {
+  if (text.length > UNCONVERTED_MAX) return undefined
   const masked = text.replace(NON_ASCII, 'x')
   if (!HOST_NAME.test(masked.replace(/\.$/, ''))) return undefined
   const name = readName(masked === text ? text : domainToASCII(text))

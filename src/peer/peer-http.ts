@@ -7,7 +7,7 @@ import type { Socket } from 'node:net'
 import type { ClusterDescription, DescribedMember } from './cluster-query.ts'
 
 const HEAD_BYTES_MAX = 16 * 1024
-const REQUEST_LINE = /^([A-Z]+) ([^?\s]+)\S* HTTP\/1\.[01]\r?\n/
+const REQUEST_LINE = /^([A-Z]+) ([^?\s]+)(?:\?\S*)? HTTP\/1\.[01]\r?\n/
 const END_OF_HEAD = /\r?\n\r?\n/
 const JSON_TYPE = 'Content-Type: application/json'
 const TEXT_TYPE = 'Content-Type: text/plain; charset=utf-8'

@@ -6,6 +6,7 @@
 import type { KeyDetails, SearchResponse } from '../api-types.ts'
 import { keyFromBytes, type Key } from '../../base/key.ts'
 import type { Clock } from '../../base/ports.ts'
+import { TextFinder } from '../../base/text-finder.ts'
 import type { KeyVersion } from '../../mvcc/store.ts'
 import type { Yield } from '../../server/reads/sliced-reads.ts'
 import { base64 } from './prefix.ts'
@@ -15,12 +16,12 @@ import type { ReadableKeys } from './readable-keys.ts'
 const FOUND = 100
 const FOUND_MAX = 1000
 const REQUEST_MS = 250
-/** The text becomes a regular expression, whose size is limited. */
 const TEXT_MAX = 1000
 /** Keys per slice: about half a millisecond of work. */
 const SLICE_KEYS = 1000
-/** Keys per slice when searching values; fewer if the values are long. */
+/** Keys per slice when searching values. */
 const SLICE_VALUES = 100
+/** Ends a slice early if its keys or values are long. */
 const SLICE_BYTES = 256 * 1024
 /** The bytes of a long value that are shown before the match. */
 const CONTEXT_BYTES = 16
@@ -53,12 +54,13 @@ class KeySearch {
   readonly details: KeyDetails[] = []
   looked = 0
   readonly #keys: ReadableKeys
-  readonly #text: RegExp
+  readonly #text: TextFinder
   readonly #inValues: boolean
 
   constructor(keys: ReadableKeys, text: Key, inValues: boolean) {
     this.#keys = keys
-    this.#text = patternOf(text)
+    // It matches bytes, so it can ignore case only for ASCII.
+    this.#text = new TextFinder(text, { ignoresCase: /^[\0-\x7f]*$/.test(text) })
     this.#inValues = inValues
   }
 
@@ -70,7 +72,8 @@ class KeySearch {
     for (const version of versions) {
       if (this.found.length >= limit || bytes >= SLICE_BYTES) return version.key
       this.looked++
-      if (this.#text.test(version.key)) bytes += this.#add(version, 0)
+      bytes += version.key.length
+      if (this.#text.indexIn(version.key) !== -1) bytes += this.#add(version, 0)
       else if (this.#inValues) bytes += this.#lookInside(version)
     }
     const last = versions.at(-1)
@@ -80,7 +83,7 @@ class KeySearch {
   /** Searches a key's value, and returns its length. */
   #lookInside(version: KeyVersion): number {
     const value = this.#keys.value(version)
-    const at = keyFromBytes(value).search(this.#text)
+    const at = this.#text.indexIn(keyFromBytes(value))
     return at === -1 ? value.length : this.#add(version, Math.max(0, at - CONTEXT_BYTES))
   }
 
@@ -91,10 +94,4 @@ class KeySearch {
     this.details.push(details)
     return details.size
   }
-}
-
-/** Matches bytes, so it can ignore case only for ASCII. */
-function patternOf(text: Key): RegExp {
-  const isAscii = /^[\0-\x7f]*$/.test(text)
-  return new RegExp(text.replace(/[\\^$.*+?()[\]{}|/]/g, '\\$&'), isAscii ? 'i' : '')
 }

@@ -2,6 +2,7 @@
 
 import type { LockPlace, LockQueue, LocksResponse } from '../api-types.ts'
 import type { Key } from '../../base/key.ts'
+import { TextFinder } from '../../base/text-finder.ts'
 import type { Lease } from '../../lease/lease-table.ts'
 import { leaseOf, valueOf } from '../../mvcc/kv.ts'
 import type { KeyVersion } from '../../mvcc/store.ts'
@@ -65,9 +66,9 @@ async function readQueues(
   isWanted: QueueFilter,
   yieldTurn: Yield,
 ): Promise<{ readonly queues: readonly FoundQueue[]; readonly queueCount: number }> {
-  const text = request.key('text')
+  const text = new TextFinder(request.key('text'))
   const found = await findQueues(leases, view.access.readableKeys(caller), yieldTurn)
-  const matching = [...found].filter(([name, keys]) => name.includes(text) && isWanted(keys))
+  const matching = [...found].filter(([name, keys]) => text.indexIn(name) !== -1 && isWanted(keys))
   const longest = matching
     .toSorted(([a, aKeys], [b, bKeys]) => bKeys.length - aKeys.length || (a < b ? -1 : 1))
     .slice(0, request.limit('limit', QUEUES_MAX, QUEUES_MAX))
