@@ -105,16 +105,20 @@ type ParsedYaml =
   | { readonly ok: true; readonly settings: unknown }
   | { readonly ok: false; readonly reason: string }
 
-/** Parses the first document, as Go does, and wraps every value in a `Written`. */
+/** Parses the first document that is not empty, and wraps every value in a `Written`. */
 function parseYaml(content: string | Buffer): ParsedYaml {
-  const { parseAllDocuments, visit } = require('yaml') as typeof Yaml
+  const { isScalar, parseAllDocuments, visit } = require('yaml') as typeof Yaml
   try {
-    const [document] = parseAllDocuments(plainLines(decode(content)), {
+    const documents = parseAllDocuments(plainLines(decode(content)), {
       version: '1.1',
       uniqueKeys: false,
       intAsBigInt: true,
       logLevel: 'silent',
     })
+    const document = documents.find(
+      ({ contents, errors }) =>
+        errors.length > 0 || (isScalar(contents) ? contents.value : contents) !== null,
+    )
     if (document === undefined) return { ok: true, settings: null }
     const [error] = document.errors
     if (error !== undefined) throw error

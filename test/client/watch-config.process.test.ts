@@ -230,6 +230,12 @@ test('keeps a key that only looks like a document as text, but rejects a documen
   expect(problems()).not.toContain('secret')
 })
 
+test('ignores the empty documents of a YAML value', async () => {
+  const { options } = await setUp({ '/c/a.yaml': 'n: 1\n---\n', '/c/b.yaml': '# n: 1\n' })
+  await using config = await watchConfig('/c', options)
+  expect(config.value).toEqual({ 'a.yaml': { n: 1 }, 'b.yaml': null })
+})
+
 test('parses a YAML value with a closing bracket in the column of its key, as schemas do', async () => {
   const { options } = await setUp({ '/c/a.yaml': 'test: [\n  x,\n]\n' })
   await using config = await watchConfig('/c', options)

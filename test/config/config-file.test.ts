@@ -78,6 +78,7 @@ describe('values are read as YAML 1.1', () => {
     ['a key that is given twice', 'name: a\nname: b\n'],
     ['a document that ends', 'name: b\n---\n'],
     ['a document between marks', '%YAML 1.1\n---\nname: b\n...\n'],
+    ['an empty document first', '---\n# A comment\n---\nname: b\n'],
     ['a merged mapping', 'x-common: &common {name: b}\n<<: *common\n'],
     ['Windows line ends', 'name: b\r\nmax-txn-ops: 128\r\n'],
     ['line ends of an old Mac', '# A comment\rname: b\r'],

@@ -17,7 +17,7 @@ export interface ParsedConfig {
  */
 export async function configValue(entries: readonly FileEntry[]): Promise<ParsedConfig> {
   const yaml = entries.some(({ key }) => namedSyntax(key) === 'yaml')
-    ? await import('./yaml-document.ts')
+    ? await import('../../transfer/yaml-document.ts')
     : undefined
   const documents = new Map<string, 'parsed' | 'text'>()
   const parse = (path: string, text: string): unknown => {

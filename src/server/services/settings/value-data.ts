@@ -1,19 +1,17 @@
 /** Parses a value's text into the data that a schema sees, within limits. */
 
-import { CORE_SCHEMA, load, mergeTag } from 'js-yaml'
 import { reasonOf } from '../../../base/reason.ts'
 import type { ValueSyntax } from '../../../transfer/value-syntax.ts'
-import { withLenientBrackets } from '../../../transfer/yaml-brackets.ts'
+import { parseYamlDocument } from '../../../transfer/yaml-document.ts'
 
 const DEPTH_MAX = 64
 /** YAML's aliases can repeat a part without bound. No plain value of 1.5 MiB has this many. */
 const PARTS_MAX = 1_000_000
-const YAML = { schema: CORE_SCHEMA.withTags(mergeTag), maxDepth: 2 * DEPTH_MAX }
 
 /** Throws for a syntax error. */
 export function parseDocument(text: string, syntax: ValueSyntax): unknown {
   return bounded(
-    syntax === 'json' ? parseJson(text) : withLenientBrackets(text, (one) => load(one, YAML)),
+    syntax === 'json' ? parseJson(text) : parseYamlDocument(text, { maxDepth: 2 * DEPTH_MAX }),
   )
 }
 

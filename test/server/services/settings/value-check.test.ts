@@ -131,3 +131,22 @@ test('a pattern matches the same keys as its regular expression', () => {
   })
   fc.assert(law, { numRuns: 3000 })
 })
+
+test.each([
+  'items: 5\n---',
+  '---\nitems: 5\n...\n',
+  'items: 5\n--- # end\n# more\n',
+  '---\n# header\n---\nitems: 5\n---\n...\n',
+])('ignores the empty documents in %j', (text) => {
+  for (const key of ['a.yaml', 'a']) {
+    expect(problemOf(LIMITS, text, key)).toBeUndefined()
+    expect(problemOf(LIMITS, text.replace('5', '0'), key)).toContain('must be >= 1')
+  }
+})
+
+test('reads YAML with only comments as null, and refuses a blank value or two documents', () => {
+  expect(problemOf({ type: 'null' }, '# items: 5\n', 'a.yaml')).toBeUndefined()
+  expect(problemOf(LIMITS, '# items: 5\n', 'a.yaml')).toContain('must be object')
+  expect(problemOf({}, '\n', 'a.yaml')).toContain('is empty')
+  expect(problemOf({}, 'items: 5\n---\nitems: 6', 'a.yaml')).toContain('a single document')
+})
