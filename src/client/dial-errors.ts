@@ -6,9 +6,15 @@ import type { DialOptions, FlagNames } from './dial-options.ts'
 const GLOBAL_FLAGS: FlagNames = { endpoints: '--endpoints', prefix: '--' }
 
 /** The settings that error messages tell the user to check. */
-type SettingNames = Readonly<Record<'ca' | 'cert' | 'key', string>>
+interface SettingNames {
+  readonly ca: string
+  /** These are undefined if no client certificate can be set. */
+  readonly cert?: string
+  readonly key?: string
+}
 
 function settingNames(flagNames: DialOptions['flagNames'] = GLOBAL_FLAGS): SettingNames {
+  if (flagNames === 'check') return { ca: 'NODE_EXTRA_CA_CERTS' }
   if (flagNames === 'library') {
     return { ca: 'tls.ca', cert: 'tls.cert', key: 'tls.key' }
   }
@@ -23,8 +29,8 @@ export class DialError extends Error {
 
   constructor(reason: string, flagNames: DialOptions['flagNames'] = GLOBAL_FLAGS) {
     const advice =
-      flagNames === 'library' ? ' at the endpoints' : `; name one with ${flagNames.endpoints}`
-    super(`no server answers${advice} (${reason})`)
+      typeof flagNames === 'string' ? ' at the endpoints' : `; name one with ${flagNames.endpoints}`
+    super(flagNames === 'check' ? reason : `no server answers${advice} (${reason})`)
     this.reason = reason
   }
 }
@@ -35,6 +41,10 @@ export class SilenceError extends Error {
 }
 
 export function hangUpReason(url: URL, flagNames?: DialOptions['flagNames']): string {
+  if (flagNames === 'check') {
+    const need = url.protocol === 'https:' ? 'a client certificate' : 'grpcs://'
+    return `closed the connection; does it want ${need}?`
+  }
   const { ca, cert } = settingNames(flagNames)
   const need = url.protocol === 'https:' ? `trust the issuer of ${cert}` : `want https:// and ${ca}`
   return `closed the connection; does it ${need}, or is it overloaded or the port for members?`
@@ -59,9 +69,12 @@ export function connectionReason(error: unknown, flagNames?: DialOptions['flagNa
   const { ca, cert, key } = settingNames(flagNames)
   if (code === 'ERR_INVALID_URL') return 'an endpoint is not an address such as 10.0.0.1:2379'
   // Node gives this failure the code of any other reset.
-  if (error.message.includes('before secure TLS')) return 'it does not speak TLS; try http://'
+  if (error.message.includes('before secure TLS')) {
+    return `it does not speak TLS; try http://${flagNames === 'check' ? ' or grpc://' : ''}`
+  }
   if (code === 'ERR_TLS_CERT_ALTNAME_INVALID') return otherNameReason(error as OtherNameError)
   if (code === 'ERR_SSL_TLSV13_ALERT_CERTIFICATE_REQUIRED') {
+    if (cert === undefined) return 'it wants a client certificate, which a check cannot send'
     return `it wants a certificate; name one with ${cert} and ${key}`
   }
   if (!UNKNOWN_AUTHORITY_CODES.includes(code)) return error.message

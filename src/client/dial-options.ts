@@ -17,8 +17,8 @@ export interface DialOptions {
   readonly windowBytes?: number
   /** Replaces the socket, for a server in the same process. */
   readonly connection?: () => Duplex
-  /** Defaults to the global flags of the commands. A library has options instead of flags. */
-  readonly flagNames?: FlagNames | 'library'
+  /** Defaults to the global flags of the commands. A library has options instead, and a health check has neither. */
+  readonly flagNames?: FlagNames | 'library' | 'check'
 }
 
 /** The names of the flags that error messages tell the user to check. */

@@ -9,6 +9,7 @@ import {
   HealthCheckResponse_ServingStatus as ServingStatus,
   HealthService,
 } from '../../codec/health.ts'
+import { connectionReason } from '../../client/dial-errors.ts'
 import { EtcdClient } from '../../client/etcd-client.ts'
 import { onAbort, unlessAborted } from '../../client/signals.ts'
 
@@ -102,7 +103,7 @@ function checkHttp(url: URL, signal: AbortSignal): Promise<string> {
         response.on('close', () => reject(new Error(output.after(status))))
       },
     )
-    outgoing.on('error', reject)
+    outgoing.on('error', (cause) => reject(new Error(connectionReason(cause, 'check'), { cause })))
     outgoing.end()
   })
 }
@@ -120,7 +121,7 @@ function checkTcp(host: string, port: number, signal: AbortSignal): Promise<stri
 async function checkGrpc(endpoint: string, service: string, signal: AbortSignal): Promise<string> {
   const options = { endpoints: [endpoint], tls: undefined, user: undefined }
   const limits = { lookupTimeoutMs: DAY_MS, dialTimeoutMs: DAY_MS, callTimeoutMs: DAY_MS }
-  const client = new EtcdClient({ ...options, ...limits })
+  const client = new EtcdClient({ ...options, ...limits, flagNames: 'check' })
   try {
     const { status } = await unlessAborted(client.service(HealthService).check({ service }), signal)
     if (status !== ServingStatus.SERVING) throw new Error('not serving')

@@ -1,10 +1,12 @@
 import { existsSync, readdirSync, readlinkSync } from 'node:fs'
 import { createServer, type Server } from 'node:http'
 import type { AddressInfo } from 'node:net'
-import { afterAll, beforeAll, expect, test, vi } from 'vitest'
+import { createServer as createTlsServer } from 'node:tls'
+import { afterAll, beforeAll, expect, onTestFinished, test, vi } from 'vitest'
 import { startServer, type Server as Quorate } from '../../../src/embed.ts'
 import { checkOfCommand, checkOfUrl } from '../../../src/discovery/client/health-check.ts'
 import { HealthMonitor } from '../../../src/discovery/client/health-monitor.ts'
+import { CertificateFolder } from '../../support/certificates.ts'
 import { freePort } from '../../support/processes/free-port.ts'
 import { TcpRelay } from '../../support/processes/tcp-relay.ts'
 import { until } from '../../support/until.ts'
@@ -134,4 +136,21 @@ test('an initial failure is reported, and different failures at most once a minu
   expect(told).toHaveLength(2)
   monitor.stop()
   vi.useRealTimers()
+})
+
+test.each(['https', 'grpcs'])('a %s check names the setting for a private CA', async (scheme) => {
+  const certificates = new CertificateFolder()
+  const server = createTlsServer(certificates.server)
+  onTestFinished(() => {
+    server.close()
+    certificates.remove()
+  })
+  await new Promise<void>((resolve) => void server.listen(0, '127.0.0.1', resolve))
+  const check = checkOfUrl(`${scheme}://127.0.0.1:${(server.address() as AddressInfo).port}`)
+  await expect(check(NEVER)).rejects.toThrow(/^[^-]*name one with NODE_EXTRA_CA_CERTS$/)
+})
+
+test('a failing gRPC check advises no flag of the other commands', async () => {
+  const check = checkOfUrl(`grpc://127.0.0.1:${await freePort()}`)
+  await expect(check(NEVER)).rejects.toThrow(/^[^-]*ECONNREFUSED[^-]*$/)
 })
