@@ -7,10 +7,15 @@
  */
 
 import { fromShown, toText, type Bytes } from './byte-text.ts'
-import { binaryOf, FileError, FileKeys, type FileReadOptions } from './file-keys.ts'
+import { binaryOf, FileError, FileKeys, type FileEntry, type FileReadOptions } from './file-keys.ts'
 import { TreeWalk, type Tree } from './value-tree.ts'
 
 type Fields = (name: string) => Tree | undefined
+
+interface ListedKey extends FileEntry {
+  /** Whether the key belongs to a lock. */
+  readonly lock: 'yes' | 'no' | 'maybe'
+}
 
 /**
  * The files of 0.3.0's console include keys with a lease. A lock's key ends in its lease's id, in hex or in
@@ -20,6 +25,10 @@ const LOCK_KEY = /\/(?:[\da-f]{13,16}|\d{17,19})$/
 
 /** A timestamp or an order number has no letters, and a lock has no value. */
 const HEX_ENDING = /[a-f]\d{0,15}$/
+/** The flags that Consul's client gives to the keys of a lock and of a semaphore. */
+const CONSUL_LOCK_FLAGS = [0x2ddccbc058a50c18n, 0xe0f69a2baa414de0n].map(Number)
+/** Other clients use this name too, but may set no flags. */
+const CONSUL_LOCK_KEY = /(?:^|\/)\.lock$/
 const BASE64 = /^[A-Za-z\d+/]*={0,2}$/
 
 /** Recognizes the console's own file by its exact layout. */
@@ -74,23 +83,33 @@ function looksEncoded(base64: string): boolean {
 
 function addListed(keys: FileKeys, item: Tree, { listValues, lockKeys }: FileReadOptions): void {
   const field = fieldsOf(item)
-  const { line } = item
-  const name = stringOf(field, 'key', line)
-  if (listValues === 'base64' || field('flags') !== undefined) {
-    const value = binaryOf(stringOf(field, 'value', line), line)
-    // Consul's UI stores an empty key for each folder.
-    if (value !== '' || !name.endsWith('/')) keys.add(name, value, line)
-    return
-  }
-  const key = fromShown(toText(name) ?? '')
-  const isBinary = field('value') === undefined && field('base64') !== undefined
-  const value = stringOf(field, isBinary ? 'base64' : 'value', line)
-  if (lockKeys === 'write' || !LOCK_KEY.test(key)) {
-    return keys.add(key, isBinary ? binaryOf(value, line) : value, line)
-  }
+  const isConsul = listValues === 'base64' || field('flags') !== undefined
+  const { key, value, lock } = (isConsul ? consulItem : consoleItem)(field, item.line)
+  // Consul's UI stores an empty key for each folder.
+  if (isConsul && value === '' && key.endsWith('/')) return
+  if (lock === 'no' || lockKeys === 'write') return keys.add(key, value, item.line)
   keys.leased.push(key)
-  const isCertain = value === '' && HEX_ENDING.test(key)
-  if (lockKeys === undefined && !isCertain) keys.doubtful.push(key)
+  if (lock === 'maybe' && lockKeys === undefined) keys.doubtful.push(key)
+}
+
+function consulItem(field: Fields, line: number): ListedKey {
+  const key = stringOf(field, 'key', line)
+  const value = binaryOf(stringOf(field, 'value', line), line)
+  const flags = field('flags')
+  // They are compared as doubles, because jq and other tools round them.
+  const isMarked = flags?.type === 'scalar' && CONSUL_LOCK_FLAGS.includes(Number(flags.value))
+  if (!isMarked && !CONSUL_LOCK_KEY.test(key)) return { key, value, lock: 'no' }
+  return { key, value, lock: isMarked || value === '' ? 'yes' : 'maybe' }
+}
+
+function consoleItem(field: Fields, line: number): ListedKey {
+  const key = fromShown(toText(stringOf(field, 'key', line)) ?? '')
+  const isBinary = field('value') === undefined && field('base64') !== undefined
+  const value = isBinary
+    ? binaryOf(stringOf(field, 'base64', line), line)
+    : stringOf(field, 'value', line)
+  if (!LOCK_KEY.test(key)) return { key, value, lock: 'no' }
+  return { key, value, lock: value === '' && HEX_ENDING.test(key) ? 'yes' : 'maybe' }
 }
 
 function fieldsOf(node: Tree | undefined): Fields {

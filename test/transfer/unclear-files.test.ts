@@ -58,3 +58,26 @@ test("takes a closing bracket in its key's column, and changes no text", () => {
   expect(valuesOf(yaml(file))).toEqual(['["x"]', '1', '[\n]\n'])
   expect(() => yaml('a: [\n  x,\nb: 1\n')).toThrow('line 3: deficient indentation')
 })
+
+const consulItem = (key: string, flags: string, value = ''): string =>
+  `[{"key":"${key}","flags":${flags},"value":"${btoa(value)}"}]`
+
+test.each([
+  ['job/.lock', '3304740253564472344', 'host-1'],
+  ['service/leader', '3304740253564472344', 'host-1'],
+  ['job/.lock', '16210313421097356768', '{"Limit":2,"Holders":{}}'],
+  ['job/adf4238a-882b-9ddc-4a9d-5b6758e4159e', '16210313421097356768', ''],
+  // An old jq rounds the flags.
+  ['service/leader', '3304740253564472300', ''],
+  ['job/.lock', '0', ''],
+])("skips Consul's key %s with the flags %s, unless asked to write it", (key, flags, value) => {
+  const file = consulItem(key, flags, value)
+  expect(json(file)).toMatchObject({ entries: [], leased: [key], doubtful: [] })
+  expect(valuesOf(json(file, { lockKeys: 'write' }))).toEqual([value])
+})
+
+test("doubts a .lock with a value and no lock's flags, and keeps Consul's other keys", () => {
+  expect(json(consulItem('job/.lock', '0', 'x')).doubtful).toEqual(['job/.lock'])
+  expect(valuesOf(json(consulItem('app/yarn.lock', '42', 'x')))).toEqual(['x'])
+  expect(valuesOf(json(consulItem('order/1767225600000', '0', 'x')))).toEqual(['x'])
+})
