@@ -2,7 +2,7 @@
 
 import { FileError } from './file-keys.ts'
 
-const TOKEN = /[!&|(),]|[^\s!&|(),]+/g
+const TOKEN = /[!&|(),]|[^!&|(),]+/g
 const NAME = /^[\p{L}\p{N}_.+@-]+$/u
 /** Also limits the depth of the recursion. */
 const LENGTH_MAX = 1000
@@ -11,7 +11,10 @@ export function profilesIn(expression: string): string[] {
   return tokensOf(expression).filter((token) => NAME.test(token))
 }
 
-/** Throws a FileError for an invalid expression. Like Spring, it gives `&` no precedence over `|`. */
+/**
+ * Throws a FileError for an invalid expression. As in Spring, a chain of operands has one kind of
+ * operator, `|` by default, and it does not matter where or how often that appears.
+ */
 export function matchesProfiles(expression: string, active: ReadonlySet<string>): boolean {
   const tokens = tokensOf(expression)
   const take = (token: string): boolean => tokens[0] === token && tokens.shift() !== undefined
@@ -27,10 +30,14 @@ export function matchesProfiles(expression: string, active: ReadonlySet<string>)
     return active.has(name)
   }
   const chain = (): boolean => {
-    const results = [operand()]
-    const operator = tokens[0] === '&' ? '&' : '|'
-    while (take(operator)) results.push(operand())
-    return operator === '&' ? results.every(Boolean) : results.some(Boolean)
+    const results: boolean[] = []
+    const operators = new Set<string>()
+    for (let next = tokens[0]; next && next !== ')' && next !== ','; next = tokens[0]) {
+      if (take('&') || take('|')) operators.add(next)
+      else results.push(operand())
+    }
+    if (results.length === 0 || operators.size > 1) throw invalid(expression)
+    return operators.has('&') ? results.every(Boolean) : results.some(Boolean)
   }
   const alternatives = [chain()]
   while (take(',')) alternatives.push(chain())
@@ -40,7 +47,7 @@ export function matchesProfiles(expression: string, active: ReadonlySet<string>)
 
 function tokensOf(expression: string): string[] {
   if (expression.length > LENGTH_MAX) throw invalid(expression)
-  return expression.match(TOKEN) ?? []
+  return (expression.match(TOKEN) ?? []).map((token) => token.trim()).filter(Boolean)
 }
 
 function invalid(expression: string): FileError {
