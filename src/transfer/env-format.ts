@@ -13,6 +13,7 @@ import {
 } from './file-keys.ts'
 import { lineFinder } from './file-text.ts'
 import { withOddSpaceHint } from './odd-spaces.ts'
+import { refusePlaceholder } from './placeholders.ts'
 
 const NAME = /^[\p{L}\p{N}_.-]+$/u
 const ASSIGNMENT = /^\s*(?:export\s+)?([^\s=]+)\s*=(\s*)/
@@ -32,7 +33,10 @@ export function readEnv(text: string): FileKeys {
     const line = lineAt(at)
     if (COMMENT.test(row)) continue
     const [start = '', name = '', blanks = ''] = ASSIGNMENT.exec(row) ?? []
-    if (!NAME.test(name)) throw new FileError(withOddSpaceHint('expected NAME=value', text), line)
+    if (!NAME.test(name)) {
+      refusePlaceholder(row.trimStart(), 0, line)
+      throw new FileError(withOddSpaceHint('expected NAME=value', text), line)
+    }
     let value = `${blanks}${row.slice(start.length)}`.split(/[ \t]#/, 1)[0]?.trim() ?? ''
     if (/^["'`]/.test(value)) {
       const open = at + start.length

@@ -4,6 +4,7 @@ import { printParseErrorCode, visit } from 'jsonc-parser'
 import { encodeParsed, FileError, type FileKeys, type FileReadOptions } from './file-keys.ts'
 import { isConsoleExport, keysOfDump } from './key-dumps.ts'
 import { withOddSpaceHint } from './odd-spaces.ts'
+import { refusePlaceholder } from './placeholders.ts'
 import { keysOfTree, TreeBuilder } from './value-tree.ts'
 
 export function readJson(text: string, options: FileReadOptions): FileKeys {
@@ -22,7 +23,8 @@ export function readJson(text: string, options: FileReadOptions): FileKeys {
       onArrayEnd: () => builder.close(),
       onObjectProperty: scalar,
       onLiteralValue: scalar,
-      onError: (code, _offset, _length, row) => {
+      onError: (code, offset, _length, row) => {
+        refusePlaceholder(text, offset, row + 1)
         const words = printParseErrorCode(code).replace(/\B[A-Z]/g, ' $&')
         throw new FileError(withOddSpaceHint(`invalid JSON: ${words.toLowerCase()}`, text), row + 1)
       },

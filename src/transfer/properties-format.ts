@@ -14,7 +14,7 @@ import {
 } from './file-keys.ts'
 import { lineFinder } from './file-text.ts'
 import { IN_NAME, refuseOddSpace } from './odd-spaces.ts'
-import { checkDocumentCount, isCondition, mergeProfiles } from './spring-profiles.ts'
+import { checkDocumentCount, isCondition, mergeProfiles, soleDocument } from './spring-profiles.ts'
 
 /** A comment, an escape, or a `\u` without four hex digits, as in `C:\users`. */
 const BAD_ESCAPE = /^[ \t\f]*[#!].*|\\[^u]|(\\u(?![\da-fA-F]{4}))/gm
@@ -36,7 +36,7 @@ export function readProperties(text: string, { profiles }: FileReadOptions): Fil
   const hasCondition = properties.some(({ key }) => isCondition(key))
   if (profiles === undefined && !hasCondition) return keysOf(properties)
   const documents = documentsOf(properties, text.split('\n'))
-  if (profiles === undefined && documents.length === 1) return keysOf(properties)
+  if (profiles === undefined && documents.length === 1) return soleDocument(keysOf(properties))
   return mergeProfiles(documents.map(keysOf), profiles)
 }
 

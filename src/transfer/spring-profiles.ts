@@ -56,6 +56,20 @@ export function mergeProfiles(
   return merged
 }
 
+/** Returns a file's only document as it is, with a warning if Spring would not always apply it. */
+export function soleDocument(keys: FileKeys): FileKeys {
+  const properties = propertiesOf({ entries: keys.entries.filter(({ key }) => isCondition(key)) })
+  const condition = conditionOf(properties)
+  if (properties.has(ON_PLATFORM)) {
+    keys.warn('the file depends on on-cloud-platform, but all of its keys are used')
+  } else if (condition !== '') {
+    keys.warn(
+      `the file is only for the Spring profiles ${JSON.stringify(condition.slice(0, 100))}, but all of its keys are used; choose with --profile`,
+    )
+  }
+  return keys
+}
+
 export function checkDocumentCount(count: number): void {
   if (count > DOCUMENTS_MAX) throw new FileError(`the limit is ${DOCUMENTS_MAX} documents`)
 }
@@ -115,7 +129,7 @@ function overridden(earlier: readonly FileEntry[], later: FileEntry[]): FileEntr
   return [...new Map<Bytes, FileEntry>(both.map((entry) => [entry.key, entry])).values()]
 }
 
-function propertiesOf({ entries }: FileKeys): SpringProperties {
+function propertiesOf({ entries }: Pick<FileKeys, 'entries'>): SpringProperties {
   const properties: SpringProperties = new Map()
   for (const entry of entries) {
     const property = propertyOf(entry.key)

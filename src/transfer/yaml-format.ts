@@ -15,7 +15,8 @@ import {
 } from './file-keys.ts'
 import { lineFinder } from './file-text.ts'
 import { IN_NAME, IN_YAML, ODD_SPACE, refuseOddSpace, withOddSpaceHint } from './odd-spaces.ts'
-import { checkDocumentCount, isCondition, mergeProfiles } from './spring-profiles.ts'
+import { refusePlaceholder } from './placeholders.ts'
+import { checkDocumentCount, isCondition, mergeProfiles, soleDocument } from './spring-profiles.ts'
 import {
   keysOfTree,
   nested,
@@ -39,7 +40,7 @@ const SCHEMA = yaml.FAILSAFE_SCHEMA.withTags(yaml.realMapTag, yaml.binaryTag, ya
 export function readYaml(text: string, { profiles }: FileReadOptions): FileKeys {
   const roots = treesOf(text).filter((root) => root.type !== 'scalar' || root.value !== '')
   const [root, second] = roots
-  if (second === undefined && profiles === undefined) return keysOfTree(root)
+  if (second === undefined && profiles === undefined) return soleDocument(keysOfTree(root))
   const documents = documentsOf(roots)
   const hasCondition = documents.some(({ entries }) => entries.some(({ key }) => isCondition(key)))
   if (hasCondition || profiles !== undefined) return mergeProfiles(documents, profiles)
@@ -112,6 +113,7 @@ function treesOf(source: string): readonly Tree[] {
       node = { type: 'scalar', value, isPlain, line }
       builder.add(node)
     } else {
+      if (text.startsWith('{{', event.start)) refusePlaceholder(text, event.start, line)
       node = builder.open(event.type === EVENT_ID.MAPPING ? 'map' : 'list', line)
     }
     if (anchor !== '') anchors.set(anchor, node)
@@ -141,6 +143,8 @@ function eventsOf(source: string): { text: string; events: readonly yaml.Event[]
     }))
   } catch (error) {
     if (!(error instanceof yaml.YAMLException)) throw error
-    throw new FileError(withOddSpaceHint(error.reason, source), error.mark && error.mark.line + 1)
+    const { reason, mark } = error
+    if (mark) refusePlaceholder(mark.buffer, mark.position, mark.line + 1)
+    throw new FileError(withOddSpaceHint(reason, source), mark && mark.line + 1)
   }
 }

@@ -70,3 +70,31 @@ test('evaluates not, and, or, lists and parentheses', () => {
   const all = [...matching, '!prod', 'prod & us', 'dev | us']
   expect(all.filter((one) => matchesProfiles(one, new Set(['prod', 'eu'])))).toEqual(matching)
 })
+
+test('reads repeated, dangling and missing operators as Spring does', () => {
+  const matching = ['dev || prod', 'prod && eu', 'prod && (us || eu)', 'prod |', '(dev)(eu)']
+  const all = [...matching, 'dev || us', 'prod && us', '& dev', 'prod & eu !eu']
+  expect(all.filter((one) => matchesProfiles(one, new Set(['prod', 'eu'])))).toEqual(matching)
+  expect(read('yaml', 'a: 1\n---\nspring.profiles: dev || test\na: 2', ['test'])).toEqual({
+    a: '2',
+  })
+})
+
+test.each(['a && b || c', 'a &| b', '||', '()', 'a b', 'a & !', 'a)'])(
+  'refuses the profiles %j',
+  (expression) => expect(() => matchesProfiles(expression, new Set())).toThrow('cannot evaluate'),
+)
+
+test.each<[FileFormat, string, string]>([
+  ['yaml', `${ON}: dev\na: 1`, 'the Spring profiles "dev"'],
+  ['yaml', '---\nspring:\n  profiles: [dev, test]\n---\n', 'the Spring profiles "dev,test"'],
+  ['properties', `${ON}=!prod\na=1`, 'the Spring profiles "!prod"'],
+  ['properties', 'spring.config.activate.on-cloud-platform=heroku', 'on-cloud-platform'],
+])('warns if it stores a single document with a condition (%#)', (format, text, warning) => {
+  expect(readKeys(Buffer.from(text), format).warnings).toEqual([expect.stringContaining(warning)])
+})
+
+test('does not warn of a document whose profile is chosen, or that has no condition', () => {
+  expect(readKeys(Buffer.from(`${ON}: dev`), 'yaml', { profiles: ['dev'] }).warnings).toEqual([])
+  expect(readKeys(Buffer.from('spring.profiles.active: dev'), 'yaml').warnings).toEqual([])
+})

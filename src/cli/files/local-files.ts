@@ -33,6 +33,10 @@ export type LocalFormat = FileFormat | 'dir'
 /** The last two are JSON lists of keys, with values in base64 and as text. */
 export type SourceFormat = LocalFormat | 'consul' | 'key-list'
 
+const FORMAT_NAMES = 'YAML, JSON, .properties or .env'
+/** `--format` would not help with these. A `.conf` or `.cfg` file may hold anything. */
+const OTHER_FORMAT =
+  /\.(?:toml|ini|xml|plist|hcl|tf|tfvars|hocon|json5|jsonnet|cue|[ct]sv|xlsx?|zip|t?gz)$/i
 const NAME_MAX = 255
 /** The values may be secrets. */
 const PRIVATE = { mode: 0o600 }
@@ -82,7 +86,12 @@ export function writeLocal(
 function formatOf(path: string): FileFormat {
   const format = formatOfName(path)
   if (format !== undefined) return format
-  throw new UsageError(`the name ${path} does not tell the format; add --format`)
+  const [extension] = OTHER_FORMAT.exec(path) ?? []
+  throw new UsageError(
+    extension === undefined
+      ? `the name ${path} does not tell the format; if it is ${FORMAT_NAMES}, add --format`
+      : `${extension} files are not supported; use ${FORMAT_NAMES}`,
+  )
 }
 
 /** Skips names that start with a dot, such as `.git`. Paths hold one character per byte. */
