@@ -1,5 +1,6 @@
 /** Writes a command's output. */
 
+import { harmless, harmlessJson } from '../config/texts.ts'
 import { bytesOfText } from './raw-text.ts'
 
 export type Line = string | Uint8Array
@@ -15,6 +16,15 @@ export function print(lines: readonly Line[]): void {
   process.stdout.write(Buffer.concat(parts))
 }
 
+/** For sentences that may quote other people's text. */
+export function printText(lines: readonly string[]): void {
+  print(lines.map(harmless))
+}
+
+export function jsonLine(value: object): string {
+  return harmlessJson(JSON.stringify(value))
+}
+
 export function warn(line: string): void {
-  process.stderr.write(`${line}\n`)
+  process.stderr.write(`${harmless(line)}\n`)
 }

@@ -23,6 +23,25 @@ export function visibleName(text: string): string {
   return visible(text.replaceAll(/[\t\r\n]/g, codePointText))
 }
 
+/** Characters that a terminal acts on, and bytes that are not UTF-8. Emoji and all spaces are text. */
+const CONTROL = /[\p{Cc}\p{Cs}\p{Bidi_Control}\p{Zl}\p{Zp}]/gu
+
+export function hasControls(text: string): boolean {
+  return text.search(CONTROL) !== -1
+}
+
+/** Like `visible`, but only for control characters. Keeps tabs and line breaks. */
+export function harmless(text: string): string {
+  return text.replaceAll(CONTROL, (character, at: number) =>
+    /^(?:[\t\n]|\r\n)/.test(text.slice(at, at + 2)) ? character : codePointText(character),
+  )
+}
+
+/** Escapes the control characters that `JSON.stringify` lets through. The data stays the same. */
+export function harmlessJson(json: string): string {
+  return json.replaceAll(CONTROL, (one) => `\\u${one.charCodeAt(0).toString(16).padStart(4, '0')}`)
+}
+
 function codePointText(character: string): string {
   const code = (character.codePointAt(0) ?? 0).toString(16).toUpperCase()
   return `<U+${code.padStart(4, '0')}>`

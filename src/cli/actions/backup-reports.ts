@@ -27,7 +27,7 @@ import { readingProgress } from '../../base/progress.ts'
 import { reasonOf } from '../../base/reason.ts'
 import { instantText } from '../../client/local-time.ts'
 import { tableLines } from '../formats/table.ts'
-import { print, warn } from '../output.ts'
+import { jsonLine, print, printText, warn } from '../output.ts'
 import { Progress } from '../progress.ts'
 
 interface Row {
@@ -46,7 +46,7 @@ export async function list(store: BackupStore, isJson: boolean): Promise<void> {
   if (isJson) {
     const objects: object[] = []
     for (const timeline of timelines) objects.push(await jsonOf(store, catalog, timeline))
-    print([JSON.stringify({ histories: objects })])
+    print([jsonLine({ histories: objects })])
   } else printTimelines(catalog, timelines)
   await printKeys(store, timelines).catch((error: unknown) => {
     warn(`warning: the keys are not checked: ${reasonOf(error)}`)
@@ -100,10 +100,10 @@ export async function verify(location: string, options: StoreOptions): Promise<v
     const state = `revision ${revision} with ${keysText(keys)}`
     const time = instantText(timeline.end.timeMs, Date.now())
     const results = problems.length > 0 ? problems : [`restores ${state}, as of ${time}`]
-    print(results.map((text) => `history ${timeline.number}: ${text}`))
+    printText(results.map((text) => `history ${timeline.number}: ${text}`))
     failures += problems.length
   }
-  for (const line of await census.lines(store, catalog.names, heldKeys)) print([line])
+  for (const line of await census.lines(store, catalog.names, heldKeys)) printText([line])
   for (const text of disagreementsIn(catalog)) {
     warn(text)
     failures++

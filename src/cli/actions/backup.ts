@@ -13,7 +13,7 @@ import { UsageError } from '../../base/usage-error.ts'
 import type { EtcdClient } from '../../client/etcd-client.ts'
 import { exitOnSignal } from '../client-command.ts'
 import type { Invocation } from '../command-spec.ts'
-import { print, warn } from '../output.ts'
+import { printText, warn } from '../output.ts'
 import { Progress } from '../progress.ts'
 import { claim, ownedBy } from './backup-owner.ts'
 import { list, verify } from './backup-reports.ts'
@@ -67,7 +67,7 @@ export async function backup(invocation: Invocation<[folder: string], Flags>): P
     revisionsMs: keepRevisions ?? DEFAULT_RETENTION.revisionsMs,
   }
   const progress = new Progress()
-  const report = (text: string): void => print([text])
+  const report = (text: string): void => printText([text])
   const parts = { ...ownedBy(remoteSource(client, progress), store), clock, retention, report }
   const job = continuous
     ? new ContinuousBackup({ ...parts, everyMs: every ?? HOUR_MS })

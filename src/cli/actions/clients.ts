@@ -5,7 +5,7 @@ import { ClientsService, type ClientUse } from '../../codec/clientspb.ts'
 import { visibleName } from '../../config/texts.ts'
 import type { Invocation } from '../command-spec.ts'
 import { tableLines } from '../formats/table.ts'
-import { print, warn } from '../output.ts'
+import { jsonLine, print, warn } from '../output.ts'
 import { needsRelease, USAGE_RELEASE, warnOfMissing } from './settings-gaps.ts'
 
 const HEADINGS = [
@@ -25,9 +25,7 @@ export async function listClients({ flags, client }: Invocation): Promise<void> 
     .list({})
     .catch(needsRelease(USAGE_RELEASE))
   if (flags.writeOut === 'json') {
-    print([
-      JSON.stringify({ clients, more, otherLeases, missing: missing.map(({ name }) => name) }),
-    ])
+    print([jsonLine({ clients, more, otherLeases, missing: missing.map(({ name }) => name) })])
   } else {
     print(tableLines({ headings: HEADINGS, rows: clients.map(cellsOf) }))
     if (more) warn('Only the largest clients of each member are listed.')

@@ -4,8 +4,9 @@ import { once } from 'node:events'
 import { keyToBytes, type Key } from '../../base/key.ts'
 import { walkFolder, type FolderChild } from '../../client/folder-walk.ts'
 import type { Invocation } from '../command-spec.ts'
-import { print } from '../output.ts'
-import { keyOfText } from '../raw-text.ts'
+import { nameLine } from '../formats/go-text.ts'
+import { jsonLine, print } from '../output.ts'
+import { keyOfText, textOfKey } from '../raw-text.ts'
 import { bytesLine } from './keys.ts'
 import { withReadableKeys } from './readable-keys.ts'
 
@@ -35,14 +36,15 @@ export async function ls({
   let count = 0
   for await (const page of walk.pages()) {
     if (isJson) stdout.write(page.map((one) => (count++ === 0 ? '' : ',') + jsonOf(one)).join(''))
-    else print(page.map(({ key }) => bytesLine(keyToBytes(key), flags)))
+    else if (flags.hex) print(page.map(({ key }) => bytesLine(keyToBytes(key), flags)))
+    else print(page.map(({ key }) => nameLine(textOfKey(key))))
     if (stdout.writableNeedDrain) await once(stdout, 'drain')
   }
   if (isJson) print([']}'])
 }
 
 function jsonOf({ key, isFolder }: FolderChild): string {
-  return JSON.stringify({ ...jsonName(key), folder: isFolder })
+  return jsonLine({ ...jsonName(key), folder: isFolder })
 }
 
 /** `key` is base64, as in the other commands, because a name need not be text. */

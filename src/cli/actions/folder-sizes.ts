@@ -6,7 +6,7 @@ import { UsageError } from '../../base/usage-error.ts'
 import { UsageService, type FolderSizes, type SizesResponse } from '../../codec/usagepb.ts'
 import type { Invocation } from '../command-spec.ts'
 import { columnLines } from '../formats/columns.ts'
-import { print } from '../output.ts'
+import { jsonLine, print } from '../output.ts'
 import { Progress } from '../progress.ts'
 import { keyOfText } from '../raw-text.ts'
 import { keyText } from '../revert/revert-text.ts'
@@ -88,7 +88,7 @@ function jsonOf(sizes: FolderSizes): string {
     ...jsonSums(entry),
   }))
   const total = { entries: sizes.entryCount, ...jsonSums(sizes) }
-  return JSON.stringify({ revision: sizes.revision, entries, total })
+  return jsonLine({ revision: sizes.revision, entries, total })
 }
 
 function jsonSums({ keyCount, currentBytes, historyBytes }: Sums): object {

@@ -7,6 +7,7 @@ import { keyToBytes } from '../../base/key.ts'
 import { changePages, problemWith, revisionsAround } from '../../client/history.ts'
 import { localTime } from '../../client/local-time.ts'
 import * as pb from '../../codec/historypb.ts'
+import { harmlessJson } from '../../config/texts.ts'
 import { looksSecret, MASK } from '../../transfer/secret-names.ts'
 import type { Invocation } from '../command-spec.ts'
 import { leaseText, quote } from '../formats/go-text.ts'
@@ -64,7 +65,11 @@ export async function history(invocation: HistoryInvocation): Promise<void> {
       ? changePages(client, { ...query, afterRevision: await startOf(invocation) })
       : (await import('./from-backup.ts')).changesInBackup(from, query, flags)
   for await (const { changes, more, compactRevision } of pages) {
-    print(isJson ? changes.map(jsonOf) : pageLines(changes, count === 0, widths, flags))
+    print(
+      isJson
+        ? changes.map(jsonOf).map(harmlessJson)
+        : pageLines(changes, count === 0, widths, flags),
+    )
     isAbridged ||= maxValueBytes > 0 && changes.some(hidesChange)
     count += changes.length
     compacted = more ? 0 : compactRevision

@@ -13,7 +13,7 @@ import { downloadUsers } from '../../mirror/users.ts'
 import { delay } from '../../server/turn.ts'
 import { exitOnSignal } from '../client-command.ts'
 import type { Invocation } from '../command-spec.ts'
-import { print } from '../output.ts'
+import { print, printText } from '../output.ts'
 import { Progress } from '../progress.ts'
 import { sourceOptions, type SourceFlags } from '../source-flags.ts'
 
@@ -55,12 +55,12 @@ export async function importKeys({
       wallMs: Date.now,
       sleep: delay,
       downloadUsers: () => downloadUsers(source, progress),
-      report: (text) => print([text]),
+      report: (text) => printText([text]),
     },
   )
   if (summary === undefined)
     print(['this import has stopped: another process has taken it over with --cut-over'])
-  else print(reportOf(summary))
+  else printText(reportOf(summary))
 }
 
 function sectionsOf({ prefix = [], destPrefix = [] }: Flags): readonly Section[] {

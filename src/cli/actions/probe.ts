@@ -13,7 +13,7 @@ import { redialUntil } from '../../client/redial.ts'
 import { visible } from '../../config/texts.ts'
 import { STATUS } from '../../rpc/status.ts'
 import type { Invocation } from '../command-spec.ts'
-import { print, warn } from '../output.ts'
+import { jsonLine, printText, warn } from '../output.ts'
 
 interface ProbeFlags {
   readonly cluster?: boolean
@@ -40,7 +40,7 @@ export async function probe({ flags, options }: Invocation<[], ProbeFlags>): Pro
     if (!hasCode(error, STATUS.DEADLINE_EXCEEDED)) throw error
     throw new Error('the list of members did not arrive in time; raise --command-timeout')
   })
-  print(writeOut === 'json' ? [JSON.stringify(results.map(jsonOf))] : results.map(sentenceOf))
+  printText(writeOut === 'json' ? [jsonLine(results.map(jsonOf))] : results.map(sentenceOf))
   const leaderless = results.find(hasNoLeader)
   if (leaderless !== undefined) await explainNoLeader(leaderless.endpoint, options)
   return results.every(({ ok }) => ok) ? 0 : 1

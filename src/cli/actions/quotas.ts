@@ -7,7 +7,7 @@ import type { EtcdClient } from '../../client/etcd-client.ts'
 import { UsageService, type QuotaUse } from '../../codec/usagepb.ts'
 import type { Invocation } from '../command-spec.ts'
 import { columnLines } from '../formats/columns.ts'
-import { print, warn } from '../output.ts'
+import { jsonLine, print, warn } from '../output.ts'
 import { keyOfText } from '../raw-text.ts'
 import { keyText } from '../revert/revert-text.ts'
 import { jsonName } from './folder-list.ts'
@@ -33,7 +33,7 @@ export async function setQuota({
   if (quota?.problem !== '') throw new Error('the quota is not in force; see "quorate quota list"')
   print([
     writeOut === 'json'
-      ? JSON.stringify({ ...jsonOf(quota), missing: missing.map(({ name }) => name) })
+      ? jsonLine({ ...jsonOf(quota), missing: missing.map(({ name }) => name) })
       : `Set the quota of ${keyText(prefix)} to ${limitsText(quota)}.`,
   ])
   if (shareOf(quota) >= 1) warn(`Warning: the folder already uses ${percentText(quota)} of it`)
@@ -43,7 +43,7 @@ export async function setQuota({
 
 export async function listQuotas({ flags, client }: Invocation): Promise<void> {
   const quotas = await quotasOf(client)
-  if (flags.writeOut === 'json') return print([JSON.stringify({ quotas: quotas.map(jsonOf) })])
+  if (flags.writeOut === 'json') return print([jsonLine({ quotas: quotas.map(jsonOf) })])
   const rows = quotas
     .filter(({ problem }) => problem === '')
     .toSorted((a, b) => shareOf(b) - shareOf(a))
@@ -73,7 +73,7 @@ export async function deleteQuota({
   // A member catches up before it refuses a write, so there is nothing to wait for.
   print([
     flags.writeOut === 'json'
-      ? JSON.stringify({ ...jsonName(prefix), deleted: true })
+      ? jsonLine({ ...jsonName(prefix), deleted: true })
       : `Deleted the quota of ${keyText(prefix)}.`,
   ])
 }

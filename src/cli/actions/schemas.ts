@@ -13,6 +13,7 @@ import { visible } from '../../config/texts.ts'
 import type { Invocation } from '../command-spec.ts'
 import { checkFolders, storedRule } from '../files/folder-schemas.ts'
 import { schemaOfFile } from '../files/schema-file.ts'
+import { nameLine } from '../formats/go-text.ts'
 import { print, warn } from '../output.ts'
 import { keyOfText, textOfKey } from '../raw-text.ts'
 import { withWarnings } from '../revert/check-warnings.ts'
@@ -58,7 +59,7 @@ export async function getSchema({
 }
 
 export async function listSchemas({ client }: Invocation): Promise<void> {
-  print((await patternsOf(client)).map(textOfKey))
+  print((await patternsOf(client)).map((pattern) => nameLine(textOfKey(pattern))))
 }
 
 export async function deleteSchema({

@@ -16,6 +16,7 @@ import { HealthMonitor } from '../../discovery/client/health-monitor.ts'
 import { localAddress } from '../../discovery/client/local-address.ts'
 import { Registration } from '../../discovery/client/registration.ts'
 import type { Invocation } from '../command-spec.ts'
+import { warn } from '../output.ts'
 import { withInterruption } from './interruption.ts'
 
 interface ServiceFlags {
@@ -89,8 +90,7 @@ function listedService(options: ClientOptions, flags: ServiceFlags): ListedServi
     throw new UsageError(`"${host}" is not an address or a host name`)
   const id = flags.id ?? `${hostname()}-${port}`
   const check = checkOf(flags)
-  const report = (text: string): void =>
-    void process.stderr.write(`quorate: ${service}/${id} ${text}\n`)
+  const report = (text: string): void => warn(`quorate: ${service}/${id} ${text}`)
   const instance = {
     key: keyOfInstance(service, id, zone),
     fields: async () => {

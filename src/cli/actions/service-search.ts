@@ -3,7 +3,7 @@
 import { reportBreak } from '../watch-break.ts'
 import { localTime } from '../../client/local-time.ts'
 import { Retries } from '../../client/retries.ts'
-import { visible } from '../../config/texts.ts'
+import { visibleName } from '../../config/texts.ts'
 import { isBehind } from '../../discovery/datacenters.ts'
 import { joinNames } from '../../discovery/dns-name.ts'
 import { addressOf, type ServiceInstance } from '../../discovery/service-instance.ts'
@@ -14,7 +14,7 @@ import {
   type FoundScopes,
 } from '../../discovery/service-listing.ts'
 import type { Invocation } from '../command-spec.ts'
-import { print, warn } from '../output.ts'
+import { jsonLine, print, printText, warn } from '../output.ts'
 import { isOwnDatacenter } from '../../discovery/client/own-datacenter.ts'
 import { ServiceView, type ServiceChange } from '../../discovery/client/service-view.ts'
 
@@ -23,18 +23,18 @@ type Search = Invocation<[name?: string], { readonly zone: string; readonly dc?:
 export async function list(search: Search): Promise<void> {
   const found = await scopesOf(search)
   const { instances, failing } = await listServices(search.client.kv.range, found)
-  if (search.flags.writeOut === 'json') print([JSON.stringify(instances)])
-  else print(instances.map((one) => lineOf(one) + checkText(one)))
+  if (search.flags.writeOut === 'json') print([jsonLine(instances)])
+  else printText(instances.map((one) => lineOf(one) + checkText(one)))
   reportLag(found)
   reportHidden(instances)
   // Failing instances go to stderr, so that scripts do not send traffic to them.
-  for (const one of failing) process.stderr.write(`${lineOf(one)}${checkText(one)}\n`)
+  for (const one of failing) warn(lineOf(one) + checkText(one))
 }
 
 export async function watch(search: Search): Promise<never> {
   const { client, flags } = search
   const show = ({ type, instance }: ServiceChange): void => {
-    if (flags.writeOut === 'json') print([JSON.stringify({ type, instance })])
+    if (flags.writeOut === 'json') print([jsonLine({ type, instance })])
     else print([`${type === 'added' ? '+' : '-'} ${lineOf(instance)}`])
   }
   const found = await scopesOf(search)
@@ -69,14 +69,16 @@ function reportLag({ datacenters = [] }: FoundScopes): void {
   for (const one of datacenters.filter(isBehind)) {
     const { name, lagSeconds } = one
     const how = lagSeconds === null ? 'is not complete yet' : `is ${lagSeconds} s behind`
-    process.stderr.write(`quorate: the copy from ${name} ${how}\n`)
+    warn(`quorate: the copy from ${name} ${how}`)
   }
 }
 
 function reportHidden(instances: readonly ServiceInstance[]): void {
   const names = new Set(instances.flatMap(({ service, notInDns }) => (notInDns ? service : [])))
   for (const name of names) {
-    warn(`quorate: DNS cannot find "${visible(name)}": its keys may have only a-z, 0-9, - and _`)
+    warn(
+      `quorate: DNS cannot find "${visibleName(name)}": its keys may have only a-z, 0-9, - and _`,
+    )
   }
 }
 
@@ -92,5 +94,5 @@ function checkText({ check }: CheckedInstance): string {
 
 function lineOf(instance: ServiceInstance): string {
   const { service, id, datacenter } = instance
-  return visible(`${joinNames(service, datacenter)}/${id} ${addressOf(instance)}`)
+  return visibleName(`${joinNames(service, datacenter)}/${id} ${addressOf(instance)}`)
 }

@@ -26,7 +26,7 @@ import { runPromotionStep } from '../../standby/promotion-steps.ts'
 import { stillFenced } from '../../standby/promotion.ts'
 import { exitOnSignal } from '../client-command.ts'
 import type { Invocation } from '../command-spec.ts'
-import { print, warn } from '../output.ts'
+import { print, printText, warn } from '../output.ts'
 import { Progress } from '../progress.ts'
 import { sourceOptions, type SourceFlags } from '../source-flags.ts'
 import { withInterruption } from './interruption.ts'
@@ -136,7 +136,7 @@ async function promoteInMember(client: EtcdClient, request: PromotionRequest): P
   const printLines = async (): Promise<void> => {
     for await (const { text, isWarning } of call.answers()) {
       if (isWarning) warn(text)
-      else print([text])
+      else printText([text])
     }
   }
   try {
@@ -185,7 +185,7 @@ export async function withPorts<Result>(
   const [spare] = spares.map((other) => new EtcdClient({ ...to, user: other }))
   try {
     const sides = { source: sourceOver(source, from), standby: standbyOver(standby, spare) }
-    return await use({ ...sides, ...REAL_TIME, report: (text) => print([text]), warn })
+    return await use({ ...sides, ...REAL_TIME, report: (text) => printText([text]), warn })
   } catch (error) {
     if (!hasCode(error, STATUS.UNIMPLEMENTED) && !isRefusal(error, 'not-standby')) throw error
     throw new Error(

@@ -3,10 +3,10 @@
 import { endOfPrefix } from '../../base/key-range.ts'
 import { ZERO_KEY } from '../../base/key.ts'
 import { SettingsService, type KeyWatch } from '../../codec/settingspb.ts'
-import { visible } from '../../config/texts.ts'
+import { visibleName } from '../../config/texts.ts'
 import type { Invocation } from '../command-spec.ts'
 import { tableLines } from '../formats/table.ts'
-import { print, warn } from '../output.ts'
+import { jsonLine, print, warn } from '../output.ts'
 import { keyOfText } from '../raw-text.ts'
 import { keyText } from '../revert/revert-text.ts'
 import { explainAbsence, warnOfMissing } from './settings-gaps.ts'
@@ -28,14 +28,14 @@ export async function listWatchers({
   warnOfMissing(missing, 'so its watches are not listed')
   if (flags.writeOut === 'json') {
     return print([
-      JSON.stringify({ revision, count, watches: rows, missing: missing.map(({ name }) => name) }),
+      jsonLine({ revision, count, watches: rows, missing: missing.map(({ name }) => name) }),
     ])
   }
   const headings = ['member', 'address', 'user', 'watches', `revision ${revision}`]
   const cells = rows.map((row) => [
-    visible(row.member),
+    visibleName(row.member),
     row.address,
-    visible(row.user || '-'),
+    visibleName(row.user || '-'),
     row.watches,
     row.current ? 'sent' : 'NOT SENT',
   ])

@@ -8,7 +8,7 @@ import { productionSteps, type ProductionStep } from '../../client/diagnosis/pro
 import { listed } from '../../client/diagnosis/verdict.ts'
 import { visible } from '../../config/texts.ts'
 import type { Invocation } from '../command-spec.ts'
-import { print, warn } from '../output.ts'
+import { jsonLine, print, warn } from '../output.ts'
 import { gatherFacts } from './gather.ts'
 
 /** 2 means wrong usage, as in every command. */
@@ -20,9 +20,7 @@ export async function doctor({ options, flags }: Invocation): Promise<number> {
   const production = productionSteps(facts)
   const backupKeys = keysInUse(facts)
   if (flags.writeOut === 'json') {
-    print([
-      JSON.stringify({ ...diagnosis, ...(backupKeys.length > 0 && { backupKeys }), production }),
-    ])
+    print([jsonLine({ ...diagnosis, ...(backupKeys.length > 0 && { backupKeys }), production })])
   } else {
     print(linesOf(diagnosis).map(visible))
     // Scripts compare the standard output, so the rest goes to standard error.

@@ -1,6 +1,7 @@
 /** Go's notations for strings and durations, which etcdctl prints and reads. */
 
 import { UsageError } from '../../base/usage-error.ts'
+import { hasControls } from '../../config/texts.ts'
 import { textOfByte } from '../raw-text.ts'
 
 const CONTROLS = '\x07\b\f\n\r\t\v\\"'
@@ -19,6 +20,11 @@ export function quote(text: string): string {
     return code > 0xffff ? `\\U${hex(code, 8)}` : `\\u${hex(code, 4)}`
   })
   return `"${escaped}"`
+}
+
+/** Formats a name that has a line to itself: as it is, unless it has control characters. */
+export function nameLine(text: string): string {
+  return hasControls(text) ? quote(text) : text
 }
 
 /** Removes the quotes from a literal. Only double quotes allow escapes. */

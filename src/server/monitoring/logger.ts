@@ -12,6 +12,7 @@ import { pino, type DestinationStream } from 'pino'
 import type { LogFields, Logger } from '../../base/ports.ts'
 import { reasonOf } from '../../base/reason.ts'
 import type { Config } from '../../config/config.ts'
+import { harmless } from '../../config/texts.ts'
 import { isJournal, withPriority } from './journal.ts'
 import { LogOutputs, type LogOutput, type StandardStream } from './log-outputs.ts'
 
@@ -219,7 +220,7 @@ export function readableLine(line: string, colored: boolean): string {
     colored ? styleText(color, text, { validateStream: false }) : text
   const levelText = String(level).toUpperCase().padEnd(5)
   const parts = [
-    `${paint('dim', String(ts).slice(11, 23))} ${paint(COLORS[String(level)] ?? 'red', levelText)} ${String(msg)}`,
+    `${paint('dim', String(ts).slice(11, 23))} ${paint(COLORS[String(level)] ?? 'red', levelText)} ${harmless(String(msg))}`,
     ...Object.entries(fields).map(([key, value]) => `${paint('dim', `${key}=`)}${asWord(value)}`),
     paint('dim', `(${String(caller)})`),
   ]
@@ -229,5 +230,5 @@ export function readableLine(line: string, colored: boolean): string {
 /** Quotes text that contains spaces or control characters. */
 function asWord(value: unknown): string {
   if (typeof value === 'string' && /^[\x21\x23-\x7e]+$/.test(value)) return value
-  return JSON.stringify(value)
+  return harmless(JSON.stringify(value))
 }

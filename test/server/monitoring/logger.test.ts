@@ -194,6 +194,11 @@ describe('the readable form', () => {
     )
   })
 
+  test('escapes the control characters that JSON lets through', () => {
+    const odd = JSON.stringify({ level: 'warn', msg: 'a\u001b', user: 'b\u009b' })
+    expect(readableLine(odd, false)).toContain('a<U+001B>  user="b<U+009B>"')
+  })
+
   test('uses colours on request', () => {
     expect(readableLine(line, true)).toContain('\u001b[33mWARN')
   })
