@@ -61,7 +61,7 @@ describe('a listing of a bucket', () => {
       'begins with an empty page',
       (query) => (query.has('list-type') ? element('IsTruncated', true) : byMarker(query)),
     ],
-  ])('is complete if the server %s', async ([, lister]) => {
+  ])('has every file if the server %s', async ([, lister]) => {
     expect(await listedBy(lister)).toEqual(NAMES)
   })
 
@@ -93,7 +93,7 @@ describe('a listing that claims to be complete', () => {
     return store
   }
 
-  test('is refused if it lacks the record, which sorts last', async () => {
+  test('fails if it lacks the record, which sorts last', async () => {
     const store = await newRepository()
     await claimRepository(store, CHAIN.clusterId)
     const list = store.list.bind(store)
@@ -101,7 +101,7 @@ describe('a listing that claims to be complete', () => {
     await expect(readCatalog(store)).rejects.toThrow(`because it lacks ${REPOSITORY_RECORD}`)
   })
 
-  test('is accepted if a writer creates the record in the meantime', async () => {
+  test('succeeds if a writer creates the record in the meantime', async () => {
     const store = await newRepository()
     const has = store.has.bind(store)
     store.has = (name) => claimRepository(store, CHAIN.clusterId).then(() => has(name))
