@@ -23,8 +23,8 @@ export function visibleName(text: string): string {
   return visible(text.replaceAll(/[\t\r\n]/g, codePointText))
 }
 
-/** Characters that a terminal acts on, and bytes that are not UTF-8. Emoji and all spaces are text. */
-const CONTROL = /[\p{Cc}\p{Cs}\p{Bidi_Control}\p{Zl}\p{Zp}]/gu
+/** Characters that a terminal acts on. The surrogates stand for the raw bytes 0x80 to 0x9F. */
+const CONTROL = /[\p{Cc}\udc80-\udc9f\p{Bidi_Control}\p{Zl}\p{Zp}]/gu
 
 export function hasControls(text: string): boolean {
   return text.search(CONTROL) !== -1

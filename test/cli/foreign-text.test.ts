@@ -51,6 +51,13 @@ test('ls prints ordinary names as they are', async () => {
   expect(await quorate('ls', '/plain/')).toBe(ORDINARY.map((name) => `/plain/${name}\n`).join(''))
 })
 
+test('ls keeps the bytes of a Latin-1 name, unless one is a control character', async () => {
+  for (const name of ['\udc9b', 'caf\udce9']) await quorate('put', `/latin/${name}`, 'v')
+  const env = { ...PATIENT_TIMEOUTS, ETCDCTL_ENDPOINTS: server.endpoints[0]! }
+  const { stdout } = await runInProcess(['ls', '/latin/'], '', env)
+  expect(stdout.toString('latin1')).toBe('/latin/café\n"/latin/\\x9b"\n')
+})
+
 test('get stays raw, as in etcdctl', async () => {
   expect(await quorate('get', '/odd/', '--prefix')).toBe(`/odd/${HOSTILE}\n${HOSTILE}\n`)
 })
