@@ -16,7 +16,7 @@ import {
   suiteName,
   type Found,
 } from '../../support/programs/programs.ts'
-import { QUORATE, runScript, type Outcome } from './script-runner.ts'
+import { QUORATE, runScript, type Outcome, type Step } from './script-runner.ts'
 import { SCRIPTS } from './scripts.ts'
 
 const etcdctl = onlyCurrent(findEtcdctl(), 'etcdctl')
@@ -34,6 +34,15 @@ function recordingOf(name: string): string {
   return join(import.meta.dirname, 'testdata', `${name}.json`)
 }
 
+const ownRuns = new Map<string, Promise<Outcome[]>>()
+
+/** Runs a script with `quorate` against Quorate, once for both comparisons. */
+function ownRun(name: string, steps: readonly Step[]): Promise<Outcome[]> {
+  const run = ownRuns.get(name) ?? runScript(steps, QUORATE)
+  ownRuns.set(name, run)
+  return run
+}
+
 function expectSame(ours: readonly Outcome[], theirs: readonly Outcome[]): void {
   const differing = (own: readonly Outcome[], other: readonly Outcome[]): Outcome[] =>
     own.filter((outcome, index) => String(outcome) !== String(other[index]))
@@ -47,7 +56,7 @@ describe.skipIf(isMissing(etcdctl))(suiteName('against Quorate', etcdctl), () =>
       const lines = theirs.map((outcome) => JSON.stringify(outcome))
       writeFileSync(recordingOf(name), `[\n${lines.join(',\n')}\n]\n`)
     }
-    expectSame(await runScript(steps, QUORATE), theirs)
+    expectSame(await ownRun(name, steps), theirs)
   })
 })
 
@@ -60,5 +69,5 @@ describe.skipIf(isMissing(etcdctl, etcd))(suiteName('against etcd', etcdctl, etc
 })
 
 test.for(scripts)('the %s commands print what was recorded from etcdctl', async ([name, steps]) => {
-  expectSame(await runScript(steps, QUORATE), JSON.parse(readFileSync(recordingOf(name), 'utf8')))
+  expectSame(await ownRun(name, steps), JSON.parse(readFileSync(recordingOf(name), 'utf8')))
 })

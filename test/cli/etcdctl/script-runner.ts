@@ -8,6 +8,7 @@ import { dirname, join } from 'node:path'
 import { gunzipSync } from 'node:zlib'
 import { cleanEnvironment } from '../../support/processes/child-process.ts'
 import { freePort } from '../../support/processes/free-port.ts'
+import { LAUNCHER_SETTINGS } from '../../support/processes/launcher-settings.ts'
 import { PATIENCE_MS } from '../../support/patience.ts'
 import { until } from '../../support/until.ts'
 import { runInProcess } from '../in-process.ts'
@@ -61,7 +62,8 @@ export async function runScript(
     ...[`--listen-peer-urls=http://127.0.0.1:${peerPort}`, `--initial-cluster=one=${PEER_URL}`],
     `--initial-advertise-peer-urls=${PEER_URL}`,
   ]
-  const child = spawn(program, [...args, ...flags], { env: cleanEnvironment(), stdio: 'ignore' })
+  const spawning = { env: cleanEnvironment(LAUNCHER_SETTINGS), stdio: 'ignore' } as const
+  const child = spawn(program, [...args, ...flags], spawning)
   const post = async (path: string, body: object) => {
     const response = await fetch(`${url}/v3/${path}`, {
       method: 'POST',

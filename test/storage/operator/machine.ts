@@ -6,6 +6,7 @@ import { dirname, join } from 'node:path'
 import { expect } from 'vitest'
 import { isWithin } from '../../../src/storage/paths.ts'
 import { Child } from '../../support/processes/child-process.ts'
+import { LAUNCHER_SETTINGS } from '../../support/processes/launcher-settings.ts'
 import { GrpcClient, type Message } from '../../support/clients/grpc-client.ts'
 import { serverCommand, type Program } from '../../support/programs/programs.ts'
 import { READY, serverArguments, type TestBed } from '../../support/processes/test-bed.ts'
@@ -109,7 +110,8 @@ export class Machine {
     const flags = walDir === undefined ? [] : ['--wal-dir', walDir]
     const { args, endpoint } = await serverArguments(dataDir, { args: flags })
     const [program = '', ...first] = [...(this.runsAsNobody ? AS_NOBODY : []), ...command]
-    this.#last = this.#bed.track(new Child(program, [...first, ...args], { cwd: this.folder }))
+    const spawning = { env: LAUNCHER_SETTINGS, cwd: this.folder }
+    this.#last = this.#bed.track(new Child(program, [...first, ...args], spawning))
     return { child: this.#last, endpoint }
   }
 

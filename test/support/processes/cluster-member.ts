@@ -7,6 +7,7 @@ import type { ClientCertificates } from '../certificates.ts'
 import { Child } from './child-process.ts'
 import type { ExitResult } from './child-process.ts'
 import { freePort } from './free-port.ts'
+import { LAUNCHER_SETTINGS } from './launcher-settings.ts'
 import { memberFlags } from './member-flags.ts'
 import type { CallResult, Message } from '../clients/grpc-client.ts'
 import { GrpcClient } from '../clients/grpc-client.ts'
@@ -148,6 +149,7 @@ export class ClusterMember {
     this.#arguments = more
     const [program, ...first] = this.#command
     const child = new Child(program, [...first, ...placed.flat(), ...more], {
+      env: LAUNCHER_SETTINGS,
       cwd: this.#bed.temporaryDirectory(),
     })
     this.#child = this.#bed.track(child)

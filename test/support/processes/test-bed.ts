@@ -15,6 +15,7 @@ import { Child } from './child-process.ts'
 import type { ExitResult, SpawnOptions } from './child-process.ts'
 import { ProcessCluster, type ClusterOptions } from './cluster.ts'
 import { freePort } from './free-port.ts'
+import { LAUNCHER_SETTINGS } from './launcher-settings.ts'
 import { memberFlags } from './member-flags.ts'
 import type { Program } from '../programs/programs.ts'
 import { serverCommand } from '../programs/programs.ts'
@@ -24,6 +25,7 @@ export const READY = /ready to serve client requests/
 export interface StartOptions {
   /** Added after the default arguments; a flag given here replaces the default of that name. */
   readonly args?: readonly string[]
+  /** Replaces the launcher's settings, so that the server starts as `node dist/server` does. */
   readonly env?: Readonly<Record<string, string>>
   /** A new temporary folder when absent. */
   readonly dataDirectory?: string
@@ -123,7 +125,7 @@ export class TestBed {
       const [program, ...first] = command
       const child = this.track(
         new Child(program, [...first, ...args], {
-          ...(options.env === undefined ? {} : { env: options.env }),
+          env: options.env ?? LAUNCHER_SETTINGS,
           cwd: this.temporaryDirectory(),
         }),
       )
