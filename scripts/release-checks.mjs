@@ -82,7 +82,7 @@ function underLoad() {
     ],
     growth: [{ title: 'growth', script: 'bench soak', minutes: 10, summary: summaries.growth }],
     'long-tests': [
-      { title: 'long tests', script: 'test:long', minutes: 30, summary: summaries.tests },
+      { title: 'long tests', script: 'test:long', minutes: 38, summary: summaries.tests },
     ],
     year: [{ title: "an operator's year", script: 'bench soak --year' }],
   }

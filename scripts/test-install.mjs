@@ -1,10 +1,5 @@
-/** `npm run test:install`: installs the programs that the tests need. */
+/** `npm run test:install -- [SOURCE...]`: installs the programs that the tests need, or those of some sources. */
 
-import { installPackages } from './programs/installer.mjs'
-import { fail } from './setup.mjs'
+import { installForTests } from './programs/installer.mjs'
 
-try {
-  installPackages()
-} catch (error) {
-  fail(`cannot install the programs that the tests need: ${error.message}`)
-}
+installForTests(process.argv.slice(2))

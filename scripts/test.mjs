@@ -4,13 +4,24 @@
  */
 
 import { EXCUSED_SKIPS } from './excused-skips.mjs'
+import { installForTests } from './programs/installer.mjs'
 import { appendInstalled } from './programs/search-path.mjs'
 import { releaseChecks } from './release-checks.mjs'
 import { checkNode, ensurePackages, say } from './setup.mjs'
 import { useShippedNode } from './shipped-node.mjs'
 import { SkipReporter } from './skip-reporter.mjs'
+import { TimeReporter } from './time-reporter.mjs'
 
-/** A complete suite installs the programs that its tests need, and fails if it skips a test. */
+const LEFT_TO_RELEASE = [
+  'Left to "npm run check:release", because they take hours:',
+  releaseChecks()
+    .map(({ name }) => name)
+    .join(' '),
+]
+/**
+ * A complete run installs the programs that its tests need, fails if it skips a test, and prints its
+ * slowest files. QUORATE_TEST_COMPLETE makes any suite complete.
+ */
 const SUITES = {
   quick: {
     tiers: ['unit', 'smoke'],
@@ -21,17 +32,12 @@ const SUITES = {
     ],
   },
   unit: { tiers: ['unit'] },
-  slow: { tiers: ['slow'], usesShippedNode: true },
+  slow: { tiers: ['slow'], usesShippedNode: true, lastLines: LEFT_TO_RELEASE },
   all: {
     tiers: ['unit', 'smoke', 'slow'],
     usesShippedNode: true,
     isComplete: true,
-    lastLines: [
-      'Left to "npm run check:release", because they take hours:',
-      releaseChecks()
-        .map(({ name }) => name)
-        .join(' '),
-    ],
+    lastLines: LEFT_TO_RELEASE,
   },
   long: { tiers: ['long'], usesShippedNode: true, isComplete: true },
 }
@@ -42,8 +48,9 @@ checkNode()
 ensurePackages(true)
 const args = process.argv.slice(2)
 const suite = SUITES[args[0]?.startsWith('--suite=') ? args.shift().split('=')[1] : 'quick']
-if (suite.usesShippedNode) await useShippedNode({ isRequired: suite.isComplete })
-if (suite.isComplete) await import('./test-install.mjs')
+const isComplete = suite.isComplete || Boolean(process.env.QUORATE_TEST_COMPLETE)
+if (suite.usesShippedNode) await useShippedNode({ isRequired: isComplete })
+if (isComplete) installForTests()
 else appendInstalled()
 // Every Node process would spend 60 ms loading these certificates, and tests use only loopback.
 delete process.env.NODE_EXTRA_CA_CERTS
@@ -60,7 +67,7 @@ options.project ??= chosenTiers().map((tier) => `*${tier}`)
 // Vitest reports every test that -t does not match as skipped.
 const skipReporters = options.testNamePattern === undefined ? [new SkipReporter(isExcused)] : []
 const { reporter = ['default'], ...settings } = options
-const reporters = [...reporter, ...skipReporters]
+const reporters = [...reporter, ...(isComplete ? [new TimeReporter()] : []), ...skipReporters]
 const vitest = await startVitest('test', filter, { ...settings, run: true, reporters })
 if (!isChosen) for (const line of suite.lastLines ?? []) console.log(line)
 await vitest.exit()
@@ -75,5 +82,5 @@ function chosenTiers() {
 /** A contributor without root can neither mount disks nor install Debian's packages. */
 function isExcused(reason) {
   const isContributor = process.getuid?.() !== 0 && !process.env.CI
-  return !suite.isComplete || isContributor || EXCUSED_SKIPS.includes(reason)
+  return !isComplete || isContributor || EXCUSED_SKIPS.includes(reason)
 }

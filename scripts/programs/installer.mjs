@@ -1,10 +1,10 @@
-/** Installs the packages of list.mjs. Every function throws if an installation fails. */
+/** Installs the packages of list.mjs. A failed installation throws, unless a function says otherwise. */
 
 import { spawnSync } from 'node:child_process'
 import { existsSync, mkdirSync, readdirSync, renameSync, rmSync, symlinkSync } from 'node:fs'
 import { join } from 'node:path'
 import { withLock } from '../build-lock.mjs'
-import { say } from '../setup.mjs'
+import { fail, say } from '../setup.mjs'
 import { PACKAGES } from './list.mjs'
 import { folderOf, inPath, linksOf, prepend } from './search-path.mjs'
 
@@ -14,6 +14,15 @@ const APT_OPTIONS = ['-qq', '-o', 'DPkg::Lock::Timeout=600']
 const IS_ROOT = process.getuid?.() === 0
 /** Each one puts a package's programs into `bin` in a new folder. */
 const INSTALLERS = { conda: installFromConda, 'debian-unpacked': unpackFromDebian, go: buildWithGo }
+
+/** Installs the packages of the given sources, or of all. Exits with one sentence if that fails. */
+export function installForTests(sources = []) {
+  try {
+    installPackages(PACKAGES.filter(({ from }) => sources.length === 0 || sources.includes(from)))
+  } catch (error) {
+    fail(`cannot install the programs that the tests need: ${error.message}`)
+  }
+}
 
 /** Installs the packages that are missing, and puts their programs first in PATH. */
 export function installPackages(packages = PACKAGES) {

@@ -7,7 +7,7 @@ import { expect, test } from 'vitest'
 import { ROOT } from '../docs/pages.ts'
 import { temporaryDirectory } from '../support/storage/storage.ts'
 
-async function runSuite(suite: string, source: string, packages: object[] = []) {
+async function runSuite(suite: string, source: string, packages: object[] = [], more = {}) {
   const root = await temporaryDirectory()
   cpSync(join(ROOT, 'scripts'), join(root, 'scripts'), { recursive: true })
   symlinkSync(join(ROOT, 'node_modules'), join(root, 'node_modules'))
@@ -22,7 +22,7 @@ async function runSuite(suite: string, source: string, packages: object[] = []) 
     mkdirSync(dirname(join(root, name)), { recursive: true })
     writeFileSync(join(root, name), text)
   }
-  const env = { CI: 'true', PATH: root, XDG_CACHE_HOME: root }
+  const env = { CI: 'true', PATH: root, XDG_CACHE_HOME: root, ...more }
   const args = ['scripts/test.mjs', `--suite=${suite}`]
   const { status, output } = spawnSync(process.execPath, args, { cwd: root, env, encoding: 'utf8' })
   return { status, output: output.join('') }
@@ -34,6 +34,13 @@ test('the quick suite passes with a skip, and ends with what it left out', async
   expect(await runSuite('quick', LACKS_ETCD)).toEqual({
     status: 0,
     output: expect.stringMatching(/Skipped 1 test: no etcd in PATH\nLeft out: .*\n\.ci\/run /),
+  })
+})
+
+test('the quick suite fails on a skip in CI, and prints where its time went', async () => {
+  expect(await runSuite('quick', LACKS_ETCD, [], { QUORATE_TEST_COMPLETE: '1' })).toEqual({
+    status: 1,
+    output: expect.stringMatching(/\d  one.test.js\n.*\nSet-up took \d+ s.*\nSkipped 1 test/),
   })
 })
 
