@@ -5,7 +5,8 @@
  * that process for seconds, so one run's verdict would cut the network of another.
  */
 
-import { expect } from 'vitest'
+import { expect, it } from 'vitest'
+import { TEST_FACTOR } from '../support/test-factor.ts'
 import { FAULTS } from './catalogue.ts'
 import { sentences } from './keep.ts'
 import { runOnce, type RunPlan, type RunResult } from './run.ts'
@@ -29,4 +30,10 @@ export async function expectCorrectRun(
   const result = await shortRun(names, seed, options)
   expect(result.judgement.isGood, sentences(result)).toBe(true)
   expect(result.watchEvents).toBeGreaterThan(20)
+}
+
+export function testHistoryUnder(names: string[]): void {
+  it.each(names)('the history stays correct under %s', async (name) => {
+    for (let seed = 1; seed <= TEST_FACTOR; seed++) await expectCorrectRun([name], seed)
+  })
 }

@@ -1,7 +1,5 @@
 /** Runs common calls with jetcd, etcd's Java client. */
 
-import { execFileSync } from 'node:child_process'
-import { cpSync } from 'node:fs'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { describe, expect, it } from 'vitest'
@@ -9,29 +7,20 @@ import type { Message } from '../support/clients/grpc-client.ts'
 import { Child } from '../support/processes/child-process.ts'
 import { TestBed } from '../support/processes/test-bed.ts'
 import { testTour } from '../support/clients/client-tour.ts'
-import { findProgram, isMissing, programOf, suiteName } from '../support/programs/programs.ts'
+import { isMissing, suiteName } from '../support/programs/programs.ts'
+import { javaCommand, MAVEN } from './jetcd.ts'
 
 const SOURCES = fileURLToPath(new URL('./java', import.meta.url))
 const LIMIT_MS = 240_000
 
-const maven = findProgram('mvn')
-
-/** Returns the command that runs the source file. */
-function install(folder: string, source: string): [string, ...string[]] {
-  cpSync(SOURCES, folder, { recursive: true })
-  const words = ['-q', '-B', 'dependency:copy-dependencies', '-DoutputDirectory=lib']
-  execFileSync(programOf(maven).path, words, { cwd: folder, stdio: 'pipe', timeout: LIMIT_MS })
-  return ['java', '-cp', join(folder, 'lib/*'), join(folder, source)]
-}
-
-describe.skipIf(isMissing(maven))(suiteName("jetcd's lock", maven), () => {
+describe.skipIf(isMissing(MAVEN))(suiteName("jetcd's lock", MAVEN), () => {
   it(
     'keeps its key when it is repeated under a hanging leader',
     { timeout: LIMIT_MS },
     async (test) => {
       const bed = new TestBed()
       test.onTestFinished(() => bed.cleanUp())
-      const [java, ...words] = install(bed.temporaryDirectory(), 'Locks.java')
+      const [java, ...words] = await javaCommand(join(SOURCES, 'Locks.java'))
       const cluster = await bed.startCluster({ test })
       const leader = await cluster.leader()
       const follower = cluster.other(leader)
@@ -53,8 +42,8 @@ describe.skipIf(isMissing(maven))(suiteName("jetcd's lock", maven), () => {
 
 testTour({
   name: "etcd's client for Java",
-  need: maven,
-  prepare: (folder) => install(folder, 'Tour.java'),
+  need: MAVEN,
+  prepare: () => javaCommand(join(SOURCES, 'Tour.java')),
   addressOf: ({ clientUrl }) => clientUrl,
   limitMs: LIMIT_MS,
   lines: [

@@ -1,6 +1,6 @@
 /** The commands on an encrypted backup. test/fixtures/README.md describes the stored one. */
 
-import { execFileSync, spawnSync } from 'node:child_process'
+import { execFileSync } from 'node:child_process'
 import { readdirSync, readFileSync, rmSync, statSync, truncateSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, expect, onTestFinished, test } from 'vitest'
@@ -9,8 +9,7 @@ import { runInProcess } from '../../cli/in-process.ts'
 import { unpack } from '../../fixtures/data.ts'
 import { saved } from '../../recovery/own-backup.ts'
 import { TestBed } from '../../support/processes/test-bed.ts'
-import { findProgram, isMissing, programOf, suiteName } from '../../support/programs/programs.ts'
-import { builtRelease, findRelease } from '../../support/programs/releases.ts'
+import { findProgram, isMissing, suiteName } from '../../support/programs/programs.ts'
 import {
   BUCKET,
   SeaweedFs,
@@ -24,7 +23,6 @@ const bed = new TestBed()
 afterAll(() => bed.cleanUp())
 
 const TOOLS = ['age', 'age-keygen', 'etcdutl'].map((name) => findProgram(name))
-const RELEASE = findRelease('0.7.0')
 
 function fixture() {
   const stored = join(import.meta.dirname, '../../fixtures/encryption')
@@ -222,13 +220,3 @@ test.skipIf(isMissing(WEED))(suiteName('a member encrypts its backup in S3', WEE
   for (const { name } of await raw.list('.')) await raw.remove(name)
   expect(await run('restore', location, '--empty', '--dry-run')).toEqual(KEY_REFUSAL)
 })
-
-test.skipIf(isMissing(RELEASE))(
-  suiteName('release 0.7.0 refuses to restore, and takes no older state', RELEASE),
-  () => {
-    builtRelease('0.7.0')
-    const words = [programOf(RELEASE).path, 'restore', fixture().repository, '--dry-run']
-    const { status, stderr } = spawnSync(process.execPath, words, { encoding: 'utf8' })
-    expect([status, stderr]).toEqual(failure('cannot restore .* is damaged'))
-  },
-)

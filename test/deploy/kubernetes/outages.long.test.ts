@@ -1,4 +1,4 @@
-/** The repairs of docs/outages.md. production.slow.test.ts replaces a lost member. */
+/** The repairs of docs/outages.md. production.long.test.ts replaces a lost member. */
 
 import { expect, it } from 'vitest'
 import { OLD } from '../../backup/encryption/key-files.ts'

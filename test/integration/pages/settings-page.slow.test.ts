@@ -1,19 +1,19 @@
 /** Runs docs/settings.md with each of its programs, and the clients that the page names. */
 
-import { execFileSync } from 'node:child_process'
-import { copyFileSync, mkdirSync, symlinkSync, writeFileSync } from 'node:fs'
+import { mkdirSync, symlinkSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, describe, test } from 'vitest'
 import { ROOT } from '../../docs/pages.ts'
 import { buildPrograms, fetchLibrary, NEWEST_CLIENT } from '../../interop/go-modules.ts'
+import { javaCommand, MAVEN } from '../../interop/jetcd.ts'
 import { findGo } from '../../support/programs/go.ts'
-import { findProgram, isMissing, programOf, suiteName } from '../../support/programs/programs.ts'
+import { isMissing, suiteName } from '../../support/programs/programs.ts'
 import { findPython, pythonWith } from '../../support/programs/python.ts'
 import { TestBed } from '../../support/processes/test-bed.ts'
 import { followSettingsPage } from './settings-page.ts'
 
 const LIMIT_MS = 15 * 60_000
-const [go, maven, python] = [findGo(), findProgram('mvn'), findPython()]
+const [go, python] = [findGo(), findPython()]
 const bed = new TestBed()
 afterAll(() => bed.cleanUp())
 
@@ -37,16 +37,14 @@ describe.skipIf(isMissing(go))(suiteName('a Go program', go), () => {
   )
 })
 
-describe.skipIf(isMissing(maven))(suiteName('a Java program', maven), () => {
-  test('follows a deployment and its rollback', { timeout: LIMIT_MS }, () =>
-    followSettingsPage(bed, 'java', (source, cwd) => {
-      writeFileSync(join(cwd, 'Shop.java'), source)
-      copyFileSync(join(ROOT, 'test/interop/java/pom.xml'), join(cwd, 'pom.xml'))
-      const words = ['-q', '-B', 'dependency:copy-dependencies', '-DoutputDirectory=lib']
-      execFileSync(programOf(maven).path, words, { cwd, stdio: 'pipe', timeout: LIMIT_MS })
-      return "java -cp 'lib/*' Shop.java"
-    }),
-  )
+describe.skipIf(isMissing(MAVEN))(suiteName('a Java program', MAVEN), () => {
+  test('follows a deployment and its rollback', { timeout: LIMIT_MS }, async () => {
+    const words = await javaCommand('Shop.java')
+    await followSettingsPage(bed, 'java', (source, folder) => {
+      writeFileSync(join(folder, 'Shop.java'), source)
+      return words.map((word) => `'${word}'`).join(' ')
+    })
+  })
 })
 
 describe.skipIf(isMissing(python))(suiteName('a Python program', python), () => {

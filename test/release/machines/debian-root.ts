@@ -1,7 +1,7 @@
 /** The root file system of a minimal Debian with systemd, and a user `ann` who may use sudo. */
 
 import { createHash } from 'node:crypto'
-import { cachedFolder } from './cached-folder.ts'
+import { cachedFolder } from '../../support/programs/cached-folder.ts'
 
 const BUILD = String.raw`
 umask 022

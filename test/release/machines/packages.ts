@@ -4,7 +4,7 @@ import { join } from 'node:path'
 import { ROOT } from '../../docs/pages.ts'
 import { builtRelease, RELEASES, type ReleaseName } from '../../support/programs/releases.ts'
 import { PACKED_NODE } from '../packed-node.ts'
-import { cachedFolder, runBuild } from './cached-folder.ts'
+import { cachedFolder, runBuild } from '../../support/programs/cached-folder.ts'
 
 function releaseCommand(checkout: string): string[] {
   return [PACKED_NODE.path, join(checkout, 'scripts/release.mjs'), '--quick', '--out']

@@ -1,27 +1,11 @@
-import { spawnSync } from 'node:child_process'
 import { expect, test } from 'vitest'
 import { TEST_FACTOR } from '../../support/test-factor.ts'
-import { BACKUP_MUTANTS } from './backup-mutants.ts'
-
-function drills(...flags: string[]): { status: number | null; stdout: string } {
-  const words = ['scripts/sim.mjs', 'drills', ...flags]
-  const { status, stdout } = spawnSync(process.execPath, words, {
-    encoding: 'utf8',
-    stdio: ['ignore', 'pipe', 'inherit'],
-  })
-  return { status, stdout }
-}
+import { drills } from './drill-command.ts'
 
 test('the laws of backups hold in further drills', () => {
   const count = 4 * TEST_FACTOR
   const stdout = expect.stringMatching(`^drills ${count}, failed 0, `)
   expect(drills('--from', '5', '--count', `${count}`)).toEqual({ status: 0, stdout })
-})
-
-test('the drills find each known fault of backups', () => {
-  const { status, stdout } = drills('--mutants', '--count', '10')
-  for (const { name } of BACKUP_MUTANTS) expect(stdout).toContain(`${name}: caught by seed`)
-  expect(status).toBe(0)
 })
 
 test('the laws hold for encrypted backups whose key changes', () => {

@@ -1,4 +1,4 @@
-/** Steps from posted runbooks, on real processes. operator.slow.test.ts combines them at random. */
+/** Steps from posted runbooks, on real processes. operator-laws.ts combines them at random. */
 
 import { spawnSync } from 'node:child_process'
 import { chownSync, lstatSync, mkdirSync, readdirSync, rmSync, symlinkSync } from 'node:fs'

@@ -8,12 +8,14 @@ import { Child } from '../processes/child-process.ts'
 import { findEtcd, isMissing, programOf, suiteName, type Found } from '../programs/programs.ts'
 import { TestBed, type RunningServer } from '../processes/test-bed.ts'
 
+type Command = readonly [program: string, ...words: string[]]
+
 export interface ClientTour {
   /** The name of the client. */
   readonly name: string
   readonly need: Found
   /** Installs the client in the folder and returns the program's command line. */
-  readonly prepare: (folder: string) => readonly [program: string, ...words: string[]]
+  readonly prepare: (folder: string) => Command | Promise<Command>
   /** The last argument of the command line. */
   readonly addressOf: (server: RunningServer) => string
   readonly lines: readonly string[]
@@ -27,9 +29,9 @@ export function testTour({ name, need, prepare, addressOf, lines, limitMs }: Cli
 
   describe.skipIf(isMissing(need))(suiteName(name, need), () => {
     const bed = new TestBed()
-    let command: ReturnType<typeof prepare>
+    let command: Command
 
-    beforeAll(() => void (command = prepare(bed.temporaryDirectory())), limitMs)
+    beforeAll(async () => void (command = await prepare(bed.temporaryDirectory())), limitMs)
     afterAll(() => bed.cleanUp())
 
     test('works as its users expect', { timeout: limitMs }, async () => {

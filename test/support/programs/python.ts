@@ -14,6 +14,6 @@ export function pythonWith(folder: string, packages: readonly string[], timeoutM
   const options = { stdio: 'pipe', timeout: timeoutMs } as const
   execFileSync(programOf(findPython()).path, ['-m', 'venv', join(folder, 'own')], options)
   const own = join(folder, 'own/bin/python')
-  execFileSync(own, ['-m', 'pip', 'install', '--quiet', ...packages], options)
+  execFileSync(own, ['-m', 'pip', 'install', '--quiet', '--no-compile', ...packages], options)
   return own
 }

@@ -1,4 +1,4 @@
-/** The short walk for CI. It shares the machine, so it measures no pauses. */
+/** Installs the chart as docs/production.md says. It measures no pauses. */
 
 import { expect, it } from 'vitest'
 import { blockIn } from '../../docs/pages.ts'

@@ -2,8 +2,8 @@
 
 import { existsSync, mkdirSync } from 'node:fs'
 import { join } from 'node:path'
-import { Child } from '../../support/processes/child-process.ts'
-import { CACHE } from '../../support/programs/cache.ts'
+import { Child } from '../processes/child-process.ts'
+import { CACHE } from './cache.ts'
 
 export const BUILD_TIMEOUT_MS = 900_000
 
