@@ -61,7 +61,7 @@ describe('a listing of a bucket', () => {
       'begins with an empty page',
       (query) => (query.has('list-type') ? element('IsTruncated', true) : byMarker(query)),
     ],
-  ])('has every file if the server %s', async ([, lister]) => {
+  ])('finds every file if the server %s', async ([, lister]) => {
     expect(await listedBy(lister)).toEqual(NAMES)
   })
 

@@ -129,8 +129,8 @@ export const KV_MUTANTS: readonly Mutant[] = [
     name: 'proposed-twice',
     bug: 'a request with unknown outcome is proposed again (etcd PR 8335)',
     file: 'server/consensus/proposer.ts',
-    was: 'const held = [...this.#held.values()]',
-    is: 'const held = [...this.#waiting.values()].slice(0, 20)',
+    was: 'for (const proposal of this.#held.unblocked())',
+    is: 'for (const proposal of [...this.#waiting.values()].slice(0, 20))',
     uses: ['const proposal = this.#waiting.get(applied.requestId)'],
     // Without the assertion, so that a checker has to notice the second write.
     also: [
