@@ -103,8 +103,8 @@ describe('a listing that claims to be complete', () => {
 
   test('succeeds if a writer creates the record in the meantime', async () => {
     const store = await newRepository()
-    const has = store.has.bind(store)
-    store.has = (name) => claimRepository(store, CHAIN.clusterId).then(() => has(name))
+    const writer = new MemoryStore('', store.files)
+    store.read = (name) => claimRepository(writer, CHAIN.clusterId).then(() => writer.read(name))
     expect((await readCatalog(store)).names).toContain(REPOSITORY_RECORD)
   })
 

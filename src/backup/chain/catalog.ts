@@ -133,12 +133,12 @@ async function withOwner(
  * Rejects a listing that lacks the repository's record although that exists. The record sorts after all
  * data files, so it shows a listing that was cut short without notice.
  */
-async function listWhole(store: BackupStore): Promise<StoredFile[]> {
+async function listWhole(store: SmallFiles): Promise<StoredFile[]> {
   // A writer may create the record during the first listing.
   for (let attempt = 0; attempt < 2; attempt++) {
     const files = await listWithRecords(store, 'quorate-')
-    const isListed = files.some(({ name }) => name === REPOSITORY_RECORD)
-    if (isListed || !(await store.has(REPOSITORY_RECORD))) return files
+    if (files.some(({ name }) => name === REPOSITORY_RECORD)) return files
+    if ((await readIntactRecord(store)) === undefined) return files
   }
   throw new Error(staleListingText(store, REPOSITORY_RECORD))
 }
