@@ -22,7 +22,7 @@ import type { RepositoryChange } from './repository.ts'
 import type { Stage } from './stage.ts'
 
 /** One in this many log files leads to a copy. The first file after an outage always does. */
-const FILES_PER_COPY = 50
+const FILES_PER_COPY = 20
 const INSTANTS_PER_PERIOD = 8
 /** The members' clocks differ by up to two seconds, and a deposed leader notices it a second later. */
 const END_ERROR_MS = 3000
