@@ -54,7 +54,7 @@ const CHUNKS = [
     name: 'codec',
     test: /\/src\/(codec\/etcdserverpb|rpc\/status)\.ts$/,
   },
-  { name: 'client', test: /\/src\/client\/etcd-client\.ts$/ },
+  { name: 'client', test: /\/src\/client\/(etcd-client|no-room)\.ts$/ },
   { name: 'cli', test: /\/src\/cli\/(dispatch|actions\/keys)\.ts$/ },
   { name: 'aws-sdk', test: /\/node_modules\/@(aws|aws-sdk|smithy)\// },
 ]
