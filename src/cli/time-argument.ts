@@ -43,6 +43,11 @@ export function parseTimeFlag(text: string): number {
   return parseTime(text)
 }
 
+/** For a command to which `now` means more than an instant. */
+export function parseTimeOrNow(text: string): number | 'now' {
+  return text.trim().toLowerCase() === 'now' ? 'now' : parseTime(text)
+}
+
 /** Prints how a time was understood before a command acts on it: `9:41` may mean yesterday. */
 export function showTime(flag: string, timeMs: number): void {
   warn(`${flag} means ${instantText(timeMs, Date.now())}`)

@@ -21,7 +21,7 @@ import { storeOptionsOf } from './store-options.ts'
 
 interface PointFlags extends FromFlags {
   readonly rev?: number
-  readonly at?: number
+  readonly at?: number | undefined
 }
 
 const { KEY, VERSION, CREATE, MOD } = pb.RangeRequest_SortTarget

@@ -14,8 +14,8 @@ import { showTime, warnIfBeforeFirstWrite } from '../time-argument.ts'
 
 export interface PastFlags extends FromFlags {
   readonly rev?: number
-  /** Unix milliseconds. */
-  readonly at?: number
+  /** Unix milliseconds. With a backup, `now` asks for its newest state, however old that is. */
+  readonly at?: number | 'now'
 }
 
 export interface Past {
@@ -35,15 +35,16 @@ export async function pastOf(
   range: WireRange,
   flags: PastFlags,
 ): Promise<Past> {
-  const { rev, at } = flags
+  const { rev } = flags
+  const at = flags.at === 'now' ? Date.now() : flags.at
   if (rev !== undefined && at !== undefined) {
     throw new UsageError('--rev and --at cannot be used together')
   }
   const from = backupOf(flags)
   if (at !== undefined) showTime('--at', at)
   const past = await (from === undefined
-    ? pastInHistory(client, range, flags)
-    : pastInBackup(client, from, range, flags))
+    ? pastInHistory(client, range, rev, at)
+    : pastInBackup(client, from, range, flags, at))
   if (at !== undefined) warnIfBeforeFirstWrite(past.revision)
   return past
 }
@@ -51,7 +52,8 @@ export async function pastOf(
 async function pastInHistory(
   client: EtcdClient,
   range: WireRange,
-  { rev, at }: PastFlags,
+  rev: number | undefined,
+  at: number | undefined,
 ): Promise<Past> {
   const revision = at === undefined ? rev : await revisionAt(client, at)
   if (revision === undefined) throw new UsageError('say how far to go back, with --rev or --at')
@@ -65,13 +67,14 @@ async function pastInBackup(
   location: string,
   range: WireRange,
   flags: PastFlags,
+  at: number | undefined,
 ): Promise<Past> {
   const { keysInBackup } = await import('../actions/from-backup.ts')
-  const { revision, records, end } = await keysInBackup(location, range, flags)
-  if (end && flags.at !== undefined) await checkCaughtUp(client, range, end, flags.at)
+  const { revision, records, end } = await keysInBackup(location, range, { ...flags, at })
+  if (end && typeof flags.at === 'number') await checkCaughtUp(client, range, end, flags.at)
   async function* pages(): KeyPages {
-    for (let at = 0; at < records.length; at += PAGE_KEYS) {
-      yield records.slice(at, at + PAGE_KEYS).map(decodeKeyValue)
+    for (let start = 0; start < records.length; start += PAGE_KEYS) {
+      yield records.slice(start, start + PAGE_KEYS).map(decodeKeyValue)
     }
   }
   return { revision, count: records.length, pages }

@@ -1,7 +1,7 @@
 /** The commands for keys and their history. */
 
 import type { Action, CommandSpec } from '../command-spec.ts'
-import { parseTimeFlag, TIME_FORMS } from '../time-argument.ts'
+import { parseTimeFlag, parseTimeOrNow, TIME_FORMS } from '../time-argument.ts'
 import {
   parseDecimal,
   parseInt64,
@@ -173,7 +173,7 @@ A request is a put, get or del, with the flags of that command.`,
     flags: [
       { syntax: '--prefix', help: 'all keys that start with the key' },
       { syntax: '--rev <revision>', help: 'go back to this revision', parse: parseRevision },
-      { syntax: '--at <time>', help: `go back to this time: ${TIME_FORMS}`, parse: parseTimeFlag },
+      { syntax: '--at <time>', help: `go back to this time: ${TIME_FORMS}`, parse: parseTimeOrNow },
       ...fromFlags('the past'),
       ...DIFF_FLAGS,
       { syntax: '--dry-run', help: 'only show the difference' },
