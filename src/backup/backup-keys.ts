@@ -176,8 +176,9 @@ async function readState(
 }
 
 function isAfterEnd({ catalog, plan }: ChosenPoint, { timeMs = 0 }: BackupTarget): boolean {
-  const ranges = rangesOfCluster(catalog, plan.clusterId)
-  return plan.log !== undefined && ranges.every(({ to }) => to.timeMs < timeMs)
+  const isStale = plan.warnings.some(({ kind }) => kind === 'stale')
+  const isLast = rangesOfCluster(catalog, plan.clusterId).every(({ from }) => from.timeMs <= timeMs)
+  return plan.log !== undefined && isStale && isLast
 }
 
 async function readFile(

@@ -52,7 +52,10 @@ export class LogReader {
     this.#reached = base
   }
 
-  /** Yields the entries file by file, with each revision after the base once. Throws a ChainDamage. */
+  /**
+   * Yields the entries file by file, with each revision after the base once. Throws a ChainDamage.
+   * An entry that ends with the base has no revisions left, but shows how late the base was logged.
+   */
   async *entries(): AsyncGenerator<readonly LogEntry[], void> {
     const end = this.#chain.log.reduce((last, { to }) => furthest(last, to), this.#base)
     for (let isListingFresh = false; ; isListingFresh = true) {
@@ -140,7 +143,8 @@ export class LogReader {
       const revisions = fresh.length > trusted ? fresh.slice(0, trusted) : fresh
       const first = this.#reached.revision + 1
       this.#reached = { revision: first + revisions.length - 1, timeMs: this.#reached.timeMs }
-      if (revisions.length > 0) accepted.push({ ...entry, first, revisions })
+      const endsWithBase = entry.first + entry.revisions.length - 1 === this.#base.revision
+      if (revisions.length > 0 || endsWithBase) accepted.push({ ...entry, first, revisions })
       if (rejection !== undefined && revisions !== fresh) {
         const location = this.#store.locationOf(rejection.name)
         throw new ChainDamage(

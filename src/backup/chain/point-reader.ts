@@ -263,6 +263,7 @@ class Replay {
         }
         continue
       }
+      if (entry.revisions.length === 0) this.#lag?.onRevision(entry, entry.stampRuns?.at(-1))
       const stamps = stampsOf(entry)
       for (const [offset, records] of entry.revisions.entries()) {
         const stamp = stamps[offset]

@@ -27,7 +27,6 @@ import type {
 import {
   endOf,
   hasKnownRevision,
-  hasLog,
   gapsOf,
   outagesOf,
   type Snapshot,
@@ -273,8 +272,8 @@ function planTime(
   }
   // A range with a missing file claims the later times too, so that the refusal names the file.
   const isWithin = targetMs <= range.to.timeMs || isBeyond(range.extent, range.to)
-  // A snapshot is older than its name, which has the end of its download.
-  return isWithin && hasLog(range)
+  // Only the log proves a time: a snapshot's name has the end of its download.
+  return isWithin && isBeyond(range.extent, range.from)
     ? planTimeWithin(timelines, range, targetMs)
     : planAfter(timelines, range, targetMs)
 }

@@ -10,7 +10,7 @@ import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { readCatalog } from '../../../src/backup/chain/catalog.ts'
-import { hasLog, type RestorableRange } from '../../../src/backup/chain/restorable-ranges.ts'
+import type { RestorableRange } from '../../../src/backup/chain/restorable-ranges.ts'
 import { ContinuousBackup } from '../../../src/backup/continuous/continuous-backup.ts'
 import { DEFAULT_RETENTION } from '../../../src/backup/retention.ts'
 import { MemoryStore } from '../../backup/memory-store.ts'
@@ -139,7 +139,7 @@ class CatchUpDrill {
   async #check(sinceMs: number): Promise<void> {
     const { lineages } = await readCatalog(this.#repository)
     const ranges = lineages.flatMap(({ timelines }) => timelines.flatMap((one) => one.ranges))
-    for (const range of ranges.filter((one) => hasLog(one) && one.to.timeMs >= sinceMs)) {
+    for (const range of ranges.filter(({ to }) => to.timeMs >= sinceMs)) {
       const fromMs = Math.max(range.from.timeMs, sinceMs)
       const toMs = range.to.timeMs
       const calm = this.#calmInstants.filter((timeMs) => fromMs <= timeMs && timeMs <= toMs)

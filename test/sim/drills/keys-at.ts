@@ -13,7 +13,7 @@ export interface FoundKeys {
   readonly live: ReadonlyMap<Key, Uint8Array>
 }
 
-/** Returns the message of a refusal. */
+/** Returns the message of a refusal, or of a warning that the state may be too old. */
 export async function keysAt(
   store: BackupStore,
   target: BackupTarget,
@@ -27,7 +27,9 @@ export async function keysAt(
   }
   try {
     const point = await choosePoint(store, { nowMs: Infinity, ...target })
-    return { revision: (await point.read({ add })).revision, live }
+    const warnings: string[] = []
+    const { revision } = await point.read({ add, warn: (text) => void warnings.push(text) })
+    return warnings.find((text) => text.includes('may be missing')) ?? { revision, live }
   } catch (error) {
     return reasonOf(error)
   }

@@ -7,7 +7,6 @@ import type { BackupStore } from '../../../../src/backup/backup-store.ts'
 import { keyOf as chainKeyOf, readCatalog } from '../../../../src/backup/chain/catalog.ts'
 import { parseChainName } from '../../../../src/backup/chain/chain-names.ts'
 import {
-  hasLog,
   isSound,
   outagesOf,
   type RestorableRange,
@@ -59,8 +58,7 @@ export class InstantLaw {
       for (const timeline of lineages.map(({ last }) => last)) {
         const [generation, rival] = this.#writers.get(chainKeyOf(timeline)) ?? []
         const range = timeline.newest
-        if (generation === undefined || rival !== undefined || !isSound(range) || !hasLog(range))
-          continue
+        if (generation === undefined || rival !== undefined || !isSound(range)) continue
         for (const timeMs of this.#instantsOf(range, generation))
           await this.#checkInstant(store, timeline.number, range, generation, timeMs)
       }
