@@ -163,7 +163,7 @@ describe('restore FOLDER', () => {
     await chain.outage(10 * MINUTE)
     await chain.put(5000, 'd')
     expect(await revisionAt(folder, '09:10:00')).toMatch(
-      /no contact .* is that of 09:03:00Z\nrestored revision 4$/,
+      /the keys are exact, .* those of 09:03:00Z\nrestored revision 4$/,
     )
   })
 
@@ -213,7 +213,7 @@ describe('restore FOLDER', () => {
     ] as const) {
       const { stdout, stderr } = await tryRestore(folder, '--at', `2025-03-01T${at}:00Z`)
       expect(stdout).toContain(`restored revision ${revision} `)
-      expect(stderr).toContain(`is that of 2025-03-01T${state}:00Z`)
+      expect(stderr).toContain('the users and leases are those of 2025-03-01T09:04:00Z')
       const shown = instantText(Date.parse(`2025-03-01T${state}:00Z`), Date.now())
       expect(stderr).toContain(`this is the state of ${shown}`)
     }

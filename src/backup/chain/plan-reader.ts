@@ -75,9 +75,9 @@ export async function readPlan(
       throw new Error(uncertaintyText(catalog, askedMs, { timeline: plan.timeline, revision }))
     // The state is known to have lasted until an outage began, unless it was written during it.
     const outage = plan.warnings.find((warning) => warning.kind === 'outage')
-    const dated = { ...state, revisionMs: Math.max(state.revisionMs, outage?.sinceMs ?? 0) }
-    for (const warning of plan.warnings) sink.warn?.(warningText(warning, dated))
-    return dated
+    const revisionMs = Math.max(state.revisionMs, outage?.sinceMs ?? 0)
+    for (const warning of plan.warnings) sink.warn?.(warningText(warning, completeMs))
+    return { ...state, revisionMs }
   } catch (error) {
     if (!(error instanceof ChainDamage)) throw error
     const { reached } = error

@@ -3,7 +3,6 @@
 import { unreachable } from '../../base/assert.ts'
 import type { Catalog } from './catalog.ts'
 import { REASONS } from './timeline-names.ts'
-import type { PointState } from './point-reader.ts'
 import { timeText } from './position.ts'
 import type {
   Disagreement,
@@ -56,17 +55,15 @@ export function refusalText(
   }
 }
 
-export function warningText(warning: PlanWarning, { revisionMs, completeMs }: PointState): string {
+/** The state that was read has every write up to `completeMs`. */
+export function warningText(warning: PlanWarning, completeMs: number): string {
   switch (warning.kind) {
     case 'stale': {
-      const stateMs = Math.min(warning.stateMs, completeMs)
-      return `later writes may be missing: the last saved state ${datedText(warning.targetMs, stateMs)}`
+      const state = timeText(Math.min(warning.stateMs, completeMs))
+      return `later writes may be missing: the last saved state before ${timeText(warning.targetMs)} is that of ${state}`
     }
     case 'outage':
-      return (
-        `the backup had no contact to the source, so the users and leases are those of ${timeText(warning.sinceMs)}; ` +
-        `the last state ${datedText(warning.targetMs, revisionMs)}`
-      )
+      return `the backup was interrupted at that time: the keys are exact, but the users and leases are those of ${timeText(warning.sinceMs)}`
     case 'later-snapshot':
       return `the users and leases are those of ${timeText(warning.at.timeMs)}, at revision ${warning.at.revision}`
     default:
@@ -84,7 +81,7 @@ export function adviceText(catalog: Catalog, before: SavedRevision | undefined):
 export function uncertaintyText(catalog: Catalog, timeMs: number, known: SavedRevision): string {
   return (
     `it was behind its source at ${timeText(timeMs)}, so the state at that time is uncertain; ` +
-    `use ${flagsOf(catalog, known)}, or a later revision that "quorate history --from" shows`
+    `use ${flagsOf(catalog, known)}, or a later revision`
   )
 }
 
@@ -110,8 +107,4 @@ function disagreementText(
 function obstacleText({ kind, name }: Obstacle): string {
   if (kind === 'missing') return `${name} is missing`
   return `the later revisions failed a check, as ${name} says`
-}
-
-function datedText(targetMs: number, stateMs: number): string {
-  return `before ${timeText(targetMs)} is that of ${timeText(stateMs)}`
 }

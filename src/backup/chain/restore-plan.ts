@@ -62,7 +62,7 @@ export type PlanWarning =
   /** The backup ends before the target, or has only an earlier snapshot. */
   | { readonly kind: 'stale'; readonly targetMs: number; readonly stateMs: number }
   /** The backup had no contact to the source between `sinceMs` and the target. */
-  | { readonly kind: 'outage'; readonly targetMs: number; readonly sinceMs: number }
+  | { readonly kind: 'outage'; readonly sinceMs: number }
   /** The keys come from the history inside a later snapshot, which has only its own users and leases. */
   | { readonly kind: 'later-snapshot'; readonly at: Position }
 

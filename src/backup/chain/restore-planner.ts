@@ -291,7 +291,7 @@ function planTimeWithin(
     revision: range.from.revision,
     // The revisions written during an outage may have been logged later, with their own times.
     timeMs: outage === undefined ? targetMs : undefined,
-    warnings: outage ? [{ kind: 'outage', targetMs, sinceMs: outage.from.timeMs }] : [],
+    warnings: outage ? [{ kind: 'outage', sinceMs: outage.from.timeMs }] : [],
   })
 }
 
