@@ -68,7 +68,7 @@ export function predecessorsOf(owner: string, clusters: readonly string[]): stri
 }
 
 /** Amazon denies the read of a missing file if the policy limits listings to a prefix. */
-async function readIfPresent(store: SmallFiles, name: string): Promise<string | undefined> {
+export async function readIfPresent(store: SmallFiles, name: string): Promise<string | undefined> {
   try {
     return String(await store.read(name))
   } catch (error) {

@@ -8,7 +8,11 @@ import { readCatalog } from '../../src/backup/chain/catalog.ts'
 import { claimRepository } from '../../src/backup/ownership.ts'
 import { REPOSITORY_RECORD } from '../../src/backup/repository-record.ts'
 import { S3Store } from '../../src/backup/s3-store.ts'
+import { LISTING_PROBE } from '../../src/backup/whole-listing.ts'
+import { RestoreCheck, type RestoreCheckParts } from '../../src/recovery/jobs/restore-check.ts'
+import { nextTurn } from '../../src/server/turn.ts'
 import { stubS3Environment } from '../support/programs/seaweedfs.ts'
+import { until } from '../support/until.ts'
 import { CHAIN, ChainFiles } from './chain-files.ts'
 import { MemoryStore } from './memory-store.ts'
 
@@ -86,6 +90,22 @@ describe('a listing of a bucket', () => {
   })
 })
 
+/** Runs the check of a single member that has saved `revision`, on a clock that never waits. */
+function checkingLeader(store: MemoryStore, revision: number): RestoreCheck {
+  let nowMs = 0
+  const sleep = (ms: number) => ((nowMs += ms), nextTurn())
+  const facts = { ...CHAIN, name: 'a', members: ['a'], revision }
+  const check = new RestoreCheck({
+    ...{ store, repository: store, clock: { nowMs: () => nowMs, sleep } },
+    member: { facts: async () => facts, peers: async () => [], log: async () => undefined },
+    recorder: () => ({ ...CHAIN, stored: { revision } }),
+  } as unknown as RestoreCheckParts)
+  const stop = new AbortController()
+  onTestFinished(() => stop.abort())
+  void check.run(stop.signal)
+  return check
+}
+
 describe('a listing that claims to be complete', () => {
   async function newRepository(): Promise<MemoryStore> {
     const store = new MemoryStore()
@@ -106,6 +126,21 @@ describe('a listing that claims to be complete', () => {
     const writer = new MemoryStore('', store.files)
     store.read = (name) => claimRepository(writer, CHAIN.clusterId).then(() => writer.read(name))
     expect((await readCatalog(store)).names).toContain(REPOSITORY_RECORD)
+  })
+
+  test('fails for every reader once the leader has found it stale, until it recovers', async () => {
+    const store = await newRepository()
+    await claimRepository(store, CHAIN.clusterId)
+    const stale = new MemoryStore('', new Map(store.files))
+    store.list = (prefix) => stale.list(prefix)
+    await new ChainFiles(store).put(1, 'unlisted')
+    const leader = checkingLeader(store, 2)
+    await until('the refusal', () => leader.verdict.kind === 'refused')
+    await expect(readCatalog(store)).rejects.toThrow(`because it lacks ${LISTING_PROBE}`)
+
+    store.list = (prefix) => new MemoryStore('', store.files).list(prefix)
+    await until('the recovery', () => leader.verdict.kind === 'restorable')
+    expect([...store.files.keys()]).not.toContain(LISTING_PROBE)
   })
 
   test('stops a new owner if it lacks the file that was just written', async () => {

@@ -7,14 +7,10 @@
  */
 
 import { assert } from '../../base/assert.ts'
-import {
-  staleListingText,
-  type BackupStore,
-  type SmallFiles,
-  type StoredFile,
-} from '../backup-store.ts'
+import type { BackupStore, SmallFiles, StoredFile } from '../backup-store.ts'
 import { NO_TAG, ownershipOf } from '../ownership.ts'
 import { ownersOf, readIntactRecord, REPOSITORY_RECORD } from '../repository-record.ts'
+import { listWhole } from '../whole-listing.ts'
 import { parseChainName, type ChainId, type PointFile } from './chain-names.ts'
 import {
   parseNote,
@@ -71,7 +67,7 @@ export async function readCatalog(
   store: BackupStore,
   clusterOf?: (name: string) => Promise<string>,
 ): Promise<Catalog> {
-  const files = await listWhole(store)
+  const files = await listWhole(store, () => listWithRecords(store, 'quorate-'))
   const names = files.map(({ name }) => name)
   const plain: PlainFile[] = []
   for (const file of files) {
@@ -127,20 +123,6 @@ async function withOwner(
   const [head] = ownersOf(owner).flatMap((clusterId) => headOf({ lineages }, clusterId) ?? [])
   if (head === undefined || head.closedBy !== undefined || owner?.tag === NO_TAG) return lineages
   return lineages.map((one) => ({ ...one, isDisowned: one.root.clusterId !== head.root.clusterId }))
-}
-
-/**
- * Rejects a listing that lacks the repository's record although that exists. The record sorts after all
- * data files, so it shows a listing that was cut short without notice.
- */
-async function listWhole(store: SmallFiles): Promise<StoredFile[]> {
-  // A writer may create the record during the first listing.
-  for (let attempt = 0; attempt < 2; attempt++) {
-    const files = await listWithRecords(store, 'quorate-')
-    if (files.some(({ name }) => name === REPOSITORY_RECORD)) return files
-    if ((await readIntactRecord(store)) === undefined) return files
-  }
-  throw new Error(staleListingText(store, REPOSITORY_RECORD))
 }
 
 /** A record is written before its data, so listing it afterwards finds one for all data. */

@@ -1,12 +1,13 @@
 /**
  * Checks periodically on the leader whether a restore would work. It reads only names, headers and
- * one log file.
+ * one log file. If the listing is behind, it leaves a probe, which shows that to other readers.
  */
 
 import { isDeepStrictEqual } from 'node:util'
 import type { BackupStore } from '../../backup/backup-store.ts'
 import { keyPeriodText } from '../../backup/encryption/key-periods.ts'
 import type { BackupClock, RecorderStatus } from '../../backup/ports.ts'
+import { LISTING_PROBE, writeListingProbe } from '../../backup/whole-listing.ts'
 import { assert } from '../../base/assert.ts'
 import { reasonOf } from '../../base/reason.ts'
 import type { BackupReport } from '../../codec/quoratepb.ts'
@@ -101,9 +102,11 @@ export class RestoreCheck {
     await this.#warnOfPlainText()
     const outlook = { repository, facts, savedRevision, survey, reports: this.#reports }
     await this.#findLocked(outlook)
-    return (
-      keyProblem(outlook, store.keys?.needed() ?? [], this.#memberKeys) ?? restoreProblem(outlook)
-    )
+    const problem = restoreProblem(outlook)
+    if (problem?.cause === 'behind') await writeListingProbe(store)
+    else if (problem === undefined && survey.catalog.names.has(LISTING_PROBE))
+      await store.remove(LISTING_PROBE)
+    return keyProblem(outlook, store.keys?.needed() ?? [], this.#memberKeys) ?? problem
   }
 
   async #findLocked(outlook: Outlook): Promise<void> {
