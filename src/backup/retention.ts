@@ -143,8 +143,8 @@ function assertNewestIsKept(own: Lineage, expired: ReadonlySet<string>): void {
 }
 
 /**
- * Counts the timelines at the start whose ends have expired. An end lasts
- * until the later timelines alone fill every period.
+ * Counts the timelines at the start whose ends have expired. An end lasts until the later timelines
+ * alone fill every period.
  */
 function countOutlived(timelines: readonly Timeline[], retention: Retention): number {
   let later: Snapshot[] = []

@@ -48,7 +48,7 @@ const APPLY_BACKLOG_MAX = 5000
  */
 const ENVELOPE_SURPLUS_BYTES = 11
 
-/** A held proposal gets a new time this often, so that it is not dated before it could apply. */
+/** A held proposal's timestamp is refreshed this often, or history would show its write too early. */
 const RESTAMP_MS = 250
 
 /** Beyond this many callers of `onLateResponse`, the oldest is forgotten. */
