@@ -20,8 +20,8 @@ import { START_WALL_MS } from './process.ts'
 import type { RepositoryChange } from './repository.ts'
 import type { Stage } from './stage.ts'
 
-/** One in this many log files leads to a copy. The first file after an outage always does. */
-const FILES_PER_COPY = 20
+/** A copy is made after this many files, and after the first file that follows an outage. */
+const FILES_PER_COPY = 10
 const INSTANTS_PER_PERIOD = 8
 /** The members' clocks differ by up to two seconds, and a deposed leader notices it a second later. */
 const END_ERROR_MS = 3000
@@ -32,6 +32,7 @@ export class InstantLaw {
   readonly #copies: Map<string, Buffer>[] = []
   /** The generations that have written to each chain. */
   readonly #writers = new Map<string, Set<Generation>>()
+  #files = 0
   #isAfterOutage = false
 
   constructor(stage: Stage, seed: number) {
@@ -47,7 +48,7 @@ export class InstantLaw {
     this.#writers.set(key, (this.#writers.get(key) ?? new Set<Generation>()).add(generation))
     const endsCatchUp = this.#isAfterOutage && file.kind === 'revisions'
     this.#isAfterOutage = file.kind === 'outage'
-    if (!endsCatchUp && !this.#random.oneIn(FILES_PER_COPY)) return
+    if (++this.#files % FILES_PER_COPY !== 0 && !endsCatchUp) return
     queueMicrotask(() => this.#copies.push(new Map(repository.files)))
   }
 
