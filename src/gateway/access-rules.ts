@@ -9,7 +9,6 @@ import {
   sendReply,
   type HttpHandler,
   type HttpHeaders,
-  type HttpReply,
   type HttpRequest,
   type HttpResponse,
 } from '../rpc/http-exchange.ts'
@@ -47,8 +46,8 @@ export function withRules(handler: HttpHandler, rules: AccessRules): HttpHandler
   const hosts = new Set(rules.hostWhitelist.map(canonicalHost))
   const origins = new Set(rules.cors.map(comparableOrigin))
   const allowsAllHosts = hosts.has(ANY)
-  const forAnyOrigin = origins.has(ANY) ? new AddedHeaders(corsHeaders(ANY)) : undefined
-  const forValues = new AddedHeaders(VALUE_CORS)
+  const forAnyOrigin = origins.has(ANY) ? corsHeaders(ANY) : undefined
+  const forValues = VALUE_CORS
   const isMisdirected = (request: HttpRequest, isTrustedPage: boolean): boolean => {
     // With TLS, the certificate already proves the host name.
     if (allowsAllHosts || request.isSecure) return false
@@ -122,9 +121,9 @@ function quoted(text: string): string {
   return JSON.stringify(text)
 }
 
-function headersFor(origins: ReadonlySet<string>, origin = ''): AddedHeaders | undefined {
+function headersFor(origins: ReadonlySet<string>, origin = ''): HttpHeaders | undefined {
   if (!origins.has(comparableOrigin(origin))) return undefined
-  return new AddedHeaders({ ...corsHeaders(origin), vary: 'Origin' })
+  return { ...corsHeaders(origin), vary: 'Origin' }
 }
 
 function corsHeaders(origin: string): HttpHeaders {
@@ -135,32 +134,12 @@ function corsHeaders(origin: string): HttpHeaders {
   }
 }
 
-/**
- * Merges extra headers into a response's. Most responses share a few header objects, so it caches.
- */
-class AddedHeaders {
-  readonly #added: HttpHeaders
-  readonly #known = new WeakMap<HttpHeaders, HttpHeaders>()
-
-  constructor(added: HttpHeaders) {
-    this.#added = added
-  }
-
-  with(headers: HttpHeaders): HttpHeaders {
-    const kept = this.#known.get(headers)
-    if (kept !== undefined) return kept
-    const all = { ...headers, ...this.#added }
-    this.#known.set(headers, all)
-    return all
-  }
-}
-
 /** Wraps a response to add headers. */
 class ResponseWithHeaders implements HttpResponse {
   readonly #response: HttpResponse
-  readonly #added: AddedHeaders
+  readonly #added: HttpHeaders
 
-  constructor(response: HttpResponse, added: AddedHeaders) {
+  constructor(response: HttpResponse, added: HttpHeaders) {
     this.#response = response
     this.#added = added
   }
@@ -178,7 +157,7 @@ class ResponseWithHeaders implements HttpResponse {
   }
 
   start(status: number, headers: HttpHeaders): void {
-    this.#response.start(status, this.#added.with(headers))
+    this.#response.start(status, { ...headers, ...this.#added })
   }
 
   write(bytes: Uint8Array): boolean {
@@ -191,10 +170,6 @@ class ResponseWithHeaders implements HttpResponse {
 
   end(bytes?: Uint8Array): void {
     this.#response.end(bytes)
-  }
-
-  reply({ status, headers, body }: HttpReply): void {
-    sendReply(this.#response, { status, headers: this.#added.with(headers), body })
   }
 
   cut(): void {

@@ -9,7 +9,6 @@ import { CountedWarnings } from '../base/counted-warnings.ts'
 import type { Logger } from '../base/ports.ts'
 import { isSecure, type ServerUrl } from '../config/server-url.ts'
 import { pathOf } from '../gateway/request-target.ts'
-import { serveOn } from '../rpc/node-http-server.ts'
 import { TlsAcceptor } from '../tls/tls-acceptor.ts'
 import type { TlsSettings } from '../tls/tls-settings.ts'
 
@@ -53,7 +52,7 @@ export class StartupProbes {
       clearTimeout(deadline)
       this.#sockets.delete(socket)
     })
-    if (!isSecure(url)) return serveOn(this.#http, socket)
+    if (!isSecure(url)) return this.#serve(socket)
     // Self-signed certificates do not exist until the data directory is open.
     this.#acceptor ??= this.#newAcceptor()
     if (this.#acceptor === undefined) socket.destroy()
@@ -63,6 +62,11 @@ export class StartupProbes {
   close(): void {
     this.#isClosed = true
     for (const socket of this.#sockets) socket.destroy()
+  }
+
+  #serve(socket: Socket): void {
+    this.#http.emit('connection', socket)
+    socket.resume()
   }
 
   #newAcceptor(): TlsAcceptor | undefined {
@@ -78,7 +82,7 @@ export class StartupProbes {
         { nowMs: () => performance.now() },
         WARNING_INTERVAL_MS,
       ),
-      onSecured: (secured) => this.#http.emit('connection', secured),
+      onSecured: (secured) => this.#serve(secured),
     })
     return created.ok ? created.acceptor : undefined
   }

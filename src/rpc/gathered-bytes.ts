@@ -18,14 +18,6 @@ export class GatheredBytes {
     return this.#bytes.subarray(0, this.#size)
   }
 
-  /** Returns all bytes so far and empties the buffer. */
-  take(): Buffer {
-    const { whole } = this
-    this.#bytes = NOTHING
-    this.#size = 0
-    return whole
-  }
-
   /** Keeps the first chunk without copying, since most bodies have only one. */
   add(piece: Buffer): void {
     const start = this.#size

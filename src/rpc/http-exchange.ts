@@ -2,8 +2,7 @@
  * HTTP requests and responses as a handler sees them, independent of the transport: HTTP/1.1, a
  * WebSocket, or HTTP/2 beside gRPC calls.
  *
- *     plain requests of HTTP/1.1 ── http1/exchange ───────┐
- *     other HTTP/1.1, HTTP/2 of grpc-js ── http-listener ─┤
+ *     HTTP/1.1, HTTP/2 of grpc-js ── http-listener ───────┐
  *     WebSockets ── websocket-listener ───────────────────┤
  *     HTTP/2 of the native engine ── native/http-call ────┴─► HttpHandler(request, body, response)
  */
@@ -76,8 +75,6 @@ export interface HttpResponse {
   onDrain(listener: () => void): void
   /** Ends the response, optionally with a last chunk. */
   end(bytes?: Uint8Array): void
-  /** An optional fast path for a complete response. Callers use `sendReply`. */
-  reply?(reply: HttpReply): void
   /** Aborts a response that has started and cannot be completed, so that the client notices. */
   cut(): void
 }
@@ -94,10 +91,6 @@ export interface HttpReply {
 
 /** Sends a complete response. The transport omits the body for HEAD. */
 export function sendReply(response: HttpResponse, reply: HttpReply): void {
-  if (response.reply !== undefined) {
-    response.reply(reply)
-    return
-  }
   const { status, headers, body } = reply
   const bytes = typeof body === 'string' ? Buffer.from(body) : body
   response.start(status, { ...headers, 'content-length': String(bytes.length) })

@@ -4,7 +4,7 @@
  * whatever their transport.
  *
  *     socket ─┬───────┬─ sniff ─┬─ HTTP/2 ── engine
- *             └─ TLS ─┘         ├─ HTTP/1 ── Http1Connections ── http.Server, if it has to be
+ *             └─ TLS ─┘         ├─ HTTP/1 ── node:http
  *                               └─ garbage, silence ── closed
  *
  * If plaintext and TLS share an address, the first bytes distinguish those too.
@@ -13,7 +13,6 @@
  */
 
 import { once } from 'node:events'
-import type { IncomingMessage, Server as HttpServer, ServerResponse } from 'node:http'
 import { createServer, type AddressInfo, type Server, type Socket } from 'node:net'
 import type { Duplex } from 'node:stream'
 import { CountedWarnings } from '../base/counted-warnings.ts'
@@ -24,9 +23,8 @@ import { BACKLOG, setTcpOptions } from '../base/tcp-options.ts'
 import { sniffProtocol, type Protocol } from './connection-sniffer.ts'
 import type { Engine } from './engine.ts'
 import { sendReply, type HttpHandler } from './http-exchange.ts'
-import { Http1Connections } from './http1/connections.ts'
+import { Http1Server } from './http1-server.ts'
 import { KeepAlivePacer } from './keep-alive-pacer.ts'
-import { createNodeHttpServer, serveOn } from './node-http-server.ts'
 import { TlsAcceptor } from '../tls/tls-acceptor.ts'
 import type { TlsSettings } from '../tls/tls-settings.ts'
 import { plainAddress } from '../tls/address-check.ts'
@@ -124,18 +122,15 @@ export class Listener {
   readonly #limits: ListenerLimits
   readonly #connections: { count: number }
   readonly #server: Server
-  readonly #httpServer: HttpServer
+  readonly #http1: Http1Server
   readonly #onHttp: HttpHandler
   readonly #sockets = new Set<Socket>()
   readonly #undecided = new Set<Duplex>()
   readonly #pacer = new KeepAlivePacer()
-  readonly #http1: Http1Connections
   /** Connections that arrived before `open`; undefined afterwards. */
   #held: Socket[] | undefined
   #tls: TlsAcceptor | undefined
   readonly #address: ListenAddress
-  /** The connections on which `#httpServer` has begun a request and not finished its response. */
-  readonly #answering = new Set<Socket>()
   #isClosing = false
   #onLastSocketClosed: (() => void) | undefined
 
@@ -152,21 +147,11 @@ export class Listener {
     this.#connections = options.connections ?? { count: 0 }
     this.#held = options.isHeld === true ? [] : undefined
     this.#closed = options.closed ?? newClosedClients(options.logger)
-    const http = {
+    this.#http1 = new Http1Server({
       ...this.#limits,
       handler: options.onHttp,
       logger: options.logger,
       closed: this.#closed,
-    }
-    this.#httpServer = createNodeHttpServer(http, () => this.#isClosing)
-    const track = ({ socket }: IncomingMessage, response: ServerResponse): void => {
-      this.#answering.add(socket)
-      response.once('close', () => this.#answering.delete(socket))
-    }
-    this.#httpServer.on('request', track).on('checkContinue', track)
-    this.#http1 = new Http1Connections({
-      ...http,
-      onOther: (socket) => serveOn(this.#httpServer, socket),
     })
     this.#address = address
     this.#server = address.taken ?? createServer()
@@ -212,7 +197,7 @@ export class Listener {
 
   /** Whether an HTTP/1 request is in flight. Valid once `close` has ended the idle connections. */
   get hasHttpRequests(): boolean {
-    return this.#http1.size + this.#answering.size > 0
+    return this.#http1.hasRequests
   }
 
   /** The bytes that the open connections have read and written. */
@@ -230,12 +215,12 @@ export class Listener {
     if (this.#isClosing) return
     this.#isClosing = true
     this.#server.close()
-    this.#httpServer.close() // also closes idle connections
+    this.#http1.drain()
     for (const socket of [...this.#undecided, ...(this.#held ?? [])]) socket.destroy()
-    this.#http1.close()
     void this.#engine.drain() // its connections are among our sockets
     await this.#socketsClosed(graceMs)
     this.disconnect()
+    this.#http1.close()
   }
 
   disconnect(): void {
@@ -339,30 +324,13 @@ export class Listener {
       this.#account?.admit(holderOf(socket), certificateNameOf(socket) ?? '')
       if (accepted.destroyed) return
       if (protocol === 'http2') this.#engine.handleConnection(socket, this.#onHttp)
-      else this.#handleHttp1(socket)
+      else this.#http1.add(socket)
     }
     sniffProtocol(socket, this.#limits.sniffTimeoutMs, onKnown, () => this.#onTimeout(accepted))
   }
 
   #onTimeout(socket: Socket): void {
     this.#closed.record('handshake-timeout', { 'remote-addr': remoteAddressOf(socket) })
-  }
-
-  #handleHttp1(socket: Socket): void {
-    socket.allowHalfOpen = true
-    socket.once('end', () => this.#watchHalfClosed(socket))
-    this.#http1.add(socket)
-  }
-
-  /** Closes a half-closed connection once nothing is being sent on it. */
-  #watchHalfClosed(socket: Socket): void {
-    let { bytesWritten } = socket
-    const timer = setInterval(() => {
-      if (socket.writableLength === 0 && socket.bytesWritten === bytesWritten) socket.destroy()
-      else bytesWritten = socket.bytesWritten
-    }, this.#limits.halfClosedTimeoutMs)
-    timer.unref()
-    socket.once('close', () => clearInterval(timer))
   }
 
   #forget(socket: Socket): void {

@@ -3,12 +3,12 @@
 import type { Socket } from 'node:net'
 import { text as readAll } from 'node:stream/consumers'
 import { afterEach, expect, test } from 'vitest'
-import { sendReply, type HttpResponse } from '../../../src/rpc/http-exchange.ts'
-import type { ListenerLimits } from '../../../src/rpc/listener.ts'
-import { NativeEngine } from '../../../src/rpc/native/native-engine.ts'
-import { deferred } from '../../support/deferred.ts'
-import { PATIENCE_MS } from '../../support/patience.ts'
-import { EngineHarness } from '../engine-harness.ts'
+import { sendReply, type HttpResponse } from '../../src/rpc/http-exchange.ts'
+import type { ListenerLimits } from '../../src/rpc/listener.ts'
+import { NativeEngine } from '../../src/rpc/native/native-engine.ts'
+import { deferred } from '../support/deferred.ts'
+import { PATIENCE_MS } from '../support/patience.ts'
+import { EngineHarness } from './engine-harness.ts'
 
 let harness: EngineHarness | undefined
 afterEach(async () => {
@@ -26,6 +26,7 @@ interface Served {
   readonly held: Promise<HttpResponse>
   /** The number of requests for the path that have reached the handler. */
   answered(path: string): number
+  traffic(): number
   close(): Promise<void>
 }
 
@@ -50,6 +51,7 @@ async function serve(limits: Partial<ListenerLimits> = {}): Promise<Served> {
     held,
     socket: () => started.socket(),
     answered: (path) => answered.filter((one) => one === path).length,
+    traffic: () => started.listener.traffic,
     close: () => started.listener.close(PATIENCE_MS),
   }
 }
@@ -99,7 +101,7 @@ test.each([
 )
 
 test('pipelined requests are answered after the pending one, in order', async () => {
-  const { socket, held } = await serve()
+  const { socket, held, answered } = await serve()
   const one = socket()
   const answers = readAll(one)
   ask(one, '/held')
@@ -107,6 +109,7 @@ test('pipelined requests are answered after the pending one, in order', async ()
   ask(one, '/second')
   ask(one, '/third', 'Connection: close\r\n')
   await roundTrip(socket()) // wait until the server has read them
+  expect(answered('/second')).toBe(0)
   sendReply(response, { status: 200, headers: {}, body: '/first' })
   expect((await answers).match(/\/\w+$|\/\w+(?=HTTP)/g)).toEqual(['/first', '/second', '/third'])
 })
@@ -171,7 +174,7 @@ test.each(['HTTP/1.1', 'HTTP/1.0'])(
     const response = await held
     await roundTrip(socket()) // wait until the server has seen the half-close
     sendReply(response, { status: 200, headers: {}, body: 'late' })
-    expect(await answer).toMatch(/Connection: close\r\n[^]*late$/)
+    expect(await answer).toMatch(/\r\n\r\nlate$/)
   },
 )
 
@@ -229,34 +232,39 @@ test.each(['HTTP/1.1', 'HTTP/1.0'])(
   },
 )
 
-test('a partly received request is answered during shutdown', async () => {
-  const { socket, close } = await serve()
+test('a request in flight is answered during shutdown, and one behind it is not', async () => {
+  const { socket, held, answered, close } = await serve()
   const one = socket()
   const answer = readAll(one)
-  one.write('POST /a HTTP/1.1\r\nHost: x\r\nContent-Length: 4\r\n\r\n')
-  await roundTrip(socket()) // wait until the server has read it
+  one.write('POST /held HTTP/1.1\r\nHost: x\r\nContent-Length: 4\r\n\r\n')
+  const response = await held
   const closed = close()
   one.write('body')
-  expect(await answer).toMatch(/Connection: close\r\n\r\n\/a$/)
+  ask(one, '/more')
+  sendReply(response, { status: 200, headers: {}, body: 'late' })
+  expect(await answer).toMatch(/Connection: close\r\n\r\nlate$/)
+  await closed
+  expect(answered('/more')).toBe(0)
+})
+
+test('a shutdown does not truncate a response that the client has yet to read', async () => {
+  const { socket, close } = await serve()
+  const slow = socket()
+  ask(slow, '/large')
+  await roundTrip(socket()) // wait until the server has read it
+  const closed = close()
+  expect((await readAll(slow)).length).toBeGreaterThan(LARGE.length)
   await closed
 })
 
-test('input after the last response is discarded without truncating the response', async () => {
-  const { socket, answered, close } = await serve()
-  const deaf = socket()
-  ask(deaf, '/large')
-  await roundTrip(socket()) // wait until the server has read it
-  const closed = close()
-  const before = process.memoryUsage().arrayBuffers
-  const requests = Buffer.from('GET /more HTTP/1.1\r\nHost: x\r\n\r\n'.repeat(200_000))
-  for (let times = 0; times < 50; times++) {
-    await new Promise((resolve) => deaf.write(requests, resolve))
-  }
-  const keptBytes = process.memoryUsage().arrayBuffers - before
-  expect(keptBytes).toBeLessThan((requests.length * 50) / 2)
-  expect((await readAll(deaf)).length).toBeGreaterThan(LARGE.length)
-  await closed
-  expect(answered('/more')).toBe(0)
+test('the server stops reading from a client that pipelines requests behind a pending one', async () => {
+  const { socket, held, traffic } = await serve()
+  const eager = socket()
+  ask(eager, '/held')
+  await held
+  eager.write('GET /more HTTP/1.1\r\nHost: x\r\n\r\n'.repeat(30_000))
+  for (let times = 0; times < 20; times++) await roundTrip(socket())
+  expect(traffic()).toBeLessThan(200_000)
 })
 
 test('a response header value with CRLF is refused', async () => {

@@ -4,12 +4,12 @@ import { once } from 'node:events'
 import type { Socket } from 'node:net'
 import { text as readAll } from 'node:stream/consumers'
 import { afterEach, expect, test } from 'vitest'
-import type { ConnectionLimit } from '../../../src/rpc/connection-limits.ts'
-import { readBody, sendReply, type HttpHandler } from '../../../src/rpc/http-exchange.ts'
-import { LISTENER_DEFAULTS, type ListenerLimits } from '../../../src/rpc/listener.ts'
-import { NativeEngine } from '../../../src/rpc/native/native-engine.ts'
-import { createNodeHttpServer } from '../../../src/rpc/node-http-server.ts'
-import { EngineHarness, recordingLogger } from '../engine-harness.ts'
+import type { ConnectionLimit } from '../../src/rpc/connection-limits.ts'
+import { readBody, sendReply, type HttpHandler } from '../../src/rpc/http-exchange.ts'
+import { LISTENER_DEFAULTS, type ListenerLimits } from '../../src/rpc/listener.ts'
+import { NativeEngine } from '../../src/rpc/native/native-engine.ts'
+import { Http1Server } from '../../src/rpc/http1-server.ts'
+import { EngineHarness, recordingLogger } from './engine-harness.ts'
 
 let harness: EngineHarness
 afterEach(() => harness.stop())
@@ -55,7 +55,7 @@ test('a stream whose request stays open outlives every timeout', async () => {
 test('node:http does not limit how long a request takes', async () => {
   await serve()
   const parts = { handler, logger: recordingLogger([]), closed: harness.closed }
-  const server = createNodeHttpServer({ ...LISTENER_DEFAULTS, ...parts }, () => false)
+  const { server } = new Http1Server({ ...LISTENER_DEFAULTS, ...parts })
   expect(server.requestTimeout).toBe(0)
   server.close()
 })
