@@ -10,7 +10,7 @@ export const PURE = ['base', 'raft', 'mvcc', 'lease', 'auth', 'bbolt']
 export const LAYERS = [
   ['base'],
   ['durable'],
-  ['raft', 'mvcc', 'lease', 'auth', 'bbolt', 'codec', 'tls', 'resolver', 'transfer'],
+  ['raft', 'mvcc', 'lease', 'auth', 'bbolt', 'codec', 'tls', 'resolver', 'transfer', 'memory'],
   ['storage', 'peer', 'rpc'],
   ['client'],
   ['config'],

@@ -37,7 +37,7 @@ import {
   type Given,
   type GivenText,
 } from './given-settings.ts'
-import { memoryBudgetOf, type MemoryBudget } from './memory-budget.ts'
+import { memoryBudgetOf, type MemoryBudget } from '../memory/budget.ts'
 import { peerTlsOf } from './peer-tls.ts'
 import { parseRetention } from './retention.ts'
 import { withShortAddress } from './short-address.ts'

@@ -1,11 +1,12 @@
 /** Parsers for flag values. Each returns the value, or the reason why the text is invalid. */
 
 import { parseHostPort } from '../base/address.ts'
+import { BUDGET_BYTES_MIN } from '../memory/budget.ts'
 import { opensslCipher, type TlsVersion } from '../tls/tls-settings.ts'
 import { parseDurationMs } from './durations.ts'
 import { parseResolver } from './resolver.ts'
 import { parseUrls, type Scheme, type ServerUrl } from './server-url.ts'
-import { listItems, parseBoolean, parseInteger } from './texts.ts'
+import { listItems, parseBoolean, parseInteger, parseSize } from './texts.ts'
 
 export type Parsed<T> =
   | { readonly ok: true; readonly value: T }
@@ -144,4 +145,12 @@ export function logOutputs(text: string): Parsed<readonly string[]> {
     output === 'default' || output === 'systemd/journal' ? 'stderr' : output,
   )
   return { ok: true, value: [...new Set(targets)] }
+}
+
+/** 0 means no setting. */
+export function parseMemoryBudget(text: string): Parsed<number> {
+  const value = parseSize(text)
+  if (value === undefined) return { ok: false, reason: 'expected a size, such as 512MiB or 2GiB' }
+  if (value === 0 || value >= BUDGET_BYTES_MIN) return { ok: true, value }
+  return { ok: false, reason: 'expected 128MiB or more' }
 }

@@ -23,7 +23,7 @@
 import { getHeapStatistics, setFlagsFromString } from 'node:v8'
 import { measureMemory, runInNewContext } from 'node:vm'
 import { isMainThread } from 'node:worker_threads'
-import { TIGHT_BYTES, type MemoryBudget } from '../config/memory-budget.ts'
+import { TIGHT_BYTES, type MemoryBudget } from '../memory/budget.ts'
 import { residentBytes } from './resident-memory.ts'
 
 const MIB = 1024 * 1024

@@ -1,7 +1,7 @@
 /** Measures how much more memory this process can take before the kernel or V8 ends it. */
 
 import { getHeapStatistics } from 'node:v8'
-import { PROGRAM_BYTES } from '../config/memory-budget.ts'
+import { PROGRAM_BYTES } from '../memory/budget.ts'
 import { STEP_SHARE, type MemoryGauge } from '../rpc/account/ledger.ts'
 import { blockingCollector, collectIncrementally } from './garbage-pacer.ts'
 import { HeapTrimmer } from './heap-trimmer.ts'

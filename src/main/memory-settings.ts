@@ -4,8 +4,8 @@
  */
 
 import type { Environment } from '../config/given-settings.ts'
-import { heapBytesForKeys, heapFlagFor } from '../config/heap-limits.ts'
-import { TIGHT_BYTES, type MemoryBudget } from '../config/memory-budget.ts'
+import { heapBytesForKeys, heapFlagFor } from '../memory/heap-limits.ts'
+import { TIGHT_BYTES, type MemoryBudget } from '../memory/budget.ts'
 
 type Budget = Pick<MemoryBudget, 'totalBytes' | 'keyBytes'>
 

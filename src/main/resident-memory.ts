@@ -2,7 +2,7 @@
 
 import { openSync, readSync } from 'node:fs'
 import { getHeapStatistics } from 'node:v8'
-import { PROGRAM_BYTES } from '../config/memory-budget.ts'
+import { PROGRAM_BYTES } from '../memory/budget.ts'
 
 /** Page tables count toward a container's limit, and V8's scattered pages need 4% of their size. */
 const SIZES = /RssAnon:\s*(\d+) kB(?:.*?VmPTE:\s*(\d+) kB)?/s

@@ -4,7 +4,7 @@
  */
 
 import type { HeapUsage } from '../base/ports.ts'
-import { loadableBytesInHeap } from '../config/heap-limits.ts'
+import { loadableBytesInHeap } from '../memory/heap-limits.ts'
 import type { LeaseTable } from '../lease/lease-table.ts'
 import type { TreeIndex } from '../mvcc/tree-index.ts'
 

@@ -16,7 +16,7 @@ import { DnsCounts } from '../../src/discovery/dns/dns-counts.ts'
 import { ProcessMetrics } from '../../src/server/monitoring/process-metrics.ts'
 import { registerSharedCaNames } from '../../src/server/monitoring/tls-metrics.ts'
 import { PeerMetrics } from '../../src/server/monitoring/peer-metrics.ts'
-import { memoryBudgetOf } from '../../src/config/memory-budget.ts'
+import { memoryBudgetOf } from '../../src/memory/budget.ts'
 import { ResponsePool } from '../../src/rpc/account/response-pool.ts'
 import {
   registerAccountGauges,

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import { GarbagePacer } from '../../src/main/garbage-pacer.ts'
-import { PROGRAM_BYTES } from '../../src/config/memory-budget.ts'
+import { PROGRAM_BYTES } from '../../src/memory/budget.ts'
 
 const MIB = 2 ** 20
 

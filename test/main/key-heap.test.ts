@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { memoryBudgetOf } from '../../src/config/memory-budget.ts'
+import { memoryBudgetOf } from '../../src/memory/budget.ts'
 import { keyHeap } from '../../src/main/key-heap.ts'
 import { recordingLogger } from '../server/support/doubles.ts'
 

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { memoryBudgetOf } from '../../src/config/memory-budget.ts'
+import { memoryBudgetOf } from '../../src/memory/budget.ts'
 import { missingSettings } from '../../src/main/memory-settings.ts'
 
 const MIB = 2 ** 20

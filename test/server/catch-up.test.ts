@@ -3,7 +3,7 @@
 import { expect, test } from 'vitest'
 
 import { metricFacts } from '../../src/cli/doctor/metric-facts.ts'
-import { memoryBudgetOf } from '../../src/config/memory-budget.ts'
+import { memoryBudgetOf } from '../../src/memory/budget.ts'
 import { viewMember } from '../../src/console/server/member-view.ts'
 import { SERVER } from '../../src/server/caller.ts'
 import { contents, moveLeader, put } from './support/client.ts'

@@ -2,7 +2,7 @@
 
 import { describe, expect, test } from 'vitest'
 
-import { memoryBudgetOf } from '../../src/config/memory-budget.ts'
+import { memoryBudgetOf } from '../../src/memory/budget.ts'
 import { HttpApi } from '../../src/gateway/http-api.ts'
 import type { HttpBody, HttpResponse } from '../../src/rpc/http-exchange.ts'
 import { contents, grant, hashKv, keepAlive, put } from './support/client.ts'

@@ -1,8 +1,7 @@
 /** Flags for client limits and the gRPC engine. */
 
 import type { EngineName } from '../../rpc/engines.ts'
-import { uint32, wholeNumber } from '../flag-values.ts'
-import { parseMemoryBudget } from '../memory-budget.ts'
+import { parseMemoryBudget, uint32, wholeNumber } from '../flag-values.ts'
 import { BOOLEAN, DURATION, type Flag, choice } from './flag.ts'
 
 export const LIMIT_FLAGS = {

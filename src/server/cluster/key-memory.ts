@@ -9,7 +9,7 @@
 
 import type { HeapUsage } from '../../base/ports.ts'
 import { AlarmType } from '../../codec/etcdserverpb.ts'
-import { keyBytesInHeap, keyBytesInMemory } from '../../config/heap-limits.ts'
+import { keyBytesInHeap, keyBytesInMemory } from '../../memory/heap-limits.ts'
 import type { Applier } from '../apply/applier.ts'
 import { fitsInHeap, loadedBytes, reportFullHeap } from '../heap-check.ts'
 import { inBackground } from '../job.ts'

@@ -1,7 +1,7 @@
 /** Gauges that show how close a member is to its bounds. */
 
 import type { Registry } from 'prom-client'
-import type { MemoryBudget } from '../../config/memory-budget.ts'
+import type { MemoryBudget } from '../../memory/budget.ts'
 import type { ResponsePool } from '../../rpc/account/response-pool.ts'
 import { registerGauge } from './plain-metric.ts'
 import type { MemoryLedger } from '../../rpc/account/ledger.ts'

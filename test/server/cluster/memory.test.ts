@@ -2,7 +2,7 @@
 
 import { describe, expect, test, vi } from 'vitest'
 import { AlarmRequest_AlarmAction, AlarmType } from '../../../src/codec/etcdserverpb.ts'
-import { memoryBudgetOf } from '../../../src/config/memory-budget.ts'
+import { memoryBudgetOf } from '../../../src/memory/budget.ts'
 import type { Applier } from '../../../src/server/apply/applier.ts'
 import { FakeGauge } from '../../rpc/account/doubles.ts'
 import { GuardedServer } from '../services/auth/support/identities.ts'

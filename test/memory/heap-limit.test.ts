@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { heapLimitBytes } from '../../src/config/heap-limit.ts'
+import { heapLimitBytes } from '../../src/memory/heap-limit.ts'
 
 // The totals are those that these releases report.
 test.each([

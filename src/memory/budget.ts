@@ -10,8 +10,6 @@
 import { totalmem } from 'node:os'
 import { assert } from '../base/assert.ts'
 import { containerLimitBytes } from './container-limit.ts'
-import type { Parsed } from './flag-values.ts'
-import { parseSize } from './texts.ts'
 
 const KIB = 1024
 const MIB = 1024 * KIB
@@ -140,12 +138,4 @@ function divide(totalBytes: number, source: MemoryBudget['source']): MemoryBudge
 export function writeBufferFor(quotaBytes: number, maxBytes: number): number {
   const wanted = Math.max(WRITE_BUFFER_BYTES_MIN, Math.floor(quotaBytes / FULL_STORE_TABLES))
   return Math.min(wanted, maxBytes)
-}
-
-/** 0 means no setting. */
-export function parseMemoryBudget(text: string): Parsed<number> {
-  const value = parseSize(text)
-  if (value === undefined) return { ok: false, reason: 'expected a size, such as 512MiB or 2GiB' }
-  if (value === 0 || value >= BUDGET_BYTES_MIN) return { ok: true, value }
-  return { ok: false, reason: 'expected 128MiB or more' }
 }

@@ -1,13 +1,9 @@
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { parseCommandLine } from '../../src/config/config.ts'
-import { containerLimitBytes } from '../../src/config/container-limit.ts'
-import {
-  memoryBudgetOf,
-  parseMemoryBudget,
-  PROGRAM_BYTES,
-  writeBufferFor,
-} from '../../src/config/memory-budget.ts'
+import { containerLimitBytes } from '../../src/memory/container-limit.ts'
+import { parseMemoryBudget } from '../../src/config/flag-values.ts'
+import { memoryBudgetOf, PROGRAM_BYTES, writeBufferFor } from '../../src/memory/budget.ts'
 
 const MIB = 2 ** 20
 const MACHINE = 16 * 1024 * MIB
