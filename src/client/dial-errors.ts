@@ -72,6 +72,8 @@ export function connectionReason(error: unknown, flagNames?: DialOptions['flagNa
   if (error.message.includes('before secure TLS')) {
     return `it does not speak TLS; try http://${flagNames === 'check' ? ' or grpc://' : ''}`
   }
+  if (code === 'ERR_SSL_TLSV1_ALERT_INTERNAL_ERROR')
+    return 'it refused the TLS handshake, as a member does that is short of memory or has too many connections'
   if (code === 'ERR_TLS_CERT_ALTNAME_INVALID') return otherNameReason(error as OtherNameError)
   if (code === 'ERR_SSL_TLSV13_ALERT_CERTIFICATE_REQUIRED') {
     if (cert === undefined) return 'it wants a client certificate, which a check cannot send'

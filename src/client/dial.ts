@@ -5,6 +5,7 @@ import type { Duplex } from 'node:stream'
 import { connectionReason, DialError, hangUpReason, SilenceError } from './dial-errors.ts'
 import type { DialOptions } from './dial-options.ts'
 import { HEAD_START_SHARE, EndpointRoute, startingAt, withLast } from './endpoint-route.ts'
+import { protocolErrorIn, throwRefusal } from './refusal-reason.ts'
 import { onAbort, unlessAborted } from './signals.ts'
 import { staggeredRace } from './staggered-race.ts'
 import { withinLimit } from './time-limit.ts'
@@ -69,7 +70,15 @@ export class Dialler {
     const silence = `no answer from ${endpoint}`
     const greet = (socket: Duplex, url: URL) =>
       startSession(socket, url, windowBytes, `${endpoint} ${hangUpReason(url, flagNames)}`)
-    if (connection === undefined) return route.reach({ greet, protocols: ['h2'], silence }, signal)
+    if (connection === undefined) {
+      const greeting = { greet, protocols: ['h2'], silence }
+      return route.reach(greeting, signal).catch((error: unknown) => {
+        const failure = protocolErrorIn(error)
+        if (failure === undefined) throw error
+        const ask = (socket: Duplex) => throwRefusal(socket, endpoint, failure)
+        return route.reach({ ...greeting, greet: ask }, signal)
+      })
+    }
 
     const stream = connection()
     onAbort(signal, () => stream.destroy())

@@ -8,7 +8,7 @@ import type { Passwords } from '../auth/passwords.ts'
 import type { AuthSettings } from './auth-settings.ts'
 import type { Config } from './config.ts'
 import type { ServerUrl } from './server-url.ts'
-import type { MemoryGauge } from '../rpc/account/ledger.ts'
+import type { MemoryGovernor } from '../memory/governor.ts'
 
 /** How much larger than its request a message may be, as in etcd. */
 export const GRPC_OVERHEAD_BYTES = 512 * 1024
@@ -61,8 +61,8 @@ export interface MemberOptions extends ServerSettings {
   readonly auditLogger?: Logger
   /** Without it, only the memory budget limits keys and leases. */
   readonly heap?: HeapUsage
-  /** Measures the process. An embedded server has none, so it is not charged for its host. */
-  readonly gauge?: MemoryGauge
+  /** Samples the process. An embedded server has none, so it is not charged for its host. */
+  readonly governor?: MemoryGovernor | undefined
   readonly clock: Clock
   /** Ages leases and history. Defaults to `clock`. */
   readonly ageClock?: Clock

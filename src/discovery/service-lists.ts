@@ -32,7 +32,7 @@ import {
 import { NOT_ALLOWED } from '../gateway/gateway-errors.ts'
 import { LocalKeys, waitOf } from '../gateway/local-keys.ts'
 import { readTarget } from '../gateway/request-target.ts'
-import type { ResponsePool } from '../rpc/account/response-pool.ts'
+import type { ResponsePool } from '../rpc/pools/response-pool.ts'
 
 const PATH = '/services'
 const PROMETHEUS_PATH = '/services/prometheus'

@@ -7,14 +7,14 @@ import { CallState, type CallReporting } from '../rpc/call-state.ts'
 import type { CallContext, Method } from '../rpc/engine.ts'
 import { timeoutMsOf } from '../rpc/grpc-timeout.ts'
 import type { HttpRequest, HttpResponse } from '../rpc/http-exchange.ts'
-import type { ResponsePool } from '../rpc/account/response-pool.ts'
+import type { ResponsePool } from '../rpc/pools/response-pool.ts'
 import { STATUS, StatusError } from '../rpc/status.ts'
 import { encodeJson } from '../codec/json-reader.ts'
 import type { MethodTypes } from '../codec/json-types.ts'
 import { CodecError } from '../codec/wire.ts'
-import type { Holder } from '../rpc/account/holder.ts'
-import { unlimitedHolder } from '../rpc/account/socket-holders.ts'
-import type { UploadPool } from '../rpc/account/upload-pool.ts'
+import type { ConnectionAccount } from '../memory/connection-account.ts'
+import { unlimitedAccount } from '../rpc/socket-accounts.ts'
+import type { UploadPool } from '../rpc/pools/upload-pool.ts'
 
 /** One method as the gateway serves it. */
 export interface Route {
@@ -47,7 +47,7 @@ export class GatewayContext implements CallContext {
 
   constructor({ method }: Pick<Route, 'method'>, request: HttpRequest, options: CallReporting) {
     this.#request = request
-    this.state = new CallState(method, options, request.holder ?? unlimitedHolder())
+    this.state = new CallState(method, options, request.account ?? unlimitedAccount())
   }
 
   /**
@@ -96,8 +96,8 @@ export class GatewayContext implements CallContext {
     return this.#request.peerAddress
   }
 
-  get holder(): Holder {
-    return this.state.holder
+  get account(): ConnectionAccount {
+    return this.state.account
   }
 
   get input(): CallContext['input'] {

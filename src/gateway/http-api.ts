@@ -6,13 +6,16 @@
 import type { Logger } from '../base/ports.ts'
 import {
   sendReply,
+  sendReplyIfRoom,
   type HttpBody,
   type HttpReply,
   type HttpRequest,
   type HttpResponse,
 } from '../rpc/http-exchange.ts'
 import type { Membership } from '../server/apply/membership.ts'
+import { BUSY } from '../rpc/memory-errors.ts'
 import { debugVariables } from './debug-variables.ts'
+import { errorReply } from './gateway-errors.ts'
 import {
   LIVEZ_CHECKS,
   LOAD_CHECKS,
@@ -61,9 +64,10 @@ export class HttpApi {
   }
 
   /** An HttpHandler. */
-  handle({ method, target }: HttpRequest, _body: HttpBody, response: HttpResponse): void {
+  handle(request: HttpRequest, _body: HttpBody, response: HttpResponse): void {
+    const { method, target } = request
     this.#reply(method, target).then(
-      (reply) => sendReply(response, toHttp(reply)),
+      (reply) => sendReplyIfRoom(request, response, toHttp(reply), errorReply(BUSY)),
       (error) => {
         this.#logger.error('HTTP request failed', { url: target, error })
         const reply = { status: 500, body: 'Internal Server Error\n', contentType: TEXT }

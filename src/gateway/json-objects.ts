@@ -44,6 +44,11 @@ export class JsonObjects {
     if (this.#depth > 0) this.#keep(bytes.subarray(start))
   }
 
+  /** The bytes of the incomplete object. */
+  get partialBytes(): number {
+    return this.#partial.size
+  }
+
   /** Call when the body is complete. */
   end(): void {
     if (this.#depth > 0) throw new CodecError('the body ends inside a JSON object')
@@ -65,6 +70,6 @@ export class JsonObjects {
   #keep(part: Buffer): void {
     const size = this.#partial.size + part.length
     if (size > this.#maxBytes) throw new CodecError('a JSON object is too large')
-    this.#partial.add(part)
+    this.#partial.add(part, this.#maxBytes)
   }
 }

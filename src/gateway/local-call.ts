@@ -1,8 +1,8 @@
 /** A unary call that an HTTP route makes inside the member. It waits for memory like any other read. */
 
 import { listenTo, type PendingListener } from '../base/pending.ts'
-import type { PoolClaim, PooledCall } from '../rpc/account/response-claims.ts'
-import { COUNTED_RESPONSE_BYTES, type ResponsePool } from '../rpc/account/response-pool.ts'
+import type { PoolClaim, PooledCall } from '../rpc/pools/response-claims.ts'
+import { COUNTED_RESPONSE_BYTES, type ResponsePool } from '../rpc/pools/response-pool.ts'
 import type { UnaryMethod } from '../rpc/engine.ts'
 import { STATUS, StatusError } from '../rpc/status.ts'
 import type { GatewayContext } from './gateway-call.ts'
@@ -12,7 +12,6 @@ interface LocalCaller extends PendingListener<Uint8Array> {
 }
 
 export class LocalCall implements PendingListener<unknown>, PooledCall {
-  readonly progress = 0
   /** The records, their encoding, and the route's reply. */
   readonly copies = 3
   readonly #method: UnaryMethod
@@ -33,7 +32,7 @@ export class LocalCall implements PendingListener<unknown>, PooledCall {
     this.#request = context.state.decode(body)
     this.#context = context
     this.#pool = pool
-    this.#claim = pool.open(this, context.holder)
+    this.#claim = pool.open(this, context.account)
     this.#caller = caller
     context.reserve = (bytes, expectedBytes) => pool.reserve(this.#claim, bytes, expectedBytes)
   }
@@ -62,7 +61,7 @@ export class LocalCall implements PendingListener<unknown>, PooledCall {
     if (isCounted && !this.#pool.hold(this.#claim, bytes.length)) return
     // By then the route has sent its reply, which has a charge of its own.
     if (isCounted) setImmediate(() => this.#pool.end(this.#claim))
-    this.#context.holder.onSent(bytes.length)
+    this.#context.account.onSent(bytes.length)
     this.#context.state.finish(STATUS.OK)
     this.#caller.onValue(bytes)
   }

@@ -23,10 +23,10 @@ import type { RequestStream } from '../rpc/request-stream.ts'
 import { STATUS, StatusError } from '../rpc/status.ts'
 import { GatewayContext } from './gateway-call.ts'
 import { errorReply } from './gateway-errors.ts'
-import { ResponsePool } from '../rpc/account/response-pool.ts'
+import { ResponsePool } from '../rpc/pools/response-pool.ts'
 import { LocalCall } from './local-call.ts'
 import { SharedMessage } from '../rpc/message-parts.ts'
-import { EXHAUSTED, OUT_OF_MEMORY } from '../rpc/account/holder.ts'
+import { EXHAUSTED, OUT_OF_MEMORY } from '../rpc/memory-errors.ts'
 
 /** Below nginx's 60 s response timeout and the 50 s that is usual with HAProxy. */
 const WAIT_MS = 45_000
@@ -176,8 +176,8 @@ function kindOf(response: Uint8Array): 'change' | 'refusal' | 'other' {
 }
 
 function withToken(request: HttpRequest, authorization: string): HttpRequest {
-  const { method, target, headers, peerAddress, isSecure, holder } = request
-  return { method, target, headers: { ...headers, authorization }, peerAddress, isSecure, holder }
+  const { method, target, headers, peerAddress, isSecure, account } = request
+  return { method, target, headers: { ...headers, authorization }, peerAddress, isSecure, account }
 }
 
 export interface Wait {

@@ -19,6 +19,7 @@ import {
   type HttpResponse,
 } from '../rpc/http-exchange.ts'
 import { SharedMessage, wholeOf, type EncodedMessage } from '../rpc/message-parts.ts'
+import { SMALL_REQUEST_BYTES, type Upload, type Uploader } from '../rpc/pools/upload-pool.ts'
 import { STATUS, StatusError } from '../rpc/status.ts'
 import {
   badRequest,
@@ -29,6 +30,7 @@ import {
 } from './gateway-call.ts'
 import { errorReply, streamError } from './gateway-errors.ts'
 import { JsonObjects } from './json-objects.ts'
+import type { BodyLimits } from './request-body.ts'
 import { sharedLine } from './shared-lines.ts'
 
 /** Reading the body pauses once this many request bytes are waiting for the service. */
@@ -36,16 +38,18 @@ const WAITING_BYTES_MAX = 64 * 1024
 const HEADERS = { 'content-type': 'application/json', 'x-content-type-options': 'nosniff' }
 const WATCH = '/etcdserverpb.Watch/Watch'
 
-export class StreamCall implements ResponseStream<unknown>, BidiHost {
+export class StreamCall implements ResponseStream<unknown>, BidiHost, Uploader {
   readonly #route: Route
   readonly #body: HttpBody
   readonly #response: HttpResponse
   readonly #isWebSocket: boolean
   readonly #options: GatewayOptions
+  readonly #limits: BodyLimits
   readonly #context: GatewayContext
   readonly #objects: JsonObjects
   #requests: BidiRequests | undefined
   #request: Buffer | undefined
+  #upload: Upload | undefined
   #waitingBytes = 0
   /** The charge for the lines that were made for this client, and that it has not read. */
   #unreadBytes = 0
@@ -55,21 +59,23 @@ export class StreamCall implements ResponseStream<unknown>, BidiHost {
   #hasRequest = false
   #hasStarted = false
 
-  /** `maxBodyBytes` limits each request in the stream. */
+  /** The limits apply to each request in the stream. */
   constructor(
     route: Route,
     request: HttpRequest,
     body: HttpBody,
     response: HttpResponse,
-    options: GatewayOptions & { readonly maxBodyBytes: number },
+    options: GatewayOptions,
+    limits: BodyLimits,
   ) {
+    this.#limits = limits
     this.#route = route
     this.#body = body
     this.#response = response
     this.#isWebSocket = request.isWebSocket === true
     this.#options = options
     this.#context = new GatewayContext(route, request, options)
-    this.#objects = new JsonObjects(options.maxBodyBytes, (text) => this.#onObject(text))
+    this.#objects = new JsonObjects(limits.maxBytes, (text) => this.#onObject(text))
   }
 
   run(): void {
@@ -87,6 +93,7 @@ export class StreamCall implements ResponseStream<unknown>, BidiHost {
         method.handle(this.#requests, this, this.#context)
       }
       this.#body.onMessage((bytes) => this.#guard(() => this.#onBody(bytes)))
+      this.#body.onPartial?.((bytes) => this.#onPartial(bytes))
       this.#body.onEnd(() => this.#guard(() => this.#onBodyEnd(method)))
     })
   }
@@ -140,9 +147,7 @@ export class StreamCall implements ResponseStream<unknown>, BidiHost {
 
   credit(bytes: number): void {
     this.#waitingBytes -= bytes
-    if (!this.#isPaused || this.#waitingBytes >= WAITING_BYTES_MAX) return
-    this.#isPaused = false
-    this.#body.resume()
+    this.#regulate()
   }
 
   /** Pausing the body already limits the buffered requests. */
@@ -150,12 +155,46 @@ export class StreamCall implements ResponseStream<unknown>, BidiHost {
     return true
   }
 
+  // Uploader
+
+  onUploadResumed(): void {
+    this.#regulate()
+  }
+
+  onUploadRefused(thrown: unknown): void {
+    this.onThrown(thrown)
+  }
+
   #onBody(bytes: Buffer): void {
     if (this.isOver) return
     this.#objects.push(bytes)
-    if (this.#isPaused || this.#waitingBytes < WAITING_BYTES_MAX) return
-    this.#isPaused = true
-    this.#body.pause()
+    this.#onPartial(0)
+  }
+
+  /** A request announces no size, so a large one is an upload of the largest. `bytes` of it are in the transport. */
+  #onPartial(bytes: number): void {
+    const { uploads, maxBytes } = this.#limits
+    const partialBytes = this.#objects.partialBytes + bytes
+    if (partialBytes <= SMALL_REQUEST_BYTES || this.isOver) this.#endUpload()
+    else {
+      this.#upload ??= uploads.enter(this.#route.method, this.#context, maxBytes, this)
+      uploads.onReceived(this.#upload, partialBytes)
+    }
+    this.#regulate()
+  }
+
+  #endUpload(): void {
+    if (this.#upload !== undefined) this.#limits.uploads.leave(this.#upload)
+    this.#upload = undefined
+  }
+
+  #regulate(): void {
+    const awaitsRoom = this.#upload !== undefined && this.#upload.stage !== 'receiving'
+    const isPaused = awaitsRoom || this.#waitingBytes >= WAITING_BYTES_MAX
+    if (isPaused === this.#isPaused) return
+    this.#isPaused = isPaused
+    if (isPaused) this.#body.pause()
+    else this.#body.resume()
   }
 
   #onObject(text: string): void {
@@ -199,10 +238,11 @@ export class StreamCall implements ResponseStream<unknown>, BidiHost {
 
   #charge(bytes: number): void {
     this.#unreadBytes += bytes
-    this.#context.holder.chargeWork(bytes)
+    this.#context.account.adjust('transfer', bytes)
   }
 
   #endResponse(): void {
+    this.#endUpload()
     this.#charge(-this.#unreadBytes)
     this.#response.end()
   }
@@ -214,6 +254,7 @@ export class StreamCall implements ResponseStream<unknown>, BidiHost {
 
   #sendError(error: StatusError): void {
     this.#context.finish()
+    this.#endUpload()
     if (!this.#hasStarted) {
       sendReply(this.#response, errorReply(error))
       return

@@ -3,36 +3,40 @@
 import { listenTo, type PendingListener } from '../base/pending.ts'
 import { jsonOf, jsonPieces } from '../codec/json-writer.ts'
 import { isLargeWrite, isRead, type UnaryMethod } from '../rpc/engine.ts'
-import { sendReply, type HttpRequest, type HttpResponse } from '../rpc/http-exchange.ts'
-import type { PoolClaim, PooledCall } from '../rpc/account/response-claims.ts'
-import { COUNTED_RESPONSE_BYTES, type ResponsePool } from '../rpc/account/response-pool.ts'
-import { STATUS, StatusError } from '../rpc/status.ts'
+import {
+  sendReply,
+  type HttpBody,
+  type HttpRequest,
+  type HttpResponse,
+} from '../rpc/http-exchange.ts'
+import type { PoolClaim, PooledCall } from '../rpc/pools/response-claims.ts'
+import { COUNTED_RESPONSE_BYTES, type ResponsePool } from '../rpc/pools/response-pool.ts'
+import { STATUS } from '../rpc/status.ts'
 import { encodeRequest, GatewayContext, type GatewayOptions, type Route } from './gateway-call.ts'
 import { errorReply } from './gateway-errors.ts'
-import { hasLeft } from '../server/caller.ts'
-import { afterDisconnects } from '../server/consensus/pause-recovery.ts'
+import { RequestBody, type BodyLimits, type BodyListener } from './request-body.ts'
 
 /** Responses of this size or more are sent in pieces, yielding after each. */
 const LARGE_BYTES = 256 * 1024
 const HEADERS = { 'content-type': 'application/json', 'x-content-type-options': 'nosniff' }
 
-export class UnaryCall implements PendingListener<unknown>, PooledCall {
-  readonly #route: Route
+type UnaryRoute = Route & { readonly method: UnaryMethod }
+
+export class UnaryCall implements PendingListener<unknown>, PooledCall, BodyListener {
+  readonly #route: UnaryRoute
   readonly #response: HttpResponse
   readonly #options: GatewayOptions
   readonly #context: GatewayContext
   readonly #pool: ResponsePool
   #claim: PoolClaim | undefined
-  #endUpload: (() => void) | undefined
+  #body: RequestBody | undefined
   /** The records, and their encoding. */
   readonly copies = 2
-  /** The pieces sent so far. */
-  progress = 0
   /** Runs the handler; set for calls that may have to wait for room in the pool. */
   #runHandler: (() => void) | undefined
 
   constructor(
-    route: Route,
+    route: UnaryRoute,
     request: HttpRequest,
     response: HttpResponse,
     options: GatewayOptions,
@@ -45,14 +49,22 @@ export class UnaryCall implements PendingListener<unknown>, PooledCall {
     this.#context = new GatewayContext(route, request, options)
   }
 
-  /** Calls `endUpload`, at least once, when the request is no longer needed. */
-  run(method: UnaryMethod, body: Buffer, endUpload?: () => void): void {
-    this.#endUpload = endUpload
-    const { state } = this.#context
+  run(request: HttpRequest, body: HttpBody, limits: BodyLimits): void {
+    this.#body = new RequestBody(this.#route.method, this.#context, body, limits, this)
     try {
       this.#context.watchEnd(this.#response, (error) =>
         sendReply(this.#response, errorReply(error)),
       )
+      this.#body.read(request)
+    } catch (thrown) {
+      this.onFailure(thrown)
+    }
+  }
+
+  onBody(body: Buffer): void {
+    const { method } = this.#route
+    const { state } = this.#context
+    try {
       const text = body.toString()
       const bytes = encodeRequest(this.#route, text, this.#options.maxReceiveBytes)
       const request = state.decode(bytes)
@@ -65,18 +77,6 @@ export class UnaryCall implements PendingListener<unknown>, PooledCall {
     } catch (thrown) {
       this.onFailure(thrown)
     }
-  }
-
-  /**
-   * Like `run`, for a request whose body had to wait. Its client may have given up and written a newer
-   * value. The end of the connection follows the body, so it shows only after the next poll for I/O.
-   */
-  runUnlessLeft(method: UnaryMethod, body: Buffer, endUpload?: () => void): void {
-    this.#endUpload = endUpload
-    afterDisconnects(() => {
-      if (!this.#response.isGone && !hasLeft(this.#context)) this.run(method, body, endUpload)
-      else this.onFailure(new StatusError(STATUS.CANCELLED, 'context canceled'))
-    })
   }
 
   onAdmitted(): void {
@@ -136,7 +136,7 @@ export class UnaryCall implements PendingListener<unknown>, PooledCall {
 
   #settle(): void {
     this.#context.state.onSettled()
-    this.#endUpload?.()
+    this.#body?.release()
   }
 
   #isCounted({ length }: Buffer): boolean {
@@ -149,7 +149,7 @@ export class UnaryCall implements PendingListener<unknown>, PooledCall {
 
   #claimed(): PoolClaim {
     if (this.#claim !== undefined) return this.#claim
-    this.#claim = this.#pool.open(this, this.#context.holder)
+    this.#claim = this.#pool.open(this, this.#context.account)
     this.#response.onGone(() => {
       this.#leave()
       this.#response.end()
@@ -158,7 +158,7 @@ export class UnaryCall implements PendingListener<unknown>, PooledCall {
   }
 
   #leave(): void {
-    if (!this.#context.state.isHandling) this.#endUpload?.()
+    if (!this.#context.state.isHandling) this.#body?.release()
     if (this.#claim !== undefined) this.#pool.end(this.#claim)
   }
 
@@ -188,7 +188,7 @@ export class UnaryCall implements PendingListener<unknown>, PooledCall {
   #sendPieces(pieces: Iterator<string, void>): void {
     const response = this.#response
     const sendNext = (): void => {
-      this.progress++
+      this.#context.account.onProgress()
       const { done, value } = pieces.next()
       if (done === true || response.isGone) {
         this.#leave()

@@ -41,14 +41,12 @@ export class ExpiryLag {
   #holds: Hold[] = []
   /** The planned intervals of all ticks so far, which leave out the pauses. */
   #runMs = 0
-  #tickedMs: number
   #reachedMs: number
 
   constructor(clock: Clock, electionTimeoutMs: number) {
     this.#clock = clock
     this.#electionTimeoutMs = electionTimeoutMs
-    this.#tickedMs = clock.nowMs()
-    this.#reachedMs = this.#tickedMs
+    this.#reachedMs = clock.nowMs()
   }
 
   /** It grows between ticks, because the next tick may find that the process was paused. */
@@ -72,16 +70,15 @@ export class ExpiryLag {
     this.#renewals.delete(renewal)
   }
 
-  /** `afterMs` is the planned time since the previous tick. */
-  tick(afterMs: number): void {
+  /** `afterMs` is the planned time since the previous tick, and this one is `lateMs` late. */
+  tick(afterMs: number, lateMs: number): void {
     const nowMs = this.#clock.nowMs()
     const delayMs = DELAY_SHARE * this.#electionTimeoutMs
     const [oldest] = this.#renewals
     const arrivedMs = oldest?.arrivedMs ?? nowMs
-    const isPaused = nowMs - this.#tickedMs - afterMs > delayMs
-    const sinceMs = Math.min(arrivedMs, isPaused ? this.#tickedMs : nowMs)
+    const isPaused = lateMs > delayMs
+    const sinceMs = Math.min(arrivedMs, isPaused ? nowMs - lateMs - afterMs : nowMs)
     this.#runMs += afterMs
-    this.#tickedMs = nowMs
     this.#holds = this.#holds.filter(({ untilRunMs }) => untilRunMs > this.#runMs)
     if (nowMs - sinceMs > delayMs) {
       this.#holds.push({ sinceMs, untilRunMs: this.#runMs + this.#electionTimeoutMs })

@@ -16,7 +16,7 @@ export interface LeaseHolder {
 
 /** The client that was granted a lease. A renewal may reach another member, so it does not count. */
 export interface Grantee {
-  leases: number
+  countLease(change: 1 | -1): void
 }
 
 interface Sighting {
@@ -40,7 +40,7 @@ export class LeaseHolders {
     const sighting = this.#sightings.get(lease)
     if (sighting === undefined) {
       this.#sightings.set(lease, { user, address, atMs, grantee })
-      if (grantee !== undefined) grantee.leases++
+      grantee?.countLease(1)
       return
     }
     sighting.user = user
@@ -56,8 +56,7 @@ export class LeaseHolders {
   }
 
   onRevoked(lease: Lease): void {
-    const grantee = this.#sightings.get(lease)?.grantee
-    if (grantee !== undefined) grantee.leases--
+    this.#sightings.get(lease)?.grantee?.countLease(-1)
     this.#sightings.delete(lease)
   }
 }

@@ -22,12 +22,12 @@ import type { MemoryBudget } from '../memory/budget.ts'
 import { MemberBackup } from '../recovery/jobs/member-backup.ts'
 import type { MemberCalls } from '../recovery/ports.ts'
 import { textOf } from '../storage/paths.ts'
-import { paceGarbageCollection, releaseBuffersEarly } from './garbage-pacer.ts'
+import { governProcess } from '../memory/sampler.ts'
 
 /** Limits the files of a repository that hold no revisions. A member's note has under a kilobyte for each member. */
 const NOTE_BYTES_MAX = 1024 * 1024
 /** This thread's heap is small and quick to collect, so it needs less garbage than the main one. */
-const GARBAGE_SHARE = 1 / 4
+const GARBAGE_BYTES = 6 * 1024 * 1024
 
 /** The thread's only messages to its parent are the ports of new client connections. */
 export interface ThreadData {
@@ -54,8 +54,7 @@ async function serve(data: ThreadData): Promise<void> {
   }
   beat()
   if (data.ownsProcess) {
-    paceGarbageCollection({ ...memory, garbageBytes: memory.garbageBytes * GARBAGE_SHARE })
-    releaseBuffersEarly()
+    governProcess({ ...memory, garbageBytes: Math.min(memory.garbageBytes / 4, GARBAGE_BYTES) })
   }
   parentPort?.on('message', beat)
   await rm(scratchFolder, { recursive: true, force: true })

@@ -6,7 +6,7 @@ import { newEngine, type EngineSettings } from '../rpc/engines.ts'
 import type { HttpHandler } from '../rpc/http-exchange.ts'
 import { newClosedClients } from '../rpc/connection-limits.ts'
 import type { ListenerOptions } from '../rpc/listener.ts'
-import { ResponsePool } from '../rpc/account/response-pool.ts'
+import { ResponsePool } from '../rpc/pools/response-pool.ts'
 import type { Config } from '../config/config.ts'
 import { loopbackNames } from '../config/exposure.ts'
 import { GRPC_OVERHEAD_BYTES } from '../config/server-options.ts'
@@ -24,7 +24,7 @@ import { registerAccountGauges, registerLoadGauges } from '../server/monitoring/
 import type { Log } from '../server/monitoring/logger.ts'
 import type { MemberServer } from '../server/server.ts'
 import type { Surroundings } from './surroundings.ts'
-import { UploadPool } from '../rpc/account/upload-pool.ts'
+import { UploadPool } from '../rpc/pools/upload-pool.ts'
 
 /** Returns the engine and the HTTP handler that all client listeners share. */
 export async function clientApi(
@@ -37,10 +37,12 @@ export async function clientApi(
   const methods = server.methods()
   calls.expect(methods)
   const logger = log.logger('rpc')
-  const { account } = server
-  const responsePool = new ResponsePool(account.ledger, config.memory, logger)
-  const pools = { responsePool, uploadPool: new UploadPool(account.ledger) }
-  registerAccountGauges(server.metrics.registry, account.ledger)
+  const { accounts } = server
+  const { governor } = accounts
+  const responsePool = new ResponsePool(governor, config.memory, logger)
+  const uploadPool = new UploadPool(governor, (path, call) => server.requireLogin(path, call))
+  const pools = { responsePool, uploadPool }
+  registerAccountGauges(server.metrics.registry, governor)
   registerLoadGauges(server.metrics.registry, config.memory, responsePool, server.view.reads)
   const answered = newHttp(server, methods, pools, config, surroundings, log)
   const { pause } = surroundings
@@ -49,15 +51,15 @@ export async function clientApi(
     logger.warn('--rpc-thread has no effect: clients are served on the main thread')
   const closed = newClosedClients(logger)
   server.metrics.closedConnections.add(closed)
-  account.onDisconnected = ({ name, host }) =>
-    closed.record('memory', { client: name, 'remote-host': host })
+  accounts.onDisconnected = ({ application, host }) =>
+    closed.record('memory', { client: application.name, 'remote-host': host })
   const options = { ...engineSettingsOf(config), logger, closed, observer: calls, ...pools }
   return {
     engine: await newEngine(config.grpcEngine, methods, options),
     onHttp,
     logger,
     closed,
-    account,
+    accounts,
   }
 }
 
@@ -82,7 +84,7 @@ function newHttp(
     values: config.enableGrpcGateway
       ? new PlainValues(new LocalKeys(methods, logger, responsePool))
       : undefined,
-    console: newConsole(server, methods, config, gateway, datacenters, log),
+    console: newConsole(server, methods, config, { gateway, ...pools }, datacenters, log),
     services: new ServiceLists(methods, {
       logger,
       wallMs,
@@ -99,7 +101,7 @@ function newConsole(
   server: MemberServer,
   api: readonly Method[],
   config: Config,
-  gateway: JsonGateway,
+  calls: { readonly gateway: JsonGateway; readonly uploadPool: UploadPool },
   datacenters: Datacenters,
   log: Log,
 ): Console | undefined {
@@ -110,7 +112,7 @@ function newConsole(
   const { clusterName } = config
   const ports = { ...server.view, datacenters, api, listening: config, clusterName }
   const methods = new ConsoleService(ports).methods().map((method) => server.intercept(method))
-  return new Console({ files, gateway, methods, isReadOnly: mode === 'read-only', logger })
+  return new Console({ ...calls, files, methods, isReadOnly: mode === 'read-only', logger })
 }
 
 function engineSettingsOf(config: Config): EngineSettings {

@@ -1,16 +1,17 @@
 /**
  * Routes the client port's plain HTTP requests:
  *
- *     request ─ access rules ─┬─ /v3/…     JSON gateway
- *                             ├─ /kv/…     plain values
- *                             ├─ /, /ui/…  console
- *                             ├─ /services lists of services
- *                             └─ else      health, version, metrics
+ *     request ─ access rules ─ admission ─┬─ /v3/…     JSON gateway
+ *                                         ├─ /kv/…     plain values
+ *                                         ├─ /, /ui/…  console
+ *                                         ├─ /services lists of services
+ *                                         └─ else      health, version, metrics
  */
 
 import type { HttpHandler } from '../rpc/http-exchange.ts'
 import { withRules, type AccessRules } from '../gateway/access-rules.ts'
 import type { Console } from '../console/server/console.ts'
+import { withAdmission } from '../gateway/http-admission.ts'
 import type { HttpApi } from '../gateway/http-api.ts'
 import type { JsonGateway } from '../gateway/json-gateway.ts'
 import type { PlainValues } from '../gateway/plain-values.ts'
@@ -43,5 +44,5 @@ export function clientHttp(
     if (isAnswered) return
     api.handle(request, body, response)
   }
-  return withRules(handler, rules)
+  return withRules(withAdmission(handler), rules)
 }

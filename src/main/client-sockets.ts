@@ -8,6 +8,8 @@ import type { TlsSettings } from '../tls/tls-settings.ts'
 import { bindFailure, bindHost, type Addresses, type BindFailure } from './addresses.ts'
 import type { EarlyClients } from './early-clients.ts'
 import { connectionsMax } from './file-budget.ts'
+import type { ClientAccounts } from '../memory/client-accounts.ts'
+import { withAdmission } from '../gateway/http-admission.ts'
 import type { HttpApi } from '../gateway/http-api.ts'
 import { isSecure, type ServerUrl } from '../config/server-url.ts'
 import { openFilesLimit } from '../server/monitoring/open-files.ts'
@@ -20,6 +22,8 @@ export interface ClientSocketsOptions {
   readonly early: EarlyClients
   readonly wire: ListenerOptions
   readonly http: HttpApi
+  /** The accounts of the metrics ports. */
+  readonly monitors: ClientAccounts
   readonly logger: Logger
   /** If false, the listeners do not keep the process alive. */
   readonly keepsAlive: boolean
@@ -29,7 +33,6 @@ export class ClientSockets {
   readonly #options: ClientSocketsOptions
   readonly #listeners: Listener[] = []
   readonly #metricsListeners: Listener[] = []
-  readonly #connections = { count: 0 }
   readonly #clientAddresses: readonly string[]
 
   private constructor(options: ClientSocketsOptions) {
@@ -130,7 +133,6 @@ export class ClientSockets {
     const listening = await Listener.listen(at, {
       ...wire,
       limits,
-      connections: this.#connections,
       isHeld: true,
     })
     if (!listening.ok) {
@@ -157,7 +159,8 @@ export class ClientSockets {
       {
         engine: new NativeEngine([], { logger, closed, maxReceiveBytes: 0 }),
         closed,
-        onHttp: http.handle.bind(http),
+        onHttp: withAdmission(http.handle.bind(http)),
+        accounts: this.#options.monitors,
         logger,
       },
     )

@@ -21,7 +21,7 @@ import { isJournal, withPriority } from '../server/monitoring/journal.ts'
 import type { Log } from '../server/monitoring/logger.ts'
 import { notifySystemd } from '../server/monitoring/readiness.ts'
 import { firstSteps } from './first-steps.ts'
-import { paceGarbageCollection } from './garbage-pacer.ts'
+import { governProcess } from '../memory/sampler.ts'
 import { missingSettings } from './memory-settings.ts'
 import { hasPreloads, prepareRelaunch } from './relaunch.ts'
 import { Shutdown } from './shutdown.ts'
@@ -140,10 +140,11 @@ async function runServer(config: Config, log: Log, relaunch?: () => void): Promi
   process.on('uncaughtException', (error) => exit('server stopped: unexpected error', error))
   process.on('unhandledRejection', (error) => exit('server stopped: unexpected error', error))
   logMemoryBudget(config.memory, logger)
-  paceGarbageCollection(config.memory)
+  const governor = governProcess(config.memory)
   const shutdown = new Shutdown(log, [...config.logOutputs, ...config.auth.auditOutputs])
   const { RunningServer } = await import('./running-server.ts')
   const started = await RunningServer.start(config, log, {
+    governor,
     onFatal: (error) => {
       if (error instanceof HeapFullError) relaunch?.()
       exit(error.message)

@@ -45,9 +45,9 @@ import type { DnsSockets } from './dns-sockets.ts'
 import { EarlyClients } from './early-clients.ts'
 import { connectionsMax } from './file-budget.ts'
 import { StartupProbes } from './startup-probes.ts'
+import type { MemoryGovernor } from '../memory/governor.ts'
 import { keyHeap } from './key-heap.ts'
 import type { Surroundings, VacantDirectory } from './surroundings.ts'
-import { memoryGauge } from './memory-gauge.ts'
 import { abandon, closeStorage, stopJobs, type OpenParts } from './open-parts.ts'
 
 export interface StartFailure {
@@ -65,6 +65,8 @@ export interface ServerEvents {
   readonly onFatal: (error: Error) => void
   /** The cluster removed this member. The caller stops it. */
   readonly onRemoved: () => void
+  /** Samples the process, which is governed from before the start. */
+  readonly governor?: MemoryGovernor
   /** Cancels a start that is still in progress. */
   readonly signal?: AbortSignal
 }
@@ -209,6 +211,7 @@ export class StartAttempt {
       early,
       wire: await clientApi(server, config, this.#surroundings, log),
       http: new HttpApi(server.view, log.logger('server')),
+      monitors: server.monitors,
       logger: log.logger('rpc'),
       keepsAlive,
     })
@@ -308,7 +311,7 @@ export class StartAttempt {
       clock,
       ageClock,
       heap,
-      ...(ownsProcess && { gauge: memoryGauge(config.memory.limitBytes, heap.limitBytes) }),
+      governor: this.#events.governor,
       mayRest: ownsProcess,
       // An embedded member has no peer port.
       ownPeerUrls: ownsProcess ? ownPeerUrls(asked) : [],

@@ -3,8 +3,7 @@
  *
  *     | program | storage, replication and backup | keys and leases | record cache and clients |
  *
- * The last part gets whatever the others really leave (src/rpc/account). If they leave nothing, the limit
- * for keys falls (src/server/cluster/key-room.ts).
+ * The last part gets whatever the others really leave. If they leave too little, policy.ts lowers the limit for keys.
  */
 
 import { totalmem } from 'node:os'
@@ -20,6 +19,8 @@ export const BUDGET_BYTES_MIN = 128 * MIB
 export const TIGHT_BYTES = 512 * MIB
 /** Node, the compiled program, and the threads of the log and the backup. */
 export const PROGRAM_BYTES = 64 * MIB
+/** A lease, as measured on a leader. */
+export const LEASE_BYTES = 750
 /** The program, and a margin for connections, the allocator and the kernel's cache of files. */
 const FIXED_BYTES = PROGRAM_BYTES + 32 * MIB
 /** The largest table has 16 MiB, and about 30 bytes of index for each block of 4 KiB. */

@@ -28,7 +28,7 @@ import { SharedEventTable } from './shared-events.ts'
 import { deliverRevision } from './watch-delivery.ts'
 import {
   WATCH_LIMITS,
-  type StreamHolder,
+  type StreamAccount,
   type WatchLimits,
   type WatchMemory,
 } from './watch-limits.ts'
@@ -39,7 +39,7 @@ import type { Watcher } from './watcher.ts'
 import { WatcherGroup } from './watcher-group.ts'
 
 const NO_SWEEPS: readonly Sweep[] = []
-const UNLIMITED: WatchMemory = { spareBytes: Infinity, chargeShared: () => undefined }
+const UNLIMITED: WatchMemory = { spareBytes: Infinity, adjustShared: () => undefined }
 /** Events can be read again from history, so they take only this much of the account's spare memory. */
 const SPARE_SHARE = { queued: 1 / 4, deferred: 1 / 16 }
 
@@ -58,7 +58,7 @@ export class WatchHub {
   readonly #host: StreamHost
   readonly #refill: QueueRefill
   readonly #pace = new ApplyPace()
-  readonly #shared = new SharedEventTable((bytes) => this.#memory.chargeShared(bytes))
+  readonly #shared = new SharedEventTable((bytes) => this.#memory.adjustShared(bytes))
   #round: CatchUpRound | undefined
   #deferred: DeferredWatchers | undefined
   #onStarving: () => void
@@ -140,8 +140,8 @@ export class WatchHub {
   }
 
   /** Calls `onOutput` whenever the stream's queue stops being empty, and `onFilling` when it gets full. */
-  open(onOutput: () => void, onFilling?: () => void, holder?: StreamHolder): WatchStream {
-    const stream = new WatchStream(this.#host, onOutput, onFilling, holder)
+  open(onOutput: () => void, onFilling?: () => void, account?: StreamAccount): WatchStream {
+    const stream = new WatchStream(this.#host, onOutput, onFilling, account)
     this.#streams.add(stream)
     return stream
   }

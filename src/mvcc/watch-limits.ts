@@ -29,16 +29,16 @@ export const WATCH_LIMITS: WatchLimits = {
   roundRevisions: 10_000,
 }
 
-/** The client account, as the hub sees it. */
+/** The member's memory, as the hub sees it. */
 export interface WatchMemory {
   readonly spareBytes: number
-  chargeShared(bytes: number): void
+  adjustShared(bytes: number): void
 }
 
 /** The connection that pays for a stream. */
-export interface StreamHolder {
-  chargeWatch(bytes: number, count: 1 | -1): void
-  chargeWork(bytes: number): void
+export interface StreamAccount {
+  countWatch(bytes: number, change: 1 | -1): void
+  adjust(charge: 'work' | 'transfer', bytes: number): void
   hasRoom(): boolean
   retry(attempt: () => boolean): void
 }

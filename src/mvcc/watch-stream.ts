@@ -16,7 +16,7 @@ import { rangeContains, rangeEnd, rangeStart, type KeyRange } from '../base/key-
 import type { Key } from '../base/key.ts'
 import type { SharedEvents, SharedEventTable } from './shared-events.ts'
 import type { EncodedEvents } from './watch-event.ts'
-import type { StreamHolder, WatchLimits } from './watch-limits.ts'
+import type { StreamAccount, WatchLimits } from './watch-limits.ts'
 import type { EventsOutput, WatchOutput, WatchRejection } from './watch-output.ts'
 import { Watcher, type WatchOptions } from './watcher.ts'
 
@@ -58,7 +58,7 @@ export class WatchStream {
   readonly #onOutput: () => void
   /** Called when the queue is half full, or too full for a watcher. */
   readonly #onFilling: (() => void) | undefined
-  readonly #holder: StreamHolder | undefined
+  readonly #account: StreamAccount | undefined
   #awaitsMemory = false
   readonly #bytesMax: number
   readonly #watchers: Map<bigint, Watcher>
@@ -81,9 +81,9 @@ export class WatchStream {
     hub: StreamHost,
     onOutput: () => void,
     onFilling?: () => void,
-    holder?: StreamHolder,
+    account?: StreamAccount,
   ) {
-    this.#holder = holder
+    this.#account = account
     this.#hub = hub
     this.#onOutput = onOutput
     this.#onFilling = onFilling
@@ -155,7 +155,7 @@ export class WatchStream {
     const next = options.startRevision === 0 ? revision + 1 : options.startRevision
     const watcher = new Watcher(this, watchId, options, next)
     this.#watchers.set(watchId, watcher)
-    this.#holder?.chargeWatch(sizeOf(watcher), 1)
+    this.#account?.countWatch(sizeOf(watcher), 1)
     this.#push({ type: 'created', watchId, revision })
     this.#hub.admit(watcher)
   }
@@ -227,7 +227,8 @@ export class WatchStream {
     if (events !== undefined) this.#hub.shared.retain(events)
     if (this.#heldEvents !== undefined) this.#hub.shared.release(this.#heldEvents)
     this.#heldEvents = events
-    this.#onQueued(bytes - this.#heldBytes, 0)
+    this.#hub.onQueued(bytes - this.#heldBytes, 0)
+    this.#account?.adjust('transfer', bytes - this.#heldBytes)
     this.#heldBytes = bytes
     this.#resume()
   }
@@ -301,14 +302,14 @@ export class WatchStream {
   }
 
   #forget(watcher: Watcher): void {
-    if (this.#watchers.delete(watcher.id)) this.#holder?.chargeWatch(sizeOf(watcher), -1)
+    if (this.#watchers.delete(watcher.id)) this.#account?.countWatch(sizeOf(watcher), -1)
     this.#stalled.delete(watcher)
     this.#hub.remove(watcher)
     watcher.tail = undefined
   }
 
   #hasRoom(bytes: number): boolean {
-    if (this.bytes === 0) return bytes <= COPIED_BYTES_MAX || this.#holder?.hasRoom() !== false
+    if (this.bytes === 0) return bytes <= COPIED_BYTES_MAX || this.#account?.hasRoom() !== false
     return this.bytes + bytes <= this.#bytesMax && this.#hub.hasRoom(bytes)
   }
 
@@ -316,8 +317,8 @@ export class WatchStream {
   #awaitMemory(): void {
     if (this.#awaitsMemory) return
     this.#awaitsMemory = true
-    this.#holder?.retry(() => {
-      if (!this.#isClosed && this.#holder?.hasRoom() === false) return false
+    this.#account?.retry(() => {
+      if (!this.#isClosed && this.#account?.hasRoom() === false) return false
       this.#awaitsMemory = false
       this.#resume()
       return true
@@ -326,7 +327,7 @@ export class WatchStream {
 
   #onQueued(bytes: number, events: number): void {
     this.#hub.onQueued(bytes, events)
-    this.#holder?.chargeWork(bytes)
+    this.#account?.adjust('work', bytes)
   }
 
   #pushEvents(

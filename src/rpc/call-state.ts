@@ -9,22 +9,20 @@ import { AssertionError } from '../base/assert.ts'
 import { reasonOf } from '../base/reason.ts'
 import type { EngineOptions, Method } from './engine.ts'
 import type { EncodedMessage } from './message-parts.ts'
+import { BUSY, EXHAUSTED } from './memory-errors.ts'
 import { STATUS, StatusError, type StatusCode } from './status.ts'
-import type { Holder } from './account/holder.ts'
+import type { ConnectionAccount } from '../memory/connection-account.ts'
 
 export type CallReporting = Pick<EngineOptions, 'logger' | 'observer'>
 
 /** The objects of a call, from its stream to its service. It is an estimate. */
 export const CALL_BYTES = 2560
-/** Renewals and probes are the last calls to be refused. */
-const VITAL_PATHS: ReadonlySet<string> = new Set([
-  '/etcdserverpb.Lease/LeaseKeepAlive',
-  '/grpc.health.v1.Health/Check',
-])
+const KEEP_ALIVE_PATH = '/etcdserverpb.Lease/LeaseKeepAlive'
+const RANGE_STREAM_PATH = '/etcdserverpb.KV/RangeStream'
 
 export class CallState {
   readonly method: Method
-  readonly holder: Holder
+  readonly account: ConnectionAccount
   readonly #options: CallReporting
   #chargedBytes = 0
   #isHandling = false
@@ -32,11 +30,11 @@ export class CallState {
   #isCancelled = false
   #cancelListeners: (() => void)[] = []
 
-  constructor(method: Method, options: CallReporting, holder: Holder) {
+  constructor(method: Method, options: CallReporting, account: ConnectionAccount) {
     this.method = method
-    this.holder = holder
+    this.account = account
     this.#options = options
-    if (method.kind !== 'bidi') holder.calls++
+    if (method.kind !== 'bidi') account.traffic.calls++
     options.observer?.onStarted(method.path, method.kind)
   }
 
@@ -52,15 +50,16 @@ export class CallState {
     return this.#isHandling
   }
 
-  /** Charges the call until it finishes. Throws a StatusError if the client account refuses it. */
+  /** Charges the call until it finishes. Throws a StatusError if its connection may not grow. */
   admit(): void {
-    const { holder, method } = this
+    const { account, method } = this
     if (this.#isFinished || this.#chargedBytes > 0) return
+    const count = countOf(method)
     this.#chargedBytes = CALL_BYTES
-    holder.charge(CALL_BYTES, 1)
-    const refusal = holder.refusalAt(method.kind === 'unary' ? 'call' : 'lasting')
-    if (refusal === undefined) return
-    if (!VITAL_PATHS.has(method.path) || holder.ledger.shortfallAt('last') > 0) throw refusal
+    account.reserve('held', CALL_BYTES)
+    if (count !== undefined) account.counts[count]++
+    if (count === undefined ? account.mayGrow() : account.mayCall(count)) return
+    throw method.kind === 'unary' && !account.isRefused ? BUSY : EXHAUSTED
   }
 
   /** A unary handler outlives a canceled call, and keeps its charge until `onSettled`. */
@@ -112,11 +111,11 @@ export class CallState {
   decode(bytes: Uint8Array): unknown {
     const { path, kind } = this.method
     this.#options.observer?.onReceived(path, kind, bytes.length)
-    this.holder.trafficBytes += bytes.length
-    if (kind === 'bidi') this.holder.calls++
+    this.account.traffic.bytes += bytes.length
+    if (kind === 'bidi') this.account.traffic.calls++
     if (kind !== 'bidi' && this.#chargedBytes > 0) {
       this.#chargedBytes += bytes.length
-      this.holder.charge(bytes.length)
+      this.account.reserve('held', bytes.length)
     }
     try {
       return this.method.codec.decode(bytes)
@@ -149,7 +148,7 @@ export class CallState {
 
   onSent({ length }: EncodedMessage): void {
     const { path, kind } = this.method
-    this.holder.onSent(length)
+    this.account.onSent(length)
     this.#options.observer?.onSent(path, kind, length)
   }
 
@@ -168,7 +167,10 @@ export class CallState {
   }
 
   #releaseCharge(): void {
-    if (this.#chargedBytes > 0) this.holder.charge(-this.#chargedBytes, -1)
+    if (this.#chargedBytes === 0) return
+    const count = countOf(this.method)
+    if (count !== undefined) this.account.counts[count]--
+    this.account.release('held', this.#chargedBytes)
     this.#chargedBytes = 0
   }
 
@@ -179,6 +181,12 @@ export class CallState {
       this.statusOf(error)
     }
   }
+}
+
+/** Reads, writes and renewals are a client's ordinary work. Any other stream is growth. */
+function countOf({ kind, path }: Method): 'calls' | 'renewals' | undefined {
+  if (kind === 'unary' || path === RANGE_STREAM_PATH) return 'calls'
+  return path === KEEP_ALIVE_PATH ? 'renewals' : undefined
 }
 
 /** Throws from a microtask, where nothing can catch the error. */

@@ -6,44 +6,16 @@
 import type { Duplex } from 'node:stream'
 import type { Soon } from '../base/pending.ts'
 import type { Logger } from '../base/ports.ts'
+import type { CallContext } from './call-context.ts'
 import type { ClosedClients } from './connection-limits.ts'
-import type { ConnectionInput, HttpHandler } from './http-exchange.ts'
+import type { HttpHandler } from './http-exchange.ts'
 import type { EncodedMessage } from './message-parts.ts'
 import type { RequestStream } from './request-stream.ts'
-import type { ResponsePool } from './account/response-pool.ts'
+import type { ResponsePool } from './pools/response-pool.ts'
 import type { StatusError } from './status.ts'
-import type { Holder } from './account/holder.ts'
-import type { UploadPool } from './account/upload-pool.ts'
+import type { UploadPool } from './pools/upload-pool.ts'
 
-/** The context of one call, for every kind of method. */
-export interface CallContext {
-  /** Returns a request metadata value by lowercase name; the first one if it is repeated. */
-  metadata(name: string): string | undefined
-  /** Remote address as host:port, for logs. */
-  readonly peerAddress: string
-  /**
-   * The common name in the verified client certificate; may be empty. Undefined without such a
-   * certificate, and for all HTTP requests, where a certificate does not identify a user.
-   */
-  readonly certificateName?: string | undefined
-  /** The connection's part of the client account. The member's own calls have none. */
-  readonly holder?: Holder | undefined
-  readonly cancelled: boolean
-  /** Set for HTTP/1. On other transports, the end of a connection cancels its calls at once. */
-  readonly input?: ConnectionInput | undefined
-  /** The time until the call's deadline. Undefined if the client has sent none. */
-  readonly remainingMs?: number | undefined
-  /** Runs once when the client leaves or its deadline passes; immediately if that has happened. */
-  onCancel(listener: () => void): void
-  /**
-   * Reserves memory for a unary read that takes many turns, has `bytes` so far and expects
-   * `expectedBytes`. If it throws, let the call fail: the engine runs it again when there is room.
-   * It has no effect on other calls.
-   */
-  reserve?(bytes: number, expectedBytes: number): void
-  /** Whether memory is reserved for the response, as it is when a call runs again. */
-  readonly hasReserved?: boolean | undefined
-}
+export type { CallContext }
 
 /** The sending half of a streaming call. */
 export interface ResponseStream<Response> {

@@ -18,13 +18,13 @@ export class GatheredBytes {
     return this.#bytes.subarray(0, this.#size)
   }
 
-  /** Keeps the first chunk without copying, since most bodies have only one. */
-  add(piece: Buffer): void {
+  /** Keeps the first chunk without copying, since most bodies have only one. `maxBytes` is the final size at most. */
+  add(piece: Buffer, maxBytes = Infinity): void {
     const start = this.#size
     this.#size += piece.length
     if (start === 0) this.#bytes = piece
     else if (this.#size > this.#bytes.length) {
-      const grown = Buffer.allocUnsafe(2 * this.#size)
+      const grown = Buffer.allocUnsafe(Math.max(this.#size, Math.min(2 * this.#size, maxBytes)))
       this.#bytes.copy(grown, 0, 0, start)
       piece.copy(grown, start)
       this.#bytes = grown

@@ -15,8 +15,8 @@ import type { CallContext, EngineOptions, Method, ResponseStream } from './engin
 import type { RequestStream } from './request-stream.ts'
 import { STATUS, type StatusError } from './status.ts'
 import type { ServerHttp2Stream } from 'node:http2'
-import type { Holder } from './account/holder.ts'
-import { holderOf } from './account/socket-holders.ts'
+import type { ConnectionAccount } from '../memory/connection-account.ts'
+import { accountOf } from './socket-accounts.ts'
 
 export type GrpcJsUnaryCall = ServerUnaryCall<Buffer, Buffer>
 export type WritableCall = ServerWritableStream<Buffer, Buffer>
@@ -41,7 +41,7 @@ export class GrpcJsContext implements CallContext {
   readonly #call: AnyCall
 
   constructor(call: AnyCall, method: Method, options: EngineOptions) {
-    this.state = new CallState(method, options, holderOf(streamOf(call).session?.socket ?? call))
+    this.state = new CallState(method, options, accountOf(streamOf(call).session?.socket ?? call))
     this.#call = call
     // grpc-js also emits this after a normal end, when it has no effect.
     call.on('cancelled', () => this.state.cancel(this.#cancelCode()))
@@ -61,8 +61,8 @@ export class GrpcJsContext implements CallContext {
     return sslPeerCertificate && commonNameOf(sslPeerCertificate)
   }
 
-  get holder(): Holder {
-    return this.state.holder
+  get account(): ConnectionAccount {
+    return this.state.account
   }
 
   get cancelled(): boolean {
@@ -97,7 +97,7 @@ export class GrpcJsResponseStream implements ResponseStream<unknown> {
     this.#state = state
     call.once('cancelled', () => {
       this.#isClosed = true
-      state.holder.chargeWork(-this.#queuedBytes)
+      state.account.release('transfer', this.#queuedBytes)
     })
   }
 
@@ -113,7 +113,7 @@ export class GrpcJsResponseStream implements ResponseStream<unknown> {
     // Include the message prefix, so that empty messages count too.
     const queued = bytes.length + 5
     this.#queuedBytes += queued
-    this.#state.holder.chargeWork(queued)
+    this.#state.account.reserve('transfer', queued)
     transportOf(this.#call).sendMessage(bytes, () => this.#onSent(queued))
     this.#isBlocked = this.#queuedBytes >= SEND_QUEUE_BYTES
     return !this.#isBlocked
@@ -136,7 +136,7 @@ export class GrpcJsResponseStream implements ResponseStream<unknown> {
   #onSent(bytes: number): void {
     if (this.#isClosed) return
     this.#queuedBytes -= bytes
-    this.#state.holder.chargeWork(-bytes)
+    this.#state.account.release('transfer', bytes)
     if (!this.#isBlocked || this.#queuedBytes > 0) return
     this.#isBlocked = false
     if (this.#state.isFinished) return

@@ -31,7 +31,7 @@ import {
 import { GrpcJsUnary } from './grpc-js-unary.ts'
 import type { HttpHandler } from './http-exchange.ts'
 import { httpListener, type NodeListener } from './http-listener.ts'
-import { ResponsePool } from './account/response-pool.ts'
+import { ResponsePool } from './pools/response-pool.ts'
 import { servicesOf, unknownMethod } from './unknown-method.ts'
 
 type MethodOf<Kind extends Method['kind']> = Extract<Method, { kind: Kind }>

@@ -5,12 +5,9 @@ import { constants } from 'node:http2'
 import { listenTo, type PendingListener } from '../base/pending.ts'
 import { isLargeWrite, isRead, type EngineOptions, type UnaryMethod } from './engine.ts'
 import { GrpcJsContext, streamOf, type GrpcJsUnaryCall } from './grpc-js-call.ts'
-import type { PoolClaim, PooledCall } from './account/response-claims.ts'
-import { COUNTED_RESPONSE_BYTES, type ResponsePool } from './account/response-pool.ts'
+import type { PoolClaim, PooledCall } from './pools/response-claims.ts'
+import { COUNTED_RESPONSE_BYTES, type ResponsePool } from './pools/response-pool.ts'
 import { STATUS } from './status.ts'
-
-/** More than pings and their responses add up to. */
-const PROGRESS_BYTES = 16 * 1024
 
 export class GrpcJsUnary extends GrpcJsContext implements PendingListener<unknown>, PooledCall {
   /** The records, their encoding, and the frame that grpc-js makes of it. */
@@ -82,11 +79,6 @@ export class GrpcJsUnary extends GrpcJsContext implements PendingListener<unknow
     if (this.state.finish(code)) this.#respond({ code, details: message })
   }
 
-  /** Node does not tell how much of a message it has sent, so this counts the whole connection. */
-  get progress(): number {
-    return Math.floor((streamOf(this.#call).session?.socket.bytesWritten ?? 0) / PROGRESS_BYTES)
-  }
-
   onAdmitted(): void {
     this.#handle(this.#method.codec.decode(this.#call.request))
   }
@@ -110,7 +102,7 @@ export class GrpcJsUnary extends GrpcJsContext implements PendingListener<unknow
   #claimed(): PoolClaim {
     if (this.#claim !== undefined) return this.#claim
     const pool = this.#pool
-    const claim = pool.open(this, this.holder)
+    const claim = pool.open(this, this.account)
     // grpc-js also emits this after a normal end, once the client has read everything.
     this.#call.once('cancelled', () => pool.end(claim))
     return (this.#claim = claim)

@@ -7,9 +7,8 @@
  *     HTTP/2 of the native engine ── native/http-call ────┴─► HttpHandler(request, body, response)
  */
 
-import { GatheredBytes } from './gathered-bytes.ts'
 import type { RequestStream } from './request-stream.ts'
-import type { Holder } from './account/holder.ts'
+import type { ConnectionAccount } from '../memory/connection-account.ts'
 
 export type HttpHeaders = Readonly<Record<string, string | undefined>>
 
@@ -37,7 +36,7 @@ export interface HttpRequest {
   /** Remote address as host:port, for logs. */
   readonly peerAddress: string
   /** The connection's part of the client account. */
-  readonly holder?: Holder | undefined
+  readonly account?: ConnectionAccount | undefined
   /** Whether the connection uses TLS. */
   readonly isSecure: boolean
   /**
@@ -52,7 +51,10 @@ export interface HttpRequest {
 }
 
 /** The request body in chunks, which the handler may keep. Pausing it applies backpressure. */
-export type HttpBody = RequestStream<Buffer>
+export interface HttpBody extends RequestStream<Buffer> {
+  /** For a WebSocket, whose chunks are whole messages: reports how much of the next one has arrived. */
+  onPartial?(listener: (bytes: number) => void): void
+}
 
 export interface HttpResponse {
   /** Whether the client left before the response ended. Later writes are discarded. */
@@ -99,17 +101,17 @@ export function sendReply(response: HttpResponse, reply: HttpReply): void {
 
 /** Like `sendReply`, but charges a large body to the connection until the client has read it. */
 export function sendChargedReply(
-  { holder }: HttpRequest,
+  { account }: HttpRequest,
   response: HttpResponse,
   reply: HttpReply,
 ): void {
   const { status, headers, body } = reply
-  if (holder === undefined || body.length < CHARGED_BODY_BYTES) return sendReply(response, reply)
+  if (account === undefined || body.length < CHARGED_BODY_BYTES) return sendReply(response, reply)
   const bytes = typeof body === 'string' ? Buffer.from(body) : body
   let chargedBytes = bytes.length
-  holder.chargeWork(chargedBytes)
+  account.reserve('transfer', chargedBytes)
   const end = (): void => {
-    holder.chargeWork(-chargedBytes)
+    account.release('transfer', chargedBytes)
     chargedBytes = 0
     response.end()
   }
@@ -120,32 +122,17 @@ export function sendChargedReply(
 }
 
 /**
- * Reads the whole body and calls `onRead` once. Passes `undefined` if the declared or actual size
- * exceeds `maxBytes`; the transport then deals with the rest of the body.
+ * Like `sendChargedReply`, for a reply that no pool has admitted. A client that has left others unread
+ * gets `refusal` instead while there is no room.
  */
-export function readBody(
-  { headers }: HttpRequest,
-  body: HttpBody,
-  maxBytes: number,
-  onRead: (bytes: Buffer | undefined) => void,
+export function sendReplyIfRoom(
+  request: HttpRequest,
+  response: HttpResponse,
+  reply: HttpReply,
+  refusal: HttpReply,
 ): void {
-  if (Number(headers['content-length'] ?? 0) > maxBytes) {
-    onRead(undefined)
-    return
-  }
-  const gathered = new GatheredBytes()
-  let isOver = false
-  body.onMessage((chunk) => {
-    if (isOver) return
-    if (gathered.size + chunk.length <= maxBytes) gathered.add(chunk)
-    else {
-      isOver = true
-      onRead(undefined)
-    }
-  })
-  body.onEnd(() => {
-    if (isOver) return
-    isOver = true
-    onRead(gathered.whole)
-  })
+  const { account } = request
+  const hasUnread = account !== undefined && account.balance.bytesOf('transfer') > 0
+  const isRefused = hasUnread && reply.body.length >= CHARGED_BODY_BYTES && !account.hasRoom()
+  sendChargedReply(request, response, isRefused ? refusal : reply)
 }

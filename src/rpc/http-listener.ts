@@ -12,7 +12,7 @@ import type {
   HttpRequest,
   HttpResponse,
 } from './http-exchange.ts'
-import { holderOf } from './account/socket-holders.ts'
+import { accountOf } from './socket-accounts.ts'
 
 /**
  * RFC 9113 §7. Importing this constant would load all of node:http2, which most servers never use.
@@ -58,7 +58,7 @@ export function httpRequestOf(request: NodeRequest): HttpRequest {
     target: request.url ?? '/',
     headers: authority === undefined ? headers : { ...headers, host: authority },
     peerAddress: remoteAddressOf(socket) ?? NO_ADDRESS,
-    holder: holderOf(socket),
+    account: accountOf(socket),
     isSecure: (socket as Partial<TLSSocket>).encrypted === true,
     certificateName: certificateNameOf(socket),
     input: request.httpVersionMajor === 1 ? socket : undefined,

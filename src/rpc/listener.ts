@@ -29,8 +29,11 @@ import { TlsAcceptor } from '../tls/tls-acceptor.ts'
 import type { TlsSettings } from '../tls/tls-settings.ts'
 import { plainAddress } from '../tls/address-check.ts'
 import { certificateNameOf } from '../tls/certificate-name.ts'
-import type { ClientAccount } from './account/client-account.ts'
-import { holderOf, setHolder } from './account/socket-holders.ts'
+import { ClientAccounts, type ConnectionRefusal } from '../memory/client-accounts.ts'
+import type { ConnectionAccount } from '../memory/connection-account.ts'
+import { RefusedConnections, turnAway } from './refused-connections.ts'
+import { probeOf } from './socket-probe.ts'
+import { accountOf, setAccount, unlimitedGovernor } from './socket-accounts.ts'
 
 export interface ListenAddress {
   /** A name or an address; an IPv6 address without brackets. Empty for every interface. */
@@ -98,10 +101,9 @@ export interface ListenerOptions {
   readonly logger: Logger
   /** Counts the connections that were closed for exceeding a limit. */
   readonly closed?: ClosedClients | undefined
-  readonly account?: ClientAccount
+  /** Listeners that share the accounts also share `maxConnections`. */
+  readonly accounts?: ClientAccounts
   readonly limits?: Partial<ListenerLimits>
-  /** Listeners that share this count also share `maxConnections`. */
-  readonly connections?: { count: number }
   /**
    * Holds connections until `open`, so that the address can be bound before the server is ready.
    */
@@ -118,9 +120,9 @@ export class Listener {
   readonly #logger: Logger
   readonly #warnings: CountedWarnings
   readonly #closed: ClosedClients
-  readonly #account: ClientAccount | undefined
+  readonly #accounts: ClientAccounts
+  readonly #refused = new RefusedConnections()
   readonly #limits: ListenerLimits
-  readonly #connections: { count: number }
   readonly #server: Server
   readonly #http1: Http1Server
   readonly #onHttp: HttpHandler
@@ -137,14 +139,14 @@ export class Listener {
   private constructor(address: ListenAddress, options: ListenerOptions) {
     this.#engine = options.engine
     this.#logger = options.logger
-    this.#account = options.account
+    this.#accounts =
+      options.accounts ?? new ClientAccounts(unlimitedGovernor(), CLOCK, options.logger)
     this.#onHttp = options.onHttp
     this.#warnings = new CountedWarnings(options.logger, CLOCK, WARNING_INTERVAL_MS, () =>
       this.#tickWarnings(),
     )
     this.#limits = { ...LISTENER_DEFAULTS, ...options.limits }
-    if (this.#account) this.#account.maxConnections = this.#limits.maxConnections
-    this.#connections = options.connections ?? { count: 0 }
+    this.#accounts.maxConnections = this.#limits.maxConnections
     this.#held = options.isHeld === true ? [] : undefined
     this.#closed = options.closed ?? newClosedClients(options.logger)
     this.#http1 = new Http1Server({
@@ -274,15 +276,14 @@ export class Listener {
   /** Also takes the connections that `taken` accepted earlier. */
   accept(socket: Socket): void {
     const host = plainAddress(socket.remoteAddress ?? NO_ADDRESS)
-    if (this.#connections.count >= this.#limits.maxConnections) {
-      this.#closed.record('max-connections', { open: this.#connections.count })
-      if (this.#account?.makeRoomFor(host) !== true) return void socket.destroy()
+    const account = this.#accounts.open(host, this.#tls === undefined ? 'plain' : 'tls')
+    if (typeof account === 'string') {
+      this.#onRefused(socket, account)
+      return this.#tls === undefined ? void socket.destroy() : turnAway(socket, 'tls', account)
     }
-    if (!this.#charge(socket, host)) {
-      this.#closed.record('memory', { 'remote-addr': remoteAddressOf(socket) })
-      return void socket.destroy()
-    }
-    this.#connections.count++
+    account.disconnect = () => socket.destroy()
+    account.socket = probeOf(socket)
+    setAccount(socket, account)
     if (this.#address.isUnref === true) socket.unref()
     setTcpOptions(socket)
     this.#pacer.add(socket)
@@ -295,14 +296,9 @@ export class Listener {
     else this.#held.push(socket)
   }
 
-  /** Returns false if the account has no room for the connection. */
-  #charge(socket: Socket, host: string): boolean {
-    if (this.#account === undefined) return true
-    const holder = this.#account.open(host, this.#tls === undefined ? 'plain' : 'tls')
-    if (holder === undefined) return false
-    holder.disconnect = () => socket.destroy()
-    setHolder(socket, holder)
-    return true
+  #onRefused(socket: Socket, refusal: ConnectionRefusal): void {
+    const open = this.#accounts.governor.connections
+    this.#closed.record(refusal, { 'remote-addr': remoteAddressOf(socket), open })
   }
 
   #begin(socket: Socket): void {
@@ -320,13 +316,28 @@ export class Listener {
         return
       }
       this.#undecided.delete(accepted)
-      setHolder(socket, holderOf(accepted))
-      this.#account?.admit(holderOf(socket), certificateNameOf(socket) ?? '')
-      if (accepted.destroyed) return
+      if (!this.#admit(socket, accountOf(accepted), protocol)) return
       if (protocol === 'http2') this.#engine.handleConnection(socket, this.#onHttp)
       else this.#http1.add(socket)
     }
     sniffProtocol(socket, this.#limits.sniffTimeoutMs, onKnown, () => this.#onTimeout(accepted))
+  }
+
+  /** Returns whether the connection is to be served. Its first user may refuse it later. */
+  #admit(socket: Socket, account: ConnectionAccount, protocol: Protocol): boolean {
+    setAccount(socket, account)
+    account.onUser = (name) => {
+      account.onUser = undefined
+      if (this.#accounts.identify(account, name)) return
+      this.#onRefused(socket, 'memory')
+      if (!this.#refused.explain(account)) account.disconnect()
+    }
+    const refusal = this.#accounts.admit(account, certificateNameOf(socket) ?? '')
+    if (refusal === undefined) return !socket.destroyed
+    this.#onRefused(socket, refusal)
+    if (refusal === 'memory' && protocol === 'http2' && this.#refused.explain(account)) return true
+    turnAway(socket, protocol, refusal)
+    return false
   }
 
   #onTimeout(socket: Socket): void {
@@ -334,8 +345,7 @@ export class Listener {
   }
 
   #forget(socket: Socket): void {
-    this.#connections.count--
-    this.#account?.close(holderOf(socket))
+    this.#accounts.close(accountOf(socket))
     this.#pacer.delete(socket)
     this.#sockets.delete(socket)
     this.#undecided.delete(socket)

@@ -5,7 +5,7 @@
 
 import type { ServerResponse } from 'node:http'
 import type { Socket } from 'node:net'
-import { holderOf } from './account/socket-holders.ts'
+import { accountOf } from './socket-accounts.ts'
 import { CALL_BYTES } from './call-state.ts'
 
 /** Reading pauses beyond this many waiting requests. Until then, the server still sees a disconnect. */
@@ -36,7 +36,7 @@ export class PipelinedRequests {
 
   #count(change: number): void {
     this.#waiting += change
-    holderOf(this.#socket).charge(change * CALL_BYTES)
+    accountOf(this.#socket).adjust('held', change * CALL_BYTES)
   }
 
   #pauseIfFull(): void {

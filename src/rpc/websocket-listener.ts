@@ -76,6 +76,9 @@ class WebSocketExchange implements HttpBody, HttpResponse {
   readonly #accept: (onOpen: (webSocket: WebSocket) => void) => void
   #webSocket: WebSocket | undefined
   #messageListener: ((bytes: Buffer) => void) | undefined
+  #partialListener: ((bytes: number) => void) | undefined
+  /** The bytes that have arrived since the last whole message or ping. */
+  #partialBytes = 0
   #drainListener: (() => void) | undefined
   #goneListeners: (() => void)[] = []
   #isFull = false
@@ -92,6 +95,10 @@ class WebSocketExchange implements HttpBody, HttpResponse {
 
   onMessage(listener: (bytes: Buffer) => void): void {
     this.#messageListener = listener
+  }
+
+  onPartial(listener: (bytes: number) => void): void {
+    this.#partialListener = listener
   }
 
   onEnd(): void {
@@ -125,7 +132,12 @@ class WebSocketExchange implements HttpBody, HttpResponse {
     }
     this.#accept((webSocket) => {
       this.#webSocket = webSocket
+      const onWhole = (): void => void (this.#partialBytes = 0)
+      webSocket.on('message', onWhole).on('ping', onWhole).on('pong', onWhole)
       webSocket.on('message', (data) => this.#messageListener?.(data as Buffer))
+      // These run before and after the library's own listener.
+      this.#socket.prependListener('data', ({ length }: Buffer) => (this.#partialBytes += length))
+      this.#socket.on('data', () => this.#partialListener?.(this.#partialBytes))
     })
   }
 

@@ -9,7 +9,7 @@ import type { CallContext } from '../rpc/engine.ts'
 import { STATUS, StatusError } from '../rpc/status.ts'
 
 export interface Caller extends Partial<
-  Pick<CallContext, 'peerAddress' | 'remainingMs' | 'reserve' | 'hasReserved' | 'input' | 'holder'>
+  Pick<CallContext, 'peerAddress' | 'remainingMs' | 'reserve' | 'hasReserved' | 'input' | 'account'>
 > {
   readonly identity: Identity
   /** Whether the caller has stopped waiting for the response. */
@@ -70,8 +70,8 @@ export class IdentifiedCall implements ClientCall {
     return this.#context.cancelled
   }
 
-  get holder(): CallContext['holder'] {
-    return this.#context.holder
+  get account(): CallContext['account'] {
+    return this.#context.account
   }
 
   get input(): CallContext['input'] {

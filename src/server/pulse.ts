@@ -1,5 +1,5 @@
 /**
- * Ticks a member on every heartbeat. A single member ticks less often while nothing is due, because
+ * Ticks a member on every heartbeat, and measures how late each tick is. A single member ticks less often while nothing is due, because
  * ticks account for most of an idle server's CPU time.
  */
 
@@ -26,6 +26,11 @@ export class Pulse {
 
   constructor(ports: PulsePorts) {
     this.#ports = ports
+  }
+
+  /** How late the next tick is already. It is negative until that is due. */
+  get overdueMs(): number {
+    return this.#timer === undefined ? 0 : this.#ports.clock.nowMs() - this.#dueMs
   }
 
   start(): void {

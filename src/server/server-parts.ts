@@ -9,7 +9,7 @@
  */
 
 import type { MemberOptions } from '../config/server-options.ts'
-import type { Commit, Store } from '../mvcc/store.ts'
+import type { Commit } from '../mvcc/store.ts'
 import { WatchHub } from '../mvcc/watch-hub.ts'
 import { WATCH_LIMITS, type WatchLimits } from '../mvcc/watch-limits.ts'
 import type { StateStore } from '../storage/ports.ts'
@@ -57,12 +57,15 @@ import { AutoCompactor } from './upkeep/auto-compactor.ts'
 import { LeaseLoop } from './upkeep/lease-loop.ts'
 import { LogRetention } from './upkeep/log-retention.ts'
 import { Upkeep } from './upkeep/upkeep.ts'
-import { ClientAccount } from '../rpc/account/client-account.ts'
+import { ClientAccounts } from '../memory/client-accounts.ts'
+import { MemoryGovernor } from '../memory/governor.ts'
+import type { MemoryLimits } from '../memory/policy.ts'
 
 /** As in etcd, a request may take this long plus two election timeouts. */
 const REQUEST_BASE_TIMEOUT_MS = 5000
 const LEASE_CHECKPOINT_MS = 300_000
-const TIGHT_CACHE_SHARE = 1 / 4
+/** The metrics ports have memory of their own, so that no client locks a probe out: 100 TLS connections at least. */
+const MONITORS_SHARE = 1 / 16
 const UNKNOWN_HEAP = {
   limitBytes: Infinity,
   usedBytes: () => Infinity,
@@ -77,12 +80,15 @@ export interface PartsInput {
   /** Called for every new revision, before watchers are notified. */
   readonly onCommit: (commit: Commit) => void
   readonly isStopped: () => boolean
+  /** How late the next tick is already. */
+  readonly overdueMs: () => number
   readonly jobs: readonly Supervisor[]
 }
 
 /** The replicated state, the Raft node that drives it, and the instruments on both. */
 interface Core extends Pick<Consensus, 'raftNode' | 'proposer' | 'readIndex' | 'backlog'> {
-  readonly account: ClientAccount
+  readonly accounts: ClientAccounts
+  readonly monitors: ClientAccounts
   readonly reads: SlicedReads
   readonly applier: Applier
   readonly state: StateStore
@@ -133,17 +139,21 @@ function watchLimitsOf({ memory, watchLimits }: MemberOptions): WatchLimits {
   return watchLimits ?? { ...WATCH_LIMITS, recentBytes: memory.recentBytes }
 }
 
-function buildAccount(
-  store: Store,
-  { memory, clock, logger, gauge }: MemberOptions,
-): ClientAccount {
-  const onTight = (isTight: boolean): void =>
-    store.resizeCache(memory.recordCacheBytes * (isTight ? TIGHT_CACHE_SHARE : 1))
-  onTight(false)
-  return new ClientAccount(memory, { clock, logger, gauge, onTight })
+function buildAccounts({ memory, heap = UNKNOWN_HEAP, clock, logger, governor }: MemberOptions) {
+  const accountsWithin = (
+    limits: Partial<MemoryLimits>,
+    given?: MemoryGovernor,
+  ): ClientAccounts => {
+    const all = { ...memory, heapLimitBytes: heap.limitBytes, ...limits }
+    return new ClientAccounts(given ?? new MemoryGovernor(all, clock), clock, logger)
+  }
+  return {
+    accounts: accountsWithin({}, governor),
+    monitors: accountsWithin({ limitBytes: memory.limitBytes * MONITORS_SHARE }),
+  }
 }
 
-function buildCore({ storage, member, options, onCommit }: PartsInput): Core {
+function buildCore({ storage, member, options, onCommit, overdueMs }: PartsInput): Core {
   const { clock, wallMs, logger, transport } = options
   const { store, leases, checkpoint } = member
   const { clusterId, memberId } = checkpoint
@@ -155,8 +165,8 @@ function buildCore({ storage, member, options, onCommit }: PartsInput): Core {
     revision: () => store.currentRevision,
     reads: () => operations.range,
   })
-  const account = buildAccount(store, options)
-  const watchHub = new WatchHub(store, watchLimitsOf(options), account.ledger)
+  const { accounts, monitors } = buildAccounts(options)
+  const watchHub = new WatchHub(store, watchLimitsOf(options), accounts.governor)
   const schemas = new SchemaTable(store)
   const reads = new SlicedReads(clock, readThreadsOf(process.env))
   const quotas = new QuotaTable(store, reads)
@@ -181,6 +191,7 @@ function buildCore({ storage, member, options, onCommit }: PartsInput): Core {
         metrics.disk.onWalSynced(seconds, bytes)
         figures.noteSync(seconds)
       },
+      overdueMs,
       callCount: () => operations.calls,
       timeMs: () => time.nowMs(),
     },
@@ -198,7 +209,8 @@ function buildCore({ storage, member, options, onCommit }: PartsInput): Core {
   const standbyHealth = new StandbyHealth(applier.standby, clock, time)
   const instruments = { metrics, operations, figures, elections, slowRequests, standbyHealth }
   return {
-    account,
+    accounts,
+    monitors,
     applier,
     state,
     watchHub,
@@ -260,12 +272,11 @@ function buildAutoCompactor(
 }
 
 function buildKeyMemory(
-  { account, applier, proposer, raftNode, metrics }: Core,
+  { accounts, applier, proposer, raftNode, metrics }: Core,
   { memory, heap = UNKNOWN_HEAP }: MemberOptions,
 ): KeyMemory {
   const raiseAlarm = () => raiseSpaceAlarm(proposer, raftNode.memberId)
-  const roomForKeys = (): number => account.ledger.roomForKeys
-  const keyMemory = new KeyMemory({ applier, heap, raiseAlarm, roomForKeys }, memory.keyBytes)
+  const keyMemory = new KeyMemory({ applier, heap, raiseAlarm, accounts }, memory.keyBytes)
   registerKeyMemory(metrics.registry, keyMemory)
   return keyMemory
 }

@@ -4,7 +4,7 @@ import type { BackupReport, Intake } from '../codec/quoratepb.ts'
 import type { MemberOptions } from '../config/server-options.ts'
 import type { Commit } from '../mvcc/store.ts'
 import type { MemberId } from '../raft/types.ts'
-import type { Method } from '../rpc/engine.ts'
+import type { CallContext, Method } from '../rpc/engine.ts'
 import type { Bootstrapped, OpenedStorage } from './bootstrap/bootstrap.ts'
 import type { ClusterIdentity } from './bootstrap/origin.ts'
 import { SERVER } from './caller.ts'
@@ -19,13 +19,15 @@ import { intercept, type Interceptors } from './services/interceptors.ts'
 import type { ServiceMethod } from './services/rpc.ts'
 import type { Promoter } from './services/standby-service.ts'
 import type { Supervisor } from './supervisor.ts'
-import type { ClientAccount } from '../rpc/account/client-account.ts'
+import type { ClientAccounts } from '../memory/client-accounts.ts'
 
 /** How long a stopping leader waits for its successor. */
 const HAND_OVER_LIMIT_MS = 500
 
 export class MemberServer {
-  readonly account: ClientAccount
+  readonly accounts: ClientAccounts
+  /** The accounts of the metrics ports. */
+  readonly monitors: ClientAccounts
   readonly metrics: Metrics
   readonly peers: Peers
   readonly view: MemberView
@@ -36,6 +38,7 @@ export class MemberServer {
   readonly #parts: ServerParts
   readonly #interceptors: Interceptors
   readonly #pulse: Pulse
+  #cacheBytes = 0
   #isCaughtUp = false
   #onLeading: (() => void) | undefined
   #isStopped = false
@@ -51,11 +54,13 @@ export class MemberServer {
         for (const listener of commitListeners) listener(commit)
       },
       isStopped: () => this.#isStopped,
+      overdueMs: () => this.#pulse.overdueMs,
       jobs: this.jobs,
     })
     const { metrics, guard } = parts
     const { access, authentication, settings } = parts.services
-    this.account = parts.account
+    this.accounts = parts.accounts
+    this.monitors = parts.monitors
     this.metrics = metrics
     this.peers = parts.peers
     const onCommit: MemberView['onCommit'] = (listener) => void commitListeners.push(listener)
@@ -84,6 +89,7 @@ export class MemberServer {
       tick: (afterMs, lateMs) => this.#tick(afterMs, lateMs),
       mayRest: (ms) => options.mayRest === true && this.#mayRest(ms),
     })
+    this.#sizeCache()
     this.#listenToRaft()
   }
 
@@ -126,6 +132,11 @@ export class MemberServer {
   /** Puts a method that is not part of gRPC, such as one of the console's, behind the same checks. */
   intercept(method: ServiceMethod): Method {
     return intercept(method, { ...this.#interceptors, times: undefined })
+  }
+
+  /** Checks the caller of a large request before it is read. */
+  requireLogin(path: string, call: CallContext): Promise<void> | undefined {
+    return this.#interceptors.authentication.requireLogin(path, call)
   }
 
   /** This member, and the leader of the current term as far as it knows. */
@@ -250,16 +261,18 @@ export class MemberServer {
     const parts = this.#parts
     this.metrics.process?.onTick(lateMs)
     for (const job of this.jobs) job.tick()
-    if (pause?.allowsTick() === false) return parts.leaseLoop.skipTick(afterMs)
-    parts.consensus.tick(afterMs)
+    if (pause?.allowsTick() === false) return parts.leaseLoop.skipTick(afterMs, lateMs)
+    parts.consensus.tick(afterMs, lateMs)
     parts.commitWatch.tick(afterMs)
     parts.leadership.tick(afterMs)
-    parts.account.tick(afterMs)
+    parts.accounts.tick(afterMs)
+    parts.monitors.tick(afterMs)
+    this.#sizeCache()
     parts.guard.tick()
     parts.figures.tick(afterMs)
     parts.services.tick()
     parts.slowRequests.tick()
-    parts.leaseLoop.tick(afterMs)
+    parts.leaseLoop.tick(afterMs, lateMs)
     parts.stateGuard.tick()
     parts.upkeep.tick(afterMs)
     parts.autoCompactor?.tick((ageClock ?? clock).nowMs())
@@ -274,6 +287,12 @@ export class MemberServer {
     parts.promotion?.tick()
   }
 
+  #sizeCache(): void {
+    const bytes = this.#options.memory.recordCacheBytes * this.accounts.governor.cacheShare
+    if (bytes !== this.#cacheBytes)
+      this.#parts.applier.store.resizeCache((this.#cacheBytes = bytes))
+  }
+
   /** Whether ticks would find nothing to do for the next `ms`, unless Raft advances. */
   #mayRest(ms: number): boolean {
     const { applier, consensus, services, leaseLoop, autoCompactor } = this.#parts
@@ -281,7 +300,7 @@ export class MemberServer {
     const isAlone = this.#isCaughtUp && applier.membership.members.length === 1
     const isIdle = isAlone && consensus.isIdle && !services.authentication.hasTokens
     const lookMs = autoCompactor?.nextCheckMs ?? Infinity
-    if (this.account.isTight) return false
+    if (this.accounts.governor.isTight) return false
     return isIdle && leaseLoop.mayRest(ms) && lookMs > (ageClock ?? clock).nowMs() + ms
   }
 

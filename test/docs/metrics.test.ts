@@ -17,7 +17,7 @@ import { ProcessMetrics } from '../../src/server/monitoring/process-metrics.ts'
 import { registerSharedCaNames } from '../../src/server/monitoring/tls-metrics.ts'
 import { PeerMetrics } from '../../src/server/monitoring/peer-metrics.ts'
 import { memoryBudgetOf } from '../../src/memory/budget.ts'
-import { ResponsePool } from '../../src/rpc/account/response-pool.ts'
+import { ResponsePool } from '../../src/rpc/pools/response-pool.ts'
 import {
   registerAccountGauges,
   registerLoadGauges,
@@ -25,7 +25,7 @@ import {
 import { recordingLogger } from '../server/support/doubles.ts'
 import { newMemoryServer } from '../support/members/memory-server.ts'
 import { codeWords, readPage } from './pages.ts'
-import { unlimitedLedger } from '../../src/rpc/account/socket-holders.ts'
+import { unlimitedGovernor } from '../../src/rpc/socket-accounts.ts'
 
 const PAGE = 'docs/metrics.md'
 /** Excludes prom-client's process metrics, which the page describes as a group. */
@@ -48,7 +48,7 @@ registerBackupRisks(registry, () => ({
   isEncrypted: false,
 }))
 registerSharedCaNames(registry, () => 0)
-registerAccountGauges(registry, unlimitedLedger())
+registerAccountGauges(registry, unlimitedGovernor())
 registerLoadGauges(
   registry,
   memoryBudgetOf(0),

@@ -4,7 +4,7 @@ import { setImmediate as nextTurn } from 'node:timers/promises'
 import { expect, onTestFinished, test, vi } from 'vitest'
 import { KVService, type RangeResponseInput } from '../../src/codec/etcdserverpb.ts'
 import { defineRead, type CallContext } from '../../src/rpc/engine.ts'
-import { ResponsePool, STALL_MS } from '../../src/rpc/account/response-pool.ts'
+import { ResponsePool, STALL_MS } from '../../src/rpc/pools/response-pool.ts'
 import type {
   HttpBody,
   HttpHandler,
@@ -15,21 +15,21 @@ import { NativeEngine } from '../../src/rpc/native/native-engine.ts'
 import { FLAG, FRAME, SETTING } from '../../src/rpc/native/protocol.ts'
 import { withRules } from '../../src/gateway/access-rules.ts'
 import { JsonGateway } from '../../src/gateway/json-gateway.ts'
-import { unlimitedHolder } from '../../src/rpc/account/socket-holders.ts'
+import { unlimitedAccount, unlimitedGovernor } from '../../src/rpc/socket-accounts.ts'
 import { eventually } from '../peer/support/recorder.ts'
 import { EngineHarness } from '../rpc/engine-harness.ts'
 import { data, frame, headers, RawClient, settings, uint32 } from '../rpc/native/raw-client.ts'
 import { deferred } from '../support/deferred.ts'
 import { until } from '../support/until.ts'
 import { recordingLogger } from '../server/support/doubles.ts'
-import { ledgerWith, readAheadPool } from '../rpc/account/doubles.ts'
+import { governorWith, readAheadPool, tickWithFakeTimers } from '../memory/doubles.ts'
 
 const REQUEST: HttpRequest = {
   method: 'POST',
   target: '/v3/kv/range',
   headers: {},
   peerAddress: '10.0.0.1:1234',
-  holder: unlimitedHolder(),
+  account: unlimitedAccount(),
   isSecure: false,
 }
 const BODY: HttpBody = {
@@ -144,7 +144,7 @@ test('a read that is small when it runs again releases its reservation', async (
 test('Unix socket clients, which have no address, do not wait for each other', () => {
   const gateway = gatewayOf(() => LARGE)
   const responses = Array.from({ length: 9 }, () =>
-    ask(gateway, { peerAddress: 'unknown', holder: unlimitedHolder() }),
+    ask(gateway, { peerAddress: 'unknown', account: unlimitedAccount() }),
   )
   expect(responses.every(({ hasStarted }) => hasStarted)).toBe(true)
 })
@@ -200,20 +200,19 @@ test('small responses are deferred when an HTTP/2 client leaves very many unread
 })
 
 test('a client is cut off once it has stalled, if another one needs the memory', async () => {
-  vi.useFakeTimers({ toFake: ['setInterval', 'clearInterval'] })
-  onTestFinished(() => void vi.useRealTimers())
+  const time = tickWithFakeTimers(unlimitedGovernor())
   const limits = { longestResponseBytes: 2 ** 22 }
   const logger = recordingLogger()
-  const responsePool = new ResponsePool(ledgerWith(2 ** 20), limits, logger)
+  const responsePool = new ResponsePool(governorWith(2 ** 20), limits, logger)
   const { path, codec } = KVService.range
   const longRead = defineRead(path, codec, async (_request, context: CallContext) => {
     context.reserve?.(0, 2 ** 22)
     return { kvs: Array.from({ length: 10 }, () => LARGE.kvs).flat() }
   })
   const gateway = new JsonGateway([longRead], { logger, maxReceiveBytes: 1000, responsePool })
-  const slow = ask(gateway)
+  const slow = ask(gateway, { account: unlimitedAccount(time) })
   await until('the first response starts', () => slow.hasStarted)
-  const other = ask(gateway, { holder: unlimitedHolder() })
+  const other = ask(gateway, { account: unlimitedAccount() })
   await nextTurn()
   for (let i = 0; i < 3; i++) {
     vi.advanceTimersByTime(STALL_MS - 1000)

@@ -1,7 +1,7 @@
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { parseCommandLine } from '../../src/config/config.ts'
-import { containerLimitBytes } from '../../src/memory/container-limit.ts'
+import { containerLimitBytes, socketCounter } from '../../src/memory/container-limit.ts'
 import { parseMemoryBudget } from '../../src/config/flag-values.ts'
 import { memoryBudgetOf, PROGRAM_BYTES, writeBufferFor } from '../../src/memory/budget.ts'
 
@@ -104,6 +104,18 @@ test.each([
   const read = (path: string): string =>
     path === '/proc/self/cgroup' ? groups : (files[path.replace('/sys/fs/cgroup/', '')] ?? '')
   expect(containerLimitBytes(read)).toBe(bytes)
+})
+
+test.each([
+  ['0::/a/b\n', { 'a/b/memory.stat': 'anon 1\nsock 4096\n', 'a/memory.stat': 'sock 9\n' }, '4096'],
+  ['0::/hidden\n', { 'memory.stat': 'anon 1\nsock 8192\nvmalloc 2\n' }, '8192'],
+  ['4:memory:/a\n', { 'memory/a/memory.kmem.tcp.usage_in_bytes': '512\n' }, '512'],
+  ['0::/\n', {}, undefined],
+])('finds the socket buffers of the group %j', (groups, files: Record<string, string>, bytes) => {
+  const read = (path: string): string =>
+    path === '/proc/self/cgroup' ? groups : (files[path.replace('/sys/fs/cgroup/', '')] ?? '')
+  const counter = socketCounter(read)
+  expect(counter?.pattern.exec(read(counter.path))?.[1]).toBe(bytes)
 })
 
 test.each([

@@ -3,7 +3,7 @@ import { AssertionError } from '../../src/base/assert.ts'
 import { CallState } from '../../src/rpc/call-state.ts'
 import { defineUnary } from '../../src/rpc/engine.ts'
 import { STATUS, StatusError } from '../../src/rpc/status.ts'
-import { unlimitedHolder } from '../../src/rpc/account/socket-holders.ts'
+import { unlimitedAccount } from '../../src/rpc/socket-accounts.ts'
 import { recordingLogger, TEXT_CODEC, type LogLine } from './engine-harness.ts'
 
 const METHOD = defineUnary('/test.Text/Unary', TEXT_CODEC, (text: string) => text)
@@ -25,7 +25,11 @@ function newState(): {
     onSent: () => undefined,
     onFinished: (_path: string, _kind: string, code: number) => void ends.push(code),
   }
-  const state = new CallState(METHOD, { logger: recordingLogger(log), observer }, unlimitedHolder())
+  const state = new CallState(
+    METHOD,
+    { logger: recordingLogger(log), observer },
+    unlimitedAccount(),
+  )
   return { state, log, ends }
 }
 

@@ -13,7 +13,7 @@ import { newMemoryServer } from '../support/members/memory-server.ts'
 import { until } from '../support/until.ts'
 import { EngineHarness, recordingLogger } from './engine-harness.ts'
 import { uint32 } from './native/raw-client.ts'
-import { readAheadPool } from './account/doubles.ts'
+import { readAheadPool } from '../memory/doubles.ts'
 
 const VALUE = Buffer.alloc(1024 * 1024)
 const RECORD = Buffer.concat([Buffer.from('2a808040', 'hex'), VALUE]) // a KeyValue with that value

@@ -4,7 +4,7 @@ import { compressionAlgorithms, Metadata } from '@grpc/grpc-js'
 import { once } from 'node:events'
 import { constants, type ClientHttp2Stream } from 'node:http2'
 import type { Socket } from 'node:net'
-import { afterAll, afterEach, describe, expect, test, onTestFinished, vi } from 'vitest'
+import { afterAll, afterEach, describe, expect, test, vi } from 'vitest'
 import { Pending } from '../../src/base/pending.ts'
 import {
   defineBidi,
@@ -16,9 +16,9 @@ import {
   type Method,
   type ResponseStream,
 } from '../../src/rpc/engine.ts'
-import { ResponsePool, STALL_MS } from '../../src/rpc/account/response-pool.ts'
+import { ResponsePool, STALL_MS } from '../../src/rpc/pools/response-pool.ts'
 import { STATUS, StatusError } from '../../src/rpc/status.ts'
-import { unlimitedHolder } from '../../src/rpc/account/socket-holders.ts'
+import { unlimitedAccount } from '../../src/rpc/socket-accounts.ts'
 import { CertificateFolder } from '../support/certificates.ts'
 import { deferred } from '../support/deferred.ts'
 import { until } from '../support/until.ts'
@@ -31,7 +31,7 @@ import {
   type Status,
   type TextClient,
 } from './engine-harness.ts'
-import { ledgerWith, readAheadPool } from './account/doubles.ts'
+import { governorWith, readAheadPool, tickWithFakeTimers } from '../memory/doubles.ts'
 
 const PREFACE = 'PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n'
 
@@ -595,20 +595,18 @@ export function engineConformance(
 
       /** Fills a pool with unread responses, and queues another connection's large read. */
       async function fillPool(): Promise<{ pool: ResponsePool; first: ClientHttp2Stream }> {
-        vi.useFakeTimers({ toFake: ['setInterval', 'clearInterval'] })
-        onTestFinished(() => void vi.useRealTimers())
+        const governor = tickWithFakeTimers(governorWith(ADMITTED * LENGTH))
         const limits = { longestResponseBytes: 0, readAheadBytes: ADMITTED * LENGTH }
-        const pool = new ResponsePool(ledgerWith(ADMITTED * LENGTH), limits, recordingLogger([]))
-        const { streams } = await askAndWait({ responsePool: pool })
+        const pool = new ResponsePool(governor, limits, recordingLogger([]))
+        const { streams } = await askAndWait({ responsePool: pool, governor })
         const [first] = streams.map((stream) => stream.on('error', () => undefined))
         expect(pool.usedBytes).toBe(ADMITTED * LENGTH)
         const other = {
-          progress: 0,
           copies: 1,
           onAdmitted: () => pool.end(claim),
           dropResponse: () => undefined,
         }
-        const claim = pool.open(other, unlimitedHolder())
+        const claim = pool.open(other, unlimitedAccount())
         expect(pool.hold(claim, ADMITTED * LENGTH)).toBe(false)
         return { pool, first: first! }
       }
@@ -616,7 +614,7 @@ export function engineConformance(
       test('a stalled client loses its responses if another one needs the memory', async () => {
         const { pool, first } = await fillPool()
         const { session } = first
-        vi.advanceTimersByTime(STALL_MS)
+        vi.advanceTimersByTime(STALL_MS + 500)
         await until('the stream is reset', () => first.rstCode === constants.NGHTTP2_REFUSED_STREAM)
         session?.destroy()
         await until('the memory is free', () => pool.usedBytes === 0)
@@ -881,7 +879,7 @@ export function engineConformance(
         const { client } = bind(await serve([unary((text) => text)]))
         await client().call('/test.Text/Unary', '')
         await harness!.engine.drain()
-        expect(harness!.connections.count).toBe(0)
+        expect(harness!.accounts.governor.connections).toBe(0)
       })
 
       test('close aborts the remaining calls', async () => {

@@ -5,11 +5,14 @@ import { connect as connectHttp2, type ClientHttp2Session } from 'node:http2'
 import { connect, type Socket } from 'node:net'
 import { connect as connectTls, type ConnectionOptions } from 'node:tls'
 import type { Logger } from '../../src/base/ports.ts'
+import { ClientAccounts } from '../../src/memory/client-accounts.ts'
+import type { MemoryGovernor } from '../../src/memory/governor.ts'
+import { unlimitedGovernor } from '../../src/rpc/socket-accounts.ts'
 import { newClosedClients, type ClosedClients } from '../../src/rpc/connection-limits.ts'
 import { CodecError } from '../../src/codec/wire.ts'
 import type { Codec, Engine, EngineOptions, Method } from '../../src/rpc/engine.ts'
 import { sendReply, type HttpHandler } from '../../src/rpc/http-exchange.ts'
-import { Listener, type ListenerLimits, type ListenerOptions } from '../../src/rpc/listener.ts'
+import { Listener, type ListenerLimits } from '../../src/rpc/listener.ts'
 import type { TlsSettings } from '../../src/tls/tls-settings.ts'
 import type { CertificateFolder, ClientCertificates } from '../support/certificates.ts'
 import { grpcCredentials, serverName } from '../support/clients/grpc-client.ts'
@@ -72,7 +75,7 @@ export class EngineHarness {
   readonly log: LogLine[]
   readonly started: string[]
   readonly finished: Finished[]
-  readonly connections: Records['connections']
+  readonly accounts: ClientAccounts
   readonly #clients: TextClient[] = []
   /** Maps each socket to the raw socket under it. */
   readonly #sockets = new Map<Socket, Socket>()
@@ -92,20 +95,25 @@ export class EngineHarness {
     this.log = records.log
     this.started = records.started
     this.finished = records.finished
-    this.connections = records.connections
+    this.accounts = records.accounts
   }
 
   /** With `certificates`, the listener and the clients use TLS. */
   static async start(
     factory: EngineFactory,
     methods: readonly Method[],
-    { account, ...options }: Partial<EngineOptions> & Pick<ListenerOptions, 'account'> = {},
+    {
+      governor = unlimitedGovernor(),
+      ...options
+    }: Partial<EngineOptions> & { governor?: MemoryGovernor } = {},
     limits: Partial<ListenerLimits> = {},
     certificates?: CertificateFolder,
     onHttp: HttpHandler = echoTarget,
   ): Promise<EngineHarness> {
-    const records: Records = { log: [], started: [], finished: [], connections: { count: 0 } }
-    const logger = recordingLogger(records.log)
+    const log: LogLine[] = []
+    const logger = recordingLogger(log)
+    const accounts = new ClientAccounts(governor, { nowMs: () => 0 }, logger)
+    const records: Records = { log, started: [], finished: [], accounts }
     // Bytes since the last call finished. Exact only if calls do not overlap.
     let receivedBytes = 0
     let sentBytes = 0
@@ -140,8 +148,7 @@ export class EngineHarness {
         closed,
         limits,
         onHttp,
-        connections: records.connections,
-        ...(account && { account }),
+        accounts,
       },
     )
     if (!result.ok) throw new Error(result.message)
@@ -196,8 +203,7 @@ export function clientTls({ authority, client }: ClientCertificates): Connection
 }
 
 interface Records {
-  /** The listener's open connections. */
-  readonly connections: { count: number }
+  readonly accounts: ClientAccounts
   readonly log: LogLine[]
   readonly started: string[]
   readonly finished: Finished[]

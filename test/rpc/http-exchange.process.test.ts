@@ -4,16 +4,12 @@ import { once } from 'node:events'
 import { afterAll, afterEach, describe, expect, test, vi } from 'vitest'
 import { defineUnary } from '../../src/rpc/engine.ts'
 import { GrpcJsEngine } from '../../src/rpc/grpc-js-engine.ts'
-import {
-  readBody,
-  sendReply,
-  type HttpHandler,
-  type HttpRequest,
-} from '../../src/rpc/http-exchange.ts'
+import { sendReply, type HttpHandler, type HttpRequest } from '../../src/rpc/http-exchange.ts'
 import { NativeEngine } from '../../src/rpc/native/native-engine.ts'
 import { CertificateFolder } from '../support/certificates.ts'
 import { deferred } from '../support/deferred.ts'
 import { clientTls, EngineHarness, TEXT_CODEC } from './engine-harness.ts'
+import { readBody } from './read-body.ts'
 import { ask, open, type HttpTarget } from './http-client.ts'
 
 const ENGINES = { native: NativeEngine, 'grpc-js': GrpcJsEngine }
@@ -63,7 +59,7 @@ describe.each(WIRES)('$protocol with the $engine engine', ({ protocol, engine })
       let seen: HttpRequest | undefined
       const target = await serve((request, body, response) => {
         seen = request
-        readBody(request, body, 1000, (bytes) => {
+        readBody(body, (bytes) => {
           const headers = { 'content-type': 'text/x', 'x-more': 'yes' }
           sendReply(response, { status: 201, headers, body: `got ${String(bytes)}` })
         })
@@ -96,20 +92,6 @@ describe.each(WIRES)('$protocol with the $engine engine', ({ protocol, engine })
       expect(answer).toMatchObject({ status: 200, body: '' })
       expect(answer.headers['content-length']).toBe('8')
       expect(await harness!.client().call('/test.Text/Unary', 'grpc')).toBe('grpc')
-    })
-
-    test('a body above the limit is refused, by its declared or its actual size', async () => {
-      const target = await serve((request, body, response) => {
-        readBody(request, body, 5, (bytes) => {
-          const status = bytes === undefined ? 413 : 200
-          sendReply(response, { status, headers: {}, body: '' })
-        })
-      })
-      const status = async (body: string, headers = {}): Promise<number> =>
-        (await ask(protocol, target, { path: '/', body, headers })).status
-      expect(await status('12345')).toBe(200)
-      expect(await status('123456')).toBe(413)
-      expect(await status('123456', { 'content-length': '6' })).toBe(413)
     })
 
     test('a slow client applies backpressure to the handler, and loses nothing', async () => {

@@ -5,11 +5,12 @@ import type { Socket } from 'node:net'
 import { text as readAll } from 'node:stream/consumers'
 import { afterEach, expect, test } from 'vitest'
 import type { ConnectionLimit } from '../../src/rpc/connection-limits.ts'
-import { readBody, sendReply, type HttpHandler } from '../../src/rpc/http-exchange.ts'
+import { sendReply, type HttpHandler } from '../../src/rpc/http-exchange.ts'
 import { LISTENER_DEFAULTS, type ListenerLimits } from '../../src/rpc/listener.ts'
 import { NativeEngine } from '../../src/rpc/native/native-engine.ts'
 import { Http1Server } from '../../src/rpc/http1-server.ts'
 import { EngineHarness, recordingLogger } from './engine-harness.ts'
+import { readBody } from './read-body.ts'
 
 let harness: EngineHarness
 afterEach(() => harness.stop())
@@ -22,8 +23,8 @@ const handler: HttpHandler = (request, body, response) => {
     body.onEnd(() => response.end())
     return
   }
-  readBody(request, body, 1e6, (bytes) => {
-    const text = `[${request.target} ${bytes?.toString()}]`
+  readBody(body, (bytes) => {
+    const text = `[${request.target} ${bytes.toString()}]`
     sendReply(response, { status: 200, headers: {}, body: text })
   })
 }

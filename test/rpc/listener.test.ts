@@ -4,6 +4,8 @@ import { Agent, get, type IncomingMessage } from 'node:http'
 import { afterEach, expect, test } from 'vitest'
 import { defineBidi, defineUnary } from '../../src/rpc/engine.ts'
 import { sendReply, type HttpHandler } from '../../src/rpc/http-exchange.ts'
+import { ClientAccounts } from '../../src/memory/client-accounts.ts'
+import { unlimitedGovernor } from '../../src/rpc/socket-accounts.ts'
 import { GrpcJsEngine } from '../../src/rpc/grpc-js-engine.ts'
 import { Listener, type ListenerLimits } from '../../src/rpc/listener.ts'
 import { deferred } from '../support/deferred.ts'
@@ -120,7 +122,7 @@ test('a client that sends too little to detect its protocol is closed after the 
   partial.resume()
   await Promise.all([once(silent, 'close'), once(partial, 'close')])
   expect(harness!.closed.counts.get('handshake-timeout')).toBe(2)
-  await expect.poll(() => harness!.connections.count).toBe(0)
+  await expect.poll(() => harness!.accounts.governor.connections).toBe(0)
 })
 
 test('a connection that was recognised in time is not closed by the sniff timeout', async () => {
@@ -144,7 +146,7 @@ test('a connection that is reset before it is recognised does not affect others'
   const other = client()
   for (let i = 0; i < 5; i++) await other.call('/test.Text/Unary', 'meanwhile it is read')
   reset.resetAndDestroy()
-  await expect.poll(() => harness!.connections.count).toBe(1)
+  await expect.poll(() => harness!.accounts.governor.connections).toBe(1)
   expect(await other.call('/test.Text/Unary', 'x')).toBe('x')
 })
 
@@ -193,10 +195,10 @@ test('a port in use is reported with its error code', async () => {
 test('a held listener serves early connections once it opens', async () => {
   const logger = recordingLogger([])
   const engine = new GrpcJsEngine([], { logger, maxReceiveBytes: 1 })
-  const connections = { count: 0 }
+  const accounts = new ClientAccounts(unlimitedGovernor(), { nowMs: () => 0 }, recordingLogger([]))
   const result = await Listener.listen(
     { host: '127.0.0.1', port: 0 },
-    { engine, logger, connections, isHeld: true, onHttp: answer('late') },
+    { engine, logger, accounts, isHeld: true, onHttp: answer('late') },
   )
   if (!result.ok) throw new Error(result.message)
   const { listener } = result
@@ -208,7 +210,7 @@ test('a held listener serves early connections once it opens', async () => {
   })
   const gone = connect(listener.port, '127.0.0.1')
   await once(gone, 'connect')
-  await expect.poll(() => connections.count).toBe(2)
+  await expect.poll(() => accounts.governor.connections).toBe(2)
   expect(isAnswered).toBe(false)
   gone.destroy()
   listener.open()
@@ -226,7 +228,7 @@ test('close ends idle and undecided connections immediately', async () => {
   const undecided = socket()
   await once(undecided, 'connect')
   await listener.close(GRACE_MS)
-  expect(harness!.connections.count).toBe(0)
+  expect(harness!.accounts.governor.connections).toBe(0)
   keep.destroy()
 })
 

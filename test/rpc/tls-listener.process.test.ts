@@ -10,6 +10,8 @@ import { afterAll, afterEach, expect, test } from 'vitest'
 import type { Logger } from '../../src/base/ports.ts'
 import { defineBidi, defineUnary } from '../../src/rpc/engine.ts'
 import { sendReply } from '../../src/rpc/http-exchange.ts'
+import { ClientAccounts } from '../../src/memory/client-accounts.ts'
+import { unlimitedGovernor } from '../../src/rpc/socket-accounts.ts'
 import { Listener, type ListenAddress, type ListenerLimits } from '../../src/rpc/listener.ts'
 import { NativeEngine } from '../../src/rpc/native/native-engine.ts'
 import type { TlsSettings } from '../../src/tls/tls-settings.ts'
@@ -45,7 +47,7 @@ const authenticated = clientTls(files)
 
 const sockets: Socket[] = []
 let listener: Listener | undefined
-let connections = { count: 0 }
+let accounts: ClientAccounts
 let log: LogLine[] = []
 let reasons: unknown[] = []
 afterEach(async () => {
@@ -61,7 +63,7 @@ interface Serving {
 }
 
 async function serve({ tls = {}, address = {}, limits = {} }: Serving = {}): Promise<number> {
-  connections = { count: 0 }
+  accounts = new ClientAccounts(unlimitedGovernor(), { nowMs: () => 0 }, recordingLogger([]))
   log = []
   const told: unknown[] = []
   reasons = told
@@ -79,7 +81,7 @@ async function serve({ tls = {}, address = {}, limits = {} }: Serving = {}): Pro
       engine: new NativeEngine([UNARY, ECHO], { logger, maxReceiveBytes: 1024 }),
       logger,
       limits,
-      connections,
+      accounts,
       onHttp: ({ target }, _body, response) => {
         sendReply(response, { status: 200, headers: {}, body: `answer to ${target}` })
       },
@@ -187,7 +189,7 @@ test('a TLS handshake times out even if bytes keep trickling in', async () => {
   const trickle = setInterval(() => busy.write('\0'), 20)
   await Promise.all([closed(silent), closed(busy)])
   clearInterval(trickle)
-  await expect.poll(() => connections.count).toBe(0)
+  await expect.poll(() => accounts.governor.connections).toBe(0)
   expect(log.map(({ message }) => message)).toEqual([expect.stringMatching(/in time$/), REJECTED])
   expect(reasons).toEqual([undefined, 'the TLS handshake timed out'])
 })
@@ -235,7 +237,7 @@ test('close aborts a handshake in progress immediately', async () => {
   const port = await serve()
   const socket = kept(connect(port, '127.0.0.1'))
   await once(socket, 'connect')
-  await expect.poll(() => connections.count).toBe(1)
+  await expect.poll(() => accounts.governor.connections).toBe(1)
   await listener!.close(GRACE_MS)
 })
 

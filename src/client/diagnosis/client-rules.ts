@@ -19,7 +19,7 @@ function unexplained(facts: ClusterFacts): Verdict[] {
     )
     .map((name) =>
       warning(
-        `${name} is short of memory, and limits its largest clients.`,
+        `${name} is short of memory, and refuses clients that grow.`,
         'Run "quorate clients" and "quorate du" to see what takes it, or give the members more memory.',
       ),
     )
@@ -35,7 +35,8 @@ function culprits({ shortages }: ClusterFacts): Verdict[] {
 
 function problemOf(shortage: ShortageFacts): Problem {
   const { resource, member, name, address, connections, watches, leases, memoryBytes } = shortage
-  const client = name === '' ? `the client at ${address}` : `the client "${name}" at ${address}`
+  const place = address === '' ? 'several addresses' : address
+  const client = name === '' ? `the client at ${place}` : `the client "${name}" at ${place}`
   const advice = (remedy: string): string =>
     `"quorate clients" shows what it holds. Stop it if it has a leak, or else ${remedy}.`
   switch (resource) {

@@ -18,6 +18,7 @@ import {
   type HttpRequest,
   type HttpResponse,
 } from '../../rpc/http-exchange.ts'
+import type { UploadPool } from '../../rpc/pools/upload-pool.ts'
 import { STATUS, StatusError } from '../../rpc/status.ts'
 import { isOwnPage } from '../../gateway/access-rules.ts'
 import { ConsoleCall } from './console-call.ts'
@@ -53,6 +54,7 @@ export interface ConsoleParts {
   readonly gateway: JsonGateway
   /** The methods of `ConsoleService`, wrapped in their interceptors. */
   readonly methods: readonly Method[]
+  readonly uploadPool: UploadPool
   readonly isReadOnly: boolean
   readonly logger: Logger
 }
@@ -95,7 +97,11 @@ export class Console {
     else if (this.#parts.isReadOnly && WRITING.has(name)) sendReply(response, READ_ONLY)
     else if (method?.kind !== 'unary') sendReply(response, NOT_FOUND)
     else if (request.method !== 'POST') sendReply(response, NOT_ALLOWED)
-    else new ConsoleCall(method, request, response, this.#parts.logger).run(body)
+    else
+      new ConsoleCall(method, request, response, this.#parts.logger).run(
+        body,
+        this.#parts.uploadPool,
+      )
   }
 }
 

@@ -14,8 +14,8 @@ import {
   type ResponseStream,
 } from '../engine.ts'
 import type { EncodedMessage } from '../message-parts.ts'
-import type { PoolClaim, PooledCall } from '../account/response-claims.ts'
-import { COUNTED_RESPONSE_BYTES, type ResponsePool } from '../account/response-pool.ts'
+import type { PoolClaim, PooledCall } from '../pools/response-claims.ts'
+import { COUNTED_RESPONSE_BYTES, type ResponsePool } from '../pools/response-pool.ts'
 import { STATUS, StatusError } from '../status.ts'
 import { BidiRequests, type BidiHost } from '../bidi-requests.ts'
 import type { Decompressor } from './compression.ts'
@@ -25,8 +25,14 @@ import type { RequestBuffers } from './request-buffers.ts'
 import { NO_TIMEOUT, type RequestHead } from './request-head.ts'
 import { RequestMessages, type MessageSink } from './request-messages.ts'
 import type { Stream, StreamListener } from './stream.ts'
-import { SMALL_REQUEST_BYTES, type Upload, type UploadPool } from '../account/upload-pool.ts'
-import { OUT_OF_MEMORY, type Holder } from '../account/holder.ts'
+import {
+  SMALL_REQUEST_BYTES,
+  type Upload,
+  type Uploader,
+  type UploadPool,
+} from '../pools/upload-pool.ts'
+import type { ConnectionAccount } from '../../memory/connection-account.ts'
+import { EXHAUSTED } from '../memory-errors.ts'
 
 /** The connection, as a call sees it. */
 export interface CallHost {
@@ -36,7 +42,7 @@ export interface CallHost {
   readonly requestBuffers: RequestBuffers
   readonly uploads: UploadPool
   readonly responses: ResponsePool
-  readonly holder: Holder
+  readonly account: ConnectionAccount
   /** Whether enough responses are pending that small ones also count in the response pool. */
   readonly hasManySmallResponses: boolean
   readonly peerAddress: string
@@ -53,6 +59,7 @@ export class Call
     MessageSink,
     BidiHost,
     PooledCall,
+    Uploader,
     Timed,
     PendingListener<unknown>
 {
@@ -81,7 +88,7 @@ export class Call
     this.#stream = stream
     this.#head = head
     this.#method = method
-    this.#state = new CallState(method, host.options, host.holder)
+    this.#state = new CallState(method, host.options, host.account)
     const { options, decompressor } = host
     this.#messages = new RequestMessages(this, options.maxReceiveBytes, head.encoding, decompressor)
     this.#requests = method.kind === 'bidi' ? new BidiRequests(this) : undefined
@@ -114,8 +121,8 @@ export class Call
     return this.#host.certificateName
   }
 
-  get holder(): Holder {
-    return this.#state.holder
+  get account(): ConnectionAccount {
+    return this.#state.account
   }
 
   get cancelled(): boolean {
@@ -220,30 +227,38 @@ export class Call
   }
 
   get isWaiting(): boolean {
-    return this.#upload?.isRunning === false
+    return this.#upload?.stage === 'login' || this.#upload?.stage === 'waiting'
   }
 
-  /** Only puts and transactions are uploads. A campaign, for one, could keep its room for days. */
   onAnnounced(bytes: number): void {
-    if (bytes <= SMALL_REQUEST_BYTES || !this.#copiesRequest || this.#upload !== undefined) return
-    this.#upload = this.#host.uploads.enter(this.holder, bytes, () => this.#resumeUpload())
+    if (bytes <= SMALL_REQUEST_BYTES || this.#upload !== undefined) return
+    this.#upload = this.#host.uploads.enter(this.#method, this, bytes, this)
     if (this.isWaiting) this.#stream.pauseUpload()
   }
 
+  countsPartial(bytes: number): boolean {
+    return this.#upload !== undefined && this.#host.uploads.onReceived(this.#upload, bytes)
+  }
+
   /** Room is freed while entries are applied, when no handler may run. */
-  #resumeUpload(): void {
+  onUploadResumed(): void {
     this.#stream.resumeUpload()
-    if (!this.#isParked) return
-    setImmediate(() => {
-      if (this.#request !== undefined) this.#handleOne(this.#request)
-    })
+    if (this.#isParked) setImmediate(() => this.#handleIfAdmitted())
+  }
+
+  onUploadRefused(thrown: unknown): void {
+    this.onThrown(thrown)
   }
 
   onRequestMessage(bytes: Buffer): void {
+    if (this.#upload?.isWrite === false) {
+      this.#endUpload()
+      this.#stream.resumeUpload()
+    }
     if (this.#requests !== undefined) this.#requests.add(bytes)
     else if (this.#request === undefined) {
       this.#request = bytes
-      this.onAnnounced(bytes.length)
+      if (this.#copiesRequest) this.onAnnounced(bytes.length)
       // Count it, because the client may never half-close.
       this.hold(bytes.length)
     } else {
@@ -256,8 +271,13 @@ export class Call
     if (this.#requests !== undefined) this.#requests.end()
     else if (this.#request === undefined) {
       this.onBadMessage(new StatusError(STATUS.INTERNAL, 'grpc: the request has no message'))
-    } else if (this.isWaiting) this.#isParked = true
-    else this.#handleOne(this.#request)
+    } else this.#handleIfAdmitted()
+  }
+
+  #handleIfAdmitted(): void {
+    if (this.#request === undefined) return
+    this.#isParked = this.#upload !== undefined && !this.#host.uploads.run(this.#upload)
+    if (!this.#isParked) this.#handleOne(this.#request)
   }
 
   onBadMessage(error: StatusError): void {
@@ -266,7 +286,7 @@ export class Call
 
   hold(bytes: number): boolean {
     if (this.#host.hold(bytes) || bytes <= 0 || this.isOver) return true
-    this.onBadMessage(new StatusError(STATUS.RESOURCE_EXHAUSTED, OUT_OF_MEMORY))
+    this.onBadMessage(EXHAUSTED)
     return false
   }
 
@@ -361,7 +381,7 @@ export class Call
 
   /** The session ends it when the stream closes. */
   get #claim(): PoolClaim {
-    return (this.#stream.claim ??= this.#host.responses.open(this, this.holder))
+    return (this.#stream.claim ??= this.#host.responses.open(this, this.account))
   }
 
   // PooledCall
@@ -369,10 +389,6 @@ export class Call
   /** A range is sent in parts, but a transaction's records are joined first. */
   get copies(): number {
     return this.#copiesRequest ? 2 : 1
-  }
-
-  get progress(): number {
-    return this.#stream.unsentBytes
   }
 
   onAdmitted(): void {

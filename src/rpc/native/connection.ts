@@ -27,8 +27,9 @@ import {
   type ErrorCode,
 } from './protocol.ts'
 import { Session, type SessionHost } from './session.ts'
-import { OUT_OF_MEMORY, type Holder } from '../account/holder.ts'
-import { holderOf } from '../account/socket-holders.ts'
+import type { ConnectionAccount } from '../../memory/connection-account.ts'
+import { OUT_OF_MEMORY } from '../memory-errors.ts'
+import { accountOf } from '../socket-accounts.ts'
 
 /** Reading stops at this write backlog, because even acknowledgements would add to it. */
 const BACKLOG_BYTES_MAX = 1024 * 1024
@@ -49,7 +50,7 @@ type Stage = 'open' | 'draining' | 'leaving' | 'closing' | 'closed'
 
 export class Http2Connection implements SessionHost {
   readonly onHttp: HttpHandler | undefined
-  readonly holder: Holder
+  readonly account: ConnectionAccount
   readonly #socket: Duplex
   readonly #parts: EngineParts
   readonly #onClosed: (connection: Http2Connection) => void
@@ -74,8 +75,8 @@ export class Http2Connection implements SessionHost {
     const nowMs = parts.nowMs()
     const { keepaliveMs, keepaliveTimeoutMs } = parts.limits
     this.#socket = socket
-    this.holder = holderOf(socket)
-    this.holder.disconnect = () => this.#fail(ERROR.ENHANCE_YOUR_CALM, OUT_OF_MEMORY)
+    this.account = accountOf(socket)
+    this.account.disconnect = () => this.#fail(ERROR.ENHANCE_YOUR_CALM, OUT_OF_MEMORY)
     this.certificateName = certificateNameOf(socket)
     this.#parts = parts
     this.#onClosed = onClosed

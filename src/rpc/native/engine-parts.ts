@@ -1,7 +1,7 @@
 /** The state shared by all connections of a native engine. */
 
 import type { ENGINE_DEFAULTS, EngineOptions } from '../engine.ts'
-import type { ResponsePool } from '../account/response-pool.ts'
+import type { ResponsePool } from '../pools/response-pool.ts'
 import type { AdmissionRules } from './admission-rules.ts'
 import type { Decompressor } from './compression.ts'
 import type { DeadlineWheel } from './deadline-wheel.ts'
@@ -11,7 +11,7 @@ import type { HuffmanDecoder } from './huffman.ts'
 import type { RequestBuffers } from './request-buffers.ts'
 import type { SendTurns } from './send-turns.ts'
 import type { SlabPool } from './slab-pool.ts'
-import type { UploadPool } from '../account/upload-pool.ts'
+import type { UploadPool } from '../pools/upload-pool.ts'
 
 export interface EngineParts {
   readonly options: EngineOptions

@@ -9,14 +9,14 @@ import { ERROR } from './protocol.ts'
 import type { RequestHead } from './request-head.ts'
 import type { HeaderEncoder } from './response-headers.ts'
 import type { Stream, StreamListener } from './stream.ts'
-import type { Holder } from '../account/holder.ts'
+import type { ConnectionAccount } from '../../memory/connection-account.ts'
 import { CALL_BYTES } from '../call-state.ts'
 
 /** The connection, as a request sees it. */
 export interface HttpCallHost {
   readonly options: { readonly logger: Logger }
   readonly responseHeaders: HeaderEncoder
-  readonly holder: Holder
+  readonly account: ConnectionAccount
   readonly peerAddress: string
   readonly isSecure: boolean
   readonly certificateName: string | undefined
@@ -45,8 +45,8 @@ export class HttpCall implements HttpResponse, StreamListener, BidiHost {
   /** Call after registering as the stream's listener. */
   run(handler: HttpHandler): void {
     const { method, path } = this.#head
-    const { peerAddress, isSecure, certificateName, holder } = this.#host
-    holder.charge(CALL_BYTES, 1)
+    const { peerAddress, isSecure, certificateName, account } = this.#host
+    this.#charge(1)
     const headers = headersOf(this.#head)
     const request = {
       method,
@@ -55,7 +55,7 @@ export class HttpCall implements HttpResponse, StreamListener, BidiHost {
       peerAddress,
       isSecure,
       certificateName,
-      holder,
+      account,
     }
     try {
       handler(request, this.#body as RequestStream<unknown> as HttpBody, this)
@@ -116,7 +116,7 @@ export class HttpCall implements HttpResponse, StreamListener, BidiHost {
   onStreamGone(): void {
     if (this.isOver) return
     this.#isGone = true
-    this.#host.holder.charge(-CALL_BYTES, -1)
+    this.#charge(-1)
     this.#body.drop()
     const listeners = this.#goneListeners
     this.#goneListeners = []
@@ -153,11 +153,17 @@ export class HttpCall implements HttpResponse, StreamListener, BidiHost {
     if (thrown instanceof AssertionError) throw thrown
   }
 
+  #charge(sign: 1 | -1): void {
+    const { account } = this.#host
+    account.counts.calls += sign
+    account.adjust('held', sign * CALL_BYTES)
+  }
+
   /** Returns true if the end must be sent: this is the first end, and the client is still there. */
   #finish(): boolean {
     if (this.#isEnded) return false
     this.#isEnded = true
-    if (!this.#isGone) this.#host.holder.charge(-CALL_BYTES, -1)
+    if (!this.#isGone) this.#charge(-1)
     this.#body.drop()
     this.#goneListeners = []
     return !this.#isGone

@@ -6,7 +6,7 @@
 import type { Duplex } from 'node:stream'
 import { ENGINE_DEFAULTS, type Engine, type EngineOptions, type Method } from '../engine.ts'
 import type { HttpHandler } from '../http-exchange.ts'
-import { ResponsePool } from '../account/response-pool.ts'
+import { ResponsePool } from '../pools/response-pool.ts'
 import { AdmissionRules } from './admission-rules.ts'
 import { Decompressor } from './compression.ts'
 import { Http2Connection } from './connection.ts'
@@ -18,8 +18,8 @@ import { HuffmanDecoder } from './huffman.ts'
 import { RequestBuffers } from './request-buffers.ts'
 import { SendTurns } from './send-turns.ts'
 import { SlabPool } from './slab-pool.ts'
-import { UploadPool } from '../account/upload-pool.ts'
-import { unlimitedLedger } from '../account/socket-holders.ts'
+import { UploadPool } from '../pools/upload-pool.ts'
+import { unlimitedGovernor } from '../socket-accounts.ts'
 
 /** Connections are checked at least every second, and four times per shortest timeout. */
 const TICK_MS_MAX = 1000
@@ -34,7 +34,7 @@ export class NativeEngine implements Engine {
   #drainWaiters: (() => void)[] = []
 
   constructor(methods: readonly Method[], options: EngineOptions) {
-    const uploads = options.uploadPool ?? new UploadPool(unlimitedLedger())
+    const uploads = options.uploadPool ?? new UploadPool(unlimitedGovernor())
     this.#parts = {
       options,
       limits: { ...ENGINE_DEFAULTS, ...options },

@@ -32,6 +32,10 @@ export class PartialMessage {
     return this.#prefix.readUInt32BE(1)
   }
 
+  get receivedBytes(): number {
+    return this.#bodyBytes
+  }
+
   get isComplete(): boolean {
     return this.hasPrefix && this.#bodyBytes === this.messageBytes
   }

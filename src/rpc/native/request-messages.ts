@@ -21,6 +21,8 @@ export interface MessageSink {
   readonly isWaiting?: boolean
   /** Reports the size of a message that spans several frames, before its body. */
   onAnnounced?(bytes: number): void
+  /** Reports how much of that message has arrived. Returns true if the sink counts those bytes itself. */
+  countsPartial?(bytes: number): boolean
   /** `bytes` may be a view into the chunk that was read. */
   onRequestMessage(bytes: Buffer): void
   /** Called after `end`, once all messages have been delivered. */
@@ -119,7 +121,7 @@ export class RequestMessages {
       this.#dropPartial()
       if (this.#sink.requestBuffers !== undefined) this.#lent = partial
       this.#pass(partial.message, partial.isCompressed)
-    } else this.#account(partial.heldBytes)
+    } else this.#account(this.#sink.countsPartial?.(partial.receivedBytes) ? 0 : partial.heldBytes)
     return at
   }
 
@@ -170,7 +172,7 @@ export class RequestMessages {
   #account(bytes: number): void {
     const gained = bytes - this.#heldBytes
     this.#heldBytes = bytes
-    this.#sink.hold(gained)
+    if (gained !== 0) this.#sink.hold(gained)
   }
 
   #isAllowed(isCompressed: boolean, messageBytes: number): boolean {

@@ -10,7 +10,7 @@
  * §5.4).
  */
 
-import type { ResponsePool } from '../account/response-pool.ts'
+import type { ResponsePool } from '../pools/response-pool.ts'
 import type { EngineOptions } from '../engine.ts'
 import type { HttpHandler } from '../http-exchange.ts'
 import { Call, type CallHost } from './call.ts'
@@ -41,8 +41,8 @@ import { HeaderEncoder } from './response-headers.ts'
 import { SendFlow } from './send-flow.ts'
 import { StreamTable } from './stream-table.ts'
 import { Stream, type Http2StreamHost } from './stream.ts'
-import { SMALL_REQUEST_BYTES, type UploadPool } from '../account/upload-pool.ts'
-import type { Holder } from '../account/holder.ts'
+import { SMALL_REQUEST_BYTES, type UploadPool } from '../pools/upload-pool.ts'
+import type { ConnectionAccount } from '../../memory/connection-account.ts'
 
 /** Receive windows: the unprocessed bytes allowed per connection and per stream. */
 const CONNECTION_WINDOW_BYTES = 16 * 1024 * 1024
@@ -58,7 +58,7 @@ const UPLOAD_FRAME_BYTES = 1024
 
 /** The connection that the session runs on. */
 export interface SessionHost {
-  readonly holder: Holder
+  readonly account: ConnectionAccount
   readonly peerAddress: string
   readonly certificateName: string | undefined
   readonly isSecure: boolean
@@ -80,7 +80,7 @@ export class Session implements FrameListener, Http2StreamHost, CallHost, Contro
   readonly #streams = new StreamTable()
   readonly #guard: FloodGuard
   readonly #control: ControlFrames
-  readonly holder: Holder
+  readonly account: ConnectionAccount
   readonly flow: SendFlow
   readonly requestBuffers: RequestBuffers
   readonly responseHeaders = new HeaderEncoder()
@@ -96,8 +96,8 @@ export class Session implements FrameListener, Http2StreamHost, CallHost, Contro
 
   constructor(host: SessionHost, parts: EngineParts, writer: FrameWriter) {
     this.#host = host
-    this.holder = host.holder
-    const { connections, freeBytes } = host.holder.ledger
+    this.account = host.account
+    const { connections, freeBytes } = host.account.governor
     const isCrowded = connections * STREAM_WINDOW_BYTES > freeBytes / 2
     this.#firstWindowBytes = isCrowded ? CROWDED_WINDOW_BYTES : STREAM_WINDOW_BYTES
     this.#parts = parts
@@ -122,7 +122,7 @@ export class Session implements FrameListener, Http2StreamHost, CallHost, Contro
   }
 
   get hasManySmallResponses(): boolean {
-    return this.flow.isCrowded() && this.flow.isCrowded(this.responses.bytesOf(this.holder))
+    return this.flow.isCrowded() && this.flow.isCrowded(this.responses.bytesOf(this.account))
   }
 
   get uploads(): UploadPool {
@@ -424,9 +424,11 @@ export class Session implements FrameListener, Http2StreamHost, CallHost, Contro
 
   // CallHost
 
+  /** These bytes have arrived already, so they are refused only when even the work has no room. */
   hold(bytes: number): boolean {
-    this.holder.charge(bytes)
-    return this.holder.isRefused || this.holder.refusalAt('last') === undefined
+    const { account } = this
+    account.adjust('held', bytes)
+    return account.hasFewCalls || account.isRefused || !account.governor.isFull || account.mayGrow()
   }
 
   // ControlHost

@@ -9,19 +9,19 @@
  */
 
 import type { EncodedMessage } from '../message-parts.ts'
-import type { PoolClaim } from '../account/response-claims.ts'
+import type { PoolClaim } from '../pools/response-claims.ts'
 import type { StatusError } from '../status.ts'
 import { ERROR, MAX_WINDOW_BYTES, MESSAGE_PREFIX_BYTES, type ErrorCode } from './protocol.ts'
 import { ReceiveWindow } from './receive-window.ts'
 import type { HeaderEncoder } from './response-headers.ts'
 import type { SendFlow } from './send-flow.ts'
 import { SendQueue, type QueueOwner } from './send-queue.ts'
-import type { Holder } from '../account/holder.ts'
+import type { ConnectionAccount } from '../../memory/connection-account.ts'
 import { CALL_BYTES } from '../call-state.ts'
 
 /** The connection, as a stream sees it. */
 export interface Http2StreamHost {
-  readonly holder: Holder
+  readonly account: ConnectionAccount
   readonly flow: SendFlow
   readonly responseHeaders: HeaderEncoder
   /** A stream's whole receive window. */
@@ -98,10 +98,6 @@ export class Stream implements QueueOwner {
 
   get isClosed(): boolean {
     return this.#isClosed
-  }
-
-  get unsentBytes(): number {
-    return this.#queue?.queuedBytes ?? 0
   }
 
   // Events from the session
@@ -247,8 +243,8 @@ export class Stream implements QueueOwner {
     if (this.#queue === undefined) return this.#sendEnd(error)
     this.#queue.endAfterwards(error)
     if (this.claim !== undefined) return
-    this.#chargedBytes = CALL_BYTES + this.unsentBytes
-    this.#host.holder.charge(this.#chargedBytes, 1)
+    this.#chargedBytes = CALL_BYTES + this.#queue.queuedBytes
+    this.#charge(1)
   }
 
   /** Sends the status immediately and discards queued messages. */
@@ -309,9 +305,15 @@ export class Stream implements QueueOwner {
 
   #close(isReset: boolean): void {
     this.#isClosed = true
-    if (this.#chargedBytes > 0) this.#host.holder.charge(-this.#chargedBytes, -1)
+    if (this.#chargedBytes > 0) this.#charge(-1)
     this.#abandonQueue()
     this.#host.onStreamClosed(this, isReset)
+  }
+
+  #charge(sign: 1 | -1): void {
+    const { account } = this.#host
+    account.counts.calls += sign
+    account.adjust('held', sign * this.#chargedBytes)
   }
 
   #abandonQueue(): void {

@@ -6,9 +6,9 @@ import {
   type ClientUse,
   type Shortage,
 } from '../../codec/clientspb.ts'
-import type { ClientAccount } from '../../rpc/account/client-account.ts'
-import type { AccountClient } from '../../rpc/account/holder.ts'
-import { LEASE_BYTES } from './key-memory.ts'
+import { LEASE_BYTES } from '../../memory/budget.ts'
+import type { ClientAccounts } from '../../memory/client-accounts.ts'
+import type { AccountClient } from '../../memory/account-client.ts'
 
 /** With these limits, a report fits into one call between members. */
 const CLIENTS_MAX = 10_000
@@ -16,47 +16,88 @@ const NAME_LENGTH_MAX = 100
 /** A resource is running short once this share of it is used. */
 export const SHORT_SHARE = 0.8
 
-export function reportClients(account: ClientAccount): ClientList {
-  const seconds = account.clients.recentMs / 1000
-  const clients = account.clients.list().map((client) => useOf(client, seconds))
+const SUMMED = [
+  'connections',
+  'watches',
+  'leases',
+  'memoryBytes',
+  'callsPerSecond',
+  'bytesPerSecond',
+] as const
+
+export function reportClients(accounts: ClientAccounts): ClientList {
+  const seconds = accounts.clients.recentMs / 1000
+  const clients = accounts.clients.list().map((client) => useOf(client, seconds))
   return {
     clients: clients.sort(largestFirst).slice(0, CLIENTS_MAX),
     more: clients.length > CLIENTS_MAX,
-    shortages: clients.flatMap((client) =>
-      resourcesTakenBy(client, account).map((resource) => ({ resource, client, member: '' })),
-    ),
+    shortages: shortagesOf(clients, accounts),
     missing: [],
     otherLeases: 0,
   }
 }
 
-export function largestFirst(a: ClientUse, b: ClientUse): number {
+function largestFirst(a: ClientUse, b: ClientUse): number {
   return b.memoryBytes - a.memoryBytes || b.bytesPerSecond - a.bytesPerSecond
 }
 
+/** Adds up the uses that have the same name and address. */
+export function summed(uses: readonly ClientUse[]): ClientUse[] {
+  const sums = new Map<string, ClientUse>()
+  for (const use of uses) {
+    const key = `${use.address} ${use.name}`
+    const sum = { ...use }
+    const earlier = sums.get(key)
+    for (const field of SUMMED) sum[field] += earlier?.[field] ?? 0
+    sums.set(key, sum)
+  }
+  return [...sums.values()].sort(largestFirst)
+}
+
+/** Returns the first client that matches, or else the total of a name, which has no address. */
+export function findClientOrName(
+  clients: readonly ClientUse[],
+  matches: (use: ClientUse) => boolean,
+): ClientUse | undefined {
+  const named = clients.filter(({ name }) => name !== '')
+  return (
+    clients.find(matches) ?? summed(named.map((use) => ({ ...use, address: '' }))).find(matches)
+  )
+}
+
 function useOf(client: AccountClient, seconds: number): ClientUse {
-  const { name, host, holders, leases } = client
+  const { application, host, connections, leases, balance } = client
   return {
-    name: name.slice(0, NAME_LENGTH_MAX),
+    name: application.name.slice(0, NAME_LENGTH_MAX),
     address: host,
-    connections: holders.size,
-    watches: [...holders].reduce((sum, { watches }) => sum + watches, 0),
+    connections: connections.size,
+    watches: [...connections].reduce((sum, { counts }) => sum + counts.watches, 0),
     leases,
-    memoryBytes: Math.ceil(client.bytes) + leases * LEASE_BYTES,
+    memoryBytes: Math.ceil(balance.allocatedBytes) + leases * LEASE_BYTES,
     callsPerSecond: Math.ceil(client.recentCalls / seconds),
     bytesPerSecond: Math.ceil(client.recentBytes / seconds),
   }
 }
 
-function resourcesTakenBy(
-  { memoryBytes, leases, connections }: ClientUse,
-  { ledger, isTight, maxConnections }: ClientAccount,
-): Shortage['resource'][] {
-  const resources: Shortage['resource'][] = []
-  // When keys fill the memory, even the largest client may hold too little to matter.
-  const bytesMin = Math.max(ledger.bytes / 2, ledger.stepBytes)
-  if (isTight && memoryBytes - leases * LEASE_BYTES > bytesMin) resources.push(Resource.MEMORY)
-  if (ledger.connections >= SHORT_SHARE * maxConnections && connections > ledger.connections / 2)
-    resources.push(Resource.CONNECTIONS)
-  return resources
+function shortagesOf(clients: readonly ClientUse[], accounts: ClientAccounts): Shortage[] {
+  const { governor, refused, maxConnections } = accounts
+  const shortages: Shortage[] = []
+  const add = (resource: Shortage['resource'], matches: (use: ClientUse) => boolean): void => {
+    const client = findClientOrName(clients, matches)
+    if (client !== undefined) shortages.push({ resource, client, member: '' })
+  }
+  if (governor.isTight) {
+    // Size says little about the cause once an application is refused. Keys may be the cause too.
+    const { balance = governor.total, name } = refused?.application ?? {}
+    const bytesMin = Math.max(balance.allocatedBytes / 2, governor.stepBytes)
+    add(
+      Resource.MEMORY,
+      (use) =>
+        use.memoryBytes - use.leases * LEASE_BYTES > bytesMin &&
+        (name === undefined || use.name === name.slice(0, NAME_LENGTH_MAX)),
+    )
+  }
+  if (governor.connections >= SHORT_SHARE * maxConnections)
+    add(Resource.CONNECTIONS, ({ connections }) => connections > governor.connections / 2)
+  return shortages
 }

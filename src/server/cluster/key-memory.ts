@@ -9,18 +9,19 @@
 
 import type { HeapUsage } from '../../base/ports.ts'
 import { AlarmType } from '../../codec/etcdserverpb.ts'
+import { LEASE_BYTES } from '../../memory/budget.ts'
+import type { ClientAccounts } from '../../memory/client-accounts.ts'
+import type { AccountClient } from '../../memory/account-client.ts'
 import { keyBytesInHeap, keyBytesInMemory } from '../../memory/heap-limits.ts'
 import type { Applier } from '../apply/applier.ts'
 import { fitsInHeap, loadedBytes, reportFullHeap } from '../heap-check.ts'
 import { inBackground } from '../job.ts'
-import { KeyRoom } from './key-room.ts'
 
 export interface KeyMemoryPorts {
   readonly applier: Pick<Applier, 'store' | 'leases' | 'alarms'>
   readonly heap: HeapUsage
   readonly raiseAlarm: () => Promise<unknown>
-  /** Returns the memory that would be free without any client, or Infinity if that is unknown. */
-  readonly roomForKeys: () => number
+  readonly accounts: Pick<ClientAccounts, 'governor' | 'refused'>
 }
 
 /** A lease takes these bytes for each of its keys, and may hold a copy of the key. */
@@ -32,15 +33,13 @@ const LEASED_TOMBSTONE_BYTES = 80
 const DELETION_SHARE = 1 / 8
 /** A store that is far beyond its limit can still delete this much between two compactions. */
 const DELETION_SHARE_MIN = 1 / 128
-/** More than deletions may take, so that a write fits again, but less than the heap can still load. */
+/** Tombstones that cannot be compacted yet are exempt, up to this share. The heap can still load that. */
 const KEPT_SHARE = 1 / 7
 const REOPENED_SHARE = 1 / 32
-export const LEASE_BYTES = 750
 
 export class KeyMemory {
   readonly #keyBytes: number
   readonly #ports: KeyMemoryPorts
-  readonly #room: KeyRoom
   #isRaising = false
   #hasStopped = false
   #lastEstimate = Infinity
@@ -50,15 +49,18 @@ export class KeyMemory {
   constructor(ports: KeyMemoryPorts, keyBytes: number) {
     this.#ports = ports
     this.#keyBytes = keyBytes
-    this.#room = new KeyRoom(keyBytes)
   }
 
+  /** Leases do not count toward the budget here, so that a leak of them raises no alarm while keys fit. */
   get limitBytes(): number {
-    const { heap, applier } = this.#ports
-    return Math.min(
-      this.#room.limit(keyBytesInMemory(this.#keyBytes, applier.store.index.size)),
-      keyBytesInHeap(heap.limitBytes, this.#count),
-    )
+    return this.#limitBeyond(this.#ports.applier.leases.size * LEASE_BYTES)
+  }
+
+  /** Leases do count toward it for another lease. Once the keys are full, the alarm refuses that instead. */
+  mayLease({ balance }: AccountClient): boolean {
+    if (this.isFull) return true
+    const bytes = this.#estimate + this.#adjustment
+    return this.#ports.accounts.governor.mayLease(balance, bytes, this.#limitBeyond(0))
   }
 
   get advice(): string {
@@ -97,8 +99,12 @@ export class KeyMemory {
 
   /** A member with less memory than the others may get all its writes through them. */
   tick(afterMs: number): void {
-    const { applier, raiseAlarm, roomForKeys } = this.#ports
-    this.#room.tick(this.bytes + roomForKeys(), applier.leases.size, afterMs)
+    const { applier, raiseAlarm, accounts } = this.#ports
+    const refusedBytes = accounts.refused?.application.balance.bytesOf('held') ?? 0
+    accounts.governor.onKeys(
+      { bytes: this.bytes, leases: applier.leases.size, refusedBytes },
+      afterMs,
+    )
     this.#noteCompaction()
     const hasGrown = this.#estimate > this.#lastEstimate
     this.#lastEstimate = this.#estimate
@@ -124,6 +130,15 @@ export class KeyMemory {
       this.#usedBytes + this.#leasedTombstoneBytes - limitBytes * (1 - REOPENED_SHARE),
     )
     this.#kept = { revision, keys, bytes: Math.min(bytes, excessBytes, limitBytes * KEPT_SHARE) }
+  }
+
+  #limitBeyond(exemptBytes: number): number {
+    const { heap, applier, accounts } = this.#ports
+    return Math.min(
+      keyBytesInMemory(this.#keyBytes, applier.store.index.size) + exemptBytes,
+      Math.floor(accounts.governor.keyLimitBytes),
+      keyBytesInHeap(heap.limitBytes, this.#count),
+    )
   }
 
   #deletableBeside(usedBytes: number): number {

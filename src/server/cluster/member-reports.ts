@@ -25,10 +25,10 @@ import type { Supervisor } from '../supervisor.ts'
 import type { FollowerLags } from '../monitoring/follower-lag.ts'
 import type { Peers } from './peers.ts'
 import { reportClients } from './client-report.ts'
-import type { ClientAccount } from '../../rpc/account/client-account.ts'
+import type { ClientAccounts } from '../../memory/client-accounts.ts'
 
 export interface MemberReportsPorts {
-  readonly account: ClientAccount
+  readonly accounts: ClientAccounts
   readonly applier: Applier
   readonly raftNode: RaftNode
   readonly state: Pick<StateStore, 'bytesInUse'>
@@ -115,7 +115,7 @@ export class MemberReports {
       holders: leases.flatMap(({ lease, grantIndex }) => this.#holderOf(lease, grantIndex)),
       jobs: this.#ports.jobs.map(({ report }) => report),
       backup: this.backupOf(),
-      clients: withClients ? reportClients(this.#ports.account) : undefined,
+      clients: withClients ? reportClients(this.#ports.accounts) : undefined,
     }
   }
 

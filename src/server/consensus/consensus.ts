@@ -32,6 +32,8 @@ export interface ConsensusPorts {
   /** Receives the duration and the entry bytes of each synced log write. */
   readonly onSynced: (seconds: number, bytes: number) => void
   /** Returns the number of client calls so far. */
+  /** How late the next tick is already. */
+  readonly overdueMs: () => number
   readonly callCount: () => number
   /** Returns the time with which to stamp a proposal. */
   readonly timeMs: () => number
@@ -70,7 +72,7 @@ export class Consensus {
     const raftNode = new RaftNode(raw, ports.log, { ...options, ...ports, backlog })
     this.backlog = backlog
     this.#ports = ports
-    this.#pauseRecovery = new PauseRecovery(clock, options.heartbeatIntervalMs)
+    this.#pauseRecovery = new PauseRecovery(options.clock, ports.overdueMs)
     this.raftNode = raftNode
     this.headers = new ResponseHeaders(clusterId, memberId, () => raftNode.term)
     const timeoutCause = new TimeoutCause({
@@ -123,15 +125,15 @@ export class Consensus {
     return this.raftNode.isSoleVoter && !isAwaited && this.#ports.state.pendingBytes === 0
   }
 
-  /** Runs at every heartbeat. `afterMs` is the planned time since the previous tick. */
-  tick(afterMs: number): void {
+  /** Runs at every heartbeat. `afterMs` is the planned time since the previous tick, which this one is `lateMs` beyond. */
+  tick(afterMs: number, lateMs: number): void {
     if (!this.raftNode.isInstalling) this.backlog.tick(afterMs)
-    this.#pauseRecovery.tick()
+    this.#pauseRecovery.tick(afterMs, lateMs)
     this.proposer.expire()
     this.proposer.retryHeld()
     this.readIndex.expire()
     // Tick Raft last, so that it carries out what the calls above requested.
-    this.raftNode.tick(afterMs)
+    this.raftNode.tick(lateMs)
   }
 
   /** Runs after the entries of each Ready are applied. */
@@ -173,7 +175,7 @@ export class Consensus {
         return raftNode.committedIndex - applier.appliedIndex
       },
       hasRoomFor: (bytes) => backlog.hasRoomFor(bytes),
-      // A sole voter ticks rarely at rest, and its clients have no other member to go to.
+      // A sole voter's clients have no other member to go to.
       isRecovering: () => !raftNode.isSoleVoter && this.#pauseRecovery.isActive,
     }
   }

@@ -2,7 +2,7 @@
 
 import type { Caller } from '../caller.ts'
 
-type Connection = Caller['holder']
+type Connection = Caller['account']
 
 interface Place {
   /** Undefined until the write's own delay is over. */

@@ -4,7 +4,7 @@ import { assert } from '../../base/assert.ts'
 import type { Caller } from '../caller.ts'
 import { inOrder, type Proposal } from './proposal.ts'
 
-type Connection = Caller['holder']
+type Connection = Caller['account']
 
 export class HeldProposals {
   readonly #all = new Set<Proposal>()

@@ -18,26 +18,23 @@ const TURNS = 3
 
 export class PauseRecovery {
   readonly #clock: Clock
-  readonly #pauseMs: number
-  #tickedMs = Infinity
+  readonly #overdueMs: () => number
   #untilMs = -Infinity
 
-  constructor(clock: Clock, heartbeatIntervalMs: number) {
+  /** `overdueMs` returns how late the next tick is already. */
+  constructor(clock: Clock, overdueMs: () => number) {
     this.#clock = clock
-    this.#pauseMs = heartbeatIntervalMs + LATE_MS
+    this.#overdueMs = overdueMs
   }
 
   get isActive(): boolean {
-    const nowMs = this.#clock.nowMs()
-    return nowMs < this.#untilMs || nowMs - this.#tickedMs > this.#pauseMs
+    return this.#clock.nowMs() < this.#untilMs || this.#overdueMs() > LATE_MS
   }
 
-  tick(): void {
-    const nowMs = this.#clock.nowMs()
-    const gapMs = nowMs - this.#tickedMs
-    this.#tickedMs = nowMs
-    if (gapMs <= this.#pauseMs) return
-    this.#untilMs = Math.max(this.#untilMs, nowMs + Math.min(2 * gapMs, RECOVERY_MS_MAX))
+  tick(afterMs: number, lateMs: number): void {
+    if (lateMs <= LATE_MS) return
+    const recoveryMs = Math.min(2 * (afterMs + lateMs), RECOVERY_MS_MAX)
+    this.#untilMs = Math.max(this.#untilMs, this.#clock.nowMs() + recoveryMs)
   }
 }
 

@@ -97,8 +97,8 @@ export class Proposal {
   }
 
   /** The connection among whose writes it keeps its place. The member's own calls have none. */
-  get connection(): Caller['holder'] {
-    return this.isClientWrite ? this.caller.holder : undefined
+  get connection(): Caller['account'] {
+    return this.isClientWrite ? this.caller.account : undefined
   }
 
   get state(): ProposalState {

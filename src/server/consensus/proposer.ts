@@ -25,7 +25,6 @@ import type { ErrorName, Outcome } from '../errors.ts'
 import type { Identity } from '../../auth/identity.ts'
 import { type Caller, hasLeft } from '../caller.ts'
 import type { TimedOutWrite } from '../stages.ts'
-import { DelayedWrites } from './delayed-writes.ts'
 import { HeldProposals } from './held-proposals.ts'
 import {
   inOrder,
@@ -35,13 +34,10 @@ import {
   type ProposalState,
   type Recheck,
 } from './proposal.ts'
-import type { ReadOutcome, ReadWaiter } from './read-index.ts'
-import { afterDisconnects } from './pause-recovery.ts'
 import { RetryBudget } from './retry-budget.ts'
-import { isSmallWrite, reserveFor } from './small-writes.ts'
+import { isSmallWrite } from './small-writes.ts'
+import { WriteAdmission, type AdmissionOptions, type WriteLoad } from './write-admission.ts'
 
-/** New proposals are rejected while more committed entries than this wait to be applied. */
-const APPLY_BACKLOG_MAX = 5000
 /**
  * Our envelope is larger than etcd's by the proposer's ID. The size limit is etcd's, so these bytes
  * do not count, and neither do the time and precomputed compares.
@@ -68,22 +64,18 @@ export function firstRequestId(random: Random): number {
 }
 
 /** The part of the Raft node that the proposer uses. */
-export interface ProposalSink {
+export interface ProposalSink extends WriteLoad {
   propose(type: EntryType, data: Uint8Array): ProposeResult
   /** The member that proposals go to: the leader, or the target of a leadership transfer. */
   readonly target: MemberId
   /** Whether there is a target, and it shows signs of life. */
   readonly isReachable: boolean
   readonly term: number
-  /** Entries committed and not yet applied. */
-  readonly applyBacklog: number
   /** False while the state disk has too much left to write. */
   hasRoomFor(bytes: number): boolean
-  /** Whether this member was just paused, and has yet to learn which clients have left. */
-  isRecovering(): boolean
 }
 
-export interface ProposerOptions {
+export interface ProposerOptions extends AdmissionOptions {
   readonly memberId: MemberId
   readonly clock: Clock
   /** Returns the time for an entry, in whole Unix milliseconds. */
@@ -91,16 +83,10 @@ export interface ProposerOptions {
   readonly timeoutMs: number
   readonly electionTimeoutMs: number
   readonly maxRequestBytes: number
-  /** New proposals are rejected while more bytes than this are held. */
-  readonly heldBytesMax: number
   /** Must not collide with the IDs of earlier runs, whose entries may still be applied. */
   readonly firstRequestId: number
   /** Returns the error for a request that started at `startMs` and timed out. */
   readonly timeoutError: (startMs: number) => ErrorName
-  /** Whether authentication is enabled in this member's applied state. */
-  readonly needsUser: () => boolean
-  /** Notifies the waiter once this member has applied everything that is committed now. */
-  readonly awaitReadIndex: (waiter: ReadWaiter) => void
 }
 
 export type ProposedRequest = NonNullable<InternalRequest['request']>
@@ -113,11 +99,9 @@ interface Forwarded {
 
 const STOPPED = { ok: false, error: 'stopped' } as const
 const ABANDONED = { ok: false, error: 'deadline-exceeded' } as const
-const OVERLOADED = { ok: false, error: 'too-many-requests' } as const
 const TOO_LARGE = { ok: false, error: 'request-too-large' } as const
 
 const INVALID_TOKEN = { ok: false, error: 'invalid-auth-token' } as const
-const NO_USER = { ok: false, error: 'user-empty' } as const
 
 /**
  * Returns the identity fields of an entry. Each member checks permissions when it applies the
@@ -136,8 +120,7 @@ export class Proposer {
   /** All proposals that are not settled, by request ID. */
   readonly #waiting = new NumberMap<Proposal>()
   readonly #held = new HeldProposals()
-  /** Writes that are not proposals yet. */
-  readonly #delayed = new DelayedWrites()
+  readonly #admission: WriteAdmission
   /** The number of clients' writes in the state `appended`, and their term. */
   #appendedCount = 0
   #appendedTerm = 0
@@ -155,6 +138,7 @@ export class Proposer {
   constructor(sink: ProposalSink, options: ProposerOptions) {
     this.#sink = sink
     this.#options = options
+    this.#admission = new WriteAdmission(sink, this.#held, options)
     this.#nextRequestId = options.firstRequestId
   }
 
@@ -215,41 +199,16 @@ export class Proposer {
     if (lane === 'client' && bytes > this.#options.maxRequestBytes && request.case !== 'standby') {
       return listener.onOutcome(TOO_LARGE)
     }
-    const isAnonymous =
-      identity.type === 'client' && identity.user === '' && this.#options.needsUser()
-    if (lane === 'client') {
-      if (isAnonymous || this.#sink.isRecovering() || this.#delayed.has(caller.holder)) {
-        return this.#beginLater(requestId, caller, data, listener, isAnonymous)
-      }
-      if (this.#isOverloaded(bytes, caller)) return listener.onOutcome(OVERLOADED)
+    if (lane === 'client' && this.#admission.mustWait(caller)) {
+      return this.#admission.admitLater(caller, bytes, (refusal) => {
+        const error = this.#stopped ? 'stopped' : refusal
+        if (error !== undefined) return listener.onOutcome({ ok: false, error })
+        this.#begin(requestId, lane, caller, 'EntryNormal', data, listener)
+      })
     }
+    const error = lane === 'client' ? this.#admission.refusal(caller, bytes) : undefined
+    if (error !== undefined) return listener.onOutcome({ ok: false, error })
     this.#begin(requestId, lane, caller, 'EntryNormal', data, listener)
-  }
-
-  /**
-   * An anonymous client is rejected before its request is proposed, or anyone could fill the log.
-   * The member catches up first, because authentication may have been disabled in the meantime.
-   */
-  #beginLater(
-    requestId: number,
-    caller: Caller,
-    data: Uint8Array,
-    listener: OutcomeListener,
-    isAnonymous: boolean,
-  ): void {
-    const inTurn = this.#delayed.add(caller.holder)
-    const begin = (read: ReadOutcome): void => {
-      if (read !== 'ready') return listener.onOutcome({ ok: false, error: read })
-      if (isAnonymous && this.#options.needsUser()) return listener.onOutcome(NO_USER)
-      if (this.#stopped) return listener.onOutcome(STOPPED)
-      if (hasLeft(caller)) return listener.onOutcome(ABANDONED)
-      if (this.#isOverloaded(data.length, caller)) return listener.onOutcome(OVERLOADED)
-      this.#begin(requestId, 'client', caller, 'EntryNormal', data, listener)
-    }
-    const onRead = (read: ReadOutcome = 'ready'): void => inTurn(() => begin(read))
-    if (isAnonymous) this.#options.awaitReadIndex({ onRead })
-    else if (this.#sink.isRecovering()) afterDisconnects(onRead)
-    else onRead()
   }
 
   /**
@@ -274,18 +233,6 @@ export class Proposer {
       const proposal = this.#begin(requestId, 'client', caller, 'EntryConfChange', data, listener)
       proposal.recheck = recheck
     })
-  }
-
-  /** The overload that one connection causes must not fail the writes of a modest one. */
-  #isOverloaded(bytes: number, { holder }: Caller): boolean {
-    if (
-      holder?.isModest === true &&
-      (isSmallWrite(bytes) || holder.ledger.shortfallAt('work') <= 0)
-    )
-      return false
-    const { heldBytesMax } = this.#options
-    const limit = heldBytesMax + reserveFor(bytes, 'held', heldBytesMax)
-    return this.#sink.applyBacklog > APPLY_BACKLOG_MAX || this.#held.bytes > limit
   }
 
   #begin(

@@ -93,7 +93,6 @@ export class RaftNode {
   #role: Role = 'follower'
   #leaderChanges = 0
   #lateHeartbeats = 0
-  #tickedAtMs: number | undefined
 
   constructor(raw: RawNode, log: RaftLogStore, ports: RaftNodePorts) {
     this.#raw = raw
@@ -190,9 +189,8 @@ export class RaftNode {
     return this.#raw.status()
   }
 
-  /** `afterMs` is the planned time since the previous tick. */
-  tick(afterMs = this.#ports.heartbeatIntervalMs): void {
-    this.#noteLateTick(afterMs)
+  tick(lateMs = 0): void {
+    this.#noteLateTick(lateMs)
     this.#raw.tick()
     this.#intake.advance(this.isLeader)
     // Most ticks of a member without work change nothing.
@@ -351,13 +349,10 @@ export class RaftNode {
     }
   }
 
-  #noteLateTick(afterMs: number): void {
+  #noteLateTick(lateMs: number): void {
     const { clock, logger, heartbeatIntervalMs } = this.#ports
-    const nowMs = clock.nowMs()
-    const lateMs = nowMs - (this.#tickedAtMs ?? nowMs) - afterMs
-    this.#tickedAtMs = nowMs
     if (lateMs <= heartbeatIntervalMs) return
-    this.#writer.onPause(lateMs, nowMs)
+    this.#writer.onPause(lateMs, clock.nowMs())
     if (!this.isLeader) return
     this.#lateHeartbeats++
     logger.warn('leader failed to send out heartbeats on time: the process was held up', {

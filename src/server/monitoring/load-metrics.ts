@@ -2,9 +2,9 @@
 
 import type { Registry } from 'prom-client'
 import type { MemoryBudget } from '../../memory/budget.ts'
-import type { ResponsePool } from '../../rpc/account/response-pool.ts'
+import type { ResponsePool } from '../../rpc/pools/response-pool.ts'
 import { registerGauge } from './plain-metric.ts'
-import type { MemoryLedger } from '../../rpc/account/ledger.ts'
+import type { MemoryGovernor } from '../../memory/governor.ts'
 
 export function registerLoadGauges(
   registry: Registry,
@@ -50,17 +50,17 @@ export function registerKeyMemory(
   )
 }
 
-export function registerAccountGauges(registry: Registry, ledger: MemoryLedger): void {
+export function registerAccountGauges(registry: Registry, governor: MemoryGovernor): void {
   registerGauge(
     registry,
     'quorate_client_memory_bytes',
     'An estimate of the memory that clients make this member hold.',
-    () => ledger.bytes,
+    () => governor.total.allocatedBytes,
   )
   registerGauge(
     registry,
     'quorate_client_memory_free_bytes',
-    'The memory that is left before this member limits its largest client.',
-    () => Math.max(0, Math.round(-ledger.shortfallAt('lasting'))),
+    'The memory that is left before this member refuses clients that grow.',
+    () => Math.max(0, Math.round(governor.unrationedBytes)),
   )
 }

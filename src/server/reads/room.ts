@@ -2,26 +2,26 @@
 
 import { checkNotCancelled, type Caller } from '../caller.ts'
 
-/** Runs `read` once the client account has room, and keeps `bytes` for it until it ends. */
+/** Runs `read` once its connection has room, and keeps `bytes` for it until it ends. */
 export async function withRoom(
   caller: Caller,
   bytes: number,
   read: () => Promise<void>,
 ): Promise<void> {
-  const { holder } = caller
-  if (holder === undefined) return read()
+  const { account } = caller
+  if (account === undefined) return read()
   const reserve = (change: number): void => {
-    holder.chargeWork(change)
-    holder.ledger.promisedBytes += change
+    account.adjust('transfer', change)
+    account.adjust('expected', change)
   }
   await new Promise<void>((resolve) => {
     const attempt = (): boolean => {
-      if (!caller.cancelled && !holder.hasRoom()) return false
+      if (!caller.cancelled && !account.hasRoom()) return false
       reserve(bytes)
       resolve()
       return true
     }
-    if (!attempt()) holder.retry(attempt)
+    if (!attempt()) account.retry(attempt)
   })
   try {
     checkNotCancelled(caller)

@@ -112,7 +112,7 @@ export class CallGuard {
     return (identity, request, context) => {
       onCall()
       if (identity.type === 'client' && identity.user !== '')
-        context.holder?.onUser?.(identity.user)
+        context.account?.onUser?.(identity.user)
       if (isLearner() && !isServedByLearner(path, request)) {
         throw etcdError('not-supported-for-learner')
       }

@@ -4,8 +4,9 @@ import { SharedRun } from '../../base/shared-run.ts'
 import * as pb from '../../codec/clientspb.ts'
 import { MissingMember_Reason as Reason } from '../../codec/settingspb.ts'
 import type { Applier } from '../apply/applier.ts'
-import { largestFirst, SHORT_SHARE } from '../cluster/client-report.ts'
-import { LEASE_BYTES, type KeyMemory } from '../cluster/key-memory.ts'
+import { findClientOrName, SHORT_SHARE, summed } from '../cluster/client-report.ts'
+import { LEASE_BYTES } from '../../memory/budget.ts'
+import type { KeyMemory } from '../cluster/key-memory.ts'
 import type { MemberReports } from '../cluster/member-reports.ts'
 import { read, type ServiceMethod } from './rpc.ts'
 
@@ -14,15 +15,6 @@ export interface ClientListParts {
   readonly reports: Pick<MemberReports, 'withClients'>
   readonly keyMemory: Pick<KeyMemory, 'bytes' | 'limitBytes'>
 }
-
-const SUMMED = [
-  'connections',
-  'watches',
-  'leases',
-  'memoryBytes',
-  'callsPerSecond',
-  'bytesPerSecond',
-] as const
 
 export class ClientListService {
   readonly #parts: ClientListParts
@@ -75,20 +67,7 @@ export class ClientListService {
     // A lease takes more memory on the leader, so a follower cannot go by its own use alone.
     const bytes = Math.max(keyMemory.bytes, applier.leases.size * LEASE_BYTES)
     if (bytes < SHORT_SHARE * keyMemory.limitBytes) return []
-    return clients
-      .filter(({ leases }) => leases * LEASE_BYTES > bytes / 2)
-      .map((client) => ({ resource: pb.Shortage_Resource.LEASES, member: '', client }))
+    const client = findClientOrName(clients, ({ leases }) => leases * LEASE_BYTES > bytes / 2)
+    return client ? [{ resource: pb.Shortage_Resource.LEASES, member: '', client }] : []
   }
-}
-
-function summed(uses: readonly pb.ClientUse[]): pb.ClientUse[] {
-  const sums = new Map<string, pb.ClientUse>()
-  for (const use of uses) {
-    const key = `${use.address} ${use.name}`
-    const sum = { ...use }
-    const earlier = sums.get(key)
-    for (const field of SUMMED) sum[field] += earlier?.[field] ?? 0
-    sums.set(key, sum)
-  }
-  return [...sums.values()].sort(largestFirst)
 }

@@ -78,8 +78,8 @@ class LeaderBoundStream implements ResponseStream<unknown>, ClientCall {
     return this.#call.certificateName
   }
 
-  get holder(): ClientCall['holder'] {
-    return this.#call.holder
+  get account(): ClientCall['account'] {
+    return this.#call.account
   }
 
   get cancelled(): boolean {

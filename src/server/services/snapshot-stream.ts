@@ -6,7 +6,7 @@
 import { createHash } from 'node:crypto'
 import type { CallContext, ResponseStream } from '../../rpc/engine.ts'
 import type { SnapshotResponseInput } from '../../codec/etcdserverpb.ts'
-import { STALL_MS } from '../../rpc/account/response-pool.ts'
+import { STALL_MS } from '../../rpc/pools/response-pool.ts'
 import { etcdError } from '../errors.ts'
 import type { EtcdSnapshot } from '../etcd-files/etcd-snapshot.ts'
 import { nextTurn } from '../turn.ts'
@@ -15,8 +15,9 @@ import { STORAGE_VERSION } from '../../config/version.ts'
 
 /** The same size as etcd's. */
 const BLOB_BYTES = 32 * 1024
-/** How long a client may stall if no other waits for its slot. Its snapshot holds disk space. */
-const STALL_LIMIT_MS = 300_000
+/** The time limit for one blob if no other call waits for the slot. A snapshot holds disk space. */
+const BLOB_LIMIT_MS = 300_000
+const CHECK_MS = 1000
 
 /**
  * Sends the snapshot and ends the stream, or returns early if the client cancels. `isAwaited` tells
@@ -37,7 +38,7 @@ export async function streamSnapshot(
       hash.update(blob)
       remainingBytes -= blob.length
       const hasRoom = stream.send({ remainingBytes, blob, version: STORAGE_VERSION })
-      if (!hasRoom) await withinStallLimit(drained(), isAwaited)
+      if (!hasRoom) await awaitClient(drained(), context, isAwaited)
     }
     await nextTurn()
   }
@@ -52,14 +53,25 @@ function* blobsOf(chunks: readonly Uint8Array[]): Generator<Uint8Array> {
   }
 }
 
-function withinStallLimit(drained: Promise<void>, isAwaited: () => boolean): Promise<void> {
-  let stalledMs = 0
-  let timer: NodeJS.Timeout | undefined
-  return new Promise<void>((resolve, reject) => {
-    timer = setInterval(() => {
-      stalledMs += STALL_MS
-      if (stalledMs >= STALL_LIMIT_MS || isAwaited()) reject(etcdError('timeout'))
-    }, STALL_MS)
-    void drained.then(resolve)
-  }).finally(() => clearInterval(timer))
+async function awaitClient(
+  drained: Promise<void>,
+  { account }: CallContext,
+  isAwaited: () => boolean,
+): Promise<void> {
+  const timers: NodeJS.Timeout[] = []
+  account?.reserve('transfer', BLOB_BYTES)
+  try {
+    await new Promise<void>((resolve, reject) => {
+      const fail = (): void => reject(etcdError('timeout'))
+      const isInTheWay = (): boolean => isAwaited() && (account?.stalledMs ?? 0) >= STALL_MS
+      timers.push(
+        setTimeout(fail, BLOB_LIMIT_MS),
+        setInterval(() => isInTheWay() && fail(), CHECK_MS),
+      )
+      void drained.then(resolve)
+    })
+  } finally {
+    for (const timer of timers) clearTimeout(timer)
+    account?.release('transfer', BLOB_BYTES)
+  }
 }

@@ -145,10 +145,10 @@ export class LeaseLoop {
   }
 
   /** Runs on every heartbeat. `afterMs` is the planned time since the previous tick. */
-  tick(afterMs: number): void {
+  tick(afterMs: number, lateMs: number): void {
     if (this.#stopped) return
     this.onAdvanced()
-    this.#lag.tick(afterMs)
+    this.#lag.tick(afterMs, lateMs)
     this.#hasRevokeFailed = false
     this.#lessor.startTimers()
     this.#revokeExpired()
@@ -157,8 +157,8 @@ export class LeaseLoop {
   }
 
   /** Replaces `tick` while a test has paused an embedded server, whose leases keep aging. */
-  skipTick(afterMs: number): void {
-    this.#lag.tick(afterMs)
+  skipTick(afterMs: number, lateMs: number): void {
+    this.#lag.tick(afterMs, lateMs)
   }
 
   /** Whether `tick` has no work for the next `ms`, provided that no entry is applied. */

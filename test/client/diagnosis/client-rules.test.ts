@@ -14,7 +14,7 @@ const LEAK = {
 
 test.each([
   [1, [], []],
-  [0, [], ['n1 is short of memory, and limits its largest clients.']],
+  [0, [], ['n1 is short of memory, and refuses clients that grow.']],
   [0, [LEAK], ['n1 is short of memory, and the client "batch" at 10.0.0.9 holds 390 MB']],
 ])(
   'reports a shortage of memory once, with its culprit if there is one (%#)',

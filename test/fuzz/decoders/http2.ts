@@ -22,13 +22,13 @@ import { ConnectionError, ERROR, FLAG, FRAME, PREFACE } from '../../../src/rpc/n
 import { RequestHead } from '../../../src/rpc/native/request-head.ts'
 import { RequestMessages } from '../../../src/rpc/native/request-messages.ts'
 import { RequestBuffers } from '../../../src/rpc/native/request-buffers.ts'
-import { ResponsePool } from '../../../src/rpc/account/response-pool.ts'
+import { ResponsePool } from '../../../src/rpc/pools/response-pool.ts'
 import { SendTurns } from '../../../src/rpc/native/send-turns.ts'
 import { SlabPool } from '../../../src/rpc/native/slab-pool.ts'
-import { UploadPool } from '../../../src/rpc/account/upload-pool.ts'
+import { UploadPool } from '../../../src/rpc/pools/upload-pool.ts'
 import { CodecError } from '../../../src/codec/wire.ts'
 import { protocolOf } from '../../../src/rpc/connection-sniffer.ts'
-import { unlimitedLedger } from '../../../src/rpc/account/socket-holders.ts'
+import { unlimitedGovernor } from '../../../src/rpc/socket-accounts.ts'
 import {
   block,
   call,
@@ -367,7 +367,7 @@ function converse(chunks: readonly Buffer[]): { socket: FakeSocket; isEnded: boo
       huffman: HUFFMAN,
       slabs: SLABS,
       requestBuffers: new RequestBuffers(),
-      uploads: new UploadPool(unlimitedLedger()),
+      uploads: new UploadPool(unlimitedGovernor()),
       decompressor: new Decompressor(),
       nowMs: clock,
     },

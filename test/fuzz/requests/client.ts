@@ -12,7 +12,7 @@ import type { HttpHandler, HttpHeaders } from '../../../src/rpc/http-exchange.ts
 import type { RequestStream } from '../../../src/rpc/request-stream.ts'
 import { STATUS } from '../../../src/rpc/status.ts'
 import type { MemberServer } from '../../../src/server/server.ts'
-import { unlimitedHolder } from '../../../src/rpc/account/socket-holders.ts'
+import { unlimitedAccount } from '../../../src/rpc/socket-accounts.ts'
 import { RPCS } from './arbitrary-calls.ts'
 
 // The shape is that of each method's response.
@@ -78,7 +78,7 @@ export class Client {
 
   grpc(path: string, requests: readonly Uint8Array[], credentials: Credentials): Exchange {
     const method = this.#methods.get(path)!
-    const state = new CallState(method, { logger: this.#logger }, unlimitedHolder())
+    const state = new CallState(method, { logger: this.#logger }, unlimitedAccount())
     const received: Uint8Array[] = []
     const ended = new Promise<string | undefined>((resolve) => {
       const stream = {

@@ -12,11 +12,11 @@ import { staticTable } from '../../../src/rpc/native/header-table.ts'
 import { HuffmanDecoder } from '../../../src/rpc/native/huffman.ts'
 import { ERROR, FLAG, FRAME, PREFACE } from '../../../src/rpc/native/protocol.ts'
 import { RequestBuffers } from '../../../src/rpc/native/request-buffers.ts'
-import { ResponsePool } from '../../../src/rpc/account/response-pool.ts'
+import { ResponsePool } from '../../../src/rpc/pools/response-pool.ts'
 import { SendTurns } from '../../../src/rpc/native/send-turns.ts'
 import { SlabPool } from '../../../src/rpc/native/slab-pool.ts'
-import { UploadPool } from '../../../src/rpc/account/upload-pool.ts'
-import { unlimitedLedger } from '../../../src/rpc/account/socket-holders.ts'
+import { UploadPool } from '../../../src/rpc/pools/upload-pool.ts'
+import { unlimitedGovernor } from '../../../src/rpc/socket-accounts.ts'
 import { recordingLogger, TEXT_CODEC } from '../engine-harness.ts'
 import { data, frame, headers, message, settings, uint32 } from './raw-client.ts'
 
@@ -78,7 +78,7 @@ function connect(nowMs = (): number => 0): {
       huffman: new HuffmanDecoder(),
       slabs: new SlabPool(),
       requestBuffers: new RequestBuffers(),
-      uploads: new UploadPool(unlimitedLedger()),
+      uploads: new UploadPool(unlimitedGovernor()),
       decompressor: new Decompressor(),
       nowMs,
     },

@@ -665,7 +665,7 @@ describe('§6.7 and §6.8, pings and shutdown', () => {
     })
     await Promise.all([pong(busy), pong(idle)])
     await idle.closed()
-    while (harness.connections.count > 1) await new Promise(setImmediate)
+    while (harness.accounts.governor.connections > 1) await new Promise(setImmediate)
     await new Promise(setImmediate)
     expect(isDrained).toBe(false)
     busy.write(frame(FRAME.RST_STREAM, 0, 1, uint32(8)))

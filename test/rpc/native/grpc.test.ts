@@ -316,10 +316,12 @@ describe('the end of a call', () => {
     await hangs.promise
     client.write(Buffer.from('00000403000000000100000008', 'hex'), call(3, UNARY, 'a'))
     expect((await client.trailers(3))['grpc-status']).toBe('0')
-    expect(hanging[0]?.holder).toMatchObject({ bytes: CALL_BYTES, count: 1 })
+    const { governor, counts } = hanging[0]!.account!
+    const { heldBytes } = governor
+    expect(counts.calls).toBe(1)
     answer('done')
     await client.roundTrip(2)
-    expect(hanging[0]?.holder).toMatchObject({ bytes: 0, count: 0 })
+    expect([heldBytes - governor.heldBytes, counts.calls]).toEqual([CALL_BYTES, 0])
   })
 
   test('the responses of one turn are sent together', async () => {

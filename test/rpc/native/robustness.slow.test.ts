@@ -8,9 +8,9 @@ import { afterEach, beforeEach, describe, expect, test } from 'vitest'
 import { defineBidi, defineRead, defineServerStream, defineUnary } from '../../../src/rpc/engine.ts'
 import { NativeEngine } from '../../../src/rpc/native/native-engine.ts'
 import { FLAG, FRAME, PREFACE, SETTING } from '../../../src/rpc/native/protocol.ts'
-import { ClientAccount } from '../../../src/rpc/account/client-account.ts'
+import { MemoryGovernor } from '../../../src/memory/governor.ts'
 import { STATUS } from '../../../src/rpc/status.ts'
-import { EngineHarness, recordingLogger, TEXT_CODEC } from '../engine-harness.ts'
+import { EngineHarness, TEXT_CODEC } from '../engine-harness.ts'
 import {
   block,
   call,
@@ -25,7 +25,8 @@ import {
   uint32,
 } from './raw-client.ts'
 import { TEST_FACTOR } from '../../support/test-factor.ts'
-import { readAheadPool } from '../account/doubles.ts'
+import { unlimitedAccount } from '../../../src/rpc/socket-accounts.ts'
+import { readAheadPool } from '../../memory/doubles.ts'
 
 const UNARY = '/test.Text/Unary'
 const LENGTH = '/test.Text/Length'
@@ -37,17 +38,22 @@ const HANG = '/test.Text/Hang'
 
 const SMALL = 'x'.repeat(48 * 1024)
 const UNREAD_MAX = 8 * 1024 * 1024
-const LIMITS = { limitBytes: 64 * 1024 * 1024, workBytes: Infinity }
+const LIMITS = {
+  limitBytes: 64 * 1024 * 1024,
+  heapLimitBytes: Infinity,
+  garbageBytes: 0,
+  workBytes: Infinity,
+}
 
 let harness: EngineHarness
-let account: ClientAccount
+let governor: MemoryGovernor
 let sentBytes: number
 let isFloodHeld: boolean
 
 beforeEach(async () => {
   sentBytes = 0
   isFloodHeld = false
-  account = new ClientAccount(LIMITS, { clock: { nowMs: () => 0 }, logger: recordingLogger([]) })
+  governor = new MemoryGovernor(LIMITS, { nowMs: () => 0 })
   const methods = [
     defineUnary(UNARY, TEXT_CODEC, (text) => `${text}!`),
     defineUnary(LENGTH, TEXT_CODEC, (text) => String(text.length)),
@@ -75,7 +81,7 @@ beforeEach(async () => {
   harness = await EngineHarness.start((all, given) => new NativeEngine(all, given), methods, {
     keepaliveTimeoutMs: 10_000,
     responsePool: readAheadPool(UNREAD_MAX),
-    account,
+    governor,
   })
 })
 afterEach(() => harness.stop())
@@ -212,7 +218,7 @@ describe('well-behaved clients that look like a flood', () => {
 
   test('a client may keep retrying while its cancelled calls fill the account', async () => {
     // This leaves room for about 800 calls.
-    account.ledger.bytes += 59 * 1024 * 1024
+    unlimitedAccount(governor).reserve('held', 58.5 * 1024 * 1024)
     await expectServed(14_000, (id) => [call(id, HANG, ''), ...(id < 2003 ? [CANCEL(id)] : [])])
     expect(harness.finished.at(-1)?.code).toBe(STATUS.UNAVAILABLE)
   })
@@ -505,8 +511,8 @@ describe('garbage input', () => {
       await one.closed()
     }
     await harness.engine.drain()
-    expect(harness.connections.count).toBe(0)
+    expect(harness.accounts.governor.connections).toBe(0)
     expect(harness.finished).toHaveLength(50)
-    expect(account.ledger.bytes).toBe(0)
+    expect(governor.total.allocatedBytes).toBe(0)
   })
 })

@@ -4,10 +4,12 @@ import { describe, expect, test, vi } from 'vitest'
 import { AlarmRequest_AlarmAction, AlarmType } from '../../../src/codec/etcdserverpb.ts'
 import { memoryBudgetOf } from '../../../src/memory/budget.ts'
 import type { Applier } from '../../../src/server/apply/applier.ts'
-import { FakeGauge } from '../../rpc/account/doubles.ts'
+import { FakeProcess } from '../../memory/doubles.ts'
 import { GuardedServer } from '../services/auth/support/identities.ts'
 import { compact, contents, grant, put, remove } from '../support/client.ts'
 import type { Message } from '../../support/clients/grpc-client.ts'
+import type { ConnectionAccount } from '../../../src/memory/connection-account.ts'
+import { CONTEXT } from '../../support/members/call-context.ts'
 import { recordingLogger } from '../support/doubles.ts'
 import { deleteOp, deleteRequest, k, txnOp, txnRequest } from '../support/requests.ts'
 import { fakeTimers, TestCluster, type TestMember } from '../support/test-cluster.ts'
@@ -55,47 +57,35 @@ describe('the memory of keys and leases', () => {
   describe('in a process that is short of memory', () => {
     const options = { memory: { ...MEMORY, keyBytes: 100_000, limitBytes: 320_000 } }
 
-    /** Stores keys up to this share of their limit, and then takes too much memory for `shortMs`. */
-    async function start(percent: number, shortMs: number) {
-      const gauge = new FakeGauge(200_000)
-      const cluster = await TestCluster.start({ size: 1, options: { ...options, gauge } })
+    /** Stores keys up to this share of their limit, and then takes too much memory. */
+    async function start(percent: number) {
+      const process = new FakeProcess(200_000, options.memory)
+      const { governor } = process
+      const cluster = await TestCluster.start({ size: 1, options: { ...options, governor } })
       const member = await cluster.leader()
       await cluster.run(put(member, 'k'.repeat(percent * 1000), ''))
-      gauge.bytes = -10_000
-      await cluster.advance(shortMs)
-      return { cluster, member, gauge }
+      process.setFree(-10_000)
+      await cluster.advance(5000)
+      return { cluster, member, process }
     }
 
-    test('refuses puts before its limit, until the memory is back', async () => {
-      const { cluster, member, gauge } = await start(85, 15_000)
-      expect(await cluster.refusal(put(member, 'one more'))).toContain(NO_SPACE)
-      gauge.bytes = 50_000
-      await cluster.advance(3000)
-      expect(member.server.isKeyMemoryFull).toBe(false)
-    })
+    test.each([85, 10])(
+      'refuses keys that grow from %d percent, until the memory is back',
+      async (percent) => {
+        const { cluster, member, process } = await start(percent)
+        await cluster.run(put(member, longKey(1), ''))
+        expect(await cluster.refusal(put(member, 'one more'))).toContain(NO_SPACE)
+        process.setFree(100_000)
+        await cluster.advance(3000)
+        expect(member.server.isKeyMemoryFull).toBe(false)
+      },
+    )
 
-    test.each([
-      [30_000, false],
-      [10_000, true],
-    ])('keeps room for a checkpoint of its leases: %i free bytes', async (freeBytes, isFull) => {
-      const gauge = new FakeGauge(freeBytes)
-      const heap = { ...smallHeap(), limitBytes: 2 ** 30 }
-      const cluster = await TestCluster.start({ size: 1, options: { ...options, gauge, heap } })
-      const member = await cluster.leader()
-      // They count as 78,750 bytes, and their checkpoint needs 18,000 more than the margin has.
-      for (let id = 1; id <= 105; id++)
-        await cluster.run(Promise.allSettled([grant(member, id, 600)]))
-      await cluster.advance(15_000)
-      expect(member.server.isKeyMemoryFull).toBe(isFull)
-    })
-
-    test.each([
-      ['the shortage is brief', 85, 1000],
-      ['the keys are far below their limit', 60, 15_000],
-    ])('takes more keys if %s', async (_, percent, shortMs) => {
-      const { cluster, member } = await start(percent, shortMs)
-      await cluster.run(put(member, 'one more'))
-      expect(await cluster.run(contents(member))).toHaveLength(2)
+    test('raises no alarm for keys that hardly grow', async () => {
+      const { cluster, member } = await start(85)
+      for (let n = 0; n < 5; n++) await cluster.run(put(member, 'one more'))
+      await cluster.advance(5000)
+      expect(member.server.view.applier.alarms.list()).toEqual([])
     })
   })
 
@@ -178,11 +168,22 @@ describe('the memory of keys and leases', () => {
     await server.stop()
   })
 
-  test('counts leases', async () => {
+  test("a leak of leases stops that client's grants, and leaves the keys their limit", async () => {
     const cluster = await TestCluster.start({ size: 1, options: { memory } })
     const member = await cluster.leader()
-    for (let id = 1; id <= 27; id++) await cluster.run(grant(member, id, 60))
-    expect(await cluster.refusal(grant(member, 28, 60))).toContain(NO_SPACE)
+    const { accounts } = member.server
+    const [leak, other] = ['leak', 'other'].map((host) => accounts.open(host, 'plain'))
+    const grantTo = (account: typeof leak) =>
+      member.test.call(
+        'Lease.LeaseGrant',
+        { id: 0n, ttl: 60 },
+        { ...CONTEXT, account: account as ConnectionAccount },
+      )
+    for (let n = 0; n < 25; n++) await cluster.run(grantTo(leak))
+    expect(await cluster.refusal(grantTo(leak))).toContain('this client keeps adding leases')
+    await cluster.run(grantTo(other))
+    await fill(cluster, member)
+    expect(await cluster.refusal(grantTo(other))).toContain(NO_SPACE)
   })
 
   test('accepts a lease while the whole heap is smaller than the estimate', async () => {

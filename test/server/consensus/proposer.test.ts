@@ -16,7 +16,7 @@ import { bytes, k, putRequest } from '../support/requests.ts'
 import type { Outcome } from '../../../src/server/errors.ts'
 import { ANONYMOUS, SERVER } from '../../../src/server/caller.ts'
 import type { ReadWaiter } from '../../../src/server/consensus/read-index.ts'
-import { unlimitedHolder } from '../../../src/rpc/account/socket-holders.ts'
+import { unlimitedAccount } from '../../../src/rpc/socket-accounts.ts'
 
 const MEMBER = '00000000000000a1'
 const TIMEOUT_MS = 7000
@@ -247,11 +247,11 @@ describe('admission', () => {
   ])('in an overload, a connection with %i calls gets %i proposals through', (calls, count) => {
     const { sink, proposer } = setUp()
     sink.applyBacklog = 5001
-    const holder = unlimitedHolder()
-    holder.charge(0, calls)
+    const account = unlimitedAccount()
+    account.counts.calls = calls
     void proposer.propose(
       { case: 'put', value: putRequest({ key: k('a') }) },
-      { ...SERVER, holder },
+      { ...SERVER, account },
     )
     expect(sink.proposed).toHaveLength(count)
   })
@@ -577,10 +577,10 @@ describe('the writes of one connection', () => {
 
   /** Returns a function that writes on a new connection. */
   function connect(proposer: Proposer, caller = SERVER): (value?: string) => void {
-    const holder = unlimitedHolder()
+    const account = unlimitedAccount()
     return (value = 'v') => {
       const request = putRequest({ key: k('a'), value: bytes(value) })
-      void proposer.propose({ case: 'put', value: request }, { ...caller, holder })
+      void proposer.propose({ case: 'put', value: request }, { ...caller, account })
     }
   }
 
@@ -668,7 +668,7 @@ describe('the writes of one connection', () => {
   test('do not wait for a held membership change', () => {
     const { sink, proposer } = setUp()
     sink.error = 'pending-conf-change'
-    const caller = { ...SERVER, holder: unlimitedHolder() }
+    const caller = { ...SERVER, account: unlimitedAccount() }
     void proposer.proposeConfChange(() => ({}), caller)
     sink.error = undefined
     void proposer.propose({ case: 'put', value: putRequest({ key: k('a') }) }, caller)

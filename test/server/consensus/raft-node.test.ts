@@ -315,12 +315,9 @@ describe('a new commit index', () => {
 describe('a late tick', () => {
   test('gets counted and logged on a leader, from two heartbeat intervals on', async () => {
     const harness = await NodeHarness.leading()
-    harness.node.tick()
-    harness.clock.advance(200)
-    harness.node.tick()
+    harness.node.tick(100)
     expect(harness.node.lateHeartbeats).toBe(0)
-    harness.clock.advance(201)
-    harness.node.tick()
+    harness.node.tick(101)
     expect(harness.node.lateHeartbeats).toBe(1)
     const late = 'leader failed to send out heartbeats on time: the process was held up'
     expect(harness.logger.messages).toContain(late)
@@ -328,9 +325,7 @@ describe('a late tick', () => {
 
   test('a follower ignores it', async () => {
     const harness = await NodeHarness.start()
-    harness.node.tick()
-    harness.clock.advance(5000)
-    harness.node.tick()
+    harness.node.tick(5000)
     expect(harness.node.lateHeartbeats).toBe(0)
   })
 })

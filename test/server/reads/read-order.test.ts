@@ -2,8 +2,8 @@
 
 import { afterEach, beforeEach, expect, test } from 'vitest'
 import type { CallContext } from '../../../src/rpc/engine.ts'
-import { ResponsePool } from '../../../src/rpc/account/response-pool.ts'
-import { unlimitedHolder } from '../../../src/rpc/account/socket-holders.ts'
+import { ResponsePool } from '../../../src/rpc/pools/response-pool.ts'
+import { unlimitedAccount } from '../../../src/rpc/socket-accounts.ts'
 import { CONTEXT } from '../../support/members/call-context.ts'
 import { recordingLogger, turns, turnsUntil } from '../support/doubles.ts'
 import { callInPool } from '../support/pooled-call.ts'
@@ -80,7 +80,7 @@ test.each([
   ['transactions', 'KV.Txn', txnRequest({ success: [rangeOp(LONG)] })],
 ])('a few long %s run at once, and the first end first', async (_, method, request) => {
   const pool = ResponsePool.unlimited(recordingLogger())
-  const connection = { pool, holder: unlimitedHolder() }
+  const connection = { pool, account: unlimitedAccount() }
   let done = 0
   const calls = Array.from({ length: 50 }, () =>
     callInPool(connection, (context) => server.call(method, request, context)).then(() => done++),

@@ -1,7 +1,11 @@
 import { afterEach, beforeEach, expect, test, vi } from 'vitest'
 import type { SnapshotResponseInput } from '../../../src/codec/etcdserverpb.ts'
 import type { ResponseStream } from '../../../src/rpc/engine.ts'
-import { STALL_MS } from '../../../src/rpc/account/response-pool.ts'
+import { STALL_MS } from '../../../src/rpc/pools/response-pool.ts'
+import type { MemoryGovernor } from '../../../src/memory/governor.ts'
+import { unlimitedAccount, unlimitedGovernor } from '../../../src/rpc/socket-accounts.ts'
+import { tickWithFakeTimers } from '../../memory/doubles.ts'
+import { CONTEXT } from '../../support/members/call-context.ts'
 import { turns, turnsUntil } from '../support/doubles.ts'
 import { TestServer } from '../support/test-server.ts'
 
@@ -10,7 +14,10 @@ class FrozenClient implements ResponseStream<SnapshotResponseInput> {
   state: 'waiting' | 'started' | 'failed' = 'waiting'
 
   constructor() {
-    server.serverStream('Maintenance.Snapshot', {}, this)
+    server.serverStream('Maintenance.Snapshot', {}, this, {
+      ...CONTEXT,
+      account: unlimitedAccount(governor),
+    })
   }
 
   send(): boolean {
@@ -28,10 +35,12 @@ class FrozenClient implements ResponseStream<SnapshotResponseInput> {
 }
 
 let server: TestServer
+let governor: MemoryGovernor
 
 beforeEach(async () => {
   server = await TestServer.start()
-  vi.useFakeTimers({ toFake: ['setInterval', 'clearInterval'] })
+  vi.useFakeTimers({ toFake: ['setInterval', 'clearInterval', 'setTimeout', 'clearTimeout'] })
+  governor = tickWithFakeTimers(unlimitedGovernor())
 })
 afterEach(async () => {
   vi.useRealTimers()

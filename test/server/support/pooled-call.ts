@@ -1,25 +1,25 @@
 /** Calls a server without a network, and uses a response pool as an engine does. */
 
 import type { CallContext } from '../../../src/rpc/engine.ts'
-import type { Holder } from '../../../src/rpc/account/holder.ts'
-import type { PoolClaim } from '../../../src/rpc/account/response-claims.ts'
-import type { ResponsePool } from '../../../src/rpc/account/response-pool.ts'
+import type { ConnectionAccount } from '../../../src/memory/connection-account.ts'
+import type { PoolClaim } from '../../../src/rpc/pools/response-claims.ts'
+import type { ResponsePool } from '../../../src/rpc/pools/response-pool.ts'
 import { CONTEXT } from '../../support/members/call-context.ts'
 
 export interface PooledConnection {
   readonly pool: ResponsePool
-  readonly holder: Holder
+  readonly account: ConnectionAccount
 }
 
 /** Runs `call` until it finds room. The response counts until the caller ends the claim. */
 export async function callInPool<Response>(
-  { pool, holder }: PooledConnection,
+  { pool, account }: PooledConnection,
   call: (context: CallContext) => Promise<Response>,
   base = CONTEXT,
 ): Promise<{ readonly response: Response; readonly claim: PoolClaim }> {
   let goOn = (): void => undefined
-  const pooled = { progress: 0, copies: 1, onAdmitted: () => goOn(), dropResponse: () => undefined }
-  const claim = pool.open(pooled, holder)
+  const pooled = { copies: 1, onAdmitted: () => goOn(), dropResponse: () => undefined }
+  const claim = pool.open(pooled, account)
   const reserve = (bytes: number, expected: number): void => pool.reserve(claim, bytes, expected)
   for (let hasReserved = false; ; hasReserved = true) {
     try {
@@ -30,7 +30,7 @@ export async function callInPool<Response>(
           return base.cancelled
         },
         onCancel: (listener) => base.onCancel(listener),
-        holder,
+        account,
         reserve,
         hasReserved,
       })

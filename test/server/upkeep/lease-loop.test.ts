@@ -93,14 +93,14 @@ class Subject implements LeaseLoopPorts {
   advance(ms: number): void {
     for (let passed = 0; passed < ms; passed += 100) {
       this.clock.advance(100)
-      this.loop.tick(100)
+      this.loop.tick(100, 0)
     }
   }
 
   /** Stops the process. Its overdue tick runs before it reads its sockets. */
   pause(ms: number): void {
     this.clock.advance(ms)
-    this.loop.tick(100)
+    this.loop.tick(100, ms - 100)
   }
 
   lead(term: number | undefined): void {
@@ -208,7 +208,7 @@ describe('after a delay of the leader', () => {
     subject.grant(1n, 4)
     subject.clock.advance(8000)
     if (!isFirst) {
-      subject.loop.tick(100)
+      subject.loop.tick(100, 7900)
       subject.advance(900)
     }
     expect(await subject.loop.renew(1n)).toEqual({ ok: true, ttl: 4 })
@@ -278,7 +278,7 @@ describe('after a delay of the leader', () => {
   })
 
   test.each<[string, (subject: Subject) => void]>([
-    ['a slow tick at rest', ({ clock, loop }) => (clock.advance(2000), loop.tick(2000))],
+    ['a slow tick at rest', ({ clock, loop }) => (clock.advance(2000), loop.tick(2000, 0))],
     ['a moved age clock', (subject) => ((subject.aheadMs = 2000), subject.advance(100))],
     [
       'the pause of an embedded server',

@@ -7,7 +7,7 @@ export const OVERLOAD_MUTANTS: readonly Mutant[] = [
     name: 'pause-ends-leases',
     bug: 'leases expire in a pause of the leader, although their keep-alives are waiting',
     file: 'lease/expiry-lag.ts',
-    was: 'const isPaused = nowMs - this.#tickedMs - afterMs > delayMs',
+    was: 'const isPaused = lateMs > delayMs',
     is: 'const isPaused = false',
     profile: 'overload',
   },

@@ -129,7 +129,7 @@ export const WATCH_MUTANTS: readonly Mutant[] = [
     name: 'watch-stays-charged',
     bug: 'a watch that has ended stays in the client account',
     file: 'mvcc/watch-stream.ts',
-    was: 'this.#holder?.chargeWatch(sizeOf(watcher), -1)',
-    is: 'this.#holder?.chargeWatch(0, -1)',
+    was: 'this.#account?.countWatch(sizeOf(watcher), -1)',
+    is: 'this.#account?.countWatch(0, -1)',
   },
 ]

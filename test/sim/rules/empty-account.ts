@@ -1,11 +1,13 @@
 /** The client account must be empty once all clients are gone. */
 
-import type { MemoryLedger } from '../../../src/rpc/account/ledger.ts'
+import type { Balance } from '../../../src/memory/ledger.ts'
 import type { Environment, SimMember } from '../world/member.ts'
 
 /** A cancelled read keeps its charge until the disk responds. */
 const DRAIN_MS = 10_000
 const POLL_MS = 10
+/** A lease outlasts its client. */
+const CHARGES = ['held', 'work', 'transfer', 'expected'] as const
 
 export async function checkEmptyAccount(
   { world, report }: Environment,
@@ -14,13 +16,13 @@ export async function checkEmptyAccount(
   const ledgers = await disconnectClients(member)
   const endMs = world.nowMs + DRAIN_MS
   while (ledgers.some(isCharged) && world.nowMs < endMs) await world.sleep(POLL_MS)
-  for (const { bytes, workBytes, promisedBytes } of ledgers.filter(isCharged)) {
-    const charges = JSON.stringify({ bytes, workBytes, promisedBytes })
+  for (const ledger of ledgers.filter(isCharged)) {
+    const charges = CHARGES.map((charge) => `${ledger.bytesOf(charge)} ${charge}`).join(', ')
     report('account-leak', `${member.name} has no clients, but its account holds ${charges}`)
   }
 }
 
-function disconnectClients(member: SimMember): Promise<MemoryLedger[]> {
+function disconnectClients(member: SimMember): Promise<Balance[]> {
   return new Promise((resolve) => {
     member.enter(
       'disconnect',
@@ -33,6 +35,6 @@ function disconnectClients(member: SimMember): Promise<MemoryLedger[]> {
   })
 }
 
-function isCharged({ bytes, workBytes, promisedBytes }: MemoryLedger): boolean {
-  return bytes !== 0 || workBytes !== 0 || promisedBytes !== 0
+function isCharged(ledger: Balance): boolean {
+  return CHARGES.some((charge) => ledger.bytesOf(charge) !== 0)
 }

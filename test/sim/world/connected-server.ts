@@ -1,7 +1,7 @@
-/** One run of a member, as its clients reach it. Each user has one connection in the client account. */
+/** One run of a member, as its clients reach it. Each user has one connection. */
 
-import type { Holder } from '../../../src/rpc/account/holder.ts'
-import type { MemoryLedger } from '../../../src/rpc/account/ledger.ts'
+import type { ConnectionAccount } from '../../../src/memory/connection-account.ts'
+import type { Balance } from '../../../src/memory/ledger.ts'
 import type { CallContext, ResponseStream } from '../../../src/rpc/engine.ts'
 import type { RequestStream } from '../../../src/rpc/request-stream.ts'
 import { Caller } from '../../server/support/recipe-bench.ts'
@@ -9,13 +9,13 @@ import { TestServer } from '../../server/support/test-server.ts'
 import { CONTEXT } from '../../support/members/call-context.ts'
 
 export class ConnectedServer extends TestServer {
-  readonly #holders = new Map<string | undefined, Holder>()
+  readonly #accounts = new Map<string | undefined, ConnectionAccount>()
   /** A call that has ended is never cancelled, which could hide a leak. */
   readonly #running = new Set<CallContext>()
   #isDisconnected = false
 
-  get ledgers(): MemoryLedger[] {
-    return [this.server.account.ledger]
+  get ledgers(): Balance[] {
+    return [this.server.accounts.governor.total]
   }
 
   get isDisconnected(): boolean {
@@ -54,21 +54,21 @@ export class ConnectedServer extends TestServer {
   disconnect(): void {
     this.#isDisconnected = true
     for (const call of this.#running) if (call instanceof Caller) call.goAway()
-    for (const holder of this.#holders.values()) this.server.account.close(holder)
+    for (const account of this.#accounts.values()) this.server.accounts.close(account)
   }
 
   #begin(context: CallContext): CallContext {
     if (this.#isDisconnected) return context
     const call: CallContext = context === CONTEXT ? new Caller() : context
     this.#running.add(call)
-    return Object.assign(call, { holder: this.#holderOf(call.certificateName) })
+    return Object.assign(call, { account: this.#accountOf(call.certificateName) })
   }
 
-  #holderOf(user: string | undefined): Holder {
-    const holder = this.#holders.get(user) ?? this.server.account.open('clients', 'plain')
-    if (holder === undefined) throw new Error('the account has refused a connection')
-    this.#holders.set(user, holder)
-    return holder
+  #accountOf(user: string | undefined): ConnectionAccount {
+    const account = this.#accounts.get(user) ?? this.server.accounts.open('clients', 'plain')
+    if (typeof account === 'string') throw new Error('the member has refused a connection')
+    this.#accounts.set(user, account)
+    return account
   }
 
   #tracked<Response>(

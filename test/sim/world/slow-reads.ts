@@ -13,10 +13,11 @@ import {
   type TxnResponseInput,
 } from '../../../src/codec/etcdserverpb.ts'
 import type { CallContext } from '../../../src/rpc/engine.ts'
-import { AccountClient, Holder } from '../../../src/rpc/account/holder.ts'
-import { MemoryLedger } from '../../../src/rpc/account/ledger.ts'
-import type { PoolClaim } from '../../../src/rpc/account/response-claims.ts'
-import { ResponsePool } from '../../../src/rpc/account/response-pool.ts'
+import { MemoryGovernor } from '../../../src/memory/governor.ts'
+import type { Balance } from '../../../src/memory/ledger.ts'
+import type { PoolClaim } from '../../../src/rpc/pools/response-claims.ts'
+import { ResponsePool } from '../../../src/rpc/pools/response-pool.ts'
+import { unlimitedAccount } from '../../../src/rpc/socket-accounts.ts'
 import { StatusError } from '../../../src/rpc/status.ts'
 import { etcdError } from '../../../src/server/errors.ts'
 import { checkStreamable } from '../../../src/server/reads/range-stream.ts'
@@ -37,9 +38,12 @@ const SIZE_FACTOR = 100_000
 /** The pool is full at half of `workBytes`. */
 const POOL = {
   limitBytes: Number.MAX_SAFE_INTEGER,
+  heapLimitBytes: Infinity,
+  garbageBytes: 0,
   workBytes: 10_000_000,
   longestResponseBytes: Infinity,
 }
+const TICK_MS = 500
 const READ_MS = [0.5, 5, 300, 2000]
 const HEALED_READ_MS = 0.5
 const CLIENT_MS = [1, 100, 3000]
@@ -81,17 +85,19 @@ export class SlowReads {
 class SlowServer extends ConnectedServer {
   readonly #reads: SlowReads
   /** The inflated sizes stay out of the member's own ledger. */
-  readonly #ledger = new MemoryLedger(POOL)
-  readonly #pool = new ResponsePool(this.#ledger, POOL, recordingLogger())
+  readonly #governor = new MemoryGovernor(POOL, { nowMs: () => 0 })
+  readonly #pool = new ResponsePool(this.#governor, POOL, recordingLogger())
   readonly #claims: PoolClaim[] = []
 
   constructor(server: MemberServer, user: string, reads: SlowReads) {
     super(server, user)
     this.#reads = reads
+    // The pool drops a stalled client's responses by the governor's time.
+    setInterval(() => this.#governor.tick(TICK_MS), TICK_MS)
   }
 
-  override get ledgers(): MemoryLedger[] {
-    return [...super.ledgers, this.#ledger]
+  override get ledgers(): Balance[] {
+    return [...super.ledgers, this.#governor.total]
   }
 
   override disconnect(): void {
@@ -151,8 +157,8 @@ class SlowServer extends ConnectedServer {
         pooled.reserve?.(bytes * SIZE_FACTOR, (expected + 30) * SIZE_FACTOR)
       return call(Object.assign(Object.create(pooled) as CallContext, { reserve }))
     }
-    const holder = new Holder(this.#ledger, new AccountClient())
-    const { response, claim } = await callInPool({ pool, holder }, scaled, context)
+    const account = unlimitedAccount(this.#governor)
+    const { response, claim } = await callInPool({ pool, account }, scaled, context)
     this.#claims.push(claim)
     if (this.isDisconnected) pool.end(claim)
     setTimeout(() => pool.end(claim), draws.exponential(10 * draws.pick(CLIENT_MS)))

@@ -126,7 +126,7 @@ groups:
         for: 5m
         labels: { severity: warning }
         annotations:
-          summary: '{{ $labels.instance }} is short of memory, and limits its largest client'
+          summary: '{{ $labels.instance }} is short of memory, and refuses clients that grow'
           runbook: docs/outages.md#a-member-runs-out-of-memory
 
       - alert: QuorateOverloaded

@@ -5,6 +5,8 @@ import type { CallContext } from '../../../rpc/engine.ts'
 import { DEFAULT_AUTH_SETTINGS } from '../../../config/auth-settings.ts'
 import type { MemberOptions } from '../../../config/server-options.ts'
 import type { Identity } from '../../../auth/identity.ts'
+import { problemWithIdentity } from '../../apply/permission-check.ts'
+import { IdentifiedCall } from '../../caller.ts'
 import { etcdError } from '../../errors.ts'
 import { delay } from '../../turn.ts'
 import type { ServiceMethod } from '../rpc.ts'
@@ -74,6 +76,25 @@ export class Authentication {
 
   identify(context: CallContext): Identity | Promise<Identity> {
     return this.#authenticator.identify(context)
+  }
+
+  /**
+   * Returns undefined if the caller has a login, or needs none. Otherwise the member catches up first,
+   * because it may have missed that login, or that authentication was disabled.
+   */
+  requireLogin(path: string, context: CallContext): Promise<void> | undefined {
+    const { auth, audit } = this.#parts
+    const first = this.identify(context)
+    if (!(first instanceof Promise) && problemWithIdentity(auth, first) === undefined)
+      return undefined
+    return (async () => {
+      await (first instanceof Promise ? first : this.#awaitRead())
+      const identity = await this.identify(context)
+      const problem = problemWithIdentity(auth, identity)
+      if (problem === undefined) return
+      audit.onFailure(path, new IdentifiedCall(context, identity), etcdError(problem))
+      throw etcdError(problem)
+    })()
   }
 
   /** Whether there are simple tokens, which need ticks in order to expire. */

@@ -15,6 +15,8 @@ import {
   type LeaseTimeToLiveResponseInput,
 } from '../../../codec/etcdserverpb.ts'
 import type { Standby } from '../../apply/standby.ts'
+import { TOO_MANY_LEASES } from '../../../rpc/memory-errors.ts'
+import type { KeyMemory } from '../../cluster/key-memory.ts'
 import { etcdError } from '../../errors.ts'
 import { KeepAliveStream, type KeepAlive } from './keep-alive-stream.ts'
 import type { LeaseLoop } from '../../upkeep/lease-loop.ts'
@@ -37,6 +39,7 @@ export interface LeaseParts {
   readonly ids: LeaseIds
   readonly proposer: Proposer
   readonly spaceGuard: SpaceGuard
+  readonly keyMemory: Pick<KeyMemory, 'mayLease'>
   readonly headers: ResponseHeaders
   readonly access: KeyAccess
 }
@@ -72,7 +75,9 @@ export class LeaseService {
 
   /** Fixes the id and TTL before the proposal, so that every member grants the same lease. */
   async grant(request: LeaseGrantRequest, caller: ClientCall): Promise<LeaseGrantResponseInput> {
-    const { proposer, loop, spaceGuard, headers } = this.#parts
+    const { proposer, loop, spaceGuard, keyMemory, headers } = this.#parts
+    const client = caller.account?.client
+    if (client !== undefined && !keyMemory.mayLease(client)) throw TOO_MANY_LEASES
     if (!spaceGuard.hasRoom(request)) return spaceGuard.refuse()
     const id = request.id === 0n ? this.#freeId() : request.id
     const value = { id, ttl: Math.max(request.ttl, loop.minimumTtl) }
@@ -81,7 +86,7 @@ export class LeaseService {
       caller,
     )
     if (!outcome.ok) throw etcdError(outcome.error)
-    this.#noteHolder(id, caller, caller.holder?.client)
+    this.#noteHolder(id, caller, client)
     return { ...outcome.response, header: headers.at(outcome.revision) }
   }
 

@@ -87,10 +87,10 @@ export class WatchCall {
       this.#gathering = setTimeout(wake, GATHER_MS)
     }
     const gathers = client.metadata('quorate-gather') === 'true'
-    const { holder } = client
+    const { account } = client
     this.stream = gathers
-      ? parts.hub.open(wakeLater, wake, holder)
-      : parts.hub.open(wake, undefined, holder)
+      ? parts.hub.open(wakeLater, wake, account)
+      : parts.hub.open(wake, undefined, account)
     // A half-close ends nothing: the client has no more requests, but keeps listening.
     requests.onEnd(() => undefined)
     engine.onDrain(() => this.#unblock(parts.onDrained))
@@ -166,18 +166,17 @@ export class WatchCall {
     this.#engine.fail(error)
   }
 
-  /** An engine may copy the events for each stream, so even sending them needs room. */
+  /** The engine and the kernel copy the events for each stream, so even sending them needs room. */
   #maySend(): boolean {
-    const { holder } = this.#client
-    const output = this.stream.nextOutput
-    if (holder === undefined || output?.type !== 'events') return true
-    return (holder.isModest && output.shared === undefined) || holder.hasRoomToFinish()
+    return (
+      this.stream.nextOutput?.type !== 'events' || this.#client.account?.hasRoomToFinish() !== false
+    )
   }
 
   #awaitMemory(): void {
     this.#isBlocked = true
     this.#requests.pause()
-    this.#client.holder?.retry(() => {
+    this.#client.account?.retry(() => {
       if (!this.#maySend()) return false
       // A whole fleet may resume in one tick, so each call waits for its slice.
       this.#unblock(this.#parts.onOutput)
@@ -254,8 +253,7 @@ export class WatchCall {
       this.#parts.access.onRefused(this.#client, problem)
       return this.stream.reject(asRejection(problem))
     }
-    if (this.#client.holder?.refusalAt('lasting') !== undefined)
-      return this.stream.reject('out-of-memory')
+    if (this.#client.account?.mayGrow() === false) return this.stream.reject('out-of-memory')
     this.stream.create(request.watchId, {
       range: keyRange(key, request.rangeEnd),
       startRevision,

@@ -14,7 +14,7 @@ import type { EventsOutput, WatchOutput, WatchRejection } from '../../../mvcc/wa
 import { SharedMessage, type EncodedMessage } from '../../../rpc/message-parts.ts'
 import { errorText, goErrorText } from '../../errors.ts'
 import type { ResponseHeaders } from '../../consensus/response-header.ts'
-import { OUT_OF_MEMORY } from '../../../rpc/account/holder.ts'
+import { OUT_OF_MEMORY } from '../../../rpc/memory-errors.ts'
 
 /** Holds the responses of one stream's flush for the next stream. */
 const CACHE_BYTES = 1024 * 1024

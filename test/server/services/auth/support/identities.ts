@@ -48,9 +48,9 @@ const SECRET = 'the secret of all members'
 const TTL_MS = 600_000
 
 /** Fake hashes, because these tests are not about password storage. */
-const PASSWORDS = {
-  hash: async (password: string) => `hash of ${password}`,
-  matches: async (password: string, hash: string | undefined) => hash === `hash of ${password}`,
+export const PASSWORDS: NonNullable<MemberOptions['passwords']> = {
+  hash: async (password) => `hash of ${password}`,
+  matches: async (password, hash) => hash === `hash of ${password}`,
   stop: () => undefined,
 }
 

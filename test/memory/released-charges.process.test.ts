@@ -5,19 +5,20 @@ import { connect as connectHttp2, constants, type ClientHttp2Stream } from 'node
 import { connect, type Socket } from 'node:net'
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest'
 import { WebSocket } from 'ws'
-import { encodeJson } from '../../../src/codec/json-reader.ts'
-import { methodTypes } from '../../../src/codec/json-types.ts'
-import { parseCommandLine } from '../../../src/config/config.ts'
-import { clientApi } from '../../../src/main/client-api.ts'
-import { realSurroundings } from '../../../src/main/surroundings.ts'
-import type { MemoryLedger } from '../../../src/rpc/account/ledger.ts'
-import { Listener } from '../../../src/rpc/listener.ts'
-import { recordingLogger } from '../../server/support/doubles.ts'
-import { newMemoryServer } from '../../support/members/memory-server.ts'
-import { until } from '../../support/until.ts'
-import { ask } from '../http-client.ts'
-import { uint32 } from '../native/raw-client.ts'
-import { EXHAUSTED, Holder } from '../../../src/rpc/account/holder.ts'
+import { encodeJson } from '../../src/codec/json-reader.ts'
+import { methodTypes } from '../../src/codec/json-types.ts'
+import { parseCommandLine } from '../../src/config/config.ts'
+import { clientApi } from '../../src/main/client-api.ts'
+import { realSurroundings } from '../../src/main/surroundings.ts'
+import type { MemoryGovernor } from '../../src/memory/governor.ts'
+import { unlimitedAccount } from '../../src/rpc/socket-accounts.ts'
+import { Listener } from '../../src/rpc/listener.ts'
+import { recordingLogger } from '../server/support/doubles.ts'
+import { newMemoryServer } from '../support/members/memory-server.ts'
+import { until } from '../support/until.ts'
+import { ask } from '../rpc/http-client.ts'
+import { uint32 } from '../rpc/native/raw-client.ts'
+import { ConnectionAccount } from '../../src/memory/connection-account.ts'
 
 interface Request {
   readonly path: string
@@ -56,13 +57,25 @@ const HTTP_REQUESTS: readonly [string, Request][] = [
   ['a JSON get', json('/v3/kv/range', { key })],
   ['a JSON put', json('/v3/kv/put', PUT)],
   ['a partial JSON put', { ...json('/v3/kv/put', PUT), isPartial: true, isEndless: true }],
+  [
+    'a partial JSON watch',
+    {
+      ...json('/v3/watch', { create_request: { key: PUT.value } }),
+      isPartial: true,
+      isEndless: true,
+    },
+  ],
+  [
+    'a partial call of the console',
+    { ...json('/ui/api/history', { key: PUT.value }), isPartial: true, isEndless: true },
+  ],
   ['a JSON watch', { ...json('/v3/watch', WATCH), isEndless: true }],
   ['a read of /kv', { path: '/kv/k' }],
   ['a long poll of /kv', { path: '/kv/k?revision=2&wait=10m', isEndless: true }],
 ]
 const PARTIAL_PUT = { ...grpc('KV/Put', PUT), isPartial: true, isEndless: true }
 
-let ledger: MemoryLedger
+let governor: MemoryGovernor
 let port: number
 let stop: () => Promise<void>
 
@@ -75,7 +88,7 @@ async function start(engine: string): Promise<void> {
   const api = await clientApi(server, parsed.config, realSurroundings(parsed.config, log), log)
   const result = await Listener.listen({ host: '127.0.0.1', port: 0 }, api)
   if (!result.ok) throw new Error(result.message)
-  ledger = server.account.ledger
+  governor = server.accounts.governor
   port = result.listener.port
   stop = async () => {
     server.endStreams()
@@ -94,14 +107,26 @@ async function statusOf({ path, body }: Request): Promise<number> {
 }
 
 async function expectCharged(bytes: number): Promise<void> {
-  await expect.poll(() => ledger).toMatchObject({ bytes, workBytes: 0, promisedBytes: 0 })
+  const charges = { heldBytes: bytes, drainingBytes: 0, expectedBytes: 0 }
+  await expect.poll(() => governor).toMatchObject(charges)
+}
+
+/** Leaves no room for work, until the result is called. */
+function takeAllRoom(): () => void {
+  const other = unlimitedAccount(governor)
+  const bytes = Math.ceil(governor.freeBytes)
+  other.reserve('expected', bytes)
+  return () => {
+    other.release('expected', bytes)
+    governor.tick(0)
+  }
 }
 
 /** Resolves with a connection, and the charge for it. */
 async function open(): Promise<{ socket: Socket; idleBytes: number }> {
   const socket = connect(port, '127.0.0.1').on('error', ignore)
-  await until('the connection is charged', () => ledger.bytes > 0)
-  return { socket, idleBytes: ledger.bytes }
+  await until('the connection is charged', () => governor.total.allocatedBytes > 0)
+  return { socket, idleBytes: governor.total.allocatedBytes }
 }
 
 /** Sends a request over HTTP/2, and reads nothing. */
@@ -123,7 +148,7 @@ async function begin(request: Request) {
   const { socket, idleBytes } = await open()
   const stream = send(socket, request)
   if (!request.isPartial && !request.path.includes('wait=')) await once(stream, 'readable')
-  await until('the call is charged', () => ledger.bytes > idleBytes)
+  await until('the call is charged', () => governor.total.allocatedBytes > idleBytes)
   return { socket, stream, idleBytes }
 }
 
@@ -171,7 +196,7 @@ describe('HTTP/1 releases', () => {
   beforeEach(() => start('native'))
 
   function write(socket: Socket, { path, body, isPartial }: Request): void {
-    const headers = `Host: localhost\r\nContent-Length: ${body?.length ?? 0}`
+    const headers = `Host: localhost\r\nContent-Type: application/json\r\nContent-Length: ${body?.length ?? 0}`
     socket.write(`${body ? 'POST' : 'GET'} ${path} HTTP/1.1\r\n${headers}\r\n\r\n`)
     if (body) socket.write(isPartial ? body.subarray(0, -1) : body)
   }
@@ -189,7 +214,10 @@ describe('HTTP/1 releases', () => {
   test.each(HTTP_REQUESTS)('%s whose client disconnects', async (_, request) => {
     const { socket, idleBytes } = await open()
     write(socket, request)
-    await until('the call has begun', () => ledger.bytes > idleBytes || socket.bytesRead > 0)
+    await until(
+      'the call has begun',
+      () => governor.total.allocatedBytes > idleBytes || socket.bytesRead > 0,
+    )
     socket.resetAndDestroy()
     await expectCharged(0)
   })
@@ -198,14 +226,12 @@ describe('HTTP/1 releases', () => {
     '%s whose client disconnects while it waits for memory',
     async (_, request) => {
       const { socket } = await open()
-      const retry = vi.spyOn(ledger, 'retry')
-      const { freeBytes } = ledger
-      ledger.promisedBytes += freeBytes
+      const retry = vi.spyOn(governor, 'retry')
+      const giveRoom = takeAllRoom()
       write(socket, request)
       await until('the call waits', () => retry.mock.calls.length > 0)
       socket.resetAndDestroy()
-      ledger.promisedBytes -= freeBytes
-      ledger.refresh()
+      giveRoom()
       await expectCharged(0)
     },
   )
@@ -218,14 +244,12 @@ describe('HTTP/1 releases', () => {
     'a waiting put, which runs only if its client stays (%d bytes, it %s)',
     async (bytes, client, status) => {
       const { socket } = await open()
-      const retry = vi.spyOn(ledger, 'retry')
-      const { freeBytes } = ledger
-      ledger.promisedBytes += freeBytes
+      const retry = vi.spyOn(governor, 'retry')
+      const giveRoom = takeAllRoom()
       write(socket, json('/v3/kv/put', { key: btoa('late'), value: btoa('v'.repeat(bytes)) }))
       await until('the call waits', () => retry.mock.calls.length > 0)
       if (client === 'has left') await once(socket.end(), 'finish')
-      ledger.promisedBytes -= freeBytes
-      ledger.refresh()
+      giveRoom()
       await once(socket, 'readable')
       socket.destroy()
       await expectCharged(0)
@@ -234,12 +258,11 @@ describe('HTTP/1 releases', () => {
   )
 
   test('a long poll whose watch is refused, which fails with the reason', async () => {
-    // The range and the stream are admitted, and then the watch is not.
-    const refusalAt = vi.spyOn(Holder.prototype, 'refusalAt')
-    refusalAt.mockReturnValueOnce(undefined).mockReturnValueOnce(undefined)
-    refusalAt.mockReturnValueOnce(EXHAUSTED)
+    // The connection and the stream are admitted, and then the watch is not.
+    const mayGrow = vi.spyOn(ConnectionAccount.prototype, 'mayGrow')
+    mayGrow.mockReturnValueOnce(true).mockReturnValueOnce(true).mockReturnValueOnce(false)
     const status = await statusOf({ path: '/kv/k?revision=2&wait=10m' })
-    refusalAt.mockRestore()
+    mayGrow.mockRestore()
     expect(status).toBe(429)
     await expectCharged(0)
   })
@@ -247,10 +270,10 @@ describe('HTTP/1 releases', () => {
   test.each(['close', 'terminate'] as const)("a watch after a websocket's %s()", async (end) => {
     const socket = new WebSocket(`ws://127.0.0.1:${port}/v3/watch`)
     await once(socket, 'open')
-    const { bytes } = ledger
+    const bytes = governor.total.allocatedBytes
     socket.send(JSON.stringify(WATCH))
     await once(socket, 'message')
-    expect(ledger.bytes).toBeGreaterThan(bytes)
+    expect(governor.total.allocatedBytes).toBeGreaterThan(bytes)
     socket[end]()
     await expectCharged(0)
   })

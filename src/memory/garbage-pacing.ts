@@ -1,5 +1,5 @@
 /**
- * Keeps garbage within its share of the memory budget. V8 lets 64 MiB of dead buffers and a young
+ * The policy's part that keeps garbage within its share of the budget. V8 lets 64 MiB of dead buffers and a young
  * generation of up to 128 MiB pile up, whatever the container's limit.
  *
  *     floor ───────────────── base ───────────────── bytes in use
@@ -20,20 +20,17 @@
  * Collecting before the bound would save no memory, and cost 6% of the CPU time at a light load.
  */
 
-import { getHeapStatistics, setFlagsFromString } from 'node:v8'
-import { measureMemory, runInNewContext } from 'node:vm'
-import { isMainThread } from 'node:worker_threads'
-import { TIGHT_BYTES, type MemoryBudget } from '../memory/budget.ts'
-import { residentBytes } from './resident-memory.ts'
+import { TIGHT_BYTES, type MemoryBudget } from './budget.ts'
+import type { Collection, MemorySample } from './sample.ts'
 
 const MIB = 1024 * 1024
-/** Marking takes over a millisecond for each MiB. */
-const SMALL_HEAP_BYTES = 48 * MIB
+/** Marking takes over a millisecond for each MiB, so a larger heap would pause for more than a heartbeat. */
 const LARGE_HEAP_BYTES = 128 * MIB
 /** Enough for V8's dead buffers, a heap's growth, and LevelDB. */
 const SPARE_BYTES = 192 * MIB
 /** The bound is at most this share of the memory that the process has left, which clients need too. */
 const BOUND = { spareShare: 1 / 8, bytesMin: 3 * MIB }
+/** Two steps of the policy. With less, full collections would run back to back. */
 const GROWING_PERCENT_MIN = 6
 /** The pause between two samples is shortest after a change of `bytes`, and doubles after a smaller one. */
 const PAUSE = { minMs: 8, maxMs: 1000, bytes: 2 * MIB }
@@ -41,15 +38,14 @@ const PAUSE = { minMs: 8, maxMs: 1000, bytes: 2 * MIB }
 const NARROW = { boundBytes: 32 * MIB, bytes: 16 * 1024 }
 /** The load is heavy once this much is allocated in each of several periods, unlike at a start. */
 const HEAVY = { bytes: 6 * MIB, periodMs: 200, count: 5 }
-const RESIDENT_EVERY_MS = 25
-const RELEASE = { everyMs: 5000, bytes: 4 * MIB }
 
-export type Collection = 'scavenge' | 'full' | undefined
 type Budget = Pick<MemoryBudget, 'garbageBytes' | 'limitBytes'>
 
-export class GarbagePacer {
+export class GarbagePacing {
   /** For V8's `--heap-growing-percent`. With 0, V8 decides. */
   growingPercent = 0
+  /** Whether V8 should compact its heap. That saves a sixth of it with long keys, and lengthens full collections. */
+  compacts = false
   /** The time until the next sample, or 0 for the next turn. */
   pauseMs = PAUSE.minMs
   readonly #budget: Budget
@@ -63,10 +59,16 @@ export class GarbagePacer {
     this.#budget = budget
   }
 
-  /** `bytes` are those of the heap and of all buffers. Buffers are freed a while after a GC. */
-  onSample(bytes: number, heapBytes: number, processBytes: number, nowMs: number): Collection {
+  /** Buffers are freed a while after a collection. */
+  collectionFor({
+    heapBytes,
+    bufferBytes,
+    residentBytes,
+    nowMs,
+  }: MemorySample): Collection | undefined {
+    const bytes = heapBytes + bufferBytes
     const { garbageBytes, limitBytes } = this.#budget
-    const spareBytes = limitBytes - processBytes
+    const spareBytes = limitBytes - residentBytes
     const boundBytes = Math.max(
       Math.min(garbageBytes, spareBytes * BOUND.spareShare),
       BOUND.bytesMin,
@@ -74,6 +76,7 @@ export class GarbagePacer {
     const change = bytes - this.#lastBytes
     this.#lastBytes = bytes
     this.pauseMs = this.#pauseAfter(Math.abs(change), boundBytes)
+    this.compacts = heapBytes >= spareBytes / (this.compacts ? 2 : 1)
     if (heapBytes >= Math.min(LARGE_HEAP_BYTES, spareBytes)) {
       const share = Math.min(boundBytes / 2 / LARGE_HEAP_BYTES, spareBytes / 4 / heapBytes)
       this.growingPercent = Math.max(Math.floor(100 * share), GROWING_PERCENT_MIN)
@@ -92,7 +95,7 @@ export class GarbagePacer {
   }
 
   /** A full GC takes time in proportion to the heap, so it also waits for `worthBytes` of old garbage. */
-  #collectionAt(bytes: number, distanceBytes: number, worthBytes: number): Collection {
+  #collectionAt(bytes: number, distanceBytes: number, worthBytes: number): Collection | undefined {
     this.#floorBytes = Math.min(this.#floorBytes, bytes)
     this.#baseBytes = Math.min(this.#baseBytes, bytes)
     if (bytes - this.#baseBytes < distanceBytes) return undefined
@@ -110,86 +113,5 @@ export class GarbagePacer {
     this.#heavyPeriods = this.#period.bytes >= HEAVY.bytes ? this.#heavyPeriods + 1 : 0
     this.#period = { bytes: 0, sinceMs: nowMs }
     return this.#heavyPeriods >= HEAVY.count || this.growingPercent > 0
-  }
-}
-
-/** Paces the calling thread. It sets flags of the whole process, so an embedded server does not call it. */
-export function paceGarbageCollection(budget: Budget): void {
-  const pacer = new GarbagePacer(budget)
-  const gc = blockingCollector()
-  let isMarking = false
-  let percent = 0
-  let resident = { bytes: 0, atMs: -Infinity }
-  let countsBuffers = false
-  const look = (): void => {
-    const { used_heap_size: heapBytes, external_memory: bufferBytes } = getHeapStatistics()
-    const nowMs = performance.now()
-    if (nowMs - resident.atMs >= RESIDENT_EVERY_MS)
-      resident = { bytes: residentBytes(), atMs: nowMs }
-    const collection = pacer.onSample(heapBytes + bufferBytes, heapBytes, resident.bytes, nowMs)
-    // An immediate without a reference never wakes an idle thread.
-    if (pacer.pauseMs === 0) setImmediate(look).unref()
-    else setTimeout(look, pacer.pauseMs).unref()
-    if (isMainThread && pacer.growingPercent !== percent) {
-      percent = pacer.growingPercent
-      setFlagsFromString(`--heap-growing-percent=${percent}`)
-    }
-    if (isMainThread && !countsBuffers && heapBytes >= SMALL_HEAP_BYTES) {
-      countsBuffers = true
-      countBuffersWithHeap()
-    }
-    if (collection === undefined) return
-    // No client waits for another thread, and marking there would lag behind its buffers.
-    if (collection === 'full' && !isMainThread) return gc({ type: 'major' })
-    gc({ type: 'minor' })
-    if (collection === 'scavenge' || isMarking) return
-    isMarking = true
-    void collectIncrementally().finally(() => (isMarking = false))
-  }
-  look()
-}
-
-/**
- * Frees the buffers of a burst within seconds, where the pacer would keep them until it reaches its
- * bound. It suits a thread with a small heap, whose full GC takes a few milliseconds.
- */
-export function releaseBuffersEarly(): void {
-  let floorBytes = Infinity
-  setInterval(() => {
-    const { external_memory: bytes } = getHeapStatistics()
-    const hasGrown = bytes - floorBytes >= RELEASE.bytes
-    floorBytes = hasGrown ? bytes : Math.min(floorBytes, bytes)
-    if (hasGrown) void collectIncrementally()
-  }, RELEASE.everyMs).unref()
-}
-
-/**
- * Node 24 starts a full GC for every 64 MiB of buffers, whatever the heap's size, and then marks for
- * some milliseconds with each new buffer. That stalls a heap of a gigabyte for most of a second.
- */
-function countBuffersWithHeap(): void {
-  if (process.versions.node.startsWith('24.'))
-    setFlagsFromString('--external-memory-accounted-in-global-limit')
-}
-
-type Collector = (options: { type: 'minor' | 'major'; flavor?: 'last-resort' }) => void
-
-/** Returns V8's `gc`. */
-export function blockingCollector(): Collector {
-  setFlagsFromString('--expose-gc')
-  const gc = runInNewContext('gc') as Collector
-  setFlagsFromString('--no-expose-gc')
-  return gc
-}
-
-/** `gc()` would block for the whole collection. This is Node's only way to start an incremental one. */
-export function collectIncrementally(): Promise<unknown> {
-  // The warning about an experimental function would end up in the server's log.
-  const emitWarning = process.emitWarning.bind(process)
-  process.emitWarning = () => undefined
-  try {
-    return measureMemory({ execution: 'eager' })
-  } finally {
-    process.emitWarning = emitWarning
   }
 }

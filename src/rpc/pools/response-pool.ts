@@ -1,5 +1,5 @@
 /**
- * Admits large responses to the client account. Its one rule: a
+ * Admits the large responses of all clients. Its one rule: a
  * read that finds no room is thrown away, and runs again from the start once there is room. So a
  * read never waits halfway, and a waiting call holds nothing but its request.
  *
@@ -21,8 +21,8 @@ import { sizeText } from '../../base/amounts.ts'
 import { assert } from '../../base/assert.ts'
 import type { Logger } from '../../base/ports.ts'
 import { STATUS, StatusError } from '../status.ts'
-import type { Holder } from './holder.ts'
-import type { MemoryLedger } from './ledger.ts'
+import type { ConnectionAccount } from '../../memory/connection-account.ts'
+import type { MemoryGovernor } from '../../memory/governor.ts'
 import {
   bytesToCome,
   PoolLane,
@@ -31,7 +31,7 @@ import {
   type PoolClaim,
   type PooledCall,
 } from './response-claims.ts'
-import { unlimitedLedger } from './socket-holders.ts'
+import { unlimitedGovernor } from '../socket-accounts.ts'
 
 const MIB = 1024 * 1024
 
@@ -46,20 +46,21 @@ const RESPONSES_MIN = 8
 const FORECAST_MARGIN = 1.125
 const GROWTH_MIN = 1.5
 
-/** The assumed size of a write's response. With 64 MiB, 64 writes run at first and 256 later. */
+/** The assumed size of a write's response. It allows a connection 64 concurrent writes, or 256 if their responses are small. */
 const FIRST_ESTIMATE_BYTES = MIB
 const MIN_ESTIMATE_BYTES = MIB / 4
 /** The estimate shrinks by this factor with every smaller response. */
 const ESTIMATE_DECAY = 0.95
 
-/** Checks are counted instead of time, so that a pause of the server is not blamed on a client. */
-const STALL_CHECKS = 10
-const PATIENT_CHECKS = 120
+/** A stalled client loses its responses after the first time if others wait, and after the second if not. */
+export const STALL_MS = 5000
+const PATIENT_MS = 60_000
 const STALL_CHECK_MS = 500
-export const STALL_MS = STALL_CHECKS * STALL_CHECK_MS
 
 /** Enough to saturate any link. Building more for one connection gains nothing. */
 const READ_AHEAD_BYTES = 64 * MIB
+
+const CHARGES = { building: 'work', unread: 'transfer' } as const
 
 export interface PoolLimits {
   readonly longestResponseBytes: number
@@ -70,7 +71,7 @@ export interface PoolLimits {
 const NO_ROOM = new StatusError(STATUS.UNAVAILABLE, 'there is no room for the response')
 
 export class ResponsePool {
-  readonly #ledger: MemoryLedger
+  readonly #governor: MemoryGovernor
   readonly #limits: Required<PoolLimits>
   readonly #logger: Logger
   readonly #small = new PoolLane()
@@ -79,19 +80,19 @@ export class ResponsePool {
   readonly #writes = new PoolLane()
   /** Oldest first. */
   readonly #unread = new Set<PoolClaim>()
-  readonly #readers = new WeakMap<Holder, PoolReader>()
+  readonly #readers = new WeakMap<ConnectionAccount, PoolReader>()
   #usedBytes = 0
   #stallCheck: NodeJS.Timeout | undefined
 
-  constructor(ledger: MemoryLedger, limits: PoolLimits, logger: Logger) {
-    this.#ledger = ledger
+  constructor(governor: MemoryGovernor, limits: PoolLimits, logger: Logger) {
+    this.#governor = governor
     this.#limits = { readAheadBytes: READ_AHEAD_BYTES, ...limits }
     this.#logger = logger
   }
 
   /** Returns a pool for an engine that shares none. It has only the limits of each connection. */
   static unlimited(logger: Logger): ResponsePool {
-    return new ResponsePool(unlimitedLedger(), { longestResponseBytes: Infinity }, logger)
+    return new ResponsePool(unlimitedGovernor(), { longestResponseBytes: Infinity }, logger)
   }
 
   get usedBytes(): number {
@@ -104,14 +105,14 @@ export class ResponsePool {
   }
 
   /** Returns the bytes of one connection's responses. */
-  bytesOf(holder: Holder): number {
-    return this.#readers.get(holder)?.held.bytes ?? 0
+  bytesOf(account: ConnectionAccount): number {
+    return this.#readers.get(account)?.held.bytes ?? 0
   }
 
   /** The caller must `end` the claim. */
-  open(call: PooledCall, holder: Holder): PoolClaim {
-    const reader = this.#readers.get(holder) ?? new PoolReader(holder, FIRST_ESTIMATE_BYTES)
-    this.#readers.set(holder, reader)
+  open(call: PooledCall, account: ConnectionAccount): PoolClaim {
+    const reader = this.#readers.get(account) ?? new PoolReader(account, FIRST_ESTIMATE_BYTES)
+    this.#readers.set(account, reader)
     return {
       call,
       reader,
@@ -121,7 +122,6 @@ export class ResponsePool {
       promisedBytes: 0,
       isOnTrial: false,
       lane: undefined,
-      progress: undefined,
     }
   }
 
@@ -135,7 +135,7 @@ export class ResponsePool {
     if (state === 'ended') return
     assert(state === 'new' || state === 'building', 'only a running read reserves', { state })
     if (bytes > longestResponseBytes) throw tooLong(longestResponseBytes)
-    this.#ledger.onAllocated(bytes - claim.builtBytes)
+    this.#governor.onAllocated(Math.max(0, bytes - claim.builtBytes))
     claim.builtBytes = bytes
     if (state === 'building') this.#promise(claim)
     if (bytes > SMALL_BYTES && this.#hasRunOut(claim)) throw tooLong(bytes)
@@ -184,11 +184,10 @@ export class ResponsePool {
     }
     this.#release(claim)
     claim.bytes = bytes
-    if (!isReserved && !(this.#hasRoom(this.#laneOf(claim), reader) && reader.holder.hasRoom())) {
+    if (!isReserved && !(this.#hasRoom(this.#laneOf(claim), reader) && reader.account.hasRoom())) {
       this.#enqueue(claim, this.#laneOf(claim))
       return false
     }
-    if (reader.held.count === 0) reader.stalledChecks = 0
     this.#take(claim, 'unread')
     this.#unread.add(claim)
     if (isReserved) this.#admit()
@@ -197,16 +196,14 @@ export class ResponsePool {
 
   /** Call this when the client has read the response or has gone. It may be called again. */
   end(claim: PoolClaim): void {
-    const { state, reader, bytes } = claim
-    if (state === 'ended') return
-    if (state === 'unread' && bytes >= COUNTED_RESPONSE_BYTES) reader.stalledChecks = 0
+    if (claim.state === 'ended') return
     this.#release(claim)
     claim.state = 'ended'
     this.#admit()
   }
 
   get #isFull(): boolean {
-    return this.#usedBytes >= this.#ledger.spareBytes
+    return this.#usedBytes >= this.#governor.spareBytes
   }
 
   get #isContended(): boolean {
@@ -214,7 +211,7 @@ export class ResponsePool {
   }
 
   #hasRunOut({ isOnTrial, reader }: PoolClaim): boolean {
-    return isOnTrial ? !reader.holder.hasRoomToFinish() : this.#ledger.freeBytes < 0
+    return isOnTrial ? !reader.account.hasRoomToFinish() : this.#governor.freeBytes < 0
   }
 
   #laneOf({ bytes }: PoolClaim): PoolLane {
@@ -230,12 +227,12 @@ export class ResponsePool {
   #mayBuild(lane: PoolLane, claim: PoolClaim): boolean {
     const { reader } = claim
     if (!this.#hasRoom(lane, reader) || !lane.hasPlaceFor(reader)) return false
-    return reader.holder.hasRoom(lane === this.#large ? bytesToCome(claim) : 0)
+    return reader.account.hasRoom(lane === this.#large ? bytesToCome(claim) : 0)
   }
 
-  #mayWrite({ held, writing, holder }: PoolReader): boolean {
+  #mayWrite({ held, writing, account }: PoolReader): boolean {
     const count = held.count + writing.count
-    if (count > 0 && !holder.hasRoom()) return false
+    if (count > 0 && !account.hasRoom()) return false
     return count < RESPONSES_MIN || held.bytes + writing.bytes < this.#limits.readAheadBytes
   }
 
@@ -274,7 +271,7 @@ export class ResponsePool {
     claim.lane = lane
     claim.builtBytes = 0
     lane.queue.add(claim.reader, claim)
-    this.#ledger.retry(this.#retry)
+    this.#governor.retry(this.#retry)
     this.#watchStalls()
   }
 
@@ -286,7 +283,7 @@ export class ResponsePool {
   }
 
   #promise(claim: PoolClaim, bytes = bytesToCome(claim)): void {
-    this.#ledger.promisedBytes += bytes - claim.promisedBytes
+    claim.reader.account.adjust('expected', bytes - claim.promisedBytes)
     claim.promisedBytes = bytes
   }
 
@@ -304,7 +301,7 @@ export class ResponsePool {
     claim.reader.held.count++
     claim.reader.held.bytes += claim.bytes
     this.#usedBytes += claim.bytes
-    claim.reader.holder.chargeWork(claim.bytes)
+    claim.reader.account.reserve(CHARGES[state], claim.bytes)
     this.#watchStalls()
   }
 
@@ -320,9 +317,8 @@ export class ResponsePool {
       reader.held.count--
       reader.held.bytes -= bytes
       this.#usedBytes -= bytes
-      reader.holder.chargeWork(-bytes)
+      reader.account.release(CHARGES[state], bytes)
       this.#promise(claim, 0)
-      assert(reader.held.bytes >= 0, 'a claim releases only what it holds')
     }
     claim.state = 'new'
     claim.lane = undefined
@@ -342,18 +338,18 @@ export class ResponsePool {
 
   /**
    * A slow client may keep the pool full for any time, so each check lets one more large read in. The
-   * total stays within the size that a single response may have. A forecast can be far too high, so a
-   * read that no other is in the way of gets a trial, and fails only if the memory really runs out.
+   * total stays within the size that a single response may have. A forecast can be far too high. So if
+   * no other large read is running, one starts despite its forecast, and fails only if the memory really runs out.
    */
   #admitOneLarge(): void {
     const lane = this.#large
     const isAlone = lane.building.size === 0 && !this.#isFull
     const fits = (claim: PoolClaim): boolean =>
       this.#usedBytes + claim.bytes <= this.#limits.longestResponseBytes &&
-      claim.reader.holder.hasRoom(bytesToCome(claim))
+      claim.reader.account.hasRoom(bytesToCome(claim))
     const claim = lane.queue.take((reader, next) => {
       if (reader.held.bytes >= SMALL_BYTES || !lane.hasPlaceFor(reader)) return false
-      return fits(next) || (isAlone && !this.#ledger.mayHaveGarbage)
+      return fits(next) || (isAlone && !this.#governor.mayHaveGarbage)
     })
     if (claim === undefined) return
     claim.isOnTrial = !fits(claim)
@@ -361,13 +357,17 @@ export class ResponsePool {
   }
 
   #dropStalled(): void {
-    const holders = this.#checkProgress()
+    const stalled = new Map<PoolReader, PoolClaim[]>()
+    for (const claim of this.#unread) {
+      const { reader } = claim
+      if (reader.account.stalledMs < STALL_MS) continue
+      if (stalled.get(reader)?.push(claim) === undefined) stalled.set(reader, [claim])
+    }
     let connections = 0
-    for (const [reader, claims] of holders) {
-      if (reader.stalledChecks < STALL_CHECKS) continue
+    for (const [reader, claims] of stalled) {
       const isInTheWay =
         this.#isAwaitedBeside(reader) ||
-        (reader.stalledChecks >= PATIENT_CHECKS && this.#usedBytes > reader.held.bytes)
+        (reader.account.stalledMs >= PATIENT_MS && this.#usedBytes > reader.held.bytes)
       if (!this.#isFull || !isInTheWay) continue
       for (const claim of claims) {
         claim.call.dropResponse()
@@ -378,23 +378,6 @@ export class ResponsePool {
     if (connections === 0) return
     const message = 'dropped responses that clients did not read, because others need the memory'
     this.#logger.warn(message, { connections })
-  }
-
-  /** Returns the unread responses of each connection. A client may read them one after another. */
-  #checkProgress(): Map<PoolReader, PoolClaim[]> {
-    const holders = new Map<PoolReader, PoolClaim[]>()
-    for (const claim of this.#unread) {
-      const { reader, call } = claim
-      if (holders.get(reader)?.push(claim) === undefined) {
-        holders.set(reader, [claim])
-        reader.stalledChecks++
-      }
-      const { progress } = call
-      if (progress !== (claim.progress ?? progress))
-        reader.stalledChecks = reader.holder.stalledTicks = 0
-      claim.progress = progress
-    }
-    return holders
   }
 
   #isAwaitedBeside(reader: PoolReader): boolean {

@@ -1,15 +1,13 @@
 /** The response pool's records of calls, connections and queues. */
 
 import { FairQueue } from '../../base/fair-queue.ts'
-import type { Holder } from './holder.ts'
+import type { ConnectionAccount } from '../../memory/connection-account.ts'
 
 /** This many small responses are built at once, and as many large ones. */
 export const PLACES = 8
 const PLACES_PER_CONNECTION = 4
 
 export interface PooledCall {
-  /** Changes whenever the client takes bytes of the response. */
-  readonly progress: number
   /** How many times the whole response is in memory at once, while it is encoded. */
   readonly copies: number
   /** Runs the handler now that there is room. Called in its own event-loop turn. */
@@ -20,19 +18,17 @@ export interface PooledCall {
 
 /** One connection's part of the pool. Only the pool changes it. */
 export class PoolReader {
-  readonly holder: Holder
+  readonly account: ConnectionAccount
   /** Its reads that are being built, and its unread responses. */
   readonly held = { count: 0, bytes: 0 }
   /** Its writes that are running, with their estimates. */
   readonly writing = { count: 0, bytes: 0 }
   /** The assumed size of its next write's response. */
   estimateBytes: number
-  /** The checks since the client last took bytes. */
-  stalledChecks = 0
 
-  constructor(holder: Holder, estimateBytes: number) {
+  constructor(account: ConnectionAccount, estimateBytes: number) {
     this.estimateBytes = estimateBytes
-    this.holder = holder
+    this.account = account
   }
 }
 
@@ -52,8 +48,6 @@ export interface PoolClaim {
   isOnTrial: boolean
   /** Set while it is queued or building. */
   lane: PoolLane | undefined
-  /** The call's progress at the last check. */
-  progress: number | undefined
 }
 
 export class PoolLane {

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { GarbagePacer } from '../../src/main/garbage-pacer.ts'
+import { GarbagePacing } from '../../src/memory/garbage-pacing.ts'
 import { PROGRAM_BYTES } from '../../src/memory/budget.ts'
 
 const MIB = 2 ** 20
@@ -12,8 +12,8 @@ function run(
   mibPerSecond: number,
   { boundMib = 96, limitMib = 16_000, heapMib = 16, kept = 0, semiMib = 128 } = {},
 ) {
-  const pacer = new GarbagePacer({ garbageBytes: boundMib * MIB, limitBytes: limitMib * MIB })
-  const seen = { looks: 0, scavenge: 0, full: 0, peakMib: 0 }
+  const pacer = new GarbagePacing({ garbageBytes: boundMib * MIB, limitBytes: limitMib * MIB })
+  const seen = { looks: 0, scavenge: 0, full: 0, trim: 0, peakMib: 0 }
   let [young, old, dueMs] = [0, 0, 0]
   for (let ms = 0; ms < 60_000; ms += 4) {
     young += mibPerSecond / 250
@@ -22,13 +22,20 @@ function run(
     if (ms < dueMs) continue
     seen.looks++
     const bytes = (heapMib + old + young) * MIB
-    const collection = pacer.onSample(bytes, heapMib * MIB, PROGRAM_BYTES + bytes, ms)
+    const collection = pacer.collectionFor({
+      nowMs: ms,
+      residentBytes: PROGRAM_BYTES + bytes,
+      socketBytes: 0,
+      heapBytes: heapMib * MIB,
+      heapPageBytes: 0,
+      bufferBytes: (old + young) * MIB,
+    })
     dueMs = ms + pacer.pauseMs
     if (collection === undefined) continue
     seen[collection]++
     ;[young, old] = [0, collection === 'full' ? 0 : old + kept * young]
   }
-  return { ...seen, percent: pacer.growingPercent }
+  return { ...seen, percent: pacer.growingPercent, compacts: pacer.compacts }
 }
 
 test('an idle member is looked at once a second', () => {
@@ -63,6 +70,13 @@ test('a large heap that nearly fills its container is collected, and leaves litt
   const load = { heapMib: 340, limitMib: 512, boundMib: 39, kept: 1 }
   expect(run(100, load).peakMib).toBeLessThan(36)
   expect(run(100, load).percent).toBe(6)
+})
+
+test('only a heap that is larger than the free memory is compacted', () => {
+  const compacts = [200, 250].map(
+    (heapMib) => run(10, { heapMib, limitMib: 512, boundMib: 39 }).compacts,
+  )
+  expect(compacts).toEqual([false, true])
 })
 
 test('a small container collects a large heap while it still has memory to spare', () => {

@@ -1,56 +1,108 @@
 import assert from 'node:assert'
 import { once } from 'node:events'
 import fc from 'fast-check'
-import { describe, expect, onTestFinished, test } from 'vitest'
+import { beforeEach, describe, expect, onTestFinished, test, vi } from 'vitest'
 import { copyingRequest, defineBidi, defineUnary } from '../../../src/rpc/engine.ts'
 import { NativeEngine } from '../../../src/rpc/native/native-engine.ts'
 import { ERROR, FRAME } from '../../../src/rpc/native/protocol.ts'
-import {
-  SMALL_REQUEST_BYTES,
-  UploadPool,
-  type Upload,
-} from '../../../src/rpc/account/upload-pool.ts'
-import { unlimitedHolder } from '../../../src/rpc/account/socket-holders.ts'
-import { MemoryLedger } from '../../../src/rpc/account/ledger.ts'
+import { SMALL_REQUEST_BYTES, UploadPool, type Upload } from '../../../src/rpc/pools/upload-pool.ts'
+import { unlimitedAccount } from '../../../src/rpc/socket-accounts.ts'
+import type { ConnectionAccount } from '../../../src/memory/connection-account.ts'
+import type { MemoryGovernor } from '../../../src/memory/governor.ts'
+import { CONTEXT } from '../../support/members/call-context.ts'
 import { deferred } from '../../support/deferred.ts'
 import { EngineHarness, TEXT_CODEC } from '../engine-harness.ts'
 import { data, frame, headers, message, RawClient, uint32 } from '../native/raw-client.ts'
-import { holderIn, ledgerWith } from './doubles.ts'
+import { FakeProcess, governorWith } from '../../memory/doubles.ts'
+
+const WRITE = copyingRequest(defineUnary('/test.Text/Put', TEXT_CODEC, (text) => text))
+const READ = defineUnary('/test.Text/Get', TEXT_CODEC, (text) => text)
+const MB = 1_000_000
 
 /** Uploads get a sixteenth of the spare memory. */
 const poolOf = (bytes: number): UploadPool =>
-  new UploadPool(new MemoryLedger({ limitBytes: 2 ** 30, workBytes: 16 * bytes }))
+  new UploadPool(new FakeProcess(2 ** 30, { limitBytes: 0, workBytes: 16 * bytes }).governor)
+
+function enter(
+  pool: UploadPool,
+  account: ConnectionAccount,
+  bytes: number,
+  method = WRITE,
+): Upload {
+  const uploader = { onUploadResumed: vi.fn<() => void>(), onUploadRefused: vi.fn<() => void>() }
+  return pool.enter(method, { ...CONTEXT, account }, bytes, uploader)
+}
+
+const stages = (...uploads: Upload[]): string[] => uploads.map(({ stage }) => stage)
 
 test('an upload waits only while the pool is full and its connection has another one', () => {
   const step = fc.oneof(fc.record({ from: fc.nat(2) }), fc.record({ ends: fc.nat() }))
   fc.assert(
     fc.property(fc.array(step, { minLength: 40 }), (steps) => {
       const pool = poolOf(3)
-      const holders = [0, 1, 2].map(() => unlimitedHolder())
+      const accounts = [0, 1, 2].map(() => unlimitedAccount())
       const uploads: Upload[] = []
       for (const one of steps) {
-        if ('from' in one) uploads.push(pool.enter(holders[one.from]!, 1, () => undefined))
+        if ('from' in one) uploads.push(enter(pool, accounts[one.from]!, 1))
         else if (uploads.length > 0) pool.leave(uploads.splice(one.ends % uploads.length, 1)[0]!)
-        const running = uploads.filter(({ isRunning }) => isRunning)
-        const served = new Set(running.map(({ holder }) => holder))
+        const running = uploads.filter(({ stage }) => stage === 'receiving')
+        const served = new Set(running.map(({ account }) => account))
         assert(running.length >= Math.min(3, uploads.length), 'the room is used')
         assert(running.length - served.size < 3, 'the bound holds')
-        for (const { holder } of uploads) assert(served.has(holder), 'no connection starves')
+        for (const { account } of uploads) assert(served.has(account), 'no connection starves')
       }
     }),
   )
 })
 
-test("a connection's first upload waits while the free memory is promised to another", () => {
-  const ledger = ledgerWith(5000)
-  const pool = new UploadPool(ledger)
-  const first = pool.enter(holderIn(ledger), 1000, () => undefined)
-  const second = pool.enter(holderIn(ledger), 1000, () => undefined)
-  expect([first.isRunning, second.isRunning]).toEqual([true, false])
-  pool.leave(first)
-  expect(second.isRunning).toBe(true)
-  for (const upload of [first, second, second]) pool.leave(upload)
-  expect(ledger).toMatchObject({ bytes: 0, workBytes: 0, promisedBytes: 0 })
+describe('with 10 MB of free memory', () => {
+  let governor: MemoryGovernor
+  let pool: UploadPool
+  const start = (method = WRITE): Upload => enter(pool, unlimitedAccount(governor), MB, method)
+
+  beforeEach(() => {
+    governor = governorWith(10 * MB)
+    pool = new UploadPool(governor)
+  })
+
+  test.each([
+    ['writes', WRITE],
+    ['other requests', READ],
+  ])('%s are admitted while their own bytes fit', (_, method) => {
+    const all = Array.from({ length: 11 }, () => start(method))
+    expect(stages(...all.slice(-2))).toEqual(['receiving', 'waiting'])
+    pool.leave(all[0]!)
+    governor.tick(100)
+    expect(all[10]!.uploader.onUploadResumed).toHaveBeenCalledOnce()
+    for (const upload of [...all, ...all]) pool.leave(upload)
+    expect(governor.total.isEmpty).toBe(true)
+  })
+
+  test('only the bytes that have arrived are charged, and each of them is progress', () => {
+    const upload = start()
+    governor.tick(9000)
+    expect(upload.account.stalledMs).toBe(9000)
+    pool.onReceived(upload, 5000)
+    expect([governor.total.allocatedBytes, upload.account.stalledMs]).toEqual([5000, 0])
+  })
+
+  test('a complete write waits for room for its copies, which is no stall', () => {
+    const all = [start(), start(), start()]
+    expect(all.map((upload) => pool.run(upload))).toEqual([true, false, false])
+    governor.tick(60_000)
+    expect(all.map(({ account }) => account.stalledMs)).toEqual([0, 0, 0])
+    pool.leave(all[0]!)
+    expect(stages(...all)).toEqual(['ended', 'running', 'running'])
+  })
+
+  test('a small upload passes large ones that do not fit', () => {
+    const all = [9, 2, 1].map((mb) => enter(pool, unlimitedAccount(governor), mb * MB))
+    expect(stages(...all)).toEqual(['receiving', 'waiting', 'receiving'])
+  })
+
+  test('one write runs even if its copies do not fit', () => {
+    expect(pool.run(enter(pool, unlimitedAccount(governor), 11 * MB))).toBe(true)
+  })
 })
 
 describe('an engine with room for two uploads', () => {

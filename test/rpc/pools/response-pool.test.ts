@@ -1,25 +1,25 @@
-import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest'
-import type { PoolClaim } from '../../../src/rpc/account/response-claims.ts'
-import { ResponsePool, STALL_MS } from '../../../src/rpc/account/response-pool.ts'
-import { unlimitedHolder } from '../../../src/rpc/account/socket-holders.ts'
-import { MemoryLedger } from '../../../src/rpc/account/ledger.ts'
+import { beforeEach, describe, expect, test, vi } from 'vitest'
+import type { PoolClaim } from '../../../src/rpc/pools/response-claims.ts'
+import { ResponsePool, STALL_MS } from '../../../src/rpc/pools/response-pool.ts'
+import { unlimitedAccount, unlimitedGovernor } from '../../../src/rpc/socket-accounts.ts'
+import type { MemoryGovernor } from '../../../src/memory/governor.ts'
 import { recordingLogger, turns } from '../../server/support/doubles.ts'
-import { FakeGauge, holderIn, ledgerWith } from './doubles.ts'
+import { FakeProcess, governorWith, tickWithFakeTimers } from '../../memory/doubles.ts'
 
 const MB = 1_000_000
 const LIMITS = { longestResponseBytes: 200 * MB, readAheadBytes: 64 * MB }
 
+let time: MemoryGovernor
 let pool: ResponsePool
 
 class Call {
   readonly claim: PoolClaim
   readonly copies = 1
-  progress = 0
   admittedCount = 0
   isDropped = false
 
-  constructor(holder = connect()) {
-    this.claim = pool.open(this, holder)
+  constructor(account = connect()) {
+    this.claim = pool.open(this, account)
   }
 
   onAdmitted(): void {
@@ -51,18 +51,18 @@ class Call {
   }
 }
 
-const connect = unlimitedHolder
-const reads = (count: number, bytes: number, holder = connect()): Call[] =>
-  Array.from({ length: count }, () => new Call(holder).reserve(bytes))
+/** Only the pool is short of room. */
+const connect = () => unlimitedAccount(time)
+const reads = (count: number, bytes: number, account = connect()): Call[] =>
+  Array.from({ length: count }, () => new Call(account).reserve(bytes))
 const building = (all: readonly Call[]): number =>
   all.filter(({ claim }) => claim.state === 'building').length
 const states = (...all: readonly Call[]): string[] => all.map(({ claim }) => claim.state)
 
 beforeEach(() => {
-  vi.useFakeTimers({ toFake: ['setInterval', 'clearInterval'] })
-  pool = new ResponsePool(ledgerWith(50 * MB), LIMITS, recordingLogger())
+  time = tickWithFakeTimers(unlimitedGovernor())
+  pool = new ResponsePool(governorWith(50 * MB), LIMITS, recordingLogger())
 })
-afterEach(() => vi.useRealTimers())
 
 test('eight long reads run at once, four of a connection, and connections take turns', () => {
   const [first, second, third] = [reads(6, 1), reads(6, 1), reads(2, 1)]
@@ -81,10 +81,10 @@ test('a connection has at most eight responses beyond its own limit', () => {
 })
 
 test('a read that is forecast to be large waits with nothing, and then runs again', async () => {
-  const holder = new Call().reserve(MB, 60 * MB).respond(60 * MB)
+  const account = new Call().reserve(MB, 60 * MB).respond(60 * MB)
   const late = new Call().reserve(MB, 8 * MB)
   expect([late.claim.state, pool.usedBytes]).toEqual(['queued', 60 * MB])
-  holder.end()
+  account.end()
   await turns()
   expect([late.claim.state, late.admittedCount, pool.usedBytes]).toEqual(['building', 1, 9 * MB])
 })
@@ -117,17 +117,17 @@ test('a small read waits neither for the places nor for the memory of large ones
 
 test('a full pool leaves a connection its writes, and about 2 MiB of small responses', () => {
   new Call().respond(60 * MB)
-  const holder = connect()
-  const gets = Array.from({ length: 3 }, () => new Call(holder).respond(1.5 * MB))
+  const account = connect()
+  const gets = Array.from({ length: 3 }, () => new Call(account).respond(1.5 * MB))
   expect(states(...gets)).toEqual(['unread', 'unread', 'queued'])
-  expect(pool.beginWrite(new Call(holder).claim)).toBe(true)
+  expect(pool.beginWrite(new Call(account).claim)).toBe(true)
 })
 
 describe('a connection that fills the pool', () => {
   test('loses its responses if it has stalled, once another one needs the room', () => {
-    const holder = connect()
-    const stalled = new Call(holder).respond(60 * MB)
-    reads(1, 3 * MB, holder)
+    const account = connect()
+    const stalled = new Call(account).respond(60 * MB)
+    reads(1, 3 * MB, account)
     vi.advanceTimersByTime(10 * STALL_MS)
     expect(stalled.isDropped).toBe(false)
     const other = reads(1, 150 * MB)
@@ -153,13 +153,13 @@ describe('a connection that fills the pool', () => {
   })
 
   test("lets others' large reads through one by one, up to the longest size in all", () => {
-    const holder = connect()
-    const slow = new Call(holder).respond(60 * MB)
-    const own = reads(1, 3 * MB, holder)
+    const account = connect()
+    const slow = new Call(account).respond(60 * MB)
+    const own = reads(1, 3 * MB, account)
     const others = Array.from({ length: 3 }, () => new Call().reserve(50 * MB))
     const seen = [building(others)]
     for (let i = 0; i < 3; i++) {
-      slow.progress++
+      slow.claim.reader.account.onProgress()
       vi.advanceTimersByTime(500)
       seen.push(building(others))
     }
@@ -167,12 +167,12 @@ describe('a connection that fills the pool', () => {
   })
 
   test('keeps all its responses while it takes bytes of one', () => {
-    const holder = connect()
-    const [read, unread] = [new Call(holder).respond(30 * MB), new Call(holder).respond(30 * MB)]
+    const account = connect()
+    const [read, unread] = [new Call(account).respond(30 * MB), new Call(account).respond(30 * MB)]
     reads(1, 3 * MB)
     for (let i = 0; i < 100; i++) {
       vi.advanceTimersByTime(STALL_MS - 500)
-      read.progress++
+      account.onProgress()
     }
     expect([read.isDropped, unread.isDropped]).toEqual([false, false])
   })
@@ -186,29 +186,26 @@ test('a stalled connection keeps its responses while the pool has room', () => {
 })
 
 describe('with 40 MB of free memory', () => {
-  let gauge: FakeGauge
-  let ledger: MemoryLedger
-  const newCall = (): Call => new Call(holderIn(ledger))
-
-  function setFree(bytes: number): void {
-    gauge.bytes = bytes
-    ledger.refresh()
-  }
+  let member: FakeProcess
+  const newCall = (): Call => new Call(unlimitedAccount(member.governor))
+  const setFree = (bytes: number): void => member.setFree(bytes)
 
   beforeEach(() => {
-    gauge = new FakeGauge(40 * MB)
-    ledger = new MemoryLedger({ limitBytes: 32 * MB, workBytes: Infinity }, gauge)
-    pool = new ResponsePool(ledger, LIMITS, recordingLogger())
-    ledger.refresh()
+    member = new FakeProcess(40 * MB, { limitBytes: 32 * MB })
+    pool = new ResponsePool(member.governor, LIMITS, recordingLogger())
   })
 
   test('two reads are not promised the same memory', () => {
     const all = [newCall().reserve(MB, 16 * MB), newCall().reserve(MB, 24 * MB)]
-    expect([...states(...all), ledger.promisedBytes]).toEqual(['building', 'queued', 17 * MB])
+    expect([...states(...all), member.governor.expectedBytes]).toEqual([
+      'building',
+      'queued',
+      17 * MB,
+    ])
     setFree(80 * MB)
     expect(building(all)).toBe(2)
     for (const read of all) read.end()
-    expect(ledger).toMatchObject({ bytes: 0, workBytes: 0, promisedBytes: 0 })
+    expect(member.governor.total.isEmpty).toBe(true)
   })
 
   test('reads whose forecasts do not fit get a trial, one at a time', () => {
@@ -229,7 +226,7 @@ describe('with 40 MB of free memory', () => {
     setFree(0)
     expect(() => read.reserve(40 * MB)).toThrow(/larger than 40 MB.*in pages/)
     read.end()
-    expect(ledger).toMatchObject({ bytes: 0, workBytes: 0, promisedBytes: 0 })
+    expect(member.governor.total.isEmpty).toBe(true)
   })
 
   test('a trial waits while garbage may be in its way', () => {

@@ -1,0 +1,219 @@
+/** Feeds the policy with samples and the ledger's totals, and carries out its decisions. */
+
+import type { Clock } from '../base/ports.ts'
+import { Balance, type Charge } from './ledger.ts'
+import { MemoryPolicy, type KeyMemoryUse, type MemoryLimits } from './policy.ts'
+import type { ClientUse, Collection, GovernedProcess } from './sample.ts'
+
+/** Charges may be far too low, so the process is sampled after they add up to a small part of the free memory. */
+const SAMPLE = { freeShare: 1 / 64, bytesMin: 64 * 1024 }
+
+export class MemoryGovernor implements ClientUse {
+  readonly total = new Balance()
+  connections = 0
+  /** The planned intervals of all ticks so far, so that a pause is not blamed on a client. */
+  runMs = 0
+  /** Called when memory stays full, and connections must be closed. */
+  onExhausted: (() => void) | undefined
+  readonly #policy: MemoryPolicy
+  readonly #clock: Clock
+  readonly #process: GovernedProcess | undefined
+  /** The events that many clients receive. */
+  readonly #shared = new Balance(this.total)
+  readonly #waiting = new Set<() => boolean>()
+  #deniedMs = -Infinity
+  #tickMs = 0
+  #bytesUntilSample = 0
+  #isShort = false
+  #areLeasesShort = false
+
+  /** Without a process, as in an embedded server, only the charges count toward the limit. */
+  constructor(limits: MemoryLimits, clock: Clock, process?: GovernedProcess) {
+    this.#policy = new MemoryPolicy(limits)
+    this.#clock = clock
+    this.#process = process
+    if (process !== undefined) this.#pace(process)
+  }
+
+  // ClientUse
+
+  get heldBytes(): number {
+    return this.total.bytesOf('held')
+  }
+
+  get drainingBytes(): number {
+    return this.total.drainingBytes
+  }
+
+  get expectedBytes(): number {
+    return this.total.bytesOf('expected')
+  }
+
+  // The policy's decisions
+
+  get stepBytes(): number {
+    return this.#policy.stepBytes
+  }
+
+  get freeBytes(): number {
+    return this.#current.freeBytes(this)
+  }
+
+  get spareBytes(): number {
+    return this.#current.spareBytes(this)
+  }
+
+  /** The bytes that clients may add before their growth is rationed. */
+  get unrationedBytes(): number {
+    return this.#current.roomAbove('short', this)
+  }
+
+  get isShort(): boolean {
+    if (this.#isStale) this.#sample()
+    return this.#isShort
+  }
+
+  get isFull(): boolean {
+    return this.#current.roomAbove('full', this) < 0
+  }
+
+  get isTight(): boolean {
+    return this.#current.isTight
+  }
+
+  get cacheShare(): number {
+    return this.#policy.cacheShare
+  }
+
+  get mayHaveGarbage(): boolean {
+    return this.#current.mayHaveGarbage
+  }
+
+  /** Whether some work has found no room since the previous tick. */
+  get isWorkWaiting(): boolean {
+    return this.runMs - this.#deniedMs <= this.#tickMs
+  }
+
+  get keyLimitBytes(): number {
+    return this.#policy.keyLimitBytes
+  }
+
+  /** A connection that is no larger than when memory became short only replaces what it has released. */
+  mayGrow(connection: Balance): boolean {
+    if (!this.isShort || connection.growthOf('held') <= 0) return true
+    const ownBytes = connection.growthAlongPath('held')
+    return this.#policy.mayGrow({ totalBytes: this.total.growthOf('held'), ownBytes }, this)
+  }
+
+  /** Whether a client may be granted a lease, if keys and leases take `bytes` of their limit. */
+  mayLease(client: Balance, bytes: number, limitBytes: number): boolean {
+    const isShort = this.#policy.areLeasesShort(bytes, limitBytes)
+    if (isShort && !this.#areLeasesShort) this.total.markBaseline('leases')
+    this.#areLeasesShort = isShort
+    return !isShort || client.growthAlongPath('leases') <= Math.max(0, limitBytes - bytes)
+  }
+
+  /** Whether work of this size may start, for a client with these balances. */
+  hasRoom(bytes: number, name: Balance, address: Balance): boolean {
+    if (this.#current.roomForWork(this, name.drainingBytes, address.drainingBytes) >= bytes)
+      return true
+    this.#deniedMs = this.runMs
+    return false
+  }
+
+  // Events
+
+  /** Brings the next sample closer. */
+  onAllocated(bytes: number): void {
+    this.#bytesUntilSample -= bytes
+  }
+
+  /** Reserves a positive amount in a balance, and releases a negative one. */
+  adjust(balance: Balance, charge: Charge, bytes: number): void {
+    if (bytes < 0) return balance.release(charge, -bytes)
+    balance.reserve(charge, bytes)
+    if (charge !== 'expected') this.onAllocated(bytes)
+  }
+
+  adjustShared(bytes: number): void {
+    this.adjust(this.#shared, 'work', bytes)
+  }
+
+  onKeys(keys: KeyMemoryUse, afterMs: number): void {
+    this.#policy.onKeys(keys, this, afterMs)
+  }
+
+  async sendQueues(): Promise<ReadonlyMap<number, number>> {
+    return (await this.#process?.sendQueues()) ?? new Map()
+  }
+
+  /** Calls `attempt` whenever there may be new room, until it returns true. */
+  retry(attempt: () => boolean): void {
+    this.#waiting.add(attempt)
+  }
+
+  /** `afterMs` is the planned time since the previous tick. */
+  tick(afterMs: number): void {
+    this.runMs += afterMs
+    this.#tickMs = afterMs
+    // With memory to spare, the pacing samples often enough.
+    if (this.isTight || this.#waiting.size > 0 || this.#process === undefined) {
+      this.#resume()
+      this.#collect()
+    }
+  }
+
+  get #isStale(): boolean {
+    return this.#bytesUntilSample <= 0 || this.#process === undefined
+  }
+
+  get #current(): MemoryPolicy {
+    if (this.#isStale) this.#sample()
+    return this.#policy
+  }
+
+  #sample(): void {
+    const policy = this.#policy
+    if (this.#process === undefined) policy.onCharges(this)
+    else policy.onSample(this.#process.sample(true), this)
+    this.#bytesUntilSample = Math.max(policy.freeBytes(this) * SAMPLE.freeShare, SAMPLE.bytesMin)
+    const isShort = policy.roomAbove('short', this) < 0
+    if (isShort && !this.#isShort) this.total.markBaseline('held')
+    this.#isShort = isShort
+  }
+
+  /** Takes a sample, and lets the waiting work try in its order of arrival. */
+  #resume(): void {
+    this.#sample()
+    for (const attempt of [...this.#waiting]) {
+      this.#waiting.delete(attempt)
+      if (!attempt()) this.#waiting.add(attempt)
+    }
+  }
+
+  #pace(process: GovernedProcess): void {
+    this.#collect()
+    const { growingPercent, compacts, pauseMs } = this.#policy.pacing
+    process.tuneHeap(growingPercent, compacts)
+    process.schedule(() => this.#pace(process), pauseMs)
+  }
+
+  #collect(): void {
+    const process = this.#process
+    if (process === undefined) {
+      if (this.isFull) this.onExhausted?.()
+      return
+    }
+    const sample = process.sample(false)
+    this.#policy.onSample(sample, this)
+    const collection = this.#policy.collectionFor(sample, this, this.isWorkWaiting)
+    if (collection === undefined) return
+    const done = process.collect(collection)
+    if (collection !== 'scavenge') void done.then(() => this.#onCollected(collection))
+  }
+
+  #onCollected(collection: Collection): void {
+    this.#resume()
+    if (this.#policy.onCollected(collection, this.#clock.nowMs(), this)) this.onExhausted?.()
+  }
+}

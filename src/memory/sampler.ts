@@ -1,0 +1,151 @@
+/** Reads the memory of this process from V8 and the kernel, and runs V8's collector. */
+
+import { openSync, readSync } from 'node:fs'
+import { readFile } from 'node:fs/promises'
+import { getHeapStatistics, setFlagsFromString } from 'node:v8'
+import { measureMemory, runInNewContext } from 'node:vm'
+import { isMainThread } from 'node:worker_threads'
+import { PROGRAM_BYTES, type MemoryBudget } from './budget.ts'
+import { socketCounter, type SocketCounter } from './container-limit.ts'
+import { MemoryGovernor } from './governor.ts'
+import { heapLimitBytes } from './heap-limit.ts'
+import type { Collection, GovernedProcess, MemorySample } from './sample.ts'
+
+/** Page tables count toward a container's limit, and V8's scattered pages need 4% of their size. */
+const RESIDENT_KIB = /RssAnon:\s*(\d+) kB(?:.*?VmPTE:\s*(\d+) kB)?/s
+/** Matches a socket whose send queue is not empty, and captures its size and the inode. */
+const SEND_QUEUE = / (?!0{8})(\w{8}):\w{8} \w\w:\w{8} \w{8} +\d+ +\d+ (\d+)/g
+/** Each costs the kernel some ten microseconds, and a sample may be taken in every turn. */
+const KERNEL_AGE_MS = { resident: 25, sockets: 1000 }
+/** A full collection of a smaller heap is too short for the flag of `#countBuffersWithHeap` to matter. */
+const SMALL_HEAP_BYTES = 48 * 1024 * 1024
+
+/** Governs the calling thread from now on. It sets flags of the whole process, so an embedded server does not call it. */
+export function governProcess(budget: MemoryBudget): MemoryGovernor {
+  // Without a container's limit, the control group may be that of other programs too.
+  const sockets = isMainThread && budget.keySource === 'container' ? socketCounter() : undefined
+  const limits = { ...budget, heapLimitBytes: heapLimitBytes() }
+  return new MemoryGovernor(limits, { nowMs: () => performance.now() }, new Sampler(sockets))
+}
+
+class Sampler implements GovernedProcess {
+  readonly #resident = new KernelFigure('/proc/self/status', (text) => {
+    const [, ownKib = 0, tablesKib = 0] = RESIDENT_KIB.exec(text) ?? []
+    return (Number(ownKib) + Number(tablesKib)) * 1024
+  })
+  readonly #sockets: KernelFigure | undefined
+  readonly #gc = exposedCollector()
+  #tuning = { percent: 0, isCompacting: false }
+  /** Only Node 24 needs the flag, and only once. */
+  #needsBufferFlag = isMainThread && process.versions.node.startsWith('24.')
+
+  constructor(sockets?: SocketCounter) {
+    this.#sockets =
+      sockets &&
+      new KernelFigure(sockets.path, (text) => Number(sockets.pattern.exec(text)?.[1] ?? 0))
+  }
+
+  sample(isExact: boolean): MemorySample {
+    const nowMs = performance.now()
+    const heap = getHeapStatistics()
+    const { used_heap_size: heapBytes, total_physical_size: heapPageBytes } = heap
+    const { external_memory: bufferBytes } = heap
+    if (this.#needsBufferFlag && heapBytes >= SMALL_HEAP_BYTES) this.#countBuffersWithHeap()
+    // Only Linux tells mapped files apart. Elsewhere, the heap and the buffers give an estimate.
+    const residentBytes =
+      this.#resident.read(nowMs, isExact ? 0 : KERNEL_AGE_MS.resident) ||
+      PROGRAM_BYTES + heapPageBytes + bufferBytes
+    const socketBytes = this.#sockets?.read(nowMs, isExact ? 0 : KERNEL_AGE_MS.sockets) ?? 0
+    return { nowMs, residentBytes, socketBytes, heapBytes, heapPageBytes, bufferBytes }
+  }
+
+  readonly sendQueues = readSendQueues
+
+  async collect(collection: Collection): Promise<unknown> {
+    // Node 24 keeps the heap's free pages through every other collection.
+    if (collection === 'trim') return this.#gc({ type: 'major', flavor: 'last-resort' })
+    // No client waits for another thread, and marking there would lag behind its buffers.
+    if (collection === 'full' && !isMainThread) return this.#gc({ type: 'major' })
+    this.#gc({ type: 'minor' })
+    return collection === 'full' ? collectIncrementally() : undefined
+  }
+
+  tuneHeap(growingPercent: number, compacts: boolean): void {
+    const { percent, isCompacting } = this.#tuning
+    if (!isMainThread || (growingPercent === percent && compacts === isCompacting)) return
+    this.#tuning = { percent: growingPercent, isCompacting: compacts }
+    if (growingPercent !== percent) setFlagsFromString(`--heap-growing-percent=${growingPercent}`)
+    if (compacts !== isCompacting) setFlagsFromString(`--${compacts ? '' : 'no-'}optimize-for-size`)
+  }
+
+  schedule(callback: () => void, ms: number): void {
+    // An immediate without a reference never wakes an idle thread.
+    if (ms === 0) setImmediate(callback).unref()
+    else setTimeout(callback, ms).unref()
+  }
+
+  /**
+   * Node 24 starts a full GC for every 64 MiB of buffers, whatever the heap's size, and then marks for
+   * some milliseconds with each new buffer. That stalls a heap of a gigabyte for most of a second.
+   */
+  #countBuffersWithHeap(): void {
+    this.#needsBufferFlag = false
+    setFlagsFromString('--external-memory-accounted-in-global-limit')
+  }
+}
+
+export async function readSendQueues(): Promise<Map<number, number>> {
+  const read = (name: string) => readFile(`/proc/self/net/${name}`, 'latin1').catch(() => '')
+  const text = (await Promise.all(['tcp', 'tcp6'].map(read))).join('')
+  const rows = [...text.matchAll(SEND_QUEUE)]
+  return new Map(rows.map(([, bytes = '', inode]) => [Number(inode), parseInt(bytes, 16)]))
+}
+
+const TEXT = Buffer.alloc(4096)
+
+/** A number in one of the kernel's files, or 0 without that file. */
+class KernelFigure {
+  /** It stays open, because clients may use up the file descriptors. */
+  readonly #file: number | undefined
+  readonly #parse: (text: string) => number
+  #value = 0
+  #readMs = -Infinity
+
+  constructor(path: string, parse: (text: string) => number) {
+    this.#parse = parse
+    try {
+      this.#file = openSync(path, 'r')
+    } catch {
+      this.#file = undefined
+    }
+  }
+
+  read(nowMs: number, ageMsMax: number): number {
+    if (this.#file === undefined || nowMs - this.#readMs < ageMsMax) return this.#value
+    const length = readSync(this.#file, TEXT, 0, TEXT.length, 0)
+    this.#readMs = nowMs
+    return (this.#value = this.#parse(TEXT.toString('latin1', 0, length)))
+  }
+}
+
+type Collector = (options: { type: 'minor' | 'major'; flavor?: 'last-resort' }) => void
+
+/** Returns V8's `gc`. */
+function exposedCollector(): Collector {
+  setFlagsFromString('--expose-gc')
+  const gc = runInNewContext('gc') as Collector
+  setFlagsFromString('--no-expose-gc')
+  return gc
+}
+
+/** `gc()` would block for the whole collection. This is Node's only way to start an incremental one. */
+function collectIncrementally(): Promise<unknown> {
+  // The warning about an experimental function would end up in the server's log.
+  const emitWarning = process.emitWarning.bind(process)
+  process.emitWarning = () => undefined
+  try {
+    return measureMemory({ execution: 'eager' })
+  } finally {
+    process.emitWarning = emitWarning
+  }
+}

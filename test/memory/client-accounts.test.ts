@@ -1,0 +1,322 @@
+/** The accounts of a member of 256 MiB, whose memory follows its clients' charges. */
+
+import { setImmediate as nextTurn } from 'node:timers/promises'
+import fc from 'fast-check'
+import { beforeEach, describe, expect, test, vi } from 'vitest'
+import { ClientAccounts } from '../../src/memory/client-accounts.ts'
+import type { ConnectionAccount } from '../../src/memory/connection-account.ts'
+import { MemoryGovernor } from '../../src/memory/governor.ts'
+import { CALL_BYTES, CallState } from '../../src/rpc/call-state.ts'
+import { defineBidi, defineUnary, type Method } from '../../src/rpc/engine.ts'
+import { STATUS, type StatusError } from '../../src/rpc/status.ts'
+import { recordingLogger, TEXT_CODEC } from '../rpc/engine-harness.ts'
+import { FakeProcess } from './doubles.ts'
+
+const STEP = 8 * 1024 * 1024
+const TICK_MS = 500
+const logger = recordingLogger([])
+const RANGE = defineUnary('/etcdserverpb.KV/Range', TEXT_CODEC, (text) => text)
+const WATCH = defineBidi('/etcdserverpb.Watch/Watch', TEXT_CODEC, () => undefined)
+const KEEP_ALIVE = defineBidi('/etcdserverpb.Lease/LeaseKeepAlive', TEXT_CODEC, () => undefined)
+
+let member: FakeProcess
+let accounts: ClientAccounts
+let disconnected: ConnectionAccount[]
+
+function start(freeSteps = 6): void {
+  member = new FakeProcess(freeSteps * STEP, { limitBytes: 32 * STEP })
+  member.countsCharges = true
+  accounts = new ClientAccounts(member.governor, { nowMs: () => member.governor.runMs }, logger)
+  disconnected = []
+}
+beforeEach(() => start())
+
+/** Returns undefined if the connection is refused. */
+function connect(name: string, host: string): ConnectionAccount | undefined {
+  const account = accounts.open(host, 'tls')
+  if (typeof account === 'string') return undefined
+  account.disconnect = () => void disconnected.push(account)
+  if (accounts.admit(account, name) === undefined) return account
+  accounts.close(account)
+  return undefined
+}
+
+function connectMany(count: number, name: string, hostOf: (i: number) => string) {
+  return Array.from({ length: count }, (_, i) => connect(name, hostOf(i))).filter((one) => !!one)
+}
+
+/** Returns the call, or the code with which it is refused. */
+function begin(account: ConnectionAccount, method: Method): CallState | number {
+  const call = new CallState(method, { logger }, account)
+  try {
+    call.admit()
+    return call
+  } catch (error) {
+    call.finish((error as StatusError).code)
+    return (error as StatusError).code
+  }
+}
+
+const admits = (account: ConnectionAccount | undefined, method: Method): boolean =>
+  account !== undefined && begin(account, method) instanceof CallState
+
+/** Opens streams on all connections in turn, until each has been refused. */
+function leakStreams(connections: readonly ConnectionAccount[]): void {
+  for (let left = connections; left.length > 0;) left = left.filter((one) => admits(one, WATCH))
+}
+
+async function pass(ms: number, beforeTick?: () => void): Promise<void> {
+  for (let passedMs = 0; passedMs < ms; passedMs += TICK_MS) {
+    beforeTick?.()
+    member.governor.onAllocated(Infinity)
+    accounts.tick(TICK_MS)
+    await nextTurn()
+  }
+}
+
+test('however a leak is spread, others keep all that they have, and can connect and work', async () => {
+  const leak = fc.record({
+    kind: fc.constantFrom('streams', 'connections'),
+    hosts: fc.constantFrom(1, 3, 300, 9000),
+    instances: fc.integer({ min: 1, max: 200 }),
+    steadyCount: fc.integer({ min: 1, max: 200 }),
+    garbageSteps: fc.array(fc.double({ min: 0, max: 0.6, noNaN: true }), {
+      minLength: 3,
+      maxLength: 3,
+    }),
+  })
+  await fc.assert(
+    fc.asyncProperty(leak, async ({ kind, hosts, instances, steadyCount, garbageSteps }) => {
+      start()
+      const steady = connectMany(steadyCount, 'shop', () => 'shop')
+      const hostOf = (i: number): string => `batch ${i % hosts}`
+      const leakers = connectMany(instances, 'batch', hostOf)
+      for (const steps of [...garbageSteps, 0]) {
+        await pass(TICK_MS, () => (member.garbageBytes = Math.floor(steps * STEP)))
+        if (kind === 'streams') leakStreams(leakers)
+        else connectMany(500, 'batch', hostOf)
+        const newcomers = [connect('shop', 'shop'), connect('root', 'laptop')]
+        expect(newcomers.map((one) => admits(one, WATCH))).toEqual([true, true])
+        const renewals = [...steady, ...leakers].map((one) => begin(one, KEEP_ALIVE))
+        for (const renewal of renewals) expect((renewal as CallState).finish(STATUS.OK)).toBe(true)
+        expect(steady[0]!.hasRoom(STEP / 16)).toBe(true)
+      }
+      await pass(5000)
+      expect([accounts.refused?.application.name, disconnected]).toEqual(['batch', []])
+    }),
+    { numRuns: 25 },
+  )
+})
+
+test('a flood of handshakes takes nothing from the reserve', () => {
+  connectMany(1000, 'batch', (i) => `host ${i}`)
+  for (let i = 0; i < 100; i++) accounts.open(`host ${i}`, 'tls')
+  expect(admits(connect('root', 'laptop'), WATCH)).toBe(true)
+})
+
+test('one application may use all the memory above the shortage', () => {
+  const only = connect('only', 'one')!
+  leakStreams([only])
+  expect(only.balance.allocatedBytes / STEP).toBeCloseTo(4.25, 1)
+})
+
+test('applications that hold a little each never take the last step', () => {
+  for (let i = 0; i < 2000; i++) connect(`node ${i}`, `host ${i}`)
+  member.governor.onAllocated(Infinity)
+  expect(member.governor.freeBytes / STEP).toBeCloseTo(1, 1)
+  expect(connect('root', 'laptop')).toBeUndefined()
+})
+
+test.each(['batch', ''])(
+  'a leak of "%s" at one address leaves its other addresses alone',
+  (name) => {
+    connectMany(1000, name, () => 'leak')
+    expect(connect(name, 'leak')).toBeUndefined()
+    expect(admits(connect(name, 'other'), WATCH)).toBe(true)
+  },
+)
+
+test('a leak on one connection leaves the others of its name and address alone', () => {
+  leakStreams([connect('shop', 'shop')!])
+  expect(admits(connect('shop', 'shop'), WATCH)).toBe(true)
+})
+
+test('a leak may grow again once memory is free, and is no longer reported', async () => {
+  const leaker = connect('batch', 'batch')!
+  leakStreams([leaker])
+  member.freeBytes += 5 * STEP
+  await pass(TICK_MS)
+  expect([admits(leaker, WATCH), accounts.refused]).toEqual([true, undefined])
+})
+
+describe('an established connection of an application that is refused', () => {
+  let established: ConnectionAccount
+  let watch: CallState
+  beforeEach(() => {
+    established = connect('batch', 'first')!
+    watch = begin(established, WATCH) as CallState
+    connectMany(1000, 'batch', (i) => `host ${i}`)
+    // Other applications then take so much of the reserve that none is left for it.
+    connectMany(10, 'shop', () => 'shop')
+  })
+
+  test('may replace a stream, but not add one', () => {
+    expect(begin(established, WATCH)).toBe(STATUS.RESOURCE_EXHAUSTED)
+    watch.finish(STATUS.OK)
+    expect(admits(established, WATCH)).toBe(true)
+  })
+
+  test.each([
+    ['calls', RANGE, STATUS.UNAVAILABLE],
+    ['renewals', KEEP_ALIVE, STATUS.RESOURCE_EXHAUSTED],
+  ])('may have sixteen %s at once', (_, method, code) => {
+    const calls = Array.from({ length: 17 }, () => begin(established, method))
+    expect(calls.filter((call) => typeof call === 'number')).toEqual([code])
+  })
+
+  test('survives its first login, unlike a new connection', () => {
+    start()
+    const idle = connect('', 'first')!
+    connectMany(1000, 'batch', (i) => `host ${i}`)
+    const logins = [idle, connect('', 'late')!].map((one) => accounts.identify(one, 'batch'))
+    expect(logins).toEqual([true, false])
+  })
+})
+
+test('a call stays charged after a cancellation, until its handler has finished', () => {
+  const account = connect('shop', 'shop')!
+  const { allocatedBytes } = account.balance
+  const call = begin(account, RANGE) as CallState
+  call.onHandling()
+  call.cancel(STATUS.CANCELLED)
+  expect(account.balance.allocatedBytes).toBe(allocatedBytes + CALL_BYTES)
+  call.onSettled()
+  expect([account.balance.allocatedBytes, account.counts.calls]).toEqual([allocatedBytes, 0])
+})
+
+test('work that will drain causes waits, not refusals', () => {
+  const reader = connect('batch', 'batch')!
+  reader.reserve('transfer', 5 * STEP)
+  expect([reader.hasRoom(), admits(reader, WATCH)]).toEqual([false, true])
+  expect(connect('shop', 'shop')!.hasRoom()).toBe(true)
+})
+
+test('waiting work resumes once, when there is room', async () => {
+  const account = connect('shop', 'shop')!
+  account.reserve('held', 6.5 * STEP)
+  let resumed = 0
+  account.retry(() => account.hasRoom() && ++resumed > 0)
+  accounts.tick(TICK_MS)
+  account.release('held', STEP)
+  expect(resumed).toBe(0)
+  await pass(2 * TICK_MS)
+  expect(resumed).toBe(1)
+})
+
+test('without a process, one client may use the limit, whatever the budget', () => {
+  const limits = { limitBytes: 32 * STEP, heapLimitBytes: Infinity, garbageBytes: 0, workBytes: 1 }
+  const clock = { nowMs: () => 0 }
+  accounts = new ClientAccounts(new MemoryGovernor(limits, clock), clock, logger)
+  const only = connect('only', 'one')!
+  leakStreams([only])
+  expect(only.balance.allocatedBytes / STEP).toBeCloseTo(30.25, 1)
+})
+
+describe('when something else takes the memory', () => {
+  test('nobody is disconnected for garbage', async () => {
+    connectMany(400, 'shop', () => 'shop')
+    await pass(20_000, () => (member.garbageBytes = 3 * STEP))
+    expect([member.collections > 0, disconnected]).toEqual([true, []])
+  })
+
+  test('the leak loses connections, although others are larger and newer, and stays refused', async () => {
+    const leakers = connectMany(100, 'batch', (i) => `host ${i}`)
+    connectMany(250, 'shop', () => 'shop')
+    leakStreams(leakers)
+    connect('shop', 'shop')
+    member.freeBytes -= 1.6 * STEP
+    await pass(5000)
+    expect(new Set(disconnected.map(({ client }) => client.application.name))).toEqual(
+      new Set(['batch']),
+    )
+    expect(connect('batch', 'host 0')).toBeUndefined()
+  })
+
+  test('the newest connections go if nobody has grown, after two collections', async () => {
+    const all = connectMany(400, 'shop', (i) => `host ${i}`)
+    member.freeBytes -= 2.7 * STEP
+    await pass(TICK_MS)
+    expect([member.collections, disconnected]).toEqual([1, []])
+    await pass(5000)
+    expect(disconnected.map((one) => all.indexOf(one))).toEqual(
+      Array.from({ length: 57 }, (_, i) => 399 - i),
+    )
+  })
+})
+
+describe('while work waits for memory', () => {
+  let first: ConnectionAccount
+  let second: ConnectionAccount
+  beforeEach(() => {
+    ;[first, second] = [connect('a', 'a')!, connect('b', 'b')!]
+    second.reserve('transfer', 2.75 * STEP)
+  })
+
+  test('a connection that has stalled for ten seconds goes, and a slow one stays', async () => {
+    first.reserve('transfer', 2.75 * STEP)
+    first.retry(() => first.hasRoom())
+    const read = (): void => first.release('transfer', 4096)
+    await pass(10_000 - TICK_MS, read)
+    expect(disconnected).toHaveLength(0)
+    await pass(1000, read)
+    expect(disconnected.map(({ client }) => client.host)).toEqual(['b'])
+  })
+
+  test('a connection whose work waits for the member is not stalled', async () => {
+    first.reserve('work', 2.75 * STEP)
+    await pass(30_000, () => first.hasRoom())
+    expect(disconnected.map(({ client }) => client.host)).toEqual(['b'])
+  })
+
+  test("a connection whose bytes stay in the kernel's queue is reset, unless that moves", async () => {
+    second.release('transfer', 2.75 * STEP)
+    const resets = [first, second].map((account, inode) => {
+      account.socket = { takenBytes: () => STEP, inode: () => inode, reset: vi.fn<() => void>() }
+      member.queues.set(inode, STEP)
+      return account.socket.reset
+    })
+    first.reserve('work', 5.5 * STEP)
+    await pass(30_000, () => {
+      first.hasRoom()
+      member.queues.set(0, member.queues.get(0)! - 2000)
+    })
+    expect(resets.map((reset) => vi.mocked(reset).mock.calls.length)).toEqual([0, 1])
+  })
+
+  test('a stalled connection stays as long as no work waits', async () => {
+    first.reserve('transfer', 2.75 * STEP)
+    await pass(30_000)
+    expect(disconnected).toHaveLength(0)
+  })
+})
+
+test.each([
+  ['at one address', '', () => 'leak'],
+  ['under one name', 'batch', (i: number) => `host ${i}`],
+])('at the limit of connections, a majority %s makes room for others', (_, name, hostOf) => {
+  accounts.maxConnections = 10
+  connectMany(2, 'shop', () => 'shop')
+  const leaked = connectMany(20, name, hostOf)
+  expect([leaked.length, disconnected.length]).toEqual([8, 0])
+  expect(connectMany(3, 'root', () => 'laptop')).toHaveLength(2)
+  expect(disconnected.map((one) => leaked.indexOf(one))).toEqual([7, 6])
+})
+
+test("a leak of leases stops only that application's grants", () => {
+  const [leak, shop] = [connect('batch', 'batch')!.client, connect('shop', 'shop')!.client]
+  const mayLease = ({ balance }: typeof leak): boolean =>
+    member.governor.mayLease(balance, member.governor.total.bytesOf('leases'), 750 * 2400)
+  for (let i = 0; i < 1500; i++) shop.countLease(1)
+  while (mayLease(leak)) leak.countLease(1)
+  expect([leak.leases, mayLease(shop)]).toEqual([701, true])
+})

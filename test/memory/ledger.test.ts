@@ -1,0 +1,54 @@
+import fc from 'fast-check'
+import { expect, test } from 'vitest'
+import { Balance, type Charge } from '../../src/memory/ledger.ts'
+
+function newTree() {
+  const total = new Balance()
+  const names = [0, 1].map(() => new Balance(total))
+  const connections = [0, 1, 0].map((name) => new Balance(names[name]))
+  return { total, names, connections }
+}
+
+test('every balance stays the sum of its parts, and all of them empty again', () => {
+  const charge = fc.constantFrom<Charge>('held', 'work', 'transfer', 'expected')
+  const step = fc.record({ at: fc.nat(2), charge, bytes: fc.nat(9), moveTo: fc.option(fc.nat(1)) })
+  fc.assert(
+    fc.property(fc.array(step), (steps) => {
+      const { total, names, connections } = newTree()
+      for (const { at, charge: kind, bytes, moveTo } of steps) {
+        connections[at]!.reserve(kind, bytes)
+        if (moveTo !== null) connections[at]!.moveTo(names[moveTo]!)
+        total.assertSums()
+      }
+      const allocated = steps.filter((one) => one.charge !== 'expected')
+      expect(total.allocatedBytes).toBe(allocated.reduce((sum, { bytes }) => sum + bytes, 0))
+      for (const { at, charge: kind, bytes } of steps) connections[at]!.release(kind, bytes)
+      expect([total, ...names].every(({ isEmpty }) => isEmpty)).toBe(true)
+    }),
+  )
+})
+
+test('a balance cannot release more than it holds, or another kind of charge', () => {
+  const { connections } = newTree()
+  connections[0]!.reserve('held', 5)
+  expect(() => connections[0]!.release('held', 6)).toThrow('releases only what it holds')
+  expect(() => connections[0]!.release('work', 1)).toThrow('releases only what it holds')
+  expect(() => connections[2]!.release('held', 1)).toThrow('releases only what it holds')
+})
+
+test('a charge that bypasses the connections breaks the sums', () => {
+  const { total, names, connections } = newTree()
+  connections[0]!.reserve('held', 5)
+  names[0]!.reserve('held', 1)
+  expect(() => total.assertSums()).toThrow('the sum of its parts')
+})
+
+test('only the growth of a connection counts as growth where it moves', () => {
+  const { total, names, connections } = newTree()
+  connections[0]!.reserve('held', 100)
+  total.markBaseline('held')
+  connections[0]!.reserve('held', 7)
+  connections[0]!.moveTo(names[1]!)
+  expect([total, ...names].map((one) => one.growthOf('held'))).toEqual([7, 0, 7])
+  expect(connections[0]!.growthAlongPath('held')).toBe(14)
+})

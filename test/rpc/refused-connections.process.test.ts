@@ -1,0 +1,87 @@
+/** A refused client learns the reason, in every protocol and however many others are refused. */
+
+import { afterAll, afterEach, describe, expect, test } from 'vitest'
+import { Dialler } from '../../src/client/dial.ts'
+import type { DialOptions } from '../../src/client/dial-options.ts'
+import { defineUnary } from '../../src/rpc/engine.ts'
+import { NativeEngine } from '../../src/rpc/native/native-engine.ts'
+import { unlimitedAccount } from '../../src/rpc/socket-accounts.ts'
+import { STATUS } from '../../src/rpc/status.ts'
+import { FakeProcess } from '../memory/doubles.ts'
+import { CertificateFolder } from '../support/certificates.ts'
+import { EngineHarness, TEXT_CODEC } from './engine-harness.ts'
+
+const STEP = 2 ** 20
+const ECHO = '/test.Text/Echo'
+const SHORT = 'the member is short of memory'
+const certificates = new CertificateFolder()
+afterAll(() => certificates.remove())
+
+let harness: EngineHarness
+let member: FakeProcess
+afterEach(() => harness.stop())
+
+/** Starts a member that is short of memory, and whose reserve is used up. */
+async function start(tls?: CertificateFolder): Promise<void> {
+  member = new FakeProcess(10 * STEP, { limitBytes: 32 * STEP })
+  const { governor } = member
+  const methods = [defineUnary(ECHO, TEXT_CODEC, (text) => text)]
+  harness = await EngineHarness.start(
+    (...all) => new NativeEngine(...all),
+    methods,
+    { governor },
+    {},
+    tls,
+  )
+  const other = unlimitedAccount(governor)
+  other.reserve('held', 5 * STEP)
+  member.setFree(STEP)
+  other.reserve('held', STEP)
+}
+
+async function dial(scheme: string): Promise<void> {
+  const { authority, client } = certificates
+  const tls = scheme === 'https' ? { ca: authority.cert, ...client } : undefined
+  const endpoints = [`${scheme}://localhost:${harness.listener.port}`]
+  const end = new AbortController()
+  const options = { endpoints, tls, dialTimeoutMs: 20_000 } as DialOptions
+  await new Dialler(options).dial(end.signal).finally(() => end.abort())
+}
+
+describe.each([
+  ['http', undefined],
+  ['https', certificates],
+])('over %s', (scheme, tls) => {
+  test('the first refused connections fail their calls with the reason', async () => {
+    await start(tls)
+    expect(await harness.client().call(ECHO, 'a')).toEqual({
+      code: STATUS.RESOURCE_EXHAUSTED,
+      message: expect.stringContaining(SHORT),
+    })
+  })
+
+  test('our client gets the reason after those, and connects once there is memory', async () => {
+    await start(tls)
+    const dials = await Promise.allSettled(Array.from({ length: 40 }, () => dial(scheme)))
+    const reasons = dials.flatMap((one) => (one.status === 'rejected' ? [String(one.reason)] : []))
+    expect(reasons.length).toBeGreaterThan(0)
+    for (const reason of reasons) expect(reason).toContain(`refused the connection: ${SHORT}`)
+    member.setFree(10 * STEP)
+    await dial(scheme)
+  })
+})
+
+test('our client names the cause of a refusal before the TLS handshake', async () => {
+  await start(certificates)
+  member.setFree(-STEP)
+  await expect(dial('https')).rejects.toThrow('is short of memory or has too many connections')
+})
+
+test('an HTTP/1 client gets the error of the JSON API', async () => {
+  await start()
+  const response = await fetch(`http://127.0.0.1:${harness.listener.port}/health`)
+  expect([response.status, await response.json()]).toMatchObject([
+    429,
+    { code: STATUS.RESOURCE_EXHAUSTED, message: expect.stringContaining(SHORT) },
+  ])
+})
