@@ -16,8 +16,10 @@ import { decodeKeyValue, Event_EventType, type Event, type KeyValue } from '../c
 import { STATUS } from '../rpc/status.ts'
 import { CallError } from './client-call.ts'
 import type { EtcdClient } from './etcd-client.ts'
+import { isRefusal } from './refusals.ts'
 import { Retries, type RetryOptions } from './retries.ts'
 import { isLearnerRefusal, isMemberFailure, isTemporary } from './retry-policy.ts'
+import { unlessAborted } from './signals.ts'
 import type { StreamOptions } from './stubs.ts'
 
 export interface WatchAnswer {
@@ -39,7 +41,10 @@ export interface WatchStreamOptions extends Pick<StreamOptions, 'metadata'> {
 
 const PROGRESS_REQUEST: WatchRequestInput = { requestUnion: { case: 'progressRequest', value: {} } }
 
-/** Runs the watches on one stream, until it fails. A watch's id defaults to its index. */
+/**
+ * Runs the watches on one stream, until it fails. A watch's id defaults to its index. A member that
+ * is short of memory refuses either the stream or one watch; both throw the same error.
+ */
 export async function* watchOnce(
   client: EtcdClient,
   watches: readonly WatchCreateRequestInput[],
@@ -59,6 +64,7 @@ export async function* watchOnce(
   if (signal?.aborted === true) abort()
   try {
     for await (const response of call.answers()) {
+      throwIfShortOfMemory(response)
       isWaiting = false
       yield { response, askProgress, renewLogin: () => call.renewLogin() }
       isWaiting = true
@@ -68,6 +74,12 @@ export async function* watchOnce(
     signal?.removeEventListener('abort', abort)
   }
   throw new CallError(STATUS.UNAVAILABLE, 'the server has ended the watch')
+}
+
+function throwIfShortOfMemory({ canceled, cancelReason }: WatchResponse): void {
+  if (!canceled) return
+  const error = new CallError(STATUS.RESOURCE_EXHAUSTED, cancelReason)
+  if (isRefusal(error, 'short-of-memory')) throw error
 }
 
 export interface ResumableWatch extends WatchCreateRequestInput {
@@ -98,6 +110,7 @@ export async function* watchAndResume(
   let hasStarted = watches.some(({ after }) => after !== undefined)
   let mayLogIn = true
   let learners = 0
+  let isRefused = false
   const mayRetry = (error: unknown): boolean =>
     hasStarted ? isTemporary(error) : isMemberFailure(error) && !isLearnerRefusal(error)
   const retries = new Retries(client, { signal, mayRetry, onBreak })
@@ -134,6 +147,7 @@ export async function* watchAndResume(
         // A server that ends each watch right after creating it must not reset the backoff.
         if (!created && !canceled) {
           retries.reset()
+          isRefused = false
           mayLogIn = true
         }
         // A requested progress response has no watch's id, and may be ahead of the events.
@@ -146,10 +160,31 @@ export async function* watchAndResume(
       mayLogIn = true
       // A learner among the servers is no outage.
       if (isLearnerRefusal(error) && ++learners < client.serverCount) continue
+      if (isRefusal(error, 'short-of-memory')) {
+        // The first refusal starts an outage of its own, so that `onBreak` reports the new cause.
+        if (!isRefused) retries.reset()
+        isRefused = hasStarted = true
+        await pinStarts(client, positions, signal)
+      }
       await retries.pauseAfter(error).catch((failure: unknown) => {
         if (!signal?.aborted) throw failure
       })
     }
+  }
+}
+
+/** Gives each watch that starts "now" the current revision, so that it misses nothing while it waits. */
+async function pinStarts(
+  client: EtcdClient,
+  positions: ResumableWatch[],
+  signal: AbortSignal | undefined,
+): Promise<void> {
+  for (const [index, watch] of positions.entries()) {
+    if (!isFromNow(watch)) continue
+    const read = unlessAborted(client.kv.range({ key: watch.key, countOnly: true }), signal)
+    // If the read fails too, the next refusal repeats it.
+    const response = await read.catch(() => undefined)
+    positions[index] = { ...watch, after: response?.header?.revision }
   }
 }
 
@@ -203,15 +238,19 @@ function eventsAfter(after: number, events: WatchResponse['events']): WatchRespo
   return first < 0 ? [] : events.slice(first)
 }
 
+function isFromNow({ after, startRevision = 0 }: ResumableWatch): boolean {
+  return after === undefined && startRevision === 0
+}
+
 function positionAfter(
-  { after, startRevision = 0 }: ResumableWatch,
+  watch: ResumableWatch,
   { header, created, canceled, events }: WatchResponse,
 ): number | undefined {
   const last = events.at(-1)
   // The header of a response with events may be ahead of them.
   if (last !== undefined) return revisionOf(last)
-  const isFromNow = after === undefined && startRevision === 0
-  if (canceled || (created && !isFromNow)) return after
+  const { after, startRevision = 0 } = watch
+  if (canceled || (created && !isFromNow(watch))) return after
   return Math.max(after ?? startRevision - 1, header?.revision ?? 0)
 }
 

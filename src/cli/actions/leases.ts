@@ -1,14 +1,17 @@
 /** The `lease` commands. */
 
 import { once } from 'node:events'
+import { reasonOf } from '../../base/reason.ts'
 import { LeaseRenewals } from '../../client/lease-renewals.ts'
 import { MONOTONIC_CLOCK as clock } from '../../client/locks/alarm-clock.ts'
 import { KeptLease, type KeptLeaseParts } from '../../client/locks/kept-lease.ts'
+import { isRefusal } from '../../client/refusals.ts'
+import { retrying } from '../../client/retries.ts'
 import * as pb from '../../codec/etcdserverpb.ts'
 import type { Invocation } from '../command-spec.ts'
 import { leaseText } from '../formats/go-text.ts'
 import { printResponse } from '../formats/report.ts'
-import { print } from '../output.ts'
+import { print, warn } from '../output.ts'
 import { textOfKey } from '../raw-text.ts'
 import { callAndPrint } from './request.ts'
 
@@ -58,8 +61,11 @@ export async function keepAlive({
   }
   const timeoutMs = options.callTimeoutMs
   const renewals = new LeaseRenewals(client, timeoutMs)
-  const sentMs = clock.nowMs()
-  const first = await renewals.request(id)
+  const renew = async () => ({ sentMs: clock.nowMs(), first: await renewals.request(id) })
+  const { sentMs, first } = await retrying(client, renew, {
+    mayRetry: (error) => !flags.once && isRefusal(error, 'short-of-memory'),
+    onBreak: (error) => warn(`quorate: the renewal was refused (${reasonOf(error)}); retrying`),
+  })
   if (first.ttl > 0) onRenewed(first)
   else if (flags.once) throw new Error('etcdserver: requested lease not found')
   if (flags.once) return

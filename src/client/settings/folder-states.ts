@@ -48,12 +48,13 @@ export async function* folderStates(
 
   // Starting at the next revision could miss a deletion: see watch.ts.
   const watches = ranges.map((range) => ({ ...range, startRevision: revision }))
+  let created = 0
   for await (const { response } of watchOnce(client, watches, { signal })) {
     if (response.canceled) {
       yield { type: 'cancelled', reason: cancelReasonOf(response) }
       return
     }
-    if (response.created) yield { type: 'watching' }
+    if (response.created && ++created === watches.length) yield { type: 'watching' }
     for (const [changedAt, changes] of byRevision(response.events)) {
       if (changedAt <= revision) continue
       const hasChanged = copies[Number(response.watchId)]?.apply(changes)

@@ -62,12 +62,17 @@ export class ServiceView {
     return revision
   }
 
-  /** Yields the changes of each revision. Ends after a compaction, and throws if the member fails. */
-  async *follow(): AsyncGenerator<ServiceChange[], void> {
+  /**
+   * Yields the changes of each revision. Ends after a compaction, and throws if the member fails.
+   * `onWatching` runs once the member has accepted the watches of all scopes.
+   */
+  async *follow(onWatching?: () => void): AsyncGenerator<ServiceChange[], void> {
     const watches = this.#copies.map(({ range, revision }) => ({ ...range, after: revision }))
+    let created = 0
     for await (const { response } of watchUntilBreak(this.#client, watches)) {
       if (response.compactRevision !== 0) return
       if (response.canceled) throw cancellationOf(response)
+      if (response.created && ++created === watches.length) onWatching?.()
       const copy = this.#copies[Number(response.watchId)]
       for (const [revision, events] of byRevision(response.events)) {
         if (copy === undefined || revision <= copy.revision) continue

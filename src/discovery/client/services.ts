@@ -11,6 +11,8 @@ import type { WireRange } from '../../client/key-pages.ts'
 import { entryOptions, type EntryOptions } from '../../client/library/entry-options.ts'
 import { warnIn, warnOfExtra } from '../../client/library/option-check.ts'
 import type { KeyIn, KeyUse } from '../../client/library/types.ts'
+import { isRefusal } from '../../client/refusals.ts'
+import { ONE_SERVER, RetryPauses } from '../../client/retry-pauses.ts'
 import { checkOfUrl, type HealthCheck } from './health-check.ts'
 import { HealthMonitor } from './health-monitor.ts'
 import { localAddress } from './local-address.ts'
@@ -162,7 +164,7 @@ async function* instanceLists(
     const response = await client.kv.range({ ...request, ...names.enclose(request as WireRange) })
     return { ...response, kvs: response.kvs.map((record) => names.strip(record)) }
   }
-  let isInOutage = false
+  const pauses = new RetryPauses(ONE_SERVER, { firstMs: RETRY_MS, steadyMs: Infinity })
   let last = ''
   try {
     for (;;) {
@@ -170,8 +172,9 @@ async function* instanceLists(
         const isOwn = (name: string): Promise<boolean> => isOwnDatacenter(connection, name)
         const found = await findScopes(read, { service, zone, datacenter }, Date.now(), isOwn)
         // A new view after each outage also covers a restored cluster.
-        for await (const instances of statesOf(new ServiceView(client, found.scopes, names))) {
-          isInOutage = false
+        const view = new ServiceView(client, found.scopes, names)
+        // A read does not end the outage: a member may serve it, and still refuse the watch.
+        for await (const instances of statesOf(view, () => pauses.reset())) {
           const shown = JSON.stringify(instances)
           if (shown !== last) yield instances
           last = shown
@@ -179,11 +182,11 @@ async function* instanceLists(
       } catch (error) {
         if (error instanceof CallError && PERMANENT.has(error.code)) throw error
         if (error instanceof UnknownDatacenterError) throw error
-        if (!isInOutage)
+        if (pauses.failures === 0)
           options.onProblem?.(`the watch of ${service} was interrupted: ${reasonOf(error)}`)
-        isInOutage = true
-        await client.close()
-        await elapse(RETRY_MS)
+        // A member that is short of memory would refuse a new connection too.
+        if (!isRefusal(error, 'short-of-memory')) await client.close()
+        await elapse(pauses.nextMs())
       }
     }
   } finally {
@@ -192,10 +195,13 @@ async function* instanceLists(
 }
 
 /** Each list is the state of one revision, even if that has changed several data centres. */
-async function* statesOf(view: ServiceView): ReturnType<typeof watchService> {
+async function* statesOf(
+  view: ServiceView,
+  onWatching: () => void,
+): ReturnType<typeof watchService> {
   await view.align()
   yield view.instances
-  for await (const changes of view.follow()) {
+  for await (const changes of view.follow(onWatching)) {
     if (changes.length === 0) continue
     await view.align()
     yield view.instances
