@@ -23,6 +23,7 @@ const POLL_MS = 10
 
 /** A line of the program's output. */
 type Event =
+  | { readonly type: 'connected' }
   | { readonly type: 'ready' }
   | { readonly type: 'note'; readonly text: string }
   | ({ readonly type: 'write' } & Call)

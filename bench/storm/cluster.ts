@@ -1,4 +1,4 @@
-/** Three members with a memory budget each, and the faults that a storm inflicts on them. */
+/** Three members with a memory limit each, and the faults that a storm inflicts on them. */
 
 import { accessSync, constants, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -68,7 +68,7 @@ export class StormCluster {
     const members = parts.map(({ disk, cgroups, place }) => {
       const command = cgroups.around([
         ...target.command,
-        ...(hasCgroups || target.kind === 'etcd' ? [] : [`--memory-budget=${memoryMib}MiB`]),
+        ...(hasCgroups || target.kind === 'etcd' ? [] : [`--memory-limit=${memoryMib}MiB`]),
         ...(disk === undefined ? [] : [`--wal-dir=${join(folder, `log-${place.name}`)}`]),
         ...(backup === undefined
           ? []
@@ -123,9 +123,7 @@ export function findObstacles(parentDir: string): Partial<Record<Fault | 'memory
   const newDisk = (cleanup: Cleanup): LoopDisk =>
     mountDisk(join(newFolder(parentDir, cleanup), 'disk'), cleanup)
   return {
-    ...attempt('memory', 'make a memory cgroup', (cleanup) =>
-      new Cgroups(cleanup).limitMemory(PROBE_LIMIT_BYTES),
-    ),
+    ...findMemoryObstacle(),
     ...attempt('slow-disk', 'slow down a loop device', (cleanup) => {
       const { device } = newDisk(cleanup)
       new Cgroups(cleanup).limitWrites(device, SLOW_BYTES_PER_SECOND)
@@ -141,6 +139,13 @@ export function findObstacles(parentDir: string): Partial<Record<Fault | 'memory
       disk.thaw()
     }),
   }
+}
+
+/** Like `findObstacles`, but mounts no disk. */
+export function findMemoryObstacle(): { readonly memory?: string } {
+  return attempt('memory', 'make a memory cgroup', (cleanup) =>
+    new Cgroups(cleanup).limitMemory(PROBE_LIMIT_BYTES),
+  )
 }
 
 function attempt(

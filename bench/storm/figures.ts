@@ -15,6 +15,8 @@ export interface Call {
 
 export interface Summary {
   readonly leasesLost: number
+  /** The error that ended each lost watch of the bystander. A closed connection ends its watch. */
+  readonly lostWatches: readonly string[]
   readonly missedEvents: number
   /** The increase of the Raft term, so a handover counts too. */
   readonly elections: number
@@ -87,10 +89,10 @@ export function percentileMs(calls: readonly Call[], percent: number): number {
   return sorted[Math.ceil((sorted.length * percent) / 100) - 1] ?? Number.NaN
 }
 
-/** Whether the cluster kept all its members and leases, and delivered every event. */
+/** Whether the cluster kept all its members, the bystander's leases and watches, and delivered every event. */
 export function hasHeld(figures: Figures): boolean {
-  const { isKilled, hasExited, leasesLost, work } = figures
-  if (isKilled || hasExited || leasesLost > 0) return false
+  const { isKilled, hasExited, leasesLost, lostWatches, work } = figures
+  if (isKilled || hasExited || leasesLost > 0 || lostWatches.length > 0) return false
   return [figures, ...work].every(({ missedEvents }) => missedEvents === 0)
 }
 
@@ -127,9 +129,14 @@ function cellsOf(result: StormSample['result']): string[] {
 
 function notesOf({ result, notes }: StormSample): readonly string[] {
   if (typeof result === 'string') return notes
-  const { work, missedEvents } = result
+  const { work, missedEvents, lostWatches } = result
   return [
     ...(work.length > 1 ? [workText(work)] : []),
+    ...(lostWatches.length > 0
+      ? [
+          `the bystander lost ${count(lostWatches.length)} of its watches, the first to: ${lostWatches[0]}`,
+        ]
+      : []),
     ...(missedEvents > 0 ? [`the bystander missed ${count(missedEvents)} of its events`] : []),
     ...work
       .filter((one) => one.missedEvents > 0)

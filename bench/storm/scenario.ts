@@ -17,12 +17,14 @@ import type { Storm } from './storms.ts'
 
 const SETUP_LIMIT_MS = 600_000
 const REPORT_LIMIT_MS = 30_000
+/** A patient storm may take this long to reach the limit. */
+const REFUSAL_LIMIT_MS = 90_000
 const SETTLE_MS = 1000
 const MEMORY_EVERY_MS = 20
 /** Late enough for the other loads to hit a working leader first. */
 const FREEZE_AT_SHARE = 0.4
 
-interface Run {
+export interface StormRun {
   readonly storm: Storm
   readonly target: Target
   readonly options: Options
@@ -56,18 +58,18 @@ export async function benchStorm(
   }
   const budget = hasCgroups
     ? `Each member has a cgroup of ${options.memoryMib} MiB.`
-    : `Quorate has --memory-budget ${options.memoryMib}MiB, and etcd has no limit: ${obstacles.memory}.`
+    : `Quorate has --memory-limit ${options.memoryMib}MiB, and etcd has no limit: ${obstacles.memory}.`
   const legend = `Each storm lasts ${options.seconds} s. Leases, latencies and failed writes are the bystander's.`
   return { samples, text: `${budget}\n${legend}\n\n${stormTable(samples)}` }
 }
 
 /** The command fails if a storm cannot be measured, or if this build does not hold. The others still run. */
-async function attempt(run: Run, notes: string[]): Promise<Figures | 'failed'> {
+async function attempt(run: StormRun, notes: string[]): Promise<Figures | 'failed'> {
   const cleanup = new Cleanup()
   try {
-    const figures = await measure(run, cleanup, notes)
+    const figures = await measureStorm(run, cleanup, notes)
     if (run.target.label === 'quorate' && !hasHeld(figures)) {
-      notes.push('FAILED: it lost a member, a lease or an event')
+      notes.push('FAILED: it lost a member, a lease, a watch or an event')
       process.exitCode = 1
     }
     return figures
@@ -80,14 +82,24 @@ async function attempt(run: Run, notes: string[]): Promise<Figures | 'failed'> {
   }
 }
 
-async function measure(run: Run, cleanup: Cleanup, notes: string[]): Promise<Figures> {
+/** Runs one storm on a new cluster, and adds its remarks to `notes`. */
+export async function measureStorm(
+  run: StormRun,
+  cleanup: Cleanup,
+  notes: string[],
+): Promise<Figures> {
   const { storm, target, options, hasCgroups, program } = run
   const { dataDir: parentDir, memoryMib } = options
   const setup = { target, faults: storm.faults, parentDir, hasCgroups, memoryMib, program }
   const cluster = await StormCluster.start(setup, cleanup)
   const { members } = cluster
-  const loads = await startClients(run, cluster, storm.loads, cleanup)
-  const bystander = await startClients(run, cluster, ['bystander'], cleanup)
+  // The bystander is established before the loads connect, but does not work during their setup.
+  const bystander = startClients(run, cluster, ['bystander'], cleanup)
+  await bystander.first('connected', SETUP_LIMIT_MS)
+  const loads = startClients(run, cluster, storm.loads, cleanup)
+  await loads.first('ready', SETUP_LIMIT_MS)
+  bystander.proceed()
+  await bystander.first('ready', SETUP_LIMIT_MS)
   const pids = members.map(({ process }) => process.pid)
   const peakBytes = trackPeaks(members, cleanup)
   await sleep(SETTLE_MS)
@@ -99,7 +111,8 @@ async function measure(run: Run, cleanup: Cleanup, notes: string[]): Promise<Fig
   loads.proceed()
   await sleep(stormMs * FREEZE_AT_SHARE)
   cluster.freezeLeader()
-  const { work } = await loads.first('work', stormMs + REPORT_LIMIT_MS)
+  const limitMs = stormMs + (storm.isPatient ? REFUSAL_LIMIT_MS : REPORT_LIMIT_MS)
+  const { work } = await loads.first('work', limitMs)
   const clientCpuSeconds = readUsage(loads.pid).cpuSeconds - cpuBefore
   notes.push(...loads.all('note').map(({ text }) => text))
   loads.kill()
@@ -109,10 +122,11 @@ async function measure(run: Run, cleanup: Cleanup, notes: string[]): Promise<Fig
   bystander.proceed()
   const recovery = await recover(members, bystander, endedAt, notes)
   bystander.proceed()
-  const { leasesLost, missedEvents, elections } = await bystander.first('summary', REPORT_LIMIT_MS)
+  const { type: _, ...summary } = await bystander.first('summary', REPORT_LIMIT_MS)
   const normalAt = endedAt + (recovery ?? RECOVERY_LIMIT_MS)
   return {
-    ...{ leasesLost, missedEvents, elections, startedAt, work, peakBytes, recoveryMs: recovery },
+    ...summary,
+    ...{ startedAt, work, peakBytes, recoveryMs: recovery },
     writes: bystander
       .all('write')
       .filter(({ plannedAt }) => plannedAt >= startedAt && plannedAt < normalAt),
@@ -126,23 +140,23 @@ async function measure(run: Run, cleanup: Cleanup, notes: string[]): Promise<Fig
   }
 }
 
-/** Resolves when the clients are prepared. They get at most half of the cores. */
-async function startClients(
-  { program, target, options, storm }: Run,
+/** The clients get at most half of the cores. */
+function startClients(
+  { program, target, options, storm }: StormRun,
   cluster: StormCluster,
   words: readonly string[],
   cleanup: Cleanup,
-): Promise<Clients> {
+): Clients {
   const flags = [
     `--members=${cluster.addresses.join(',')}`,
     `--certificate=${target.certificate!.certFile}`,
     `--duration=${options.seconds}s`,
     `--memory=${options.memoryMib}`,
     `--full=${storm.isFull === true}`,
+    `--patient=${storm.isPatient === true}`,
   ]
   const clients = new Clients(program, [...flags, ...words], Math.ceil(availableParallelism() / 2))
   cleanup.add(() => clients.kill())
-  await clients.first('ready', SETUP_LIMIT_MS)
   return clients
 }
 

@@ -27,6 +27,11 @@ export interface Storm {
   readonly faults: readonly Fault[]
   /** Whether keys and leases start near their memory limit. */
   readonly isFull?: boolean
+  /**
+   * For a test, which must not depend on the machine's speed: the storm's time counts from the first
+   * call that is refused for lack of memory, and the bystander has a longer lease.
+   */
+  readonly isPatient?: boolean
 }
 
 const TOGETHER: Storm = {

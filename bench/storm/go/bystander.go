@@ -12,16 +12,18 @@ import (
 
 	clientv3 "go.etcd.io/etcd/client/v3"
 	"go.etcd.io/etcd/client/v3/concurrency"
-	"google.golang.org/grpc"
 )
 
 const (
-	leaseSeconds = 5
 	callPeriod   = 100 * time.Millisecond
 	callTimeout  = 5 * time.Second
-	// How long the last checks wait for a cluster that has not recovered.
-	lastTimeout  = 2 * time.Second
 	bystanderKey = "bystander/key"
+)
+
+var (
+	leaseSeconds = 5
+	// How long the last checks wait for a cluster that has not recovered.
+	lastTimeout = 2 * time.Second
 )
 
 // A bystander is a well-behaved client that takes no part in the storm.
@@ -33,14 +35,22 @@ type bystander struct {
 	written, seen sync.Map
 }
 
-// runBystander also probes the members after the first signal, and stops at the second.
+// runBystander connects, and starts to work at the first signal. It also probes the members after
+// the second, and stops at the third.
 func runBystander() {
-	b := &bystander{client: connect(grpc.WithContextDialer(dialFirstRunning))}
+	if isPatient {
+		leaseSeconds, lastTimeout = 15, 20*time.Second
+	}
+	pool := openSteadyPool()
+	emit(fields{"type": "connected"})
+	<-signals
+	b := &bystander{client: pool.clients[0]}
 	running, stop := context.WithCancel(context.Background())
 	first := must(b.client.Put(running, bystanderKey, "")).Header
 	session := must(b.acquire(running))
 	go b.hold(running, session)
 	go b.watch(first.Revision + 1)
+	go onSchedule(running.Done(), steadyPeriod, pool.notify)
 	go func() {
 		emit(fields{"type": "ready"})
 		<-signals
@@ -55,6 +65,7 @@ func runBystander() {
 		"type":         "summary",
 		"leasesLost":   b.leasesLost.Load(),
 		"missedEvents": b.missedEvents(),
+		"lostWatches":  pool.lostWatches(),
 		"elections":    max(b.highestTerm(), first.RaftTerm) - first.RaftTerm,
 	})
 }

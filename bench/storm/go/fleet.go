@@ -20,7 +20,7 @@ func fleet(setup *clientv3.Client) func(context.Context, *tally) {
 	const key = "fleet"
 	watches := make([]clientv3.WatchChan, min(fleetSize, scaled(fleetSize)))
 	inParallel(len(watches), func(index int) {
-		watches[index] = connect().Watch(context.Background(), key, clientv3.WithCreatedNotify())
+		watches[index] = connect(newInstance()).Watch(context.Background(), key, clientv3.WithCreatedNotify())
 		created := <-watches[index]
 		check(created.Err())
 	})

@@ -5,6 +5,7 @@ import (
 	"crypto/rand"
 	"fmt"
 	"log"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -43,6 +44,9 @@ var loads = map[string]load{
 	"leaked-leases": leaks(250_000, leakLease),
 }
 
+// refusal ends when a member first refuses a call of the storm for lack of memory.
+var refusal, markRefusal = context.WithCancel(context.Background())
+
 // A tally counts the calls that end during the storm.
 type tally struct {
 	sync.Mutex
@@ -63,6 +67,9 @@ func (t *tally) count(storm context.Context, err error) {
 		t.done++
 	} else {
 		t.errors[err.Error()]++
+		if strings.Contains(err.Error(), "the member is short of memory") {
+			markRefusal()
+		}
 	}
 }
 
@@ -94,6 +101,9 @@ func runLoads(names []string, duration time.Duration) {
 	for index, run := range runs {
 		tallies[index] = &tally{errors: map[string]int{}}
 		go run(storm, tallies[index])
+	}
+	if isPatient {
+		<-refusal.Done()
 	}
 	time.Sleep(duration)
 	stop()
@@ -139,9 +149,10 @@ func lists(prefix string, keys, valueBytes, clients, connections int) load {
 func reconnects(*clientv3.Client) func(context.Context, *tally) {
 	return func(storm context.Context, t *tally) {
 		inParallel(scaled(1000), func(int) {
+			address := newInstance()
 			for storm.Err() == nil {
 				next := time.After(2 * time.Second)
-				client := connect()
+				client := connect(address)
 				_, err := client.Get(storm, "warm-up")
 				t.count(storm, err)
 				<-next
@@ -158,7 +169,7 @@ func stuckWatchers(setup *clientv3.Client) func(context.Context, *tally) {
 	request := &pb.WatchRequest{RequestUnion: &pb.WatchRequest_CreateRequest{CreateRequest: create}}
 	inParallel(10, func(int) {
 		// clientv3's watcher would read the stream into memory, and so would a growing window.
-		watches := pb.NewWatchClient(connect(grpc.WithStaticStreamWindowSize(1 << 16)).ActiveConnection())
+		watches := pb.NewWatchClient(connect(newInstance(), grpc.WithStaticStreamWindowSize(1<<16)).ActiveConnection())
 		for range scaled(100) {
 			stream := must(watches.Watch(context.Background()))
 			check(stream.Send(request))

@@ -31,6 +31,7 @@ var (
 	tlsConfig *tls.Config
 	memoryMiB int
 	isFull    bool
+	isPatient bool
 	// Receives one value for each line of input.
 	signals = make(chan struct{}, 8)
 	output  sync.Mutex
@@ -44,6 +45,7 @@ func main() {
 	certificate := flag.String("certificate", "", "the file with the certificate to trust")
 	duration := flag.Duration("duration", 10*time.Second, "how long the loads run")
 	flag.BoolVar(&isFull, "full", false, "fill most of the memory for keys before the loads")
+	flag.BoolVar(&isPatient, "patient", false, "allow for a busy machine, and count the duration from the first refusal")
 	flag.IntVar(&memoryMiB, "memory", 512, "each member's memory in MiB, to which the loads are scaled")
 	flag.Parse()
 	go readSignals()

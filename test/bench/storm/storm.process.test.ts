@@ -69,6 +69,7 @@ describe('the choice of storms', () => {
 
 const SURVIVED: Figures = {
   ...{ leasesLost: 0, elections: 2, missedEvents: 0, startedAt: 0, probes: [], logs: [] },
+  lostWatches: [],
   writes: [...calls([7]), { plannedAt: 130, ms: 5000, error: 'deadline exceeded' }],
   ...{ peakBytes: [2 ** 29], isKilled: false, hasExited: false, clientCpuSeconds: 1 },
   recoveryMs: undefined,
@@ -79,14 +80,16 @@ it.each<Partial<Figures>>([
   { isKilled: true },
   { hasExited: true },
   { leasesLost: 1 },
+  { lostWatches: ['EOF'] },
   { missedEvents: 1 },
   { work: [{ load: 'fleet', done: 4, missedEvents: 1, errors: {} }] },
 ])('a cluster holds despite failed calls, but not with %j', (loss) => {
   expect([hasHeld(SURVIVED), hasHeld({ ...SURVIVED, ...loss })]).toEqual([true, false])
 })
 
-it('shows a killed member, failed calls, missed events and a skipped storm', () => {
-  const result = { ...SURVIVED, leasesLost: 1, missedEvents: 3, isKilled: true }
+it('shows a killed member, failed calls, lost watches, missed events and a skipped storm', () => {
+  const lostWatches = ['EOF', 'reset']
+  const result = { ...SURVIVED, lostWatches, leasesLost: 1, missedEvents: 3, isKilled: true }
   const lines = stormTable([
     { storm: 'large-lists', target: 'etcd', result, notes: [] },
     { storm: 'slow-disk', target: 'etcd', result: 'skipped', notes: ['skipped: not root'] },
@@ -95,6 +98,7 @@ it('shows a killed member, failed calls, missed events and a skipped storm', () 
     '| large-lists | etcd | 4 large lists (100 failed) | 1 | 2 | 7 | 5,000 | 1 | killed | > 20 s |',
     '| slow-disk | etcd | skipped | | | | | | | |',
     '',
+    '- large-lists, etcd: the bystander lost 2 of its watches, the first to: EOF',
     '- large-lists, etcd: the bystander missed 3 of its events',
     '- slow-disk, etcd: skipped: not root',
   ])
