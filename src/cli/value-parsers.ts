@@ -47,6 +47,12 @@ export function parseOptionalTimeout(text: string): number {
   return parseDurationMs(text) === 0 ? MAX_TIMER_MS : parseTimeout(text)
 }
 
+/** Like `parseTimeout`, but it may be 0, or a number of seconds as a TTL may. */
+export function parseDelay(text: string): number {
+  const duration = /^\d+$/.test(text) ? `${text}s` : text
+  return parseDurationMs(duration) === 0 ? 0 : timerMs(parsePeriod(duration))
+}
+
 /** Accepts zero and above. */
 export function parseWholeNumber(text: string): number {
   const value = parseInteger(text)

@@ -1,6 +1,6 @@
-/** Runs the program that `watch` or `lock` was given. */
+/** Starts the program that a command was given. */
 
-import { spawn } from 'node:child_process'
+import { spawn, type ChildProcess } from 'node:child_process'
 import { once } from 'node:events'
 import { constants } from 'node:os'
 
@@ -9,16 +9,43 @@ const REASONS: Readonly<Record<string, string>> = {
   EACCES: 'it is not an executable file',
 }
 
-/** Returns the exit code as a shell reports it. As in etcdctl, the program gets no input. */
-export async function runProgram(
+export interface ProgramOptions {
+  /** Added to the program's environment. */
+  readonly variables?: Readonly<Record<string, string>>
+  /** As in etcdctl, a program gets no input by default. */
+  readonly hasInput?: boolean
+}
+
+export interface StartedProgram {
+  readonly child: ChildProcess
+  /** The exit code as a shell reports it. Rejects if the program cannot start. */
+  readonly exitCode: Promise<number>
+}
+
+export function startProgram(
   [program = '', ...args]: readonly string[],
+  { variables, hasInput = false }: ProgramOptions,
+  hasOwnSession = false,
+): StartedProgram {
+  const child = spawn(program, args, {
+    env: { ...process.env, ...variables },
+    stdio: [hasInput ? 'inherit' : 'ignore', 'inherit', 'inherit'],
+    detached: hasOwnSession,
+  })
+  const exited = once(child, 'exit') as Promise<[number | null, NodeJS.Signals]>
+  const exitCode = exited.then(
+    ([code, signal]) => code ?? 128 + constants.signals[signal],
+    (error: NodeJS.ErrnoException) => {
+      throw new Error(`cannot run ${program}: ${REASONS[error.code ?? ''] ?? error.message}`)
+    },
+  )
+  return { child, exitCode }
+}
+
+/** Runs a program in this process's group, and forwards no signals to it. */
+export function runProgram(
+  command: readonly string[],
   variables: Readonly<Record<string, string>>,
 ): Promise<number> {
-  const env = { ...process.env, ...variables }
-  const child = spawn(program, args, { env, stdio: ['ignore', 'inherit', 'inherit'] })
-  const exited = once(child, 'exit').catch((error: NodeJS.ErrnoException) => {
-    throw new Error(`cannot run ${program}: ${REASONS[error.code ?? ''] ?? error.message}`)
-  })
-  const [code, signal] = (await exited) as [number | null, NodeJS.Signals]
-  return code ?? 128 + constants.signals[signal]
+  return startProgram(command, { variables }).exitCode
 }

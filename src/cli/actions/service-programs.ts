@@ -1,10 +1,9 @@
 /** `quorate service run` and `register`: keep a program registered while it is healthy. */
 
-import { spawn, type ChildProcess } from 'node:child_process'
-import { once } from 'node:events'
-import { constants, hostname } from 'node:os'
+import { hostname } from 'node:os'
 import { UsageError } from '../../base/usage-error.ts'
 import { EtcdClient, type ClientOptions } from '../../client/etcd-client.ts'
+import { sleep } from '../../client/signals.ts'
 import { isHost, joinNames, readHostName } from '../../discovery/dns-name.ts'
 import { keyOfInstance } from '../../discovery/service-instance.ts'
 import {
@@ -18,6 +17,7 @@ import { Registration } from '../../discovery/client/registration.ts'
 import type { Invocation } from '../command-spec.ts'
 import { warn } from '../output.ts'
 import { withInterruption } from './interruption.ts'
+import { SupervisedProgram } from './supervised-program.ts'
 
 interface ServiceFlags {
   readonly name: string
@@ -35,45 +35,36 @@ interface ServiceFlags {
   readonly failuresBeforeCritical: number
 }
 
-const STOP_SIGNALS = ['SIGINT', 'SIGTERM'] as const
-/** A program may survive these: it reloads, reopens its logs, or prints its threads. */
-const OTHER_SIGNALS = ['SIGHUP', 'SIGQUIT', 'SIGUSR1', 'SIGUSR2', 'SIGALRM'] as const
-const SPAWN_REASONS: Readonly<Record<string, string>> = {
-  ENOENT: 'no such program; check its name and PATH',
-  EACCES: 'it is not an executable file',
+interface RunFlags extends ServiceFlags {
+  readonly drain: number
+  readonly keepTerminal?: boolean
 }
 
 export async function run({
-  args: [[program = '', ...args]],
+  args: [command],
   flags,
   options,
-}: Invocation<[string[]], ServiceFlags>): Promise<number> {
+}: Invocation<[string[]], RunFlags>): Promise<number> {
   const service = listedService(options, flags)
-  const child = spawn(program, args, { stdio: 'inherit' })
-  // A program that cannot start is never listed.
-  await once(child, 'spawn').catch((error: NodeJS.ErrnoException) => {
-    throw new Error(`cannot run ${program}: ${SPAWN_REASONS[error.code ?? ''] ?? error.message}`)
+  const program = new SupervisedProgram(command, {
+    hasInput: true,
+    keepsTerminal: flags.keepTerminal,
+    // Unlist first, so that no client is sent to a program that is about to exit.
+    beforeStop: (hurry) => service.close().then(() => drain(flags.drain, hurry)),
   })
-  service.begin()
-  // Deregister first, so that no client is sent to a program that is about to exit.
-  const stop = (signal: NodeJS.Signals): void => {
-    void service.close().then(() => child.kill(signal))
-  }
-  const forward = (signal: NodeJS.Signals): void => void child.kill(signal)
-  for (const signal of STOP_SIGNALS) process.on(signal, stop)
-  for (const signal of OTHER_SIGNALS) process.on(signal, forward)
+  if (program.hasStarted) service.begin()
   try {
-    return await exitCodeOf(child)
+    return await program.exitCode
   } finally {
     await service.close()
-    for (const signal of STOP_SIGNALS) process.off(signal, stop)
-    for (const signal of OTHER_SIGNALS) process.off(signal, forward)
+    await program.close()
   }
 }
 
-async function exitCodeOf(child: ChildProcess): Promise<number> {
-  const [code, signal] = (await once(child, 'exit')) as [number | null, NodeJS.Signals | null]
-  return code ?? 128 + (signal === null ? 0 : constants.signals[signal])
+async function drain(durationMs: number, hurry: AbortSignal): Promise<void> {
+  if (durationMs === 0 || hurry.aborted) return
+  warn(`quorate: draining for ${durationMs / 1000}s; a second signal stops the program now`)
+  await sleep(durationMs, hurry)
 }
 
 export async function register({ flags, options }: Invocation<[], ServiceFlags>): Promise<void> {

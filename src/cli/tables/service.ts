@@ -2,7 +2,13 @@
 
 import { DEFAULT_ZONE } from '../../config/default-zone.ts'
 import type { FlagSpec, GroupSpec } from '../command-spec.ts'
-import { parseTtl, parsePort, parseTimeout, parseWholeNumber } from '../value-parsers.ts'
+import {
+  parseDelay,
+  parseTtl,
+  parsePort,
+  parseTimeout,
+  parseWholeNumber,
+} from '../value-parsers.ts'
 
 const programs = () => import('../actions/service-programs.ts')
 const search = () => import('../actions/service-search.ts')
@@ -62,6 +68,20 @@ const INSTANCE_FLAGS: readonly FlagSpec[] = [
   },
 ]
 
+const RUN_FLAGS: readonly FlagSpec[] = [
+  {
+    syntax: '--drain <duration>',
+    help: 'time between unlisting the program and signalling it; make it longer than --ttl',
+    parse: parseDelay,
+    default: 0,
+    shownDefault: '0s',
+  },
+  {
+    syntax: '--keep-terminal',
+    help: 'let the program prompt on /dev/tty, as sudo and ssh do; Ctrl-C then reaches it at once',
+  },
+]
+
 const INSTANCE = { flags: INSTANCE_FLAGS, formats: [], isExtension: true }
 const SEARCH = {
   args: [{ syntax: '[name]', help: 'service name (default: all services)' }],
@@ -87,6 +107,10 @@ Each has --help.
     run: {
       ...INSTANCE,
       summary: 'Runs a program, and lists it as a service while it runs and its check passes',
+      details:
+        'On SIGINT or SIGTERM it unlists the program, waits for --drain, and then passes the ' +
+        'signal on. A second signal ends the wait. Under systemd, set KillMode=mixed.',
+      flags: [...INSTANCE_FLAGS, ...RUN_FLAGS],
       args: [
         {
           syntax: '<program...>',

@@ -1,0 +1,49 @@
+/** Helpers for the tests of commands that supervise a program. They need Linux. */
+
+import { readFileSync } from 'node:fs'
+import { onTestFinished } from 'vitest'
+import { PATIENT_TIMEOUTS } from '../../support/patience.ts'
+import { Child } from '../../support/processes/child-process.ts'
+import { serverCommand } from '../../support/programs/programs.ts'
+
+/** Starts a command as the leader of a process group, so that a test can signal the group. */
+export function startInGroup(words: readonly string[]): Child {
+  const command = new Child('setsid', [...serverCommand(), ...words], { env: PATIENT_TIMEOUTS })
+  onTestFinished(() => command.signal('SIGKILL'))
+  return command
+}
+
+/** Waits for a line such as `child 123`, and returns the ID. The process ends with the test. */
+export async function pidOf(command: Child, name: string): Promise<number> {
+  const line = new RegExp(`${name} (\\d+)`)
+  await command.waitForOutput(line)
+  return endWithTest(Number(line.exec(command.output)?.[1]))
+}
+
+export function endWithTest(pid: number): number {
+  onTestFinished(() => void (isRunning(pid) && process.kill(pid, 'SIGKILL')))
+  return pid
+}
+
+/** Returns the state as `ps` shows it: T if the process is stopped, and X if it is gone. */
+export function stateOf(pid: number): string {
+  try {
+    return /\) (\w) /.exec(readFileSync(`/proc/${pid}/stat`, 'utf8'))?.[1] ?? 'X'
+  } catch {
+    return 'X'
+  }
+}
+
+export function isRunning(pid: number): boolean {
+  return !'XZ'.includes(stateOf(pid))
+}
+
+/** Starts an interactive shell on a pseudo-terminal, and types the command. */
+export function startInTerminal(words: readonly string[], cwd: string): Child {
+  const line = [...serverCommand(), ...words].map((word) => `'${word}'`).join(' ')
+  const env = { ...PATIENT_TIMEOUTS, SHELL: '/bin/sh' }
+  const options = { cwd, env, stdin: `${line}\n`, holdsStdin: true }
+  const terminal = new Child('script', ['-qc', 'sh -i', '/dev/null'], options)
+  onTestFinished(() => terminal.signal('SIGKILL'))
+  return terminal
+}
