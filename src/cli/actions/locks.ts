@@ -1,42 +1,73 @@
 /** `lock` and `elect`. They share their locks and elections with etcdctl and Go's client. */
 
+import { hostname } from 'node:os'
+import type { Key } from '../../base/key.ts'
 import { reasonOf } from '../../base/reason.ts'
 import { UsageError } from '../../base/usage-error.ts'
 import type { EtcdClient } from '../../client/etcd-client.ts'
 import { Claim, claimParts } from '../../client/locks/claim.ts'
 import { KeptLease } from '../../client/locks/kept-lease.ts'
-import { queueOwners } from '../../client/locks/wait-queue.ts'
+import { ownerRequest, queueOwners } from '../../client/locks/wait-queue.ts'
 import { onAbort } from '../../client/signals.ts'
 import * as pb from '../../codec/etcdserverpb.ts'
 import { decodeKeyValue } from '../../codec/mvccpb.ts'
+import { visibleName } from '../../config/texts.ts'
 import { exitOnSignal } from '../client-command.ts'
 import type { Invocation, OutputFlags } from '../command-spec.ts'
 import { printResponse } from '../formats/report.ts'
 import { warn } from '../output.ts'
-import { bytesOfText, keyOfText, textOfKey } from '../raw-text.ts'
+import { bytesOfText, keyOfText, textOfBytes, textOfKey } from '../raw-text.ts'
 import { reportBreak } from '../watch-break.ts'
 import { withInterruption } from './interruption.ts'
 import { pairLines } from './keys.ts'
+import { runUntilLoss, STOP_SHARE } from './locked-program.ts'
 import { runProgram } from './program.ts'
 
 /** In seconds. Go's client uses it for elections, and for a lock whose TTL is not positive. */
 const DEFAULT_TTL = 60
 const LEASE_GONE = 'its lease has expired or was revoked'
+/** EX_TEMPFAIL of sysexits.h. The low codes would be mistaken for the program's own. */
+const TAKEN_CODE = 75
+
+interface LockFlags {
+  readonly ttl: number
+  readonly wait?: number
+  readonly stopOnLoss?: boolean
+}
 
 interface Wanted {
   readonly name: string
   readonly ttl: number
-  readonly value?: Uint8Array
+  readonly value?: Uint8Array | undefined
+  /** Aborts when it is time to give up waiting. */
+  readonly patience?: AbortSignal | undefined
   /** Runs while the claim is held. Without one, it is held until a signal. */
   readonly program?: readonly string[]
+  readonly stopsOnLoss?: boolean
 }
 
 export function lock(
-  invocation: Invocation<[name: string, program: string[]], { ttl: number }>,
+  invocation: Invocation<[name: string, program: string[]], LockFlags>,
 ): Promise<number> {
   const [name, program] = invocation.args
-  const { ttl } = invocation.flags
-  return hold(invocation, { name, program, ttl: ttl > 0 ? ttl : DEFAULT_TTL })
+  const { ttl, wait, stopOnLoss: stopsOnLoss = false } = invocation.flags
+  if (stopsOnLoss && program.length === 0) {
+    throw new UsageError('--stop-on-loss needs a program to stop; add one after --')
+  }
+  // A job signs its key, so that others can name it. Otherwise the value is empty, as in etcdctl.
+  const isJob = program.length > 0 && (wait !== undefined || stopsOnLoss)
+  return hold(invocation, {
+    name,
+    ttl: ttl > 0 ? ttl : DEFAULT_TTL,
+    value: isJob ? bytesOfText(`${hostname()}:${process.pid}`) : undefined,
+    patience: wait === undefined ? undefined : abortAfter(wait),
+    program,
+    stopsOnLoss,
+  })
+}
+
+function abortAfter(delayMs: number): AbortSignal {
+  return delayMs === 0 ? AbortSignal.abort() : AbortSignal.timeout(delayMs)
 }
 
 export async function elect(
@@ -64,8 +95,9 @@ export async function elect(
 async function hold(invocation: Invocation<unknown>, wanted: Wanted): Promise<number> {
   const { client, flags, options } = invocation
   const parts = claimParts(client, options.callTimeoutMs, reportBreak)
-  // The margin before the end of the TTL is for work that stops, and a program is never told to.
-  const leaseParts = wanted.program?.length ? { ...parts, trustedShare: 1 } : parts
+  // The margin before the end of the TTL is for work that stops, so other programs need none.
+  const trustedShare = wanted.stopsOnLoss ? STOP_SHARE : 1
+  const leaseParts = wanted.program?.length ? { ...parts, trustedShare } : parts
   const lease = await KeptLease.grant(leaseParts, () =>
     client.lease.leaseGrant({ ttl: wanted.ttl }),
   )
@@ -81,13 +113,19 @@ async function hold(invocation: Invocation<unknown>, wanted: Wanted): Promise<nu
   })
   return withInterruption(async (interrupted) => {
     try {
-      const acquired = claim.acquire({ value: wanted.value }).catch((error: unknown) => {
+      const acquired = claim.acquire(wanted).catch((error: unknown) => {
         if (lease.signal.aborted) return lost
         throw error
       })
       const own = await Promise.race([acquired, interrupted])
       if (own === undefined) throw new Error(`interrupted while waiting for ${wanted.name}`)
       if (own instanceof Error) throw own
+      if (wanted.program?.length && wanted.stopsOnLoss) {
+        const code = await runUntilLoss(wanted.program, variablesOf(own), lease)
+        if (!lease.signal.aborted) return code
+        // Reported only now, because a write to a full pipe would delay the SIGKILL.
+        throw new Error(`${(await lost).message}; the program was stopped`)
+      }
       if (wanted.program?.length) {
         void lost.then(({ message }) => warn(`quorate: ${message}`))
         return await runProgram(wanted.program, variablesOf(own))
@@ -96,6 +134,11 @@ async function hold(invocation: Invocation<unknown>, wanted: Wanted): Promise<nu
       const error = await Promise.race([lost, interrupted])
       if (error !== undefined) throw error
       return 0
+    } catch (error) {
+      if (error !== wanted.patience?.reason) throw error
+      const holder = await holderOf(client, keyOfText(wanted.name), claim)
+      warn(`quorate: gave up waiting for ${wanted.name}, which is held by ${visibleName(holder)}`)
+      return TAKEN_CODE
     } finally {
       isDone = true
       // Without a program, the exit announces a loss. It must come before the next holder starts.
@@ -104,6 +147,15 @@ async function hold(invocation: Invocation<unknown>, wanted: Wanted): Promise<nu
       else await claim.release()
     }
   })
+}
+
+/** Rejects during an outage, which a script must not mistake for a job that runs elsewhere. */
+async function holderOf(client: EtcdClient, name: Key, own: Claim): Promise<string> {
+  const { kvs } = await client.kv.range(ownerRequest(name))
+  const owner = kvs[0] && decodeKeyValue(kvs[0])
+  if (owner === undefined || owner.key === own.key) return 'a client that has just released it'
+  const key = textOfKey(owner.key)
+  return owner.value.length === 0 ? key : `${textOfBytes(owner.value)} (${key})`
 }
 
 /** Asks the server only about a deleted key, because a revocation and a deletion look the same. */

@@ -1,7 +1,7 @@
 /** The commands for leases, locks, elections and services. */
 
 import type { CommandTable, ValueSpec } from '../command-spec.ts'
-import { parseDecimal, parseInt64, parseLeaseId, parseTtl } from '../value-parsers.ts'
+import { parseDecimal, parseDelay, parseInt64, parseLeaseId, parseTtl } from '../value-parsers.ts'
 import { SERVICE } from './service.ts'
 import { WITH_FIELDS } from './shared.ts'
 
@@ -68,6 +68,15 @@ export const COORDINATION_COMMANDS: CommandTable = {
         help: 'how long the lock outlives a crash of this command',
         parse: (text) => (/[smh]$/.test(text) ? parseTtl(text) : parseInt64(text)),
         default: 10,
+      },
+      {
+        syntax: '--wait <duration>',
+        help: 'exit with 75 if the lock is still taken after this long; 0 tries once (default: no limit)',
+        parse: parseDelay,
+      },
+      {
+        syntax: '--stop-on-loss',
+        help: 'stop the program and its children before the lock can expire, and forward signals to them',
       },
     ],
     formats: WITH_FIELDS,

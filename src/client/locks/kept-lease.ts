@@ -48,6 +48,7 @@ export class KeptLease {
   /** Aborts when the renewals stop. */
   readonly abandoned: AbortSignal = this.#abandonment.signal
   #ttlMs = 0
+  #renewedAtMs = 0
   #deadlineMs = 0
   readonly #pauses: RetryPauses
   #lastFailure: unknown
@@ -75,6 +76,16 @@ export class KeptLease {
     this.#extend(sentMs, ttl)
   }
 
+  /** The TTL that the server has granted, which may exceed the requested one. */
+  get ttlMs(): number {
+    return this.#ttlMs
+  }
+
+  /** The time for which the server is sure to keep the lease, unless somebody revokes it. */
+  get remainingMs(): number {
+    return this.#renewedAtMs + this.#ttlMs - this.#parts.clock.nowMs()
+  }
+
   /** Aborts the signal, and goes on renewing. The first reason stays. */
   distrust(reason: string, cause?: unknown): void {
     // This also keeps a read of the signal from checking the deadline again.
@@ -97,6 +108,7 @@ export class KeptLease {
 
   #extend(sentMs: number, ttl: number): void {
     this.#ttlMs = ttl * 1000
+    this.#renewedAtMs = sentMs
     this.#deadlineMs = sentMs + this.#ttlMs * (this.#parts.trustedShare ?? TRUSTED_SHARE)
     this.#pauses.reset()
     this.#lastFailure = undefined

@@ -1,0 +1,163 @@
+/** `lock --wait` and `lock --stop-on-loss`, with Quorate and with a real etcd. */
+
+import { readFileSync } from 'node:fs'
+import { hostname } from 'node:os'
+import { join } from 'node:path'
+import { afterAll, beforeAll, describe, expect, onTestFinished, test, vi } from 'vitest'
+import { MONOTONIC_CLOCK } from '../../../src/client/locks/alarm-clock.ts'
+import { keysOf, open, take, ttl, untilQueued } from '../../client/library/support.ts'
+import { ManualAlarmClock } from '../../client/locks/manual-clock.ts'
+import { PATIENT_FLAGS } from '../../support/patience.ts'
+import { freePort } from '../../support/processes/free-port.ts'
+import { TcpRelay } from '../../support/processes/tcp-relay.ts'
+import { TestBed } from '../../support/processes/test-bed.ts'
+import { findEtcd, isMissing, programOf, suiteName } from '../../support/programs/programs.ts'
+import { until } from '../../support/until.ts'
+import { runInProcess } from '../in-process.ts'
+import { endWithTest, isRunning, pidOf, startInGroup } from './support.ts'
+
+const etcd = findEtcd()
+const bed = new TestBed()
+afterAll(() => bed.cleanUp())
+
+const SERVERS = [
+  { name: 'Quorate', needs: [], start: () => bed.startQuorate() },
+  { name: 'etcd', needs: [etcd], start: () => bed.startEtcd(programOf(etcd)) },
+]
+
+/**
+ * Has children that survive SIGTERM: one in its group, one in another, and one in a new session.
+ * Each logs its ID and the signal to the file in $0.
+ */
+const STUBBORN_JOB = `
+  exec >>"$0" 2>/dev/null
+  child='trap "echo TERM $$" TERM; echo pid $$; while :; do sleep 10 & wait; done'
+  sh -c "$child" & timeout 1000 sh -c "$child" & setsid sh -c "$child" &
+  wait`
+
+function stubbornJob() {
+  const log = join(bed.temporaryDirectory(), 'log')
+  const logged = (word: string): number[] => {
+    const pids = readFileSync(log, 'utf8').match(new RegExp(`(?<=${word} )\\d+`, 'g')) ?? []
+    return [...new Set(pids.map(Number))]
+  }
+  const children = async (): Promise<number[]> => {
+    await until('the children run', () => logged('pid').length === 3)
+    return logged('pid').map(endWithTest)
+  }
+  return { words: ['--stop-on-loss', '--', 'sh', '-c', STUBBORN_JOB, log], logged, children }
+}
+
+function manualClock(): ManualAlarmClock {
+  const clock = new ManualAlarmClock()
+  vi.spyOn(MONOTONIC_CLOCK, 'nowMs').mockImplementation(() => clock.nowMs())
+  vi.spyOn(MONOTONIC_CLOCK, 'at').mockImplementation((timeMs, ring) => clock.at(timeMs, ring))
+  onTestFinished(() => void vi.restoreAllMocks())
+  return clock
+}
+
+for (const { name, needs, start } of SERVERS) {
+  describe.skipIf(isMissing(...needs))(suiteName(`with ${name}`, ...needs), () => {
+    let endpoints: string
+    beforeAll(async () => {
+      endpoints = (await start()).clientUrl
+    })
+    const lock = (...words: string[]): string[] => [
+      ...['lock', `--endpoints=${endpoints}`, `--ttl=${ttl}`],
+      ...words,
+    ]
+    const run = (...words: string[]) => runInProcess([...PATIENT_FLAGS, ...lock(...words)])
+
+    test.each(['0', '100ms'])('--wait %s gives up, names the holder, and leaves', async (wait) => {
+      const db = await open({ endpoints })
+      const { key } = await take(db, `/taken${wait}`, { value: 'db1\n' })
+      const { code, stderr } = await run(`/taken${wait}`, `--wait=${wait}`, '--', 'true')
+      expect(code).toBe(75)
+      expect(stderr).toMatch(/^quorate: gave up waiting for \S+, which is held by db1.+\n$/)
+      expect(stderr).toContain(`(${key})`)
+      expect(await keysOf(db, `/taken${wait}/`)).toEqual([key])
+    })
+
+    test('--wait takes a lock that is free, or that is released in time', async () => {
+      const db = await open({ endpoints })
+      expect((await run('/free', '--wait=0', '--', 'sh', '-c', 'exit 7')).code).toBe(7)
+      const held = await take(db, '/free')
+      const waiting = run('/free', '--wait=1h', '--', 'sh', '-c', 'exit 7')
+      await untilQueued(db, '/free', 2)
+      const own = (await keysOf(db, '/free/')).find((key) => key !== held.key) ?? ''
+      expect((await db.get(own))?.value).toBe(`${hostname()}:${process.pid}`)
+      await held.finish()
+      expect((await waiting).code).toBe(7)
+    })
+
+    test('a job that is cut off is gone, with its children, at 90% of the TTL', async () => {
+      using relay = await TcpRelay.start(endpoints)
+      const [job, clock] = [stubbornJob(), manualClock()]
+      const flags = [`--endpoints=${relay.address}`, `--ttl=${ttl}`, ...PATIENT_FLAGS]
+      const ended = runInProcess(['lock', '/cut', ...flags, ...job.words])
+      const pids = await job.children()
+      relay.freeze()
+      clock.advance(ttl * 700)
+      await expect.poll(() => job.logged('TERM')).toHaveLength(3)
+      clock.advance(ttl * 199)
+      expect(pids.filter(isRunning)).toEqual(pids)
+      clock.advance(ttl)
+      await expect.poll(() => pids.filter(isRunning)).toEqual([])
+      relay.heal()
+      const { code, stderr } = await ended
+      expect(code).toBe(1)
+      expect(stderr).toMatch(/^Error: lost \/cut: .*; the program was stopped$/m)
+    })
+
+    test('a job that is late for its SIGTERM gets SIGKILL at once', async () => {
+      const [job, clock] = [stubbornJob(), manualClock()]
+      const ended = run('/stalled', ...job.words)
+      await job.children()
+      clock.advance(ttl * 950)
+      expect([(await ended).code, job.logged('TERM')]).toEqual([1, []])
+    })
+
+    test('a job whose key is deleted gets SIGTERM, and fails even if it exits with 0', async () => {
+      const job = 'trap "echo tidied; exit 0" TERM; sleep 1000 & echo child $!; wait'
+      const holder = startInGroup(lock('/deleted', '--stop-on-loss', '--', 'sh', '-c', job))
+      await pidOf(holder, 'child')
+      await (await open({ endpoints })).delete('/deleted/', { prefix: true })
+      expect((await holder.waitForExit()).code).toBe(1)
+      expect(holder.output).toMatch(/tidied\n.*its key was deleted; the program was stopped/s)
+    })
+
+    test('a stop signal reaches the children, and the lock is held until they have exited', async () => {
+      const db = await open({ endpoints })
+      const child = `process.on('SIGTERM', () => console.log('got SIGTERM'))
+        setInterval(() => undefined, 1000); console.log('child', process.pid)`
+      const job = ['sh', '-c', '"$0" -e "$1"; true', process.execPath, child]
+      const holder = startInGroup(lock('/stopped', '--stop-on-loss', '--', ...job))
+      const pid = await pidOf(holder, 'child')
+      holder.signal('SIGTERM')
+      await holder.waitForOutput(/got SIGTERM/)
+      await holder.waitForOutput(/waiting for the program's children/)
+      expect(await keysOf(db, '/stopped/')).toHaveLength(1)
+      process.kill(pid, 'SIGKILL')
+      expect((await holder.waitForExit()).code).toBe(143)
+      expect(await keysOf(db, '/stopped/')).toEqual([])
+    })
+
+    test('a job does not outlive a command that is killed', async () => {
+      const job = stubbornJob()
+      const holder = startInGroup(lock('/killed', ...job.words))
+      const pids = await job.children()
+      holder.signal('SIGKILL')
+      await expect.poll(() => pids.filter(isRunning)).toEqual([])
+    })
+  })
+}
+
+test('--wait reports an outage as a failure, not as a lock that is taken', async () => {
+  const words = ['lock', '/l', '--wait=0', `--endpoints=127.0.0.1:${await freePort()}`]
+  expect((await runInProcess([...words, '--dial-timeout=50ms', '--', 'true'])).code).toBe(1)
+})
+
+test('--stop-on-loss is refused without a program', async () => {
+  const { code, stderr } = await runInProcess(['lock', '/l', '--stop-on-loss'])
+  expect([code, stderr]).toEqual([2, expect.stringContaining('needs a program')])
+})
