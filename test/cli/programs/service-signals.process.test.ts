@@ -140,10 +140,12 @@ test('SIGKILL to the group leaves neither the program nor its child', async () =
 })
 
 test('a process that the program leaves in the background outlives the command', async () => {
-  const line = 'sleep 1000 >&- 2>&- & echo child $!'
+  const line = 'pgrep -P $PPID; sleep 1000 >&- 2>&- & echo child $!'
   const command = startInGroup(runWords('--', 'sh', '-c', line))
   const child = await pidOf(command, 'child')
   await command.waitForExit()
+  const helpers = String(command.stdout).match(/^\d+$/gm) ?? []
+  await expect.poll(() => helpers.map(Number).filter(isRunning)).toEqual([])
   expect(isRunning(child)).toBe(true)
 })
 

@@ -40,6 +40,15 @@ test('the first Ctrl-C lets the program stop by itself, and the second kills it'
   expect(beforeStop).toHaveBeenCalledOnce()
 })
 
+// This holds on every platform, but real signals that come so close together may merge anyway.
+test('a signal that is repeated during the drain is passed on once', async () => {
+  const { child, listeners } = start()
+  listeners.get('SIGTERM')?.()
+  listeners.get('SIGTERM')?.()
+  await nextTurn()
+  expect(child.kill.mock.calls).toEqual([['SIGTERM']])
+})
+
 test('terminating the program kills its children too', () => {
   const { program, spawnSync } = start()
   program.terminate(1000)
