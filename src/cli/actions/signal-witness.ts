@@ -77,13 +77,18 @@ export class SignalWitness {
   }
 
   close(): Promise<void> {
-    this.#shell.kill('SIGKILL')
+    this.#signal('SIGKILL')
     return this.#exited
+  }
+
+  /** Node does not refuse to signal a child that has only just failed to start, and has no ID. */
+  #signal(signal: NodeJS.Signals): void {
+    if (this.#shell.pid !== undefined) this.#shell.kill(signal)
   }
 
   #exchange(line: string): Promise<void> {
     // A SIGSTOP to our group has stopped it too, and we may have been continued alone.
-    this.#shell.kill('SIGCONT')
+    this.#signal('SIGCONT')
     this.#shell.stdin.write(`${line}\n`)
     return Promise.race([new Promise<void>((reply) => this.#waiters.push(reply)), this.#exited])
   }

@@ -160,6 +160,7 @@ export class SupervisedProgram {
   }
 
   #signalAll(signal: NodeJS.Signals): void {
+    if (!this.hasStarted) return
     if (this.#tree) return this.#tree.signal(signal)
     if (this.#isWindows && this.#child.exitCode === null) {
       spawnSync('taskkill', ['/pid', String(this.#child.pid), '/t', '/f'], { stdio: 'ignore' })
