@@ -1,7 +1,15 @@
 /** Installs the packages of list.mjs. A failed installation throws, unless a function says otherwise. */
 
 import { spawnSync } from 'node:child_process'
-import { existsSync, mkdirSync, readdirSync, renameSync, rmSync, symlinkSync } from 'node:fs'
+import {
+  existsSync,
+  mkdirSync,
+  readdirSync,
+  renameSync,
+  rmSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs'
 import { join } from 'node:path'
 import { withLock } from '../build-lock.mjs'
 import { fail, say } from '../setup.mjs'
@@ -90,9 +98,29 @@ function unpackFromDebian(folder, { name, programs }) {
   say(`unpacking Debian's ${name}`)
   mkdirSync(folder, { recursive: true })
   if (IS_ROOT) run('apt-get', [...APT_OPTIONS, 'update'])
-  run('apt-get', [...APT_OPTIONS, 'download', `^(${programs.join('|')})$`], folder)
+  const pattern = `^(${[name, ...programs].join('|')})$`
+  run('apt-get', [...APT_OPTIONS, 'download', pattern, ...missingLibraries(name)], folder)
   for (const file of readdirSync(folder)) run('dpkg-deb', ['--extract', file, 'files'], folder)
-  symlinkSync('files/usr/bin', join(folder, 'bin'))
+  mkdirSync(join(folder, 'bin'))
+  for (const program of programs) writeLauncher(folder, program)
+}
+
+/** Lists the packages of shared libraries that apt would install with this one. */
+function missingLibraries(name) {
+  const query = ['--simulate', 'install', '--no-install-recommends', name]
+  const { stdout } = spawnSync('apt-get', query, { encoding: 'utf8' })
+  return stdout.match(/(?<=^Inst )(lib(?!js-)\S+|\S+-libs)(?= )/gm) ?? []
+}
+
+/** Writes a script that runs an unpacked program with the libraries that were unpacked beside it. */
+function writeLauncher(folder, program) {
+  const usr = join(folder, 'files/usr')
+  const path = ['bin', 'sbin'].map((bin) => join(usr, bin, program)).find(existsSync)
+  if (path === undefined) return
+  const lib = join(usr, 'lib')
+  const libraries = (existsSync(lib) ? readdirSync(lib) : []).map((one) => join(lib, one))
+  const script = `#!/bin/sh\nLD_LIBRARY_PATH='${[lib, ...libraries].join(':')}' exec '${path}' "$@"\n`
+  writeFileSync(join(folder, 'bin', program), script, { mode: 0o755 })
 }
 
 /** `go install` refuses etcd's modules, because they have `replace` directives. */

@@ -34,8 +34,11 @@ export const PACKAGES = [
   { from: 'debian', name: 'tzdata', programs: [] },
   { from: 'debian', name: 'zsh', programs: ['zsh'] },
 
-  // Installing it would start a service, and conda-forge's package lacks promtool.
+  // Installing these would start their services. conda-forge's Prometheus lacks promtool.
+  { from: 'debian-unpacked', name: 'bind9', programs: ['named'] },
+  { from: 'debian-unpacked', name: 'haproxy', programs: ['haproxy'] },
   { from: 'debian-unpacked', name: 'prometheus', programs: ['prometheus', 'promtool'] },
+  { from: 'debian-unpacked', name: 'unbound', programs: ['unbound'] },
 
   { from: 'conda', name: 'actionlint', programs: ['actionlint'] },
   { from: 'conda', name: 'coredns', programs: ['coredns'] },
