@@ -1,7 +1,7 @@
 /**
  * The two keys of a registered instance: its entry, and its last check result. A key belongs to the
  * process whose lease it has. Each write is conditional on what was read, so a late one cannot
- * replace a later one.
+ * replace a later one. An edit of the entry that keeps the lease, such as a new weight, stays.
  *
  * Processes may share an id, as during a restart. Each takes the entry from another only until it
  * is first listed. After that it waits for the entry to be free, so they cannot take turns forever.
@@ -87,10 +87,13 @@ export class InstanceKeys {
 
     const hasRival = isForeign(entry, lease)
     const isListed = wanted.entry !== undefined && !(hasRival && this.#wasListed)
-    const writes = writesFor(entry, isListed ? wanted.entry : undefined, lease)
+    const isHeld = isListed && entry.seen !== undefined && entry.stored?.lease === lease
+    const writes = isHeld ? [] : writesFor(entry, isListed ? wanted.entry : undefined, lease)
     if (check !== undefined) {
-      // The stored result describes the listed process, or else the first one that failed.
-      const isShown = isListed || !(hasRival || isForeign(check, lease))
+      // The stored result describes the listed process, or else the first one that failed. Only a
+      // process that sees or writes its entry is sure to be the listed one.
+      const ownsEntry = isHeld || (isListed && writes.length > 0)
+      const isShown = ownsEntry || !(hasRival || isForeign(check, lease))
       if (!isShown) this.#written.delete(check.key)
       writes.push(...writesFor(check, isShown ? wanted.check : undefined, lease))
     }

@@ -1,4 +1,5 @@
 import fc from 'fast-check'
+import { deepStrictEqual } from 'node:assert'
 import { expect, test } from 'vitest'
 import type { Key } from '../../../src/base/key.ts'
 import { Registration } from '../../../src/discovery/client/registration.ts'
@@ -37,6 +38,11 @@ function stored(cluster: ModelCluster, key: Key): object | undefined {
   return value && JSON.parse(String(value))
 }
 
+/** Returns the entry with a new weight. */
+function edited(cluster: ModelCluster, key: Key): Buffer {
+  return Buffer.from(JSON.stringify({ ...stored(cluster, key), weight: 5 }))
+}
+
 type Program = ReturnType<typeof start>
 
 const STEPS = {
@@ -48,7 +54,7 @@ const STEPS = {
   deleteEntry: (cluster, { key }) => cluster.set(key, undefined),
   deleteCheck: (cluster, { key }) => cluster.set(checkOf(key), undefined),
   editEntry(cluster, { key }) {
-    if (cluster.keys.has(key)) cluster.set(key, Buffer.from('{}'), cluster.keys.get(key)?.lease)
+    if (cluster.keys.has(key)) cluster.set(key, edited(cluster, key), cluster.keys.get(key)?.lease)
   },
   revoke: (cluster, { key }) => cluster.revoke(cluster.keys.get(key)?.lease ?? -1n),
   landOldest: (cluster) => cluster.delayed.shift()?.(),
@@ -90,7 +96,7 @@ test('lists exactly the healthy instances once the faults end, and then makes no
       const healthy = alive.filter((one) => one.isHealthy)
       const listed = healthy.find(({ port }) => port === cluster.ownerOf(key))
       expect(listed !== undefined).toBe(healthy.length > 0)
-      expect(stored(cluster, key)).toEqual(listed && { host: 'h', port: listed.port })
+      expect([stored(cluster, key)]).toMatchObject([listed && { host: 'h', port: listed.port }])
       expect(alive.filter((one) => one.isListed)).toEqual(listed ? [listed] : [])
       const result = listed
         ? { port: listed.port, check: { status: 'passing' } }
@@ -134,6 +140,44 @@ test.each<[string, Permissions]>([
   await start(cluster, A, 2, may).check(true)
   await one.check(false)
   expect([cluster.ownerOf(A), one.problem]).toEqual([2, ''])
+})
+
+test.each([
+  ['keeps an edit that has its lease', true, { weight: 5 }],
+  ['undoes an edit that has removed its lease', false, {}],
+])('a registration %s', async (_, keepsLease, fields) => {
+  const cluster = new ModelCluster()
+  const one = start(cluster, A, 1)
+  await one.check(true)
+  cluster.set(A, edited(cluster, A), keepsLease ? cluster.keys.get(A)?.lease : 0n)
+  await cluster.pass(TTL)
+  await one.check(true)
+  expect([cluster.ownerOf(A), stored(cluster, A)]).toEqual([1, { host: 'h', port: 1, ...fields }])
+  cluster.set(A, undefined)
+  await cluster.pass(TTL)
+  expect(stored(cluster, A)).toEqual({ host: 'h', port: 1 })
+})
+
+test('two registrations of one id stop writing, whatever each may read and write', async () => {
+  const permissions = Array.from({ length: 16 }, (_, bits): Permissions => {
+    return (access, key) => ((bits >> ((key === A ? 0 : 2) + (access === 'read' ? 0 : 1))) & 1) > 0
+  })
+  for (const [i, first] of permissions.entries()) {
+    for (const [j, second] of permissions.entries()) {
+      for (const isHealthy of [true, false]) {
+        const cluster = new ModelCluster()
+        const programs = [start(cluster, A, 1, first), start(cluster, A, 2, second)] as const
+        await programs[0].check(true)
+        await programs[1].check(true)
+        await programs[0].check(isHealthy)
+        await cluster.pass(2)
+        const keys = new Map(cluster.keys)
+        await cluster.pass(TTL)
+        deepStrictEqual(cluster.keys, keys, `permissions ${i} and ${j}`)
+        await Promise.all(programs.map((one) => one.close()))
+      }
+    }
+  }
 })
 
 test('a user who may not read undoes a write whose response was lost', async () => {
