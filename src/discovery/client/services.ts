@@ -9,10 +9,12 @@ import { CallError } from '../../client/client-call.ts'
 import { EtcdClient } from '../../client/etcd-client.ts'
 import type { WireRange } from '../../client/key-pages.ts'
 import { entryOptions, type EntryOptions } from '../../client/library/entry-options.ts'
+import { wholeNumber } from '../../client/library/messages.ts'
 import { warnIn, warnOfExtra } from '../../client/library/option-check.ts'
 import type { KeyIn, KeyUse } from '../../client/library/types.ts'
 import { isRefusal } from '../../client/refusals.ts'
 import { ONE_SERVER, RetryPauses } from '../../client/retry-pauses.ts'
+import { LONGEST_TIMER_MS } from '../../client/locks/alarm-clock.ts'
 import { checkOfUrl, type HealthCheck } from './health-check.ts'
 import { HealthMonitor } from './health-monitor.ts'
 import { localAddress } from './local-address.ts'
@@ -37,7 +39,8 @@ export interface ServiceRegistration<Key = string> extends ServiceConnection<Key
   readonly name: string
   readonly port: number
   /**
-   * The address that clients connect to. Defaults to the local address that reaches the cluster.
+   * The address that clients connect to. Defaults to the local address that reaches the cluster,
+   * with a warning if that is a loopback address.
    */
   readonly host?: string | undefined
   /** Unique within the service. Defaults to the host name and port. */
@@ -47,11 +50,13 @@ export interface ServiceRegistration<Key = string> extends ServiceConnection<Key
   readonly ttl?: number | undefined
   /** A URL, or a function that throws when the program is unhealthy. Listed while it passes. */
   readonly check?: string | (() => void | Promise<void>) | undefined
-  /**
-   * Milliseconds between checks. Defaults to 10,000. It also limits a check, but a URL gets at
-   * least 1 second and a function 5.
-   */
+  /** Milliseconds between checks. Defaults to 10,000. */
   readonly checkInterval?: number | undefined
+  /**
+   * Milliseconds after which a check fails. Defaults to `checkInterval`, but to at least 1 second
+   * for a URL and 10 for a function.
+   */
+  readonly checkTimeout?: number | undefined
 }
 
 interface ServiceQuery<Key> extends ServiceConnection<Key> {
@@ -67,10 +72,10 @@ export interface RegisteredService {
 }
 
 const CHECK_INTERVAL_MS = 10_000
-/** The minimum timeout of a check, so that a busy machine does not fail a healthy program. */
+/** The shortest default timeout of a check, so that a busy machine does not fail a healthy program. */
 const CHECK_TIMEOUT_MIN_MS = 1000
 /** A function gets longer, because it may open connections or query several backends. */
-const FUNCTION_TIMEOUT_MIN_MS = 5000
+const FUNCTION_TIMEOUT_MIN_MS = 10_000
 const RETRY_MS = 500
 /** Errors that a retry cannot fix: invalid names and missing permissions. */
 const PERMANENT: ReadonlySet<number> = new Set([STATUS.INVALID_ARGUMENT, STATUS.PERMISSION_DENIED])
@@ -83,17 +88,23 @@ export async function registerService<Use extends KeyUse = KeyUse<AnyKey>>(
   given: ServiceRegistration<KeyIn<Use>>,
 ): Promise<RegisteredService> {
   warnOfExtra('registerService', arguments[1])
-  const own = ['name', 'zone', 'port', 'host', 'id', 'weight', 'ttl', 'check', 'checkInterval']
+  const checking = ['check', 'checkInterval', 'checkTimeout']
+  const own = ['name', 'zone', 'port', 'host', 'id', 'weight', 'ttl', ...checking]
   const { options, connection: client, names } = entryOptions(given, own, warnIn('registerService'))
   const { name: service, port, weight, ttl = 15, zone = DEFAULT_ZONE } = options
   const id = options.id ?? `${hostname()}-${port}`
   let { host } = options
   if (host !== undefined && !isHost(host))
     throw new Error(`"${host}" is not an address or a host name`)
+  if (options.checkTimeout !== undefined)
+    wholeNumber('checkTimeout', options.checkTimeout, 1, LONGEST_TIMER_MS)
+  const warn = options.onProblem ?? ((text: string) => process.emitWarning(text))
   const instance = {
     key: keyOfInstance(service, id, zone),
     fields: async () => {
-      host ??= await localAddress(client)
+      host ??= await localAddress(client, (problem) =>
+        warn(`${service}/${id} ${problem}; set the option "host"`),
+      )
       return { host, port, weight }
     },
   }
@@ -112,7 +123,12 @@ export async function registerService<Use extends KeyUse = KeyUse<AnyKey>>(
 
 async function begin(
   registration: Registration,
-  { check, checkInterval = CHECK_INTERVAL_MS, onProblem }: ServiceRegistration<AnyKey>,
+  {
+    check,
+    checkInterval = CHECK_INTERVAL_MS,
+    checkTimeout,
+    onProblem,
+  }: ServiceRegistration<AnyKey>,
 ): Promise<HealthMonitor | undefined> {
   if (check === undefined) {
     await registration.list()
@@ -120,7 +136,7 @@ async function begin(
   }
   const run: HealthCheck = typeof check === 'string' ? checkOfUrl(check) : checkOfFunction(check)
   const minimumMs = typeof check === 'string' ? CHECK_TIMEOUT_MIN_MS : FUNCTION_TIMEOUT_MIN_MS
-  const timeoutMs = Math.max(checkInterval, minimumMs)
+  const timeoutMs = checkTimeout ?? Math.max(checkInterval, minimumMs)
   const timing = { intervalMs: checkInterval, timeoutMs }
   const monitor = new HealthMonitor(
     run,

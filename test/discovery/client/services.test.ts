@@ -1,11 +1,12 @@
 /** Registers and watches services through the package's API. */
 
-import { afterAll, beforeAll, expect, test } from 'vitest'
+import { afterAll, beforeAll, expect, onTestFinished, test, vi } from 'vitest'
 import {
   registerService,
   startCluster,
   startServer,
   watchService,
+  type RegisteredService,
   type Server,
   type ServiceInstance,
 } from '../../../src/embed.ts'
@@ -67,6 +68,44 @@ test('an instance is listed while its check passes', async () => {
   isWell = true
   expect((await ports.next()).value).toEqual([1])
   await ports.return(undefined)
+})
+
+test.each([
+  [{ checkInterval: 2000 }, 10_000],
+  [{ checkInterval: 16_000 }, 16_000],
+  [{ checkInterval: 16_000, checkTimeout: 800 }, 800],
+])('with %j, a check function fails after %i ms', async (timing, ms) => {
+  vi.useFakeTimers({ toFake: ['setInterval', 'clearInterval'] })
+  onTestFinished(() => void vi.useRealTimers())
+  const options = { endpoints: server.endpoints, name: 'slow', host: 'h', port: 1, ...timing }
+  const onFirstResult = vi.fn((service: RegisteredService) => service.close())
+  const closed = registerService({ ...options, check: () => new Promise(() => {}) }).then(
+    onFirstResult,
+  )
+  await vi.advanceTimersByTimeAsync(ms - 1)
+  expect(onFirstResult).not.toHaveBeenCalled()
+  await vi.advanceTimersByTimeAsync(1)
+  expect(onFirstResult).toHaveBeenCalled()
+  await closed
+})
+
+test('refuses a check timeout that no check could meet', async () => {
+  const options = { endpoints: server.endpoints, name: 'slow', port: 1, checkTimeout: 0 }
+  await expect(registerService(options)).rejects.toThrow('checkTimeout must be an integer from 1')
+})
+
+test('warns of a loopback address, unless the caller has chosen it', async () => {
+  const onProblem = vi.fn()
+  const options = { endpoints: server.endpoints, name: 'local', id: 'a', port: 1 }
+  await (await registerService({ ...options, onProblem, host: '127.0.0.1' })).close()
+  expect(onProblem).not.toHaveBeenCalled()
+  await (await registerService({ ...options, onProblem })).close()
+  const warning =
+    'local/a uses the address 127.0.0.1, which other machines cannot reach; set the option "host"'
+  expect(onProblem.mock.calls).toEqual([[warning]])
+  using emitWarning = vi.spyOn(process, 'emitWarning').mockReturnValue()
+  await (await registerService(options)).close()
+  expect(emitWarning).toHaveBeenCalledWith(warning)
 })
 
 test('a watcher does not repeat its list after reconnecting', async () => {
