@@ -12,7 +12,7 @@ import type { Store } from '../mvcc/store.ts'
 import type { MemberView } from '../server/member-view.ts'
 import { countChanges } from './change-count.ts'
 import { Datacenters } from './datacenters.ts'
-import { joinNames, keyOfName, splitName } from './dns-name.ts'
+import { isBelow, joinNames, keyOfName, splitName, zoneOf } from './dns-name.ts'
 import { readEntry, type ServiceEntry } from './service-entry.ts'
 import { homeKey, keyIn } from './service-keys.ts'
 
@@ -95,6 +95,16 @@ export class ServiceDirectory {
       this.#version++
     }
     return this.#version
+  }
+
+  /** Returns undefined for a name that is not served from keys. */
+  zoneOf(name: string): string | undefined {
+    return zoneOf(name, this.#zones)
+  }
+
+  /** Whether the name is a zone, or has one below it. Such a name exists even without keys. */
+  leadsToZone(name: string): boolean {
+    return this.#zones.some((zone) => isBelow(zone, name))
   }
 
   /** Returns the entries at exactly this name, or undefined if there are none. */

@@ -56,7 +56,7 @@ export function readEntry(
     kind: kindOf(host, text),
     port: numberOf(fields.get('port'), UINT16_MAX),
     priority: numberOf(fields.get('priority'), UINT16_MAX) || DEFAULT_PRIORITY,
-    weight: numberOf(fields.get('weight'), UINT16_MAX),
+    weight: numberOf(fields.get('weight'), Number.MAX_SAFE_INTEGER),
     text,
     isMail: fields.get('mail') === true,
     ttl,

@@ -1,16 +1,22 @@
 /**
  * CoreDNS's etcd plugin reads this server's keys, and both must give the same DNS answers for
- * random entries and questions.
+ * random entries and questions, except where CoreDNS's answer is invalid or harmful:
+ *
+ * - The records of one name and type have one TTL, the lowest.
+ * - Unequal weights are not percentages.
+ * - A name with host names leads to the same hosts, but never by a CNAME beside other records.
+ * - A name with other names below it exists for every type.
  */
 
-import { decode, encode, type Answer, type RecordType } from 'dns-packet'
+import { decode, encode, type RecordType } from 'dns-packet'
 import fc from 'fast-check'
 import { once } from 'node:events'
 import { writeFileSync } from 'node:fs'
-import { connect } from 'node:net'
+import { connect, isIP } from 'node:net'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { DnsFrames, framed } from '../../src/discovery/dns/dns-frames.ts'
+import type { ZoneRecord } from '../../src/discovery/dns/record-set.ts'
 import { Child } from '../support/processes/child-process.ts'
 import { freePort } from '../support/processes/free-port.ts'
 import { GrpcClient } from '../support/clients/grpc-client.ts'
@@ -36,28 +42,30 @@ const host = fc.oneof(
 const entry = fc
   .record({
     host,
-    port: fc.constantFrom(0, 80, 443),
+    port: fc.constantFrom(0, 0, 80, 443),
     priority: fc.constantFrom(0, 5),
-    weight: fc.constantFrom(0, 1, 50),
+    weight: fc.constantFrom(0, 0, 0, 100, 1, 50),
     ttl: fc.constantFrom(0, 60),
     text: fc.constantFrom('', '', 'one', 'two'),
-    mail: fc.boolean(),
+    mail: fc.constantFrom(false, false, true),
     targetstrip: fc.constantFrom(0, 0, 1),
     group: fc.constantFrom('', '', 'red', 'blue'),
   })
   .filter((one) => one.host !== '' || one.text !== '')
 const entries = fc.array(fc.tuple(labels, entry), { minLength: 1, maxLength: 6 })
-const TYPES: readonly RecordType[] = ['A', 'AAAA', 'SRV', 'TXT', 'CNAME', 'MX', 'PTR']
+/** No name has more different answers than this. */
+const TURNS = 6
+const TYPES: readonly RecordType[] = ['A', 'AAAA', 'SRV', 'TXT', 'MX', 'PTR']
 
 describe.skipIf(isMissing(go))(suiteName('CoreDNS’s etcd plugin', go), () => {
   const bed = new TestBed()
   let client: GrpcClient
-  let ports: readonly number[]
+  let ports: { readonly ours: number; readonly theirs: number }
 
   beforeAll(async () => {
     const program = buildProgram('coredns', COREDNS, bed.temporaryDirectory(), BUILD_LIMIT_MS)
     const [ours, theirs] = [await freePort(), await freePort()]
-    ports = [theirs, ours]
+    ports = { ours, theirs }
     const server = await bed.startQuorate({
       args: [`--listen-dns-urls=dns://127.0.0.1:${ours}`],
     })
@@ -85,19 +93,65 @@ describe.skipIf(isMissing(go))(suiteName('CoreDNS’s etcd plugin', go), () => {
           const key = Buffer.from(`/skydns/local/skydns/${parts.join('/')}`)
           await client.ok('KV.Put', { key, value: Buffer.from(JSON.stringify(value)) })
         }
-        for (const name of [`a.${ZONE}`, `b.a.${ZONE}`, `c.${ZONE}`]) {
-          for (const type of TYPES) {
-            const [theirs, ours] = await Promise.all(ports.map((port) => ask(port, name, type)))
-            expect(ours, `${type} of ${name}`).toEqual(theirs)
-          }
+        const stored = new Map(given.map(([parts, value]) => [`${parts.join('/')}/`, value]))
+        for (const path of ['a/', 'a/b/', 'c/']) {
+          const name = `${path.split('/').toReversed().join('.').slice(1)}.${ZONE}`
+          const below = [...stored].filter(([key]) => key.startsWith(path)).map(([, one]) => one)
+          if (below.some((one) => one.text === '' && !isIP(one.host))) await compareHosts(name)
+          else await compareAnswers(name, new Set(below.map((one) => one.weight || 100)).size <= 1)
         }
       }),
-      { numRuns: 60 },
+      { numRuns: 300 },
     )
   })
+
+  async function compareAnswers(name: string, hasEqualWeights: boolean): Promise<void> {
+    const texts = (records: readonly ZoneRecord[]): string[] =>
+      unique(
+        records.map((one) =>
+          one.type === 'SRV' && !hasEqualWeights
+            ? { ...one, data: { ...one.data, weight: 0 } }
+            : one,
+        ),
+      )
+    // CoreDNS gives a CNAME for an entry with a text, which would hide its TXT record.
+    expect((await ask(ports.ours, name, 'CNAME')).answers).toEqual([])
+    for (const type of TYPES) {
+      const [ours, theirs] = [
+        await ask(ports.ours, name, type),
+        await ask(ports.theirs, name, type),
+      ]
+      const what = `${type} of ${name}`
+      expect(texts(ours.answers), what).toEqual(texts(withLowestTtl(theirs.answers)))
+      if (type !== 'PTR') expect(ours.rcode, what).toBe(theirs.rcode)
+      // For MX, CoreDNS adds addresses of names that appear in no answer.
+      if (type === 'MX') continue
+      expect(texts(ours.additionals), what).toEqual(texts(withLowestTtl(theirs.additionals)))
+    }
+  }
+
+  async function compareHosts(name: string): Promise<void> {
+    for (const type of ['A', 'AAAA', 'SRV', 'MX'] as const) {
+      const ours: ZoneRecord[] = []
+      for (let i = 0; i < TURNS; i++) ours.push(...(await ask(ports.ours, name, type)).answers)
+      const { answers: theirs } = await ask(ports.theirs, name, type)
+      const what = `${type} of ${name}`
+      const [alias] = (await ask(ports.ours, name, 'CNAME')).answers.filter(({ ttl }) => ttl !== 0)
+      if (type === 'A' || type === 'AAAA') {
+        expect(unique(hostsIn(ours)), what).toEqual(unique(hostsIn(theirs)))
+        if (alias) expect(ours[0]?.data, what).toEqual(theirs[0]?.data)
+      } else if (!alias) expect(unique(ours.map(rankOf)), what).toEqual(unique(theirs.map(rankOf)))
+    }
+  }
 })
 
-async function ask(port: number, name: string, type: RecordType): Promise<object> {
+interface Response {
+  readonly rcode: string
+  readonly answers: readonly ZoneRecord[]
+  readonly additionals: readonly ZoneRecord[]
+}
+
+async function ask(port: number, name: string, type: RecordType): Promise<Response> {
   const socket = connect(port, '127.0.0.1')
   try {
     await once(socket, 'connect')
@@ -107,24 +161,31 @@ async function ask(port: number, name: string, type: RecordType): Promise<object
       socket.on('error', reject)
     })
     socket.write(framed([encode({ id: 1, questions: [{ name, type }] })]))
-    const { answers = [], additionals = [], ...rest } = decode(await answer)
-    const { rcode } = rest as unknown as { readonly rcode: string }
-    return {
-      // CoreDNS returns NXDOMAIN for a name without an alias, even if there are names below it.
-      rcode: type === 'CNAME' || type === 'PTR' ? answers.length > 0 : rcode,
-      answers: unique(answers),
-      // For MX, CoreDNS adds addresses of names that appear in no answer.
-      additionals: type === 'MX' ? [] : unique(additionals),
-    }
+    return decode(await answer) as unknown as Response
   } finally {
     socket.destroy()
   }
 }
 
-/** Order and duplicates have no meaning, and the TTL of an alias is ignored. */
-function unique(answers: readonly Answer[]): string[] {
-  const texts = answers.map((one) =>
-    JSON.stringify(one.type === 'CNAME' ? { ...one, ttl: 0 } : one),
-  )
-  return [...new Set(texts)].toSorted()
+/** Order and duplicates have no meaning. */
+function unique(items: readonly unknown[]): string[] {
+  return [...new Set(items.map((one) => JSON.stringify(one)))].toSorted()
+}
+
+function withLowestTtl(records: readonly ZoneRecord[]): ZoneRecord[] {
+  return records.map((one) => {
+    const set = records.filter(({ name, type }) => name === one.name && type === one.type)
+    return { ...one, ttl: Math.min(...set.map(({ ttl = 0 }) => ttl)) }
+  })
+}
+
+/** Returns the addresses, and the names outside the zone. */
+function hostsIn(records: readonly ZoneRecord[]): unknown[] {
+  return records.map(({ data }) => data).filter((data) => !(data as string).endsWith(ZONE))
+}
+
+/** Leaves out the target, which differs if it is an alias. */
+function rankOf(record: ZoneRecord): unknown {
+  if (record.type === 'SRV') return [record.data.priority, record.data.port]
+  return record.type === 'MX' ? record.data.preference : record
 }

@@ -24,10 +24,16 @@ import {
   type Answer,
   type OptAnswer,
   type Packet,
-  type Question as PacketQuestion,
 } from 'dns-packet'
-import { AnswerCache } from './answer-cache.ts'
-import { isBelow, isRepeatable, readName, zoneOf } from '../dns-name.ts'
+import { AnswerCache, type AnswerTurns } from './answer-cache.ts'
+import {
+  cacheable,
+  lookedUpRecords,
+  needsLookUp,
+  recordsInTurn,
+  turnCountOf,
+} from './answer-section.ts'
+import { isRepeatable, readName, zoneOf } from '../dns-name.ts'
 import type { DnsTransport, Forwarder } from './forwarder.ts'
 import type { ZoneAnswers } from './zone-answers.ts'
 
@@ -51,7 +57,6 @@ export class DnsResponder {
   readonly #zones: readonly string[]
   readonly #forwarder: Forwarder | undefined
   readonly #cached = { udp: new AnswerCache(), tcp: new AnswerCache() }
-  #turn = 0
 
   constructor(answers: ZoneAnswers, zones: readonly string[], forwarder?: Forwarder) {
     this.#answers = answers
@@ -61,16 +66,17 @@ export class DnsResponder {
 
   /** Returns undefined for anything but a question, because replying to it could start a loop. */
   respond(bytes: Buffer, transport: DnsTransport): Buffer | Promise<Buffer> | undefined {
+    if (bytes.length < HEADER_BYTES || (bytes.readUInt8(2) & IS_RESPONSE) !== 0) return undefined
     const cache = this.#cached[transport]
-    const cached = cache.find(bytes, this.#answers.version)
+    const turns = cache.turnsOf(bytes, this.#answers.version)
+    const cached = turns.next(bytes)
     if (cached !== undefined) return cached
-    const answer = this.#answer(bytes, transport)
-    if (Buffer.isBuffer(answer)) cache.add(bytes, answer)
+    const answer = this.#answer(bytes, transport, turns)
+    if (Buffer.isBuffer(answer)) cache.add(turns, answer)
     return answer
   }
 
-  #answer(bytes: Buffer, transport: DnsTransport): Buffer | Promise<Buffer> | undefined {
-    if (bytes.length < HEADER_BYTES || (bytes.readUInt8(2) & IS_RESPONSE) !== 0) return undefined
+  #answer(bytes: Buffer, transport: DnsTransport, turns: AnswerTurns): Buffer | Promise<Buffer> {
     if ((bytes.readUInt8(2) & OPCODE) !== 0) return refusal(bytes, RCODE.notImplemented)
     const packet = readQuery(bytes)
     const question = packet?.questions?.[0]
@@ -80,46 +86,28 @@ export class DnsResponder {
     if (edns !== undefined && edns.ednsVersion !== 0) return reply.badVersion()
     const name = readName(question.name === '.' ? '' : question.name)
     const zone = name === undefined ? undefined : zoneOf(name, this.#zones)
+    const forwarder = this.#forwarder
     if (name === undefined || zone === undefined || question.class !== 'IN') {
-      const forwarder = this.#forwarder
       if (forwarder === undefined || forwarder.isOwnProbe(name ?? '')) {
         return reply.error(RCODE.refused)
       }
       return forwarder.ask(bytes, transport)
     }
-    const { isKnown, answers, additionals } = this.#answers.answer({
-      name,
-      zone,
-      type: question.type,
-    })
-    const own = answers.map((answer) =>
-      answer.name === name ? { ...answer, name: question.name } : answer,
-    )
-    if (own.length === 0) return reply.nothing(isKnown, this.#answers.authority(zone))
-    const last = own.at(-1)
-    if (this.#forwarder === undefined || last?.type !== 'CNAME' || question.type === 'CNAME') {
-      return reply.full(this.#rotated(own), additionals)
+    const found = this.#answers.answer({ name, zone, type: question.type })
+    const encoded = (records: readonly Answer[], isRecursive = false): Buffer => {
+      if (records.length === 0) return reply.nothing(found.isKnown, this.#answers.authority(zone))
+      const own = records.map((one) => (one.name === name ? { ...one, name: question.name } : one))
+      // Caching resolvers ask for DNSSEC records. Programs do not, and may want every instance.
+      if (edns?.flag_do) return reply.full(...cacheable(own, found.additionals), isRecursive)
+      return reply.full(own, found.additionals, isRecursive)
     }
-    return this.#completed(reply, own, last.data, question, zone)
-  }
-
-  /** Rotates the records, since clients use the first. An alias must stay before its host. */
-  #rotated(answers: Answer[]): Answer[] {
-    if (answers.length < 2 || answers.some(({ type }) => type === 'CNAME')) return answers
-    const start = this.#turn++ % answers.length
-    return [...answers.slice(start), ...answers.slice(0, start)]
-  }
-
-  /** Adds the addresses of an external alias from the forwarders, since programs expect them. */
-  async #completed(
-    reply: Reply,
-    own: Answer[],
-    target: string,
-    { type }: PacketQuestion,
-    zone: string,
-  ): Promise<Buffer> {
-    const more = isBelow(target, zone) ? [] : await this.#forwarder?.resolve(target, type)
-    return reply.full([...own, ...(more ?? [])], [], this.#forwarder !== undefined)
+    turns.count = turnCountOf(found)
+    if (forwarder === undefined || !needsLookUp(found, question.type)) {
+      return encoded(recordsInTurn(found, turns.turn))
+    }
+    return lookedUpRecords(found, turns.turn, question.type, forwarder).then((records) =>
+      encoded(records, true),
+    )
   }
 }
 
@@ -169,9 +157,9 @@ class Reply {
   }
 
   /** Drops additional records that do not fit. If answers do not fit, the client retries by TCP. */
-  full(answers: Answer[], additionals: readonly Answer[], isRecursive = false): Buffer {
+  full(answers: readonly Answer[], additionals: readonly Answer[], isRecursive = false): Buffer {
     const flags = AUTHORITATIVE_ANSWER | (isRecursive ? RECURSION_AVAILABLE : 0)
-    const whole = this.#packet(flags, { answers, additionals: [...additionals] })
+    const whole = this.#packet(flags, { answers: [...answers], additionals: [...additionals] })
     if (encodingLength(whole) <= this.#maxBytes) return encode(whole)
     const bare = this.#packet(flags, {})
     let room = this.#maxBytes - encodingLength(bare)
@@ -179,7 +167,10 @@ class Reply {
       records.filter((record) => (room -= lengthOf(record)) >= 0)
     const kept = fitting(answers)
     const isCut = kept.length < answers.length
-    const more = isCut ? [] : fitting(additionals)
+    const fitted = isCut ? [] : fitting(additionals)
+    // A resolver would take some of a host's addresses for all of them.
+    const incomplete = new Set(additionals.slice(fitted.length).map(({ name }) => name))
+    const more = fitted.filter(({ name }) => !incomplete.has(name))
     const cut = isCut ? TRUNCATED_RESPONSE : 0
     return encode(this.#packet(flags | cut, { answers: kept, additionals: more }))
   }

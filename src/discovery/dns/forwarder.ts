@@ -102,14 +102,15 @@ export class Forwarder {
     }
   }
 
-  /** Resolves an external name. Returns no records on failure. */
-  async resolve(name: string, type: RecordType): Promise<readonly Answer[]> {
+  /** Resolves an external name. Returns undefined on failure. */
+  async resolve(name: string, type: RecordType): Promise<readonly Answer[] | undefined> {
     const id = randomInt(UINT16)
     const query = encode({ id, flags: RECURSION_DESIRED, questions: [{ name, type, class: 'IN' }] })
     try {
-      return decode(await this.ask(query, 'tcp')).answers ?? []
+      const answer = await this.ask(query, 'tcp')
+      return hasFailed(answer) ? undefined : decode(answer).answers
     } catch {
-      return []
+      return undefined
     }
   }
 }

@@ -1,25 +1,37 @@
 /**
- * Builds the records for a name. The rules follow CoreDNS's etcd plugin, so that both give the same
- * answers from the same keys:
+ * Builds the records for a name. The rules follow CoreDNS's etcd plugin wherever its answers are
+ * valid and harmless, so that both give the same answers from the same keys:
  *
  *     A, AAAA   addresses of all entries below the name, following host names
  *     SRV, MX   one per entry; an entry with an address uses its key's name as the host
  *     TXT       the texts of entries without an address
- *     CNAME, PTR   the host of the entry at the name itself
+ *     CNAME     the host of a name that is an alias, which also answers the questions above
+ *     PTR       the host of the entry at the name itself
  *     NS        the entries below ns.dns.ZONE
  */
 
-import type { Answer } from 'dns-packet'
+import type { StringAnswer } from 'dns-packet'
 import { isBelow, joinNames } from '../dns-name.ts'
 import type { ServiceDirectory } from '../service-directory.ts'
 import type { ServiceEntry } from '../service-entry.ts'
+import { aliasIn, CHAIN_MAX, mayBeAlias, NamedHosts } from './named-hosts.ts'
+import { recordSets, type ZoneRecord } from './record-set.ts'
+import { srvWeights } from './srv-weights.ts'
 
 export interface ZoneAnswer {
   /** Whether the name exists. If not, the answer is NXDOMAIN. */
   readonly isKnown: boolean
-  readonly answers: readonly Answer[]
-  /** Addresses of the hosts in the answers. */
-  readonly additionals: readonly Answer[]
+  /** The chain of CNAME records from the name to the one that has the records. */
+  readonly aliases: readonly ZoneRecord[]
+  /** The end of that chain, if it is outside our zones. */
+  readonly outsideTarget?: string
+  readonly records: readonly ZoneRecord[]
+  /** Hosts outside our zones whose addresses belong among the records, each as a CNAME record. */
+  readonly outside: readonly StringAnswer[]
+  /** Whether one of those CNAME records may be given instead. */
+  readonly mayBeAlias?: boolean
+  /** Addresses of the hosts in the records. */
+  readonly additionals: readonly ZoneRecord[]
 }
 
 export interface Question {
@@ -29,21 +41,21 @@ export interface Question {
   readonly type: string
 }
 
-type AddressKind = 'A' | 'AAAA'
-
-const UNKNOWN: ZoneAnswer = { isKnown: false, answers: [], additionals: [] }
+const EMPTY: ZoneAnswer = { isKnown: true, aliases: [], records: [], outside: [], additionals: [] }
 /** Limits the cache by the number of entries that its answers were built from. */
 const CACHED_READS_MAX = 20_000
-/** The longest chain of aliases to follow. */
-const CHAIN_MAX = 8
-const DEFAULT_WEIGHT = 100
 const TEXT_MAX = 255
-/** How long a client may cache a negative answer. */
-const NEGATIVE_TTL = 30
+/** Seconds that a client may cache a negative answer. A restarting service is back that soon. */
+const NEGATIVE_TTL = 1
 const REFRESH = { refresh: 7200, retry: 1800, expire: 86_400 }
+const ADDRESS_TYPES: ReadonlySet<string> = new Set(['A', 'AAAA', 'CNAME'])
+const ALIASED_TYPES: ReadonlySet<string> = new Set([...ADDRESS_TYPES, 'TXT', 'SRV', 'MX'])
+/** RFC 2782's form of a service's name, `_web._tcp.DOMAIN`, or its parent, `_tcp.DOMAIN`. */
+const SRV_NAME = /^(?:_([^.]+)\.)?_(?:tcp|udp)(?:\.(.+))?$/
 
 export class ZoneAnswers {
   readonly #directory: ServiceDirectory
+  readonly #hosts: NamedHosts
   /** Keyed by type and name, because resolvers randomize the case of names in their questions. */
   readonly #cached = new Map<string, ZoneAnswer>()
   #cachedReads = 0
@@ -51,6 +63,7 @@ export class ZoneAnswers {
 
   constructor(directory: ServiceDirectory) {
     this.#directory = directory
+    this.#hosts = new NamedHosts(directory)
   }
 
   /** Changes whenever an answer may have changed. */
@@ -75,32 +88,8 @@ export class ZoneAnswers {
     return answer
   }
 
-  #answer(question: Question): ZoneAnswer {
-    const { name, zone, type } = question
-    switch (type) {
-      case 'A':
-      case 'AAAA':
-      case 'TXT':
-        return this.#chained(question, type)
-      case 'SRV':
-        return this.#services(question)
-      case 'MX':
-        return this.#mailHosts(question)
-      case 'CNAME':
-      case 'PTR':
-        return this.#hostAt(name, type)
-      case 'SOA':
-        if (name === zone) return only([this.authority(zone)])
-        break
-      case 'NS':
-        if (name === zone) return this.#nameServers(zone)
-        break
-    }
-    return { ...UNKNOWN, isKnown: name === zone || this.#directory.below(name) !== undefined }
-  }
-
   /** Returns the SOA record, which accompanies negative answers. */
-  authority(zone: string): Answer {
+  authority(zone: string): ZoneRecord {
     const hostmaster = joinNames('hostmaster', zone)
     const server = joinNames('ns.dns', zone)
     const serial = this.#directory.revision % 2 ** 32
@@ -108,157 +97,156 @@ export class ZoneAnswers {
     return { type: 'SOA', name: zone || '.', ttl: NEGATIVE_TTL, data }
   }
 
-  #chained({ name, zone }: Question, type: AddressKind | 'TXT'): ZoneAnswer {
-    const isApex = name === zone && type !== 'TXT'
-    const apex = isApex ? this.#directory.ownBelow(joinNames('apex.dns', zone)) : undefined
-    const entries = apex ?? this.#directory.below(name)
-    if (entries === undefined) return name === zone ? { ...UNKNOWN, isKnown: true } : UNKNOWN
-    return only(this.#follow({ name, zone, type }, entries, type, []))
+  /** `depth` is the number of aliases that have led to the name. */
+  #answer(question: Question, depth = 0): ZoneAnswer {
+    const { name, zone, type } = question
+    if (name === zone && type === 'SOA') return only([this.authority(zone)])
+    if (name === zone && type === 'NS') return this.#nameServers(zone)
+    const entries = ADDRESS_TYPES.has(type)
+      ? this.#hosts.entriesOf(name)
+      : this.#directory.below(name)
+    if (entries === undefined) return this.#withoutKeys(question)
+    const alias = ALIASED_TYPES.has(type) && mayBeAlias(name, zone) ? aliasIn(entries) : undefined
+    if (alias === undefined) return this.#records(question, entries)
+    return this.#followed({ type: 'CNAME', name, ttl: alias.ttl, data: alias.host }, type, depth)
   }
 
-  /** `seen` lists the aliases followed so far. */
-  #follow(
-    { name, zone }: Question,
-    entries: readonly ServiceEntry[],
-    type: AddressKind | 'TXT',
-    seen: readonly string[],
-  ): Answer[] {
-    const answers = new Map<string, readonly Answer[]>()
-    for (const entry of entries) {
-      const { kind, host, ttl, text } = entry
-      if (kind === 'name') {
-        // Hosts below the name are already part of its answer.
-        if (answers.has(host) || isBelow(host, name) || seen.includes(host)) continue
-        const alias: Answer = { type: 'CNAME', name, ttl, data: host }
-        if (!isBelow(host, zone)) answers.set(host, [alias])
-        else if (seen.length < CHAIN_MAX) {
-          const next = this.#directory.below(host) ?? []
-          const more = this.#follow({ name: host, zone, type }, next, type, [...seen, host])
-          if (more.length > 0) answers.set(host, [alias, ...more])
-        }
-      } else if (type === 'TXT') {
-        const key = `"${text}"`
-        if (kind !== 'text' || answers.has(key)) continue
-        answers.set(key, [{ type, name, ttl, data: pieces(text) }])
-      } else if (kind === type && !answers.has(host)) {
-        answers.set(host, [{ type, name, ttl, data: host }])
-      }
+  /** A name exists if any below it does, or resolvers that ask label by label would stop at it. */
+  #withoutKeys({ name, zone, type }: Question): ZoneAnswer {
+    if (this.#directory.leadsToZone(name)) return EMPTY
+    const [isSrvName, service, domain = ''] = SRV_NAME.exec(name) ?? []
+    if (isSrvName === undefined || !isBelow(domain, zone)) return { ...EMPTY, isKnown: false }
+    const plainName = joinNames(service, domain)
+    const entries = this.#directory.below(plainName)
+    if (entries === undefined) return { ...EMPTY, isKnown: this.#directory.leadsToZone(plainName) }
+    return service !== undefined && type === 'SRV' ? this.#services(name, entries) : EMPTY
+  }
+
+  #followed(alias: StringAnswer, type: string, depth: number): ZoneAnswer {
+    const { data: name } = alias
+    const zone = this.#directory.zoneOf(name)
+    if (zone === undefined) return { ...EMPTY, aliases: [alias], outsideTarget: name }
+    if (type === 'CNAME') return { ...EMPTY, aliases: [alias] }
+    const next = depth < CHAIN_MAX ? this.#answer({ name, zone, type }, depth + 1) : EMPTY
+    const isEmpty = next.aliases.length + next.records.length + next.outside.length === 0
+    return isEmpty ? EMPTY : { ...next, aliases: [alias, ...next.aliases] }
+  }
+
+  #records(question: Question, entries: readonly ServiceEntry[]): ZoneAnswer {
+    const { name, type } = question
+    if (ADDRESS_TYPES.has(type)) return this.#addresses(question, entries)
+    switch (type) {
+      case 'SRV':
+        return this.#services(name, entries)
+      case 'MX':
+        return this.#mailHosts(name, entries)
+      case 'TXT':
+        return only(
+          entries
+            .filter(({ kind }) => kind === 'text')
+            .map(({ text, ttl }) => ({ type, name, ttl, data: pieces(text) })),
+        )
+      case 'PTR':
+        return only(
+          (this.#directory.at(name) ?? [])
+            .filter(({ kind, host }) => kind !== 'A' && kind !== 'AAAA' && host !== '')
+            .map(({ host, ttl }) => ({ type, name, ttl, data: host })),
+        )
+      default:
+        return EMPTY
     }
-    return [...answers.values()].flat()
   }
 
-  #services({ name, zone }: Question): ZoneAnswer {
-    const entries = this.#directory.below(name)
-    if (entries === undefined) return UNKNOWN
-    const hosts = this.#hosts(zone)
-    const answers = new Map<string, Answer>()
-    const shares = weightShares(entries)
+  #addresses({ name, zone, type }: Question, entries: readonly ServiceEntry[]): ZoneAnswer {
+    const records: StringAnswer[] = []
+    const outside: StringAnswer[] = []
+    for (const { kind, host: data, ttl } of this.#hosts.flattened(entries)) {
+      if (kind === 'name') outside.push({ type: 'CNAME', name, ttl, data })
+      else if (kind === type && kind !== 'text') records.push({ type: kind, name, ttl, data })
+    }
+    return { ...only(records), outside, mayBeAlias: mayBeAlias(name, zone) }
+  }
+
+  #services(name: string, entries: readonly ServiceEntry[]): ZoneAnswer {
+    const targets = new Targets(this.#hosts)
+    const records = new Map<string, ZoneRecord>()
+    const weightOf = srvWeights(entries)
     for (const entry of entries) {
       if (entry.kind === 'text') continue
-      const { ttl, priority, port } = entry
-      const target = hosts.add(entry)
-      const data = { priority, weight: shares(entry), port, target }
+      const { priority, port } = entry
+      const { host: target, ttl } = targets.add(entry)
+      const data = { priority, weight: weightOf(entry), port, target }
       const key = entry.kind === 'name' ? entry.key : `${target}:${port}`
-      if (!answers.has(key)) answers.set(key, { type: 'SRV', name, ttl, data })
+      if (!records.has(key)) records.set(key, { type: 'SRV', name, ttl, data })
     }
-    return { isKnown: true, answers: [...answers.values()], additionals: hosts.addresses }
+    return only([...records.values()], targets.addresses)
   }
 
-  #mailHosts({ name, zone }: Question): ZoneAnswer {
-    const entries = this.#directory.below(name)
-    if (entries === undefined) return UNKNOWN
-    const hosts = this.#hosts(zone)
-    const answers = entries
+  #mailHosts(name: string, entries: readonly ServiceEntry[]): ZoneAnswer {
+    const targets = new Targets(this.#hosts)
+    const records = entries
       .filter(({ isMail, kind }) => isMail && kind !== 'text')
-      .map((entry): Answer => {
-        const data = { preference: entry.priority, exchange: hosts.add(entry) }
-        return { type: 'MX', name, ttl: entry.ttl, data }
+      .map((entry): ZoneRecord => {
+        const { host: exchange, ttl } = targets.add(entry)
+        return { type: 'MX', name, ttl, data: { preference: entry.priority, exchange } }
       })
-    return { isKnown: true, answers, additionals: hosts.addresses }
-  }
-
-  #hostAt(name: string, type: 'CNAME' | 'PTR'): ZoneAnswer {
-    const entries = this.#directory.at(name)
-    if (entries === undefined) {
-      return { ...UNKNOWN, isKnown: this.#directory.below(name) !== undefined }
-    }
-    return only(
-      entries
-        .filter(({ kind, host }) => kind !== 'A' && kind !== 'AAAA' && host !== '')
-        .map(({ host, ttl }) => ({ type, name, ttl, data: host })),
-    )
-  }
-
-  #hosts(zone: string): Hosts {
-    return new Hosts(zone, (name) => this.#answer({ name, zone, type: 'A' }).answers)
+    return only(records, targets.addresses)
   }
 
   #nameServers(zone: string): ZoneAnswer {
-    const entries = this.#directory.ownBelow(joinNames('ns.dns', zone)) ?? []
-    const hosts = this.#hosts(zone)
-    const answers = new Map<string, Answer>()
-    for (const entry of entries) {
-      if (entry.kind !== 'A' && entry.kind !== 'AAAA') continue
-      const data = hosts.add(entry)
-      answers.set(data, { type: 'NS', name: zone || '.', ttl: entry.ttl, data })
-    }
-    return { isKnown: true, answers: [...answers.values()], additionals: hosts.addresses }
+    const targets = new Targets(this.#hosts)
+    const records = (this.#directory.ownBelow(joinNames('ns.dns', zone)) ?? [])
+      .filter(({ kind }) => kind === 'A' || kind === 'AAAA')
+      .map((entry): ZoneRecord => {
+        const { host, ttl } = targets.add(entry)
+        return { type: 'NS', name: zone || '.', ttl, data: host }
+      })
+    return only(records, targets.addresses)
   }
 }
 
 /** Collects the hosts named in records, and their addresses. */
-class Hosts {
-  readonly #zone: string
-  readonly #addressesOf: (name: string) => readonly Answer[]
-  readonly #addresses = new Map<string, Answer>()
+class Targets {
+  readonly addresses: ZoneRecord[] = []
+  readonly #hosts: NamedHosts
   readonly #names = new Set<string>()
 
-  constructor(zone: string, addressesOf: (name: string) => readonly Answer[]) {
-    this.#zone = zone
-    this.#addressesOf = addressesOf
+  constructor(hosts: NamedHosts) {
+    this.#hosts = hosts
   }
 
-  get addresses(): readonly Answer[] {
-    return [...this.#addresses.values()]
-  }
-
-  /** Returns the name of the entry's host. */
-  add(entry: ServiceEntry): string {
-    const { kind, host, ttl } = entry
-    const target = stripped(kind === 'name' ? host : entry.name, entry.targetStrip)
+  /** Returns the name of the entry's host, and how long that name holds. */
+  add(entry: ServiceEntry): Pick<ServiceEntry, 'host' | 'ttl'> {
+    const { kind, host, ttl, targetStrip } = entry
     if (kind === 'A' || kind === 'AAAA') {
-      this.#addresses.set(`${target} ${host}`, { type: kind, name: target, ttl, data: host })
-    } else if (!this.#names.has(target) && isBelow(target, this.#zone)) {
-      this.#names.add(target)
-      for (const answer of this.#addressesOf(target))
-        this.#addresses.set(JSON.stringify(answer), answer)
+      const name = stripped(entry.name, targetStrip)
+      this.addresses.push({ type: kind, name, ttl, data: host })
+      return { host: name, ttl }
     }
+    const target = this.#hosts.canonical(stripped(host, targetStrip), ttl)
+    if (!this.#names.has(target.host)) this.#addAddressesOf(target.host)
     return target
+  }
+
+  /** Adds none if some are outside our zones, so that the client asks for all of them. */
+  #addAddressesOf(name: string): void {
+    this.#names.add(name)
+    const hosts = this.#hosts.flattened([{ kind: 'name', host: name, ttl: Infinity }])
+    if (hosts.some(({ kind }) => kind === 'name')) return
+    for (const { kind, host, ttl } of hosts) {
+      if (kind === 'A') this.addresses.push({ type: kind, name, ttl, data: host })
+    }
   }
 }
 
-function only(answers: readonly Answer[]): ZoneAnswer {
-  return { isKnown: true, answers, additionals: [] }
+function only(records: readonly ZoneRecord[], additionals: readonly ZoneRecord[] = []): ZoneAnswer {
+  return { ...EMPTY, records: recordSets(records), additionals: recordSets(additionals) }
 }
 
 /** Removes the first `count` labels, unless that would leave none. */
 function stripped(name: string, count: number): string {
   const labels = name.split('.')
   return count < labels.length ? labels.slice(count).join('.') : name
-}
-
-/** Computes an entry's percentage of the total weight at its priority, at least 1. */
-function weightShares(entries: readonly ServiceEntry[]): (entry: ServiceEntry) => number {
-  const weightOf = ({ weight }: ServiceEntry): number => weight || DEFAULT_WEIGHT
-  const sums = new Map<number, number>()
-  for (const entry of entries) {
-    if (entry.host === '') continue
-    sums.set(entry.priority, (sums.get(entry.priority) ?? 0) + weightOf(entry))
-  }
-  return (entry) => {
-    const sum = sums.get(entry.priority) ?? DEFAULT_WEIGHT
-    return Math.max(1, Math.floor((100 * weightOf(entry)) / sum))
-  }
 }
 
 /** Splits text into the strings of a TXT record, which hold up to 255 bytes each. */

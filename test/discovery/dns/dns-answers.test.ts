@@ -2,6 +2,7 @@
 
 import {
   decode,
+  DNSSEC_OK,
   encode,
   type Answer,
   type DecodedPacket,
@@ -19,7 +20,7 @@ import { recordingLogger } from '../../server/support/doubles.ts'
 import { callerOf } from '../../support/clients/direct-calls.ts'
 import { newMemoryServer } from '../../support/members/memory-server.ts'
 
-const ZONES = ['skydns.local', '0.0.10.in-addr.arpa', 'plain.test']
+const ZONES = ['skydns.local', '0.0.10.in-addr.arpa', 'plain.test', 'empty.zone.plain.test']
 
 /** Keys from the plugin's documentation, and keys as external-dns writes them. */
 const ENTRIES: Readonly<Record<string, object>> = {
@@ -119,15 +120,15 @@ describe('names', () => {
     ])
   })
 
-  test('SRV returns ports, addresses, and weights as percentages within each priority', () => {
+  test('SRV returns ports, addresses, and weights in their ratio', () => {
     const { answers, additionals } = ask('web.skydns.local', 'SRV')
     const srv = (priority: number, weight: number, port: number, target: string): string =>
       `web.skydns.local SRV ${JSON.stringify({ priority, weight, port, target })}`
     expect(shown(answers)).toEqual(
       [
-        srv(10, 66, 8080, '1.web.skydns.local'),
-        srv(10, 33, 8081, '2.web.skydns.local'),
-        srv(20, 100, 8080, '3.web.skydns.local'),
+        srv(10, 25_600, 8080, '1.web.skydns.local'),
+        srv(10, 12_800, 8081, '2.web.skydns.local'),
+        srv(20, 25_600, 8080, '3.web.skydns.local'),
       ].toSorted(),
     )
     expect(shown(additionals)).toEqual([
@@ -189,11 +190,11 @@ describe('names', () => {
     below.mockRestore()
   })
 
-  test('an unknown name gets NXDOMAIN with a TTL of 30 s', () => {
+  test('an unknown name gets NXDOMAIN with a TTL of 1 s', () => {
     const { rcode, authorities } = ask('none.skydns.local')
     expect([rcode, authorities]).toMatchObject([
       'NXDOMAIN',
-      [{ type: 'SOA', name: 'skydns.local', ttl: 30, data: { minimum: 30 } }],
+      [{ type: 'SOA', name: 'skydns.local', ttl: 1, data: { minimum: 1 } }],
     ])
   })
 
@@ -205,6 +206,48 @@ describe('names', () => {
     expect(ask('2.web.skydns.local').answers).toMatchObject([{ ttl: 300 }])
     await call('Lease.LeaseRevoke', { ID: 7 })
     expect(ask('leased.skydns.local').rcode).toBe('NXDOMAIN')
+  })
+
+  test('each of many addresses comes first, whatever is asked in between', async () => {
+    for (let i = 0; i < 12; i++) await put(`local/skydns/dozen/${i}`, `{"host":"10.0.3.${i}"}`)
+    const first = Array.from({ length: 36 }, () => {
+      ask('web.skydns.local')
+      return ask('dozen.skydns.local').answers?.[0] as Answer
+    })
+    for (const at of [0, 12, 24]) expect(new Set(shown(first.slice(at, at + 12))).size).toBe(12)
+  })
+
+  test('the records of a name have one TTL', () => {
+    expect(ask('web.skydns.local').answers).toMatchObject([{ ttl: 20 }, { ttl: 20 }])
+  })
+
+  test('weights beyond 16 bits keep their ratio', async () => {
+    await put('local/skydns/heavy/1', '{"host":"10.0.0.1","weight":100000}')
+    await put('local/skydns/heavy/2', '{"host":"10.0.0.2","weight":1900000}')
+    expect(shown(ask('heavy.skydns.local', 'SRV').answers).join()).toMatch(/":256,.*":4864,/)
+  })
+
+  test.each<[string, RecordType, string, number]>([
+    ['_web._tcp.skydns.local', 'SRV', 'NOERROR', 3],
+    ['_WEB._udp.here.skydns.local', 'SRV', 'NOERROR', 3],
+    ['_red._tcp.team.skydns.local', 'SRV', 'NOERROR', 1],
+    ['_away._tcp.skydns.local', 'A', 'NOERROR', 0],
+    ['_tcp.skydns.local', 'SRV', 'NOERROR', 0],
+    ['_tcp.team.skydns.local', 'A', 'NOERROR', 0],
+    ['_tcp.none.skydns.local', 'A', 'NXDOMAIN', 0],
+    ['_none._tcp.skydns.local', 'SRV', 'NXDOMAIN', 0],
+    ['_web._sctp.skydns.local', 'SRV', 'NXDOMAIN', 0],
+    ['empty.zone.plain.test', 'SRV', 'NOERROR', 0],
+    ['zone.plain.test', 'A', 'NOERROR', 0],
+    ['_tcp.empty.zone.plain.test', 'A', 'NOERROR', 0],
+  ])('%s %s gets %s with %i records', (name, type, code, count) => {
+    const { rcode, answers = [] } = ask(name, type)
+    expect([rcode, answers.map((one) => one.name)]).toEqual([code, Array(count).fill(name)])
+  })
+
+  test('keys at an SRV name replace the service of that name', async () => {
+    await put('local/skydns/_tcp/_mail/1', '{"host":"mx.example.com","port":587}')
+    expect(ask('_mail._tcp.skydns.local', 'SRV').answers).toMatchObject([{ data: { port: 587 } }])
   })
 
   test.each(['tcp', 'udp'] as const)('addresses take turns in first place over %s', (transport) => {
@@ -301,9 +344,9 @@ describe('other data centres', () => {
     const hosts = (name: string): string[] => shown(ask(`${name}.skydns.local`).answers)
     expect(hosts('job')).toEqual(['job.skydns.local A 10.9.2.1'])
     expect(hosts('job.far')).toEqual(['job.far.skydns.local A 10.9.80.1'])
-    expect(hosts('front')).toEqual([
-      'front.skydns.local CNAME web.far.skydns.local',
-      'web.far.skydns.local A 10.9.80.2',
+    expect(hosts('front')).toEqual(['front.skydns.local A 10.9.80.2'])
+    expect(ask('_front._tcp.far.skydns.local', 'SRV').answers).toMatchObject([
+      { data: { target: 'web.far.skydns.local' } },
     ])
     expect(hosts('web')).toEqual(['web.skydns.local A 10.0.0.1', 'web.skydns.local A 10.0.0.2'])
     expect(ask('web.far.skydns.local', 'SRV')).toMatchObject({
@@ -356,6 +399,31 @@ describe('the protocol', () => {
     expect(answer.length + encode({ answers: answers?.slice(0, 1) }).length - 12).toBeGreaterThan(
       bytes,
     )
+  })
+
+  test.each([
+    [512, 0],
+    [8192, 100],
+  ])('%i bytes have room for %i of the 100 addresses of a target', async (bytes, count) => {
+    for (let i = 0; i < 100; i++) await put(`local/skydns/big/${i}`, `{"host":"10.2.0.${i}"}`)
+    await put('local/skydns/to-big', '{"host":"big.skydns.local","port":1}')
+    const questions = [{ name: 'to-big.skydns.local', type: 'SRV' as const }]
+    const { flag_tc: isCut, additionals = [] } = answerTo({ ...edns(bytes), questions })
+    expect([isCut, additionals.filter(({ type }) => type === 'A').length]).toEqual([false, count])
+  })
+
+  test('a caching resolver gets 100 records in turn, with those of the best priority', async () => {
+    await put('local/skydns/many/0', '{"host":"10.1.0.0","priority":1}')
+    const additionals = [{ ...edns(1232).additionals![0]!, flags: DNSSEC_OK }]
+    const query = { questions: [{ ...question, type: 'SRV' as const }], additionals }
+    const seen = new Set<string>()
+    for (let i = 0; i < 250; i++) {
+      const { answers = [], ...rest } = answerTo(query, 'tcp')
+      expect([answers.length, rest.flag_tc, rest.additionals?.length]).toEqual([100, false, 1])
+      expect(answers[0]).toMatchObject({ data: { priority: 1 } })
+      seen.add(JSON.stringify(answers[1]))
+    }
+    expect(seen.size).toBe(249)
   })
 
   test('an answer over TCP is not truncated', () => {

@@ -96,6 +96,6 @@ test.each(['udp', 'tcp'] as const)(
       rcode: 'SERVFAIL',
       questions: [{ name: 'example.com' }],
     })
-    expect(await forwarder.resolve('example.com', 'A')).toEqual([])
+    expect(await forwarder.resolve('example.com', 'A')).toBeUndefined()
   },
 )

@@ -1,0 +1,91 @@
+/**
+ * Chooses and orders the records of one reply, so that every instance gets traffic. Clients use the
+ * first record, so the records rotate. The forwarders supply the addresses of hosts outside our
+ * zones. Without them, only a CNAME can lead to such a host, and a reply has room for one: these
+ * hosts then take turns with each other and with the addresses, and no turn may be cached.
+ */
+
+import type { Answer, RecordType } from 'dns-packet'
+import type { Forwarder } from './forwarder.ts'
+import { recordSets, type ZoneRecord } from './record-set.ts'
+import type { ZoneAnswer } from './zone-answers.ts'
+
+/** Limits the questions to the forwarders for one reply. Further hosts wait for their turn. */
+const LOOK_UPS_MAX = 8
+/** BIND fails a question whose answer has more records of one type. */
+const CACHEABLE_MAX = 100
+
+export function turnCountOf(found: ZoneAnswer): number {
+  return Math.max(1, found.records.length + standIns(found).length)
+}
+
+export function recordsInTurn(found: ZoneAnswer, turn: number): readonly Answer[] {
+  const { aliases, records } = found
+  const hosts = standIns(found)
+  const at = turn % turnCountOf(found)
+  const host = hosts[at - records.length]
+  const chosen = host === undefined ? rotated(records, at) : [host]
+  return [...aliases, ...(hosts.length > 0 ? chosen.map((one) => ({ ...one, ttl: 0 })) : chosen)]
+}
+
+export function needsLookUp({ outside, outsideTarget }: ZoneAnswer, type: RecordType): boolean {
+  return outside.length > 0 || (outsideTarget !== undefined && type !== 'CNAME')
+}
+
+/** Like `recordsInTurn`, with the records of outside hosts, since programs expect addresses. */
+export async function lookedUpRecords(
+  found: ZoneAnswer,
+  turn: number,
+  type: RecordType,
+  forwarder: Pick<Forwarder, 'resolve'>,
+): Promise<readonly Answer[]> {
+  const { aliases, records, outside, outsideTarget } = found
+  if (outsideTarget !== undefined) {
+    return [...aliases, ...((await forwarder.resolve(outsideTarget, type)) ?? [])]
+  }
+  const hosts = type === 'CNAME' ? [] : rotated(outside, turn).slice(0, LOOK_UPS_MAX)
+  const results = await Promise.all(
+    hosts.map(async (host) => {
+      const answers = await forwarder.resolve(host.data, type)
+      return answers && addressesIn(answers, type, host)
+    }),
+  )
+  const all = recordSets([...records, ...results.flatMap((some) => some ?? [])])
+  if (all.length === 0 && results.includes(undefined)) return recordsInTurn(found, turn)
+  // The hosts and a forwarder's records rotate too, which could cancel a rotation by turns.
+  return [...aliases, ...rotated(all, Math.floor(Math.random() * all.length))]
+}
+
+/** Cuts records down to what any resolver caches. Their rotation gives the others a turn. */
+export function cacheable(
+  records: readonly Answer[],
+  additionals: readonly Answer[],
+): [records: readonly Answer[], additionals: readonly Answer[]] {
+  return [
+    records.toSorted((a, b) => priorityOf(a) - priorityOf(b)).slice(0, CACHEABLE_MAX),
+    additionals.length > CACHEABLE_MAX ? [] : additionals,
+  ]
+}
+
+/** Aliases have the best priority, so they stay first. */
+function priorityOf(record: Answer): number {
+  if (record.type === 'MX') return record.data.preference ?? 0
+  return record.type === 'SRV' ? (record.data.priority ?? 0) : 0
+}
+
+/** Renames a host's addresses. They last no longer than any record that has led to them. */
+function addressesIn(answers: readonly Answer[], type: RecordType, host: ZoneRecord): ZoneRecord[] {
+  const records = answers.filter((one) => one.type !== 'OPT')
+  const ttl = Math.min(...[host, ...records].map((one) => one.ttl ?? 0))
+  return records.filter((one) => one.type === type).map((one) => ({ ...one, name: host.name, ttl }))
+}
+
+/** Returns the CNAME records that may stand in for addresses. */
+function standIns({ outside, mayBeAlias }: ZoneAnswer): readonly ZoneRecord[] {
+  return mayBeAlias ? outside : []
+}
+
+function rotated<T>(items: readonly T[], turn: number): T[] {
+  const start = turn % items.length
+  return [...items.slice(start), ...items.slice(0, start)]
+}
