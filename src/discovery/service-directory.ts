@@ -121,16 +121,25 @@ export class ServiceDirectory {
    * and `any` are wildcards.
    */
   below(name: string): readonly ServiceEntry[] | undefined {
+    return sameGroupOfHosts(this.#nearestBelow(name))
+  }
+
+  /** Like `below`, but returns the texts, whose group is chosen among all entries. */
+  textsBelow(name: string): readonly ServiceEntry[] {
+    return sameGroup(this.#nearestBelow(name) ?? []).filter(({ kind }) => kind === 'text')
+  }
+
+  /** Like `below`, but only in this data centre. */
+  ownBelow(name: string): readonly ServiceEntry[] | undefined {
+    return sameGroupOfHosts(this.#below({ name }))
+  }
+
+  #nearestBelow(name: string): readonly ServiceEntry[] | undefined {
     for (const place of this.#places(name)) {
       const entries = this.#below(place)
       if (entries !== undefined) return entries
     }
     return undefined
-  }
-
-  /** Like `below`, but only in this data centre. */
-  ownBelow(name: string): readonly ServiceEntry[] | undefined {
-    return this.#below({ name })
   }
 
   /** `web.skydns.local` may be in any data centre; `web.dc2.skydns.local` is here or in dc2. */
@@ -186,7 +195,7 @@ export class ServiceDirectory {
       else entries.push(this.#named(entry, datacenter))
       if (this.#readsLeft <= 0) break
     }
-    return hasKeys ? sameGroup(entries) : undefined
+    return hasKeys ? entries : undefined
   }
 
   #report(storedKey: string): void {
@@ -218,6 +227,15 @@ function matches(key: string, segments: readonly string[]): boolean {
   return segments.every((segment, at) =>
     WILDCARDS.has(segment) ? at < parts.length : segment === parts[at],
   )
+}
+
+/** An entry without a host has no say in the group, or a mere text could hide instances. */
+function sameGroupOfHosts(
+  entries: readonly ServiceEntry[] | undefined,
+): readonly ServiceEntry[] | undefined {
+  if (entries === undefined) return undefined
+  const hosts = sameGroup(entries.filter(({ host }) => host !== ''))
+  return [...hosts, ...entries.filter(({ host }) => host === '')]
 }
 
 /**

@@ -142,8 +142,8 @@ export class ZoneAnswers {
         return this.#mailHosts(name, entries)
       case 'TXT':
         return only(
-          entries
-            .filter(({ kind }) => kind === 'text')
+          this.#directory
+            .textsBelow(name)
             .map(({ text, ttl }) => ({ type, name, ttl, data: pieces(text) })),
         )
       case 'PTR':

@@ -40,6 +40,8 @@ const ENTRIES: Readonly<Record<string, object>> = {
   'local/skydns/mail/1': { host: '10.0.0.25', mail: true, priority: 5 },
   'local/skydns/ext/5e2f': { host: '10.0.1.1', targetstrip: 1, text: 'heritage=external-dns' },
   'local/skydns/team/red/1': { host: '10.0.2.1', group: 'red' },
+  'local/skydns/noted/0': { text: 'a note', group: 'red' },
+  'local/skydns/noted/blue/1': { host: '10.0.2.4', group: 'blue' },
   'local/skydns/team/1': { host: '10.0.2.2', group: 'blue' },
   'local/skydns/team/blue/1': { host: '10.0.2.3', group: 'blue' },
 }
@@ -110,6 +112,7 @@ describe('names', () => {
     ['skydns.local', 'NS', ['skydns.local NS a.ns.dns.skydns.local']],
     ['team.skydns.local', 'A', ['team.skydns.local A 10.0.2.2', 'team.skydns.local A 10.0.2.3']],
     ['red.team.skydns.local', 'A', ['red.team.skydns.local A 10.0.2.1']],
+    ['noted.skydns.local', 'A', ['noted.skydns.local A 10.0.2.4']],
     ['broken.skydns.local', 'A', ['broken.skydns.local A 10.0.0.9']],
   ])('answers %s %s', (name, type, expected) => {
     const answer = ask(name, type)
