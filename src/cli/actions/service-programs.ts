@@ -85,7 +85,7 @@ function listedService(options: ClientOptions, flags: ServiceFlags): ListedServi
   const instance = {
     key: keyOfInstance(service, id, zone),
     fields: async () => {
-      host ||= await localAddress(options)
+      host ||= await localAddress(options, (problem) => report(`${problem}; pass --host`))
       return { host, port, weight }
     },
   }

@@ -39,7 +39,7 @@ const INSTANCE_FLAGS: readonly FlagSpec[] = [
   { syntax: '--zone <name>', help: 'DNS zone of the service', default: DEFAULT_ZONE },
   {
     syntax: '--weight <number>',
-    help: 'share of traffic relative to other instances',
+    help: 'share of traffic relative to other instances (default, and for 0: 100)',
     parse: parseWholeNumber,
   },
   {

@@ -12,7 +12,7 @@ const OF_THIS_MACHINE = /^127\.|^::1$|%/
  */
 export async function localAddress(
   options: DialOptions,
-  warn?: (problem: string) => void,
+  warn: (problem: string) => void,
 ): Promise<string> {
   const socket = new AbortController()
   const { session } = await new Dialler(options).dial(socket.signal)
@@ -20,7 +20,7 @@ export async function localAddress(
   session.destroy()
   socket.abort()
   if (isOfThisMachine(address))
-    warn?.(`uses the address ${address}, which other machines cannot reach`)
+    warn(`uses the address ${address}, which other machines cannot reach`)
   return address
 }
 

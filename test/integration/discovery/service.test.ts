@@ -84,6 +84,18 @@ describe('quorate service', () => {
     expect(await ports('db')).toEqual([])
   })
 
+  test.each([
+    [[], 1],
+    [['--host=127.0.0.1'], 0],
+  ])('with %j, the command warns %i times of a loopback address', async (flags, count) => {
+    const command = service('register', '--name=local', '--id=a', '--port=1', ...flags)
+    await command.waitForOutput(/is listed/)
+    await command.stop()
+    const warning =
+      'quorate: local/a uses the address 127.0.0.1, which other machines cannot reach; pass --host\n'
+    expect(command.stderr.split(warning)).toHaveLength(count + 1)
+  })
+
   test('run forwards other signals, and the program stays listed until one ends it', async () => {
     const signals = ['SIGHUP', 'SIGQUIT', 'SIGUSR1', 'SIGUSR2', 'SIGALRM'] as const
     const code = `
