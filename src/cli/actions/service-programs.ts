@@ -1,5 +1,6 @@
 /** `quorate service run` and `register`: keep a program registered while it is healthy. */
 
+import { closeSync, constants, openSync } from 'node:fs'
 import { hostname } from 'node:os'
 import { UsageError } from '../../base/usage-error.ts'
 import { EtcdClient, type ClientOptions } from '../../client/etcd-client.ts'
@@ -36,8 +37,7 @@ interface ServiceFlags {
 }
 
 interface RunFlags extends ServiceFlags {
-  readonly drain: number
-  readonly keepTerminal?: boolean
+  readonly drain?: number
 }
 
 export async function run({
@@ -48,9 +48,10 @@ export async function run({
   const service = listedService(options, flags)
   const program = new SupervisedProgram(command, {
     hasInput: true,
-    keepsTerminal: flags.keepTerminal,
+    // A program may prompt on /dev/tty, but a drain must keep Ctrl-C from it.
+    keepsTerminal: flags.drain === undefined && hasTerminal(),
     // Unlist first, so that no client is sent to a program that is about to exit.
-    beforeStop: (hurry) => service.close().then(() => drain(flags.drain, hurry)),
+    beforeStop: (hurry) => service.close().then(() => drain(flags.drain ?? 0, hurry)),
   })
   if (program.hasStarted) service.begin()
   try {
@@ -58,6 +59,17 @@ export async function run({
   } finally {
     await service.close()
     await program.close()
+  }
+}
+
+/** Whether this process has a controlling terminal, even if its input and output are redirected. */
+function hasTerminal(): boolean {
+  try {
+    // Opening a serial line could block.
+    closeSync(openSync('/dev/tty', constants.O_RDONLY | constants.O_NONBLOCK))
+    return true
+  } catch {
+    return false
   }
 }
 

@@ -1,7 +1,7 @@
 /**
  * A program that gets its signals through this process, so that a command can prepare for a stop.
  *
- * The program runs in its own session, out of reach of Ctrl-C and of signals to our process group.
+ * By default it runs in its own session, out of reach of Ctrl-C and of signals to our process group.
  * Each signal is passed on once, to the processes that it would have reached otherwise:
  *
  *     sent to                          witnessed          passed on to
@@ -129,7 +129,10 @@ export class SupervisedProgram {
     ])
     // Windows gives Ctrl-C to the whole console and can only kill, so that waits for a second one.
     const wasForConsole = this.#isWindows && signal === 'SIGINT' && this.#interrupts++ === 0
-    const hasArrived = this.#tree ? wasForAll : wasForGroup || wasForConsole
+    // A program in our session may have left our group, as `timeout` does.
+    const hasArrived = this.#tree
+      ? wasForAll
+      : (wasForGroup && !this.#leadsGroup()) || wasForConsole
     if (hasArrived || this.#closed.signal.aborted) return
     if (includesChildren) this.#signalAll(signal)
     else if (wasForGroup) this.#signalGroup(signal)
@@ -153,6 +156,10 @@ export class SupervisedProgram {
       this.#signalAll('SIGKILL')
       await sleep(POLL_MS.longest, this.#closed.signal)
     }
+  }
+
+  #leadsGroup(): boolean {
+    return this.#child.pid !== undefined && signalGroup(this.#child.pid, 0)
   }
 
   #signalGroup(signal: NodeJS.Signals): void {

@@ -68,19 +68,11 @@ const INSTANCE_FLAGS: readonly FlagSpec[] = [
   },
 ]
 
-const RUN_FLAGS: readonly FlagSpec[] = [
-  {
-    syntax: '--drain <duration>',
-    help: 'time between unlisting the program and signalling it; make it longer than --ttl',
-    parse: parseDelay,
-    default: 0,
-    shownDefault: '0s',
-  },
-  {
-    syntax: '--keep-terminal',
-    help: 'let the program prompt on /dev/tty, as sudo and ssh do; Ctrl-C then reaches it at once',
-  },
-]
+const DRAIN: FlagSpec = {
+  syntax: '--drain <duration>',
+  help: 'time between unlisting the program and signalling it; make it longer than --ttl (default: none)',
+  parse: parseDelay,
+}
 
 const INSTANCE = { flags: INSTANCE_FLAGS, formats: [], isExtension: true }
 const SEARCH = {
@@ -109,8 +101,9 @@ Each has --help.
       summary: 'Runs a program, and lists it as a service while it runs and its check passes',
       details:
         'On SIGINT or SIGTERM it unlists the program, waits for --drain, and then passes the ' +
-        'signal on. A second signal ends the wait. Under systemd, set KillMode=mixed.',
-      flags: [...INSTANCE_FLAGS, ...RUN_FLAGS],
+        'signal on. A second signal ends the wait. Without --drain, a program on a terminal gets ' +
+        'Ctrl-C directly. Under systemd, set KillMode=mixed.',
+      flags: [...INSTANCE_FLAGS, DRAIN],
       args: [
         {
           syntax: '<program...>',

@@ -150,7 +150,7 @@ test('a process that the program leaves in the background outlives the command',
 })
 
 describe.skipIf(isMissing(script))(suiteName('on a terminal', script), () => {
-  test('the program reads input, and follows Ctrl-Z, fg, a resize and Ctrl-C', async () => {
+  test('with --drain, the program reads input, and follows Ctrl-Z, fg, a resize and Ctrl-C', async () => {
     const terminal = startInTerminal(runWords('--drain=1h', '--', ...program), folder)
     const { pid, child } = await ready(terminal)
     for (const round of ['one', 'two']) {
@@ -170,9 +170,9 @@ describe.skipIf(isMissing(script))(suiteName('on a terminal', script), () => {
     await expect.poll(() => signalsOf(terminal)).toEqual(['SIGWINCH', 'SIGINT'])
   })
 
-  test('with --keep-terminal, the program opens /dev/tty and gets Ctrl-C once', async () => {
+  test('without --drain, the program opens /dev/tty and gets Ctrl-C once', async () => {
     const prompt = ['sh', '-c', 'echo command $PPID >/dev/tty && exec "$@"', 'sh', ...program]
-    const terminal = startInTerminal(runWords('--keep-terminal', '--', ...prompt), folder)
+    const terminal = startInTerminal(runWords('--', ...prompt), folder)
     await ready(terminal)
     const command = await pidOf(terminal, 'command')
     terminal.write('\x03')
@@ -181,5 +181,12 @@ describe.skipIf(isMissing(script))(suiteName('on a terminal', script), () => {
     process.kill(command, 'SIGTERM')
     await terminal.waitForOutput(/program got SIGTERM/)
     expect(signalsOf(terminal)).toEqual(['SIGINT', 'SIGTERM'])
+  })
+
+  test('Ctrl-C reaches a program that has left our group, as `timeout` does', async () => {
+    const terminal = startInTerminal(runWords('--', 'setsid', ...program), folder)
+    await ready(terminal)
+    terminal.write('\x03')
+    await terminal.waitForOutput(/program got SIGINT/)
   })
 })
