@@ -6,6 +6,11 @@ import { invisibleIn, listItems, parseInteger, parseSize } from '../config/texts
 
 export const DEFAULT_ENDPOINTS: readonly string[] = ['127.0.0.1:2379']
 
+/** Collects the values of a repeated flag. */
+export function append(text: string, earlier: readonly string[] = []): readonly string[] {
+  return [...earlier, text]
+}
+
 /** As in etcdctl, a repeated flag adds to the list. */
 export function parseEndpoints(text: string, earlier: readonly string[] = []): readonly string[] {
   // etcdctl reads the list as CSV, and Docker's --env-file keeps the quotes around a value.

@@ -398,6 +398,8 @@ export interface ServiceState {
   readonly host: string
   /** 0 for none. */
   readonly port: number
+  readonly tags?: readonly string[] | undefined
+  readonly meta?: Readonly<Record<string, string>> | undefined
   /** When it was registered or removed; null if that was before the member started. */
   readonly time: number | null
   /** The TTL of its lease; null if it has none. */

@@ -1,6 +1,6 @@
 /** The stored result of an instance's health check. */
 
-import type { ServiceInstance } from './service-instance.ts'
+import type { InstanceFields } from './service-instance.ts'
 
 export interface CheckResult {
   readonly status: 'passing' | 'critical'
@@ -9,11 +9,12 @@ export interface CheckResult {
   readonly since: string
 }
 
+/** Repeats the fields that lists show, because a failing instance has no entry. */
 export function valueOfCheck(
-  { host, port }: Pick<ServiceInstance, 'host' | 'port'>,
+  { host, port, tags, meta }: InstanceFields,
   check: CheckResult,
 ): Buffer {
-  return Buffer.from(JSON.stringify({ host, port, check }))
+  return Buffer.from(JSON.stringify({ host, port, tags, meta, check }))
 }
 
 /** Returns undefined if the value is not a check result. */

@@ -13,7 +13,7 @@ import type { MemberView } from '../server/member-view.ts'
 import { countChanges } from './change-count.ts'
 import { Datacenters } from './datacenters.ts'
 import { isBelow, joinNames, keyOfName, splitName, zoneOf } from './dns-name.ts'
-import { readEntry, type ServiceEntry } from './service-entry.ts'
+import { readEntry, readFields, type ServiceEntry } from './service-entry.ts'
 import { homeKey, keyIn } from './service-keys.ts'
 
 export interface DirectoryState {
@@ -190,7 +190,7 @@ export class ServiceDirectory {
       const key = homeKey(Buffer.from(keyToBytes(storedKey)).toString())
       if (!isWanted(key)) continue
       hasKeys = true
-      const entry = readEntry(key, value, this.#ttlOf(lease, datacenter))
+      const entry = readEntry(key, readFields(value), this.#ttlOf(lease, datacenter))
       if (entry === undefined) this.#report(keyIn(datacenter, key))
       else entries.push(this.#named(entry, datacenter))
       if (this.#readsLeft <= 0) break

@@ -25,6 +25,9 @@ export interface ServiceEntry {
   readonly group: string
 }
 
+/** The fields of an entry, by their names in lower case. */
+export type EntryFields = ReadonlyMap<string, unknown>
+
 const DEFAULT_PRIORITY = 10
 const DEFAULT_TTL = 300
 const UINT16_MAX = 65535
@@ -39,12 +42,11 @@ const UTF8 = new TextDecoder()
  */
 export function readEntry(
   key: string,
-  value: Uint8Array,
+  fields: EntryFields,
   leaseTtl: number | undefined,
 ): ServiceEntry | undefined {
-  const fields = parseObject(value)
   const name = nameOfKey(key)
-  if (fields === undefined || name === undefined) return undefined
+  if (name === undefined) return undefined
   const text = stringOf(fields.get('text'))
   const host = readHost(stringOf(fields.get('host'))) ?? ''
   if (host === '' && text === '') return undefined
@@ -68,26 +70,28 @@ export function readEntry(
 /**
  * Reads the fields as Go's encoding/json does for CoreDNS: names match in any case, the last of
  * several wins, and null changes nothing. JSON.parse would merge duplicates, so each name is numbered.
+ * A value that is not a JSON object has no fields.
  */
-function parseObject(value: Uint8Array): ReadonlyMap<string, unknown> | undefined {
+export function readFields(value: Uint8Array): EntryFields {
+  const fields = new Map<string, unknown>()
   let count = 0
   try {
     const json = UTF8.decode(value).replace(JSON_STRING, (text, colon?: string) =>
       colon === undefined ? text : `"${count++}:${text.slice(1)}`,
     )
-    if (!json.trimStart().startsWith('{')) return undefined
-    const fields = new Map<string, unknown>()
-    for (const [name, field] of Object.entries(JSON.parse(json) as object)) {
-      const folded = name
-        .slice(name.indexOf(':') + 1)
-        .toLowerCase()
-        .replaceAll('ſ', 's')
-      if (field !== null) fields.set(folded, field)
+    for (const [name, field] of membersOf(JSON.parse(json))) {
+      if (field !== null) fields.set(name.toLowerCase().replaceAll('ſ', 's'), field)
     }
-    return fields
   } catch {
-    return undefined
+    // It is not JSON.
   }
+  return fields
+}
+
+/** Lists the members of an object that `readFields` has parsed, under their original names. */
+export function membersOf(value: unknown): [name: string, value: unknown][] {
+  if (typeof value !== 'object' || value === null || Array.isArray(value)) return []
+  return Object.entries(value).map(([name, member]) => [name.slice(name.indexOf(':') + 1), member])
 }
 
 function kindOf(host: string, text: string): EntryKind {

@@ -4,13 +4,14 @@ import { createHash } from 'node:crypto'
 import { decodeKeyValue } from '../codec/mvccpb.ts'
 import { keyFromText, keyToBytes, type Key } from '../base/key.ts'
 import { isBelow, joinNames, keyOfName, readHost, readHostName, readName } from './dns-name.ts'
-import { readEntry } from './service-entry.ts'
+import { membersOf, readEntry, readFields } from './service-entry.ts'
 import { checkKeyOf, datacenterOfKey, homeKey, keyIn } from './service-keys.ts'
+import { readTags, type Tagged } from './service-tags.ts'
 
 /** Names that are not services: the zone's own records, and reverse (`PTR`) names. */
 const NO_SERVICE = /^(ns|apex)\.dns(\.|$)|(^|\.)arpa$/
 
-export interface ServiceInstance {
+export interface ServiceInstance extends Tagged {
   /** `web` is `web.skydns.local` in DNS. */
   readonly service: string
   /** Unique within the service. */
@@ -26,6 +27,9 @@ export interface ServiceInstance {
   /** Set if resolvers cannot ask for its service's name, such as `web:v1`. */
   readonly notInDns?: true | undefined
 }
+
+/** The fields that a registration writes. */
+export type InstanceFields = Pick<ServiceInstance, 'host' | 'port' | 'weight' | 'tags' | 'meta'>
 
 /** Selects all instances below a name in a zone. */
 export interface ServiceScope {
@@ -79,7 +83,7 @@ function labelOf(id: string): string {
 }
 
 /** Omits undefined fields. */
-export function valueOfInstance(fields: Pick<ServiceInstance, 'host' | 'port' | 'weight'>): Buffer {
+export function valueOfInstance(fields: InstanceFields): Buffer {
   return Buffer.from(JSON.stringify({ ...fields, host: readHost(fields.host) ?? fields.host }))
 }
 
@@ -95,7 +99,8 @@ export function instanceOf(record: Uint8Array, givenZone: string): ServiceInstan
   const storedKey = Buffer.from(keyToBytes(key)).toString()
   const datacenter = datacenterOfKey(storedKey)
   const text = homeKey(storedKey)
-  const entry = readEntry(text, value, undefined)
+  const fields = readFields(value)
+  const entry = readEntry(text, fields, undefined)
   const zone = readHostName(givenZone) ?? givenZone
   const [id = '', ...labels] = text
     .split('/')
@@ -119,6 +124,7 @@ export function instanceOf(record: Uint8Array, givenZone: string): ServiceInstan
     priority,
     ...(entry.weight !== 0 && { weight: entry.weight }),
     ...(entry.text !== '' && { text: entry.text }),
+    ...readTags(fields.get('tags'), Object.fromEntries(membersOf(fields.get('meta')))),
     ...(datacenter !== undefined && { datacenter }),
     ...(!isInDns && { notInDns: true }),
   }

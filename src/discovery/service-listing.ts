@@ -15,6 +15,7 @@ import {
   type ServiceInstance,
   type ServiceScope,
 } from './service-instance.ts'
+import { havingTags, type Tagged } from './service-tags.ts'
 
 /** Reads with the caller's permissions. */
 export type ReadRange = (request: RangeRequestInput) => Promise<RangeResponse>
@@ -73,6 +74,7 @@ export async function findScopes(
 export async function listServices(
   read: ReadRange,
   { scopes, datacenters }: FoundScopes,
+  wanted: Tagged,
 ): Promise<ServiceListing> {
   let revision = 0
   const instances: CheckedInstance[] = []
@@ -91,7 +93,13 @@ export async function listServices(
     }
     failing.push(...checked.filter((one) => checks.has(nameOf(one)) && isCritical(one)))
   }
-  return { revision, ...(datacenters && { datacenters }), instances, failing }
+  const isWanted = havingTags(wanted)
+  return {
+    revision,
+    ...(datacenters && { datacenters }),
+    instances: instances.filter(isWanted),
+    failing: failing.filter(isWanted),
+  }
 }
 
 /** Returns every instance that has a check result. */

@@ -4,6 +4,7 @@
  *     GET /services?name=web                          {"revision":7,"instances":[…]}
  *     GET /services?name=web&revision=7&wait=30s      the same, once it has changed since
  *     GET /services?name=web&dc=dc2                   of another data centre, or of all
+ *     GET /services?tag=canary&meta=version=2         with these tags and metadata
  *     GET /services/prometheus?name=web               for http_sd_configs
  *     GET /services/datacenter                        {"name":"dc1"}, which is this one
  *
@@ -11,6 +12,7 @@
  */
 
 import type { Logger } from '../base/ports.ts'
+import { UsageError } from '../base/usage-error.ts'
 import type { Method } from '../rpc/engine.ts'
 import {
   sendChargedReply,
@@ -21,7 +23,8 @@ import {
 } from '../rpc/http-exchange.ts'
 import { STATUS, StatusError } from '../rpc/status.ts'
 import { DEFAULT_ZONE } from '../config/default-zone.ts'
-import { addressOf, rangeOfScope } from './service-instance.ts'
+import { targetsOf } from './prometheus-targets.ts'
+import { rangeOfScope } from './service-instance.ts'
 import {
   findScopes,
   listServices,
@@ -29,6 +32,7 @@ import {
   type ReadRange,
   type ServiceListing,
 } from './service-listing.ts'
+import { parseTags } from './service-tags.ts'
 import { NOT_ALLOWED } from '../gateway/gateway-errors.ts'
 import { LocalKeys, waitOf } from '../gateway/local-keys.ts'
 import { readTarget } from '../gateway/request-target.ts'
@@ -83,7 +87,7 @@ export class ServiceLists {
       return true
     }
     this.#answer(request, response).then(
-      (listing) => send(path === PATH ? listing : targetsOf(listing)),
+      (listing) => send(path === PATH ? listing : targetsOf(listing.instances)),
       (thrown: unknown) => sendReply(response, this.#replyTo(thrown)),
     )
     return true
@@ -97,31 +101,21 @@ export class ServiceLists {
       zone: query.get('zone') ?? DEFAULT_ZONE,
       datacenter: ['', this.#ownName].includes(datacenter) ? undefined : datacenter,
     }
+    // An empty parameter selects everything, as an empty name does.
+    const given = (name: string): string[] => query.getAll(name).filter((text) => text !== '')
+    const wanted = parseTags(given('tag'), given('meta'))
     const read: ReadRange = (asked) => this.#keys.range(asked, request, response)
     const found = await findScopes(read, scope, this.#wallMs())
     if (query.has('revision')) {
       await this.#keys.changed(found.scopes.map(rangeOfScope), waitOf(query), request, response)
     }
-    const { failing, ...listing } = await listServices(read, found)
+    const { failing, ...listing } = await listServices(read, found, wanted)
     return query.has('passing') ? listing : { ...listing, failing }
   }
 
   #replyTo(thrown: unknown): HttpReply {
-    const isUnknown = thrown instanceof UnknownDatacenterError
-    return this.#keys.replyTo(
-      isUnknown ? new StatusError(STATUS.NOT_FOUND, thrown.message) : thrown,
-    )
+    const isOwn = thrown instanceof UsageError || thrown instanceof UnknownDatacenterError
+    const code = thrown instanceof UsageError ? STATUS.INVALID_ARGUMENT : STATUS.NOT_FOUND
+    return this.#keys.replyTo(isOwn ? new StatusError(code, thrown.message) : thrown)
   }
-}
-
-/** A group for each instance, with what relabelling can use. */
-function targetsOf({ instances }: Listing): object {
-  return instances.map((instance) => ({
-    targets: [addressOf(instance)],
-    labels: {
-      __meta_quorate_service: instance.service,
-      __meta_quorate_instance: instance.id,
-      ...(instance.datacenter !== undefined && { __meta_quorate_datacenter: instance.datacenter }),
-    },
-  }))
 }

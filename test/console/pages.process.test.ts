@@ -93,6 +93,26 @@ describe.skipIf(isMissing(chromium))(suiteName('the console', chromium), () => {
     await person.close()
   })
 
+  test('shows tags and metadata as text, and filters by them', async () => {
+    const client = new JsonClient(server.clientUrl)
+    const entries = {
+      a: { tags: ['<b>eu</b>', '\u202e'], meta: { v: '2' } },
+      b: { meta: { v: '2' } },
+    }
+    for (const [id, fields] of Object.entries(entries)) {
+      await client.put(`/skydns/tagged/web/${id}`, JSON.stringify({ host: 'h', ...fields }))
+    }
+    const person = await browser.open(server.clientUrl, '#services?domain=tagged')
+    const badges = (): Promise<string[]> => person.page.locator('.tags .badge').allTextContents()
+    const first = ['<b>eu</b>', '\\xe2\\x80\\xae', 'v=2']
+    await expect.poll(badges).toEqual([...first, 'v=2'])
+    await person.field('Tags and metadata').fill('v=2 EU')
+    await expect.poll(badges).toEqual(first)
+    await person.field('Tags and metadata').fill('v=3')
+    await person.sees('No instance matches this filter.')
+    await person.close()
+  })
+
   test('offers no editing controls when read-only', async () => {
     const readOnly = await bed.startQuorate({ args: ['--console', 'read-only'] })
     await new JsonClient(readOnly.clientUrl).put('/a', 'one')

@@ -1,4 +1,5 @@
 import { afterAll, beforeAll, expect, test, vi } from 'vitest'
+import type { ServiceListing } from '../../src/discovery/service-listing.ts'
 import { callerOf } from '../support/clients/direct-calls.ts'
 import { GatewayServer } from '../gateway/gateway-server.ts'
 
@@ -139,4 +140,25 @@ test('does not list zone records or reverse names as services', async () => {
     await call('KV.Put', { key: Buffer.from(`/skydns/${path}`), value })
   }
   expect(await instances()).toEqual(before)
+})
+
+test('selects the instances that have every given tag and pair', async () => {
+  await put('tagged/a', '{"host":"h","tags":["eu","canary"],"meta":{"app.io/v-é":"2"}}')
+  await put('tagged/b', '{"host":"h","tags":["eu"],"meta":{"app.io/v-é":"1"}}')
+  await put('tagged/c', '{"host":"h"}')
+  const ids = async (query: string): Promise<string> => {
+    const { instances } = (await get(`/services?name=tagged&${query}`)) as ServiceListing
+    return instances.map(({ id }) => id).join('')
+  }
+  const queries = ['tag=', 'tag=eu', 'tag=eu&tag=canary', 'tag=e', 'meta=app.io/v-é=1']
+  expect(await Promise.all(queries.map(ids))).toEqual(['abc', 'ab', 'a', '', 'b'])
+  expect(await get('/services?meta=v')).toMatchObject({ code: 3 })
+  expect(await get('/services/prometheus?tag=canary')).toMatchObject([
+    {
+      labels: {
+        __meta_quorate_tags: ',eu,canary,',
+        __meta_quorate_service_metadata_app_io_v__: '2',
+      },
+    },
+  ])
 })

@@ -7,6 +7,7 @@ import { EtcdClient, type ClientOptions } from '../../client/etcd-client.ts'
 import { sleep } from '../../client/signals.ts'
 import { isHost, joinNames, readHostName } from '../../discovery/dns-name.ts'
 import { keyOfInstance } from '../../discovery/service-instance.ts'
+import { parseTags } from '../../discovery/service-tags.ts'
 import {
   checkOfCommand,
   checkOfUrl,
@@ -28,6 +29,8 @@ interface ServiceFlags {
   readonly zone: string
   readonly ttl: number
   readonly weight?: number
+  readonly tag?: readonly string[]
+  readonly meta?: readonly string[]
   readonly check?: string
   readonly checkCommand?: string
   readonly interval: number
@@ -92,13 +95,14 @@ function listedService(options: ClientOptions, flags: ServiceFlags): ListedServi
   if (host !== '' && !isHost(host))
     throw new UsageError(`"${host}" is not an address or a host name`)
   const id = flags.id ?? `${hostname()}-${port}`
+  const tagged = parseTags(flags.tag, flags.meta)
   const check = checkOf(flags)
   const report = (text: string): void => warn(`quorate: ${service}/${id} ${text}`)
   const instance = {
     key: keyOfInstance(service, id, zone),
     fields: async () => {
       host ||= await localAddress(options, (problem) => report(`${problem}; pass --host`))
-      return { host, port, weight }
+      return { host, port, weight, ...tagged }
     },
   }
   if (readHostName(joinNames(service, zone)) === undefined) {

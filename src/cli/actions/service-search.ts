@@ -13,16 +13,25 @@ import {
   type CheckedInstance,
   type FoundScopes,
 } from '../../discovery/service-listing.ts'
+import { havingTags, parseTags, type Tagged } from '../../discovery/service-tags.ts'
 import type { Invocation } from '../command-spec.ts'
 import { jsonLine, print, printText, warn } from '../output.ts'
 import { isOwnDatacenter } from '../../discovery/client/own-datacenter.ts'
 import { ServiceView, type ServiceChange } from '../../discovery/client/service-view.ts'
 
-type Search = Invocation<[name?: string], { readonly zone: string; readonly dc?: string }>
+interface SearchFlags {
+  readonly zone: string
+  readonly dc?: string
+  readonly tag?: readonly string[]
+  readonly meta?: readonly string[]
+}
+
+type Search = Invocation<[name?: string], SearchFlags>
 
 export async function list(search: Search): Promise<void> {
+  const wanted = parseTags(search.flags.tag, search.flags.meta)
   const found = await scopesOf(search)
-  const { instances, failing } = await listServices(search.client.kv.range, found)
+  const { instances, failing } = await listServices(search.client.kv.range, found, wanted)
   if (search.flags.writeOut === 'json') print([jsonLine(instances)])
   else printText(instances.map((one) => lineOf(one) + checkText(one)))
   reportLag(found)
@@ -33,7 +42,10 @@ export async function list(search: Search): Promise<void> {
 
 export async function watch(search: Search): Promise<never> {
   const { client, flags } = search
+  const wanted = parseTags(flags.tag, flags.meta)
+  const isWanted = havingTags(wanted)
   const show = ({ type, instance }: ServiceChange): void => {
+    if (!isWanted(instance)) return
     if (flags.writeOut === 'json') print([jsonLine({ type, instance })])
     else print([`${type === 'added' ? '+' : '-'} ${lineOf(instance)}`])
   }
@@ -41,7 +53,11 @@ export async function watch(search: Search): Promise<never> {
   const view = new ServiceView(client, found.scopes)
   const revision = await view.align()
   // Unlike the view, the first list includes check results.
-  const { instances } = await listServices((read) => client.kv.range({ ...read, revision }), found)
+  const { instances } = await listServices(
+    (read) => client.kv.range({ ...read, revision }),
+    found,
+    wanted,
+  )
   reportLag(found)
   reportHidden(instances)
   for (const instance of instances) show({ type: 'added', instance })
@@ -94,5 +110,13 @@ function checkText({ check }: CheckedInstance): string {
 
 function lineOf(instance: ServiceInstance): string {
   const { service, id, datacenter } = instance
-  return visibleName(`${joinNames(service, datacenter)}/${id} ${addressOf(instance)}`)
+  return visibleName(
+    `${joinNames(service, datacenter)}/${id} ${addressOf(instance)}${tagsText(instance)}`,
+  )
+}
+
+/** ` [canary, eu] {version=2}` */
+function tagsText({ tags, meta }: Tagged): string {
+  const pairs = meta && Object.entries(meta).map(([key, value]) => `${key}=${value}`)
+  return (tags ? ` [${tags.join(', ')}]` : '') + (pairs ? ` {${pairs.join(', ')}}` : '')
 }

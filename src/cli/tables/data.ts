@@ -1,17 +1,13 @@
 /** The commands that save, restore and copy a cluster's data. */
 
 import type { CommandTable } from '../command-spec.ts'
-import { parseInt64, parseWholeNumber } from '../value-parsers.ts'
+import { append, parseInt64, parseWholeNumber } from '../value-parsers.ts'
 import { BACKUP, BACKUP_KEY } from './backup.ts'
 import { RESTORE, SNAPSHOT_FILE, SNAPSHOT_RESTORE } from './restore.ts'
 import { BACKUP_KEY_FILE, sourceFlags, TABULAR } from './shared.ts'
 import { PROMOTE, STANDBY } from './standby.ts'
 
 const snapshots = () => import('../actions/snapshots.ts')
-
-function append(text: string, earlier: readonly string[] = []): readonly string[] {
-  return [...earlier, text]
-}
 
 export const DATA_COMMANDS: CommandTable = {
   snapshot: {

@@ -3,6 +3,7 @@
 import { DEFAULT_ZONE } from '../../config/default-zone.ts'
 import type { FlagSpec, GroupSpec } from '../command-spec.ts'
 import {
+  append,
   parseDelay,
   parseTtl,
   parsePort,
@@ -42,6 +43,8 @@ const INSTANCE_FLAGS: readonly FlagSpec[] = [
     help: 'share of traffic relative to other instances (default, and for 0: 100)',
     parse: parseWholeNumber,
   },
+  { syntax: '--tag <text>', help: 'tag to find the instance by; repeatable', parse: append },
+  { syntax: '--meta <key=value>', help: 'metadata, such as version=2; repeatable', parse: append },
   {
     syntax: '--ttl <duration>',
     help: 'how long the instance stays listed if this machine dies: 60, 1m',
@@ -80,6 +83,12 @@ const SEARCH = {
   flags: [
     { syntax: '--zone <name>', help: 'DNS zone of the services', default: DEFAULT_ZONE },
     { syntax: '--dc <name>', help: 'another data centre, or "all" (nearest first)' },
+    { syntax: '--tag <text>', help: 'only instances with this tag; repeatable', parse: append },
+    {
+      syntax: '--meta <key=value>',
+      help: 'only instances with this metadata; repeatable',
+      parse: append,
+    },
   ],
   formats: ['simple', 'json'],
   isExtension: true,

@@ -10,7 +10,7 @@ import type { Yield } from '../../server/reads/sliced-reads.ts'
 import { readCheck, type CheckResult } from '../../discovery/check-results.ts'
 import type { Datacenter } from '../../discovery/datacenters.ts'
 import { SERVICE_PREFIX } from '../../discovery/dns-name.ts'
-import { instanceOf } from '../../discovery/service-instance.ts'
+import { instanceOf, type ServiceInstance } from '../../discovery/service-instance.ts'
 import {
   checkKeyOf,
   COPIES,
@@ -106,9 +106,8 @@ async function failingBelow(
       const check = readCheck(decodeKeyValue(record).value)
       const instance = instanceOf(record, '')
       if (check?.status !== 'critical' || instance === undefined || exists(store, key)) continue
-      const { service, id, host, port } = instance
       const time = Date.parse(check.since) || null
-      failing.push({ key: base64(key), service, id, host, port, time, leaseSeconds: null, check })
+      failing.push({ ...shownFields(key, instance), time, leaseSeconds: null, check })
       if (failing.length === INSTANCES) return failing
     }
     if (versions.length < SLICE_RECORDS) break
@@ -150,10 +149,16 @@ function stateIn(
 ): ServiceState[] {
   const instance = instanceOf(record, '')
   if (instance === undefined) return []
-  const { service, id, host, port } = instance
   const time = ports.times.timeOf(sinceRevision) ?? null
   const leaseSeconds = ports.leases.get(leaseOf(record))?.ttl ?? null
   const check = checkOf(ports, key)
-  const state = { key: base64(key), service, id, host, port, time, leaseSeconds }
+  const state = { ...shownFields(key, instance), time, leaseSeconds }
   return [check === undefined ? state : { ...state, check }]
+}
+
+function shownFields(
+  key: Key,
+  { service, id, host, port, tags, meta }: ServiceInstance,
+): Omit<ServiceState, 'time' | 'leaseSeconds'> {
+  return { key: base64(key), service, id, host, port, tags, meta }
 }

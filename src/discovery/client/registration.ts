@@ -14,11 +14,9 @@ import { RetryPauses } from '../../client/retry-pauses.ts'
 import { onAbort, sleep, unlessAborted } from '../../client/signals.ts'
 import { watchUntilBreak, type ResumableWatch } from '../../client/watch.ts'
 import { valueOfCheck, type CheckResult } from '../check-results.ts'
-import { valueOfInstance, type ServiceInstance } from '../service-instance.ts'
+import { valueOfInstance, type InstanceFields } from '../service-instance.ts'
 import { checkKeyOf } from '../service-keys.ts'
 import { InstanceKeys } from './instance-keys.ts'
-
-type InstanceFields = Pick<ServiceInstance, 'host' | 'port' | 'weight'>
 
 export interface RegisteredInstance {
   readonly key: string

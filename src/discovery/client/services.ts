@@ -24,6 +24,7 @@ import { DEFAULT_ZONE } from '../../config/default-zone.ts'
 import { keyOfInstance, type ServiceInstance } from '../service-instance.ts'
 import { isHost } from '../dns-name.ts'
 import { findScopes, UnknownDatacenterError, type ReadRange } from '../service-listing.ts'
+import { checkedTags, havingTags, type Tagged } from '../service-tags.ts'
 import { ServiceView } from './service-view.ts'
 
 export type { ServiceInstance } from '../service-instance.ts'
@@ -34,7 +35,7 @@ export interface ServiceConnection<Key = string> extends SharedOptions<Key> {
   readonly zone?: string | undefined
 }
 
-export interface ServiceRegistration<Key = string> extends ServiceConnection<Key> {
+export interface ServiceRegistration<Key = string> extends ServiceConnection<Key>, Tagged {
   /** `web` is `web.skydns.local` in DNS. */
   readonly name: string
   readonly port: number
@@ -59,7 +60,8 @@ export interface ServiceRegistration<Key = string> extends ServiceConnection<Key
   readonly checkTimeout?: number | undefined
 }
 
-interface ServiceQuery<Key> extends ServiceConnection<Key> {
+/** `tags` and `meta` select the instances that have all of them. */
+interface ServiceQuery<Key> extends ServiceConnection<Key>, Tagged {
   readonly name: string
   /** Another data centre, or `all`: nearest first. */
   readonly datacenter?: string | undefined
@@ -89,7 +91,7 @@ export async function registerService<Use extends KeyUse = KeyUse<AnyKey>>(
 ): Promise<RegisteredService> {
   warnOfExtra('registerService', arguments[1])
   const checking = ['check', 'checkInterval', 'checkTimeout']
-  const own = ['name', 'zone', 'port', 'host', 'id', 'weight', 'ttl', ...checking]
+  const own = ['name', 'zone', 'port', 'host', 'id', 'weight', 'ttl', 'tags', 'meta', ...checking]
   const { options, connection: client, names } = entryOptions(given, own, warnIn('registerService'))
   const { name: service, port, weight, ttl = 15, zone = DEFAULT_ZONE } = options
   const id = options.id ?? `${hostname()}-${port}`
@@ -98,6 +100,7 @@ export async function registerService<Use extends KeyUse = KeyUse<AnyKey>>(
     throw new Error(`"${host}" is not an address or a host name`)
   if (options.checkTimeout !== undefined)
     wholeNumber('checkTimeout', options.checkTimeout, 1, LONGEST_TIMER_MS)
+  const tagged = checkedTags(options)
   const warn = options.onProblem ?? ((text: string) => process.emitWarning(text))
   const instance = {
     key: keyOfInstance(service, id, zone),
@@ -105,7 +108,7 @@ export async function registerService<Use extends KeyUse = KeyUse<AnyKey>>(
       host ??= await localAddress(client, (problem) =>
         warn(`${service}/${id} ${problem}; set the option "host"`),
       )
-      return { host, port, weight }
+      return { host, port, weight, ...tagged }
     },
   }
   const events = {
@@ -166,7 +169,7 @@ export function watchService<Use extends KeyUse = KeyUse<AnyKey>>(
 ): AsyncGenerator<readonly ServiceInstance[], void> {
   warnOfExtra('watchService', arguments[1])
   return instanceLists(
-    entryOptions(options, ['name', 'zone', 'datacenter'], warnIn('watchService')),
+    entryOptions(options, ['name', 'zone', 'datacenter', 'tags', 'meta'], warnIn('watchService')),
   )
 }
 
@@ -175,6 +178,7 @@ async function* instanceLists(
 ): ReturnType<typeof watchService> {
   const { options, connection, names } = entry
   const { name: service, zone = DEFAULT_ZONE, datacenter } = options
+  const isWanted = havingTags(checkedTags(options))
   const client = new EtcdClient(connection)
   const read: ReadRange = async (request) => {
     const response = await client.kv.range({ ...request, ...names.enclose(request as WireRange) })
@@ -190,7 +194,8 @@ async function* instanceLists(
         // A new view after each outage also covers a restored cluster.
         const view = new ServiceView(client, found.scopes, names)
         // A read does not end the outage: a member may serve it, and still refuse the watch.
-        for await (const instances of statesOf(view, () => pauses.reset())) {
+        for await (const all of statesOf(view, () => pauses.reset())) {
+          const instances = all.filter(isWanted)
           const shown = JSON.stringify(instances)
           if (shown !== last) yield instances
           last = shown

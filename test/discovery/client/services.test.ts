@@ -45,6 +45,21 @@ test('a watcher sees every instance that is added or removed', async () => {
   await ports.return(undefined)
 })
 
+test('a watcher with a filter gets a list only when its instances change', async () => {
+  const options = { endpoints: server.endpoints, name: 'tagged', tags: ['a'], meta: { v: '2' } }
+  const lists = watchService(options)
+  expect((await lists.next()).value).toEqual([])
+  await using _untagged = await registerService({ ...options, port: 1, tags: [] })
+  await using _older = await registerService({ ...options, port: 2, meta: { v: '1' } })
+  await using _wanted = await registerService({ ...options, port: 3, tags: ['b', 'a'] })
+  expect((await lists.next()).value).toMatchObject([
+    { port: 3, tags: ['b', 'a'], meta: { v: '2' } },
+  ])
+  await lists.return()
+  const tags = ['x'.repeat(4000)]
+  await expect(registerService({ ...options, port: 4, tags })).rejects.toThrow('the limit is 3072')
+})
+
 test('refuses a host that DNS cannot answer with', async () => {
   const options = { endpoints: server.endpoints, name: 'hosts', port: 1 }
   await expect(registerService({ ...options, host: '10.0.0.5:80' })).rejects.toThrow(

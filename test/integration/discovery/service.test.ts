@@ -96,6 +96,31 @@ describe('quorate service', () => {
     expect(command.stderr.split(warning)).toHaveLength(count + 1)
   })
 
+  test('list and watch filter by tags and metadata, and print them as text', async () => {
+    const db = await open({ endpoints: server.endpoint, namespace: '/skydns/local/skydns/tags/' })
+    await db.put('odd', '{"host":"h","port":2,"tags":7,"meta":["v"]}')
+    await db.put('big', JSON.stringify({ host: 'h', port: 3, tags: ['eu', 'x'.repeat(100_000)] }))
+    const flags = ['--name=tags', '--host=h', '--port=1', '--tag=eu']
+    service('register', ...flags, '--id=a', '--tag=\x1b[2J\n', '--meta=v=2', '--meta=w=')
+    const line = 'tags/a h:1 [eu, <U+001B>[2J<U+000A>] {v=2, w=}\n'
+    const watching = service('watch', 'tags', '--meta=v=2')
+    await watching.waitForOutput(/tags\/a/)
+    service('register', ...flags, '--id=ill', '--check-command=false')
+    await db.put('b', '{"host":"h","port":4,"meta":{"v":"1"}}')
+    await db.put('b', '{"host":"h","port":4,"meta":{"v":"2"}}')
+    await watching.waitForOutput(/tags\/b.*2/)
+    expect(String(watching.stdout)).toBe(`+ ${line}+ tags/b h:4 {v=2}\n`)
+    await untilListed('tags', [1, 2, 3, 4])
+    await until('the failure is stored', async () => {
+      return (await (await fetch(`${server.clientUrl}/services?name=tags`)).text()).includes('ill')
+    })
+    const [tagged, other] = [service('list', '--tag=eu'), service('list', '--meta=v=2')]
+    await Promise.all([tagged.waitForExit(), other.waitForExit()])
+    expect(String(tagged.stdout)).toBe(line)
+    expect(tagged.stderr).toMatch(/^tags\/ill h:1 \[eu\] {2}critical since/)
+    expect(other.stderr).toBe('')
+  })
+
   test('run forwards other signals, and the program stays listed until one ends it', async () => {
     const signals = ['SIGHUP', 'SIGQUIT', 'SIGUSR1', 'SIGUSR2', 'SIGALRM'] as const
     const code = `

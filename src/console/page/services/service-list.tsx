@@ -6,15 +6,17 @@ import { fromBase64, shown } from '../bytes.ts'
 import { linkTo } from '../route.ts'
 import { dateText, elapsedText } from '../time-text.ts'
 import { Ago } from '../ui/time.tsx'
+import { tagsOf } from './tags.ts'
 import { t } from './texts.ts'
 
 interface ServiceListProps {
   readonly response: ServicesResponse
   readonly isCopy: boolean
+  readonly isFiltered: boolean
 }
 
-/** Services with failing instances come first, and start open. */
-export function ServiceList({ response, isCopy }: ServiceListProps): JSX.Element {
+/** Services with failing instances come first, and start open. A filter opens all that match. */
+export function ServiceList({ response, isCopy, isFiltered }: ServiceListProps): JSX.Element {
   const services = new Map<string, { passing: ServiceState[]; failing: ServiceState[] }>()
   const lists = [
     ['failing', response.failing],
@@ -27,11 +29,12 @@ export function ServiceList({ response, isCopy }: ServiceListProps): JSX.Element
       services.set(instance.service, service)
     }
   }
-  if (services.size === 0) return <p class="empty quiet">{t('noServices')}</p>
+  if (services.size === 0)
+    return <p class="empty quiet">{t(isFiltered ? 'noTagged' : 'noServices')}</p>
   return (
     <div class="service-list">
       {[...services].map(([name, { passing, failing }]) => (
-        <details key={name} open={failing.length > 0 || services.size === 1}>
+        <details key={name} open={isFiltered || failing.length > 0 || services.size === 1}>
           <summary>
             <span class="code">{name}</span>{' '}
             <span class={passing.length > 0 ? 'badge good' : 'badge bad'}>
@@ -61,6 +64,7 @@ export function Instances({ instances, since }: InstancesProps): JSX.Element {
   // Copied instances have no lease, and have a check result only if those are copied too.
   const isCopy = since === 'copiedSince'
   const hasState = isCopy ? instances.some(({ check }) => check) : since !== 'removedAt'
+  const hasTags = instances.some(({ tags, meta }) => tags ?? meta)
   return (
     <table class="cards services">
       <thead>
@@ -68,6 +72,7 @@ export function Instances({ instances, since }: InstancesProps): JSX.Element {
           {since === 'removedAt' && <th>{t('service')}</th>}
           <th>{t('instance')}</th>
           <th>{t('address')}</th>
+          {hasTags && <th>{t('tags')}</th>}
           <th>{t(since)}</th>
           {hasState && <th>{t('state')}</th>}
         </tr>
@@ -82,6 +87,15 @@ export function Instances({ instances, since }: InstancesProps): JSX.Element {
               </a>
             </td>
             <td class="code">{addressOf(instance)}</td>
+            {hasTags && (
+              <td class="wide tags">
+                {tagsOf(instance).map((text, at) => (
+                  <span key={at} class="badge plain">
+                    {text}
+                  </span>
+                ))}
+              </td>
+            )}
             <td data-label={t(since)}>
               <Ago time={instance.time} />
             </td>

@@ -11,9 +11,10 @@ import { mayReadPrefix } from '../own-permissions.ts'
 import { elapsedText } from '../time-text.ts'
 import { Page } from '../ui/page.tsx'
 import { PollStatus } from '../ui/poll-status.tsx'
-import { goTo, route } from '../route.ts'
+import { goTo, route, setParameters } from '../route.ts'
 import { ask } from '../server.ts'
 import { Instances, ServiceList } from './service-list.tsx'
+import { filtered } from './tags.ts'
 import { t } from './texts.ts'
 
 type Datacenter = ServicesResponse['datacenters'][number]
@@ -26,6 +27,7 @@ export function ServicesPage(): JSX.Element {
   const { parameters } = route.value
   const domain = parameters.get('domain') ?? ''
   const datacenter = parameters.get('dc') ?? ''
+  const tag = parameters.get('tag') ?? undefined
   const folder = folderOf(domain, datacenter)
   const datacenters = useSignal<ServicesResponse['datacenters']>([])
   return (
@@ -39,8 +41,18 @@ export function ServicesPage(): JSX.Element {
             autocomplete="off"
             placeholder="skydns.local"
             onChange={(event) =>
-              goTo('services', { domain: event.currentTarget.value.trim(), dc: datacenter })
+              goTo('services', { domain: event.currentTarget.value.trim(), dc: datacenter, tag })
             }
+          />
+        </label>
+        <label>
+          {t('tags')}
+          <input
+            value={tag ?? ''}
+            spellcheck={false}
+            autocomplete="off"
+            placeholder="canary version=2"
+            onInput={(event) => setParameters({ tag: event.currentTarget.value || undefined })}
           />
         </label>
         {(datacenters.value.length > 0 || datacenter !== '') && (
@@ -48,7 +60,7 @@ export function ServicesPage(): JSX.Element {
             {t('datacenter')}
             <select
               value={datacenter}
-              onChange={(event) => goTo('services', { domain, dc: event.currentTarget.value })}
+              onChange={(event) => goTo('services', { domain, dc: event.currentTarget.value, tag })}
             >
               <option value="">{t('thisDatacenter')}</option>
               {datacenters.value.map(({ name }) => (
@@ -63,6 +75,7 @@ export function ServicesPage(): JSX.Element {
         <Services
           key={folder}
           folder={folder}
+          filter={tag?.trim() ?? ''}
           isCopy={datacenter !== ''}
           datacenters={datacenters}
         />
@@ -89,27 +102,29 @@ function Copy({ of: copy }: { readonly of: Datacenter | undefined }): JSX.Elemen
 
 interface ServicesProps {
   readonly folder: Bytes
+  readonly filter: string
   readonly isCopy: boolean
   readonly datacenters: Signal<ServicesResponse['datacenters']>
 }
 
-function Services({ folder, isCopy, datacenters }: ServicesProps): JSX.Element {
+function Services({ folder, filter, isCopy, datacenters }: ServicesProps): JSX.Element {
   const polled = useServices(folder).value
   const { response } = polled
   useEffect(() => {
     if (response !== undefined) datacenters.value = response.datacenters
   }, [response])
+  const matching = response && filtered(response, filter)
   return (
     <>
       <PollStatus of={polled} />
-      {response && <ServiceList response={response} isCopy={isCopy} />}
+      {matching && <ServiceList response={matching} isCopy={isCopy} isFiltered={filter !== ''} />}
       {response?.more === true && (
         <p class="quiet">{t('servicesShown', { count: response.instances.length })}</p>
       )}
-      {response !== undefined && response.removed.length > 0 && (
+      {matching !== undefined && matching.removed.length > 0 && (
         <section>
           <h2>{t('removedServices')}</h2>
-          <Instances instances={response.removed} since="removedAt" />
+          <Instances instances={matching.removed} since="removedAt" />
         </section>
       )}
     </>

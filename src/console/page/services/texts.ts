@@ -10,6 +10,8 @@ export const t = translator({
   domain: ['Domain', '此域名之下'],
   service: ['Service', '服务'],
   instance: ['Instance', '实例'],
+  tags: ['Tags and metadata', '标签与元数据'],
+  noTagged: ['No instance matches this filter.', '没有符合筛选条件的实例。'],
   datacenter: ['Data centre', '数据中心'],
   thisDatacenter: ['local', '本数据中心'],
   copyIncomplete: [
