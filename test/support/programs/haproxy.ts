@@ -1,9 +1,11 @@
-/** Starts HAProxy as an HTTP load balancer whose servers come from the SRV records of one name. */
+/** Starts HAProxy with the manual's configuration: its servers come from the SRV records of one name. */
 
+import assert from 'node:assert'
 import { writeFileSync } from 'node:fs'
 import { connect } from 'node:net'
 import { join } from 'node:path'
 import { text } from 'node:stream/consumers'
+import { blockIn } from '../../docs/pages.ts'
 import { PATIENCE_MS } from '../patience.ts'
 import { Child } from '../processes/child-process.ts'
 import { freePort } from '../processes/free-port.ts'
@@ -29,7 +31,6 @@ export interface RunningHaproxy {
   weights(): Promise<Record<string, number>>
 }
 
-const SERVERS_MAX = 16
 const RUNNING = '2'
 
 /** Uses no health checks and no retries, so a request to a stopped server fails. */
@@ -39,6 +40,11 @@ export async function startHaproxy(
 ): Promise<RunningHaproxy> {
   const [port, statsPort] = [await freePort(), await freePort()]
   const file = join(bed.temporaryDirectory(), 'haproxy.cfg')
+  const recipe = blockIn('docs/service-discovery.md', 'Stop without a failed request', 'haproxy')
+    .replace('127.0.0.1:5353', `127.0.0.1:${dnsPort}\n  timeout resolve ${resolveMs}`)
+    .replace('bind :80', `bind 127.0.0.1:${port}`)
+    .replace('_web._tcp.skydns.local', name)
+  assert(recipe.includes(`:${dnsPort}`) && recipe.includes(`:${port}`), 'the manual has changed')
   writeFileSync(
     file,
     `global
@@ -51,15 +57,7 @@ export async function startHaproxy(
       timeout connect ${PATIENCE_MS}
       timeout client ${PATIENCE_MS}
       timeout server ${PATIENCE_MS}
-    resolvers registry
-      nameserver only 127.0.0.1:${dnsPort}
-      accepted_payload_size 8192
-      timeout resolve ${resolveMs}
-      hold valid ${resolveMs}
-    listen service
-      bind 127.0.0.1:${port}
-      balance roundrobin
-      server-template instance ${SERVERS_MAX} ${name} resolvers registry resolve-prefer ipv4 resolve-opts allow-dup-ip init-addr none\n`,
+    ${recipe}\n`,
   )
   const child = bed.track(new Child(programOf(HAPROXY).path, ['-db', '-f', file]))
   const weights = (): ReturnType<typeof weightsAt> => weightsAt(statsPort)
