@@ -105,14 +105,16 @@ describe('quorate service', () => {
     const line = 'tags/a h:1 [eu, <U+001B>[2J<U+000A>] {v=2, w=}\n'
     const watching = service('watch', 'tags', '--meta=v=2')
     await watching.waitForOutput(/tags\/a/)
-    service('register', ...flags, '--id=ill', '--check-command=false')
+    const passesOnce = `--check-command=mkdir ${bed.temporaryDirectory()}/checked`
+    service('register', ...flags, '--id=ill', passesOnce, '--interval=200ms')
     await db.put('b', '{"host":"h","port":4,"meta":{"v":"1"}}')
     await db.put('b', '{"host":"h","port":4,"meta":{"v":"2"}}')
     await watching.waitForOutput(/tags\/b.*2/)
     expect(String(watching.stdout)).toBe(`+ ${line}+ tags/b h:4 {v=2}\n`)
     await untilListed('tags', [1, 2, 3, 4])
     await until('the failure is stored', async () => {
-      return (await (await fetch(`${server.clientUrl}/services?name=tags`)).text()).includes('ill')
+      const response = await fetch(`${server.clientUrl}/services?name=tags`)
+      return (await response.text()).includes('critical')
     })
     const [tagged, other] = [service('list', '--tag=eu'), service('list', '--meta=v=2')]
     await Promise.all([tagged.waitForExit(), other.waitForExit()])
