@@ -160,19 +160,30 @@ async function bundleClient() {
 }
 
 /**
- * Drops the encoders of responses, and shortens the names of the codecs' functions. Both would
- * take a user's bundle over the promised 300 kB.
+ * Drops the encoders of responses and repeated readers, and shortens the names of the codecs'
+ * functions. Each would take a user's bundle over the promised 300 kB.
  */
 function smallerCodecs(code, id) {
   if (!slashed(id).endsWith('/codec/etcdserverpb.ts')) return null
   const names = code.match(/(?<=^(?:export )?function )\w+/gm)
   const shorten = (name) => (names.includes(name) ? `pb${names.indexOf(name)}` : name)
   const exported = code.match(/(?<=^export function )\w+/gm)
-  return code
+  return withSharedReaders(code)
     .replace(/^( {4}codec: \{\s*decode: \w+),[^}]*/gm, '$1')
     .replace(/^export (?=function )/gm, '')
     .replace(/\w+/g, shorten)
     .concat(`export { ${exported.map((name) => `${shorten(name)} as ${name}`).join()} }`)
+}
+
+/** Makes a reader call an earlier one with the same body. Many responses have only a header. */
+function withSharedReaders(code) {
+  const names = new Map()
+  const reader = /^(export function (read\w+)\(reader: Reader\).*\n)([^]*?)^\}/gm
+  return code.replace(reader, (whole, head, name, body) => {
+    if (names.has(body)) return `${head}return ${names.get(body)}(reader)\n}`
+    names.set(body, name)
+    return whole
+  })
 }
 
 /** Keeps only the native part of classic-level external: its JavaScript is many small files. */
