@@ -62,6 +62,7 @@ export class ClientAccounts {
     join(account)
     this.#open.set(account, { charge: 'work', bytes: CONNECTION_BYTES[transport] })
     this.governor.connections++
+    this.governor.connectionBytes += CONNECTION_BYTES[transport]
     account.reserve('work', CONNECTION_BYTES[transport])
     account.onRefused = this.#onRefused
     return account
@@ -106,6 +107,7 @@ export class ClientAccounts {
     if (own === undefined) return
     this.#open.delete(account)
     this.governor.connections--
+    this.governor.connectionBytes -= own.bytes
     account.release(own.charge, own.bytes)
     account.client.takeTraffic(account)
     this.#leave(account)

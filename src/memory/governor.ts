@@ -7,10 +7,13 @@ import type { ClientUse, Collection, GovernedProcess } from './sample.ts'
 
 /** Charges may be far too low, so the process is sampled after they add up to a small part of the free memory. */
 const SAMPLE = { freeShare: 1 / 64, bytesMin: 64 * 1024 }
+/** An engine passes this much to a socket before it waits for the kernel. */
+const COPIED_BYTES_MAX = 256 * 1024
 
 export class MemoryGovernor implements ClientUse {
   readonly total = new Balance()
   connections = 0
+  connectionBytes = 0
   /** The planned intervals of all ticks so far, so that a pause is not blamed on a client. */
   runMs = 0
   /** Called when memory stays full, and connections must be closed. */
@@ -21,6 +24,8 @@ export class MemoryGovernor implements ClientUse {
   /** The events that many clients receive. */
   readonly #shared = new Balance(this.total)
   readonly #waiting = new Set<() => boolean>()
+  /** The copies of shared events that were sent in this tick and the last one. */
+  #copiedBytes = { current: 0, previous: 0 }
   #deniedMs = -Infinity
   #tickMs = 0
   #bytesUntilSample = 0
@@ -46,7 +51,7 @@ export class MemoryGovernor implements ClientUse {
   }
 
   get expectedBytes(): number {
-    return this.total.bytesOf('expected')
+    return this.total.bytesOf('expected') + this.#copiedBytes.current + this.#copiedBytes.previous
   }
 
   // The policy's decisions
@@ -139,6 +144,11 @@ export class MemoryGovernor implements ClientUse {
     this.adjust(this.#shared, 'work', bytes)
   }
 
+  /** The copy reaches the kernel's buffer over several turns, so a sample would show it too late. */
+  onSharedSent(bytes: number): void {
+    this.#copiedBytes.current += Math.min(bytes, COPIED_BYTES_MAX)
+  }
+
   onKeys(keys: KeyMemoryUse, afterMs: number): void {
     this.#policy.onKeys(keys, this, afterMs)
   }
@@ -156,6 +166,7 @@ export class MemoryGovernor implements ClientUse {
   tick(afterMs: number): void {
     this.runMs += afterMs
     this.#tickMs = afterMs
+    this.#copiedBytes = { current: 0, previous: this.#copiedBytes.current }
     // With memory to spare, the pacing samples often enough.
     if (this.isTight || this.#waiting.size > 0 || this.#process === undefined) {
       this.#resume()

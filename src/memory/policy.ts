@@ -8,7 +8,7 @@
  *     0     full: no work starts, and connections are closed if two collections do not help
  */
 
-import { PROGRAM_BYTES } from './budget.ts'
+import { LEASE_BYTES, PROGRAM_BYTES } from './budget.ts'
 import { GarbagePacing } from './garbage-pacing.ts'
 import type { ClientUse, Collection, MemorySample } from './sample.ts'
 
@@ -26,8 +26,9 @@ const TIGHT_CACHE_SHARE = 1 / 4
 const MARGIN_STEPS = 3
 /** V8 aborts a fuller heap once its collections take most of the time. */
 const USABLE_HEAP_SHARE = 0.85
-/** Measured: an idle socket's structures in the kernel, and at most in Node and OpenSSL. */
-const SOCKET_BYTES = { kernel: 4 * KIB, native: 80 * KIB }
+/** Measured: an idle socket's structures in the kernel, and the share of a TLS connection that is outside V8's heap. */
+const SOCKET_KERNEL_BYTES = 4 * KIB
+const NATIVE_SHARE = 3 / 4
 /**
  * glibc and V8 keep much of what a burst has freed, and reuse it. Neither can use the other's pages, so
  * only half of the margin is staked on them.
@@ -67,7 +68,7 @@ export interface ClientGrowth {
 }
 
 export interface KeyMemoryUse {
-  /** Includes the leases. */
+  /** Excludes the leases. */
   readonly bytes: number
   readonly leases: number
   /** The memory of an application that is refused, which would lose its connections to the keys. */
@@ -86,12 +87,15 @@ export class MemoryPolicy {
   #heapPages = { bytes: 0, peakBytes: 0 }
   /** The free and the charged memory together, now and at most since the last collection. */
   #capacity = { bytes: 0, peakBytes: 0 }
+  /** The moment with the most connections. */
+  #busiest = { connectionBytes: 0, nativeBytes: 0 }
   #collectingSinceMs: number | undefined
   readonly #dueMs = { full: -Infinity, trim: -Infinity }
   #failedCollections = 0
   #keyCapacityBytes: number | undefined
   #keyLimitBytes = Infinity
   #lacksKeyRoom = false
+  #leases = 0
 
   constructor(limits: MemoryLimits) {
     this.#limits = limits
@@ -105,11 +109,10 @@ export class MemoryPolicy {
     const pages = this.#heapPages
     pages.bytes = heapPageBytes
     pages.peakBytes = Math.max(pages.peakBytes, heapPageBytes)
-    const kernelBytes = socketBytes + use.connections * SOCKET_BYTES.kernel
+    const kernelBytes = socketBytes + use.connections * SOCKET_KERNEL_BYTES
     const unusedBytes = limitBytes * (1 - MARGIN_STEPS / STEPS) - residentBytes - kernelBytes
-    const nativeBytes = PROGRAM_BYTES + bufferBytes + use.connections * SOCKET_BYTES.native
     const keptByV8 = pages.peakBytes - heapPageBytes
-    const keptByGlibc = residentBytes - nativeBytes - heapPageBytes
+    const keptByGlibc = this.#keptByGlibc(residentBytes - heapPageBytes - bufferBytes, use)
     const reusableBytes = REUSABLE_STEPS * this.stepBytes
     const residentForClients =
       unusedBytes + Math.min(Math.max(keptByV8, keptByGlibc), reusableBytes)
@@ -223,7 +226,7 @@ export class MemoryPolicy {
 
   // The limit for keys
 
-  /** The memory that keys and leases really have. Their budget and V8's heap limit them too. */
+  /** The memory that keys really have, beside the leases. Their budget and V8's heap limit them too. */
   get keyLimitBytes(): number {
     return this.#keyLimitBytes
   }
@@ -252,13 +255,25 @@ export class MemoryPolicy {
     const average = before + Math.min(1, afterMs / SMOOTHING_MS) * (capacityBytes - before)
     this.#keyCapacityBytes = Math.min(average, capacityBytes)
     this.#lacksKeyRoom = this.#keyCapacityBytes < keys.bytes
-    const keptBytes = Math.min(this.#keyLimitBytes, keys.bytes + marginBytes)
+    // Other members may still grant leases. Those count as keys once this member has nothing left.
+    const excessBytes = forKeys < 0 ? Math.max(0, keys.leases - this.#leases) * LEASE_BYTES : 0
+    this.#leases = keys.leases
+    const keptBytes = Math.min(this.#keyLimitBytes - excessBytes, keys.bytes + marginBytes)
     this.#keyLimitBytes = Math.max(this.#keyCapacityBytes + marginBytes, keptBytes)
   }
 
   /** From here on, leases are rationed from the rest of the limit for keys, as connections are from the reserve. */
   areLeasesShort(bytes: number, limitBytes: number): boolean {
     return bytes >= limitBytes * UNRATIONED_LEASE_SHARE
+  }
+
+  /** It is what exceeds the program and its connections, or else what closed connections have not given back. */
+  #keptByGlibc(nativeBytes: number, { connectionBytes }: ClientUse): number {
+    if (connectionBytes >= this.#busiest.connectionBytes)
+      this.#busiest = { connectionBytes, nativeBytes }
+    const closedBytes = NATIVE_SHARE * (this.#busiest.connectionBytes - connectionBytes)
+    const returnedBytes = Math.max(0, this.#busiest.nativeBytes - nativeBytes)
+    return Math.max(nativeBytes - PROGRAM_BYTES - connectionBytes, closedBytes - returnedBytes)
   }
 
   #onFree(use: ClientUse): void {

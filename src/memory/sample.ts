@@ -15,7 +15,9 @@ export interface MemorySample {
 
 /** The ledger's totals. */
 export interface ClientUse {
+  /** The open connections, and the charges for them alone. */
   readonly connections: number
+  readonly connectionBytes: number
   readonly heldBytes: number
   readonly drainingBytes: number
   readonly expectedBytes: number

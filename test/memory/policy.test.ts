@@ -13,6 +13,7 @@ interface State {
   readonly heap?: number
   readonly pages?: number
   readonly held?: number
+  readonly connected?: number
   readonly draining?: number
   readonly expected?: number
   readonly nowMs?: number
@@ -33,6 +34,7 @@ class Subject {
     const { held = 50, draining = 0, expected = 0 } = use
     this.use = {
       connections: 0,
+      connectionBytes: (use.connected ?? 0) * MIB,
       heldBytes: held * MIB,
       drainingBytes: draining * MIB,
       expectedBytes: expected * MIB,
@@ -96,6 +98,19 @@ test.each<[string, State, { free: number; aboveShort: number; forWork: number }]
     forWork: policy.roomForWork(use, 0, 0) / MIB,
   }).toEqual(expected)
 })
+
+test.each([
+  [200, 38],
+  [196, 38],
+  [190, 42],
+])(
+  'the memory of closed connections is free once, whether or not %d MiB stay',
+  (resident, free) => {
+    const subject = new Subject().at({ resident: 200, pages: 50, connected: 100 })
+    const { policy, use } = subject.at({ resident, pages: 50, connected: 92 })
+    expect(policy.freeBytes(use) / MIB).toBe(free)
+  },
+)
 
 test("a heap that is smaller than the limit decides the step, and the clients' minimum", () => {
   const { policy, use } = new Subject(160, 16_384).at({ resident: 300, heap: 130 })
@@ -220,6 +235,15 @@ describe('the limit for keys', () => {
     subject.at({ resident: 240 })
     expect([10, 10, 11, 13].map((keys) => subject.keyLimit(keys))).toEqual([12, 12, 12, 12])
     expect(subject.at({ resident: 200 }).keyLimit(13)).toBe(37)
+  })
+
+  test.each([
+    [230, 12],
+    [234, 9],
+  ])('counts new leases only if nothing is left: %d MiB', (resident, limit) => {
+    const subject = new Subject().at({ resident })
+    subject.keyLimit(10)
+    expect(Math.round(subject.keyLimit(10, { leases: 4200 }))).toBe(limit)
   })
 
   test('falls at once, and rises slowly', () => {

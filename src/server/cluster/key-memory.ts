@@ -51,16 +51,20 @@ export class KeyMemory {
     this.#keyBytes = keyBytes
   }
 
-  /** Leases do not count toward the budget here, so that a leak of them raises no alarm while keys fit. */
+  /** Only V8's heap limits keys and leases together, so that a leak of leases raises no alarm while keys fit. */
   get limitBytes(): number {
-    return this.#limitBeyond(this.#ports.applier.leases.size * LEASE_BYTES)
+    return Math.min(this.#fixedLimit(this.#leaseBytes), this.#realLimit)
   }
 
-  /** Leases do count toward it for another lease. Once the keys are full, the alarm refuses that instead. */
+  /** Leases count toward the budget only here. Once the keys are full, the alarm refuses a lease instead. */
   mayLease({ balance }: AccountClient): boolean {
     if (this.isFull) return true
-    const bytes = this.#estimate + this.#adjustment
-    return this.#ports.accounts.governor.mayLease(balance, bytes, this.#limitBeyond(0))
+    const limitBytes = Math.min(this.#fixedLimit(0), this.#realLimit)
+    return this.#ports.accounts.governor.mayLease(
+      balance,
+      this.#estimate + this.#adjustment,
+      limitBytes,
+    )
   }
 
   get advice(): string {
@@ -73,7 +77,9 @@ export class KeyMemory {
 
   get isFull(): boolean {
     this.#noteCompaction()
-    return this.#estimate + this.#adjustment >= this.limitBytes && this.bytes >= this.limitBytes
+    const estimate = this.#estimate + this.#adjustment
+    const fixedLimit = this.#fixedLimit(this.#leaseBytes)
+    return estimate >= this.#realLimit || (estimate >= fixedLimit && this.bytes >= fixedLimit)
   }
 
   /** Like `deletableKeys >= keyCount`, by the estimate alone, which is cheap enough for every write. */
@@ -100,11 +106,9 @@ export class KeyMemory {
   /** A member with less memory than the others may get all its writes through them. */
   tick(afterMs: number): void {
     const { applier, raiseAlarm, accounts } = this.#ports
+    const bytes = this.#estimate + this.#adjustment - this.#leaseBytes
     const refusedBytes = accounts.refused?.application.balance.bytesOf('held') ?? 0
-    accounts.governor.onKeys(
-      { bytes: this.bytes, leases: applier.leases.size, refusedBytes },
-      afterMs,
-    )
+    accounts.governor.onKeys({ bytes, leases: applier.leases.size, refusedBytes }, afterMs)
     this.#noteCompaction()
     const hasGrown = this.#estimate > this.#lastEstimate
     this.#lastEstimate = this.#estimate
@@ -132,13 +136,21 @@ export class KeyMemory {
     this.#kept = { revision, keys, bytes: Math.min(bytes, excessBytes, limitBytes * KEPT_SHARE) }
   }
 
-  #limitBeyond(exemptBytes: number): number {
-    const { heap, applier, accounts } = this.#ports
+  #fixedLimit(exemptBytes: number): number {
+    const { heap, applier } = this.#ports
     return Math.min(
       keyBytesInMemory(this.#keyBytes, applier.store.index.size) + exemptBytes,
-      Math.floor(accounts.governor.keyLimitBytes),
       keyBytesInHeap(heap.limitBytes, this.#count),
     )
+  }
+
+  /** The memory that the process really has for the estimate. */
+  get #realLimit(): number {
+    return Math.floor(this.#ports.accounts.governor.keyLimitBytes) + this.#leaseBytes
+  }
+
+  get #leaseBytes(): number {
+    return this.#ports.applier.leases.size * LEASE_BYTES
   }
 
   #deletableBeside(usedBytes: number): number {
@@ -173,6 +185,6 @@ export class KeyMemory {
     const { store, leases } = this.#ports.applier
     const { size, keyBytes, heapBytes } = store.index
     const leasedBytes = leases.keyCount * (LEASED_KEY_BYTES + keyBytes / (size || 1))
-    return heapBytes + this.#comingBytes + leasedBytes + leases.size * LEASE_BYTES
+    return heapBytes + this.#comingBytes + leasedBytes + this.#leaseBytes
   }
 }

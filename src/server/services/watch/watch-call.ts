@@ -194,7 +194,10 @@ export class WatchCall {
       if (output.type === 'progress' && output.watchId === undefined) this.stream.requestProgress()
       return
     }
-    if (output.type === 'events') this.#parts.onSentEvents(output.events.length)
+    if (output.type === 'events') {
+      this.#parts.onSentEvents(output.events.length)
+      if (output.shared !== undefined) this.#client.account?.governor.onSharedSent(output.bytes)
+    }
     let hasRoom = true
     for (const message of this.#parts.responses.encode(output)) hasRoom = this.#engine.send(message)
     if (!hasRoom) this.#block(output)
