@@ -534,7 +534,7 @@ export function engineConformance(
       const ADMITTED = 16
 
       /** Requests `COUNT` large responses, and reads nothing. */
-      async function askAndWait(options: Partial<EngineOptions> = {}): Promise<{
+      async function askAndWait(options: Parameters<typeof serve>[1] = {}): Promise<{
         readonly ask: (text: string, path?: string) => ClientHttp2Stream
         readonly streams: readonly ClientHttp2Stream[]
         readonly answered: (path?: string) => number

@@ -285,7 +285,7 @@ describe('after a delay of the leader', () => {
       (subject) => {
         for (let i = 0; i < 20; i++) {
           subject.clock.advance(100)
-          subject.loop.skipTick(100)
+          subject.loop.skipTick(100, 0)
         }
         subject.advance(100)
       },

@@ -37,9 +37,9 @@ export function observeInside(census: Census): () => void {
       caughtUp.add(watcher)
     }
   }
-  Consensus.prototype.tick = function (this: Consensus, afterMs): void {
+  Consensus.prototype.tick = function (this: Consensus, afterMs, lateMs): void {
     if (afterMs > REST_MS / 2) census.count('tick after an idle period')
-    tick.call(this, afterMs)
+    tick.call(this, afterMs, lateMs)
   }
   return () => {
     Consensus.prototype.tick = tick
