@@ -31,6 +31,7 @@ import {
   type Status,
   type TextClient,
 } from './engine-harness.ts'
+import type { MemoryGovernor } from '../../src/memory/governor.ts'
 import { governorWith, readAheadPool, tickWithFakeTimers } from '../memory/doubles.ts'
 
 const PREFACE = 'PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n'
@@ -51,7 +52,7 @@ export function engineConformance(
 
     async function serve(
       methods: readonly Method[],
-      options?: Partial<EngineOptions>,
+      options?: Partial<EngineOptions> & { governor?: MemoryGovernor },
     ): Promise<EngineHarness> {
       harness = await EngineHarness.start(factory, methods, options, {}, certificates)
       return harness
