@@ -1,5 +1,6 @@
 /** The tags and metadata of an instance: two optional fields of its entry, which DNS ignores. */
 
+import { reasonOf } from '../base/reason.ts'
 import { UsageError } from '../base/usage-error.ts'
 
 export interface Tagged {
@@ -24,25 +25,29 @@ export function readTags(tags: unknown, meta: unknown): Tagged {
 /** Returns a copy of a caller's two fields, without empty ones. Throws if they are invalid. */
 export function checkedTags({ tags = [], meta = {} }: Tagged): Tagged {
   if (!Array.isArray(tags) || !tags.every(isTag)) {
-    throw new UsageError('tags must be a list of non-empty strings')
+    throw new TypeError('tags must be a list of non-empty strings')
   }
   if (!isRecord(meta) || !Object.entries(meta).every(isPair)) {
-    throw new UsageError('metadata must map non-empty keys without "=" to strings')
+    throw new TypeError('metadata must map non-empty keys without "=" to strings')
   }
   const tagged = validPart(tags, meta)
   const size = sizeOf(tagged)
   if (size <= BYTES_MAX) return tagged
-  throw new UsageError(`tags and metadata take ${size} bytes as JSON; the limit is ${BYTES_MAX}`)
+  throw new RangeError(`tags and metadata take ${size} bytes as JSON; the limit is ${BYTES_MAX}`)
 }
 
-/** Like `checkedTags`, for metadata in the form `KEY=VALUE`. The last value of a key wins. */
+/** Like `checkedTags`, for flags and query parameters. Metadata has the form `KEY=VALUE`. The last value of a key wins. */
 export function parseTags(tags: readonly string[] = [], pairs: readonly string[] = []): Tagged {
   const entries = pairs.map((pair) => {
     const at = pair.indexOf('=')
     if (at < 1) throw new UsageError(`metadata must have the form KEY=VALUE, not "${pair}"`)
     return [pair.slice(0, at), pair.slice(at + 1)] as const
   })
-  return checkedTags({ tags, meta: Object.fromEntries(entries) })
+  try {
+    return checkedTags({ tags, meta: Object.fromEntries(entries) })
+  } catch (error) {
+    throw new UsageError(reasonOf(error))
+  }
 }
 
 /** Returns a filter for the instances that have every wanted tag and pair. */

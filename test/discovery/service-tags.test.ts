@@ -38,6 +38,7 @@ test.each([
   { meta: { 'a=b': 'c' } },
 ])('refuses %o', (given) => {
   expect(() => checkedTags(given as never)).toThrow(/^(tags|metadata) must/)
+  expect(() => checkedTags(given as never)).toThrow(TypeError)
 })
 
 test.each([
