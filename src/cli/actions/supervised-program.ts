@@ -8,6 +8,9 @@
  *     this process                     nowhere            the program
  *     our group, as by Ctrl-C          in our group       the program's group
  *     all processes, as by systemd     in another session nobody: the program has it already
+ *
+ * A wrapper such as `npm start` may die of a stop signal without passing it on. So the processes that
+ * a stopped program leaves behind get SIGTERM, unless the signal has reached them already.
  */
 
 import { spawnSync, type ChildProcess } from 'node:child_process'
@@ -53,6 +56,8 @@ export class SupervisedProgram {
   readonly #closed = new AbortController()
   #prepared: Promise<void> | undefined
   #interrupts = 0
+  /** Whether a stop signal has reached the program, but none has reached its children. */
+  #areChildrenSpared: boolean | undefined
 
   /** Starts the program. Call `close` once it has ended. */
   constructor(command: readonly string[], options: Supervision) {
@@ -66,7 +71,7 @@ export class SupervisedProgram {
     try {
       const { child, exitCode } = startProgram(command, options, hasOwnSession)
       this.#child = child
-      this.exitCode = options.includesChildren ? this.#afterChildren(exitCode) : exitCode
+      this.exitCode = exitCode.then((code) => this.#afterChildren().then(() => code))
     } catch (error) {
       void this.close()
       throw error
@@ -119,10 +124,10 @@ export class SupervisedProgram {
     this.#held.add(signal)
     await this.#prepared
     this.#held.delete(signal)
-    await this.#relay(signal, this.#options.includesChildren)
+    await this.#relay(signal, true)
   }
 
-  async #relay(signal: NodeJS.Signals, includesChildren = false): Promise<void> {
+  async #relay(signal: NodeJS.Signals, isStop = false): Promise<void> {
     const [wasForGroup, wasForAll] = await Promise.all([
       this.#groupWitness?.hasReceived(signal),
       this.#outsideWitness?.hasReceived(signal),
@@ -133,6 +138,9 @@ export class SupervisedProgram {
     const hasArrived = this.#tree
       ? wasForAll
       : (wasForGroup && !this.#leadsGroup()) || wasForConsole
+    const includesChildren = isStop && this.#options.includesChildren
+    if (isStop && this.#areChildrenSpared !== false)
+      this.#areChildrenSpared = !(hasArrived || includesChildren || wasForGroup)
     if (hasArrived || this.#closed.signal.aborted) return
     if (includesChildren) this.#signalAll(signal)
     else if (wasForGroup) this.#signalGroup(signal)
@@ -175,12 +183,13 @@ export class SupervisedProgram {
     this.#child.kill(signal)
   }
 
-  async #afterChildren(exitCode: Promise<number>): Promise<number> {
-    const code = await exitCode
-    for (let pauseMs = POLL_MS.first; this.#tree?.isRunning(); pauseMs *= 2) {
+  async #afterChildren(): Promise<void> {
+    if (this.#areChildrenSpared) this.#tree?.signal('SIGTERM')
+    const mustWait = (): boolean | undefined =>
+      this.#options.includesChildren ?? (this.#areChildrenSpared && !this.#hurry.signal.aborted)
+    for (let pauseMs = POLL_MS.first; mustWait() && this.#tree?.isRunning(); pauseMs *= 2) {
       if (pauseMs === POLL_MS.longest) warn("quorate: waiting for the program's children to exit")
       await sleep(Math.min(pauseMs, POLL_MS.longest))
     }
-    return code
   }
 }

@@ -89,6 +89,29 @@ test('a signal to the command alone spares the children of the program', async (
   expect(signalsOf(command, 'child')).toEqual(['SIGHUP'])
 })
 
+test.each(['its exit', 'a second signal'])(
+  'what a wrapper leaves behind gets SIGTERM, and the command waits for %s',
+  async (end) => {
+    const command = startInGroup(runWords('--', 'sh', '-c', '"$@"; true', 'sh', ...program))
+    const { pid } = await ready(command)
+    command.signal('SIGTERM')
+    await command.waitForOutput(/waiting for the program's children/)
+    await command.waitForOutput(/program got/)
+    expect(await isListed()).toBe(false)
+    if (end === 'its exit') process.kill(pid, 'SIGALRM')
+    else command.signal('SIGTERM')
+    await expect.poll(() => isRunning(command.pid)).toBe(false)
+    expect(signalsOf(command)).toEqual(['SIGTERM'])
+  },
+)
+
+test('a program that exits by itself may leave a process behind', async () => {
+  const command = startInGroup(runWords('--', 'sh', '-c', 'sleep 60 >&- 2>&- & echo left $!'))
+  const pid = await pidOf(command, 'left')
+  expect((await command.waitForExit()).code).toBe(0)
+  expect(isRunning(pid)).toBe(true)
+})
+
 test("a signal to every process, as in systemd's default mode, is not repeated", async () => {
   const { command } = await start('--drain=1h')
   const children = execFileSync('pgrep', ['-P', String(command.pid)], { encoding: 'utf8' })
