@@ -190,7 +190,7 @@ export class StreamCall implements ResponseStream<unknown>, BidiHost, Uploader {
 
   #regulate(): void {
     const awaitsRoom = this.#upload !== undefined && this.#upload.stage !== 'receiving'
-    const isPaused = awaitsRoom || this.#waitingBytes >= WAITING_BYTES_MAX
+    const isPaused = !this.isOver && (awaitsRoom || this.#waitingBytes >= WAITING_BYTES_MAX)
     if (isPaused === this.#isPaused) return
     this.#isPaused = isPaused
     if (isPaused) this.#body.pause()

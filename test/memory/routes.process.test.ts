@@ -1,6 +1,8 @@
 /** Goes through the routing tables: no large request escapes the ledger, or is read without a login. */
 
+import { once } from 'node:events'
 import { connect, type ClientHttp2Session } from 'node:http2'
+import { createConnection } from 'node:net'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { WebSocket } from 'ws'
 import { parseCommandLine } from '../../src/config/config.ts'
@@ -131,6 +133,20 @@ describe('with logins on', () => {
         await until(`${path} is refused`, () => request.text().includes(NO_LOGIN))
         expect(transferBytes()).toBe(0)
       }
+    },
+  )
+
+  test.each(['/v3/watch', '/v3/kv/put'])(
+    'a refused upload to %s ends with its client',
+    async (path) => {
+      const { governor } = server.accounts
+      const socket = createConnection(port, '127.0.0.1')
+      socket.write(`POST ${path} HTTP/1.1\r\nHost: localhost\r\nTransfer-Encoding: chunked\r\n\r\n`)
+      socket.write(`fffff\r\n{"key":"${'A'.repeat(5 * SENT_BYTES)}`)
+      expect(String(await once(socket, 'data'))).toContain('400')
+      const { connections } = governor
+      socket.end()
+      await until('the connection is closed', () => governor.connections < connections)
     },
   )
 
