@@ -3,6 +3,7 @@
 import { CountedWarnings } from '../base/counted-warnings.ts'
 import type { Clock, Logger } from '../base/ports.ts'
 import type { AccountClient, Application } from './account-client.ts'
+import { LEASE_BYTES } from './budget.ts'
 import { ClientTable } from './client-table.ts'
 import { ConnectionAccount } from './connection-account.ts'
 import type { MemoryGovernor } from './governor.ts'
@@ -101,6 +102,18 @@ export class ClientAccounts {
     return !account.isRefused
   }
 
+  /** Whether a client may be granted a lease, if keys and leases take `bytes` of their limit. */
+  mayLease(client: AccountClient, bytes: number, limitBytes: number): boolean {
+    if (this.governor.mayLease(client.balance, bytes, limitBytes)) return true
+    const leases = groupOf(client).balance.bytesOf('leases') / LEASE_BYTES
+    this.#warnings.warn('leases', 'memory is short: refusing a client that keeps adding leases', {
+      client: client.application.name,
+      'remote-host': client.host,
+      leases,
+    })
+    return false
+  }
+
   /** It may be called again. */
   close(account: ConnectionAccount): void {
     const own = this.#open.get(account)
@@ -135,10 +148,10 @@ export class ClientAccounts {
   }
 
   readonly #onRefused = (client: AccountClient): void => {
-    const { name, balance, connections } = client.application
+    const { balance, connections } = groupOf(client)
     this.#refused = client
     this.#warnings.warn('short', 'memory is short: refusing a client that keeps growing', {
-      client: name,
+      client: client.application.name,
       'remote-host': client.host,
       connections: connections.size,
       bytes: balance.allocatedBytes,
@@ -197,6 +210,11 @@ export class ClientAccounts {
     this.close(account)
     account.disconnect()
   }
+}
+
+/** Returns what the log reports on: a client's application, or its address if it has no name. */
+function groupOf(client: AccountClient): Application | AccountClient {
+  return client.application.name === '' ? client : client.application
 }
 
 function sizeOf({ balance, queuedBytes }: ConnectionAccount): number {

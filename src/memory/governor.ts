@@ -115,7 +115,8 @@ export class MemoryGovernor implements ClientUse {
     const isShort = this.#policy.areLeasesShort(bytes, limitBytes)
     if (isShort && !this.#areLeasesShort) this.total.markBaseline('leases')
     this.#areLeasesShort = isShort
-    return !isShort || client.growthAlongPath('leases') <= Math.max(0, limitBytes - bytes)
+    if (!isShort || client.growthOf('leases') <= 0) return true
+    return client.growthAlongPath('leases') <= Math.max(0, limitBytes - bytes)
   }
 
   /** Whether work of this size may start, for a client with these balances. */

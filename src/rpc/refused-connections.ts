@@ -25,9 +25,9 @@ const EXPLAINED = { count: 32, openMs: 1000, everyMs: 3000 }
 export class RefusedConnections {
   #explainedCount = 0
 
-  /** Returns true if the connection may stay for a moment, in which all its calls fail. */
+  /** Returns true if the connection may stay for a moment, in which all its calls fail. That is work, and needs room. */
   explain(account: ConnectionAccount): boolean {
-    if (this.#explainedCount >= EXPLAINED.count) return false
+    if (this.#explainedCount >= EXPLAINED.count || !account.hasRoom()) return false
     this.#explainedCount++
     setTimeout(() => account.disconnect(), EXPLAINED.openMs).unref()
     setTimeout(() => this.#explainedCount--, EXPLAINED.everyMs).unref()

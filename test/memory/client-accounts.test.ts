@@ -3,11 +3,13 @@
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import fc from 'fast-check'
 import { beforeEach, describe, expect, test, vi } from 'vitest'
+import type { AccountClient } from '../../src/memory/account-client.ts'
 import { ClientAccounts } from '../../src/memory/client-accounts.ts'
 import type { ConnectionAccount } from '../../src/memory/connection-account.ts'
 import { MemoryGovernor } from '../../src/memory/governor.ts'
 import { CALL_BYTES, CallState } from '../../src/rpc/call-state.ts'
 import { defineBidi, defineUnary, type Method } from '../../src/rpc/engine.ts'
+import { RefusedConnections } from '../../src/rpc/refused-connections.ts'
 import { STATUS, type StatusError } from '../../src/rpc/status.ts'
 import { recordingLogger, TEXT_CODEC } from '../rpc/engine-harness.ts'
 import { FakeProcess } from './doubles.ts'
@@ -312,11 +314,39 @@ test.each([
   expect(disconnected.map((one) => leaked.indexOf(one))).toEqual([7, 6])
 })
 
+const mayLease = (client: AccountClient): boolean =>
+  accounts.mayLease(client, member.governor.total.bytesOf('leases'), 750 * 2400)
+
 test("a leak of leases stops only that application's grants", () => {
   const [leak, shop] = [connect('batch', 'batch')!.client, connect('shop', 'shop')!.client]
-  const mayLease = ({ balance }: typeof leak): boolean =>
-    member.governor.mayLease(balance, member.governor.total.bytesOf('leases'), 750 * 2400)
+  const warn = vi.spyOn(logger, 'warn')
   for (let i = 0; i < 1500; i++) shop.countLease(1)
   while (mayLease(leak)) leak.countLease(1)
   expect([leak.leases, mayLease(shop)]).toEqual([701, true])
+  expect(warn.mock.lastCall).toMatchObject([
+    expect.stringContaining('leases'),
+    { client: 'batch', leases: 701 },
+  ])
+})
+
+test('beside a leak of leases under the same name, a client may replace its own', () => {
+  const leaks = connectMany(20, '', (i) => `batch-${i}`).map(({ client }) => client)
+  const shop = connect('', 'shop')!.client
+  while (leaks.some(mayLease)) leaks.filter(mayLease).forEach((one) => one.countLease(1))
+  // Other members have granted some more.
+  const isGranted = (): boolean => accounts.mayLease(shop, 750 * 2390, 750 * 2400)
+  expect(isGranted()).toBe(true)
+  shop.countLease(1)
+  expect(isGranted()).toBe(false)
+  shop.countLease(-1)
+  expect(isGranted()).toBe(true)
+})
+
+test('a refused connection stays open to explain itself only while there is room for work', () => {
+  vi.useFakeTimers()
+  const account = connect('batch', 'batch')!
+  expect(new RefusedConnections().explain(account)).toBe(true)
+  account.reserve('work', 5.5 * STEP)
+  expect(new RefusedConnections().explain(account)).toBe(false)
+  vi.useRealTimers()
 })

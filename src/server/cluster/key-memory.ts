@@ -21,7 +21,7 @@ export interface KeyMemoryPorts {
   readonly applier: Pick<Applier, 'store' | 'leases' | 'alarms'>
   readonly heap: HeapUsage
   readonly raiseAlarm: () => Promise<unknown>
-  readonly accounts: Pick<ClientAccounts, 'governor' | 'refused'>
+  readonly accounts: Pick<ClientAccounts, 'governor' | 'refused' | 'mayLease'>
 }
 
 /** A lease takes these bytes for each of its keys, and may hold a copy of the key. */
@@ -51,24 +51,21 @@ export class KeyMemory {
     this.#keyBytes = keyBytes
   }
 
-  /** Only V8's heap limits keys and leases together, so that a leak of leases raises no alarm while keys fit. */
+  /** The limit that keys and leases share. Leases are rationed below it. */
   get limitBytes(): number {
-    return Math.min(this.#fixedLimit(this.#leaseBytes), this.#realLimit)
+    return Math.min(this.#fixedLimit(0), this.#realLimit)
   }
 
-  /** Leases count toward the budget only here. Once the keys are full, the alarm refuses a lease instead. */
-  mayLease({ balance }: AccountClient): boolean {
+  /** Once the keys are full, the alarm refuses a lease instead. */
+  mayLease(client: AccountClient): boolean {
     if (this.isFull) return true
-    const limitBytes = Math.min(this.#fixedLimit(0), this.#realLimit)
-    return this.#ports.accounts.governor.mayLease(
-      balance,
-      this.#estimate + this.#adjustment,
-      limitBytes,
-    )
+    return this.#ports.accounts.mayLease(client, this.#estimate + this.#adjustment, this.limitBytes)
   }
 
   get advice(): string {
-    return this.#ports.heap.advice
+    const { advice } = this.#ports.heap
+    if (this.#realLimit >= this.#fixedLimit(0)) return advice
+    return `stop the clients that hold its memory and restart it, or ${advice}`
   }
 
   get bytes(): number {
@@ -90,7 +87,7 @@ export class KeyMemory {
   get deletableKeys(): number {
     this.#noteCompaction()
     const { size, liveCount } = this.#ports.applier.store.index
-    const grantedKeys = Math.floor((this.limitBytes * DELETION_SHARE_MIN) / TOMBSTONE_BYTES)
+    const grantedKeys = Math.floor((this.#alarmBytes * DELETION_SHARE_MIN) / TOMBSTONE_BYTES)
     const deletedKeys = Math.max(0, size - liveCount - this.#kept.keys)
     return Math.max(this.#deletableBeside(this.#usedBytes), grantedKeys - deletedKeys)
   }
@@ -128,12 +125,17 @@ export class KeyMemory {
     if (revision === this.#kept.revision) return
     const keys = revision === currentRevision ? index.size - index.liveCount : 0
     const bytes = (keys * index.heapBytes) / (index.size || 1)
-    const { limitBytes } = this
+    const limitBytes = this.#alarmBytes
     const excessBytes = Math.max(
       0,
       this.#usedBytes + this.#leasedTombstoneBytes - limitBytes * (1 - REOPENED_SHARE),
     )
     this.#kept = { revision, keys, bytes: Math.min(bytes, excessBytes, limitBytes * KEPT_SHARE) }
+  }
+
+  /** Only V8's heap counts leases here, so that their leak raises no alarm while the keys fit. */
+  get #alarmBytes(): number {
+    return Math.min(this.#fixedLimit(this.#leaseBytes), this.#realLimit)
   }
 
   #fixedLimit(exemptBytes: number): number {
@@ -154,7 +156,7 @@ export class KeyMemory {
   }
 
   #deletableBeside(usedBytes: number): number {
-    return Math.floor((this.limitBytes * (1 + DELETION_SHARE) - usedBytes) / TOMBSTONE_BYTES)
+    return Math.floor((this.#alarmBytes * (1 + DELETION_SHARE) - usedBytes) / TOMBSTONE_BYTES)
   }
 
   /** The tombstones of a large deletion reach the heap only while its records are written. */

@@ -45,7 +45,7 @@ export function registerKeyMemory(
   registerGauge(
     registry,
     'quorate_key_memory_limit_bytes',
-    'The memory for keys and leases, at which this member raises the NOSPACE alarm.',
+    'The memory for keys and leases. Near it, leases are refused, and keys that fill it raise the NOSPACE alarm.',
     () => keys.limitBytes,
   )
 }
