@@ -90,7 +90,7 @@ test('a signal to the command alone spares the children of the program', async (
 })
 
 test.each(['its exit', 'a second signal'])(
-  'what a wrapper leaves behind gets SIGTERM, and the command waits for %s',
+  'the child of a wrapper gets SIGTERM, and the command waits for %s',
   async (end) => {
     const command = startInGroup(runWords('--', 'sh', '-c', '"$@"; true', 'sh', ...program))
     const { pid } = await ready(command)
