@@ -47,7 +47,6 @@ export function withRules(handler: HttpHandler, rules: AccessRules): HttpHandler
   const origins = new Set(rules.cors.map(comparableOrigin))
   const allowsAllHosts = hosts.has(ANY)
   const forAnyOrigin = origins.has(ANY) ? corsHeaders(ANY) : undefined
-  const forValues = VALUE_CORS
   const isMisdirected = (request: HttpRequest, isTrustedPage: boolean): boolean => {
     // With TLS, the certificate already proves the host name.
     if (allowsAllHosts || request.isSecure) return false
@@ -68,7 +67,7 @@ export function withRules(handler: HttpHandler, rules: AccessRules): HttpHandler
     }
     if (added !== undefined) {
       const isValue = pathOf(request.target).startsWith(KEY_PATH)
-      const inner = isValue ? new ResponseWithHeaders(response, forValues) : response
+      const inner = isValue ? new ResponseWithHeaders(response, VALUE_CORS) : response
       handler(request, body, new ResponseWithHeaders(inner, added))
     } else if (isHarmless(request) || isOwnPage(request)) {
       handler(request, body, response)

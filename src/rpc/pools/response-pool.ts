@@ -361,7 +361,9 @@ export class ResponsePool {
     for (const claim of this.#unread) {
       const { reader } = claim
       if (reader.account.stalledMs < STALL_MS) continue
-      if (stalled.get(reader)?.push(claim) === undefined) stalled.set(reader, [claim])
+      const claims = stalled.get(reader) ?? []
+      claims.push(claim)
+      stalled.set(reader, claims)
     }
     let connections = 0
     for (const [reader, claims] of stalled) {

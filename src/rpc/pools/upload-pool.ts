@@ -16,7 +16,7 @@ import type { CallContext } from '../call-context.ts'
 
 /** A request up to this size never waits. */
 export const SMALL_REQUEST_BYTES = 4 * 1024
-/** A larger request needs a login before it is read. No call that works without one comes near it. */
+/** A request that may be larger needs a login before it is read. No call that works without one comes near it. */
 const ANONYMOUS_BYTES_MAX = 64 * 1024
 
 /** More would only wait for replication, and time out there. */

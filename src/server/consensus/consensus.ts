@@ -31,9 +31,9 @@ export interface ConsensusPorts {
   readonly activeSinceMs: (id: MemberId) => number | undefined
   /** Receives the duration and the entry bytes of each synced log write. */
   readonly onSynced: (seconds: number, bytes: number) => void
-  /** Returns the number of client calls so far. */
-  /** How late the next tick is already. */
+  /** Returns how late the next tick is already. */
   readonly overdueMs: () => number
+  /** Returns the number of client calls so far. */
   readonly callCount: () => number
   /** Returns the time with which to stamp a proposal. */
   readonly timeMs: () => number
@@ -125,7 +125,7 @@ export class Consensus {
     return this.raftNode.isSoleVoter && !isAwaited && this.#ports.state.pendingBytes === 0
   }
 
-  /** Runs at every heartbeat. `afterMs` is the planned time since the previous tick, which this one is `lateMs` beyond. */
+  /** Runs at every heartbeat. `afterMs` is the planned time since the previous tick, and this one is `lateMs` late. */
   tick(afterMs: number, lateMs: number): void {
     if (!this.raftNode.isInstalling) this.backlog.tick(afterMs)
     this.#pauseRecovery.tick(afterMs, lateMs)
