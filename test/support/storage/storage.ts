@@ -1,6 +1,7 @@
 /** Helpers for storage tests: temporary folders, a recording logger and generated entries. */
 
-import { mkdir, mkdtemp, rm } from 'node:fs/promises'
+import { rmSync } from 'node:fs'
+import { mkdir, mkdtemp } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 
@@ -20,7 +21,8 @@ export { imageOf, restoreImage, type Image } from './image.ts'
 /** A store also creates names next to its folder, so each store gets its own parent. */
 export async function temporaryDirectory(): Promise<string> {
   const parent = await mkdtemp(join(tmpdir(), 'quorate-storage-'))
-  onTestFinished(() => rm(parent, { recursive: true, force: true }))
+  // The cleanup must not depend on libuv's pool, which the files of one worker share.
+  onTestFinished(() => rmSync(parent, { recursive: true, force: true, maxRetries: 3 }))
   const directory = join(parent, 'store')
   await mkdir(directory)
   return directory
