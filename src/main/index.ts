@@ -18,9 +18,10 @@ async function run(): Promise<void> {
   const { guardExit } = await import('./process-exit.ts')
   guardExit()
   const { setFlagsFromString } = await import('node:v8')
-  // The flag has sized this thread's heap. It would also override the limits of other threads, and
-  // before Node 24 it would make V8 reject code that was compiled with another size.
+  // These flags have sized this thread's heap. They would also override the limits of other threads,
+  // and make V8 reject code that was compiled with other sizes.
   setFlagsFromString('--max-old-space-size=0')
+  setFlagsFromString('--max-semi-space-size=0')
   const { loadCompiled } = await import('./compiled-code.ts')
   const cache = loadCompiled(new URL('./command.js', import.meta.url))
   const { main } = await import('./command.ts')

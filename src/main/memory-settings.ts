@@ -11,6 +11,9 @@ type Budget = Pick<MemoryBudget, 'totalBytes' | 'keyBytes'>
 
 const MIB = 1024 * 1024
 const HEAP_FLAG = /--max[-_](old[-_]space|heap)[-_]size/
+const YOUNG_FLAG = /--max[-_](semi[-_]space|heap)[-_]size/
+/** Two halves of this share take one step of the memory policy. The launcher uses it too. */
+const SEMI_SPACE_SHARE = 1 / 64
 
 /** Returns the variables that the process lacks. The user's own stay, but the launcher's `presets` may change. */
 export function missingSettings(
@@ -34,4 +37,19 @@ export function missingSettings(
   const isHeapChosen = HEAP_FLAG.test([NODE_OPTIONS, ...nodeFlags].join())
   if (isHeapChosen || heapBytesForKeys(budget.keyBytes) <= heapBytes) return missing
   return { ...missing, NODE_OPTIONS: `${NODE_OPTIONS} ${heapFlagFor(budget.keyBytes)}`.trim() }
+}
+
+/**
+ * Sizes the young generation for a relaunch. In a container of up to 512 MiB, V8 gives it 1 MiB, so
+ * every call in flight outlives two scavenges, and only a full collection frees it.
+ */
+export function withYoungGeneration(
+  env: Environment,
+  nodeFlags: readonly string[],
+  { totalBytes }: Budget,
+): Environment {
+  const { NODE_OPTIONS = '' } = env
+  if (totalBytes > TIGHT_BYTES || YOUNG_FLAG.test([NODE_OPTIONS, ...nodeFlags].join())) return env
+  const flag = `--max-semi-space-size=${Math.floor((totalBytes * SEMI_SPACE_SHARE) / MIB)}`
+  return { ...env, NODE_OPTIONS: `${NODE_OPTIONS} ${flag}`.trim() }
 }

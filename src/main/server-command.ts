@@ -22,7 +22,7 @@ import type { Log } from '../server/monitoring/logger.ts'
 import { notifySystemd } from '../server/monitoring/readiness.ts'
 import { firstSteps } from './first-steps.ts'
 import { governProcess } from '../memory/sampler.ts'
-import { missingSettings } from './memory-settings.ts'
+import { missingSettings, withYoungGeneration } from './memory-settings.ts'
 import { hasPreloads, prepareRelaunch } from './relaunch.ts'
 import { Shutdown } from './shutdown.ts'
 
@@ -47,15 +47,11 @@ export async function runServerCommand(
       return
     case 'run': {
       const { env, execArgv } = process
-      const missing = missingSettings(
-        env,
-        presets,
-        execArgv,
-        parsed.config.memory,
-        heapLimitBytes(),
-      )
+      const { memory } = parsed.config
+      const missing = missingSettings(env, presets, execArgv, memory, heapLimitBytes())
       const isWanted = Object.keys(missing).length > 0 && !hasReadPipe
-      const relaunch = isWanted ? prepareRelaunch({ ...env, ...presets, ...missing }) : undefined
+      const nextEnv = withYoungGeneration({ ...env, ...presets, ...missing }, execArgv, memory)
+      const relaunch = isWanted ? prepareRelaunch(nextEnv) : undefined
       if (relaunch !== undefined && !shouldPutOffRelaunch(parsed.config, missing)) {
         // A signal that has arrived must reach its listener first.
         await new Promise((resolve) => setImmediate(resolve))

@@ -1,23 +1,20 @@
 /**
- * The policy's part that keeps garbage within its share of the budget. V8 lets 64 MiB of dead buffers and a young
- * generation of up to 128 MiB pile up, whatever the container's limit.
+ * The policy's part that sizes both generations of the heap, from the budget and the load. V8 lets 64 MiB of dead
+ * buffers and a young generation of up to 128 MiB pile up, whatever the container's limit. But its pages take
+ * memory only once they are used, so a generation is as large as the garbage between two collections.
  *
- *     floor ───────────────── base ───────────────── bytes in use
- *     after the last full GC   after the last scavenge
+ *     floor ────── old garbage ────── base ────── young garbage ────── bytes in use
+ *     after the last full GC          after the last scavenge
  *
- * A distance that reaches half of the bound forces a collection: the right one a scavenge, and the left
- * one a full GC. Below that, V8 decides.
+ * Young garbage forces a scavenge, and old garbage a full GC. Under a light load, a few MiB are enough. Under a
+ * heavy one, collections would then take too much time, so each kind of garbage may take half of the bound.
  *
- * V8 starts its own full GC when the heap and its buffers have grown by some percent. A small heap under
- * heavy load gets more, or large values would run full GCs back to back. A large or crowded heap gets less.
+ * V8 starts its own full GC when the heap and its buffers have grown by some percent. A small, busy heap gets
+ * more, or V8 would collect it every few seconds. A large or crowded heap gets less.
  *
  * A forced collection makes V8 finish any marking in one pause, which takes seconds in a heap of a
  * gigabyte. So a large heap gets none, as long as there is memory to spare. In a small container it always gets them,
  * because glibc keeps the memory that dead buffers once took, and keys cannot use it later.
- *
- * Without forced collections, a member full of keys is killed. Without the faster growth, a 20 kB
- * put takes a fifth more CPU time.
- * Collecting before the bound would save no memory, and cost 6% of the CPU time at a light load.
  */
 
 import { TIGHT_BYTES, type MemoryBudget } from './budget.ts'
@@ -32,12 +29,20 @@ const SPARE_BYTES = 192 * MIB
 const BOUND = { spareShare: 1 / 8, bytesMin: 3 * MIB }
 /** Two steps of the policy. With less, full collections would run back to back. */
 const GROWING_PERCENT_MIN = 6
-/** The pause between two samples is shortest after a change of `bytes`, and doubles after a smaller one. */
-const PAUSE = { minMs: 8, maxMs: 1000, bytes: 2 * MIB }
-/** A burst could overrun a small bound between samples. So after a change below `bytes`, sample in the next turn. */
-const NARROW = { boundBytes: 32 * MIB, bytes: 16 * 1024 }
-/** The load is heavy once this much is allocated in each of several periods, unlike at a start. */
-const HEAVY = { bytes: 6 * MIB, periodMs: 200, count: 5 }
+/**
+ * Below the bound, a collection needs this much garbage, and this long since the previous one. A scavenge delays
+ * calls for 2 ms, and a full GC for 100 ms, so together they stay near 1% of the time.
+ */
+const EARLY = {
+  scavenge: { bytes: 4 * MIB, afterMs: 200 },
+  full: { bytes: 16 * MIB, afterMs: 30_000 },
+}
+/** The pause between two samples aims at a change of `bytes`, and at most doubles. */
+const PAUSE = { minMs: 8, maxMs: 1000, bytes: MIB }
+/** With less memory to spare, a burst could overrun it in a pause. So after a change below `bytes`, sample in the next turn. */
+const NARROW = { spareBytes: 256 * MIB, bytes: 16 * 1024 }
+/** A member is busy once it has allocated this much in each of several periods: about 70 puts a second, and longer than a start. */
+const BUSY = { bytes: MIB, periodMs: 500, count: 5 }
 
 type Budget = Pick<MemoryBudget, 'garbageBytes' | 'limitBytes'>
 
@@ -52,20 +57,17 @@ export class GarbagePacing {
   #lastBytes = 0
   #floorBytes = Infinity
   #baseBytes = Infinity
+  readonly #collectedMs = { scavenge: 0, full: 0 }
   #period = { bytes: 0, sinceMs: 0 }
-  #heavyPeriods = 0
+  #busyPeriods = 0
 
   constructor(budget: Budget) {
     this.#budget = budget
   }
 
   /** Buffers are freed a while after a collection. */
-  collectionFor({
-    heapBytes,
-    bufferBytes,
-    residentBytes,
-    nowMs,
-  }: MemorySample): Collection | undefined {
+  collectionFor(sample: MemorySample): Collection | undefined {
+    const { heapBytes, bufferBytes, residentBytes, nowMs } = sample
     const bytes = heapBytes + bufferBytes
     const { garbageBytes, limitBytes } = this.#budget
     const spareBytes = limitBytes - residentBytes
@@ -75,43 +77,54 @@ export class GarbagePacing {
     )
     const change = bytes - this.#lastBytes
     this.#lastBytes = bytes
-    this.pauseMs = this.#pauseAfter(Math.abs(change), boundBytes)
+    this.pauseMs = this.#pauseAfter(Math.abs(change), spareBytes)
     this.compacts = heapBytes >= spareBytes / (this.compacts ? 2 : 1)
     if (heapBytes >= Math.min(LARGE_HEAP_BYTES, spareBytes)) {
       const share = Math.min(boundBytes / 2 / LARGE_HEAP_BYTES, spareBytes / 4 / heapBytes)
       this.growingPercent = Math.max(Math.floor(100 * share), GROWING_PERCENT_MIN)
-    } else if (this.#hasBeenHeavy(Math.max(0, change), nowMs)) {
-      this.growingPercent = 100 * Math.floor(boundBytes / heapBytes)
+    } else if (this.#hasBeenBusy(Math.max(0, change), nowMs)) {
+      this.growingPercent = 100 * Math.round(boundBytes / heapBytes)
     }
     const hasSpare = limitBytes > TIGHT_BYTES && spareBytes >= SPARE_BYTES
     if (heapBytes >= LARGE_HEAP_BYTES && hasSpare) return undefined
-    return this.#collectionAt(bytes, boundBytes / 2, Math.min(heapBytes, spareBytes) / 8)
+    return this.#collectionAt(bytes, nowMs, boundBytes / 2, Math.min(heapBytes, spareBytes) / 8)
   }
 
-  #pauseAfter(changeBytes: number, boundBytes: number): number {
-    if (boundBytes < NARROW.boundBytes) return changeBytes < NARROW.bytes ? 0 : PAUSE.minMs
-    if (changeBytes >= PAUSE.bytes) return PAUSE.minMs
-    return Math.min(Math.max(2 * this.pauseMs, PAUSE.minMs), PAUSE.maxMs)
+  #pauseAfter(changeBytes: number, spareBytes: number): number {
+    if (spareBytes < NARROW.spareBytes) return changeBytes < NARROW.bytes ? 0 : PAUSE.minMs
+    const pauseMs = Math.round(this.pauseMs * Math.min(PAUSE.bytes / changeBytes, 2))
+    return Math.min(Math.max(pauseMs, PAUSE.minMs), PAUSE.maxMs)
   }
 
   /** A full GC takes time in proportion to the heap, so it also waits for `worthBytes` of old garbage. */
-  #collectionAt(bytes: number, distanceBytes: number, worthBytes: number): Collection | undefined {
+  #collectionAt(
+    bytes: number,
+    nowMs: number,
+    maxBytes: number,
+    worthBytes: number,
+  ): Collection | undefined {
+    const dueBytes = (kind: keyof typeof EARLY): number =>
+      nowMs - this.#collectedMs[kind] < EARLY[kind].afterMs
+        ? maxBytes
+        : Math.min(maxBytes, EARLY[kind].bytes)
     this.#floorBytes = Math.min(this.#floorBytes, bytes)
     this.#baseBytes = Math.min(this.#baseBytes, bytes)
-    if (bytes - this.#baseBytes < distanceBytes) return undefined
+    if (bytes - this.#baseBytes < dueBytes('scavenge')) return undefined
     const oldBytes = this.#baseBytes - this.#floorBytes
     this.#baseBytes = bytes
-    if (oldBytes < Math.max(distanceBytes, worthBytes)) return 'scavenge'
+    this.#collectedMs.scavenge = nowMs
+    if (oldBytes < Math.max(dueBytes('full'), worthBytes)) return 'scavenge'
     this.#floorBytes = bytes
+    this.#collectedMs.full = nowMs
     return 'full'
   }
 
-  /** Returns true at the end of each period, from the first heavy load on. */
-  #hasBeenHeavy(allocatedBytes: number, nowMs: number): boolean {
+  /** Returns true at the end of each period, from the first busy ones on. */
+  #hasBeenBusy(allocatedBytes: number, nowMs: number): boolean {
     this.#period.bytes += allocatedBytes
-    if (nowMs - this.#period.sinceMs < HEAVY.periodMs) return false
-    this.#heavyPeriods = this.#period.bytes >= HEAVY.bytes ? this.#heavyPeriods + 1 : 0
+    if (nowMs - this.#period.sinceMs < BUSY.periodMs) return false
+    this.#busyPeriods = this.#period.bytes >= BUSY.bytes ? this.#busyPeriods + 1 : 0
     this.#period = { bytes: 0, sinceMs: nowMs }
-    return this.#heavyPeriods >= HEAVY.count || this.growingPercent > 0
+    return this.#busyPeriods >= BUSY.count || this.growingPercent > 0
   }
 }

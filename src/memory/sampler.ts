@@ -40,6 +40,8 @@ class Sampler implements GovernedProcess {
   #needsBufferFlag = isMainThread && process.versions.node.startsWith('24.')
 
   constructor(sockets?: SocketCounter) {
+    // The compiled code is saved at the exit, and the next start accepts it only with the same flags.
+    process.prependOnceListener('exit', () => this.tuneHeap(0, false))
     this.#sockets =
       sockets &&
       new KernelFigure(sockets.path, (text) => Number(sockets.pattern.exec(text)?.[1] ?? 0))

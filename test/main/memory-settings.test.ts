@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import { memoryBudgetOf } from '../../src/memory/budget.ts'
-import { missingSettings } from '../../src/main/memory-settings.ts'
+import { missingSettings, withYoungGeneration } from '../../src/main/memory-settings.ts'
 
 const MIB = 2 ** 20
 const missing = (env: Record<string, string>, mib: number, flags: string[] = [], presets = {}) =>
@@ -31,4 +31,16 @@ test("the launcher's settings change only for a tight budget", () => {
     'MALLOC_MMAP_THRESHOLD_',
     'MALLOC_TRIM_THRESHOLD_',
   ])
+})
+
+test.each([
+  [128, '', [], '--max-semi-space-size=2'],
+  [512, '--no-warnings', [], '--no-warnings --max-semi-space-size=8'],
+  [513, '', [], ''],
+  [512, '--max_semi_space_size=1', [], '--max_semi_space_size=1'],
+  [512, '', ['--max-semi-space-size=64'], ''],
+  [512, '', ['--max-heap-size=400'], ''],
+])('a relaunch in %i MiB with "%s" and the flags %j gets "%s"', (mib, given, flags, options) => {
+  const env = withYoungGeneration({ NODE_OPTIONS: given }, flags, memoryBudgetOf(mib * MIB))
+  expect(env).toEqual({ NODE_OPTIONS: options })
 })

@@ -42,8 +42,15 @@ test('an idle member is looked at once a second', () => {
   expect(run(0).looks).toBeLessThan(70)
 })
 
-test('a light load gets no forced collection, and changes no flag', () => {
-  expect(run(2, { semiMib: 16 })).toMatchObject({ scavenge: 0, full: 0, percent: 0 })
+test('a light load keeps both generations small, whatever the budget', () => {
+  expect(run(5, { boundMib: 160 }).peakMib).toBeLessThan(7)
+  const { peakMib, full } = run(5, { boundMib: 160, kept: 0.1 })
+  expect(peakMib).toBeLessThan(24)
+  expect(full).toBe(1)
+})
+
+test('a heavy load gets at most five early scavenges a second', () => {
+  expect(run(100, { boundMib: 160 }).scavenge).toBeLessThanOrEqual(5 * 60)
 })
 
 test('a heavy load stays within the bound, and gets no full GC without survivors', () => {
@@ -56,8 +63,8 @@ test('survivors get a full GC', () => {
   expect(run(100, { boundMib: 8, kept: 1 }).peakMib).toBeLessThan(24)
 })
 
-test('only a heavy load lets a small heap grow by the bound', () => {
-  expect([run(100).percent, run(5).percent]).toEqual([600, 0])
+test('only a busy member lets a small heap grow by the bound', () => {
+  expect([100, 5, 1].map((mibPerSecond) => run(mibPerSecond).percent)).toEqual([600, 600, 0])
 })
 
 test('a large heap gets no forced collection, and V8 gets its bound instead', () => {
@@ -83,6 +90,7 @@ test('a small container collects a large heap while it still has memory to spare
   expect(run(100, { heapMib: 140, limitMib: 512, boundMib: 39, kept: 1 }).peakMib).toBeLessThan(78)
 })
 
-test('a narrow bound is looked at in every turn of an idle member', () => {
-  expect(run(0, { boundMib: 3 }).looks).toBeGreaterThan(10_000)
+test('an idle member is sampled in every turn only if it has little memory to spare', () => {
+  expect(run(0, { boundMib: 3, limitMib: 128 }).looks).toBeGreaterThan(10_000)
+  expect(run(0, { boundMib: 3 }).looks).toBeLessThan(70)
 })
