@@ -27,6 +27,8 @@ const FIXED_BYTES = PROGRAM_BYTES + 32 * MIB
 const TABLE_INDEX_BYTES = 128 * KIB
 const WRITE_BUFFER_BYTES_MIN = 4 * MIB
 const FULL_STORE_TABLES = 512
+/** Followers are sent each entry before it is applied. In a larger cache, entries would outlive two scavenges. */
+const LOG_CACHE_BYTES = 128 * KIB
 
 export interface MemoryBudget {
   readonly totalBytes: number
@@ -121,8 +123,8 @@ function divide(totalBytes: number, source: MemoryBudget['source']): MemoryBudge
     ...shares,
     totalBytes,
     source,
-    // After a start, these two use the share of the log.
-    logCacheBytes: Math.min(MIB, shares.checkpointBytes / 2),
+    logCacheBytes: LOG_CACHE_BYTES,
+    // After a start, this uses the share of the log.
     inflightBytes: shares.checkpointBytes,
     // The rest are limits on one thing, which may use the shares that are empty.
     keyBytes,

@@ -95,6 +95,11 @@ export class RecentRevisions {
     return this.#ring[revision % this.#ring.length]
   }
 
+  /** Drops all but the newest `count` revisions. */
+  keepNewest(count: number): void {
+    while (this.#next - this.#first > count) this.#drop()
+  }
+
   /** Drops the revisions that were already here at the last call, except the newest. */
   dropOld(): void {
     while (this.#first < Math.min(this.#nextAtLastDrop, this.#next - 1)) this.#drop()

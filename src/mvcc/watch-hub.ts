@@ -42,6 +42,11 @@ const NO_SWEEPS: readonly Sweep[] = []
 const UNLIMITED: WatchMemory = { spareBytes: Infinity, adjustShared: () => undefined }
 /** Events can be read again from history, so they take only this much of the account's spare memory. */
 const SPARE_SHARE = { queued: 1 / 4, deferred: 1 / 16 }
+/**
+ * While no watcher is behind, only this many revisions stay in memory, for watches that follow a list.
+ * More would outlive two scavenges, and then wait for a full collection.
+ */
+const SPARE_REVISIONS = 64
 
 export class WatchHub {
   readonly #limits: WatchLimits
@@ -160,6 +165,7 @@ export class WatchHub {
     const committed = new CommittedRevision(commit)
     this.#pace.onWritten(committed.recordBytes)
     this.#deferred?.push(committed, sweeps)
+    if (this.slowCount === 0) this.#recent.keepNewest(SPARE_REVISIONS)
     if (sweeps.length === 0) this.#recent.push(committed)
     else this.#recent = this.#emptyRecent(revision)
     if (this.#synced.size > 0) {

@@ -24,6 +24,7 @@
  */
 
 import { assert, unreachable } from '../base/assert.ts'
+import { CachedEntry } from '../raft/cached-entry.ts'
 import type {
   ConfState,
   Entry,
@@ -211,7 +212,7 @@ function entriesOf(
     for (let i = 0; i < count; i++) {
       const bytes: unknown = data[entries.length]
       if (!isBytes(bytes)) return undefined
-      entries.push({ index: index + entries.length + 1, term, type, data: bytes })
+      entries.push(new CachedEntry(index + entries.length + 1, term, type, bytes))
     }
   }
   return entries.length === data.length ? entries : undefined

@@ -17,11 +17,16 @@ export function committedIndex(
   voters: readonly MemberId[],
   acked: (id: MemberId) => number,
 ): number {
-  const first = voters[0]
-  if (first === undefined) return Number.MAX_SAFE_INTEGER
-  if (voters.length === 1) return acked(first)
-  const indexes = voters.map(acked).sort((a, b) => b - a)
-  return indexes[majority(voters.length) - 1] as number
+  if (voters.length === 0) return Number.MAX_SAFE_INTEGER
+  // This runs for every acknowledgement, and sorting even three numbers allocates a kilobyte.
+  let committed = 0
+  for (const id of voters) {
+    const index = acked(id)
+    let count = 0
+    for (const other of voters) if (acked(other) >= index) count++
+    if (count >= majority(voters.length)) committed = Math.max(committed, index)
+  }
+  return committed
 }
 
 /** An election is lost as soon as the missing votes cannot change the result. */

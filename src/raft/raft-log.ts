@@ -22,6 +22,7 @@
 
 import { assert } from '../base/assert.ts'
 import { bisect } from '../base/bisect.ts'
+import { CachedEntry } from './cached-entry.ts'
 import type { Entry, EntryType, InitialState } from './types.ts'
 
 /** The bytes that each entry counts toward size limits, in addition to its data. */
@@ -184,7 +185,7 @@ export class RaftLog {
   /** Appends an entry on the leader and returns its index. */
   append(term: number, type: EntryType, data: Uint8Array): number {
     const index = this.lastIndex + 1
-    this.#push({ index, term, type, data })
+    this.#push(new CachedEntry(index, term, type, data))
     return index
   }
 

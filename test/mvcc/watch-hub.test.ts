@@ -457,6 +457,25 @@ describe('the watches of a stream get one output for each revision, in order', (
   })
 })
 
+describe('a watch that starts in the past', () => {
+  function needsHistory(revisions: number, opensFirst: boolean): boolean | undefined {
+    const setting = new Setting()
+    const startRevision = setting.put()
+    if (opensFirst) setting.open({ startRevision })
+    for (let i = 1; i < revisions; i++) setting.put()
+    if (!opensFirst) setting.open({ startRevision })
+    return setting.hub.beginRound()?.needsHistory
+  }
+
+  test('gets only a few revisions from memory, if no watcher was behind', () => {
+    expect([needsHistory(50, false), needsHistory(100, false)]).toEqual([false, true])
+  })
+
+  test('gets all revisions from memory that were written while it was behind', () => {
+    expect(needsHistory(4000, true)).toBe(false)
+  })
+})
+
 test('a hundred thousand watches opened and closed leave nothing behind', () => {
   const setting = new Setting()
   for (let i = 0; i < 1000; i++) {

@@ -93,6 +93,7 @@ export type ProposedRequest = NonNullable<InternalRequest['request']>
 
 /** Proposals that were forwarded to a leader in one message. */
 interface Forwarded {
+  readonly forwardId: number
   readonly target: MemberId
   readonly proposals: Proposal[]
 }
@@ -124,8 +125,8 @@ export class Proposer {
   /** The number of clients' writes in the state `appended`, and their term. */
   #appendedCount = 0
   #appendedTerm = 0
-  /** Proposals in flight to the leader, by the ID of the message that carries them. */
-  readonly #forwarded = new Map<number, Forwarded>()
+  /** Messages in flight to the leader, oldest first. A Map would keep their calls until a full GC (base/number-map.ts). */
+  readonly #forwarded: Forwarded[] = []
   /** The listeners of proposals that timed out and may still be applied, by request ID. */
   readonly #lateListeners = new Map<number, NonNullable<Caller['onLateResponse']>>()
   readonly #retryBudget = new RetryBudget()
@@ -271,9 +272,9 @@ export class Proposer {
     proposal.target = target
     if (forwardId === undefined) return this.#move(proposal, 'appended')
     this.#move(proposal, 'forwarded')
-    const together = this.#forwarded.get(forwardId)
-    if (together === undefined) this.#forwarded.set(forwardId, { target, proposals: [proposal] })
-    else together.proposals.push(proposal)
+    const last = this.#forwarded.at(-1)
+    if (last?.forwardId === forwardId) last.proposals.push(proposal)
+    else this.#forwarded.push({ forwardId, target, proposals: [proposal] })
   }
 
   /** Every change of state goes through here, so that `#held` and `#waiting` follow it. */
@@ -333,9 +334,9 @@ export class Proposer {
   onRefused(forwardIds: readonly number[]): void {
     let hasNewLeader = false
     for (const forwardId of forwardIds) {
-      const forwarded = this.#forwarded.get(forwardId)
+      const at = this.#forwarded.findIndex((one) => one.forwardId === forwardId)
+      const [forwarded] = at === -1 ? [] : this.#forwarded.splice(at, 1)
       if (forwarded === undefined) continue
-      this.#forwarded.delete(forwardId)
       for (const proposal of forwarded.proposals) {
         if (proposal.state !== 'settled') this.#move(proposal, 'held')
       }
@@ -444,10 +445,8 @@ export class Proposer {
    * acknowledgment.
    */
   #forgetAnswered(): void {
-    for (const [forwardId, { proposals }] of this.#forwarded) {
-      if (proposals.some(({ state }) => state !== 'settled')) return
-      this.#forwarded.delete(forwardId)
-    }
+    while (this.#forwarded[0]?.proposals.every(({ state }) => state === 'settled'))
+      this.#forwarded.shift()
   }
 }
 

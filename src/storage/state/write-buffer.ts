@@ -6,18 +6,22 @@
 
 import type { Key } from '../../base/key.ts'
 
-export interface PendingWrite {
+/** A class, so that V8 never allocates it in the old generation (see raft/cached-entry.ts). */
+export class PendingWrite {
   readonly key: Key
   /** undefined deletes. */
   readonly value: Uint8Array | undefined
+
+  constructor(key: Key, value: Uint8Array | undefined) {
+    this.key = key
+    this.value = value
+  }
 }
 
 /**
- * The map is rebuilt after this many writes, if most of its entries are gone. A Map that grows and
- * shrinks keeps old entries alive (see base/number-map.ts), and every GC copies them. They were a
- * third of all surviving objects during a deletion of 200,000 keys.
+ * The map is rebuilt once this many times its size has passed through it. A Map that grows and shrinks
+ * keeps its old entries alive until a full GC (see base/number-map.ts).
  */
-const MAP_WRITES = 2000
 const MAP_TURNOVER = 4
 
 /**
@@ -82,7 +86,7 @@ export class WriteBuffer {
   }
 
   add(key: Key, value: Uint8Array | undefined): void {
-    const write: PendingWrite = { key, value }
+    const write = new PendingWrite(key, value)
     this.#newest.set(key, write)
     this.#queue.push(write)
     this.#addedCount++
@@ -121,7 +125,7 @@ export class WriteBuffer {
       this.#inFlightBytes -= costOf(write)
     }
     this.#mapDoneCount += writes.length
-    if (this.#mapDoneCount < Math.max(MAP_WRITES, MAP_TURNOVER * this.#newest.size)) return
+    if (this.#mapDoneCount < MAP_TURNOVER * this.#newest.size) return
     this.#newest = new Map(this.#newest)
     this.#mapDoneCount = 0
   }
