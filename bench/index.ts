@@ -35,6 +35,7 @@ import { benchSize, sizeTable } from './footprint/size.ts'
 import { benchStorm } from './storm/scenario.ts'
 import { findTargets } from './servers/targets.ts'
 import { benchTxn, txnCases } from './requests/txn.ts'
+import { benchSlowWatcher, slowWatcherTable } from './watch/slow-watcher.ts'
 import { benchWatchFanout, watchFanoutTable } from './watch/watch-fanout.ts'
 import { benchWatchLag, watchLagTable } from './watch/watch-lag.ts'
 import { benchYear } from './year/scenario.ts'
@@ -108,6 +109,10 @@ const benchmarks: Readonly<
     const samples = await benchWatchLag(targets, options)
     return { samples, text: watchLagTable(targets, options, samples) }
   },
+  async 'slow-watcher'(targets, options) {
+    const samples = await benchSlowWatcher(targets, options)
+    return { samples, text: slowWatcherTable(targets, samples) }
+  },
   async kubernetes(targets, options) {
     const samples = await benchKubernetes(targets, options)
     return { samples, text: kubernetesTable(targets, samples) }
@@ -176,6 +181,7 @@ const defaults: Readonly<Record<string, readonly string[]>> = {
   'fail-over': ['--nodes', '3', '--rounds', '50'],
   'watch-fanout': ['--clients', '1,100,1000'],
   'watch-lag': ['--clients', '128', '--value-bytes', '100000', '--seconds', '20'],
+  'slow-watcher': ['--clients', '128', '--value-bytes', '50000', '--seconds', '1.5'],
 }
 
 const reportFile = 'bench/report.html'

@@ -1,15 +1,13 @@
 /** watch-lag: how far one watcher of all keys falls behind while clients put as fast as they can. */
 
 import { setTimeout as sleep } from 'node:timers/promises'
-import { callOnce } from '../load-generator/call.ts'
 import { GrpcConnection } from '../load-generator/connection.ts'
 import { Load } from '../load-generator/load.ts'
-import { bytesField, readField } from '../load-generator/protobuf.ts'
 import type { Options } from '../options.ts'
 import { fixed, median, table } from '../report/table.ts'
 import type { ServerProcess, Target } from '../servers/server-process.ts'
 import { inTurns, withServer } from '../turns.ts'
-import { Watching } from './watching.ts'
+import { ALL_KEYS, revisionOf, Watching } from './watching.ts'
 
 interface Lag {
   readonly putsPerSecond: number
@@ -25,8 +23,6 @@ export interface LagSample extends Lag {
   readonly round: number
 }
 
-const ZERO = Buffer.of(0)
-const ALL_KEYS = Buffer.concat([bytesField(1, ZERO), bytesField(2, ZERO)])
 /** The load ends early, before the store reaches its quota. */
 const BYTES_MAX = 1e9
 
@@ -89,10 +85,4 @@ async function measure(server: ServerProcess, clients: number, options: Options)
   watching.close()
   connection.close()
   return { putsPerSecond: perSecond, share, catchUpMs }
-}
-
-async function revisionOf(connection: GrpcConnection): Promise<number> {
-  const { message } = await callOnce(connection, '/etcdserverpb.KV/Range', bytesField(1, ZERO))
-  const [header] = readField(message, 1)
-  return readField(header as Buffer, 3)[0] as number
 }

@@ -2,9 +2,10 @@
 
 import { setTimeout as sleep } from 'node:timers/promises'
 import { assert } from '../../src/base/assert.ts'
+import { callOnce } from '../load-generator/call.ts'
 import { GrpcConnection } from '../load-generator/connection.ts'
 import { MessageReader } from '../load-generator/message-reader.ts'
-import { bytesField } from '../load-generator/protobuf.ts'
+import { bytesField, readField } from '../load-generator/protobuf.ts'
 import { encodeRequest } from '../load-generator/request.ts'
 import type { Endpoint } from '../servers/server-process.ts'
 
@@ -12,6 +13,8 @@ const CONNECTIONS_MAX = 32
 const CATCH_UP_LIMIT_MS = 120_000
 /** The field number of `events` in a WatchResponse. */
 export const EVENTS_FIELD = 11
+const ZERO = Buffer.of(0)
+export const ALL_KEYS = Buffer.concat([bytesField(1, ZERO), bytesField(2, ZERO)])
 
 export class Watching {
   events = 0
@@ -123,4 +126,10 @@ function countEvents(bytes: Buffer, start: number, end: number): number {
     if (tag >>> 3 === EVENTS_FIELD) events++
   }
   return events
+}
+
+export async function revisionOf(connection: GrpcConnection): Promise<number> {
+  const { message } = await callOnce(connection, '/etcdserverpb.KV/Range', bytesField(1, ZERO))
+  const [header] = readField(message, 1)
+  return readField(header as Buffer, 3)[0] as number
 }

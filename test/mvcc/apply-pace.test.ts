@@ -3,7 +3,7 @@ import { ApplyPace } from '../../src/mvcc/apply-pace.ts'
 import type { Watcher, WatcherStream } from '../../src/mvcc/watcher.ts'
 
 const SHARE = 8 * 1024
-const BEHIND = [{ state: 'stalled' } as Watcher]
+const BEHIND = [{ state: 'stalled', next: 1 } as Watcher]
 
 function paceWith(readers: number): { pace: ApplyPace; streams: WatcherStream[] } {
   const pace = new ApplyPace()
@@ -30,14 +30,41 @@ test('a large value takes the shares of several turns', () => {
   expect([1, 2, 3].map(() => pace.takeTurn(1, 0, 0))).toEqual([0, 0, SHARE])
 })
 
-test('a slow or closed stream no longer shortens the turns', () => {
+test('a stopped or closed stream no longer shortens the turns', () => {
   const { pace, streams } = paceWith(2)
+  pace.onClosed(streams[0]!)
+  expect(pace.takeTurn(2, 0, 0)).toBe(SHARE)
   pace.onWritten(2 ** 22)
   expect(pace.takeTurn(2, 0, 0)).toBe(Infinity)
-  pace.onDrained(streams[0]!, BEHIND)
-  expect(pace.takeTurn(2, 0, 0)).toBe(SHARE)
-  pace.onClosed(streams[0]!)
-  expect(pace.takeTurn(1, 0, 0)).toBe(Infinity)
+})
+
+/** Returns the share of 10,000 revisions of 64 KiB that are applied in short turns. */
+function pacedShare(takenAt: (revision: number) => number): number {
+  const pace = new ApplyPace()
+  const stream = {} as WatcherStream
+  const watcher = { state: 'stalled', next: 1 } as Watcher
+  let paced = 0
+  for (let revision = 1; revision <= 10_000; revision++) {
+    pace.onDrained(stream, [watcher])
+    if (pace.takeTurn(1, 0, 0) < Infinity) paced++
+    pace.onWritten(2 ** 16)
+    watcher.next += takenAt(revision)
+  }
+  return paced / 10_000
+}
+
+test('a watcher that keeps up keeps the short turns', () => {
+  expect(pacedShare(() => 1)).toBe(1)
+})
+
+test('a watcher that drains its queue often, but falls ever further behind, rarely gets short turns', () => {
+  expect(pacedShare((revision) => revision % 2)).toBeLessThan(0.05)
+})
+
+test('a watcher that pauses briefly soon gets short turns again', () => {
+  const share = pacedShare((revision) => (revision > 5000 && revision < 5050 ? 0 : 1))
+  expect(share).toBeLessThan(1)
+  expect(share).toBeGreaterThan(0.97)
 })
 
 test.each([
