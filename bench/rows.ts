@@ -161,7 +161,7 @@ async function backupRows({ targets, options, rows }: Run): Promise<void> {
   rows.push(
     rowOf(`snapshot of ${name}`, TIME, 1, samples, (it) => it.saveMs),
     rowOf('worst put meanwhile', TIME, 1, samples, (it) => it.worstPutMs),
-    rowOf(`restore of ${name}`, TIME, 1.5, samples, (it) => it.restoreMs),
+    rowOf(`restore of ${name}`, TIME, 1.3, samples, (it) => it.restoreMs),
   )
 }
 

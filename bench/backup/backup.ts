@@ -1,6 +1,6 @@
 /**
- * backup: measures how saving a snapshot affects put latency and memory, and how long each server's
- * own tool takes to restore it.
+ * backup: measures how saving a snapshot affects put latency and memory, and how long each server
+ * takes to restore it with its own tool, and to serve it.
  */
 
 import { spawn } from 'node:child_process'
@@ -13,7 +13,8 @@ import { callOnce } from '../load-generator/call.ts'
 import type { GrpcConnection } from '../load-generator/connection.ts'
 import type { Options } from '../options.ts'
 import { measureDuring } from '../requests/responsive.ts'
-import { environment, type Endpoint, type Target } from '../servers/server-process.ts'
+import { environment, newPlace, ServerProcess } from '../servers/server-process.ts'
+import type { Endpoint, Target } from '../servers/server-process.ts'
 import { count, fixed, median, table } from '../report/table.ts'
 import { inTurns, withServer } from '../turns.ts'
 
@@ -91,18 +92,23 @@ function saveAll(connection: GrpcConnection): Promise<{ elapsedMs: number; bytes
 
 type Restored = Pick<BackupSample, 'fileBytes' | 'restoreMs' | 'restoreRssBytes'>
 
-/** Restores the snapshot in `folder` with the target's own tool, then removes the result. */
+/** Restores the snapshot in `folder` with the target's own tool, and stops the clock when a member serves it. */
 export async function measureRestore(target: Target, folder: string): Promise<Restored> {
   const [name = ''] = readdirSync(folder).filter((one) => one.endsWith('.db'))
   const file = path.join(folder, name)
-  const restored = path.join(folder, 'restored')
-  const into = ['--data-dir', restored]
+  const place = await newPlace('default', folder)
+  const into = ['--data-dir', place.dataDir]
   const { elapsedMs, peakBytes } =
     target.kind === 'quorate'
       ? await runTool([process.execPath, target.entry, 'restore', file, ...into])
       : await runTool([...restorerOf(target), 'snapshot', 'restore', file, ...into])
-  rmSync(restored, { recursive: true })
-  return { fileBytes: statSync(file).size, restoreMs: elapsedMs, restoreRssBytes: peakBytes }
+  const startMs = performance.now()
+  const server = new ServerProcess(target, place, [place])
+  await server.ready()
+  const restoreMs = elapsedMs + performance.now() - startMs
+  await server.end('SIGKILL')
+  await server.stop()
+  return { fileBytes: statSync(file).size, restoreMs, restoreRssBytes: peakBytes }
 }
 
 /** etcd moved the restore command from etcdctl to etcdutl. */

@@ -25,7 +25,7 @@ interface Session {
 }
 
 const RESTORES = 3
-const RESTORE_ROW = { name: `restore of ${count(loads.FULL_STORE_KEYS)} keys`, aim: 1.5, ...TIME }
+const RESTORE_ROW = { name: `restore of ${count(loads.FULL_STORE_KEYS)} keys`, aim: 1.3, ...TIME }
 
 export async function benchEtcdTool(targets: readonly Target[], options: Options): Promise<Row[]> {
   const tool = options.etcdTool ?? builtTool()

@@ -2,7 +2,8 @@
  * Creates a data directory from a snapshot, with the identity of a new cluster. Each founder is
  * restored separately from the same file, and all end up identical.
  *
- *     file ─► hash ─► records, checked ─► tables ─► checkpoint after entries 1..n ─► rename
+ *     file ─┬─► records, checked ─► tables ─┬─► checkpoint after entries 1..n ─► rename
+ *           └─► hash ───────────────────────┘
  *
  * The log stays empty and the checkpoint is marked as installed. The first start therefore begins
  * the log after entry n, and members that join later get a snapshot instead of entries from 1.
@@ -27,6 +28,7 @@ import {
 import type { Checkpoint } from '../apply/checkpoint.ts'
 import type { StandbyState } from '../apply/standby.ts'
 import { EtcdStateError, readEtcdState, type AddHistory, type EtcdState } from './etcd-state.ts'
+import { hashProblemInThread, THREADED_HASH_BYTES } from './hash-check.ts'
 import { HistoryCheck } from './history-check.ts'
 import { SnapshotFile, type OnRead } from './snapshot-file.ts'
 import { removeAbandonedTemporaryFiles } from './temporary-file.ts'
@@ -71,19 +73,45 @@ const FIRST_TERM = 1
 const USE_ANOTHER = '; use another snapshot'
 
 export async function restoreSnapshot(options: RestoreOptions, logger: Logger): Promise<Restored> {
-  const { file, identity, skipHashCheck } = options
+  const { file, skipHashCheck } = options
   let source: SnapshotFile | undefined
   try {
     source = new SnapshotFile(file, options.onRead)
-    const problem = skipHashCheck ? undefined : source.findHashProblem()
+    const isThreaded = !skipHashCheck && source.size >= THREADED_HASH_BYTES
+    const problem = skipHashCheck || isThreaded ? undefined : source.findHashProblem()
     if (problem !== undefined) return refused(file, problem + USE_ANOTHER)
-    const database = new DatabaseReader(source)
-    const read: ReadHistory = (add) => readEtcdState(database, add)
-    return await restoreHistory(read, { ...options, identityOf: () => identity }, logger)
+    const hashing = isThreaded ? hashProblemInThread(source) : undefined
+    // An early failure is reported when it is awaited.
+    hashing?.catch(() => undefined)
+    const restored = await restoreDatabase(source, hashing, options, logger)
+    // A wrong hash explains any other damage.
+    const lateProblem = await hashing
+    return lateProblem === undefined ? restored : refused(file, lateProblem + USE_ANOTHER)
   } catch (error) {
     return refused(file, phraseOf(error))
   } finally {
     source?.close()
+  }
+}
+
+/** Creates the data directory only if `hashing` finds no problem. */
+async function restoreDatabase(
+  source: SnapshotFile,
+  hashing: Promise<string | undefined> | undefined,
+  options: RestoreOptions,
+  logger: Logger,
+): Promise<Restored> {
+  try {
+    const database = new DatabaseReader(source)
+    const read: ReadHistory = async (add) => {
+      const state = await readEtcdState(database, add)
+      const problem = await hashing
+      if (problem !== undefined) throw new EtcdStateError(problem)
+      return state
+    }
+    return await restoreHistory(read, { ...options, identityOf: () => options.identity }, logger)
+  } catch (error) {
+    return refused(options.file, phraseOf(error))
   }
 }
 

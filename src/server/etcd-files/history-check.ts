@@ -1,9 +1,6 @@
 /**
  * Rejects the histories that a start would reject (mvcc/restore.ts), so that a restore fails now
  * instead of then. It builds no ordered index, and takes about 30 bytes for a key of any length.
- *
- * Rejected: verifying a snapshot on one thread while another restores it. That is 20% faster, for
- * 25% more CPU time.
  */
 
 import { assert } from '../../base/assert.ts'

@@ -20,6 +20,7 @@ const WINDOW_BYTES = 1024 * 1024
 export type OnRead = (pass: 'hash' | 'pages', bytes: number, size: number) => void
 
 export class SnapshotFile implements ByteSource {
+  readonly path: string
   readonly size: number
   readonly #file: number
   readonly #onRead: OnRead | undefined
@@ -28,6 +29,7 @@ export class SnapshotFile implements ByteSource {
 
   /** Throws if the file cannot be opened. */
   constructor(path: string, onRead?: OnRead) {
+    this.path = path
     this.#onRead = onRead
     this.#file = openSync(path, 'r')
     const status = fstatSync(this.#file)

@@ -1,7 +1,10 @@
 /** Restoring a snapshot creates a complete data directory or nothing. */
 
+import { spawnSync } from 'node:child_process'
+import { createHash } from 'node:crypto'
 import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { fileURLToPath } from 'node:url'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import { founding } from '../../../src/server/bootstrap/origin.ts'
 import { restoreSnapshot, type Restored } from '../../../src/server/etcd-files/etcd-restore.ts'
@@ -16,6 +19,7 @@ import { download } from '../support/snapshot-download.ts'
 import { TestServer } from '../support/test-server.ts'
 
 const expected = readExpected().killed
+const PROGRAM = fileURLToPath(new URL('../../../dist/server/index.js', import.meta.url))
 const MEMBERS = ['a', 'b', 'c'].map((name) => ({ name, peerUrls: [`http://${name}:2380`] }))
 
 describe('a restore', () => {
@@ -127,6 +131,35 @@ describe('a restore', () => {
     await isRefused(databaseOf(unread), /a record that is not a revision/, true)
     const user = { authUsers: [['root', '\x0a']], key: [] } as const
     await isRefused(databaseOf(user), /authUsers or authRoles has a record that cannot/, true)
+  })
+
+  /** Only the build has the file of the thread that checks a large snapshot's hash. */
+  const restorers: Record<string, () => Promise<string>> = {
+    'on another thread': async () => {
+      const words = [PROGRAM, 'restore', file, '--data-dir', join(restored.folder, 'a')]
+      const { status, stderr } = spawnSync(process.execPath, words, { encoding: 'utf8' })
+      return status === 0 ? 'ok' : stderr
+    },
+    'without that thread': async () => {
+      const result = await restore()
+      return result.ok ? 'ok' : result.message
+    },
+  }
+
+  it.each(Object.keys(restorers))('checks the hash of a large snapshot %s', async (manner) => {
+    const database = Buffer.concat([readFileSync(file).subarray(0, -32)], 64 * 2 ** 20)
+    const hash = createHash('sha256').update(database).digest()
+    // Only the hash shows the first damage. The second also breaks the database.
+    for (const damaged of [database.length - 16_384, 0]) {
+      const content = Buffer.from(database).fill(1, damaged, damaged + 16_384)
+      writeFileSync(file, Buffer.concat([content, hash]))
+      expect(await restorers[manner]!()).toMatch(
+        /it is damaged: expected sha256 .+ another snapshot/,
+      )
+      expect(readdirSync(restored.folder, { recursive: true }).slice(1)).toEqual([])
+    }
+    writeFileSync(file, Buffer.concat([database, hash]))
+    expect(await restorers[manner]!()).toBe('ok')
   })
 
   it('blocks the server after being killed, until it is repeated', async () => {

@@ -1,0 +1,8 @@
+/** The entry point of the thread that checks a snapshot's hash during its restore. */
+
+import { parentPort, workerData } from 'node:worker_threads'
+import { SnapshotFile } from './snapshot-file.ts'
+
+const file = new SnapshotFile(workerData as string)
+parentPort?.postMessage(file.findHashProblem())
+file.close()
