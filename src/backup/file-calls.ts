@@ -45,12 +45,17 @@ export const BLOCKING_CALLS: FileCalls = {
 /** A long file is synced this often, so that no single sync holds up the thread for seconds. */
 const SYNC_BYTES = 16 * 1024 * 1024
 
-/** Yields before each call, so that a run of thousands does not keep the thread's other work out. */
+/** Saving a file takes some twenty calls, and a turn costs more than most of them. */
+const CALLS_IN_TURN = 32
+
+let callCount = 0
+
+/** Yields now and then, so that a run of thousands does not keep the thread's other work out. */
 function blocking<Args extends unknown[], Result>(
   call: (...args: Args) => Result,
 ): (...args: Args) => Promise<Result> {
   return async (...args) => {
-    await nextTurn()
+    if (++callCount % CALLS_IN_TURN === 0) await nextTurn()
     return call(...args)
   }
 }

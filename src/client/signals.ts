@@ -4,14 +4,19 @@
  */
 
 import { setMaxListeners } from 'node:events'
-import { setTimeout as elapse } from 'node:timers/promises'
 
 /** Resolves after `ms`, or as soon as the signal aborts. It never rejects. */
-export async function sleep(ms: number, signal?: AbortSignal): Promise<void> {
-  const own = new AbortController()
-  const stopForwarding = forwardAborts(own, signal)
-  await elapse(ms, undefined, { signal: own.signal }).catch(() => undefined)
-  stopForwarding()
+export function sleep(ms: number, signal?: AbortSignal): Promise<void> {
+  if (signal?.aborted === true) return Promise.resolve()
+  return new Promise((resolve) => {
+    const end = (): void => {
+      clearTimeout(timer)
+      unsubscribe()
+      resolve()
+    }
+    const timer = setTimeout(end, ms)
+    const unsubscribe = onAbort(signal, end)
+  })
 }
 
 /** A signal takes longer to add a listener the more it has, and a burst of calls may share one. */
