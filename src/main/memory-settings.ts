@@ -5,15 +5,15 @@
 
 import type { Environment } from '../config/given-settings.ts'
 import { heapBytesForKeys, heapFlagFor } from '../memory/heap-limits.ts'
-import { TIGHT_BYTES, type MemoryBudget } from '../memory/budget.ts'
+import { PROGRAM_BYTES, TIGHT_BYTES, type MemoryBudget } from '../memory/budget.ts'
 
 type Budget = Pick<MemoryBudget, 'totalBytes' | 'keyBytes'>
 
 const MIB = 1024 * 1024
 const HEAP_FLAG = /--max[-_](old[-_]space|heap)[-_]size/
 const YOUNG_FLAG = /--max[-_](semi[-_]space|heap)[-_]size/
-/** Two halves of this share take one step of the memory policy. The launcher uses it too. */
-const SEMI_SPACE_SHARE = 1 / 64
+/** Each half of the young generation gets 1 MiB for this much memory beyond the program's, as in the launcher. */
+const BYTES_FOR_SEMI_MIB = 64 * MIB
 
 /** Returns the variables that the process lacks. The user's own stay, but the launcher's `presets` may change. */
 export function missingSettings(
@@ -50,6 +50,6 @@ export function withYoungGeneration(
 ): Environment {
   const { NODE_OPTIONS = '' } = env
   if (totalBytes > TIGHT_BYTES || YOUNG_FLAG.test([NODE_OPTIONS, ...nodeFlags].join())) return env
-  const flag = `--max-semi-space-size=${Math.floor((totalBytes * SEMI_SPACE_SHARE) / MIB)}`
+  const flag = `--max-semi-space-size=${Math.ceil((totalBytes - PROGRAM_BYTES) / BYTES_FOR_SEMI_MIB)}`
   return { ...env, NODE_OPTIONS: `${NODE_OPTIONS} ${flag}`.trim() }
 }

@@ -34,8 +34,8 @@ test("the launcher's settings change only for a tight budget", () => {
 })
 
 test.each([
-  [128, '', [], '--max-semi-space-size=2'],
-  [512, '--no-warnings', [], '--no-warnings --max-semi-space-size=8'],
+  [128, '', [], '--max-semi-space-size=1'],
+  [512, '--no-warnings', [], '--no-warnings --max-semi-space-size=7'],
   [513, '', [], ''],
   [512, '--max_semi_space_size=1', [], '--max_semi_space_size=1'],
   [512, '', ['--max-semi-space-size=64'], ''],

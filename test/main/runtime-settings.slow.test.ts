@@ -188,7 +188,7 @@ describe.runIf(process.platform === 'linux')('on Linux', () => {
       ]
       const server = await serve([...container, 'sh', launcher(), '--memory-budget=128MiB'])
       expect(procFile(server, 'environ')).toContain('MALLOC_MMAP_THRESHOLD_=65536\0')
-      expect(procFile(server, 'cmdline')).toContain('--max-semi-space-size=2\0')
+      expect(procFile(server, 'cmdline')).toContain('--max-semi-space-size=1\0')
       expect(procFile(server, 'environ')).not.toContain('_QUORATE_RELAUNCHED=')
     })
 
@@ -196,7 +196,7 @@ describe.runIf(process.platform === 'linux')('on Linux', () => {
       const server = await serve([launcher(), '--memory-budget=128MiB'])
       expect(procFile(server, 'environ')).toContain('MALLOC_MMAP_THRESHOLD_=65536\0')
       expect(procFile(server, 'environ')).toContain('MALLOC_ARENA_MAX=1\0')
-      expect(procFile(server, 'environ')).toContain('--max-semi-space-size=2\0')
+      expect(procFile(server, 'environ')).toContain('--max-semi-space-size=1\0')
     })
   })
 })
