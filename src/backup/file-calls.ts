@@ -46,16 +46,19 @@ export const BLOCKING_CALLS: FileCalls = {
 const SYNC_BYTES = 16 * 1024 * 1024
 
 /** Saving a file takes some twenty calls, and a turn costs more than most of them. */
-const CALLS_IN_TURN = 32
+const SLICE_MS = 1
 
-let callCount = 0
+let sliceEndMs = 0
 
-/** Yields now and then, so that a run of thousands does not keep the thread's other work out. */
+/** Yields between slices, so that a run of thousands keeps out neither other work nor the garbage collector. */
 function blocking<Args extends unknown[], Result>(
   call: (...args: Args) => Result,
 ): (...args: Args) => Promise<Result> {
   return async (...args) => {
-    if (++callCount % CALLS_IN_TURN === 0) await nextTurn()
+    if (performance.now() >= sliceEndMs) {
+      await nextTurn()
+      sliceEndMs = performance.now() + SLICE_MS
+    }
     return call(...args)
   }
 }

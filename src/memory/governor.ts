@@ -221,6 +221,7 @@ export class MemoryGovernor implements ClientUse {
     const collection = this.#policy.collectionFor(sample, this, this.isWorkWaiting)
     if (collection === undefined) return
     const done = process.collect(collection)
+    process.rest(this.#policy.restMs)
     if (collection !== 'scavenge') void done.then(() => this.#onCollected(collection))
   }
 

@@ -208,6 +208,14 @@ export class MemoryPolicy {
     return collection
   }
 
+  /**
+   * The pause of the backup's thread after each of its collections. The ledger does not see what a backup
+   * copies, so this is how it waits for memory, like any other work.
+   */
+  get restMs(): number {
+    return this.#free.forKeys < LEVELS.short * this.stepBytes ? FULL_PAUSE_MS_MIN : 0
+  }
+
   /** Call it after the next sample. Returns whether connections must be closed. */
   onCollected(collection: Collection, nowMs: number, use: ClientUse): boolean {
     const tookMs = nowMs - (this.#collectingSinceMs ?? nowMs)

@@ -80,6 +80,10 @@ class Sampler implements GovernedProcess {
     if (compacts !== isCompacting) setFlagsFromString(`--${compacts ? '' : 'no-'}optimize-for-size`)
   }
 
+  rest(ms: number): void {
+    if (!isMainThread) Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, ms)
+  }
+
   schedule(callback: () => void, ms: number): void {
     // An immediate without a reference never wakes an idle thread.
     if (ms === 0) setImmediate(callback).unref()

@@ -255,3 +255,8 @@ describe('the limit for keys', () => {
     expect(limits).toEqual([72, 112])
   })
 })
+
+test("the backup's thread rests only while memory is short", () => {
+  const restMs = (resident: number): number => new Subject().at({ resident, held: 0 }).policy.restMs
+  expect([restMs(215), restMs(217)]).toEqual([0, 100])
+})

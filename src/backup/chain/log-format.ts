@@ -87,13 +87,18 @@ export class LogEncoder {
   add(entry: NewEntry): void {
     const output = this.#entries
     this.#count++
-    if (entry.type !== 'revisions' || !('bytes' in entry.revisions)) {
+    if (entry.type !== 'revisions') {
       output.append(packer.pack(entry))
       return
     }
     const { revisions, ...fields } = entry
     startMap(output, fields, 'revisions', revisions.length)
-    output.append(revisions.bytes)
+    if ('bytes' in revisions) return output.append(revisions.bytes)
+    // The packer would copy each record once more, and keep four times the largest entry.
+    for (const records of revisions) {
+      output.arrayHead(records.length)
+      for (const record of records) output.binary(record)
+    }
   }
 
   /** Returns the whole file. Call it once. */
