@@ -14,7 +14,8 @@ export async function hashProblemInThread(file: SnapshotFile): Promise<string | 
     // This is the file's name after the build.
     const url = new URL('./hash-worker.js', import.meta.url)
     const resourceLimits = { maxYoungGenerationSizeMb: 1 }
-    const worker = new Worker(url, { workerData: file.path, resourceLimits, execArgv: [] })
+    // By now, the path may name another file.
+    const worker = new Worker(url, { workerData: file.descriptor, resourceLimits, execArgv: [] })
     const [problem] = (await once(worker, 'message')) as [string | undefined]
     return problem
   } catch {

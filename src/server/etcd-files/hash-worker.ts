@@ -3,6 +3,4 @@
 import { parentPort, workerData } from 'node:worker_threads'
 import { SnapshotFile } from './snapshot-file.ts'
 
-const file = new SnapshotFile(workerData as string)
-parentPort?.postMessage(file.findHashProblem())
-file.close()
+parentPort?.postMessage(new SnapshotFile(workerData as number).findHashProblem())

@@ -20,19 +20,17 @@ const WINDOW_BYTES = 1024 * 1024
 export type OnRead = (pass: 'hash' | 'pages', bytes: number, size: number) => void
 
 export class SnapshotFile implements ByteSource {
-  readonly path: string
   readonly size: number
-  readonly #file: number
+  readonly descriptor: number
   readonly #onRead: OnRead | undefined
   #window: Uint8Array
   #windowStart: number
 
-  /** Throws if the file cannot be opened. */
-  constructor(path: string, onRead?: OnRead) {
-    this.path = path
+  /** Takes a path or an open file. Throws if the file cannot be opened. */
+  constructor(file: string | number, onRead?: OnRead) {
     this.#onRead = onRead
-    this.#file = openSync(path, 'r')
-    const status = fstatSync(this.#file)
+    this.descriptor = typeof file === 'number' ? file : openSync(file, 'r')
+    const status = fstatSync(this.descriptor)
     if (status.isDirectory()) throw new Error('it is a folder; name a file in it')
     this.size = status.size
     this.#window = new Uint8Array(0)
@@ -66,7 +64,7 @@ export class SnapshotFile implements ByteSource {
   }
 
   close(): void {
-    closeSync(this.#file)
+    closeSync(this.descriptor)
   }
 
   *#checkHash(): Generator<undefined, string | undefined> {
@@ -101,7 +99,7 @@ export class SnapshotFile implements ByteSource {
     const { length } = bytes
     let done = 0
     while (done < length) {
-      const count = readSync(this.#file, bytes, done, length - done, start + done)
+      const count = readSync(this.descriptor, bytes, done, length - done, start + done)
       if (count === 0) throw new Error('the file became shorter while it was read')
       done += count
     }
