@@ -2,7 +2,8 @@
 
 const FIXMAP = 0x80
 const FIXARRAY = 0x90
-const BIN_32 = 0xc6
+/** The next two types have lengths of 16 and 32 bits. */
+const BIN_8 = 0xc4
 const ARRAY_32 = 0xdd
 const MAP_32 = 0xdf
 /** The length that fits in the first byte of an array or a map. */
@@ -51,8 +52,10 @@ export class PackBuffer {
     this.#head(MAP_32, length)
   }
 
+  /** Uses the shortest head, as msgpackr does. */
   binary(bytes: Uint8Array): void {
-    this.#head(BIN_32, bytes.length)
+    const step = bytes.length < 2 ** 8 ? 0 : bytes.length < 2 ** 16 ? 1 : 2
+    this.#head(BIN_8 + step, bytes.length, 2 ** step)
     this.append(bytes)
   }
 
@@ -61,10 +64,10 @@ export class PackBuffer {
     this.#memory[this.size++] = value
   }
 
-  #head(type: number, length: number): void {
-    this.reserve(5)
+  #head(type: number, length: number, lengthBytes = 4): void {
+    this.reserve(1 + lengthBytes)
     this.#memory[this.size] = type
-    this.size = this.#memory.writeUInt32BE(length, this.size + 1)
+    this.size = this.#memory.writeUIntBE(length, this.size + 1, lengthBytes)
   }
 
   /** Empties the buffer. It frees the memory of a burst, if the contents were far smaller. */

@@ -1,3 +1,4 @@
+import { pack } from 'msgpackr'
 import { expect, test } from 'vitest'
 import { PackBuffer } from '../../src/base/pack-buffer.ts'
 
@@ -18,4 +19,11 @@ test('keeps its memory under a steady load, and frees it after a burst', () => {
   expect(keptAfter(4 * MIB, 2 * MIB)).toBeGreaterThan(4 * MIB)
   expect(keptAfter(MIB / 2, 10)).toBeGreaterThan(MIB / 2)
   expect(keptAfter(4 * MIB, 10)).toBe(0)
+})
+
+test.each([0, 255, 256, 65_535, 65_536])('writes %i bytes as msgpackr does', (length) => {
+  const bytes = Buffer.alloc(length, 7)
+  const buffer = new PackBuffer()
+  buffer.binary(bytes)
+  expect(buffer.bytes).toEqual(pack(bytes))
 })
