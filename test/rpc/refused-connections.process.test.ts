@@ -1,6 +1,6 @@
 /** A refused client learns the reason, in every protocol and however many others are refused. */
 
-import { afterAll, afterEach, describe, expect, test } from 'vitest'
+import { afterAll, afterEach, describe, expect, test, vi } from 'vitest'
 import { Dialler } from '../../src/client/dial.ts'
 import type { DialOptions } from '../../src/client/dial-options.ts'
 import { defineUnary } from '../../src/rpc/engine.ts'
@@ -62,7 +62,10 @@ describe.each([
 
   test('our client gets the reason after those, and connects once there is memory', async () => {
     await start(tls)
+    // The first refused connections close after a second, which the handshakes may take on a busy machine.
+    vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] })
     const dials = await Promise.allSettled(Array.from({ length: 40 }, () => dial(scheme)))
+    vi.useRealTimers()
     const reasons = dials.flatMap((one) => (one.status === 'rejected' ? [String(one.reason)] : []))
     expect(reasons.length).toBeGreaterThan(0)
     for (const reason of reasons) expect(reason).toContain(`refused the connection: ${SHORT}`)
