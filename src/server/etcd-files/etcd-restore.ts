@@ -9,6 +9,8 @@
  * the log after entry n, and members that join later get a snapshot instead of entries from 1.
  */
 
+import { existsSync } from 'node:fs'
+import { rmdir } from 'node:fs/promises'
 import { AuthStore } from '../../auth/auth-store.ts'
 import { AssertionError } from '../../base/assert.ts'
 import type { Logger } from '../../base/ports.ts'
@@ -83,10 +85,13 @@ export async function restoreSnapshot(options: RestoreOptions, logger: Logger): 
     const hashing = isThreaded ? hashProblemInThread(source) : undefined
     // An early failure is reported when it is awaited.
     hashing?.catch(() => undefined)
+    const isNewDirectory = !existsSync(options.dataDirectory)
     const restored = await restoreDatabase(source, hashing, options, logger)
     // A wrong hash explains any other damage.
     const lateProblem = await hashing
-    return lateProblem === undefined ? restored : refused(file, lateProblem + USE_ANOTHER)
+    if (lateProblem === undefined) return restored
+    if (isNewDirectory) await rmdir(options.dataDirectory).catch(() => undefined)
+    return refused(file, lateProblem + USE_ANOTHER)
   } catch (error) {
     return refused(file, phraseOf(error))
   } finally {

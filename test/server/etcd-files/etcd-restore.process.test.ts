@@ -156,7 +156,7 @@ describe('a restore', () => {
       expect(await restorers[manner]!()).toMatch(
         /it is damaged: expected sha256 .+ another snapshot/,
       )
-      expect(readdirSync(restored.folder, { recursive: true }).slice(1)).toEqual([])
+      expect(readdirSync(restored.folder)).toEqual([])
     }
     writeFileSync(file, Buffer.concat([database, hash]))
     expect(await restorers[manner]!()).toBe('ok')
