@@ -64,11 +64,12 @@ describe.each([
     await start(tls)
     // The first refused connections close after a second, which the handshakes may take on a busy machine.
     vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] })
-    const dials = await Promise.allSettled(Array.from({ length: 40 }, () => dial(scheme)))
-    vi.useRealTimers()
-    const reasons = dials.flatMap((one) => (one.status === 'rejected' ? [String(one.reason)] : []))
-    expect(reasons.length).toBeGreaterThan(0)
-    for (const reason of reasons) expect(reason).toContain(`refused the connection: ${SHORT}`)
+    // They come one by one. Parallel handshakes are work, whose end would free memory in a real process.
+    const dialUntilRefused = async () => {
+      for (let count = 0; count < 40; count++) await dial(scheme)
+    }
+    const dials = dialUntilRefused().finally(() => vi.useRealTimers())
+    await expect(dials).rejects.toThrow(`refused the connection: ${SHORT}`)
     member.setFree(10 * STEP)
     await dial(scheme)
   })
