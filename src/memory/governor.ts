@@ -189,7 +189,7 @@ export class MemoryGovernor implements ClientUse {
     if (this.#process === undefined) policy.onCharges(this)
     else policy.onSample(this.#process.sample(true), this)
     this.#bytesUntilSample = Math.max(policy.freeBytes(this) * SAMPLE.freeShare, SAMPLE.bytesMin)
-    const isShort = policy.roomAbove('short', this) < 0
+    const isShort = policy.isShort(this, this.#isShort)
     if (isShort && !this.#isShort) this.total.markBaseline('held')
     this.#isShort = isShort
   }

@@ -114,8 +114,8 @@ export class MemoryPolicy {
     const keptByV8 = pages.peakBytes - heapPageBytes
     const keptByGlibc = this.#keptByGlibc(residentBytes - heapPageBytes - bufferBytes, use)
     const reusableBytes = REUSABLE_STEPS * this.stepBytes
-    const residentForClients =
-      unusedBytes + Math.min(Math.max(keptByV8, keptByGlibc), reusableBytes)
+    // Clients get no credit for V8's pages: the next garbage needs them, or V8 has returned them already.
+    const residentForClients = unusedBytes + Math.min(Math.max(0, keptByGlibc), reusableBytes)
     this.#socketBytes = socketBytes
     this.#free = {
       forClients: Math.min(residentForClients, heapLimitBytes * USABLE_HEAP_SHARE - heapBytes),
@@ -140,11 +140,16 @@ export class MemoryPolicy {
   }
 
   /** Returns the bytes above a level, once a step of work has drained. Work causes waits, not refusals. */
-  roomAbove(level: 'short' | 'full', use: ClientUse): number {
+  roomAbove(level: keyof typeof LEVELS, use: ClientUse): number {
     const drainingBytes = Math.max(0, use.drainingBytes - use.expectedBytes) + this.#socketBytes
     return (
       this.freeBytes(use) + Math.min(drainingBytes, this.stepBytes) - LEVELS[level] * this.stepBytes
     )
+  }
+
+  /** A shortage ends a step above its start, or every collection would give a leak a new reserve. */
+  isShort(use: ClientUse, wasShort: boolean): boolean {
+    return this.roomAbove(wasShort ? 'tight' : 'short', use) < 0
   }
 
   /**

@@ -112,6 +112,22 @@ test.each([
   },
 )
 
+test('pages that V8 has returned are free for clients only once', () => {
+  const subject = new Subject().at({ resident: 216, pages: 63, connected: 150 })
+  const { policy, use } = subject.at({ resident: 210, pages: 57, connected: 150 })
+  expect(policy.freeBytes(use) / MIB).toBe(22)
+})
+
+test.each([
+  { resident: 215, wasShort: false, isShort: false },
+  { resident: 217, wasShort: false, isShort: true },
+  { resident: 209, wasShort: true, isShort: true },
+  { resident: 207, wasShort: true, isShort: false },
+])('a shortage ends a step above its start: %o', ({ resident, wasShort, isShort }) => {
+  const { policy, use } = new Subject().at({ resident })
+  expect(policy.isShort(use, wasShort)).toBe(isShort)
+})
+
 test("a heap that is smaller than the limit decides the step, and the clients' minimum", () => {
   const { policy, use } = new Subject(160, 16_384).at({ resident: 300, heap: 130 })
   expect([policy.stepBytes / MIB, policy.freeBytes(use) / MIB]).toEqual([5, 6])
