@@ -1,7 +1,7 @@
 /** Reads the memory of this process from V8 and the kernel, and runs V8's collector. */
 
 import { openSync, readSync } from 'node:fs'
-import { readFile } from 'node:fs/promises'
+import { open } from 'node:fs/promises'
 import { getHeapStatistics, setFlagsFromString } from 'node:v8'
 import { measureMemory, runInNewContext } from 'node:vm'
 import { isMainThread } from 'node:worker_threads'
@@ -14,7 +14,9 @@ import type { Collection, GovernedProcess, MemorySample } from './sample.ts'
 /** Page tables count toward a container's limit, and V8's scattered pages need 4% of their size. */
 const RESIDENT_KIB = /RssAnon:\s*(\d+) kB(?:.*?VmPTE:\s*(\d+) kB)?/s
 /** Matches a socket whose send queue is not empty, and captures its size and the inode. */
-const SEND_QUEUE = / (?!0{8})(\w{8}):\w{8} \w\w:\w{8} \w{8} +\d+ +\d+ (\d+)/g
+const SEND_QUEUE = / (?!0{8})(\w{8}):\w{8} \w\w:\w{8} \w{8} +\d+ +\d+ (\d+)/
+/** The kernel returns at most this much of its files in one read. */
+const PAGE_BYTES = 4096
 /** Each costs the kernel some ten microseconds, and a sample may be taken in every turn. */
 const KERNEL_AGE_MS = { resident: 25, sockets: 1000 }
 /** A full collection of a smaller heap is too short for the flag of `#countBuffersWithHeap` to matter. */
@@ -100,14 +102,21 @@ class Sampler implements GovernedProcess {
   }
 }
 
+/** The tables list every socket of the network namespace. They can take megabytes, so they are read by line. */
 export async function readSendQueues(): Promise<Map<number, number>> {
-  const read = (name: string) => readFile(`/proc/self/net/${name}`, 'latin1').catch(() => '')
-  const text = (await Promise.all(['tcp', 'tcp6'].map(read))).join('')
-  const rows = [...text.matchAll(SEND_QUEUE)]
-  return new Map(rows.map(([, bytes = '', inode]) => [Number(inode), parseInt(bytes, 16)]))
+  const queues = new Map<number, number>()
+  const read = async (name: string): Promise<void> => {
+    const file = await open(`/proc/self/net/${name}`)
+    for await (const line of file.readLines({ highWaterMark: PAGE_BYTES })) {
+      const [, bytes, inode] = SEND_QUEUE.exec(line) ?? []
+      if (bytes !== undefined) queues.set(Number(inode), parseInt(bytes, 16))
+    }
+  }
+  await Promise.allSettled(['tcp', 'tcp6'].map(read))
+  return queues
 }
 
-const TEXT = Buffer.alloc(4096)
+const TEXT = Buffer.alloc(PAGE_BYTES)
 
 /** A number in one of the kernel's files, or 0 without that file. */
 class KernelFigure {

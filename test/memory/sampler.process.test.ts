@@ -16,7 +16,8 @@ test.runIf(process.platform === 'linux')(
     const queued = async () => (await readSendQueues()).get(probe.inode()!) ?? 0
     const bytes = Buffer.alloc(64 * 2 ** 20)
     socket.write(bytes)
-    expect(await queued()).toBeGreaterThan(0)
+    // The kernel may skip a row while other sockets come and go.
+    await expect.poll(queued).toBeGreaterThan(0)
     expect(await queued()).toBeLessThanOrEqual(probe.takenBytes())
     expect(probe.takenBytes()).toBeLessThan(bytes.length)
     client.on('error', () => undefined).resume()
