@@ -178,7 +178,7 @@ export interface EngineOptions {
   readonly maxHeaderPairs?: number
   /** Admits the large responses of all connections. */
   readonly responsePool?: ResponsePool
-  /** Admits their large writes. Native engine only. */
+  /** Admits their large requests. */
   readonly uploadPool?: UploadPool
   /** A connection that is idle for this long is pinged. */
   readonly keepaliveMs?: number

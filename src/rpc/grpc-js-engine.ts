@@ -29,6 +29,7 @@ import {
   type DuplexCall,
 } from './grpc-js-call.ts'
 import { GrpcJsUnary } from './grpc-js-unary.ts'
+import { uploadInterceptor } from './grpc-js-upload.ts'
 import type { HttpHandler } from './http-exchange.ts'
 import { httpListener, type NodeListener } from './http-listener.ts'
 import { ResponsePool } from './pools/response-pool.ts'
@@ -66,7 +67,8 @@ export class GrpcJsEngine implements Engine {
     this.#responses = options.responsePool ?? ResponsePool.unlimited(options.logger)
     const paths = methods.map(({ path }) => path)
     this.#services = new Set([...servicesOf(paths), ...(options.services ?? [])])
-    const server = new Server(serverOptions(options))
+    const interceptors = options.uploadPool ? [uploadInterceptor(options.uploadPool)] : []
+    const server = new Server({ ...serverOptions(options), interceptors })
     for (const method of methods) this.#register(server, method)
     this.#adjust(server)
     this.#injector = server.createConnectionInjector(ServerCredentials.createInsecure())

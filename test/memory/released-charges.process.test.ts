@@ -152,10 +152,12 @@ async function begin(request: Request) {
   return { socket, stream, idleBytes }
 }
 
-describe.each<[string, readonly [string, Request][]]>([
-  ['native', [...GRPC_REQUESTS, ['a partial put', PARTIAL_PUT], ...HTTP_REQUESTS]],
-  ['grpc-js', [...GRPC_REQUESTS, ...HTTP_REQUESTS]],
-])('HTTP/2 on the %s engine releases', (engine, requests) => {
+describe.each(['native', 'grpc-js'])('HTTP/2 on the %s engine releases', (engine) => {
+  const requests: [string, Request][] = [
+    ...GRPC_REQUESTS,
+    ['a partial put', PARTIAL_PUT],
+    ...HTTP_REQUESTS,
+  ]
   beforeEach(() => start(engine))
 
   test.each(requests.filter(([, { isEndless }]) => !isEndless))(
@@ -177,6 +179,21 @@ describe.each<[string, readonly [string, Request][]]>([
     const { socket } = await begin(request)
     socket.destroy()
     await expectCharged(0)
+  })
+
+  test('a put that is not read until there is memory', async () => {
+    const { socket, idleBytes } = await open()
+    const retry = vi.spyOn(governor, 'retry')
+    const giveRoom = takeAllRoom()
+    const stream = send(socket, grpc('KV/Put', PUT))
+    await until('the call waits', () => retry.mock.calls.length > 0)
+    // Each round trip would let another window through.
+    for (let i = 0; i < 10; i++)
+      await once(stream.session!.request({ ':path': '/version' }).resume(), 'close')
+    expect(stream.writableFinished).toBe(false)
+    giveRoom()
+    expect(Buffer.concat(await stream.toArray()).length).toBeGreaterThanOrEqual(300_000)
+    await expectCharged(idleBytes)
   })
 
   test.each([

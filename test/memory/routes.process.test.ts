@@ -29,8 +29,8 @@ let session: ClientHttp2Session
 let stop: () => Promise<void>
 let routes: Record<'gRPC' | 'JSON' | 'console', string[]>
 
-beforeAll(async () => {
-  const parsed = parseCommandLine([], {}, () => Buffer.alloc(0))
+async function start(engine: string): Promise<void> {
+  const parsed = parseCommandLine([`--grpc-engine=${engine}`], {}, () => Buffer.alloc(0))
   if (!('config' in parsed)) throw new Error('the default settings are refused')
   server = await newMemoryServer({ passwords: PASSWORDS })
   await server.start()
@@ -55,8 +55,7 @@ beforeAll(async () => {
     api.engine.close()
     await server.stop()
   }
-})
-afterAll(() => stop())
+}
 
 const transferBytes = (): number => server.accounts.governor.total.bytesOf('transfer')
 
@@ -82,86 +81,93 @@ async function beginWebSocket(): Promise<WebSocket> {
   return socket
 }
 
-describe('an unfinished large request is charged', () => {
-  test.each(['gRPC', 'JSON', 'console'] as const)('on every %s route', async (table) => {
-    expect(routes[table].length).toBeGreaterThan(10)
-    for (const path of routes[table]) {
-      const request = begin(path, table === 'gRPC')
-      await until(`${path} is charged`, () => transferBytes() >= SENT_BYTES)
-      request.cancel()
-      await until(`${path} is released`, () => transferBytes() === 0)
-    }
-  })
+describe.each(['native', 'grpc-js'])('on the %s engine', (engine) => {
+  beforeAll(() => start(engine))
+  afterAll(() => stop())
 
-  test('on a WebSocket', async () => {
-    const socket = await beginWebSocket()
-    await until('the message is charged', () => transferBytes() >= SENT_BYTES)
-    socket.terminate()
-    await until('the message is released', () => transferBytes() === 0)
-  })
-})
-
-test.each(['/health', '/metrics', '/version', '/kv/k', '/services', '/ui/', '/none'])(
-  '%s responds without reading a body',
-  async (path) => {
-    const request = begin(path)
-    await until('it responds', () => request.text() !== '')
-    expect(transferBytes()).toBe(0)
-  },
-)
-
-describe('with logins on', () => {
-  const post = (path: string, fields: object, authorization = '') =>
-    fetch(`http://127.0.0.1:${port}/v3/${path}`, {
-      method: 'POST',
-      body: JSON.stringify(fields),
-      headers: { authorization },
-    })
-
-  beforeAll(async () => {
-    await post('auth/user/add', { name: 'root', password: 'secret' })
-    await post('auth/role/add', { name: 'root' })
-    await post('auth/user/grant', { user: 'root', role: 'root' })
-    expect((await post('auth/enable', {})).status).toBe(200)
-  })
-
-  test.each(['gRPC', 'JSON', 'console'] as const)(
-    'every %s route refuses a large request before its end',
-    async (table) => {
+  describe('an unfinished large request is charged', () => {
+    test.each(['gRPC', 'JSON', 'console'] as const)('on every %s route', async (table) => {
+      expect(routes[table].length).toBeGreaterThan(10)
       for (const path of routes[table]) {
         const request = begin(path, table === 'gRPC')
-        await until(`${path} is refused`, () => request.text().includes(NO_LOGIN))
-        expect(transferBytes()).toBe(0)
+        await until(`${path} is charged`, () => transferBytes() >= SENT_BYTES)
+        request.cancel()
+        await until(`${path} is released`, () => transferBytes() === 0)
       }
-    },
-  )
+    })
 
-  test.each(['/v3/watch', '/v3/kv/put'])(
-    'a refused upload to %s ends with its client',
-    async (path) => {
-      const { governor } = server.accounts
-      const socket = createConnection(port, '127.0.0.1')
-      socket.write(`POST ${path} HTTP/1.1\r\nHost: localhost\r\nTransfer-Encoding: chunked\r\n\r\n`)
-      socket.write(`fffff\r\n{"key":"${'A'.repeat(5 * SENT_BYTES)}`)
-      expect(String(await once(socket, 'data'))).toContain('400')
-      const { connections } = governor
-      socket.end()
-      await until('the connection is closed', () => governor.connections < connections)
-    },
-  )
-
-  test('a WebSocket refuses a large message before its end', async () => {
-    const socket = await beginWebSocket()
-    expect(String(await new Promise((resolve) => socket.once('message', resolve)))).toContain(
-      NO_LOGIN,
-    )
-    socket.terminate()
+    test('on a WebSocket', async () => {
+      const socket = await beginWebSocket()
+      await until('the message is charged', () => transferBytes() >= SENT_BYTES)
+      socket.terminate()
+      await until('the message is released', () => transferBytes() === 0)
+    })
   })
 
-  test('a large request with a login is served', async () => {
-    const login = await post('auth/authenticate', { name: 'root', password: 'secret' })
-    const { token } = (await login.json()) as { token: string }
-    const put = await post('kv/put', { key: 'AAAA', value: 'A'.repeat(ANNOUNCED_BYTES) }, token)
-    expect(put.status).toBe(200)
+  test.each(['/health', '/metrics', '/version', '/kv/k', '/services', '/ui/', '/none'])(
+    '%s responds without reading a body',
+    async (path) => {
+      const request = begin(path)
+      await until('it responds', () => request.text() !== '')
+      expect(transferBytes()).toBe(0)
+    },
+  )
+
+  describe('with logins on', () => {
+    const post = (path: string, fields: object, authorization = '') =>
+      fetch(`http://127.0.0.1:${port}/v3/${path}`, {
+        method: 'POST',
+        body: JSON.stringify(fields),
+        headers: { authorization },
+      })
+
+    beforeAll(async () => {
+      await post('auth/user/add', { name: 'root', password: 'secret' })
+      await post('auth/role/add', { name: 'root' })
+      await post('auth/user/grant', { user: 'root', role: 'root' })
+      expect((await post('auth/enable', {})).status).toBe(200)
+    })
+
+    test.each(['gRPC', 'JSON', 'console'] as const)(
+      'every %s route refuses a large request before its end',
+      async (table) => {
+        for (const path of routes[table]) {
+          const request = begin(path, table === 'gRPC')
+          await until(`${path} is refused`, () => request.text().includes(NO_LOGIN))
+          expect(transferBytes()).toBe(0)
+        }
+      },
+    )
+
+    test.each(['/v3/watch', '/v3/kv/put'])(
+      'a refused upload to %s ends with its client',
+      async (path) => {
+        const { governor } = server.accounts
+        const socket = createConnection(port, '127.0.0.1')
+        socket.write(
+          `POST ${path} HTTP/1.1\r\nHost: localhost\r\nTransfer-Encoding: chunked\r\n\r\n`,
+        )
+        socket.write(`fffff\r\n{"key":"${'A'.repeat(5 * SENT_BYTES)}`)
+        expect(String(await once(socket, 'data'))).toContain('400')
+        const { connections } = governor
+        socket.end()
+        await until('the connection is closed', () => governor.connections < connections)
+      },
+    )
+
+    test('a WebSocket refuses a large message before its end', async () => {
+      const socket = await beginWebSocket()
+      expect(String(await new Promise((resolve) => socket.once('message', resolve)))).toContain(
+        NO_LOGIN,
+      )
+      socket.terminate()
+    })
+
+    test('a large request with a login is served', async () => {
+      const login = await post('auth/authenticate', { name: 'root', password: 'secret' })
+      const { token } = (await login.json()) as { token: string }
+      const put = await post('kv/put', { key: 'AAAA', value: 'A'.repeat(ANNOUNCED_BYTES) }, token)
+      expect(put.status).toBe(200)
+    })
   })
 })
