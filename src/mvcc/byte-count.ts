@@ -3,6 +3,7 @@
  * each new record is added and each discarded one subtracted, so nothing is measured twice.
  */
 
+import { assert } from '../base/assert.ts'
 import type { Key } from '../base/key.ts'
 import type { Change } from './change.ts'
 import type { RecordReader } from './record-reader.ts'
@@ -14,11 +15,13 @@ export class ByteCount {
   readonly #store: Store
   readonly #prefix: Key
   readonly #walk: SizeWalk
+  readonly #generation: number
   #bytes = 0
 
   constructor(store: Store, prefix: Key, batchSize?: number) {
     this.#store = store
     this.#prefix = prefix
+    this.#generation = store.generation
     this.#walk = new SizeWalk(store, prefix, (_key, bytes) => (this.#bytes += bytes), batchSize)
   }
 
@@ -49,9 +52,11 @@ export class ByteCount {
     }
   }
 
+  /** Ignores the records of a snapshot that has replaced the counted state. */
   onDiscarded(key: Key, revision: Revision, bytes: number): void {
-    if (!key.startsWith(this.#prefix)) return
+    if (!key.startsWith(this.#prefix) || this.#generation !== this.#store.generation) return
     const walk = this.#walk
     if (revision.main > walk.revision || walk.hasPassed(key, revision)) this.#bytes -= bytes
+    assert(this.#bytes >= 0, 'a folder discards only bytes that were counted')
   }
 }

@@ -9,6 +9,7 @@
  * time, and an abandoned key would block everyone after it.
  */
 
+import { assert } from '../../../base/assert.ts'
 import type { Clock } from '../../../base/ports.ts'
 import { decodeKeyValue, leaseOf } from '../../../mvcc/kv.ts'
 import type { WatchHub } from '../../../mvcc/watch-hub.ts'
@@ -99,7 +100,9 @@ export class KeyQueue {
     const revision = this.#readable(entry.modRevision)
     let before = await this.#placeBefore(entry, revision, call)
     if (before === undefined) return revision === 0
+    assert(!entry.hadTurn, 'a place that has been first has no predecessor')
     while (before !== undefined && this.#places.has(entry)) {
+      assert(before.createRevision < entry.createRevision, 'a contender waits only for older ones')
       if (this.#places.has(before)) await this.#untilGone(before, entry, call)
       before = await this.#placeBefore(entry, 0, call)
     }

@@ -5,6 +5,7 @@
  * deletion has no effect once another call has taken up the place.
  */
 
+import { assert } from '../../../base/assert.ts'
 import type { Key } from '../../../base/key.ts'
 import { promiseOf } from '../../../base/pending.ts'
 import type {
@@ -50,8 +51,8 @@ export interface QueueEntry extends QueuePlace {
 const NO_VALUE = new Uint8Array(0)
 const ABSENT = { createRevision: 0, modRevision: 0 }
 /**
- * After this many lost races, a call writes over those of its own lease. Otherwise n parallel calls
- * would take n² proposals.
+ * The failed compares after which a call compares only the create revision. Otherwise n parallel calls
+ * with one lease would take n² proposals.
  */
 const LOST_RACES_MAX = 3
 
@@ -166,6 +167,7 @@ function entryOf(
   modRevision: number,
 ): QueueEntry | undefined {
   if (succeeded !== true) return undefined
+  assert(modRevision > place.createRevision, 'every call writes its place in a new revision')
   const noneOlder = responses?.[1]?.response
   const hadTurn = noneOlder?.case === 'responseTxn' && noneOlder.value.succeeded === true
   return { ...place, createRevision: place.createRevision || modRevision, modRevision, hadTurn }

@@ -1,5 +1,6 @@
 /** The quotas that this member has applied, each with its use. */
 
+import { assert } from '../../../base/assert.ts'
 import { endOfPrefix, prefixRange } from '../../../base/key-range.ts'
 import type { Key } from '../../../base/key.ts'
 import {
@@ -100,6 +101,7 @@ export class QuotaTable {
         this.#ignored.push({ ...NO_USE, key, problem: parsed.problem })
       }
     }
+    assert(this.#quotas.length <= QUOTAS_MAX, 'quotas beyond the limit are ignored')
     store.onDiscarded = this.#quotas.length === 0 ? undefined : this.#onDiscarded
     this.#generation = store.generation
     this.#isStale = false
