@@ -12,7 +12,7 @@ import { latestNote } from '../../backup/member-notes.ts'
 import { decodeUsersVersion } from '../../backup/users-version.ts'
 import type { KnownRepository } from '../../server/apply/known-repositories.ts'
 import type { OwnFacts } from '../ports.ts'
-import { knownRepository, type HolderParts } from './ownership-holder.ts'
+import { knownRepository, type HolderParts } from './owner-number.ts'
 import { isOwnNumber } from './repository-standing.ts'
 import type { Survey } from './repository-survey.ts'
 

@@ -16,12 +16,7 @@ import { targetOf } from '../restore/restore-texts.ts'
 import { changesOfCopy } from './copy-changes.ts'
 import { formerNote, leaveNote, pruneNotes } from './note-keeping.ts'
 import { rememberedRepositoryId } from './old-memory.ts'
-import {
-  knownRepository,
-  OwnershipHolder,
-  Unsettled,
-  type HolderParts,
-} from './ownership-holder.ts'
+import { knownRepository, OwnershipHolder, Unsettled, type HolderParts } from './owner-number.ts'
 import { sharingRefusal, standingIn, type RepositoryRefusal } from './repository-standing.ts'
 import { surveyRepository, type Survey } from './repository-survey.ts'
 import { repositoryRefusalText, type RepositoryName } from './repository-texts.ts'

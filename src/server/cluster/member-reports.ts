@@ -14,7 +14,7 @@ import type {
 } from '../../codec/quoratepb.ts'
 import type { KeyWatch } from '../../codec/settingspb.ts'
 import { packageVersion } from '../../config/version.ts'
-import type { LeaseHolders } from '../../lease/lease-holders.ts'
+import type { LeaseHolders } from '../../lease/lease-clients.ts'
 import type { Lease } from '../../lease/lease-table.ts'
 import { NO_MEMBER, type MemberId } from '../../raft/types.ts'
 import type { StateStore } from '../../storage/ports.ts'

@@ -12,7 +12,7 @@
 
 import type { Clock, Logger } from '../../base/ports.ts'
 import { ExpiryLag } from '../../lease/expiry-lag.ts'
-import { LeaseHolders } from '../../lease/lease-holders.ts'
+import { LeaseHolders } from '../../lease/lease-clients.ts'
 import type { Lease, LeaseTable } from '../../lease/lease-table.ts'
 import { Lessor, type Renewal } from '../../lease/lessor.ts'
 import type { MemberId } from '../../raft/types.ts'

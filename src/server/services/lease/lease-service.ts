@@ -26,7 +26,7 @@ import type { KeyAccess } from '../auth/key-access.ts'
 import type { SpaceGuard } from '../space-guard.ts'
 import type { Caller, ClientCall } from '../../caller.ts'
 import { bidi, type ServiceMethod, unary } from '../rpc.ts'
-import type { Grantee } from '../../../lease/lease-holders.ts'
+import type { Grantee } from '../../../lease/lease-clients.ts'
 
 /** Seconds, as in etcd. */
 const SESSION_TTL = 60
