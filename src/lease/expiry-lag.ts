@@ -18,7 +18,7 @@
 import type { Clock } from '../base/ports.ts'
 
 /**
- * The share of an election timeout from which a delay counts. A holder that renews the shortest
+ * The share of an election timeout from which a delay counts. A client that renews the shortest
  * lease after a third of its TTL has a whole election timeout to spare.
  */
 const DELAY_SHARE = 0.25

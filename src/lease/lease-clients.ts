@@ -6,7 +6,7 @@
 import type { Clock } from '../base/ports.ts'
 import type { Lease } from './lease-table.ts'
 
-export interface LeaseHolder {
+export interface LeaseClient {
   /** Empty while authentication is off. */
   readonly user: string
   readonly address: string
@@ -26,7 +26,7 @@ interface Sighting {
   readonly grantee: Grantee | undefined
 }
 
-export class LeaseHolders {
+export class LeaseClients {
   readonly #clock: Clock
   readonly #sightings = new Map<Lease, Sighting>()
 
@@ -48,7 +48,7 @@ export class LeaseHolders {
     sighting.atMs = atMs
   }
 
-  get(lease: Lease): LeaseHolder | undefined {
+  get(lease: Lease): LeaseClient | undefined {
     const sighting = this.#sightings.get(lease)
     if (sighting === undefined) return undefined
     const { user, address, atMs } = sighting

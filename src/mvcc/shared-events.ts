@@ -2,7 +2,7 @@
  * The large revisions that streams have queued or are still sending. Each is held and counted once,
  * even if its watchers read it from history at different times.
  *
- * Invariant: an entry is in the table, and its bytes count, exactly while it has a holder.
+ * Invariant: an entry is in the table, and its bytes count, exactly while it has a reference.
  */
 
 import { joinEvents, type EncodedEvents } from './watch-event.ts'
@@ -12,7 +12,7 @@ export class SharedEvents {
   readonly revision: number
   readonly events: EncodedEvents
   readonly bytes: number
-  holders = 0
+  references = 0
   #joined: Uint8Array | undefined
   /** Lists that have been compared already. */
   #copies: WeakSet<EncodedEvents> | undefined
@@ -51,7 +51,7 @@ export class SharedEventTable {
     return this.#bytes
   }
 
-  /** Returns the entry with these events, or a new one without a holder. */
+  /** Returns the entry with these events, or a new one without a reference. */
   entryFor(revision: number, events: EncodedEvents, bytes: number): SharedEvents {
     for (const entry of this.#byRevision.get(revision) ?? []) {
       if (entry.bytes === bytes && entry.equals(events)) return entry
@@ -60,7 +60,7 @@ export class SharedEventTable {
   }
 
   retain(entry: SharedEvents): void {
-    if (entry.holders++ > 0) return
+    if (entry.references++ > 0) return
     const entries = this.#byRevision.get(entry.revision) ?? new Set()
     this.#byRevision.set(entry.revision, entries.add(entry))
     this.#bytes += entry.bytes
@@ -68,7 +68,7 @@ export class SharedEventTable {
   }
 
   release(entry: SharedEvents): void {
-    if (--entry.holders > 0) return
+    if (--entry.references > 0) return
     const entries = this.#byRevision.get(entry.revision)!
     entries.delete(entry)
     if (entries.size === 0) this.#byRevision.delete(entry.revision)

@@ -345,8 +345,8 @@ function buildBackground(core: Core, { storage, member, options, jobs }: PartsIn
     onRemoved: () => removal.release(),
   })
   const leaseLoop = buildLeaseLoop(core, peers, options)
-  const { holders } = leaseLoop
-  const reports = new MemberReports({ ...options, ...core, peers, lags, holders, jobs })
+  const leaseClients = leaseLoop.clients
+  const reports = new MemberReports({ ...options, ...core, peers, lags, leaseClients, jobs })
   const keyMemory = buildKeyMemory(core, options)
   const stateGuard = new StateGuard({ ...ports, peers, keyMemory })
   const committed = new CommittedEntries({

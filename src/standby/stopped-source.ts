@@ -16,7 +16,7 @@ export interface ForceOptions {
 
 /**
  * Promotes a standby whose source is lost. The standby may lack the newest locks, so it first waits
- * until their holders have given up: it confirms no keep-alive in that time. Returns the new
+ * until their clients have given up: it confirms no keep-alive in that time. Returns the new
  * revision, or undefined if the standby had been promoted.
  */
 export async function forcePromotion(

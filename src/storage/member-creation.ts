@@ -63,8 +63,8 @@ export async function createMember(
   creation: Creation,
 ): Promise<StorageFailure | undefined> {
   const member = join(root, MEMBER)
-  const holder = await removeLeftovers(root, [UNFINISHED, RESTORING], creation.logger)
-  if (holder !== undefined) return holder
+  const inUse = await removeLeftovers(root, [UNFINISHED, RESTORING], creation.logger)
+  if (inUse !== undefined) return inUse
   const isInPlace = (await statOf(member)) !== undefined
   const unfinished = join(isInPlace ? member : root, creation.contents ? RESTORING : UNFINISHED)
   await mkdir(unfinished, { mode: 0o700 })
@@ -89,8 +89,8 @@ export async function rehearseCreation(
   root: string,
   creation: Pick<Creation, 'logger' | 'logDisk'>,
 ): Promise<StorageFailure | undefined> {
-  const holder = await removeLeftovers(root, [UNFINISHED], creation.logger)
-  if (holder !== undefined) return holder
+  const inUse = await removeLeftovers(root, [UNFINISHED], creation.logger)
+  if (inUse !== undefined) return inUse
   const member = join(root, MEMBER)
   const unfinished = join((await statOf(member)) === undefined ? root : member, UNFINISHED)
   await mkdir(unfinished, { mode: 0o700 })
@@ -109,8 +109,8 @@ export async function removeLeftovers(
 ): Promise<StorageFailure | undefined> {
   for (const parent of [root, join(root, MEMBER)]) {
     for (const name of names) {
-      const holder = await removeUnfinished(join(parent, name), logger)
-      if (holder !== undefined) return holder
+      const inUse = await removeUnfinished(join(parent, name), logger)
+      if (inUse !== undefined) return inUse
     }
   }
   return undefined

@@ -31,7 +31,7 @@ export function jobs(facts: ClusterFacts): Verdict[] {
   if (facts.servers.some(({ metrics }) => metrics.ok && metrics.value.isContested))
     failures.unshift(CONTESTED)
   const writers = members.filter((member) => member.jobs.some(({ name }) => name === 'backup'))
-  const holders = writers.filter(({ hasBackupKey }) => hasBackupKey)
+  const keyedMembers = writers.filter(({ hasBackupKey }) => hasBackupKey)
   return [
     ...failures,
     ...uneven(
@@ -42,7 +42,7 @@ export function jobs(facts: ClusterFacts): Verdict[] {
     ),
     ...uneven(
       writers,
-      holders,
+      keyedMembers,
       'a backup key',
       'A leader without it writes plain text or no backup, so give every member --backup-key-file.',
     ),

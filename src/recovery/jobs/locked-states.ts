@@ -20,11 +20,11 @@ export async function lockedPeriods(
   )
   const own = [facts.name, (await store.keys?.held()) ?? []] as const
   // A member without any key has had its encryption turned off on purpose.
-  const holders = [own, ...sharers].filter(([, keys]) => keys.length > 0)
+  const keyedMembers = [own, ...sharers].filter(([, keys]) => keys.length > 0)
   const family = familyOf(catalog, facts.clusterId)
   const timelines = catalog.lineages.flatMap((one) => (one.family === family ? one.timelines : []))
   return (await keyPeriodsOf(store, timelines)).flatMap((period) => {
-    const [member] = holders.find(([, keys]) => !keys.includes(period.key)) ?? []
+    const [member] = keyedMembers.find(([, keys]) => !keys.includes(period.key)) ?? []
     const isCurrent = store.keys?.needed().some((start) => period.key.startsWith(start)) === true
     return member === undefined || isCurrent ? [] : { ...period, member }
   })

@@ -128,13 +128,13 @@ export class RestoreCheck {
    */
   async #warnOfPlainText(): Promise<void> {
     const { store, member } = this.#parts
-    const [holder] = [...this.#memberKeys].find(([, keys]) => keys.length > 0) ?? []
-    if (holder === undefined || this.#hasWarnedOfPlainText) return
+    const [keyedMember] = [...this.#memberKeys].find(([, keys]) => keys.length > 0) ?? []
+    if (keyedMember === undefined || this.#hasWarnedOfPlainText) return
     if (((await store.keys?.held()) ?? []).length > 0) return
     this.#hasWarnedOfPlainText = true
     void member.log(
       'warn',
-      `the backup is in plain text: ${holder} has --backup-key-file, but this member lacks it`,
+      `the backup is in plain text: ${keyedMember} has --backup-key-file, but this member lacks it`,
     )
   }
 

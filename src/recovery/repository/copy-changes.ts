@@ -12,7 +12,7 @@ import { latestNote } from '../../backup/member-notes.ts'
 import { decodeUsersVersion } from '../../backup/users-version.ts'
 import type { KnownRepository } from '../../server/apply/known-repositories.ts'
 import type { OwnFacts } from '../ports.ts'
-import { knownRepository, type HolderParts } from './owner-number.ts'
+import { knownRepository, type OwnerParts } from './owner-number.ts'
 import { isOwnNumber } from './repository-standing.ts'
 import type { Survey } from './repository-survey.ts'
 
@@ -27,7 +27,7 @@ export type CopyChanges = 'none' | 'expiries' | 'writes'
  * returns undefined once the cluster has recorded the repository as contested.
  */
 export async function changesOfCopy(
-  parts: HolderParts,
+  parts: OwnerParts,
   survey: Survey,
   facts: OwnFacts,
 ): Promise<CopyChanges | undefined> {
@@ -51,7 +51,7 @@ function hasOtherMembers({ notes }: Survey, { clusterId, members }: OwnFacts): b
   return (latestNote(notes, clusterId)?.members ?? members).length !== members.length
 }
 
-async function mayHaveNewerUsers({ member }: HolderParts, { newest }: Survey): Promise<boolean> {
+async function mayHaveNewerUsers({ member }: OwnerParts, { newest }: Survey): Promise<boolean> {
   if (newest.kind !== 'saved') return newest.kind !== 'none'
   if (newest.damage !== undefined) return true
   const own = decodeUsersVersion(await member.usersVersion())
@@ -71,7 +71,7 @@ function continuesFrom({ timelines }: Lineage, known: KnownRepository): boolean 
 async function changesAfter(
   savedRevision: number,
   { end, log }: Timeline,
-  { store, member }: HolderParts,
+  { store, member }: OwnerParts,
   facts: OwnFacts,
 ): Promise<CopyChanges> {
   let changes: CopyChanges = 'none'

@@ -31,7 +31,7 @@ import { isOwnNumber, NO_REPOSITORY_ID, relativesOf } from './repository-standin
 import type { Survey } from './repository-survey.ts'
 import { WriterWatch } from './writer-watch.ts'
 
-export interface HolderParts {
+export interface OwnerParts {
   readonly store: BackupStore
   readonly clock: BackupClock
   readonly member: MemberPort
@@ -49,14 +49,14 @@ export class Unsettled extends Error {
 
 const BEACON_MS = 4000
 
-export class OwnershipHolder {
-  readonly #parts: HolderParts
+export class OwnerNumber {
+  readonly #parts: OwnerParts
   #owner: RepositoryOwner | undefined
   #watch: WriterWatch | undefined
   #nextBeaconMs = -Infinity
   #claimedId: string | undefined
 
-  constructor(parts: HolderParts) {
+  constructor(parts: OwnerParts) {
     this.#parts = parts
   }
 

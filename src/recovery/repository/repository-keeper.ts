@@ -16,13 +16,13 @@ import { targetOf } from '../restore/restore-texts.ts'
 import { changesOfCopy } from './copy-changes.ts'
 import { formerNote, leaveNote, pruneNotes } from './note-keeping.ts'
 import { rememberedRepositoryId } from './old-memory.ts'
-import { knownRepository, OwnershipHolder, Unsettled, type HolderParts } from './owner-number.ts'
+import { knownRepository, OwnerNumber, Unsettled, type OwnerParts } from './owner-number.ts'
 import { sharingRefusal, standingIn, type RepositoryRefusal } from './repository-standing.ts'
 import { surveyRepository, type Survey } from './repository-survey.ts'
 import { repositoryRefusalText, type RepositoryName } from './repository-texts.ts'
 import { LISTING_INTERVAL_MS } from './writer-watch.ts'
 
-export interface KeeperParts extends HolderParts {
+export interface KeeperParts extends OwnerParts {
   readonly repository: RepositoryName
   /** Returns the text of the member's MEMORY_FILE, if it has one. */
   readonly readMemory: () => Promise<string | undefined>
@@ -63,7 +63,7 @@ const SHARED_SURVEY_MS = 3_600_000
 const RENEWAL_MS = 12 * 3_600_000
 
 export class RepositoryKeeper {
-  readonly ownership: OwnershipHolder
+  readonly ownership: OwnerNumber
   readonly #parts: KeeperParts
   #state: RepositoryState = PENDING
   #checking: Promise<RepositoryCheck> | undefined
@@ -78,7 +78,7 @@ export class RepositoryKeeper {
   #awaitsLeader = false
 
   constructor(parts: KeeperParts) {
-    this.ownership = new OwnershipHolder(parts)
+    this.ownership = new OwnerNumber(parts)
     this.#parts = parts
   }
 
@@ -186,7 +186,7 @@ export class RepositoryKeeper {
     if (facts === undefined) throw new Unsettled()
     const expectedId = await this.#expectedId(facts)
     const isRenewed = this.#renewed.subject === subjectOf(facts, survey.owner)
-    const own = { reached: before.repositories, isHolder: isRenewed && facts.isWriter }
+    const own = { reached: before.repositories, hasTakenNumber: isRenewed && facts.isWriter }
     const changes = await changesOfCopy(this.#parts, survey, facts)
     const isCopyIdle = changes === 'none'
     const standing = standingIn({ ...survey, ...own, facts, expectedId, peers, isCopyIdle })

@@ -24,7 +24,7 @@ export interface Evidence {
   /** The id of the repository that this member has used at its location, if any. */
   readonly expectedId: string | undefined
   /** This member has taken the current owner number since it last became the leader. */
-  readonly isHolder: boolean
+  readonly hasTakenNumber: boolean
   /**
    * A clone of this cluster has become the owner, but has saved nothing that this cluster lacks.
    */
@@ -148,7 +148,7 @@ function standingByOwner(
   owner: RepositoryOwner,
   known: KnownRepository | undefined,
 ): Standing {
-  const { facts, catalog, isHolder } = evidence
+  const { facts, catalog, hasTakenNumber } = evidence
   const { number = 0, savedTimeMs = 0, isContested = false } = known ?? {}
   const isOwner = owner.owner === facts.clusterId
   // If the backup extends well beyond the recorded position, this cluster may be a clone, and the
@@ -156,7 +156,7 @@ function standingByOwner(
   const head = headOf(catalog, facts.clusterId)
   const recordedMs = savedTimeMs || (head?.timelines[0]?.ranges[0]?.from.timeMs ?? 0)
   const unrecordedMs = (head?.last.end.timeMs ?? 0) - recordedMs
-  const isLastWriter = isHolder || unrecordedMs <= (isContested ? 0 : UNRECORDED_MS)
+  const isLastWriter = hasTakenNumber || unrecordedMs <= (isContested ? 0 : UNRECORDED_MS)
   if (isOwner && number > 0 && isLastWriter) return { kind: 'own' }
   if (isContested) return { kind: 'contested', sign: 'writer' }
   if (isOwner) return { kind: 'free', rivals: [owner.owner] }

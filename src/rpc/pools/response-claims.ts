@@ -45,7 +45,7 @@ export interface PoolClaim {
   builtBytes: number
   promisedBytes: number
   /** Whether it was let in as the only large read, although its forecast does not fit. */
-  isOnTrial: boolean
+  ignoresForecast: boolean
   /** Set while it is queued or building. */
   lane: PoolLane | undefined
 }
@@ -62,7 +62,7 @@ export class PoolLane {
   }
 }
 
-/** Returns the memory that a read has yet to allocate. A trial does not trust the forecast. */
-export function bytesToCome({ call, bytes, builtBytes, isOnTrial }: PoolClaim): number {
-  return call.copies * (isOnTrial ? builtBytes : Math.max(bytes, builtBytes)) - builtBytes
+/** Returns the memory that a read has yet to allocate. */
+export function bytesToCome({ call, bytes, builtBytes, ignoresForecast }: PoolClaim): number {
+  return call.copies * (ignoresForecast ? builtBytes : Math.max(bytes, builtBytes)) - builtBytes
 }

@@ -120,7 +120,7 @@ export class ResponsePool {
       bytes: 0,
       builtBytes: 0,
       promisedBytes: 0,
-      isOnTrial: false,
+      ignoresForecast: false,
       lane: undefined,
     }
   }
@@ -144,7 +144,7 @@ export class ResponsePool {
     this.#release(claim)
     claim.bytes = Math.min(Math.ceil(wanted), longestResponseBytes)
     const lane = this.#laneOf(claim)
-    const fits = claim.isOnTrial || this.#mayBuild(lane, claim)
+    const fits = claim.ignoresForecast || this.#mayBuild(lane, claim)
     if (fits) this.#build(claim, lane)
     if (state === 'building') this.#admit()
     if (fits) return
@@ -210,8 +210,8 @@ export class ResponsePool {
     return this.#large.queue.size > 0 || (this.#isFull && this.#usedBytes > 0)
   }
 
-  #hasRunOut({ isOnTrial, reader }: PoolClaim): boolean {
-    return isOnTrial ? !reader.account.hasRoomToFinish() : this.#governor.freeBytes < 0
+  #hasRunOut({ ignoresForecast, reader }: PoolClaim): boolean {
+    return ignoresForecast ? !reader.account.hasRoomToFinish() : this.#governor.freeBytes < 0
   }
 
   #laneOf({ bytes }: PoolClaim): PoolLane {
@@ -352,7 +352,7 @@ export class ResponsePool {
       return fits(next) || (isAlone && !this.#governor.mayHaveGarbage)
     })
     if (claim === undefined) return
-    claim.isOnTrial = !fits(claim)
+    claim.ignoresForecast = !fits(claim)
     this.#rerun(claim, lane)
   }
 

@@ -14,7 +14,7 @@ import type {
 } from '../../codec/quoratepb.ts'
 import type { KeyWatch } from '../../codec/settingspb.ts'
 import { packageVersion } from '../../config/version.ts'
-import type { LeaseHolders } from '../../lease/lease-clients.ts'
+import type { LeaseClients } from '../../lease/lease-clients.ts'
 import type { Lease } from '../../lease/lease-table.ts'
 import { NO_MEMBER, type MemberId } from '../../raft/types.ts'
 import type { StateStore } from '../../storage/ports.ts'
@@ -35,7 +35,7 @@ export interface MemberReportsPorts {
   readonly peers: Peers
   readonly lags: FollowerLags
   readonly metrics: Metrics
-  readonly holders: LeaseHolders
+  readonly leaseClients: LeaseClients
   readonly jobs: readonly Supervisor[]
   readonly clock: Clock
   /** Infinity without a quota. */
@@ -112,7 +112,7 @@ export class MemberReports {
       hasQuotas: true,
       watches: watches.slice(0, WATCHES_MAX),
       watchCount: watches.length,
-      holders: leases.flatMap(({ lease, grantIndex }) => this.#holderOf(lease, grantIndex)),
+      holders: leases.flatMap(({ lease, grantIndex }) => this.#clientOf(lease, grantIndex)),
       jobs: this.#ports.jobs.map(({ report }) => report),
       backup: this.backupOf(),
       clients: withClients ? reportClients(this.#ports.accounts) : undefined,
@@ -136,10 +136,10 @@ export class MemberReports {
     )
   }
 
-  #holderOf(id: bigint, grantIndex: number): HolderReport[] {
-    const { applier, holders } = this.#ports
+  #clientOf(id: bigint, grantIndex: number): HolderReport[] {
+    const { applier, leaseClients } = this.#ports
     const lease = applier.leases.get(id)
-    const holder = lease?.grantIndex === grantIndex ? holders.get(lease) : undefined
-    return holder ? [{ ...holder, lease: id, ageMs: Math.round(holder.ageMs) }] : []
+    const client = lease?.grantIndex === grantIndex ? leaseClients.get(lease) : undefined
+    return client ? [{ ...client, lease: id, ageMs: Math.round(client.ageMs) }] : []
   }
 }

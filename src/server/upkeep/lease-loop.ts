@@ -12,7 +12,7 @@
 
 import type { Clock, Logger } from '../../base/ports.ts'
 import { ExpiryLag } from '../../lease/expiry-lag.ts'
-import { LeaseHolders } from '../../lease/lease-clients.ts'
+import { LeaseClients } from '../../lease/lease-clients.ts'
 import type { Lease, LeaseTable } from '../../lease/lease-table.ts'
 import { Lessor, type Renewal } from '../../lease/lessor.ts'
 import type { MemberId } from '../../raft/types.ts'
@@ -68,7 +68,7 @@ const ASK_RETRY_MS = 100
 const CHECKPOINTS_PER_ENTRY = 1000
 
 export class LeaseLoop {
-  readonly holders: LeaseHolders
+  readonly clients: LeaseClients
   readonly #table: LeaseTable
   readonly #lessor: Lessor
   readonly #ports: LeaseLoopPorts
@@ -89,7 +89,7 @@ export class LeaseLoop {
   #expiredCount = 0
 
   constructor(table: LeaseTable, ports: LeaseLoopPorts, options: LeaseLoopOptions) {
-    this.holders = new LeaseHolders(ports.ageClock)
+    this.clients = new LeaseClients(ports.ageClock)
     this.#table = table
     this.#ports = ports
     this.#options = options
@@ -264,7 +264,7 @@ export class LeaseLoop {
       const pending = this.#lag.onArrived()
       const refusal = await this.#confirm(deadlineMs)
       this.#lag.onSettled(pending)
-      // Even without a confirmation: the holder is alive, and a later deadline breaks no promise.
+      // Even without a confirmation: the client is alive, and a later deadline breaks no promise.
       const renewal = this.#lessor.renew(id)
       if (refusal !== undefined) return { ok: false, error: refusal }
       if (renewal.ok) return this.#finishRenewal(renewal)
@@ -301,7 +301,7 @@ export class LeaseLoop {
   #onRevoked(lease: Lease): void {
     this.#revokedCount++
     this.#lessor.onRevoked(lease)
-    this.holders.onRevoked(lease)
+    this.clients.onRevoked(lease)
     this.#waits.wake(lease)
   }
 

@@ -69,7 +69,7 @@ async function standing(found: Case): Promise<string> {
     facts: { ...member, signature: SIGNATURE, repositories, revision } as unknown as OwnFacts,
     reached: repositories,
     expectedId: repositories.find(({ members }) => members.includes('a'))?.id,
-    isHolder: false,
+    hasTakenNumber: false,
     isCopyIdle: false,
     peers: [],
     owner: undefined,
@@ -219,8 +219,8 @@ test("a restore by hand with a former owner's id inherits the repository, but th
 })
 
 test('a new leader watches first if the backup goes on well beyond its recorded position', async () => {
-  const found = (more: Partial<KnownRepository>, isHolder = false) =>
-    standing({ repositories: [known(more)], owner: owner(), hasBackup: true, isHolder })
+  const found = (more: Partial<KnownRepository>, hasTakenNumber = false) =>
+    standing({ repositories: [known(more)], owner: owner(), hasBackup: true, hasTakenNumber })
   expect(await found({ savedTimeMs: 0 })).toBe('own')
   expect(await found({ savedTimeMs: NINE - 10_000 })).toBe('own')
   expect(await found({ savedTimeMs: NINE - 30_000 })).toBe('free after a watch')

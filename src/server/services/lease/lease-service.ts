@@ -86,7 +86,7 @@ export class LeaseService {
       caller,
     )
     if (!outcome.ok) throw etcdError(outcome.error)
-    this.#noteHolder(id, caller, client)
+    this.#noteClient(id, caller, client)
     return { ...outcome.response, header: headers.at(outcome.revision) }
   }
 
@@ -120,7 +120,7 @@ export class LeaseService {
     if (standby.isFollowing) throw etcdError('standby')
     const header = headers.at(store.currentRevision)
     const onRenewed = (ttl: number): LeaseKeepAliveResponseInput => {
-      this.#noteHolder(id, caller)
+      this.#noteClient(id, caller)
       return { header, id, ttl }
     }
     const ttl = loop.renewAtOnce(id)
@@ -156,11 +156,11 @@ export class LeaseService {
     return { header: headers.at(store.currentRevision), leases }
   }
 
-  #noteHolder(id: bigint, { identity, peerAddress }: ClientCall, grantee?: Grantee): void {
+  #noteClient(id: bigint, { identity, peerAddress }: ClientCall, grantee?: Grantee): void {
     const { leases, loop } = this.#parts
     const lease = leases.get(id)
     const user = identity.type === 'client' ? identity.user : ''
-    if (lease !== undefined) loop.holders.note(lease, user, peerAddress, grantee)
+    if (lease !== undefined) loop.clients.note(lease, user, peerAddress, grantee)
   }
 
   #freeId(): bigint {
