@@ -9,6 +9,8 @@ import { readPage } from '../docs/pages.ts'
 import { Child } from '../support/processes/child-process.ts'
 import { TestBed } from '../support/processes/test-bed.ts'
 import { Installation, ROOT } from './installation.ts'
+import { VERSIONS } from '../fixtures/data.ts'
+import { surfaceOfReleases } from '../fixtures/surfaces.ts'
 import { surfaceOf, type Surface } from './surface.ts'
 
 const FIXTURES = join(ROOT, 'test/fixtures')
@@ -230,33 +232,15 @@ describe('quorate/client', () => {
 })
 
 describe('the surface of earlier releases', () => {
-  const releases = readdirSync(FIXTURES)
-    .filter((name) => name.startsWith('release-') && !name.endsWith('.ts'))
-    .map((name) => readFileSync(join(FIXTURES, name, 'surface.json'), 'utf8'))
-    .map((text) => JSON.parse(text) as Surface)
-  const all = (kind: Exclude<keyof Surface, 'commands'>): string[] => [
-    ...new Set(releases.flatMap((release) => release[kind])),
-  ]
+  const released = surfaceOfReleases(VERSIONS)
+  const { commands: _, ...lists } = released
   const optionsOf = ({ commands }: Surface): string[] =>
     Object.entries(commands).flatMap(([name, options]) => options.map((one) => `${name} ${one}`))
-  const lists = {
-    paths: all('paths'),
-    exports: all('exports'),
-    types: all('types'),
-    scripts: all('scripts'),
-    flags: all('flags'),
-    variables: all('variables'),
-    rpcs: all('rpcs'),
-    routes: all('routes'),
-    metrics: all('metrics'),
-  }
   let today: Surface
 
   beforeAll(async () => {
-    const commands = Object.fromEntries(releases.flatMap((one) => Object.entries(one.commands)))
     today = await surfaceOf(installed, {
-      ...lists,
-      commands,
+      ...released,
       paths: [...lists.paths, 'quorate/made-up'],
       flags: [...lists.flags, '--made-up'],
       rpcs: [...lists.rpcs, '/etcdserverpb.KV/made-up'],
@@ -271,7 +255,7 @@ describe('the surface of earlier releases', () => {
 
   test('keeps all their commands, with flags and variables', () => {
     const offered = optionsOf(today)
-    expect(releases.flatMap(optionsOf).filter((one) => !offered.includes(one))).toEqual([])
+    expect(optionsOf(released).filter((one) => !offered.includes(one))).toEqual([])
   })
 
   test('does not include the made-up names that test the probes', () => {
