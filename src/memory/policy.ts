@@ -254,10 +254,9 @@ export class MemoryPolicy {
     if (forKeys === Infinity) return
     const marginBytes = KEY_STEPS.margin * step
     const clientRoom = Math.min(CLIENT_ROOM.steps * step, CLIENT_ROOM.bytesMax)
-    const floorBytes = Math.max(
-      LEVELS.short * step + clientRoom - use.heldBytes,
-      KEY_STEPS.floor * step,
-    )
+    // A small store is not what clients lack, so keys give up no more than their own size.
+    const yieldedBytes = Math.min(LEVELS.short * step + clientRoom - use.heldBytes, keys.bytes)
+    const floorBytes = Math.max(yieldedBytes, KEY_STEPS.floor * step)
     const checkpointBytes = keys.leases * CHECKPOINT.leaseBytes - CHECKPOINT.coveredSteps * step
     const roomBytes =
       Math.min(forKeys, residentForClients - floorBytes + keys.refusedBytes) +

@@ -276,3 +276,10 @@ test("the backup's thread rests only while memory is short", () => {
   const restMs = (resident: number): number => new Subject().at({ resident, held: 0 }).policy.restMs
   expect([restMs(215), restMs(217)]).toEqual([0, 100])
 })
+
+test.each([
+  [5, 14],
+  [30, 31],
+])('a busy member of 128 MiB with %d MiB of keys has a limit of %d for them', (keys, limit) => {
+  expect(new Subject(Infinity, 128).at({ resident: 103, held: 0 }).keyLimit(keys)).toBe(limit)
+})
