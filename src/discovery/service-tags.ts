@@ -43,8 +43,11 @@ export function parseTags(tags: readonly string[] = [], pairs: readonly string[]
     if (at < 1) throw new UsageError(`metadata must have the form KEY=VALUE, not "${pair}"`)
     return [pair.slice(0, at), pair.slice(at + 1)] as const
   })
+  const meta = Object.fromEntries(entries)
+  const [repeated] = entries.find(([key, value]) => meta[key] !== value) ?? []
+  if (repeated !== undefined) throw new UsageError(`the metadata key "${repeated}" has two values`)
   try {
-    return checkedTags({ tags, meta: Object.fromEntries(entries) })
+    return checkedTags({ tags, meta })
   } catch (error) {
     throw new UsageError(reasonOf(error))
   }

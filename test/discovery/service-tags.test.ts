@@ -65,3 +65,8 @@ test('any key is data, and a value may be empty or contain "="', () => {
   )
   expect([tagged, { meta: { empty: '' } }, {}].filter(havingTags(tagged))).toEqual([tagged])
 })
+
+test('a key may be repeated only with the same value', () => {
+  expect(parseTags([], ['v=1', 'v=1'])).toEqual({ meta: { v: '1' } })
+  expect(() => parseTags([], ['v=1', 'v=2'])).toThrow('the metadata key "v" has two values')
+})
