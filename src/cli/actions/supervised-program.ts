@@ -58,6 +58,8 @@ export class SupervisedProgram {
   #interrupts = 0
   /** Whether a stop signal has reached the program, but none has reached its children. */
   #areChildrenSpared: boolean | undefined
+  /** Children are awaited only after SIGTERM, because a shell's background jobs ignore SIGINT. */
+  #isTerminated = false
 
   /** Starts the program. Call `close` once it has ended. */
   constructor(command: readonly string[], options: Supervision) {
@@ -139,6 +141,7 @@ export class SupervisedProgram {
       ? wasForAll
       : (wasForGroup && !this.#leadsGroup()) || wasForConsole
     const includesChildren = isStop && this.#options.includesChildren
+    this.#isTerminated ||= signal === 'SIGTERM'
     if (isStop && this.#areChildrenSpared !== false)
       this.#areChildrenSpared = !(hasArrived || includesChildren || wasForGroup)
     if (hasArrived || this.#closed.signal.aborted) return
@@ -185,8 +188,9 @@ export class SupervisedProgram {
 
   async #afterChildren(): Promise<void> {
     if (this.#areChildrenSpared) this.#tree?.signal('SIGTERM')
-    const mustWait = (): boolean | undefined =>
-      this.#options.includesChildren ?? (this.#areChildrenSpared && !this.#hurry.signal.aborted)
+    const areTerminated = this.#areChildrenSpared === true || this.#isTerminated
+    const mustWait = (): boolean =>
+      this.#options.includesChildren ?? (areTerminated && !this.#hurry.signal.aborted)
     for (let pauseMs = POLL_MS.first; mustWait() && this.#tree?.isRunning(); pauseMs *= 2) {
       if (pauseMs === POLL_MS.longest) warn("quorate: waiting for the program's children to exit")
       await sleep(Math.min(pauseMs, POLL_MS.longest))

@@ -89,12 +89,16 @@ test('a signal to the command alone spares the children of the program', async (
   expect(signalsOf(command, 'child')).toEqual(['SIGHUP'])
 })
 
-test.each(['its exit', 'a second signal'])(
-  'the child of a wrapper gets SIGTERM, and the command waits for %s',
-  async (end) => {
+test.each([
+  ['command', 'its exit'],
+  ['command', 'a second signal'],
+  ['group', 'its exit'],
+])(
+  'SIGTERM to the %s reaches the child of a wrapper, and the command waits for %s',
+  async (target, end) => {
     const command = startInGroup(runWords('--', 'sh', '-c', '"$@"; true', 'sh', ...program))
     const { pid } = await ready(command)
-    command.signal('SIGTERM')
+    process.kill(target === 'group' ? -command.pid : command.pid, 'SIGTERM')
     await command.waitForOutput(/waiting for the program's children/)
     await command.waitForOutput(/program got/)
     expect(await isListed()).toBe(false)
