@@ -72,6 +72,12 @@ test.skipIf(isMissing(...NEEDS))(
         await shell.waitForOutput(ready)
         continue
       }
+      if (command.startsWith('quorate watch')) {
+        shell.write(`(${command} </dev/null & echo $! >~/watch.pid)\n`)
+        await shell.waitForOutput(new RegExp(shown))
+        shell.write('kill $(cat ~/watch.pid)\n')
+        continue
+      }
       shell.write(`${command} </dev/null; echo "finished ${at}."\n`)
       await shell.waitForOutput(new RegExp(`finished ${at}\\.`))
       expect(String(shell.stdout)).toContain(`${shown}finished ${at}.`)
