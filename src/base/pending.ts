@@ -72,3 +72,23 @@ export function listenTo(answer: unknown, listener: PendingListener<unknown>): v
     )
   } else listener.onValue(answer)
 }
+
+/** Passes an answer through in the same form, and shows its outcome to `observer` first. */
+export function watched(answer: unknown, observer: PendingListener<unknown>): unknown {
+  if (!(answer instanceof Pending)) {
+    listenTo(answer, observer)
+    return answer
+  }
+  const same = new Pending<unknown>()
+  answer.listen({
+    onValue: (value) => {
+      observer.onValue(value)
+      same.succeed(value)
+    },
+    onFailure: (error) => {
+      observer.onFailure(error)
+      same.fail(error)
+    },
+  })
+  return same
+}

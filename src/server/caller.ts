@@ -14,6 +14,7 @@ export interface Caller extends Partial<
   readonly identity: Identity
   /** Whether the caller has stopped waiting for the response. */
   readonly cancelled: boolean
+  readonly onStages?: CallContext['onStages']
   /**
    * Runs if this member applies a write after it has reported a timeout for it. It must not propose
    * or read. A write that arrives in a snapshot goes unnoticed.
@@ -100,6 +101,10 @@ export class IdentifiedCall implements ClientCall {
 
   reserve(bytes: number, expectedBytes: number): void {
     this.#context.reserve?.(bytes, expectedBytes)
+  }
+
+  get onStages(): CallContext['onStages'] {
+    return this.#context.onStages
   }
 
   get hasReserved(): boolean | undefined {

@@ -48,10 +48,14 @@ export class CommittedEntries {
       const tookMs = appliedMs - proposal.requestedMs
       metrics.observeRequest(operation, outcome.ok, tookMs / 1000)
       const { slowRequests } = this.#ports
-      if (!slowRequests.isSlow(tookMs, appliedMs - startMs)) continue
+      const isSlow = slowRequests.isSlow(tookMs, appliedMs - startMs)
+      const { onStages } = proposal.caller
+      if (!isSlow && onStages === undefined) continue
       const { requestedMs, acceptedMs } = proposal
       const times = { requestedMs, acceptedMs, committedMs, appliedMs }
-      slowRequests.onWrite(entry, tookMs, raftNode.stagesOf(entry.index, times))
+      const stages = raftNode.stagesOf(entry.index, times)
+      onStages?.(stages, appliedMs)
+      if (isSlow) slowRequests.onWrite(entry, tookMs, stages)
     }
   }
 }

@@ -351,7 +351,7 @@ export class Proposer {
    * Passes the outcome to its listener if this member proposed the entry, and returns the
    * proposal's times.
    */
-  onApplied(applied: Applied): Pick<Proposal, 'requestedMs' | 'acceptedMs'> | undefined {
+  onApplied(applied: Applied): Pick<Proposal, 'requestedMs' | 'acceptedMs' | 'caller'> | undefined {
     if (applied.proposer !== this.#options.memberId) return undefined
     const proposal = this.#waiting.get(applied.requestId)
     if (proposal === undefined) {
@@ -416,6 +416,7 @@ export class Proposer {
       if (!isHeld) this.#listenForLateResponse(proposal)
       this.#fail(proposal, error)
       const tookMs = nowMs - requestedMs
+      proposal.caller.onStages?.({ [isHeld ? 'no-leader-ms' : 'majority-ms']: tookMs }, nowMs)
       if (lane === 'client') this.#onTimedOut?.({ type, data, tookMs, error, isHeld })
     }
     this.#forgetAnswered()

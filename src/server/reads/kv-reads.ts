@@ -59,6 +59,7 @@ export type OnRange = (
   found: { readonly count: number },
   waitedMs: number,
   workMs: number,
+  caller: Caller,
 ) => void
 
 type ReadRequest =
@@ -148,7 +149,7 @@ export class KvReads {
     this.#queueOf(request).charge(workMs)
     if (result !== undefined) {
       operations.range++
-      onRange(request, result, waitedMs, workMs)
+      onRange(request, result, waitedMs, workMs, caller)
       return { header, ...result }
     }
     reserveFor(execution, caller)
@@ -162,7 +163,7 @@ export class KvReads {
       }
       const rest = execution.result()
       operations.range++
-      onRange(request, rest, waitedMs, clock.nowMs() - startMs)
+      onRange(request, rest, waitedMs, clock.nowMs() - startMs, caller)
       return encoder.finish(rest)
     })
   }

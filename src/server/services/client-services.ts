@@ -209,13 +209,15 @@ function newKv(
 ): KvService {
   const { metrics, slowRequests } = parts
   const { store, alarms } = parts.applier
-  const onRange: OnRange = (request, { count }, waitedMs, workMs) => {
+  const onRange: OnRange = (request, { count }, waitedMs, workMs, caller) => {
     metrics.range.observe(workMs / 1000)
     const tookMs = waitedMs + workMs
     metrics.observeRequest('range', true, tookMs / 1000)
-    if (!slowRequests.isSlow(tookMs, workMs)) return
+    const isSlow = slowRequests.isSlow(tookMs, workMs)
+    if (!isSlow && caller.onStages === undefined) return
     const stages = { 'read-index-ms': waitedMs, 'read-ms': workMs }
-    slowRequests.onRange(request, count, tookMs, stages)
+    caller.onStages?.(stages, clock.nowMs())
+    if (isSlow) slowRequests.onRange(request, count, tookMs, stages)
   }
   const quotaGuard = new QuotaGuard({ ...parts, access })
   return new KvService(

@@ -4,7 +4,7 @@
  */
 
 import type { AuthStore } from '../../../auth/auth-store.ts'
-import { Pending } from '../../../base/pending.ts'
+import { watched } from '../../../base/pending.ts'
 import {
   AlarmRequest_AlarmAction as AlarmAction,
   type AlarmRequest,
@@ -46,7 +46,10 @@ export class AccessGuard {
             this.#admit(required, request, call)
             const answer = method.handle(request, call)
             if (!this.#audit.isOn) return answer
-            return watched(answer, (error) => onEnd(request, call, error))
+            return watched(answer, {
+              onValue: () => onEnd(request, call),
+              onFailure: (error) => onEnd(request, call, error),
+            })
           } catch (error) {
             onEnd(request, call, error)
             throw error
@@ -120,28 +123,4 @@ function failOnError(responses: ResponseStream<unknown>, begin: () => void): voi
     if (!(error instanceof StatusError)) throw error
     responses.fail(error)
   }
-}
-
-/** Passes the response through, and calls `onEnd` when it succeeds or fails. */
-function watched(answer: unknown, onEnd: (error?: unknown) => void): unknown {
-  if (answer instanceof Promise) {
-    answer.then(() => onEnd(), onEnd)
-    return answer
-  }
-  if (!(answer instanceof Pending)) {
-    onEnd()
-    return answer
-  }
-  const same = new Pending<unknown>()
-  answer.listen({
-    onValue: (value) => {
-      onEnd()
-      same.succeed(value)
-    },
-    onFailure: (error) => {
-      onEnd(error)
-      same.fail(error)
-    },
-  })
-  return same
 }

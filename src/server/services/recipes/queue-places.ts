@@ -183,6 +183,7 @@ function withLateResponse(
       return caller.cancelled
     },
     input: caller.input,
+    onStages: caller.onStages,
     onLateResponse,
   }
 }
