@@ -24,6 +24,7 @@ import { timerMs } from './durations.ts'
 import { peerLocalAddressOf } from './feature-gates.ts'
 import type { Parsed } from './flag-values.ts'
 import { FLAGS, flagNames, type Settings } from './flags.ts'
+import type { Flag } from './flags/flag.ts'
 import { loneInitialCluster, readInitialCluster, type InitialCluster } from './initial-cluster.ts'
 import type { LogRotation } from './log-rotation.ts'
 import {
@@ -50,6 +51,7 @@ import {
   warningsAbout,
   MAX_REQUEST_BYTES,
 } from './settings-check.ts'
+import { tracingSettingsOf, type TracingSettings } from './tracing-settings.ts'
 import { versionText } from './version.ts'
 
 export interface Config {
@@ -139,6 +141,8 @@ export interface Config {
   readonly warningRequestMs: number
   readonly metrics: Settings['metrics']
   readonly listenMetricsUrls: readonly ServerUrl[]
+  readonly tracing: TracingSettings | undefined
+  readonly enablePprof: boolean
 }
 
 export type ParsedCommandLine =
@@ -216,9 +220,13 @@ function toSettings(given: Given, warnings: string[]): Settings {
   checkUnsupported(given, warnings)
   checkInvisible(given, warnings)
   const entries = flagNames().map((name): [string, unknown] => {
-    const text = given.texts.get(name)
-    const parsed: Parsed<unknown> = FLAGS[name].parse(text?.value ?? FLAGS[name].default)
-    return [name, valueOf(parsed, given, name)]
+    const flag: Flag<unknown> = FLAGS[name]
+    const parsed = flag.parse(given.texts.get(name)?.value ?? flag.default)
+    if (parsed.ok || !flag.isLenient) return [name, valueOf(parsed, given, name)]
+    warnings.push(
+      `invalid value for ${labelOf(given, name)}: ${parsed.reason}; using ${flag.default}`,
+    )
+    return [name, valueOf(flag.parse(flag.default), given, name)]
   })
   return Object.fromEntries(entries) as Settings
 }
@@ -323,6 +331,8 @@ function toConfig(
     warningRequestMs: settings['warning-unary-request-duration'] || DEFAULT_WARNING_REQUEST_MS,
     metrics: settings.metrics,
     listenMetricsUrls: settings['listen-metrics-urls'],
+    tracing: tracingSettingsOf(settings),
+    enablePprof: settings['enable-pprof'],
   }
 }
 

@@ -78,6 +78,10 @@ function isEndpoint(text: string): boolean {
   return address === undefined ? /^unixs?:\/\/./.test(text) : address.host !== ''
 }
 
+export function endpoint(text: string): Parsed<string> {
+  return isEndpoint(text) ? { ok: true, value: text } : { ok: false, reason: 'expected host:port' }
+}
+
 export function endpoints(text: string): Parsed<readonly string[]> {
   const list = text === '' ? [] : listItems(text)
   const wrong = list.find((one) => !isEndpoint(one))

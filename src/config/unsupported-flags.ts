@@ -35,13 +35,7 @@ export const UNSUPPORTED_FLAGS: Readonly<Record<string, UnsupportedFlag>> = {
   discovery: refused(text(''), V3_DISCOVERY),
   'discovery-fallback': text('exit'),
   'discovery-proxy': ignored(text(''), V3_DISCOVERY),
-  'distributed-tracing-address': text('localhost:4317'),
-  'distributed-tracing-instance-id': text(''),
-  'distributed-tracing-sampling-rate': integer('0'),
-  'distributed-tracing-service-name': text('etcd'),
   'downgrade-check-time': duration('5s'),
-  'enable-distributed-tracing': boolean('false'),
-  'enable-pprof': ignored(boolean('false'), 'profile with node --cpu-prof'),
   'experimental-compact-hash-check-enabled': ignored(
     boolean('false'),
     'members compare their data every second',

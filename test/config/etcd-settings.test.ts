@@ -101,14 +101,12 @@ describe("etcd's sample file", () => {
       name: 'default',
       dataDirectory: 'default.etcd',
       strictReconfigCheck: false,
+      enablePprof: true,
       logLevel: 'debug',
       logOutputs: ['stderr'],
       autoCompaction: { mode: 'periodic', retentionMs: 3_600_000 },
     })
-    expect(warnings).toEqual([
-      'discovery-fallback in sample has no effect here',
-      expect.stringContaining('enable-pprof in sample has no effect here'),
-    ])
+    expect(warnings).toEqual(['discovery-fallback in sample has no effect here'])
   })
 
   test('from version 3.4 also starts, with its v2 and logging keys', () => {

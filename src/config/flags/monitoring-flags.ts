@@ -1,6 +1,6 @@
-/** Flags for logging and metrics. */
+/** Flags for logging, metrics, traces and profiles. */
 
-import { logOutputs, oneOf, type Parsed } from '../flag-values.ts'
+import { anyText, endpoint, logOutputs, oneOf, wholeNumber, type Parsed } from '../flag-values.ts'
 import { logRotation } from '../log-rotation.ts'
 import { BOOLEAN, DURATION, HTTP_URLS, type Flag, choice } from './flag.ts'
 
@@ -59,6 +59,44 @@ export const MONITORING_FLAGS = {
     ...HTTP_URLS,
     description:
       'additional URLs that serve metrics and health checks, but not the API; https needs --cert-file',
+  },
+  'enable-distributed-tracing': {
+    ...BOOLEAN,
+    default: 'false',
+    description: 'send traces of sampled calls to an OpenTelemetry collector',
+    isLenient: true,
+  },
+  'distributed-tracing-address': {
+    placeholder: 'address',
+    default: 'localhost:4317',
+    description: "the collector's host and port, for OTLP over gRPC",
+    parse: endpoint,
+    isLenient: true,
+  },
+  'distributed-tracing-service-name': {
+    placeholder: 'name',
+    default: 'etcd',
+    description: 'the service name in traces; use the same on all members',
+    parse: anyText,
+  },
+  'distributed-tracing-instance-id': {
+    placeholder: 'id',
+    default: '',
+    description: 'identifies this member in traces',
+    parse: anyText,
+  },
+  'distributed-tracing-sampling-rate': {
+    placeholder: 'number',
+    default: '0',
+    description: 'how many in a million calls to trace, among those without a trace context',
+    parse: wholeNumber(0, 1_000_000),
+    isLenient: true,
+  },
+  'enable-pprof': {
+    ...BOOLEAN,
+    default: 'false',
+    description: 'serve CPU and heap profiles under /debug/pprof/ on the client URLs',
+    isLenient: true,
   },
 } as const satisfies Readonly<Record<string, Flag<unknown>>>
 

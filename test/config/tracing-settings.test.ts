@@ -1,0 +1,46 @@
+import { expect, test } from 'vitest'
+import { parseCommandLine } from '../../src/config/config.ts'
+
+function start(argv: readonly string[], env = {}, file = '') {
+  const result = parseCommandLine(argv, env, () => file)
+  if (result.type !== 'run') throw new Error(JSON.stringify(result))
+  return result
+}
+
+test('traces and profiles are off unless they are enabled', () => {
+  const { config } = start(['--distributed-tracing-sampling-rate=5'])
+  expect(config).toMatchObject({ tracing: undefined, enablePprof: false })
+})
+
+test.each(['--', '--experimental-'])('reads the tracing flags that start with %s', (prefix) => {
+  const flags = ['address=jaeger:1', 'service-name=kv', 'instance-id=n1', 'sampling-rate=1000000']
+  const { config, warnings } = start([
+    `${prefix}enable-distributed-tracing`,
+    ...flags.map((flag) => `${prefix}distributed-tracing-${flag}`),
+  ])
+  expect(warnings).toEqual([])
+  expect(config.tracing).toEqual({
+    address: 'jaeger:1',
+    serviceName: 'kv',
+    instanceId: 'n1',
+    ratePerMillion: 1_000_000,
+  })
+})
+
+test.each([
+  ['enable-pprof', 'maybe'],
+  ['enable-distributed-tracing', 'maybe'],
+  ['distributed-tracing-address', 'a b'],
+  ['distributed-tracing-sampling-rate', '-1'],
+  ['distributed-tracing-sampling-rate', '0.5'],
+  ['distributed-tracing-sampling-rate', '1000001'],
+])('starts with a warning if %s is %j', (flag, value) => {
+  const variable = `ETCD_${flag.toUpperCase().replaceAll('-', '_')}`
+  for (const { warnings } of [
+    start([`--${flag}=${value}`]),
+    start([], { [variable]: value }),
+    start(['--config-file=f'], {}, `${flag}: ${value}`),
+  ]) {
+    expect(warnings).toEqual([expect.stringMatching(/^invalid value for .*; using /)])
+  }
+})
