@@ -104,8 +104,8 @@ async function bundle() {
     },
     plugins: [
       { name: 'native-code', resolveId: nativeCode },
-      { name: 'aws-modules', resolveId: awsModules },
       { name: 'unused-code', resolveId: unusedCode, load: emptyModule },
+      { name: 'es-modules', resolveId: esModules },
     ],
   })
   const { output } = await program.write({
@@ -193,11 +193,14 @@ function nativeCode(source, importer) {
     : null
 }
 
-/** Takes the AWS SDK's ES modules, from which the bundler can drop the unused operations. */
-async function awsModules(source, importer) {
-  if (!/^@(aws-sdk|smithy)\//.test(source)) return null
+/** Takes the ES modules of the AWS SDK and OpenTelemetry, from which the bundler can drop unused code. */
+async function esModules(source, importer) {
+  if (!/^@(aws-sdk|smithy|opentelemetry)\//.test(source)) return null
   const { id } = await this.resolve(source, importer)
-  return this.resolve(slashed(id).replace('/dist-cjs/', '/dist-es/'), importer)
+  const path = slashed(id)
+    .replace('/dist-cjs/', '/dist-es/')
+    .replace(/(?<=@opentelemetry\/[^/]+\/build\/)src/, 'esm')
+  return this.resolve(path, importer)
 }
 
 /** Replaces the modules in UNUSED with an empty one. */
