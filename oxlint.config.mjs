@@ -16,7 +16,7 @@ export const LAYERS = [
   ['config'],
   ['server'],
   ['gateway'],
-  ['discovery'],
+  ['discovery', 'tracing', 'profiling'],
   ['backup', 'mirror', 'standby'],
   ['recovery'],
   ['console', 'cli'],

@@ -85,6 +85,9 @@ export class GatewayContext implements CallContext {
 
   metadata(name: string): string | undefined {
     const { headers } = this.#request
+    if (name === 'traceparent' || name === 'tracestate') {
+      return headers[METADATA_PREFIX + name] ?? headers[name]
+    }
     if (name !== 'token') return headers[METADATA_PREFIX + name]
     const given = headers[TOKEN_HEADER]
     if (given !== undefined) return given

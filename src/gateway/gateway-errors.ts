@@ -14,7 +14,7 @@ const HTTP_STATUS = [
 
 const JSON_HEADERS = { 'content-type': 'application/json', 'x-content-type-options': 'nosniff' }
 
-function httpStatusOf({ code }: StatusError): number {
+export function httpStatusOf({ code }: StatusError): number {
   return HTTP_STATUS[code]
 }
 

@@ -58,18 +58,24 @@ export class LocalKeys {
     this.#responses = responses
   }
 
-  /** Logs in only after a refusal, so a password meant for a proxy does no harm while logins are off. */
   async range(
     asked: RangeRequestInput,
     request: HttpRequest,
     response: HttpResponse,
   ): Promise<RangeResponse> {
-    const read = async (): Promise<RangeResponse> => {
-      const caller = this.#loggedIn.get(request) ?? request
-      return decodeRangeResponse(
-        await this.#call(this.#range, encodeRangeRequest(asked), caller, response),
-      )
-    }
+    const body = encodeRangeRequest(asked)
+    return decodeRangeResponse(await this.call(this.#range, body, request, response))
+  }
+
+  /** Logs in only after a refusal, so a password meant for a proxy does no harm while logins are off. */
+  async call(
+    method: UnaryMethod,
+    body: Uint8Array,
+    request: HttpRequest,
+    response: HttpResponse,
+  ): Promise<Uint8Array> {
+    const read = (): Promise<Uint8Array> =>
+      this.#call(method, body, this.#loggedIn.get(request) ?? request, response)
     try {
       return await read()
     } catch (error) {

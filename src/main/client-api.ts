@@ -10,7 +10,8 @@ import { ResponsePool } from '../rpc/pools/response-pool.ts'
 import type { Config } from '../config/config.ts'
 import { loopbackNames } from '../config/exposure.ts'
 import { GRPC_OVERHEAD_BYTES } from '../config/server-options.ts'
-import { clientHttp } from './client-http.ts'
+import { clientHttp, type ClientHttpParts } from './client-http.ts'
+import type { Diagnostics } from './diagnostics.ts'
 import { ConsoleFiles } from '../console/server/console-files.ts'
 import { Console } from '../console/server/console.ts'
 import { JsonGateway } from '../gateway/json-gateway.ts'
@@ -32,9 +33,10 @@ export async function clientApi(
   config: Config,
   surroundings: Surroundings,
   log: Log,
+  diagnostics?: Diagnostics,
 ): Promise<ListenerOptions> {
   const { calls } = server.metrics
-  const methods = server.methods()
+  const methods = diagnostics?.traced?.(server.methods()) ?? server.methods()
   calls.expect(methods)
   const logger = log.logger('rpc')
   const { accounts } = server
@@ -44,7 +46,8 @@ export async function clientApi(
   const pools = { responsePool, uploadPool }
   registerAccountGauges(server.metrics.registry, governor)
   registerLoadGauges(server.metrics.registry, config.memory, responsePool, server.view.reads)
-  const answered = newHttp(server, methods, pools, config, surroundings, log)
+  const profiles = diagnostics?.profiles?.(server, new LocalKeys(methods, logger, responsePool))
+  const answered = newHttp(server, methods, profiles, pools, config, surroundings, log)
   const { pause } = surroundings
   const onHttp = pause === undefined ? answered : pause.http(answered)
   if (config.rpcThread)
@@ -66,6 +69,7 @@ export async function clientApi(
 function newHttp(
   server: MemberServer,
   methods: readonly Method[],
+  profiles: ClientHttpParts['profiles'],
   pools: { readonly responsePool: ResponsePool; readonly uploadPool: UploadPool },
   config: Config,
   { wallMs }: Surroundings,
@@ -85,6 +89,7 @@ function newHttp(
       ? new PlainValues(new LocalKeys(methods, logger, responsePool))
       : undefined,
     console: newConsole(server, methods, config, { gateway, ...pools }, datacenters, log),
+    profiles,
     services: new ServiceLists(methods, {
       logger,
       wallMs,

@@ -5,6 +5,7 @@
  *                                         ├─ /kv/…     plain values
  *                                         ├─ /, /ui/…  console
  *                                         ├─ /services lists of services
+ *                                         ├─ /debug/pprof/… profiles
  *                                         └─ else      health, version, metrics
  */
 
@@ -17,6 +18,7 @@ import type { JsonGateway } from '../gateway/json-gateway.ts'
 import type { PlainValues } from '../gateway/plain-values.ts'
 import { pathOf } from '../gateway/request-target.ts'
 import type { ServiceLists } from '../discovery/service-lists.ts'
+import type { ProfileRoutes } from '../profiling/profile-routes.ts'
 
 /** The handlers. Disabled ones are undefined. */
 export interface ClientHttpParts {
@@ -24,11 +26,12 @@ export interface ClientHttpParts {
   readonly gateway: JsonGateway | undefined
   readonly values?: PlainValues | undefined
   readonly console?: Console | undefined
+  readonly profiles?: ProfileRoutes | undefined
   readonly services: ServiceLists
 }
 
 export function clientHttp(
-  { api, gateway, values, console, services }: ClientHttpParts,
+  { api, gateway, values, console, profiles, services }: ClientHttpParts,
   rules: AccessRules,
 ): HttpHandler {
   const handler: HttpHandler = (request, body, response) => {
@@ -40,6 +43,7 @@ export function clientHttp(
       (gateway?.handle(pathname, request, body, response) === true ||
         values?.handle(pathname, request, response) === true ||
         console?.handle(pathname, request, body, response) === true ||
+        profiles?.handle(pathname, request, response) === true ||
         services.handle(pathname, request, response))
     if (isAnswered) return
     api.handle(request, body, response)

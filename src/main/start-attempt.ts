@@ -41,6 +41,7 @@ import { ownPeerUrls } from '../config/own-peer-urls.ts'
 import { Addresses } from './addresses.ts'
 import { clientApi } from './client-api.ts'
 import { ClientSockets } from './client-sockets.ts'
+import { loadDiagnostics, type Diagnostics } from './diagnostics.ts'
 import type { DnsSockets } from './dns-sockets.ts'
 import { EarlyClients } from './early-clients.ts'
 import { connectionsMax } from './file-budget.ts'
@@ -149,6 +150,12 @@ export class StartAttempt {
     const heap = keyHeap(config.memory, this.#log.logger('server'), (error) => this.#onFatal(error))
     const search = this.#searchAt(addresses)
     this.#closers = [release, () => search.close()]
+    // Load these before the keys, so that heap profiles include the keys.
+    const diagnostics = await loadDiagnostics(
+      config,
+      this.#surroundings,
+      this.#log.logger('server'),
+    )
     // Search before opening the storage, which would create files. A restore or a standby's first
     // copy needs a vacant directory, and so does a manual restore after a refused start.
     const vacant = hasJobs(config) ? await this.#surroundings.vacantDirectory?.() : undefined
@@ -194,7 +201,7 @@ export class StartAttempt {
     observer.register(registry)
     if (peers.transport.closed) server.metrics.closedConnections.add(peers.transport.closed)
     if (this.#surroundings.ownsProcess) server.metrics.process = new ProcessMetrics(registry)
-    return this.#serve(addresses, early, server, storage).finally(closeEarly)
+    return this.#serve(addresses, early, server, storage, diagnostics).finally(closeEarly)
   }
 
   async #serve(
@@ -202,6 +209,7 @@ export class StartAttempt {
     early: EarlyClients,
     server: MemberServer,
     storage: OpenedStorage,
+    diagnostics: Diagnostics,
   ): Promise<AttemptResult> {
     const { config } = addresses
     const { keepsAlive } = this.#surroundings
@@ -209,7 +217,7 @@ export class StartAttempt {
     const listening = await ClientSockets.open({
       addresses,
       early,
-      wire: await clientApi(server, config, this.#surroundings, log),
+      wire: await clientApi(server, config, this.#surroundings, log, diagnostics),
       http: new HttpApi(server.view, log.logger('server')),
       monitors: server.monitors,
       logger: log.logger('rpc'),

@@ -155,6 +155,11 @@ export function errorText(name: ErrorName): string {
   return TABLE[name][1]
 }
 
+/** Whether a message is one of the table's, which quote nothing from a request. */
+export function isFixedText(message: string): boolean {
+  return Object.values(TABLE).some(([, text]) => text === message)
+}
+
 const CODE_NAMES: Readonly<Record<number, string>> = {
   [STATUS.INVALID_ARGUMENT]: 'InvalidArgument',
   [STATUS.PERMISSION_DENIED]: 'PermissionDenied',

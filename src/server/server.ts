@@ -41,6 +41,7 @@ export class MemberServer {
   #cacheBytes = 0
   #isCaughtUp = false
   #onLeading: (() => void) | undefined
+  #isDraining = false
   #isStopped = false
 
   constructor(storage: OpenedStorage, member: Bootstrapped, options: MemberOptions) {
@@ -95,6 +96,10 @@ export class MemberServer {
 
   get isAuthEnabled(): boolean {
     return this.#parts.applier.auth.enabled
+  }
+
+  get isDraining(): boolean {
+    return this.#isDraining
   }
 
   get isKeyMemoryFull(): boolean {
@@ -195,6 +200,7 @@ export class MemberServer {
 
   /** Closes the clients' open-ended streams, so that the calls in flight can drain. */
   endStreams(): void {
+    this.#isDraining = true
     this.#parts.services.endStreams()
   }
 

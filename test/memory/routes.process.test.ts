@@ -10,6 +10,7 @@ import { ConsoleService } from '../../src/console/server/console-service.ts'
 import { GATEWAY_PATHS } from '../../src/gateway/gateway-paths.ts'
 import { clientApi } from '../../src/main/client-api.ts'
 import { realSurroundings } from '../../src/main/surroundings.ts'
+import { ProfileRoutes } from '../../src/profiling/profile-routes.ts'
 import { Listener } from '../../src/rpc/listener.ts'
 import type { MemberServer } from '../../src/server/server.ts'
 import { uint32 } from '../rpc/native/raw-client.ts'
@@ -35,7 +36,9 @@ async function start(engine: string): Promise<void> {
   server = await newMemoryServer({ passwords: PASSWORDS })
   await server.start()
   const log = { logger: () => recordingLogger(), setLevel: ignore, reopen: ignore, close: ignore }
-  const api = await clientApi(server, parsed.config, realSurroundings(parsed.config, log), log)
+  const api = await clientApi(server, parsed.config, realSurroundings(parsed.config, log), log, {
+    profiles: (_, calls) => new ProfileRoutes({ server, calls } as never),
+  })
   const result = await Listener.listen({ host: '127.0.0.1', port: 0 }, api)
   if (!result.ok) throw new Error(result.message)
   port = result.listener.port
@@ -104,14 +107,20 @@ describe.each(['native', 'grpc-js'])('on the %s engine', (engine) => {
     })
   })
 
-  test.each(['/health', '/metrics', '/version', '/kv/k', '/services', '/ui/', '/none'])(
-    '%s responds without reading a body',
-    async (path) => {
-      const request = begin(path)
-      await until('it responds', () => request.text() !== '')
-      expect(transferBytes()).toBe(0)
-    },
-  )
+  test.each([
+    '/health',
+    '/metrics',
+    '/version',
+    '/kv/k',
+    '/services',
+    '/ui/',
+    '/debug/pprof/heap',
+    '/none',
+  ])('%s responds without reading a body', async (path) => {
+    const request = begin(path)
+    await until('it responds', () => request.text() !== '')
+    expect(transferBytes()).toBe(0)
+  })
 
   describe('with logins on', () => {
     const post = (path: string, fields: object, authorization = '') =>

@@ -133,6 +133,6 @@ function rangeFields(key: Key, rangeEnd = '' as Key): LogFields {
   return { key: textOf(key), ...(rangeEnd === '' ? {} : { 'range-end': textOf(rangeEnd) }) }
 }
 
-function textOf(key: Key): string {
+export function textOf(key: Key): string {
   return Buffer.from(key.slice(0, KEY_LENGTH_MAX), 'latin1').toString()
 }

@@ -57,6 +57,7 @@ export type ConsolePath =
 
 export type CallPath =
   | ConsolePath
+  | '/quorate.Member/profile'
   | PathsOf<typeof AuthService>
   | PathsOf<typeof ClientsService>
   | PathsOf<typeof ClusterService>
@@ -161,6 +162,7 @@ const CALL_PERMISSIONS: Readonly<Record<CallPath, RequiredPermission>> = {
   // Slow requests reveal key names.
   '/quorate.Member/slow': 'administrator',
   '/quorate.Member/clients': 'administrator',
+  '/quorate.Member/profile': 'administrator',
   '/clientspb.Clients/List': 'administrator',
   '/grpc.health.v1.Health/Check': 'nobody',
   '/grpc.health.v1.Health/Watch': 'nobody',

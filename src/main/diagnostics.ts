@@ -1,0 +1,37 @@
+/** Loads the code for traces and for profiles, each only if its flag is set. Both last until the process exits. */
+
+import type { Logger } from '../base/ports.ts'
+import type { Config } from '../config/config.ts'
+import type { LocalKeys } from '../gateway/local-keys.ts'
+import type { ProfileRoutes } from '../profiling/profile-routes.ts'
+import type { Method } from '../rpc/engine.ts'
+import type { MemberServer } from '../server/server.ts'
+import type { Surroundings } from './surroundings.ts'
+
+export interface Diagnostics {
+  traced?: (methods: readonly Method[]) => Method[]
+  profiles?: (server: MemberServer, calls: LocalKeys) => ProfileRoutes
+}
+
+export async function loadDiagnostics(
+  { tracing, enablePprof, electionTimeoutMs, advertiseClientUrls: [url] }: Config,
+  { ownsProcess, clock, random }: Pick<Surroundings, 'ownsProcess' | 'clock' | 'random'>,
+  logger: Logger,
+): Promise<Diagnostics> {
+  const loaded: Diagnostics = {}
+  if (!ownsProcess) {
+    if (tracing || enablePprof) logger.warn('an embedded server has no traces or profiles')
+    return loaded
+  }
+  if (tracing !== undefined) {
+    const { withTracing } = await import('../tracing/tracing.ts')
+    loaded.traced = (methods) => withTracing(methods, tracing, { clock, random, logger, url })
+  }
+  if (enablePprof) {
+    const { V8Profiler } = await import('../profiling/v8-profiler.ts')
+    const { ProfileRoutes: Routes } = await import('../profiling/profile-routes.ts')
+    const parts = { profiler: await V8Profiler.start(), electionTimeoutMs, logger }
+    loaded.profiles = (server, calls) => new Routes({ ...parts, server, calls })
+  }
+  return loaded
+}

@@ -1,0 +1,45 @@
+import type { ReadableSpan } from '@opentelemetry/sdk-trace'
+import { expect, test, vi } from 'vitest'
+import { BEHIND, SpanQueue, SPANS_MAX } from '../../src/tracing/span-queue.ts'
+import { fakeTimers } from '../server/support/test-cluster.ts'
+import { deferred } from '../support/deferred.ts'
+
+fakeTimers()
+
+function filledQueue(count: number, respond: () => Promise<void>) {
+  const batches: number[] = []
+  const drops: string[] = []
+  const queue = new SpanQueue({
+    send: (spans) => {
+      batches.push(spans.length)
+      return respond()
+    },
+    onDropped: (reason) => drops.push(reason),
+  })
+  for (let i = 0; i < count; i++) queue.onEnd({} as ReadableSpan)
+  return { queue, batches, drops }
+}
+
+test('sends a full batch at once, and the rest after a pause', async () => {
+  const { batches, drops } = filledQueue(300, () => Promise.resolve())
+  expect(batches).toEqual([256])
+  await vi.advanceTimersByTimeAsync(200)
+  expect([batches, drops]).toEqual([[256, 44], []])
+})
+
+test('holds a bounded number of spans for a hung collector, and sends them when it responds', async () => {
+  const response = deferred()
+  const { queue, batches, drops } = filledQueue(256 + SPANS_MAX + 1, () => response.promise)
+  expect([queue.isFull, batches, drops]).toEqual([true, [256], [BEHIND]])
+  response.resolve()
+  await vi.advanceTimersByTimeAsync(200)
+  expect([queue.isFull, batches.length]).toEqual([false, 1 + SPANS_MAX / 256])
+})
+
+test('reports a failed batch, and pauses before the next', async () => {
+  const { batches, drops } = filledQueue(1000, () => Promise.reject(new Error('refused')))
+  await vi.advanceTimersByTimeAsync(199)
+  expect(drops).toEqual(['refused'])
+  await vi.advanceTimersByTimeAsync(1)
+  expect(batches).toHaveLength(2)
+})
