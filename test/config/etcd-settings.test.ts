@@ -118,8 +118,8 @@ describe("etcd's sample file", () => {
       debug: false,
     })
     expect(config.logOutputs).toEqual(['stderr'])
-    expect(warnings).toHaveLength(3)
-    expect(warnings[2]).toBe('enable-v2 in sample has no effect here: only the v3 API is served')
+    expect(warnings).toHaveLength(2)
+    expect(warnings[1]).toBe('enable-v2 in sample has no effect here: only the v3 API is served')
   })
 })
 

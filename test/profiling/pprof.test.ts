@@ -3,7 +3,7 @@ import { expect, test } from 'vitest'
 import { cpuPprof, heapPprof } from '../../src/profiling/pprof.ts'
 
 function frame(functionName: string, lineNumber = -1) {
-  const url = lineNumber < 0 ? '' : 'file:///dist/a.js'
+  const url = lineNumber < 0 ? '' : 'file:///app/a.js'
   return { functionName, url, lineNumber, columnNumber: 0, scriptId: '1' }
 }
 
