@@ -33,9 +33,12 @@ test.each([
   expect(newSampler(rate).sample({ traceparent }) !== undefined).toBe(isTraced)
 })
 
-test("keeps the parent's trace state", () => {
-  const parent = newSampler(0).sample({ traceparent: `00-${IDS}-01`, tracestate: 'a=b' })
-  expect(trace.getSpanContext(parent!)?.traceState?.serialize()).toBe('a=b')
+test.each([
+  ['keeps a short', 'a=b', 'a=b'],
+  ['ignores a long', 'a=b'.padEnd(513), ''],
+])('%s trace state', (_, tracestate, kept) => {
+  const parent = newSampler(0).sample({ traceparent: `00-${IDS}-01`, tracestate })
+  expect(trace.getSpanContext(parent!)?.traceState?.serialize()).toBe(kept)
 })
 
 test('traces a burst of calls, and then one in each millisecond', () => {
