@@ -64,6 +64,15 @@ test('the list, doctor and the metric show the use of a quota', async () => {
   ])
 })
 
+test('quota set notes a prefix without a slash, and keeps the prefix', async () => {
+  expect(await bed.quorate('quota set /c --keys 5')).toMatchObject({
+    code: 0,
+    out: 'Set the quota of /c to 5 keys, with no limit for bytes.\n',
+    err: expect.stringContaining('without a final slash'),
+  })
+  expect(await err('quota set /c/ --keys 5')).toBe('')
+})
+
 test('every kind of client gets the same refusal', async () => {
   expect(await err('quota set /b/ --keys 4')).toContain('already uses 100%')
   const message =

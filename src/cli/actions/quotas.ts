@@ -36,6 +36,8 @@ export async function setQuota({
       ? jsonLine({ ...jsonOf(quota), missing: missing.map(({ name }) => name) })
       : `Set the quota of ${keyText(prefix)} to ${limitsText(quota)}.`,
   ])
+  if (!prefix.endsWith('/'))
+    warn('Note: without a final slash, the quota also limits every longer name with this prefix')
   if (shareOf(quota) >= 1) warn(`Warning: the folder already uses ${percentText(quota)} of it`)
   warnOfMissing(missing, 'so writes through it are not limited yet', USAGE_RELEASE)
   return missing.length === 0 ? 0 : EXIT_INCOMPLETE
