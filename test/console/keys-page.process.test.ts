@@ -63,7 +63,7 @@ describe.skipIf(isMissing(chromium))(suiteName('the Keys page', chromium), () =>
     await person.goTo('#keys?folder=/sizes/')
     await person.button('Sizes').click()
     const first = person.page.getByRole('dialog').getByRole('row').nth(1)
-    expect(await first.innerText()).toBe('b/\t30 KiB\t10 KiB\t20 KiB\t1')
+    expect(await first.innerText()).toBe('b/\t31 kB\t10 kB\t21 kB\t1')
     await first.getByRole('link').click()
     await person.sees('<i>hot')
   })

@@ -39,8 +39,8 @@ describe.skipIf(isMissing(chromium))(suiteName('members in the console', chromiu
     const person = await browser.open(leaderUrl, '#raft')
     await person.page.getByRole('cell', { name: 'Replicate' }).nth(1).waitFor()
     await person.page.route('**/api/member', sendSnapshot)
-    await person.page.getByRole('cell', { name: '3 (2 MiB)' }).waitFor()
-    await person.sees('10 MiB of 40 MiB sent')
+    await person.page.getByRole('cell', { name: '3 (2.1 MB)' }).waitFor()
+    await person.sees('10 MB of 42 MB sent')
     await person.close()
   })
 

@@ -29,6 +29,8 @@ export interface ClusterFacts {
   readonly folderQuotas?: Seen<readonly FolderQuotaFacts[]> | undefined
   /** Whether authentication is on. Undefined where that is not checked. */
   readonly requiresLogin?: Seen<boolean> | undefined
+  /** Formats a member's limits, which are otherwise in MiB or GiB. */
+  readonly limitText?: (bytes: number) => string
 }
 
 export interface MemberFacts {

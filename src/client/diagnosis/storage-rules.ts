@@ -36,8 +36,9 @@ export const disk = eachServer(({ metrics }, name) => {
   )
 })
 
-export const quota = eachServer(({ status, metrics }, name) => {
-  if (metrics.ok && isKeyMemoryLow(metrics.value)) return keyMemoryProblem(metrics.value, name)
+export const quota = eachServer(({ status, metrics }, name, { limitText = binarySizeText }) => {
+  if (metrics.ok && isKeyMemoryLow(metrics.value))
+    return keyMemoryProblem(metrics.value, name, limitText)
   if (!status.ok) return status.reason
   const { fileBytes, usedBytes } = status.value
   const limit = status.value.quotaBytes || (metrics.ok ? metrics.value.quotaBytes : undefined)
@@ -51,7 +52,7 @@ export const quota = eachServer(({ status, metrics }, name) => {
   }
   const defrag = metrics.ok && !isEtcd ? '' : ' and then "quorate defrag"'
   return (bytes < limit * QUOTA_CRITICAL ? warning : critical)(
-    `${name} uses ${Math.floor((100 * bytes) / limit)}% of its quota of ${sizeText(limit)}.`,
+    `${name} uses ${Math.floor((100 * bytes) / limit)}% of its quota of ${limitText(limit)}.`,
     `Writes fail at 100%. Run "quorate compaction REVISION" (${COMPACTION_CAUTION})${defrag}, or raise --quota-backend-bytes.${isEtcd ? '' : ` ${SEE_DU}`}`,
   )
 })
@@ -66,14 +67,15 @@ function isKeyMemoryLow({
 function keyMemoryProblem(
   { keyMemoryBytes: bytes = 0, keyMemoryLimitBytes: limit = Infinity }: MetricFacts,
   name: string,
+  limitText: (bytes: number) => string,
 ) {
   return (bytes < limit * QUOTA_CRITICAL ? warning : critical)(
-    `${name} uses ${Math.floor((100 * bytes) / limit)}% of its ${sizeText(limit)} of memory for keys and leases.`,
+    `${name} uses ${Math.floor((100 * bytes) / limit)}% of its ${limitText(limit)} of memory for keys and leases.`,
     `Writes fail at 100%. ${FREE_KEY_MEMORY}`,
   )
 }
 
-function sizeText(bytes: number): string {
+function binarySizeText(bytes: number): string {
   const [unit, size] = bytes < 2 ** 30 ? ['MiB', bytes / 2 ** 20] : ['GiB', bytes / 2 ** 30]
   return `${Number(size.toFixed(2))} ${unit}`
 }

@@ -2,13 +2,14 @@
 
 import { signal } from '@preact/signals'
 
+export { sizeText } from '../../base/amounts.ts'
+
 export type Language = 'en' | 'zh'
 
 /** `{name}` is a placeholder, and `{count|key|keys}` picks the singular or the plural. */
 export type Text = readonly [english: string, chinese: string]
 export type Values = Readonly<Record<string, string | number>>
 
-const UNITS = ['B', 'KiB', 'MiB', 'GiB', 'TiB'] as const
 const PLACEHOLDER = /\{(\w+)(?:\|([\w ]+)\|([\w ]+))?\}/g
 
 export const language = signal<Language>('en')
@@ -29,10 +30,4 @@ export function translator<Name extends string>(
 
 export function number(value: number): string {
   return value.toLocaleString(language.value)
-}
-
-export function sizeText(bytes: number): string {
-  const step = Math.min(UNITS.length - 1, Math.floor(Math.log2(Math.max(bytes, 1)) / 10))
-  const value = bytes / 2 ** (10 * step)
-  return `${number(value < 10 ? Math.round(value * 10) / 10 : Math.round(value))} ${UNITS[step]}`
 }

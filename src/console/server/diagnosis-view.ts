@@ -3,6 +3,7 @@
 import { X509Certificate } from 'node:crypto'
 import { readFile } from 'node:fs/promises'
 import type { DiagnosisResponse } from '../api-types.ts'
+import { sizeText } from '../../base/amounts.ts'
 import { diagnose } from '../../client/diagnosis/diagnose.ts'
 import {
   TIMED_OUT,
@@ -63,6 +64,7 @@ export async function viewDiagnosis(
     ),
     servers: await Promise.all(started.map((member) => serverFacts(view, member, listening))),
     committedIndex,
+    limitText: sizeText,
     folderQuotas: folderQuotas(view, caller),
     certificates: [
       ...(await ownCertificates(listening.listenClientUrls, listening.clientTls)),
