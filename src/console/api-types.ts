@@ -126,6 +126,20 @@ export interface FolderSizesResponse extends SizeSums {
   })[]
 }
 
+export interface QuotasResponse {
+  readonly limits: readonly FolderLimit[]
+}
+
+/** A quota has one or two of these. */
+export interface FolderLimit {
+  readonly prefix: string
+  readonly unit: 'keys' | 'bytes'
+  /** Negative while the member is counting. */
+  readonly used: number
+  readonly max: number
+  readonly percent: number
+}
+
 /** The watches that cover a key, on all members. */
 export interface WatchersResponse {
   readonly watches: readonly {

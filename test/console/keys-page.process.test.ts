@@ -57,15 +57,18 @@ describe.skipIf(isMissing(chromium))(suiteName('the Keys page', chromium), () =>
     }
   }
 
-  test("shows a folder's sizes on request, the largest first", async () => {
+  test("shows a folder's sizes, the largest first, and drills down by URL", async () => {
     await client.put('/sizes/a', 'x')
     for (let i = 0; i < 3; i++) await client.put('/sizes/b/<i>hot', 'x'.repeat(10_240))
     await person.goTo('#keys?folder=/sizes/')
-    await person.button('Sizes').click()
-    const first = person.page.getByRole('dialog').getByRole('row').nth(1)
+    await person.link('Sizes').click()
+    const first = person.page.locator('.sizes').getByRole('row').nth(1)
     expect(await first.innerText()).toBe('b/\t31 kB\t10 kB\t21 kB\t1')
     await first.getByRole('link').click()
-    await person.sees('<i>hot')
+    await first.getByText('<i>hot').waitFor()
+    expect(new URL(person.page.url()).hash).toBe('#keys?folder=%2Fsizes%2Fb%2F&sizes=1')
+    await person.link('/sizes/').click()
+    await first.getByText('b/').waitFor()
   })
 
   test('edits JSON by keyboard, and keeps the draft through Escape and a reload', async () => {

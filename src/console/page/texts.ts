@@ -46,6 +46,7 @@ export const COMMON = {
   tokenError: ['Your session has expired.', '登录已失效。'],
   compactedError: ['This revision has been compacted.', '此修订版本已被压缩清除。'],
   spaceError: ['The database is full.', '数据库已满。'],
+  quotaOf: ['Quota of {folder}', '{folder} 的配额'],
   folderQuotaError: ['A folder has reached its quota.', '有文件夹已达到配额上限。'],
   sizeError: ['The request is too large.', '内容过大，超出单次请求的上限。'],
   tooManyError: ['Too many requests or operations at once.', '一次请求过多。'],

@@ -26,6 +26,7 @@ import { viewLocks } from './lock-view.ts'
 import { SECONDS_MAX, viewMember } from './member-view.ts'
 import { pairOfKey, pairOfPrefix, type KeyPair } from './prefix.ts'
 import { ConsoleRequest, invalidArgument } from './console-request.ts'
+import { viewQuotas } from './quota-view.ts'
 import { ReadableKeys } from './readable-keys.ts'
 import { pastFolder } from './revert/past-folder.ts'
 import { previewStep, revertStep, valuesToWrite, type RevertPorts } from './revert/revert-steps.ts'
@@ -86,6 +87,7 @@ export class ConsoleService {
       own('/quorate.Keys/sizes', (request, call) =>
         viewSizes(this.#ports, request.key('prefix'), call),
       ),
+      own('/quorate.Keys/quotas', (_request, call) => viewQuotas(this.#ports, call)),
       own('/quorate.Keys/past', (request, call) => pastFolder(this.#ports, request, call)),
       own('/quorate.Keys/preview', (request, call) => previewStep(this.#ports, request, call)),
       own('/quorate.Keys/revert', (request, call) => revertStep(this.#ports, request, call)),

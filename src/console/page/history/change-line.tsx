@@ -13,6 +13,7 @@ import { linkToPast, UndoButton } from '../undo/undo-button.tsx'
 import { t } from './texts.ts'
 
 const SHOWN_BYTES = 80
+const QUOTA_PREFIX = 'quorate/quotas/'
 
 interface KeyLineProps {
   readonly change: KeyChange
@@ -23,7 +24,9 @@ interface KeyLineProps {
 export function KeyLine({ change, folder = NO_BYTES }: KeyLineProps): JSX.Element {
   const { count, isLeased, revision } = change
   const key = fromBase64(change.key)
-  const name = shown((key.slice(folder.length) || key) as Bytes)
+  const name = key.startsWith(QUOTA_PREFIX)
+    ? t('quotaOf', { folder: shown(key.slice(QUOTA_PREFIX.length) as Bytes) })
+    : shown((key.slice(folder.length) || key) as Bytes)
   return (
     <Line
       name={
@@ -62,6 +65,7 @@ export function DeletionLine({ deletion }: { readonly deletion: Deletion }): JSX
 }
 
 export function folderName(folder: Bytes): string {
+  if (folder.startsWith(QUOTA_PREFIX)) return t('quotas')
   return folder === '' ? t('topLevel') : shown(folder)
 }
 

@@ -6,6 +6,7 @@ import { COMMON } from '../texts.ts'
 export const t = translator({
   ...COMMON,
   changedTogether: ['Changed together', '同时更改'],
+  quotas: ['Quotas', '配额'],
   period: ['Period', '时间范围'],
   lastMinutes: ['Last 10 minutes', '最近 10 分钟'],
   lastHour: ['Last hour', '最近 1 小时'],

@@ -1,4 +1,4 @@
-/** The addresses of the Keys page: `key` with `edit`, `folder` with `from`, `new`, and `q`. */
+/** The addresses of the Keys page: `key` with `edit`, `folder` with `from` or `sizes`, `new`, and `q`. */
 
 import { fromShown, NO_BYTES, shown, type Bytes } from '../bytes.ts'
 import { linkTo, parameter, type Parameters } from '../route.ts'
@@ -20,6 +20,10 @@ export function editorLink(key: Bytes): string {
 /** `from` is the first key of a later page. */
 export function folderLink(folder: Bytes, from?: Bytes): string {
   return linkTo('keys', { folder: shown(folder) || undefined, from: from && shown(from) })
+}
+
+export function sizesLink(folder: Bytes): string {
+  return linkTo('keys', { folder: shown(folder) || undefined, sizes: '1' })
 }
 
 export function newKeyLink(start: Bytes): string {

@@ -3,34 +3,20 @@
 import { useSignal } from '@preact/signals'
 import type { JSX } from 'preact'
 import { useEffect } from 'preact/hooks'
-import type { FolderSizesResponse, SizeSums } from '../../api-types.ts'
-import { fromBase64, shown, toBase64, type Bytes } from '../bytes.ts'
+import type { FolderLimit, FolderSizesResponse, SizeSums } from '../../api-types.ts'
+import { fromBase64, NO_BYTES, toBase64, type Bytes } from '../bytes.ts'
+import { useCommands } from '../commands.ts'
 import { number, sizeText } from '../language.ts'
+import { mayReadPrefix } from '../own-permissions.ts'
 import { ask } from '../server.ts'
-import { Dialog } from '../ui/dialog.tsx'
 import { Problem } from '../ui/problem.tsx'
-import { folderLink, keyLink, nameWithin } from './address.ts'
+import { folderLink, follow, keyLink, nameWithin, sizesLink } from './address.ts'
+import { QuotaBadge, Quotas, useLimits } from './folder-quotas.tsx'
 import { t } from './texts.ts'
+import { Title } from './title.tsx'
 
-interface SizesProps {
-  readonly folder: Bytes
-  readonly onClose: () => void
-}
-
-export function Sizes({ folder }: Pick<SizesProps, 'folder'>): JSX.Element {
-  const isOpen = useSignal(false)
-  return (
-    <>
-      <button type="button" onClick={() => (isOpen.value = true)}>
-        {t('sizes')}
-      </button>
-      {isOpen.value && <Measurement folder={folder} onClose={() => (isOpen.value = false)} />}
-    </>
-  )
-}
-
-/** Closing the dialog cancels the member's work. */
-function Measurement({ folder, onClose }: SizesProps): JSX.Element {
+/** Leaving the view cancels the member's work. */
+export function Sizes({ folder }: { readonly folder: Bytes }): JSX.Element {
   const result = useSignal<{ sizes?: FolderSizesResponse; error?: unknown } | undefined>(undefined)
   useEffect(() => {
     const abort = new AbortController()
@@ -40,39 +26,53 @@ function Measurement({ folder, onClose }: SizesProps): JSX.Element {
     )
     return () => abort.abort()
   }, [folder])
-  const title = folder === '' ? t('allSizes') : t('sizesOf', { folder: shown(folder) })
+  useCommands(() => [
+    { title: t('showKeys'), shortcut: 'Escape', run: () => follow(folderLink(folder)) },
+  ])
+  const limitsOf = useLimits()
   return (
-    <Dialog label={title} class="wide" onClose={onClose}>
-      <h2>{title}</h2>
+    <article>
+      <Title
+        name={folder}
+        linkOf={(above) => (mayReadPrefix(above) ? sizesLink(above) : folderLink(above))}
+      />
+      <div class="toolbar">
+        <p class="facts">
+          <a href={folderLink(folder)}>{t('showKeys')}</a>
+          {folder !== '' && mayReadPrefix(NO_BYTES) && (
+            <a href={sizesLink(NO_BYTES)}>{t('allSizes')}</a>
+          )}
+        </p>
+      </div>
+      <Quotas limits={limitsOf(folder)} />
+      <h2>{t('sizes')}</h2>
       <p class="quiet" role="status">
         {t(result.value ? 'aboutHistoryBytes' : 'measuring')}
       </p>
       <Problem error={result.value?.error} />
       {result.value?.sizes && (
-        <Table sizes={result.value.sizes} folder={folder} onClose={onClose} />
+        <Table sizes={result.value.sizes} folder={folder} limitsOf={limitsOf} />
       )}
-      <p class="actions end">
-        <button type="button" onClick={onClose}>
-          {t(result.value ? 'close' : 'cancel')}
-        </button>
-      </p>
-    </Dialog>
+    </article>
   )
 }
 
-function Table({
-  sizes,
-  folder,
-  onClose,
-}: SizesProps & { readonly sizes: FolderSizesResponse }): JSX.Element {
+interface TableProps {
+  readonly sizes: FolderSizesResponse
+  readonly folder: Bytes
+  readonly limitsOf: (name: Bytes) => FolderLimit[]
+}
+
+function Table({ sizes, folder, limitsOf }: TableProps): JSX.Element {
+  const inherited = new Set(limitsOf(folder))
   const hidden = sizes.entryCount - sizes.entries.length
   return (
     <table class="sizes">
       <thead>
         <tr>
           <th>{t('name')}</th>
-          <th class="number sum">{t('totalBytes')}</th>
-          <th class="number">{t('currentBytes')}</th>
+          <th class="number">{t('totalBytes')}</th>
+          <th class="number current">{t('currentBytes')}</th>
           <th class="number">{t('history')}</th>
           <th class="number">{t('keysColumn')}</th>
         </tr>
@@ -81,17 +81,12 @@ function Table({
         {sizes.entries.map((entry, i) => {
           const key = fromBase64(entry.key)
           const name = nameWithin(folder, key)
-          const link = entry.isFolder ? folderLink(key) : keyLink(key)
+          const link = entry.isFolder ? sizesLink(key) : keyLink(key)
           return (
             <tr key={i}>
               <td class="code">
-                {entry.isTruncated ? (
-                  `${name}…`
-                ) : (
-                  <a href={link} onClick={onClose}>
-                    {name}
-                  </a>
-                )}
+                {entry.isTruncated ? `${name}…` : <a href={link}>{name}</a>}
+                <QuotaBadge limits={limitsOf(key).filter((limit) => !inherited.has(limit))} />
               </td>
               <Figures sums={entry} />
             </tr>
@@ -110,8 +105,8 @@ function Figures({ sums }: { readonly sums: SizeSums }): JSX.Element {
   const { keyCount, currentBytes, historyBytes } = sums
   return (
     <>
-      <td class="number sum">{sizeText(currentBytes + historyBytes)}</td>
-      <td class="number">{sizeText(currentBytes)}</td>
+      <td class="number">{sizeText(currentBytes + historyBytes)}</td>
+      <td class="number current">{sizeText(currentBytes)}</td>
       <td class="number">{sizeText(historyBytes)}</td>
       <td class="number">{number(keyCount)}</td>
     </>

@@ -12,10 +12,10 @@ import { Loading } from '../ui/loading.tsx'
 import { Problem } from '../ui/problem.tsx'
 import { ScopeNote } from '../ui/scope-note.tsx'
 import { linkToPast } from '../undo/undo-button.tsx'
-import { folderLink, follow, newKeyLink, parentOf } from './address.ts'
+import { folderLink, follow, newKeyLink, parentOf, sizesLink } from './address.ts'
 import { Comparison } from './comparison.tsx'
 import { FolderDeletion } from './folder-deletion.tsx'
-import { Sizes } from './folder-sizes.tsx'
+import { Quotas, useLimits } from './folder-quotas.tsx'
 import { KeyTable } from './key-table.tsx'
 import { askFolder, rowsOf, storeRevision, useRefreshed } from './listing.ts'
 import { t } from './texts.ts'
@@ -58,11 +58,13 @@ export function FolderView({ folder, from }: FolderViewProps): JSX.Element {
       ? [{ title: t('goBack'), shortcut: 'Escape', run: () => follow(linkAbove(folder)) }]
       : []),
   ])
+  const limitsOf = useLimits()
   const page = listing.value
   return (
     <article>
       <Title name={folder} />
       {page && <Toolbar folder={folder} page={page} mayAdd={mayAdd} />}
+      <Quotas limits={limitsOf(folder)} />
       {page?.isPartial && <ScopeNote />}
       <Problem error={error} />
       {page === undefined ? (
@@ -110,17 +112,19 @@ function Toolbar({ folder, page: { count, isPartial }, mayAdd }: ToolbarProps): 
         <a href={linkTo('history', { folder: name })}>{t('history')}</a>
         {!isPartial && <a href={linkToPast(folder, {})}>{t('asItWas')}</a>}
         {!isPartial && <a href={linkTo('live', { folder: name })}>{t('live')}</a>}
+        {!isPartial && <a href={sizesLink(folder)}>{t('sizes')}</a>}
       </p>
-      {mayAdd && (
-        <a class="button" href={newKeyLink(folder)}>
-          {t('newKey')}
-        </a>
-      )}
-      {mayAdd && <Import folder={folder} />}
-      {isWhole && <Export folder={folder} />}
-      {!isPartial && <Sizes folder={folder} />}
-      {!isPartial && folder !== '' && <Comparison folder={folder} />}
-      {isWhole && folder !== '' && mayAdd && <FolderDeletion folder={folder} count={count} />}
+      <div class="actions">
+        {mayAdd && (
+          <a class="button" href={newKeyLink(folder)}>
+            {t('newKey')}
+          </a>
+        )}
+        {mayAdd && <Import folder={folder} />}
+        {isWhole && <Export folder={folder} />}
+        {!isPartial && folder !== '' && <Comparison folder={folder} />}
+        {isWhole && folder !== '' && mayAdd && <FolderDeletion folder={folder} count={count} />}
+      </div>{' '}
     </div>
   )
 }

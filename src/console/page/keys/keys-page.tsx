@@ -10,6 +10,7 @@ import { parameter } from '../route.ts'
 import { Loading } from '../ui/loading.tsx'
 import { selected } from './address.ts'
 import { DraftList } from './drafts.tsx'
+import { Sizes } from './folder-sizes.tsx'
 import { FolderView } from './folder-view.tsx'
 import { KeyView } from './key-view.tsx'
 import { askFolder, storeKeyCount, useRefreshed } from './listing.ts'
@@ -66,6 +67,7 @@ function Selection(): JSX.Element {
   if (start !== undefined) return <NewKey key={start} start={start} />
   if (key !== undefined) return <KeyView key={key} name={key} />
   const folder = selected('folder') ?? NO_BYTES
+  if (parameter('sizes') !== undefined) return <Sizes key={folder} folder={folder} />
   const from = selected('from')
   return <FolderView key={JSON.stringify([folder, from])} folder={folder} from={from} />
 }

@@ -56,8 +56,12 @@ export const t = translator({
     '还有其他 Schema，请查看 “quorate schema list”。',
   ],
   sizes: ['Sizes', '占用空间'],
-  sizesOf: ['Sizes in {folder}', '{folder} 的占用空间'],
   allSizes: ['Sizes of all keys', '全部键的占用空间'],
+  showKeys: ['Show the keys', '查看键'],
+  quotaKeys: ['{used} of {max} {max|key|keys} ({percent}%)', '{used} / {max} 个键（{percent}%）'],
+  quotaBytes: ['{used} of {max} ({percent}%)', '{used} / {max}（{percent}%）'],
+  quotaCounting: ['{max}, still counting', '{max}，正在统计'],
+  quotaShare: ['{percent}% of quota', '配额的 {percent}%'],
   measuring: [
     'Measuring… A large folder can take minutes.',
     '正在统计… 较大的文件夹可能需要几分钟。',

@@ -6,14 +6,19 @@ import { CopyButton } from '../ui/copy-button.tsx'
 import { folderLink, foldersAbove, nameWithin } from './address.ts'
 import { t } from './texts.ts'
 
-export function Title({ name }: { readonly name: Bytes }): JSX.Element {
+interface TitleProps {
+  readonly name: Bytes
+  readonly linkOf?: (folder: Bytes) => string
+}
+
+export function Title({ name, linkOf = folderLink }: TitleProps): JSX.Element {
   if (name === '') return <h1>{t('keys')}</h1>
   const folders = foldersAbove(name)
   return (
     <div class="title">
       <h1>
         {folders.map((folder, i) => (
-          <a key={folder} href={folderLink(folder)}>
+          <a key={folder} href={linkOf(folder)}>
             {nameWithin(folders[i - 1] ?? NO_BYTES, folder)}
           </a>
         ))}

@@ -43,6 +43,7 @@ export type ConsolePath =
   | '/quorate.Keys/locks'
   | '/quorate.Keys/past'
   | '/quorate.Keys/preview'
+  | '/quorate.Keys/quotas'
   | '/quorate.Keys/revert'
   | '/quorate.Keys/schemas'
   | '/quorate.Keys/search'
@@ -150,6 +151,7 @@ const CALL_PERMISSIONS: Readonly<Record<CallPath, RequiredPermission>> = {
   '/quorate.Keys/locks': 'user',
   '/quorate.Keys/past': 'keys',
   '/quorate.Keys/preview': 'keys',
+  '/quorate.Keys/quotas': 'keys',
   '/quorate.Keys/revert': 'keys',
   '/quorate.Keys/schemas': 'keys',
   '/quorate.Keys/search': 'keys',
