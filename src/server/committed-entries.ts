@@ -55,7 +55,7 @@ export class CommittedEntries {
       const times = { requestedMs, acceptedMs, committedMs, appliedMs }
       const stages = raftNode.stagesOf(entry.index, times)
       onStages?.(stages, appliedMs)
-      if (isSlow) slowRequests.onWrite(entry, tookMs, stages)
+      if (isSlow) slowRequests.onWrite(entry, tookMs, stages, proposal.caller)
     }
   }
 }

@@ -349,7 +349,7 @@ export class Proposer {
 
   /**
    * Passes the outcome to its listener if this member proposed the entry, and returns the
-   * proposal's times.
+   * proposal's times and caller.
    */
   onApplied(applied: Applied): Pick<Proposal, 'requestedMs' | 'acceptedMs' | 'caller'> | undefined {
     if (applied.proposer !== this.#options.memberId) return undefined
@@ -408,7 +408,7 @@ export class Proposer {
       .values()
       .filter(({ requestedMs, giveUpMs }) => requestedMs <= nowMs - timeoutMs || giveUpMs <= nowMs)
     for (const proposal of inOrder(overdue)) {
-      const { requestedMs, lane, type, data } = proposal
+      const { requestedMs, lane, caller, type, data } = proposal
       const cause = proposal.giveUpMs <= nowMs ? 'timeout-leader-fail' : timeoutError(requestedMs)
       const isHeld = proposal.state === 'held'
       // No leader accepted it. In that case etcd reports only that the deadline passed.
@@ -416,8 +416,8 @@ export class Proposer {
       if (!isHeld) this.#listenForLateResponse(proposal)
       this.#fail(proposal, error)
       const tookMs = nowMs - requestedMs
-      proposal.caller.onStages?.({ [isHeld ? 'no-leader-ms' : 'majority-ms']: tookMs }, nowMs)
-      if (lane === 'client') this.#onTimedOut?.({ type, data, tookMs, error, isHeld })
+      caller.onStages?.({ [isHeld ? 'no-leader-ms' : 'majority-ms']: tookMs }, nowMs)
+      if (lane === 'client') this.#onTimedOut?.({ caller, type, data, tookMs, error, isHeld })
     }
     this.#forgetAnswered()
   }

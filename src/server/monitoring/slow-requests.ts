@@ -10,6 +10,8 @@ import type { Clock, LogFields, Logger } from '../../base/ports.ts'
 import type { Entry } from '../../raft/types.ts'
 import type { RangeRequest, TxnRequest } from '../../codec/etcdserverpb.ts'
 import { decodeInternalRequest } from '../../codec/quoratepb.ts'
+import { visibleName } from '../../config/texts.ts'
+import type { Caller } from '../caller.ts'
 import type { Stages, TimedOutWrite } from '../stages.ts'
 
 export interface SlowLimits {
@@ -37,6 +39,7 @@ const DESCRIBED_PER_TICK = 20
 const MESSAGE = 'apply request took too long'
 /** Keys are truncated to this many bytes. */
 const KEY_LENGTH_MAX = 200
+const NAME_LENGTH_MAX = 100
 
 export class SlowRequests {
   readonly #limits: SlowLimits
@@ -63,23 +66,39 @@ export class SlowRequests {
   }
 
   /** Beyond a few in each tick, writes are only counted. */
-  onWrite(entry: Entry, tookMs: number, stages: Stages): void {
+  onWrite(entry: Entry, tookMs: number, stages: Stages, caller: Caller): void {
     if (++this.#writesInTick > DESCRIBED_PER_TICK) {
       return this.#warnings.warn('slow', MESSAGE, this.#lastFields)
     }
-    this.#warn(tookMs, { ...writeFields(entry), bytes: entry.data.length }, stages)
+    this.#warn(
+      tookMs,
+      { ...writeFields(entry), bytes: entry.data.length, ...clientFields(caller) },
+      stages,
+    )
   }
 
   /** Keeps a write that timed out, without logging it. A flood of them costs little. */
-  onTimedOut({ tookMs, error, isHeld, ...entry }: TimedOutWrite): void {
+  onTimedOut({ tookMs, error, isHeld, caller, ...entry }: TimedOutWrite): void {
     if (++this.#timeoutsInTick > TIMEOUTS_PER_TICK) return
-    const about = { ...writeFields(entry), bytes: entry.data.length, error }
+    const about = {
+      ...writeFields(entry),
+      bytes: entry.data.length,
+      ...clientFields(caller),
+      error,
+    }
     this.#keep(tookMs, about, { [isHeld ? 'no-leader-ms' : 'majority-ms']: tookMs })
   }
 
   /** `count` is the number of keys in the range. */
-  onRange({ key, rangeEnd }: RangeRequest, count: number, tookMs: number, stages: Stages): void {
-    this.#warn(tookMs, { request: 'range', ...rangeFields(key, rangeEnd), keys: count }, stages)
+  onRange(
+    { key, rangeEnd }: RangeRequest,
+    count: number,
+    tookMs: number,
+    stages: Stages,
+    caller: Caller,
+  ): void {
+    const about = { request: 'range', ...rangeFields(key, rangeEnd), keys: count }
+    this.#warn(tookMs, { ...about, ...clientFields(caller) }, stages)
   }
 
   /** Call periodically. */
@@ -102,6 +121,15 @@ export class SlowRequests {
     }
     this.#lastFields = { ...about, ...times }
     this.#warnings.warn('slow', MESSAGE, this.#lastFields)
+  }
+}
+
+/** The call's own user comes first, because several users may share a connection. */
+function clientFields({ identity, account }: Caller): LogFields {
+  const name = (identity.type === 'client' && identity.user) || account?.client.application.name
+  return {
+    ...(name && { client: visibleName(name.slice(0, NAME_LENGTH_MAX)) }),
+    ...(account && { address: account.client.host }),
   }
 }
 

@@ -217,7 +217,7 @@ function newKv(
     if (!isSlow && caller.onStages === undefined) return
     const stages = { 'read-index-ms': waitedMs, 'read-ms': workMs }
     caller.onStages?.(stages, clock.nowMs())
-    if (isSlow) slowRequests.onRange(request, count, tookMs, stages)
+    if (isSlow) slowRequests.onRange(request, count, tookMs, stages, caller)
   }
   const quotaGuard = new QuotaGuard({ ...parts, access })
   return new KvService(

@@ -1,6 +1,7 @@
 import { describe, expect, onTestFinished, test } from 'vitest'
 
 import type { LogFields } from '../../../src/base/ports.ts'
+import { SERVER } from '../../../src/server/caller.ts'
 import { BlockWrites } from '../../../src/server/consensus/write-stages.ts'
 import { SlowRequests } from '../../../src/server/monitoring/slow-requests.ts'
 import { ManualClock, recordingLogger } from '../support/doubles.ts'
@@ -86,11 +87,11 @@ test('a flood of slow writes is counted in full, but only a few in each tick are
   const limits = { warningApplyMs: 0, warningRequestMs: 0 }
   const slow = new SlowRequests(limits, clock, { ...recordingLogger(), warn })
   const entry = { type: 'EntryNormal', index: 1, term: 1, data: bytes('') } as const
-  for (let i = 0; i < 100; i++) slow.onWrite(entry, 500, {})
+  for (let i = 0; i < 100; i++) slow.onWrite(entry, 500, {}, SERVER)
   expect(slow.last).toHaveLength(20)
   clock.advance(1000)
   slow.tick()
   expect(lines.at(-1)).toMatchObject({ 'took-ms': 500, count: 99 })
-  slow.onWrite(entry, 500, {})
+  slow.onWrite(entry, 500, {}, SERVER)
   expect(slow.last).toHaveLength(21)
 })

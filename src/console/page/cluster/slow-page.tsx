@@ -4,9 +4,11 @@ import type { JSX } from 'preact'
 import type { SlowResponse, SlowCall } from '../../api-types.ts'
 import { member } from '../cluster-state.ts'
 import { nameOf } from '../frame/health.ts'
+import { sizeText } from '../language.ts'
 import { isAdministrator } from '../own-permissions.ts'
 import { usePolled } from '../polled.ts'
 import { linkTo } from '../route.ts'
+import { keyCount } from '../texts.ts'
 import { durationText } from '../time-text.ts'
 import { Page } from '../ui/page.tsx'
 import { PollStatus } from '../ui/poll-status.tsx'
@@ -44,6 +46,7 @@ function Calls(): JSX.Element {
       <p class="quiet">{t('slowHelp', { name })}</p>
       <PollStatus of={polled} />
       {calls?.length === 0 && <p class="empty quiet">{t('nothingSlow')}</p>}
+      {calls !== undefined && calls.length > 0 && <Legend />}
       {calls !== undefined && calls.length > 0 && (
         <table class="cards slow">
           <thead>
@@ -51,6 +54,7 @@ function Calls(): JSX.Element {
               <th>{t('time')}</th>
               <th class="number">{t('took')}</th>
               <th>{t('spent')}</th>
+              <th>{t('client')}</th>
               <th>{t('request')}</th>
             </tr>
           </thead>
@@ -65,9 +69,21 @@ function Calls(): JSX.Element {
   )
 }
 
+function Legend(): JSX.Element {
+  return (
+    <ul class="legend">
+      {[...new Set(Object.values(STAGES))].map((stage) => (
+        <li key={stage} class={stage}>
+          {t(stage)}
+        </li>
+      ))}
+    </ul>
+  )
+}
+
 function Call({ call: { about, time, tookMs, stages } }: { readonly call: SlowCall }): JSX.Element {
-  const { request, key, error, ...rest } = about
-  const more = Object.entries(rest).map(([name, value]) => `${name} ${String(value)}`)
+  const { request, key, error, client, address, ...rest } = about
+  const more = Object.entries(rest).map(([name, value]) => detailText(name, value))
   return (
     <tr>
       <td class="quiet">
@@ -76,6 +92,9 @@ function Call({ call: { about, time, tookMs, stages } }: { readonly call: SlowCa
       <td class="number">{durationText(tookMs)}</td>
       <td class="wide">
         <Stages stages={stages} />
+      </td>
+      <td class="code wide">
+        {[client, address].filter((part) => typeof part === 'string').join(' ')}
       </td>
       <td class="wide">
         {typeof error === 'string' && (
@@ -95,6 +114,13 @@ function Call({ call: { about, time, tookMs, stages } }: { readonly call: SlowCa
   )
 }
 
+function detailText(name: string, value: unknown): string {
+  if (name === 'bytes') return sizeText(Number(value))
+  if (name === 'keys') return keyCount(Number(value))
+  if (name === 'operations') return t('operations', { count: Number(value) })
+  return name === 'range-end' ? t('upTo', { key: String(value) }) : `${name} ${String(value)}`
+}
+
 /** A bar of all stages, and the name of the longest. */
 function Stages({ stages }: Pick<SlowCall, 'stages'>): JSX.Element {
   const parts = Object.entries(STAGES).map(([name, text]) => ({
@@ -105,7 +131,7 @@ function Stages({ stages }: Pick<SlowCall, 'stages'>): JSX.Element {
   const longest = parts.reduce((a, b) => (b.ms > a.ms ? b : a))
   return (
     <span class="spent">
-      <span class="stages">
+      <span class="gauge stages">
         {parts.map(({ name, text, ms }) => (
           <span
             key={name}
