@@ -2556,6 +2556,7 @@ export interface ReportRequest {
   readonly key: Key
   readonly keyRevision: number
   readonly withClients: boolean
+  readonly withMemory: boolean
 }
 
 export interface ReportRequestInput {
@@ -2563,6 +2564,7 @@ export interface ReportRequestInput {
   key?: Key | undefined
   keyRevision?: number | undefined
   withClients?: boolean | undefined
+  withMemory?: boolean | undefined
 }
 
 export function readReportRequest(reader: Reader): ReportRequest {
@@ -2570,6 +2572,7 @@ export function readReportRequest(reader: Reader): ReportRequest {
   let key = '' as Key
   let keyRevision = 0
   let withClients = false
+  let withMemory = false
   while (reader.pos < reader.end) {
     const tag = reader.tag()
     switch (tag) {
@@ -2588,15 +2591,18 @@ export function readReportRequest(reader: Reader): ReportRequest {
       case 0x20:
         withClients = reader.bool()
         break
+      case 0x28:
+        withMemory = reader.bool()
+        break
       default:
         reader.skip(tag)
     }
   }
-  return { leases, key, keyRevision, withClients }
+  return { leases, key, keyRevision, withClients, withMemory }
 }
 
 export function sizeOfReportRequest(message: ReportRequestInput): number {
-  const { leases, key, keyRevision, withClients } = message
+  const { leases, key, keyRevision, withClients, withMemory } = message
   let size = 0
   if (leases !== undefined) {
     for (const value of leases) size += 1 + sizeOfDelimited(sizeOfGrantedLease(value))
@@ -2610,6 +2616,9 @@ export function sizeOfReportRequest(message: ReportRequestInput): number {
   if (withClients === true) {
     size += 1 + 1
   }
+  if (withMemory === true) {
+    size += 1 + 1
+  }
   return size
 }
 
@@ -2618,8 +2627,12 @@ export function writeReportRequest(
   end: number,
   message: ReportRequestInput,
 ): number {
-  const { leases, key, keyRevision, withClients } = message
+  const { leases, key, keyRevision, withClients, withMemory } = message
   let pos = end
+  if (withMemory === true) {
+    buffer[--pos] = 1
+    buffer[--pos] = 0x28
+  }
   if (withClients === true) {
     buffer[--pos] = 1
     buffer[--pos] = 0x20
@@ -2740,6 +2753,7 @@ export interface MemberReport {
   readonly hasSettings: boolean
   readonly watches: readonly KeyWatch[]
   readonly watchCount: number
+  readonly memory: MemoryReport | undefined
 }
 
 export interface MemberReportInput {
@@ -2762,6 +2776,7 @@ export interface MemberReportInput {
   hasSettings?: boolean | undefined
   watches?: readonly KeyWatchInput[] | undefined
   watchCount?: number | undefined
+  memory?: MemoryReportInput | undefined
 }
 
 export function readMemberReport(reader: Reader): MemberReport {
@@ -2784,6 +2799,7 @@ export function readMemberReport(reader: Reader): MemberReport {
   let hasSettings = false
   const watches: KeyWatch[] = []
   let watchCount = 0
+  let memory: MemoryReport | undefined
   while (reader.pos < reader.end) {
     const tag = reader.tag()
     switch (tag) {
@@ -2862,6 +2878,12 @@ export function readMemberReport(reader: Reader): MemberReport {
       case 0xb0:
         watchCount = reader.uint64()
         break
+      case 0xba: {
+        const outer = reader.enter()
+        memory = readMemoryReport(reader)
+        reader.leave(outer)
+        break
+      }
       default:
         reader.skip(tag)
     }
@@ -2886,6 +2908,7 @@ export function readMemberReport(reader: Reader): MemberReport {
     hasSettings,
     watches,
     watchCount,
+    memory,
   }
 }
 
@@ -2910,6 +2933,7 @@ export function sizeOfMemberReport(message: MemberReportInput): number {
     hasSettings,
     watches,
     watchCount,
+    memory,
   } = message
   let size = 0
   if (release !== undefined && release.length !== 0) {
@@ -2969,6 +2993,9 @@ export function sizeOfMemberReport(message: MemberReportInput): number {
   if (watchCount !== undefined && watchCount !== 0) {
     size += 2 + sizeOfInt(watchCount)
   }
+  if (memory !== undefined) {
+    size += 2 + sizeOfDelimited(sizeOfMemoryReport(memory))
+  }
   return size
 }
 
@@ -2993,8 +3020,17 @@ export function writeMemberReport(buffer: Buffer, end: number, message: MemberRe
     hasSettings,
     watches,
     watchCount,
+    memory,
   } = message
   let pos = end
+  if (memory !== undefined) {
+    {
+      const start = writeMemoryReport(buffer, pos, memory)
+      pos = writeLength(buffer, start, pos - start)
+      buffer[--pos] = 0x01
+      buffer[--pos] = 0xba
+    }
+  }
   if (watchCount !== undefined && watchCount !== 0) {
     pos = writeInt(buffer, pos, watchCount)
     buffer[--pos] = 0x01
@@ -3116,6 +3152,110 @@ export function encodeMemberReport(message: MemberReportInput): Uint8Array {
   const size = sizeOfMemberReport(message)
   const buffer = Buffer.allocUnsafe(size)
   return finish(buffer, writeMemberReport(buffer, size, message))
+}
+
+export interface MemoryReport {
+  readonly limitBytes: number
+  readonly processBytes: number
+  readonly keyBytes: number
+  readonly clientBytes: number
+  readonly cacheBytes: number
+}
+
+export interface MemoryReportInput {
+  limitBytes?: number | undefined
+  processBytes?: number | undefined
+  keyBytes?: number | undefined
+  clientBytes?: number | undefined
+  cacheBytes?: number | undefined
+}
+
+export function readMemoryReport(reader: Reader): MemoryReport {
+  let limitBytes = 0
+  let processBytes = 0
+  let keyBytes = 0
+  let clientBytes = 0
+  let cacheBytes = 0
+  while (reader.pos < reader.end) {
+    const tag = reader.tag()
+    switch (tag) {
+      case 0x08:
+        limitBytes = reader.uint64()
+        break
+      case 0x10:
+        processBytes = reader.uint64()
+        break
+      case 0x18:
+        keyBytes = reader.uint64()
+        break
+      case 0x20:
+        clientBytes = reader.uint64()
+        break
+      case 0x28:
+        cacheBytes = reader.uint64()
+        break
+      default:
+        reader.skip(tag)
+    }
+  }
+  return { limitBytes, processBytes, keyBytes, clientBytes, cacheBytes }
+}
+
+export function sizeOfMemoryReport(message: MemoryReportInput): number {
+  const { limitBytes, processBytes, keyBytes, clientBytes, cacheBytes } = message
+  let size = 0
+  if (limitBytes !== undefined && limitBytes !== 0) {
+    size += 1 + sizeOfInt(limitBytes)
+  }
+  if (processBytes !== undefined && processBytes !== 0) {
+    size += 1 + sizeOfInt(processBytes)
+  }
+  if (keyBytes !== undefined && keyBytes !== 0) {
+    size += 1 + sizeOfInt(keyBytes)
+  }
+  if (clientBytes !== undefined && clientBytes !== 0) {
+    size += 1 + sizeOfInt(clientBytes)
+  }
+  if (cacheBytes !== undefined && cacheBytes !== 0) {
+    size += 1 + sizeOfInt(cacheBytes)
+  }
+  return size
+}
+
+export function writeMemoryReport(buffer: Buffer, end: number, message: MemoryReportInput): number {
+  const { limitBytes, processBytes, keyBytes, clientBytes, cacheBytes } = message
+  let pos = end
+  if (cacheBytes !== undefined && cacheBytes !== 0) {
+    pos = writeInt(buffer, pos, cacheBytes)
+    buffer[--pos] = 0x28
+  }
+  if (clientBytes !== undefined && clientBytes !== 0) {
+    pos = writeInt(buffer, pos, clientBytes)
+    buffer[--pos] = 0x20
+  }
+  if (keyBytes !== undefined && keyBytes !== 0) {
+    pos = writeInt(buffer, pos, keyBytes)
+    buffer[--pos] = 0x18
+  }
+  if (processBytes !== undefined && processBytes !== 0) {
+    pos = writeInt(buffer, pos, processBytes)
+    buffer[--pos] = 0x10
+  }
+  if (limitBytes !== undefined && limitBytes !== 0) {
+    pos = writeInt(buffer, pos, limitBytes)
+    buffer[--pos] = 0x08
+  }
+  return pos
+}
+
+export function decodeMemoryReport(bytes: Uint8Array): MemoryReport {
+  return readMemoryReport(new Reader(bytes, LOG_NESTING_MAX))
+}
+
+export function encodeMemoryReport(message: MemoryReportInput): Uint8Array {
+  const size = sizeOfMemoryReport(message)
+  const buffer = Buffer.allocUnsafe(size)
+  return finish(buffer, writeMemoryReport(buffer, size, message))
 }
 
 export interface JobReport {

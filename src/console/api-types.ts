@@ -280,6 +280,21 @@ export interface Second {
   readonly delayMs: number
 }
 
+export interface MemoryResponse {
+  readonly time: number
+  /** By id. A member is absent if it does not respond, or runs release 0.9.0 or an older one. */
+  readonly members: Readonly<Record<string, MemberMemory | undefined>>
+}
+
+export interface MemberMemory {
+  readonly limitBytes: number
+  readonly usedBytes: number
+  readonly keyBytes: number
+  readonly clientBytes: number
+  readonly cacheBytes: number
+  readonly otherBytes: number
+}
+
 /** The results of the checks of `quorate doctor`. Their sentences are English. */
 export interface DiagnosisResponse {
   /** Critical findings come first. */

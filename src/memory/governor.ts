@@ -40,6 +40,12 @@ export class MemoryGovernor implements ClientUse {
     if (process !== undefined) this.#pace(process)
   }
 
+  /** The memory of the process and its sockets, or 0 without a process. */
+  get processBytes(): number {
+    const sample = this.#process?.sample(false)
+    return sample === undefined ? 0 : sample.residentBytes + sample.socketBytes
+  }
+
   // ClientUse
 
   get heldBytes(): number {

@@ -71,6 +71,10 @@ export class RecentRevisions {
     this.#bytes = 0
   }
 
+  get bytes(): number {
+    return this.#bytes
+  }
+
   /** The oldest revision kept, or the next expected one if there is none. */
   get first(): number {
     return this.#first

@@ -277,6 +277,10 @@ export class Store {
     return (await this.#backend.prefetch?.(revisions.map((one) => encodeRevision(one)))) ?? 0
   }
 
+  get cacheBytes(): number {
+    return this.#records.bytes
+  }
+
   /** Replaces the cache of records with an empty one of this size. */
   resizeCache(maxBytes: number): void {
     this.#records = new RecordCache(maxBytes)

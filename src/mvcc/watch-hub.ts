@@ -106,6 +106,11 @@ export class WatchHub {
     return this.#revision
   }
 
+  /** The recent revisions that are kept for watchers that fall behind. */
+  get cacheBytes(): number {
+    return this.#recent.bytes
+  }
+
   get streamCount(): number {
     return this.#streams.size
   }

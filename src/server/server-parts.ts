@@ -346,8 +346,16 @@ function buildBackground(core: Core, { storage, member, options, jobs }: PartsIn
   })
   const leaseLoop = buildLeaseLoop(core, peers, options)
   const leaseClients = leaseLoop.clients
-  const reports = new MemberReports({ ...options, ...core, peers, lags, leaseClients, jobs })
   const keyMemory = buildKeyMemory(core, options)
+  const reports = new MemberReports({
+    ...options,
+    ...core,
+    peers,
+    lags,
+    leaseClients,
+    jobs,
+    keyMemory,
+  })
   const stateGuard = new StateGuard({ ...ports, peers, keyMemory })
   const committed = new CommittedEntries({
     ...ports,

@@ -24,6 +24,7 @@ import { keyHistory } from './key-history.ts'
 import { searchKeys } from './key-search.ts'
 import { viewLocks } from './lock-view.ts'
 import { SECONDS_MAX, viewMember } from './member-view.ts'
+import { viewMemory } from './memory-view.ts'
 import { pairOfKey, pairOfPrefix, type KeyPair } from './prefix.ts'
 import { ConsoleRequest, invalidArgument } from './console-request.ts'
 import { viewQuotas } from './quota-view.ts'
@@ -122,6 +123,7 @@ export class ConsoleService {
       own('/quorate.Member/member', (request, call) =>
         viewMember(this.#ports, call, request.limit('seconds', SECONDS_MAX, SECONDS_MAX)),
       ),
+      own('/quorate.Member/memory', () => viewMemory(this.#ports)),
       own('/quorate.Member/clients', () => viewClients(this.#ports)),
       own('/quorate.Member/slow', () => viewSlow(this.#ports)),
     ]

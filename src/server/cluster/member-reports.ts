@@ -10,12 +10,15 @@ import type {
   BackupReport,
   HolderReport,
   MemberReport,
+  MemoryReport,
   ReportRequest,
 } from '../../codec/quoratepb.ts'
 import type { KeyWatch } from '../../codec/settingspb.ts'
 import { packageVersion } from '../../config/version.ts'
 import type { LeaseClients } from '../../lease/lease-clients.ts'
 import type { Lease } from '../../lease/lease-table.ts'
+import type { MemoryBudget } from '../../memory/budget.ts'
+import type { WatchHub } from '../../mvcc/watch-hub.ts'
 import { NO_MEMBER, type MemberId } from '../../raft/types.ts'
 import type { StateStore } from '../../storage/ports.ts'
 import type { Applier } from '../apply/applier.ts'
@@ -23,12 +26,16 @@ import type { RaftNode } from '../consensus/raft-node.ts'
 import type { Metrics } from '../monitoring/metrics.ts'
 import type { Supervisor } from '../supervisor.ts'
 import type { FollowerLags } from '../monitoring/follower-lag.ts'
+import type { KeyMemory } from './key-memory.ts'
 import type { Peers } from './peers.ts'
 import { reportClients } from './client-report.ts'
 import type { ClientAccounts } from '../../memory/client-accounts.ts'
 
 export interface MemberReportsPorts {
   readonly accounts: ClientAccounts
+  readonly memory: Pick<MemoryBudget, 'limitBytes'>
+  readonly keyMemory: Pick<KeyMemory, 'bytes'>
+  readonly watchHub: Pick<WatchHub, 'cacheBytes'>
   readonly applier: Applier
   readonly raftNode: RaftNode
   readonly state: Pick<StateStore, 'bytesInUse'>
@@ -43,6 +50,7 @@ export interface MemberReportsPorts {
 }
 
 const NO_KEY = { key: EMPTY_KEY, keyRevision: 0 }
+const PLAIN: ReportRequest = { ...NO_KEY, leases: [], withClients: false, withMemory: false }
 const WATCHES_MAX = 1000
 
 export class MemberReports {
@@ -66,11 +74,15 @@ export class MemberReports {
     watched = NO_KEY,
   ): Promise<MemberReport | undefined> {
     const granted = leases.map(({ id: lease, grantIndex }) => ({ lease, grantIndex }))
-    return this.#ask(id, { ...watched, leases: granted, withClients: false })
+    return this.#ask(id, { ...PLAIN, ...watched, leases: granted })
   }
 
   withClients(id: MemberId): Promise<MemberReport | undefined> {
-    return this.#ask(id, { ...NO_KEY, leases: [], withClients: true })
+    return this.#ask(id, { ...PLAIN, withClients: true })
+  }
+
+  withMemory(id: MemberId): Promise<MemberReport | undefined> {
+    return this.#ask(id, { ...PLAIN, withMemory: true })
   }
 
   async #ask(id: MemberId, request: ReportRequest): Promise<MemberReport | undefined> {
@@ -84,7 +96,7 @@ export class MemberReports {
     return this.#ports.peers.calls.isWithoutReports(id)
   }
 
-  own({ leases, key, keyRevision, withClients }: ReportRequest): MemberReport {
+  own({ leases, key, keyRevision, withClients, withMemory }: ReportRequest): MemberReport {
     const watches = key === '' ? [] : this.watchesOf(key, keyRevision)
     const { applier, raftNode, state, peers, lags, metrics, quotaBackendBytes } = this.#ports
     const { leader, commit, progress } = raftNode.status()
@@ -116,6 +128,7 @@ export class MemberReports {
       jobs: this.#ports.jobs.map(({ report }) => report),
       backup: this.backupOf(),
       clients: withClients ? reportClients(this.#ports.accounts) : undefined,
+      memory: withMemory ? this.#memory() : undefined,
     }
   }
 
@@ -134,6 +147,17 @@ export class MemberReports {
     this.#absentSinceMs = new Map(
       absent.map(({ id }) => [id, this.#absentSinceMs.get(id) ?? clock.nowMs()]),
     )
+  }
+
+  #memory(): MemoryReport {
+    const { accounts, applier, keyMemory, memory, watchHub } = this.#ports
+    return {
+      limitBytes: memory.limitBytes,
+      processBytes: accounts.governor.processBytes,
+      keyBytes: Math.round(keyMemory.bytes),
+      clientBytes: Math.round(accounts.governor.total.allocatedBytes),
+      cacheBytes: applier.store.cacheBytes + watchHub.cacheBytes,
+    }
   }
 
   #clientOf(id: bigint, grantIndex: number): HolderReport[] {

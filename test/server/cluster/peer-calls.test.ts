@@ -56,6 +56,7 @@ describe('a peer call', () => {
         key: '' as never,
         keyRevision: 0,
         withClients: false,
+        withMemory: false,
       }),
     ).toBeUndefined()
     const verdicts = [older, silent, current].map((calls) => calls.isWithoutReports(MEMBER))

@@ -1,6 +1,6 @@
 /** A chart of one value per second. The caption shows the value under the pointer, or the latest. */
 
-import { useSignal } from '@preact/signals'
+import { useSignal, type Signal } from '@preact/signals'
 import type { JSX } from 'preact'
 import { useEffect, useRef } from 'preact/hooks'
 import { isDark } from '../frame/preferences.ts'
@@ -22,21 +22,7 @@ interface ChartProps {
 }
 
 export function Chart({ title, help, format, values, times }: ChartProps): JSX.Element {
-  const box = useRef<HTMLDivElement>(null)
-  const library = useSignal<typeof Plots | undefined>(undefined)
-  const error = useSignal<unknown>(undefined)
-  const plot = useSignal<Plots.Plot | undefined>(undefined)
   const pointed = useSignal<number | undefined>(undefined)
-
-  useLoaded(async () => void (library.value = await import('./plot.ts')), error, [])
-  useEffect(() => {
-    if (box.current === null) return undefined
-    const created = library.value?.createPlot(box.current, format, (at) => (pointed.value = at))
-    plot.value = created
-    return () => created?.destroy()
-  }, [library.value, isDark.value, language.value])
-  useEffect(() => plot.value?.show(times, values), [plot.value, times])
-
   const value = values.at(pointed.value ?? -1)
   return (
     <figure class="card chart">
@@ -52,9 +38,51 @@ export function Chart({ title, help, format, values, times }: ChartProps): JSX.E
         </div>
         <p class="quiet">{help}</p>
       </figcaption>
+      <Canvas label={title} format={format} times={times} series={[values]} pointed={pointed} />
+    </figure>
+  )
+}
+
+interface CanvasProps extends Pick<ChartProps, 'format' | 'times'> {
+  readonly label: string
+  readonly series: Plots.PlotSeries
+  /** The class that colours each series, if there are several. */
+  readonly layers?: readonly string[]
+  /** Receives the index of the time under the pointer. */
+  readonly pointed: Signal<number | undefined>
+}
+
+export function Canvas({
+  label,
+  format,
+  times,
+  series,
+  layers,
+  pointed,
+}: CanvasProps): JSX.Element {
+  const box = useRef<HTMLDivElement>(null)
+  const library = useSignal<typeof Plots | undefined>(undefined)
+  const error = useSignal<unknown>(undefined)
+  const plot = useSignal<Plots.Plot | undefined>(undefined)
+
+  useLoaded(async () => void (library.value = await import('./plot.ts')), error, [])
+  useEffect(() => {
+    if (box.current === null) return undefined
+    const created = library.value?.createPlot(box.current, format, (at) => (pointed.value = at))
+    plot.value = created
+    return () => created?.destroy()
+  }, [library.value, isDark.value, language.value])
+  useEffect(() => plot.value?.show(times, series), [plot.value, times])
+
+  return (
+    <>
       <Problem error={error.value} />
       {library.value === undefined && error.value === undefined && <Loading />}
-      <div ref={box} class="plot" role="img" aria-label={title} />
-    </figure>
+      <div ref={box} class="plot" role="img" aria-label={label}>
+        {layers?.map((name) => (
+          <span key={name} class={name} />
+        ))}
+      </div>
+    </>
   )
 }

@@ -7,6 +7,7 @@ import { isAdministrator } from '../own-permissions.ts'
 import { usePolled } from '../polled.ts'
 import { Page } from '../ui/page.tsx'
 import { PollStatus } from '../ui/poll-status.tsx'
+import { Memory } from './memory.tsx'
 import { t } from './texts.ts'
 
 const POLL_MS = 5000
@@ -59,6 +60,7 @@ function Clients(): JSX.Element {
       )}
       {more && <p class="quiet">{t('moreClients')}</p>}
       {otherLeases > 0 && <p class="quiet">{t('otherLeases', { count: otherLeases })}</p>}
+      <Memory />
     </>
   )
 }

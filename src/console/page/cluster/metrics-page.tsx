@@ -1,4 +1,4 @@
-/** Charts of this member's last five minutes, and where the recent changes were. */
+/** Charts of this member's last five minutes, all members' memory, and where the recent changes were. */
 
 import type { JSX } from 'preact'
 import type { MemberResponse } from '../../api-types.ts'
@@ -10,6 +10,7 @@ import { durationText } from '../time-text.ts'
 import { Page } from '../ui/page.tsx'
 import { PollStatus } from '../ui/poll-status.tsx'
 import { Chart } from './chart.tsx'
+import { Memory } from './memory.tsx'
 import { t } from './texts.ts'
 import { Traffic } from './traffic.tsx'
 
@@ -44,6 +45,7 @@ export function MetricsPage(): JSX.Element {
           </div>
         </section>
       )}
+      <Memory hasCharts />
       {isAdministrator.value && <Traffic />}
     </Page>
   )

@@ -5,9 +5,12 @@ import uPlot from 'uplot'
 const SPAN_MS = 300_000
 const MINUTE_MS = 60_000
 
+/** Null leaves a gap. */
+export type PlotSeries = readonly (readonly (number | null)[])[]
+
 export interface Plot {
   /** Times are Unix milliseconds. */
-  show(times: readonly number[], values: readonly number[]): void
+  show(times: readonly number[], series: PlotSeries): void
   destroy(): void
 }
 
@@ -17,9 +20,15 @@ export function createPlot(
   format: (value: number) => string,
   onPoint: (index: number | undefined) => void,
 ): Plot {
-  // A canvas does not understand CSS variables, so cluster.css resolves them on the box.
+  // A canvas does not understand CSS variables, so cluster.css resolves them on the box and its children.
   const { color, borderTopColor, outlineColor, textDecorationColor, fontFamily } =
     getComputedStyle(box)
+  const layers = [...box.children].map((layer) => ({
+    fill: getComputedStyle(layer).color,
+    width: 0,
+  }))
+  const styles =
+    layers.length > 0 ? layers : [{ stroke: outlineColor, fill: textDecorationColor, width: 1.5 }]
   const axis = {
     stroke: color,
     font: `11px ${fontFamily}`,
@@ -44,17 +53,14 @@ export function createPlot(
       { ...axis, size: 24, incrs: [MINUTE_MS, 2 * MINUTE_MS], space: 40, values: '{HH}:{mm}' },
       { ...axis, size: 64, space: 28, values: (_plot, ticks) => ticks.map(format) },
     ],
-    series: [
-      {},
-      { stroke: outlineColor, fill: textDecorationColor, width: 1.5, points: { show: false } },
-    ],
+    series: [{}, ...styles.map((style) => ({ ...style, points: { show: false } }))],
     hooks: { setCursor: [({ cursor }) => onPoint(cursor.idx ?? undefined)] },
   }
-  const plot = new uPlot(options, [[], []], box)
+  const plot = new uPlot(options, [[], ...styles.map(() => [])], box)
   const observer = new ResizeObserver(() => plot.setSize(size()))
   observer.observe(box)
   return {
-    show: (times, values) => plot.setData([[...times], [...values]]),
+    show: (times, series) => plot.setData([[...times], ...series.map((values) => [...values])]),
     destroy: () => {
       observer.disconnect()
       plot.destroy()

@@ -1,8 +1,9 @@
-/** The members, with their roles and how far each is behind the leader. */
+/** The members, with their roles, their memory, and how far each is behind the leader. */
 
 import type { JSX } from 'preact'
-import type { MemberResponse, MemberState } from '../../api-types.ts'
+import type { MemberMemory, MemberResponse, MemberState } from '../../api-types.ts'
 import { member, now } from '../cluster-state.ts'
+import { memoryText, useMemory } from '../cluster/memory.tsx'
 import { isBehind } from '../frame/health.ts'
 import { clockText, durationText } from '../time-text.ts'
 import { ConsoleLink } from '../ui/console-link.tsx'
@@ -10,12 +11,13 @@ import { Time } from '../ui/time.tsx'
 import { t } from './texts.ts'
 
 export function Members(): JSX.Element | null {
+  const memory = useMemory().response?.members
   const response = member.value
   if (response === undefined) return null
   return (
     <ul class="members">
       {response.members.map((one) => (
-        <Member key={one.id} state={one} response={response} />
+        <Member key={one.id} state={one} response={response} memory={memory?.[one.id]} />
       ))}
     </ul>
   )
@@ -24,9 +26,10 @@ export function Members(): JSX.Element | null {
 interface MemberProps {
   readonly state: MemberState
   readonly response: MemberResponse
+  readonly memory: MemberMemory | undefined
 }
 
-function Member({ state, response: { memberId, leader } }: MemberProps): JSX.Element {
+function Member({ state, response: { memberId, leader }, memory }: MemberProps): JSX.Element {
   const { id, name, clientUrls, isLearner, isReachable, absentTime, roundTripMs, lag } = state
   const isLagging = isBehind(state)
   const address = clientUrls[0]?.replace(/^https?:\/\//, '') ?? ''
@@ -55,6 +58,7 @@ function Member({ state, response: { memberId, leader } }: MemberProps): JSX.Ele
         )}
         {id === memberId && <span class="quiet">{t('thisMember')}</span>}
       </div>
+      <p class="quiet">{memory ? memoryText(memory) : '–'}</p>
       <div class="code" title={clientUrls.join('\n')}>
         {address === '' ? t('notStarted') : <ConsoleLink member={state} text={address} />}
       </div>

@@ -54,6 +54,7 @@ export type ConsolePath =
   | '/quorate.Member/diagnosis'
   | '/quorate.Member/clients'
   | '/quorate.Member/member'
+  | '/quorate.Member/memory'
   | '/quorate.Member/slow'
 
 export type CallPath =
@@ -161,6 +162,7 @@ const CALL_PERMISSIONS: Readonly<Record<CallPath, RequiredPermission>> = {
   '/quorate.Keys/watchers': 'keys',
   '/quorate.Member/diagnosis': 'user',
   '/quorate.Member/member': 'user',
+  '/quorate.Member/memory': 'user',
   // Slow requests reveal key names.
   '/quorate.Member/slow': 'administrator',
   '/quorate.Member/clients': 'administrator',
