@@ -441,7 +441,7 @@ export interface ServiceState {
   }
 }
 
-/** The latest slow requests, newest first. */
+/** The largest first, by memory or by the figure that the request's `sort` names in base64. */
 export interface ClientsResponse {
   readonly clients: readonly ClientRow[]
   readonly more: boolean
@@ -450,10 +450,19 @@ export interface ClientsResponse {
   readonly otherLeases: number
 }
 
-/** See ClientUse in proto/clients.proto. */
-export interface ClientRow {
+export interface ClientRow extends ClientFigures {
   readonly name: string
   readonly address: string
+  /** Absent if a load balancer sends the request to release 0.9.0. */
+  readonly shares?: readonly ClientShare[] | undefined
+}
+
+export interface ClientShare extends ClientFigures {
+  readonly member: string
+}
+
+/** See ClientUse in proto/clients.proto. */
+export interface ClientFigures {
   readonly connections: number
   readonly watches: number
   readonly leases: number
@@ -462,6 +471,7 @@ export interface ClientRow {
   readonly bytesPerSecond: number
 }
 
+/** The latest slow requests, newest first. */
 export interface SlowResponse {
   /** Behind a load balancer, each response may come from another member. */
   readonly memberId: string

@@ -1,17 +1,36 @@
-/** Lists the largest clients of the cluster. */
+/** Lists the cluster's largest clients by one figure, each with its share on every member. */
 
+import type { ClientUse } from '../../codec/clientspb.ts'
 import { visibleName } from '../../config/texts.ts'
+import { CLIENT_FIGURES } from '../../server/cluster/client-report.ts'
 import type { MemberView } from '../../server/member-view.ts'
-import type { ClientsResponse } from '../api-types.ts'
+import type { ClientShare, ClientsResponse } from '../api-types.ts'
 
 const CLIENTS_MAX = 200
 
-export async function viewClients(view: Pick<MemberView, 'clients'>): Promise<ClientsResponse> {
-  const { clients, more, missing, otherLeases } = await view.clients.list(CLIENTS_MAX)
+export async function viewClients(
+  view: Pick<MemberView, 'clients'>,
+  sort: string,
+): Promise<ClientsResponse> {
+  const { clients, members, more, missing, otherLeases } = await view.clients.list(Infinity)
+  const figure = CLIENT_FIGURES.find((name) => name === sort) ?? 'memoryBytes'
+  const largest = clients.toSorted((a, b) => b[figure] - a[figure]).slice(0, CLIENTS_MAX)
+  const shares = new Map<string, ClientShare[]>(largest.map((use) => [keyOf(use), []]))
+  for (const { name: member, list } of members.toSorted((a, b) => (a.name < b.name ? -1 : 1))) {
+    for (const use of list?.clients ?? []) shares.get(keyOf(use))?.push({ ...use, member })
+  }
   return {
-    clients: clients.map((client) => ({ ...client, name: visibleName(client.name) })),
-    more,
+    clients: largest.map((use) => ({
+      ...use,
+      name: visibleName(use.name),
+      shares: shares.get(keyOf(use)),
+    })),
+    more: more || clients.length > CLIENTS_MAX,
     missing: missing.map(({ name }) => name),
     otherLeases,
   }
+}
+
+function keyOf({ name, address }: ClientUse): string {
+  return `${address} ${name}`
 }

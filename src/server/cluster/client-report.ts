@@ -16,7 +16,7 @@ const NAME_LENGTH_MAX = 100
 /** A resource is running short once this share of it is used. */
 export const SHORT_SHARE = 0.8
 
-const SUMMED = [
+export const CLIENT_FIGURES = [
   'connections',
   'watches',
   'leases',
@@ -48,7 +48,7 @@ export function summed(uses: readonly ClientUse[]): ClientUse[] {
     const key = `${use.address} ${use.name}`
     const sum = { ...use }
     const earlier = sums.get(key)
-    for (const field of SUMMED) sum[field] += earlier?.[field] ?? 0
+    for (const field of CLIENT_FIGURES) sum[field] += earlier?.[field] ?? 0
     sums.set(key, sum)
   }
   return [...sums.values()].sort(largestFirst)

@@ -16,6 +16,11 @@ export interface ClientListParts {
   readonly keyMemory: Pick<KeyMemory, 'bytes' | 'limitBytes'>
 }
 
+export interface GatheredClients extends pb.ClientList {
+  /** The reports that `clients` adds up. */
+  readonly members: readonly { readonly name: string; readonly list: pb.ClientList | undefined }[]
+}
+
 export class ClientListService {
   readonly #parts: ClientListParts
   readonly #gathering = new SharedRun(() => this.#gather())
@@ -28,12 +33,12 @@ export class ClientListService {
     return [read(pb.ClientsService.list, ({ limit }) => this.list(limit || Infinity))]
   }
 
-  async list(limit: number): Promise<pb.ClientList> {
+  async list(limit: number): Promise<GatheredClients> {
     const { clients, more, ...rest } = await this.#gathering.run()
     return { ...rest, clients: clients.slice(0, limit), more: more || clients.length > limit }
   }
 
-  async #gather(): Promise<pb.ClientList> {
+  async #gather(): Promise<GatheredClients> {
     const { applier, reports } = this.#parts
     const leasesBefore = applier.leases.size
     const members = await Promise.all(
@@ -49,6 +54,7 @@ export class ClientListService {
     const knownLeases = clients.reduce((sum, { leases }) => sum + leases, 0)
     return {
       clients,
+      members,
       more: members.some(({ list }) => list?.more === true),
       shortages: [...shortages, ...this.#leaseShortages(clients)],
       missing: members

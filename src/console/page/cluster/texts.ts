@@ -45,6 +45,8 @@ export const t = translator({
     '另有 {count} 个租约的客户端未知。',
   ],
   clientName: ['Name', '名称'],
+  unnamed: ['(no name)', '（无名称）'],
+  onMember: ['on {name}', '在 {name} 上'],
   clientAddress: ['Address', '地址'],
   connections: ['Connections', '连接'],
   watches: ['Watches', '监听'],
