@@ -1,6 +1,7 @@
 /** The menu: the pages, the user, and the switches for language and theme. */
 
 import type { JSX } from 'preact'
+import { useEffect, useRef } from 'preact/hooks'
 import { clusterName } from '../cluster-state.ts'
 import { useCommands, type Command } from '../commands.ts'
 import { language } from '../language.ts'
@@ -97,8 +98,15 @@ function keyCommands(): Command[] {
 
 function Pages(): JSX.Element {
   const { page } = route.value
+  const nav = useRef<HTMLElement>(null)
+  // On a phone, the pages are one row that scrolls.
+  useEffect(() => {
+    nav.current
+      ?.querySelector('[aria-current]')
+      ?.scrollIntoView({ block: 'nearest', inline: 'center' })
+  }, [page, language.value])
   return (
-    <nav aria-label={t('pages')}>
+    <nav ref={nav} aria-label={t('pages')}>
       {PAGES.map((name) => (
         <a
           key={name}
