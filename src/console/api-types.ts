@@ -441,7 +441,7 @@ export interface ServiceState {
   }
 }
 
-/** The largest first, by memory or by the figure that the request's `sort` names in base64. */
+/** The largest first, by memory or by the figure that the request's `sort` names. */
 export interface ClientsResponse {
   readonly clients: readonly ClientRow[]
   readonly more: boolean

@@ -5,15 +5,16 @@ import { visibleName } from '../../config/texts.ts'
 import { CLIENT_FIGURES } from '../../server/cluster/client-report.ts'
 import type { MemberView } from '../../server/member-view.ts'
 import type { ClientShare, ClientsResponse } from '../api-types.ts'
+import type { ConsoleRequest } from './console-request.ts'
 
 const CLIENTS_MAX = 200
 
 export async function viewClients(
   view: Pick<MemberView, 'clients'>,
-  sort: string,
+  request: ConsoleRequest,
 ): Promise<ClientsResponse> {
+  const figure = request.choice('sort', CLIENT_FIGURES) ?? 'memoryBytes'
   const { clients, members, more, missing, otherLeases } = await view.clients.list(Infinity)
-  const figure = CLIENT_FIGURES.find((name) => name === sort) ?? 'memoryBytes'
   const largest = clients.toSorted((a, b) => b[figure] - a[figure]).slice(0, CLIENTS_MAX)
   const shares = new Map<string, ClientShare[]>(largest.map((use) => [keyOf(use), []]))
   for (const { name: member, list } of members.toSorted((a, b) => (a.name < b.name ? -1 : 1))) {

@@ -37,6 +37,14 @@ export class ConsoleRequest {
     })
   }
 
+  /** Returns undefined if the field is absent. */
+  choice<Choice extends string>(name: string, choices: readonly Choice[]): Choice | undefined {
+    const value = this.#fields[name]
+    const choice = choices.find((one) => one === value)
+    if (choice !== value) throw invalidArgument(`${name} must be one of ${choices.join(', ')}`)
+    return choice
+  }
+
   flag(name: string): boolean {
     const value = this.#fields[name] ?? false
     if (typeof value !== 'boolean') throw invalidArgument(`${name} must be true or false`)

@@ -124,7 +124,7 @@ export class ConsoleService {
         viewMember(this.#ports, call, request.limit('seconds', SECONDS_MAX, SECONDS_MAX)),
       ),
       own('/quorate.Member/memory', () => viewMemory(this.#ports)),
-      own('/quorate.Member/clients', (request) => viewClients(this.#ports, request.key('sort'))),
+      own('/quorate.Member/clients', (request) => viewClients(this.#ports, request)),
       own('/quorate.Member/slow', () => viewSlow(this.#ports)),
     ]
   }

@@ -129,7 +129,7 @@ function clientFields({ identity, account }: Caller): LogFields {
   const name = (identity.type === 'client' && identity.user) || account?.client.application.name
   return {
     ...(name && { client: visibleName(name.slice(0, NAME_LENGTH_MAX)) }),
-    ...(account && { address: account.client.host }),
+    ...(account && { 'remote-host': account.client.host }),
   }
 }
 

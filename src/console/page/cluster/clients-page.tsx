@@ -31,7 +31,7 @@ export function ClientsPage(): JSX.Element {
 
 function Clients(): JSX.Element {
   const sort = FIGURES.find(([field]) => field === parameter('sort'))?.[0] ?? 'memoryBytes'
-  const polled = usePolled<ClientsResponse>('api/clients', POLL_MS, { sort: btoa(sort) }).value
+  const polled = usePolled<ClientsResponse>('api/clients', POLL_MS, { sort }).value
   const { clients, more = false, missing = [], otherLeases = 0 } = polled.response ?? {}
   return (
     <>

@@ -82,7 +82,7 @@ function Legend(): JSX.Element {
 }
 
 function Call({ call: { about, time, tookMs, stages } }: { readonly call: SlowCall }): JSX.Element {
-  const { request, key, error, client, address, ...rest } = about
+  const { request, key, error, client, 'remote-host': address, ...rest } = about
   const more = Object.entries(rest).map(([name, value]) => detailText(name, value))
   return (
     <tr>
