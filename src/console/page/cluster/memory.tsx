@@ -52,13 +52,13 @@ interface CardProps {
 
 function Card({ state: { id, name }, hasChart }: CardProps): JSX.Element {
   const pointed = useSignal<number | undefined>(undefined)
-  const sample = history.value.at(pointed.value ?? -1)
-  const memory = sample?.members[id]
+  const sample = history.value.find(({ members }, i) => i === pointed.value && id in members)
+  const memory = (sample ?? history.value.at(-1))?.members[id]
   return (
     <div class="card chart memory">
       <div class="heading">
         <h3>{name || id}</h3>
-        {pointed.value !== undefined && <Clock time={sample?.time ?? null} withSeconds />}
+        {sample && <Clock time={sample.time} withSeconds />}
       </div>
       {hasChart && (
         <Canvas

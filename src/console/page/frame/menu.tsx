@@ -99,11 +99,10 @@ function keyCommands(): Command[] {
 function Pages(): JSX.Element {
   const { page } = route.value
   const nav = useRef<HTMLElement>(null)
-  // On a phone, the pages are one row that scrolls.
+  // On a phone, the pages are one row that scrolls. `scrollIntoView` would move the start of the tab order.
   useEffect(() => {
-    nav.current
-      ?.querySelector('[aria-current]')
-      ?.scrollIntoView({ block: 'nearest', inline: 'center' })
+    const link = nav.current?.querySelector<HTMLElement>('[aria-current]')
+    if (link) nav.current?.scrollTo(link.offsetLeft - innerWidth / 3, 0)
   }, [page, language.value])
   return (
     <nav ref={nav} aria-label={t('pages')}>
