@@ -35,6 +35,15 @@ describe.skipIf(isMissing(chromium))(suiteName('members in the console', chromiu
     await person.close()
   })
 
+  test('the overview shows the memory of every member', async () => {
+    const person = await browser.open(leaderUrl, '#overview')
+    await person.page
+      .getByText(/^\d+ MB of .+ memory$/)
+      .nth(2)
+      .waitFor()
+    await person.close()
+  })
+
   test('the leader shows in-flight messages and snapshot progress', async () => {
     const person = await browser.open(leaderUrl, '#raft')
     await person.page.getByRole('cell', { name: 'Replicate' }).nth(1).waitFor()

@@ -98,7 +98,7 @@ describe.skipIf(isMissing(chromium))(suiteName('console screenshots', chromium),
     )) {
       await person.goTo(hash)
       await person.sees(text)
-      expect((await page.getByRole('banner').boundingBox())?.height).toBeLessThan(844 / 5)
+      expect((await page.getByRole('banner').boundingBox())?.height).toBeLessThan(844 / 10)
       const isWider = await page.evaluate('document.documentElement.scrollWidth > innerWidth')
       expect(isWider, hash).toBe(false)
     }
