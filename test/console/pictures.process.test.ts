@@ -6,7 +6,7 @@
 import { writeFileSync } from 'node:fs'
 import { fileURLToPath } from 'node:url'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
-import type { Cluster } from '../../src/embed.ts'
+import { TestBed } from '../support/processes/test-bed.ts'
 import { findChromium, isMissing, suiteName } from '../support/programs/programs.ts'
 import { builtEmbed } from './built-embed.ts'
 import { base64, JsonClient } from './json-client.ts'
@@ -24,6 +24,11 @@ interface Scene {
   /** The text to wait for before taking the screenshot. */
   readonly text: string | RegExp
   readonly isDark?: boolean
+}
+
+interface ShownCluster {
+  readonly url: string
+  stop(): Promise<void>
 }
 
 const SCENES: readonly Scene[] = [
@@ -49,16 +54,16 @@ const INSTANCES = [
 ] as const
 
 describe.skipIf(isMissing(chromium))(suiteName('console screenshots', chromium), () => {
-  let cluster: Cluster
+  let cluster: ShownCluster
   let browser: TestBrowser
   let person: TestPage
 
   beforeAll(async () => {
     ;[cluster, browser] = await Promise.all([
-      builtEmbed().startCluster(3, { clusterName: 'shop-staging' }),
+      isWriting ? startProcesses() : startEmbedded(),
       TestBrowser.launch(),
     ])
-    const [url = ''] = (await cluster.leader()).endpoints
+    const { url } = cluster
     await seed(new JsonClient(url))
     person = await browser.open(url)
   })
@@ -73,6 +78,8 @@ describe.skipIf(isMissing(chromium))(suiteName('console screenshots', chromium),
     await person.goTo(hash)
     await person.sees(text)
     if (!/^#(keys|overview)/.test(hash)) await person.isAccessible()
+    // Some parts load after the text.
+    if (isWriting) await person.page.waitForResponse('**/api/member')
     const picture = await person.page.screenshot()
     expect(picture.length).toBeLessThan(120_000)
     if (isWriting && WRITTEN.includes(name)) writeFileSync(`${FOLDER}/console-${name}.png`, picture)
@@ -104,6 +111,21 @@ describe.skipIf(isMissing(chromium))(suiteName('console screenshots', chromium),
     }
   })
 })
+
+async function startEmbedded(): Promise<ShownCluster> {
+  const cluster = await builtEmbed().startCluster(3, { clusterName: 'shop-staging' })
+  return { url: (await cluster.leader()).endpoints[0] ?? '', stop: () => cluster.stop() }
+}
+
+/** These take longer to start, but an embedded member cannot measure its memory. */
+async function startProcesses(): Promise<ShownCluster> {
+  const bed = new TestBed()
+  const cluster = await bed.startCluster({
+    args: ['--cluster-name=shop-staging', '--memory-limit=500000000'],
+  })
+  const stop = (): Promise<void> => cluster.killAll().then(() => bed.cleanUp())
+  return { url: (await cluster.leader()).clientUrl, stop }
+}
 
 async function seed(client: JsonClient): Promise<void> {
   const config = (items: number): string => JSON.stringify({ currency: 'EUR', limits: { items } })
