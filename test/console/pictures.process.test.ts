@@ -113,7 +113,9 @@ describe.skipIf(isMissing(chromium))(suiteName('console screenshots', chromium),
 })
 
 async function startEmbedded(): Promise<ShownCluster> {
-  const cluster = await builtEmbed().startCluster(3, { clusterName: 'shop-staging' })
+  // Otherwise the machine's speed would decide the size of a screenshot.
+  const neverSlow = { warningApplyDuration: '1h', warningUnaryRequestDuration: '1h' }
+  const cluster = await builtEmbed().startCluster(3, { clusterName: 'shop-staging', ...neverSlow })
   return { url: (await cluster.leader()).endpoints[0] ?? '', stop: () => cluster.stop() }
 }
 
