@@ -60,7 +60,7 @@ function Card({ state: { id, name }, hasChart }: CardProps): JSX.Element {
         <h3>{name || id}</h3>
         {sample && <Clock time={sample.time} withSeconds />}
       </div>
-      {hasChart && (
+      {hasChart && history.value.some(({ members }) => id in members) && (
         <Canvas
           label={t('memoryOf', { name: name || id })}
           format={sizeText}
