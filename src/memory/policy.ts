@@ -94,6 +94,8 @@ export class MemoryPolicy {
   #failedCollections = 0
   #keyCapacityBytes: number | undefined
   #keyLimitBytes = Infinity
+  /** Deleted keys leave their memory to new ones, although no sample shows it as free before a trim. */
+  #keyPeakBytes = 0
   #lacksKeyRoom = false
   #leases = 0
 
@@ -270,7 +272,9 @@ export class MemoryPolicy {
     // Other members may still grant leases. Those count as keys once this member has nothing left.
     const excessBytes = forKeys < 0 ? Math.max(0, keys.leases - this.#leases) * LEASE_BYTES : 0
     this.#leases = keys.leases
-    const keptBytes = Math.min(this.#keyLimitBytes - excessBytes, keys.bytes + marginBytes)
+    const isAboveFloor = forKeys >= KEY_STEPS.floor * step
+    this.#keyPeakBytes = Math.max(keys.bytes, isAboveFloor ? this.#keyPeakBytes : 0)
+    const keptBytes = Math.min(this.#keyLimitBytes - excessBytes, this.#keyPeakBytes + marginBytes)
     this.#keyLimitBytes = Math.max(this.#keyCapacityBytes + marginBytes, keptBytes)
   }
 

@@ -283,3 +283,15 @@ test.each([
 ])('a busy member of 128 MiB with %d MiB of keys has a limit of %d for them', (keys, limit) => {
   expect(new Subject(Infinity, 128).at({ resident: 103, held: 0 }).keyLimit(keys)).toBe(limit)
 })
+
+test.each([
+  [210, 102],
+  [225, 72],
+])(
+  'deleted keys keep their room unless it is gone: at %d MiB, the limit is %d',
+  (resident, limit) => {
+    const subject = new Subject().at({ resident: 204, held: 0 })
+    expect(subject.keyLimit(100)).toBe(102)
+    expect(subject.at({ resident, held: 0 }).keyLimit(70)).toBe(limit)
+  },
+)
