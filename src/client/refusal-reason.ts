@@ -7,6 +7,8 @@ import { once } from 'node:events'
 import type { Duplex } from 'node:stream'
 
 const PREFACE = 'PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n'
+const SETTINGS_TYPE = 4
+const UNEXPLAINED = 'the member may be short of memory, or have too many connections'
 const GOAWAY = { type: 7, typeAt: 3, reasonAt: 17 }
 
 /** A failed dial has an error for each address. */
@@ -24,6 +26,9 @@ export async function throwRefusal(
   socket.write(PREFACE)
   const [frame] = (await Promise.race([once(socket, 'data'), once(socket, 'end')])) as [Buffer?]
   socket.destroy()
-  const reason = frame?.[GOAWAY.typeAt] === GOAWAY.type && frame.toString('latin1', GOAWAY.reasonAt)
+  const type = frame?.[GOAWAY.typeAt]
+  // The member has accepted this second connection, and so gives no reason.
+  if (type === SETTINGS_TYPE) throw new Error(`${endpoint} refused the connection: ${UNEXPLAINED}`)
+  const reason = type === GOAWAY.type && frame?.toString('latin1', GOAWAY.reasonAt)
   throw reason ? new Error(`${endpoint} refused the connection: ${reason}`) : failure
 }

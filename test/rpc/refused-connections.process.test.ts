@@ -81,6 +81,13 @@ test('our client names the cause of a refusal before the TLS handshake', async (
   await expect(dial('https')).rejects.toThrow('is short of memory or has too many connections')
 })
 
+test('our client names the likely causes if the member accepts its second connection', async () => {
+  await start()
+  member.setFree(10 * STEP)
+  vi.spyOn(harness.accounts, 'admit').mockReturnValueOnce('max-connections')
+  await expect(dial('http')).rejects.toThrow('may be short of memory, or have too many connections')
+})
+
 test('an HTTP/1 client gets the error of the JSON API', async () => {
   await start()
   const response = await fetch(`http://127.0.0.1:${harness.listener.port}/health`)
