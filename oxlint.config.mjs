@@ -252,7 +252,7 @@ export default {
       files: [
         ...['src/base/crc32c.ts', 'src/base/number-map.ts', 'src/base/ordered-map.ts'],
         ...['src/base/packed-keys.ts', 'src/base/tree-*.ts'],
-        ...['src/mvcc/*.ts', 'src/bbolt/*.ts', 'src/codec/*.ts', 'src/rpc/native/*.ts'],
+        ...['src/mvcc/*.ts', 'src/bbolt/*.ts', 'src/codec/**/*.ts', 'src/rpc/native/*.ts'],
       ],
       rules: { 'typescript/no-non-null-assertion': 'off' },
     },
@@ -261,6 +261,6 @@ export default {
       files: ['src/server/server-parts.ts'],
       rules: { 'eslint/no-use-before-define': 'error' },
     },
-    { files: ['src/codec/*.ts'], rules: { 'typescript/switch-exhaustiveness-check': 'off' } },
+    { files: ['src/codec/**/*.ts'], rules: { 'typescript/switch-exhaustiveness-check': 'off' } },
   ],
 }

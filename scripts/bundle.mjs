@@ -52,7 +52,7 @@ const CHUNKS = [
   },
   {
     name: 'codec',
-    test: /\/src\/(codec\/etcdserverpb|rpc\/status)\.ts$/,
+    test: /\/src\/(codec\/generated\/etcdserverpb|rpc\/status)\.ts$/,
   },
   { name: 'client', test: /\/src\/client\/(etcd-client|no-room)\.ts$/ },
   { name: 'cli', test: /\/src\/cli\/(dispatch|actions\/keys)\.ts$/ },
@@ -164,7 +164,7 @@ async function bundleClient() {
  * functions. Each would take a user's bundle over the promised 300 kB.
  */
 function smallerCodecs(code, id) {
-  if (!slashed(id).endsWith('/codec/etcdserverpb.ts')) return null
+  if (!slashed(id).endsWith('/codec/generated/etcdserverpb.ts')) return null
   const names = code.match(/(?<=^(?:export )?function )\w+/gm)
   const shorten = (name) => (names.includes(name) ? `pb${names.indexOf(name)}` : name)
   const exported = code.match(/(?<=^export function )\w+/gm)

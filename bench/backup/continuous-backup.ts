@@ -16,7 +16,11 @@ import { LogWriter } from '../../src/backup/continuous/log-writer.ts'
 import { FolderStore } from '../../src/backup/folder-store.ts'
 import { SYSTEM_CLOCK } from '../../src/backup/system-clock.ts'
 import type { WholeRevision } from '../../src/client/revision-feed.ts'
-import { decodeRangeResponse, encodeRangeRequest, KVService } from '../../src/codec/etcdserverpb.ts'
+import {
+  decodeRangeResponse,
+  encodeRangeRequest,
+  KVService,
+} from '../../src/codec/generated/etcdserverpb.ts'
 import { encodeFields } from '../../src/mvcc/kv.ts'
 import { encodeRevisionParts, REVISION_BYTES } from '../../src/mvcc/revision.ts'
 import { runTool } from './backup.ts'

@@ -3,7 +3,7 @@
 import { rangeContains, type KeyRange } from '../base/key-range.ts'
 import type { Key } from '../base/key.ts'
 import { reasonOf } from '../base/reason.ts'
-import { Change_Origin, type Change, type Value } from '../codec/historypb.ts'
+import { Change_Origin, type Change, type Value } from '../codec/generated/historypb.ts'
 import { decodeKeyValue, isRevisionMark, isTombstoneRecord, keyOf } from '../mvcc/kv.ts'
 import { decodeRevision } from '../mvcc/revision.ts'
 import type { AddHistory, EtcdState } from '../server/etcd-files/etcd-state.ts'

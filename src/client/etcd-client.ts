@@ -11,7 +11,7 @@ import {
   KVService,
   LeaseService,
   MaintenanceService,
-} from '../codec/etcdserverpb.ts'
+} from '../codec/generated/etcdserverpb.ts'
 import {
   unsentError,
   type CallError,

@@ -2,8 +2,8 @@
 
 import { endOfPrefix } from '../base/key-range.ts'
 import { keyFromText, type Key } from '../base/key.ts'
-import type { RangeRequestInput, RangeResponse } from '../codec/etcdserverpb.ts'
-import { decodeKeyValue } from '../codec/mvccpb.ts'
+import type { RangeRequestInput, RangeResponse } from '../codec/generated/etcdserverpb.ts'
+import { decodeKeyValue } from '../codec/generated/mvccpb.ts'
 import { FIRST_KEYS, nextLimit, wirePrefix } from './key-pages.ts'
 
 export const SLASH = keyFromText('/')

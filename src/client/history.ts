@@ -1,6 +1,6 @@
 /** Reads when keys changed, and by whom, through Quorate's History service. */
 
-import * as pb from '../codec/historypb.ts'
+import * as pb from '../codec/generated/historypb.ts'
 import { STATUS } from '../rpc/status.ts'
 import { hasCode } from './client-call.ts'
 import type { EtcdClient } from './etcd-client.ts'

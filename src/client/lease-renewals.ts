@@ -3,7 +3,10 @@
  * times as much. Responses arrive in the order of the requests.
  */
 
-import type { LeaseKeepAliveRequestInput, LeaseKeepAliveResponse } from '../codec/etcdserverpb.ts'
+import type {
+  LeaseKeepAliveRequestInput,
+  LeaseKeepAliveResponse,
+} from '../codec/generated/etcdserverpb.ts'
 import { STATUS } from '../rpc/status.ts'
 import { CallError } from './client-call.ts'
 import type { EtcdClient } from './etcd-client.ts'

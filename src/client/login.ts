@@ -1,6 +1,6 @@
 /** Logs a client in. One token serves all its calls and connections, until a server refuses it. */
 
-import { AuthService, KVService } from '../codec/etcdserverpb.ts'
+import { AuthService, KVService } from '../codec/generated/etcdserverpb.ts'
 import type { CallOptions, Ticket } from './client-call.ts'
 import type { ClientConnection } from './connection.ts'
 import { isRefusal } from './refusals.ts'

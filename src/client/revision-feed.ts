@@ -9,8 +9,8 @@
  */
 
 import { ZERO_KEY, type Key } from '../base/key.ts'
-import type { WatchResponse } from '../codec/etcdserverpb.ts'
-import { decodeKeyValue, Event_EventType, type Event } from '../codec/mvccpb.ts'
+import type { WatchResponse } from '../codec/generated/etcdserverpb.ts'
+import { decodeKeyValue, Event_EventType, type Event } from '../codec/generated/mvccpb.ts'
 import { encodeTombstone } from '../mvcc/kv.ts'
 import { STATUS } from '../rpc/status.ts'
 import { CallError } from './client-call.ts'

@@ -3,7 +3,11 @@
 import { endOfPrefix } from '../base/key-range.ts'
 import { keyToBytes, type Key } from '../base/key.ts'
 import { overlapsFolder, SCHEMA_PREFIX } from '../base/schema-keys.ts'
-import { SettingsService, type CheckedValue, type PatternSchema } from '../codec/settingspb.ts'
+import {
+  SettingsService,
+  type CheckedValue,
+  type PatternSchema,
+} from '../codec/generated/settingspb.ts'
 import { STATUS } from '../rpc/status.ts'
 import { hasCode } from './client-call.ts'
 import type { EtcdClient } from './etcd-client.ts'

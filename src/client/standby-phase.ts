@@ -1,6 +1,6 @@
 /** Recognizes a standby by a member's status. */
 
-import { StandbyPhase, type StatusResponse } from '../codec/etcdserverpb.ts'
+import { StandbyPhase, type StatusResponse } from '../codec/generated/etcdserverpb.ts'
 
 /** Release 0.3.0 has no field for the phase. It lists one of these texts among its errors. */
 const OLD_FOLLOWING = 'etcdserver: this cluster is a read-only standby:'

@@ -11,8 +11,13 @@ import {
   type WatchCreateRequestInput,
   type WatchRequestInput,
   type WatchResponse,
-} from '../codec/etcdserverpb.ts'
-import { decodeKeyValue, Event_EventType, type Event, type KeyValue } from '../codec/mvccpb.ts'
+} from '../codec/generated/etcdserverpb.ts'
+import {
+  decodeKeyValue,
+  Event_EventType,
+  type Event,
+  type KeyValue,
+} from '../codec/generated/mvccpb.ts'
 import { STATUS } from '../rpc/status.ts'
 import { CallError } from './client-call.ts'
 import type { EtcdClient } from './etcd-client.ts'

@@ -1,7 +1,7 @@
 /** Prepares the generated message table for `json-reader` and `json-writer`. */
 
 import { assert } from '../base/assert.ts'
-import { ENUMS, MESSAGES, METHOD_TYPES, type FieldRow } from './json-schema.ts'
+import { ENUMS, MESSAGES, METHOD_TYPES, type FieldRow } from './generated/json-schema.ts'
 
 export type ScalarType = 'bytes' | 'string' | 'bool' | 'int32' | 'uint32' | 'int64' | 'uint64'
 

@@ -2,8 +2,8 @@
 
 import { keyFromText, ZERO_KEY } from '../base/key.ts'
 import { endOfPrefix } from '../base/key-range.ts'
-import type { RangeRequestInput, RangeResponse } from '../codec/etcdserverpb.ts'
-import { decodeKeyValue } from '../codec/mvccpb.ts'
+import type { RangeRequestInput, RangeResponse } from '../codec/generated/etcdserverpb.ts'
+import { decodeKeyValue } from '../codec/generated/mvccpb.ts'
 import { STATUS } from '../rpc/status.ts'
 import { readCheck, type CheckResult } from './check-results.ts'
 import { ALL_DATACENTERS, datacentersIn, POSITION_PREFIX, type Datacenter } from './datacenters.ts'

@@ -15,7 +15,7 @@ import {
   WatchService,
   type RangeRequestInput,
   type RangeResponse,
-} from '../codec/etcdserverpb.ts'
+} from '../codec/generated/etcdserverpb.ts'
 import { parseDurationMs } from '../config/durations.ts'
 import type { Method, ResponseStream, UnaryMethod } from '../rpc/engine.ts'
 import type { HttpReply, HttpRequest, HttpResponse } from '../rpc/http-exchange.ts'

@@ -13,7 +13,7 @@ import { createHash } from 'node:crypto'
 import { endOfPrefix } from '../base/key-range.ts'
 import { EMPTY_KEY, type Key } from '../base/key.ts'
 import type { WireRange } from '../client/key-pages.ts'
-import { decodeKeyValue, type KeyValue } from '../codec/mvccpb.ts'
+import { decodeKeyValue, type KeyValue } from '../codec/generated/mvccpb.ts'
 import {
   sendChargedReply,
   type HttpReply,

@@ -1,6 +1,6 @@
 /** Puts a member behind the client port: gRPC, the JSON gateway, service lists and the console. */
 
-import { SERVICES } from '../codec/etcdserverpb.ts'
+import { SERVICES } from '../codec/generated/etcdserverpb.ts'
 import type { Method } from '../rpc/engine.ts'
 import { newEngine, type EngineSettings } from '../rpc/engines.ts'
 import type { HttpHandler } from '../rpc/http-exchange.ts'

@@ -1,7 +1,7 @@
 /** The supervised jobs of one member. Only a server that has one loads this file. */
 
 import { Gauge } from 'prom-client'
-import type { JobReport } from '../codec/quoratepb.ts'
+import type { JobReport } from '../codec/generated/quoratepb.ts'
 import type { Log } from '../server/monitoring/logger.ts'
 import type { MemberServer } from '../server/server.ts'
 import { awaitJobs, Supervisor, type SupervisedJob } from '../server/supervisor.ts'

@@ -1,6 +1,6 @@
 /** A member that serves clients, and the three ways to stop it. `StartAttempt` opens its parts. */
 
-import { HealthService } from '../codec/health.ts'
+import { HealthService } from '../codec/generated/health.ts'
 import type { Config } from '../config/config.ts'
 import type { MethodName } from '../rpc/engine.ts'
 import type { Log } from '../server/monitoring/logger.ts'

@@ -10,7 +10,7 @@
 
 import type { Key } from '../base/key.ts'
 import { type KeyPages, PageCursor } from '../client/key-pages.ts'
-import type { KeyValue } from '../codec/mvccpb.ts'
+import type { KeyValue } from '../codec/generated/mvccpb.ts'
 
 /** A change without a value is a deletion. */
 export interface TargetChange {

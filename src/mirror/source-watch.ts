@@ -1,8 +1,8 @@
 /** Turns the source's watch responses into changes, with keys renamed for the target. */
 
 import { CallError } from '../client/client-call.ts'
-import type { WatchResponse } from '../codec/etcdserverpb.ts'
-import { decodeKeyValue, Event_EventType } from '../codec/mvccpb.ts'
+import type { WatchResponse } from '../codec/generated/etcdserverpb.ts'
+import { decodeKeyValue, Event_EventType } from '../codec/generated/mvccpb.ts'
 import { STATUS } from '../rpc/status.ts'
 import type { SourceStep } from './backlog.ts'
 import type { TargetChange } from './differences.ts'

@@ -4,7 +4,7 @@ import { keysText } from '../base/amounts.ts'
 import { keyFromText } from '../base/key.ts'
 import { UsageError } from '../base/usage-error.ts'
 import type { EtcdClient } from '../client/etcd-client.ts'
-import { decodeKeyValue } from '../codec/mvccpb.ts'
+import { decodeKeyValue } from '../codec/generated/mvccpb.ts'
 import { POSITION_PREFIX } from '../discovery/datacenters.ts'
 import {
   type CopyPosition,

@@ -11,8 +11,8 @@ import {
   Compare_CompareTarget as CompareTarget,
   type CompareInput,
   type RequestOpInput,
-} from '../codec/etcdserverpb.ts'
-import { decodeKeyValue } from '../codec/mvccpb.ts'
+} from '../codec/generated/etcdserverpb.ts'
+import { decodeKeyValue } from '../codec/generated/mvccpb.ts'
 import type { TargetChange } from './differences.ts'
 import {
   decodeProgress,

@@ -4,7 +4,7 @@ import type { ClusterRole, Signature } from '../backup/member-notes.ts'
 import type { MemberPolls } from '../backup/member-polls.ts'
 import type { Remote } from '../backup/port-calls.ts'
 import type { TailCalls } from '../backup/revision-tail.ts'
-import type { BackupReport, PlaceUse } from '../codec/quoratepb.ts'
+import type { BackupReport, PlaceUse } from '../codec/generated/quoratepb.ts'
 import type { KnownRepository } from '../server/apply/known-repositories.ts'
 
 export interface MemberCalls extends MemberPolls, TailCalls {

@@ -1,6 +1,6 @@
 /** One member, from start to stop. It connects the events of its parts, and ticks them. */
 
-import type { BackupReport, Intake } from '../codec/quoratepb.ts'
+import type { BackupReport, Intake } from '../codec/generated/quoratepb.ts'
 import type { MemberOptions } from '../config/server-options.ts'
 import type { Commit } from '../mvcc/store.ts'
 import type { MemberId } from '../raft/types.ts'

@@ -9,7 +9,7 @@ import type { Logger } from '../base/ports.ts'
 import { readingProgress, type ProgressPort } from '../base/progress.ts'
 import { withClient } from '../client/endpoints.ts'
 import type { ClientOptions } from '../client/etcd-client.ts'
-import { decodeSourceRecord } from '../codec/standbypb.ts'
+import { decodeSourceRecord } from '../codec/generated/standbypb.ts'
 import { NO_BYTES } from '../codec/wire.ts'
 import {
   restoreSnapshot,

@@ -4,7 +4,7 @@
  * addresses that the members advertise may lead nowhere from here, or even to the standby.
  */
 
-import type { MemberAddresses, StandbyStatus } from '../codec/standbypb.ts'
+import type { MemberAddresses, StandbyStatus } from '../codec/generated/standbypb.ts'
 import type { Probe, Source, StandbyPorts } from './ports.ts'
 
 const NONE: MemberAddresses = { urls: [] }

@@ -13,7 +13,7 @@ import type {
   SetUsersRequestInput,
   StandbyStatus,
   StatusRequestInput,
-} from '../codec/standbypb.ts'
+} from '../codec/generated/standbypb.ts'
 import type { HistoryHash } from '../mvcc/recent-hashes.ts'
 import { STATUS } from '../rpc/status.ts'
 

@@ -2,7 +2,10 @@
 
 import { counted } from '../base/amounts.ts'
 import { isRefusal } from '../client/refusals.ts'
-import { PromotionRequest_Action as Action, type PromotionRequest } from '../codec/standbypb.ts'
+import {
+  PromotionRequest_Action as Action,
+  type PromotionRequest,
+} from '../codec/generated/standbypb.ts'
 import { withDirectSource } from './member-addresses.ts'
 import type { StandbyPorts } from './ports.ts'
 import { abortPromotion, promote } from './promotion.ts'

@@ -17,7 +17,7 @@ import type {
   SourceRecordInput,
   StandbyStatus,
   StatusRequestInput,
-} from '../codec/standbypb.ts'
+} from '../codec/generated/standbypb.ts'
 import { STATUS } from '../rpc/status.ts'
 import { wirePermission } from '../server/apply/apply-auth.ts'
 import { MANY_KEYS } from '../server/apply/many-keys.ts'

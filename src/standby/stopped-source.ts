@@ -1,7 +1,7 @@
 /** The steps that are safe only once every member of the source has stopped. */
 
 import { counted, roughDurationText } from '../base/amounts.ts'
-import type { StandbyStatus } from '../codec/standbypb.ts'
+import type { StandbyStatus } from '../codec/generated/standbypb.ts'
 import { probeAll, serves, type Probed } from './member-addresses.ts'
 import { statusIfStandby, type StandbyPorts } from './ports.ts'
 

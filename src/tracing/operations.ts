@@ -1,7 +1,7 @@
 /** The names and attributes of etcd's spans for requests. No other part of a request gets into a span. */
 
 import type { Attributes } from '@opentelemetry/api'
-import * as pb from '../codec/etcdserverpb.ts'
+import * as pb from '../codec/generated/etcdserverpb.ts'
 import { isRead, type Method } from '../rpc/engine.ts'
 import { textOf } from '../server/monitoring/slow-requests.ts'
 

@@ -13,7 +13,7 @@ import {
 } from 'node:fs'
 import { join } from 'node:path'
 import { describe, expect, onTestFinished, test, vi } from 'vitest'
-import { encodeSnapshotResponse } from '../../src/codec/etcdserverpb.ts'
+import { encodeSnapshotResponse } from '../../src/codec/generated/etcdserverpb.ts'
 import { startServer } from '../../src/embed.ts'
 import { EtcdClient } from '../../src/client/etcd-client.ts'
 import { remoteSource } from '../../src/backup/remote-source.ts'

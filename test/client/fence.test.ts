@@ -2,7 +2,7 @@
 
 import { expect, test } from 'vitest'
 import { fenceOf, isFence, isFenceOf } from '../../src/client/fence.ts'
-import { AlarmType } from '../../src/codec/etcdserverpb.ts'
+import { AlarmType } from '../../src/codec/generated/etcdserverpb.ts'
 
 const STANDBY = 'abcdef0123456789'
 

@@ -8,8 +8,8 @@ import {
   type FeedBatch,
   type WholeRevision,
 } from '../../src/client/revision-feed.ts'
-import { decodeWatchResponse, encodeWatchResponse } from '../../src/codec/etcdserverpb.ts'
-import { encodeKeyValue } from '../../src/codec/mvccpb.ts'
+import { decodeWatchResponse, encodeWatchResponse } from '../../src/codec/generated/etcdserverpb.ts'
+import { encodeKeyValue } from '../../src/codec/generated/mvccpb.ts'
 import { builtEmbed } from '../console/built-embed.ts'
 import { clientOptions } from '../support/clients/client-options.ts'
 import { GrpcClient } from '../support/clients/grpc-client.ts'

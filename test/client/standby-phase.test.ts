@@ -5,7 +5,7 @@ import {
   encodeStatusResponse,
   StandbyPhase,
   type StatusResponseInput,
-} from '../../src/codec/etcdserverpb.ts'
+} from '../../src/codec/generated/etcdserverpb.ts'
 
 /** The texts of release 0.3.0. */
 const READ_ONLY =

@@ -3,8 +3,8 @@
 import { expect, test } from 'vitest'
 import { keyFromText } from '../../src/base/key.ts'
 import { watchAndResume, type ResumableWatch } from '../../src/client/watch.ts'
-import * as pb from '../../src/codec/etcdserverpb.ts'
-import { decodeKeyValue, encodeKeyValue } from '../../src/codec/mvccpb.ts'
+import * as pb from '../../src/codec/generated/etcdserverpb.ts'
+import { decodeKeyValue, encodeKeyValue } from '../../src/codec/generated/mvccpb.ts'
 import { frameOf, mockMember } from './library/mock-member.ts'
 import { operator } from './library/support.ts'
 

@@ -1,6 +1,6 @@
 import { beforeEach, describe, expect, test } from 'vitest'
 
-import { AlarmType } from '../../src/codec/etcdserverpb.ts'
+import { AlarmType } from '../../src/codec/generated/etcdserverpb.ts'
 import type { HttpBody, HttpResponse } from '../../src/rpc/http-exchange.ts'
 import type { ProgressStatus, RaftStatus } from '../../src/raft/status.ts'
 import { Alarms } from '../../src/server/apply/alarms.ts'

@@ -1,9 +1,9 @@
 import { expect, test, vi } from 'vitest'
 import { keyFromText } from '../../src/base/key.ts'
-import { encodeWatchResponse, WatchService } from '../../src/codec/etcdserverpb.ts'
+import { encodeWatchResponse, WatchService } from '../../src/codec/generated/etcdserverpb.ts'
 import { methodTypes } from '../../src/codec/json-types.ts'
 import { jsonOf } from '../../src/codec/json-writer.ts'
-import { encodeKeyValue } from '../../src/codec/mvccpb.ts'
+import { encodeKeyValue } from '../../src/codec/generated/mvccpb.ts'
 import { sharedLine } from '../../src/gateway/shared-lines.ts'
 import { SharedMessage } from '../../src/rpc/message-parts.ts'
 

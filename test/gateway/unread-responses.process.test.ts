@@ -2,7 +2,7 @@
 
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import { expect, onTestFinished, test, vi } from 'vitest'
-import { KVService, type RangeResponseInput } from '../../src/codec/etcdserverpb.ts'
+import { KVService, type RangeResponseInput } from '../../src/codec/generated/etcdserverpb.ts'
 import { defineRead, type CallContext } from '../../src/rpc/engine.ts'
 import { ResponsePool, STALL_MS } from '../../src/rpc/pools/response-pool.ts'
 import type {

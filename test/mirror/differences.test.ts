@@ -1,7 +1,7 @@
 import fc from 'fast-check'
 import { expect, it } from 'vitest'
 import { keyFromText, type Key } from '../../src/base/key.ts'
-import type { KeyValue } from '../../src/codec/mvccpb.ts'
+import type { KeyValue } from '../../src/codec/generated/mvccpb.ts'
 import { compareKeys } from '../../src/mirror/differences.ts'
 
 type Contents = ReadonlyMap<string, { readonly value: string; readonly lease: bigint }>

@@ -15,7 +15,7 @@ import {
   encodeLeaseTimeToLiveResponse,
   KVService,
   LeaseService,
-} from '../../src/codec/etcdserverpb.ts'
+} from '../../src/codec/generated/etcdserverpb.ts'
 import { downloadUsers } from '../../src/mirror/users.ts'
 import { STATUS } from '../../src/rpc/status.ts'
 import { ImportMetrics } from '../../src/mirror/import-metrics.ts'

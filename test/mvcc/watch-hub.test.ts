@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest'
 import { keyRange, type KeyRange } from '../../src/base/key-range.ts'
 import { EMPTY_KEY, keyFromText, type Key } from '../../src/base/key.ts'
-import { readEvent } from '../../src/codec/mvccpb.ts'
+import { readEvent } from '../../src/codec/generated/mvccpb.ts'
 import { Reader } from '../../src/codec/wire.ts'
 import { valueOf } from '../../src/mvcc/kv.ts'
 import { Store } from '../../src/mvcc/store.ts'

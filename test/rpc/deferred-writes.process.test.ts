@@ -2,7 +2,7 @@
 
 import type { ClientHttp2Stream } from 'node:http2'
 import { afterEach, expect, test } from 'vitest'
-import { KVService, type PutRequest } from '../../src/codec/etcdserverpb.ts'
+import { KVService, type PutRequest } from '../../src/codec/generated/etcdserverpb.ts'
 import { encodeJson } from '../../src/codec/json-reader.ts'
 import { methodTypes } from '../../src/codec/json-types.ts'
 import { JsonGateway } from '../../src/gateway/json-gateway.ts'

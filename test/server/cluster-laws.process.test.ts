@@ -5,7 +5,7 @@ import { expect, test } from 'vitest'
 
 import { decodeKeyValue } from '../../src/mvcc/kv.ts'
 import { StatusError } from '../../src/rpc/status.ts'
-import type { RangeResponseInput } from '../../src/codec/etcdserverpb.ts'
+import type { RangeResponseInput } from '../../src/codec/generated/etcdserverpb.ts'
 import {
   compact,
   grant,

@@ -2,14 +2,14 @@
 
 import { describe, expect, onTestFinished, test } from 'vitest'
 import type { MemberOptions } from '../../src/config/server-options.ts'
-import { AlarmType, StandbyPhase } from '../../src/codec/etcdserverpb.ts'
+import { AlarmType, StandbyPhase } from '../../src/codec/generated/etcdserverpb.ts'
 import {
   KeyChange_Kind as Kind,
   type AppendRequestInput,
   type KeyChangeInput,
   type StandbyStatus,
-} from '../../src/codec/standbypb.ts'
-import * as standbypb from '../../src/codec/standbypb.ts'
+} from '../../src/codec/generated/standbypb.ts'
+import * as standbypb from '../../src/codec/generated/standbypb.ts'
 import { leaseDigest } from '../../src/lease/lease-digest.ts'
 import type { Method } from '../../src/rpc/engine.ts'
 import { decodeCheckpoint, encodeCheckpoint } from '../../src/server/apply/checkpoint.ts'

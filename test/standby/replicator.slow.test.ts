@@ -3,7 +3,7 @@
 import fc from 'fast-check'
 import { afterAll, describe, expect, test } from 'vitest'
 import { Replicator } from '../../src/standby/replicator.ts'
-import { KeyChange_Kind as Kind } from '../../src/codec/standbypb.ts'
+import { KeyChange_Kind as Kind } from '../../src/codec/generated/standbypb.ts'
 import { startServer } from '../../src/embed.ts'
 import type { GrpcClient, Message } from '../support/clients/grpc-client.ts'
 import { findEtcd, isMissing, programOf, suiteName } from '../support/programs/programs.ts'

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { LeaseService, WatchService } from '../../src/codec/etcdserverpb.ts'
+import { LeaseService, WatchService } from '../../src/codec/generated/etcdserverpb.ts'
 import { operationOf, responseAttributes } from '../../src/tracing/operations.ts'
 
 test('a malformed watch request has no span', () => {

@@ -1,7 +1,7 @@
 /** `clients`: lists the clients of all members, what each one holds, and the total of each name. */
 
 import { counted, grouped, sizeText } from '../../base/amounts.ts'
-import { ClientsService, type ClientUse } from '../../codec/clientspb.ts'
+import { ClientsService, type ClientUse } from '../../codec/generated/clientspb.ts'
 import { visibleName } from '../../config/texts.ts'
 import type { Invocation } from '../command-spec.ts'
 import { tableLines } from '../formats/table.ts'

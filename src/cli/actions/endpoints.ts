@@ -7,7 +7,7 @@ import { askEach, askOne, endpointsOf, withEndpoint } from '../../client/endpoin
 import type { EtcdClient } from '../../client/etcd-client.ts'
 import { standbyPhaseOf } from '../../client/standby-phase.ts'
 import type { ClientMethod } from '../../client/stubs.ts'
-import * as pb from '../../codec/etcdserverpb.ts'
+import * as pb from '../../codec/generated/etcdserverpb.ts'
 import { STATUS } from '../../rpc/status.ts'
 import { shortId } from '../../server/short-id.ts'
 import { withHint } from '../client-command.ts'

@@ -3,7 +3,11 @@
 import { grouped, sizeText } from '../../base/amounts.ts'
 import type { ProgressPort } from '../../base/progress.ts'
 import { UsageError } from '../../base/usage-error.ts'
-import { UsageService, type FolderSizes, type SizesResponse } from '../../codec/usagepb.ts'
+import {
+  UsageService,
+  type FolderSizes,
+  type SizesResponse,
+} from '../../codec/generated/usagepb.ts'
 import type { Invocation } from '../command-spec.ts'
 import { columnLines } from '../formats/columns.ts'
 import { jsonLine, print } from '../output.ts'

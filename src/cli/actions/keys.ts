@@ -2,8 +2,8 @@
 
 import { keyToBytes } from '../../base/key.ts'
 import { UsageError } from '../../base/usage-error.ts'
-import * as pb from '../../codec/etcdserverpb.ts'
-import { decodeKeyValue } from '../../codec/mvccpb.ts'
+import * as pb from '../../codec/generated/etcdserverpb.ts'
+import { decodeKeyValue } from '../../codec/generated/mvccpb.ts'
 import type { Invocation, OutputFlags } from '../command-spec.ts'
 import { print, type Line } from '../output.ts'
 import { bytesOfText, keyOfText } from '../raw-text.ts'

@@ -2,7 +2,7 @@
 
 import type { EtcdClient } from '../../client/etcd-client.ts'
 import { isFence, SUPERSEDED_FENCE } from '../../client/fence.ts'
-import * as pb from '../../codec/etcdserverpb.ts'
+import * as pb from '../../codec/generated/etcdserverpb.ts'
 import type { Action, Invocation } from '../command-spec.ts'
 import { printResponse } from '../formats/report.ts'
 import { warn } from '../output.ts'

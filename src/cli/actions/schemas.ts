@@ -7,8 +7,11 @@ import { isFolderPattern, keyPattern, SCHEMA_PREFIX } from '../../base/schema-ke
 import type { EtcdClient } from '../../client/etcd-client.ts'
 import { RemoteKeys } from '../../client/revert/remote-keys.ts'
 import { findInvalidSchemas, remoteCheck, schemaProblems } from '../../client/schema-check.ts'
-import { decodeKeyValue } from '../../codec/mvccpb.ts'
-import { MissingMember_Reason as Reason, SettingsService } from '../../codec/settingspb.ts'
+import { decodeKeyValue } from '../../codec/generated/mvccpb.ts'
+import {
+  MissingMember_Reason as Reason,
+  SettingsService,
+} from '../../codec/generated/settingspb.ts'
 import { visible } from '../../config/texts.ts'
 import type { Invocation } from '../command-spec.ts'
 import { checkFolders, storedRule } from '../files/folder-schemas.ts'

@@ -1,7 +1,10 @@
 /** Explains why a server, or some of its members, did not answer one of Quorate's own calls. */
 
 import { hasCode } from '../../client/client-call.ts'
-import { MissingMember_Reason as Reason, type MissingMember } from '../../codec/settingspb.ts'
+import {
+  MissingMember_Reason as Reason,
+  type MissingMember,
+} from '../../codec/generated/settingspb.ts'
 import { visible } from '../../config/texts.ts'
 import { STATUS } from '../../rpc/status.ts'
 import { warn } from '../output.ts'

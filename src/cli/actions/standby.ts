@@ -13,7 +13,7 @@ import {
   PromotionRequest_Action as Action,
   PromotionService,
   type PromotionRequest,
-} from '../../codec/standbypb.ts'
+} from '../../codec/generated/standbypb.ts'
 import { readInitialCluster } from '../../config/initial-cluster.ts'
 import { STATUS } from '../../rpc/status.ts'
 import { founding } from '../../server/bootstrap/origin.ts'

@@ -3,7 +3,7 @@
 import { InvalidArgumentError } from 'commander'
 import { UsageError } from '../../base/usage-error.ts'
 import { linearizableTxn } from '../../client/linearizable-txn.ts'
-import * as pb from '../../codec/etcdserverpb.ts'
+import * as pb from '../../codec/generated/etcdserverpb.ts'
 import { bareCommandOf } from '../command-builder.ts'
 import type { CommandSpec, Invocation, OutputFlags } from '../command-spec.ts'
 import { parseFlags } from '../flag-forms.ts'

@@ -2,7 +2,7 @@
 
 import { UsageError } from '../../base/usage-error.ts'
 import { isRefusal } from '../../client/refusals.ts'
-import * as pb from '../../codec/etcdserverpb.ts'
+import * as pb from '../../codec/generated/etcdserverpb.ts'
 import { splitLogin } from '../client-options.ts'
 import type { Invocation } from '../command-spec.ts'
 import { print } from '../output.ts'

@@ -2,7 +2,7 @@
 
 import { endOfPrefix } from '../../base/key-range.ts'
 import { ZERO_KEY } from '../../base/key.ts'
-import { SettingsService, type KeyWatch } from '../../codec/settingspb.ts'
+import { SettingsService, type KeyWatch } from '../../codec/generated/settingspb.ts'
 import { visibleName } from '../../config/texts.ts'
 import type { Invocation } from '../command-spec.ts'
 import { tableLines } from '../formats/table.ts'

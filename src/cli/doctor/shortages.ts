@@ -2,7 +2,7 @@
 
 import type { ClientFacts } from '../../client/diagnosis/facts.ts'
 import type { EtcdClient } from '../../client/etcd-client.ts'
-import { ClientsService } from '../../codec/clientspb.ts'
+import { ClientsService } from '../../codec/generated/clientspb.ts'
 import { visibleName } from '../../config/texts.ts'
 
 /** In the order of clientspb.Shortage.Resource. */

@@ -2,7 +2,10 @@
 
 import type { ClientMethod } from '../../client/stubs.ts'
 import { methodTypes } from '../../codec/json-types.ts'
-import { decodeLeaseRevokeResponse, encodeResponseHeader } from '../../codec/etcdserverpb.ts'
+import {
+  decodeLeaseRevokeResponse,
+  encodeResponseHeader,
+} from '../../codec/generated/etcdserverpb.ts'
 import type { OutputFlags } from '../command-spec.ts'
 import { print, type Line } from '../output.ts'
 import { fieldLines } from './fields.ts'

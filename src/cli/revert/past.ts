@@ -8,7 +8,7 @@ import { revisionAt } from '../../client/history.ts'
 import type { KeyPages, WireRange } from '../../client/key-pages.ts'
 import { localTime } from '../../client/local-time.ts'
 import { RemoteKeys } from '../../client/revert/remote-keys.ts'
-import { decodeKeyValue } from '../../codec/mvccpb.ts'
+import { decodeKeyValue } from '../../codec/generated/mvccpb.ts'
 import { backupOf, type FromFlags } from '../actions/request.ts'
 import { showTime, warnIfBeforeFirstWrite } from '../time-argument.ts'
 

@@ -1,7 +1,7 @@
 /** The rules about disks, space and alarms. */
 
 import { grouped, keysText } from '../../base/amounts.ts'
-import { AlarmType } from '../../codec/etcdserverpb.ts'
+import { AlarmType } from '../../codec/generated/etcdserverpb.ts'
 import { isFence, SUPERSEDED_FENCE } from '../fence.ts'
 import { COMPACTION_CAUTION } from '../no-room.ts'
 import { SLOW_SYNC_MS, type ClusterFacts, type MetricFacts } from './facts.ts'

@@ -1,8 +1,8 @@
 /** The library's watches. A slow consumer stops a stream through flow control, so nothing piles up. */
 
 import { reasonOf } from '../../base/reason.ts'
-import type { WatchResponse } from '../../codec/etcdserverpb.ts'
-import { decodeKeyValue, Event_EventType, type Event } from '../../codec/mvccpb.ts'
+import type { WatchResponse } from '../../codec/generated/etcdserverpb.ts'
+import { decodeKeyValue, Event_EventType, type Event } from '../../codec/generated/mvccpb.ts'
 import { ClientError } from '../client-error.ts'
 import type { AlarmClock } from '../locks/alarm-clock.ts'
 import { queueOwners } from '../locks/wait-queue.ts'

@@ -1,6 +1,6 @@
 /** The leases that a client keeps alive, for its user and for its locks. */
 
-import { LeaseService } from '../../codec/etcdserverpb.ts'
+import { LeaseService } from '../../codec/generated/etcdserverpb.ts'
 import { KeptLease, type KeptLeaseParts } from '../locks/kept-lease.ts'
 import { onAbort } from '../signals.ts'
 import { hasClientCode, unknownOutcome } from './failures.ts'

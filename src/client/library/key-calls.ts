@@ -1,6 +1,6 @@
 /** The library's reads and writes of keys. */
 
-import * as pb from '../../codec/etcdserverpb.ts'
+import * as pb from '../../codec/generated/etcdserverpb.ts'
 import { ClientError } from '../client-error.ts'
 import type { AnyKey } from '../cluster-address.ts'
 import { linearizableTxn } from '../linearizable-txn.ts'

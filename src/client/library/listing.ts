@@ -1,8 +1,8 @@
 /** The library's `list` and `ls`. */
 
 import { ZERO_KEY } from '../../base/key.ts'
-import * as pb from '../../codec/etcdserverpb.ts'
-import { decodeKeyValue } from '../../codec/mvccpb.ts'
+import * as pb from '../../codec/generated/etcdserverpb.ts'
+import { decodeKeyValue } from '../../codec/generated/mvccpb.ts'
 import type { AnyKey } from '../cluster-address.ts'
 import { walkFolder } from '../folder-walk.ts'
 import { keyPages, type KeyPages } from '../key-pages.ts'

@@ -1,6 +1,10 @@
 /** Sends the library's unary calls, and repeats one only if that cannot apply a write twice. */
 
-import { KVService, type RangeRequestInput, type RangeResponse } from '../../codec/etcdserverpb.ts'
+import {
+  KVService,
+  type RangeRequestInput,
+  type RangeResponse,
+} from '../../codec/generated/etcdserverpb.ts'
 import type { EtcdClient } from '../etcd-client.ts'
 import { isTemporary, type CallRule } from '../retry-policy.ts'
 import type { ClientMethod } from '../stubs.ts'

@@ -5,8 +5,8 @@
 
 import type { Key } from '../../base/key.ts'
 import { reasonOf } from '../../base/reason.ts'
-import * as pb from '../../codec/etcdserverpb.ts'
-import { decodeKeyValue, type KeyValue } from '../../codec/mvccpb.ts'
+import * as pb from '../../codec/generated/etcdserverpb.ts'
+import { decodeKeyValue, type KeyValue } from '../../codec/generated/mvccpb.ts'
 import { ClientError } from '../client-error.ts'
 import { DialError } from '../dial-errors.ts'
 import type { EtcdClient } from '../etcd-client.ts'

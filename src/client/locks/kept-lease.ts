@@ -6,7 +6,10 @@
  * counts from when the last confirmed request was sent, however late the response came.
  */
 
-import type { LeaseGrantResponse, LeaseKeepAliveResponse } from '../../codec/etcdserverpb.ts'
+import type {
+  LeaseGrantResponse,
+  LeaseKeepAliveResponse,
+} from '../../codec/generated/etcdserverpb.ts'
 import { ClientError } from '../client-error.ts'
 import type { EtcdClient } from '../etcd-client.ts'
 import type { LeaseRenewals } from '../lease-renewals.ts'

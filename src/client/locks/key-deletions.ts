@@ -4,7 +4,7 @@
  */
 
 import type { Key } from '../../base/key.ts'
-import * as pb from '../../codec/etcdserverpb.ts'
+import * as pb from '../../codec/generated/etcdserverpb.ts'
 import { STATUS } from '../../rpc/status.ts'
 import { CallError } from '../client-call.ts'
 import type { EtcdClient } from '../etcd-client.ts'

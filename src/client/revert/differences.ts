@@ -9,7 +9,7 @@
  */
 
 import type { Key } from '../../base/key.ts'
-import type { KeyValue } from '../../codec/mvccpb.ts'
+import type { KeyValue } from '../../codec/generated/mvccpb.ts'
 import { type KeyPages, PageCursor } from '../key-pages.ts'
 
 export interface States {

@@ -11,8 +11,8 @@ import {
   type RequestOpInput,
   type TxnRequestInput,
   type TxnResponse,
-} from '../../codec/etcdserverpb.ts'
-import { decodeKeyValue } from '../../codec/mvccpb.ts'
+} from '../../codec/generated/etcdserverpb.ts'
+import { decodeKeyValue } from '../../codec/generated/mvccpb.ts'
 import type { RangeReader } from '../key-pages.ts'
 import { isRefusal } from '../refusals.ts'
 import type { Retries } from '../retries.ts'

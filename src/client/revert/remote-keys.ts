@@ -1,8 +1,8 @@
 /** The ports of a revert for a cluster that is reached over gRPC: Quorate or etcd. */
 
 import type { Key } from '../../base/key.ts'
-import type * as pb from '../../codec/etcdserverpb.ts'
-import { decodeKeyValue } from '../../codec/mvccpb.ts'
+import type * as pb from '../../codec/generated/etcdserverpb.ts'
+import { decodeKeyValue } from '../../codec/generated/mvccpb.ts'
 import { STATUS } from '../../rpc/status.ts'
 import { hasCode } from '../client-call.ts'
 import type { EtcdClient } from '../etcd-client.ts'

@@ -1,7 +1,7 @@
 /** Estimates how much of each quota's room the writes of a revert or an import would take. */
 
 import { recordBytesOf } from '../../base/quota-keys.ts'
-import type { QuotaRoom } from '../../codec/settingspb.ts'
+import type { QuotaRoom } from '../../codec/generated/settingspb.ts'
 import { isWritten, type Difference } from './differences.ts'
 import { BATCH_KEYS } from './guarded-writer.ts'
 

@@ -3,7 +3,7 @@
 import { inBatches } from '../../base/batches.ts'
 import type { Key } from '../../base/key.ts'
 import { SCHEMA_PREFIX } from '../../base/schema-keys.ts'
-import type { CheckedValue, CheckResponse, QuotaRoom } from '../../codec/settingspb.ts'
+import type { CheckedValue, CheckResponse, QuotaRoom } from '../../codec/generated/settingspb.ts'
 import { isRefusal } from '../refusals.ts'
 import { isWritten, type Difference } from './differences.ts'
 import { exceeds } from './guarded-writer.ts'

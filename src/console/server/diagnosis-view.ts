@@ -13,12 +13,12 @@ import {
   type Seen,
   type ServerFacts,
 } from '../../client/diagnosis/facts.ts'
-import { AlarmType } from '../../codec/etcdserverpb.ts'
+import { AlarmType } from '../../codec/generated/etcdserverpb.ts'
 import {
   BackupReport_Restorability as Restorability,
   type MemberReport,
-} from '../../codec/quoratepb.ts'
-import type { QuotaUse } from '../../codec/usagepb.ts'
+} from '../../codec/generated/quoratepb.ts'
+import type { QuotaUse } from '../../codec/generated/usagepb.ts'
 import type { Config } from '../../config/config.ts'
 import { exposedUrls } from '../../config/exposure.ts'
 import { isSecure, type ServerUrl } from '../../config/server-url.ts'

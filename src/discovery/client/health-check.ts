@@ -8,7 +8,7 @@ import { parseUrl } from '../../base/address.ts'
 import {
   HealthCheckResponse_ServingStatus as ServingStatus,
   HealthService,
-} from '../../codec/health.ts'
+} from '../../codec/generated/health.ts'
 import { connectionReason } from '../../client/dial-errors.ts'
 import { EtcdClient } from '../../client/etcd-client.ts'
 import { onAbort, unlessAborted } from '../../client/signals.ts'

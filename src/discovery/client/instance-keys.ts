@@ -12,8 +12,8 @@ import { hasCode } from '../../client/client-call.ts'
 import type { EtcdClient } from '../../client/etcd-client.ts'
 import { isTemporary } from '../../client/retry-policy.ts'
 import type { ResumableWatch } from '../../client/watch.ts'
-import * as pb from '../../codec/etcdserverpb.ts'
-import { decodeKeyValue, type KeyValue } from '../../codec/mvccpb.ts'
+import * as pb from '../../codec/generated/etcdserverpb.ts'
+import { decodeKeyValue, type KeyValue } from '../../codec/generated/mvccpb.ts'
 import { STATUS } from '../../rpc/status.ts'
 
 export interface WantedValues {

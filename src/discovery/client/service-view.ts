@@ -7,7 +7,7 @@ import type { WireRange } from '../../client/key-pages.ts'
 import { Namespace } from '../../client/library/namespace.ts'
 import { isRefusal } from '../../client/refusals.ts'
 import { byRevision, cancellationOf, watchUntilBreak } from '../../client/watch.ts'
-import { decodeKeyValue } from '../../codec/mvccpb.ts'
+import { decodeKeyValue } from '../../codec/generated/mvccpb.ts'
 import { joinNames } from '../dns-name.ts'
 import {
   instanceOf,

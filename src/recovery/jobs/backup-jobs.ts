@@ -18,7 +18,7 @@ import type { Logger } from '../../base/ports.ts'
 import {
   BackupReport_Restorability as Restorability,
   type BackupReport,
-} from '../../codec/quoratepb.ts'
+} from '../../codec/generated/quoratepb.ts'
 import type { BackupSettings } from '../../config/backup-settings.ts'
 import type { MemberServer } from '../../server/server.ts'
 import { JOB_STOP_MS, type SetProblem, type SupervisedJob } from '../../server/supervisor.ts'

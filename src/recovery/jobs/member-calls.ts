@@ -5,8 +5,11 @@ import { memberPolls } from '../../backup/member-polls.ts'
 import type { RevisionTails } from '../../backup/revision-tail.ts'
 import type { Logger } from '../../base/ports.ts'
 import { isFence, SUPERSEDED_FENCE } from '../../client/fence.ts'
-import { AlarmRequest_AlarmAction as AlarmAction, AlarmType } from '../../codec/etcdserverpb.ts'
-import { decodePlaceUse, type PlaceUse } from '../../codec/quoratepb.ts'
+import {
+  AlarmRequest_AlarmAction as AlarmAction,
+  AlarmType,
+} from '../../codec/generated/etcdserverpb.ts'
+import { decodePlaceUse, type PlaceUse } from '../../codec/generated/quoratepb.ts'
 import type { Config } from '../../config/config.ts'
 import type { ClusterMember } from '../../server/apply/membership.ts'
 import { founding } from '../../server/bootstrap/origin.ts'

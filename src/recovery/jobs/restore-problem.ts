@@ -4,7 +4,7 @@
  */
 
 import { headOf } from '../../backup/chain/catalog.ts'
-import type { BackupReport } from '../../codec/quoratepb.ts'
+import type { BackupReport } from '../../codec/generated/quoratepb.ts'
 import { decodeOffer, offerOf, type Offer } from '../restore/offer.ts'
 import type { NewestState, Survey } from '../repository/repository-survey.ts'
 import { commandText, type RepositoryName } from '../repository/repository-texts.ts'

@@ -23,7 +23,7 @@ import {
 import type { BackupClock } from '../../backup/ports.ts'
 import { predecessorsOf, readIntactRecord } from '../../backup/repository-record.ts'
 import { assert } from '../../base/assert.ts'
-import type { PlaceUse } from '../../codec/quoratepb.ts'
+import type { PlaceUse } from '../../codec/generated/quoratepb.ts'
 import type { KnownRepository } from '../../server/apply/known-repositories.ts'
 import type { MemberPort, OwnFacts } from '../ports.ts'
 import { linkToPredecessor } from './note-keeping.ts'

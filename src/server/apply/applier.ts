@@ -8,7 +8,7 @@
 
 import { assert } from '../../base/assert.ts'
 import { AuthStore } from '../../auth/auth-store.ts'
-import type { StandbyStatusInput } from '../../codec/standbypb.ts'
+import type { StandbyStatusInput } from '../../codec/generated/standbypb.ts'
 import type { LeaseTable } from '../../lease/lease-table.ts'
 import type { Commit, Store } from '../../mvcc/store.ts'
 import type { ConfChange, ConfState, Entry, MemberId } from '../../raft/types.ts'

@@ -17,14 +17,14 @@ import {
   type LeaseGrantRequest,
   type LeaseGrantResponseInput,
   type LeaseRevokeResponseInput,
-} from '../../codec/etcdserverpb.ts'
+} from '../../codec/generated/etcdserverpb.ts'
 import type {
   InternalRequest,
   LeaseCheckpoints,
   LeaseRevocation,
   MemberAttributes,
-} from '../../codec/quoratepb.ts'
-import type { StandbyChange, StandbyStatusInput } from '../../codec/standbypb.ts'
+} from '../../codec/generated/quoratepb.ts'
+import type { StandbyChange, StandbyStatusInput } from '../../codec/generated/standbypb.ts'
 import type { Outcome } from '../errors.ts'
 import { MEMBER_ZERO, type Alarm, type Alarms } from './alarms.ts'
 import { applyAuthRequest, type AuthRequest } from './apply-auth.ts'

@@ -25,8 +25,8 @@ import type {
   ResponseOpInput,
   TxnRequest,
   TxnResponseInput,
-} from '../../codec/etcdserverpb.ts'
-import type { KnownCompare } from '../../codec/quoratepb.ts'
+} from '../../codec/generated/etcdserverpb.ts'
+import type { KnownCompare } from '../../codec/generated/quoratepb.ts'
 import type { ErrorName, DeferredValues, Outcome } from '../errors.ts'
 import { executeRange, readRevision, unreadableRevision } from './range.ts'
 import { holds } from './compare.ts'

@@ -6,7 +6,7 @@
 import { pack, unpack } from 'msgpackr'
 import { assert } from '../../base/assert.ts'
 import { INITIAL_AUTH_STATE, isAuthState, type AuthState } from '../../auth/auth-state.ts'
-import type { MemberAddresses, SourceRecord } from '../../codec/standbypb.ts'
+import type { MemberAddresses, SourceRecord } from '../../codec/generated/standbypb.ts'
 import type { LeaseState } from '../../lease/lease-table.ts'
 import {
   type Fields,

@@ -3,7 +3,7 @@
  * transaction, so the responding member can run it later, in slices (see previous-values.ts).
  */
 
-import type { RangeRequest, RangeResponseInput } from '../../codec/etcdserverpb.ts'
+import type { RangeRequest, RangeResponseInput } from '../../codec/generated/etcdserverpb.ts'
 import type { EncodedKeyValue } from '../../mvcc/kv.ts'
 import type { RecordReader } from '../../mvcc/record-reader.ts'
 import type { Store } from '../../mvcc/store.ts'

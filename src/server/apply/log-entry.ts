@@ -13,7 +13,7 @@ import {
   decodeConfChange,
   decodeInternalRequest,
   type InternalRequest,
-} from '../../codec/quoratepb.ts'
+} from '../../codec/generated/quoratepb.ts'
 import { CodecError } from '../../codec/wire.ts'
 import type { MembershipChange } from './membership.ts'
 import type { Identity } from '../../auth/identity.ts'

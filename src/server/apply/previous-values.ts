@@ -4,7 +4,7 @@
  * afterwards, in slices, and pins the revision before the deletion until it is done.
  */
 
-import type { DeleteRangeResponseInput } from '../../codec/etcdserverpb.ts'
+import type { DeleteRangeResponseInput } from '../../codec/generated/etcdserverpb.ts'
 import type { EncodedKeyValue } from '../../mvcc/kv.ts'
 import { RecordReader } from '../../mvcc/record-reader.ts'
 import type { KeyVersion, Store } from '../../mvcc/store.ts'

@@ -5,7 +5,7 @@
  * Invariant: blocks and runs ascend without overlap, and the open runs follow the sealed blocks.
  */
 
-import type { InternalRequest } from '../../codec/quoratepb.ts'
+import type { InternalRequest } from '../../codec/generated/quoratepb.ts'
 import { blockOf, EXPIRY, runsOf, UNSTAMPED } from './stamp-block.ts'
 import type { Author, StampedRevisions, StampBlock } from './stamp-block.ts'
 

@@ -4,7 +4,7 @@ import type { AuthState, RoleState, UserState } from '../../auth/auth-state.ts'
 import { ROOT_ROLE, ROOT_USER, type AuthStore } from '../../auth/auth-store.ts'
 import { crc32c } from '../../base/crc32c.ts'
 import { keyFromText, keyToBytes } from '../../base/key.ts'
-import type { SetUsersRequest, SourceRole, SourceUser } from '../../codec/standbypb.ts'
+import type { SetUsersRequest, SourceRole, SourceUser } from '../../codec/generated/standbypb.ts'
 import { permissionOf } from './apply-auth.ts'
 
 /** Leaves room for the changes after a promotion, which each add one. */

@@ -4,7 +4,10 @@
  */
 
 import type { Entry, MemberId } from '../../raft/types.ts'
-import { ConfChange_Type as ConfChangeType, encodeConfChange } from '../../codec/quoratepb.ts'
+import {
+  ConfChange_Type as ConfChangeType,
+  encodeConfChange,
+} from '../../codec/generated/quoratepb.ts'
 import type { RaftLogStore, RecoveredLog } from '../../storage/ports.ts'
 import type { Checkpoint } from '../apply/checkpoint.ts'
 import type { RemoteCluster } from './origin.ts'

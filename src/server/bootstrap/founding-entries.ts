@@ -8,7 +8,10 @@
  * different names be refused reliably: when two members start at once, only one may see the other.
  */
 
-import { ConfChange_Type as ConfChangeType, encodeConfChange } from '../../codec/quoratepb.ts'
+import {
+  ConfChange_Type as ConfChangeType,
+  encodeConfChange,
+} from '../../codec/generated/quoratepb.ts'
 import { entryBytes } from '../../raft/raft-log.ts'
 import type { Entry } from '../../raft/types.ts'
 import type { RecoveredLog } from '../../storage/ports.ts'

@@ -5,7 +5,7 @@ import {
   type ClientList,
   type ClientUse,
   type Shortage,
-} from '../../codec/clientspb.ts'
+} from '../../codec/generated/clientspb.ts'
 import { LEASE_BYTES } from '../../memory/budget.ts'
 import type { ClientAccounts } from '../../memory/client-accounts.ts'
 import type { AccountClient } from '../../memory/account-client.ts'

@@ -8,7 +8,7 @@
  */
 
 import type { HeapUsage } from '../../base/ports.ts'
-import { AlarmType } from '../../codec/etcdserverpb.ts'
+import { AlarmType } from '../../codec/generated/etcdserverpb.ts'
 import { LEASE_BYTES } from '../../memory/budget.ts'
 import type { ClientAccounts } from '../../memory/client-accounts.ts'
 import type { AccountClient } from '../../memory/account-client.ts'

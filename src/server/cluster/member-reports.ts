@@ -12,8 +12,8 @@ import type {
   MemberReport,
   MemoryReport,
   ReportRequest,
-} from '../../codec/quoratepb.ts'
-import type { KeyWatch } from '../../codec/settingspb.ts'
+} from '../../codec/generated/quoratepb.ts'
+import type { KeyWatch } from '../../codec/generated/settingspb.ts'
 import { packageVersion } from '../../config/version.ts'
 import type { LeaseClients } from '../../lease/lease-clients.ts'
 import type { Lease } from '../../lease/lease-table.ts'

@@ -19,7 +19,7 @@ import {
   type PeerResponse,
   type PeerResponseInput,
   type ReportRequest,
-} from '../../codec/quoratepb.ts'
+} from '../../codec/generated/quoratepb.ts'
 import type { HashVerdict } from './corruption-check.ts'
 import { type ErrorName, isErrorName, type Outcome } from '../errors.ts'
 import type { ClusterMember } from '../apply/membership.ts'

@@ -2,7 +2,7 @@
 
 import type { Logger } from '../../base/ports.ts'
 import { COMPACTION_CAUTION } from '../../client/no-room.ts'
-import { AlarmType } from '../../codec/etcdserverpb.ts'
+import { AlarmType } from '../../codec/generated/etcdserverpb.ts'
 import type { Alarm } from '../apply/alarms.ts'
 import type { KeyMemory } from './key-memory.ts'
 

@@ -4,7 +4,10 @@
  */
 
 import type { Clock, Logger } from '../../base/ports.ts'
-import { AlarmRequest_AlarmAction as AlarmAction, AlarmType } from '../../codec/etcdserverpb.ts'
+import {
+  AlarmRequest_AlarmAction as AlarmAction,
+  AlarmType,
+} from '../../codec/generated/etcdserverpb.ts'
 import type { Applier } from '../apply/applier.ts'
 import { CorruptionCheck, type HashVerdict } from './corruption-check.ts'
 import type { KeyMemory } from './key-memory.ts'

@@ -6,7 +6,7 @@
  * and one whose CPU applies entries more slowly than they arrive.
  */
 
-import { decodeConfChange } from '../../codec/quoratepb.ts'
+import { decodeConfChange } from '../../codec/generated/quoratepb.ts'
 import type { RawNode } from '../../raft/raw-node.ts'
 import { NO_MEMBER, type Message, type MsgApp, type MsgProp } from '../../raft/types.ts'
 import { HeldAppends } from './held-appends.ts'

@@ -18,7 +18,7 @@ import {
   type InternalRequest,
   type InternalRequestInput,
   type KnownCompare,
-} from '../../codec/quoratepb.ts'
+} from '../../codec/generated/quoratepb.ts'
 import { sizeOfInt } from '../../codec/wire.ts'
 import type { Applied } from '../apply/applier.ts'
 import type { ErrorName, Outcome } from '../errors.ts'

@@ -8,8 +8,8 @@
 
 import type { BackendRecord } from '../../base/ports.ts'
 import type { BucketSize } from '../../bbolt/file-size.ts'
-import { encodeAlarmMember } from '../../codec/etcdserverpb.ts'
-import { encodeLease, sizeOfLease } from '../../codec/etcdpb.ts'
+import { encodeAlarmMember } from '../../codec/generated/etcdserverpb.ts'
+import { encodeLease, sizeOfLease } from '../../codec/generated/etcdpb.ts'
 import type { LeaseState } from '../../lease/lease-table.ts'
 import { encodeRevisionParts } from '../../mvcc/revision.ts'
 import type { ConfState } from '../../raft/types.ts'

@@ -5,10 +5,17 @@
  */
 
 import type { AuthState } from '../../auth/auth-state.ts'
-import { decodeEtcdEnvelope, decodeEtcdRequest, type EtcdRequest } from '../../codec/etcdpb.ts'
-import { WalEntry_Type as EntryType, type WalEntry } from '../../codec/etcdpb.ts'
-import type { TxnRequest } from '../../codec/etcdserverpb.ts'
-import { encodeInternalRequest, type InternalRequestInput } from '../../codec/quoratepb.ts'
+import {
+  decodeEtcdEnvelope,
+  decodeEtcdRequest,
+  type EtcdRequest,
+} from '../../codec/generated/etcdpb.ts'
+import { WalEntry_Type as EntryType, type WalEntry } from '../../codec/generated/etcdpb.ts'
+import type { TxnRequest } from '../../codec/generated/etcdserverpb.ts'
+import {
+  encodeInternalRequest,
+  type InternalRequestInput,
+} from '../../codec/generated/quoratepb.ts'
 import { CodecError, Reader } from '../../codec/wire.ts'
 import type { Entry } from '../../raft/types.ts'
 import { EtcdPermissions } from './etcd-permissions.ts'

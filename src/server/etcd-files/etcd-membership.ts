@@ -13,7 +13,7 @@ import {
   WalConfChange_Type as ChangeType,
   WalEntry_Type as EntryType,
   type WalEntry,
-} from '../../codec/etcdpb.ts'
+} from '../../codec/generated/etcdpb.ts'
 import type { ClusterMember } from '../apply/membership.ts'
 import { unknownKind } from './etcd-entries.ts'
 import type { EtcdLog } from './etcd-member.ts'

@@ -8,8 +8,8 @@
 
 import type { BackendRecord } from '../../base/ports.ts'
 import type { DatabaseReader } from '../../bbolt/database-reader.ts'
-import { decodeAlarmMember } from '../../codec/etcdserverpb.ts'
-import { decodeLease } from '../../codec/etcdpb.ts'
+import { decodeAlarmMember } from '../../codec/generated/etcdserverpb.ts'
+import { decodeLease } from '../../codec/generated/etcdpb.ts'
 import { CodecError } from '../../codec/wire.ts'
 import type { LeaseState } from '../../lease/lease-table.ts'
 import { decodeRevision, REVISION_BYTES } from '../../mvcc/revision.ts'

@@ -13,7 +13,7 @@
  */
 
 import { crc32c } from '../../base/crc32c.ts'
-import { decodeWalRecord, type WalRecord } from '../../codec/etcdpb.ts'
+import { decodeWalRecord, type WalRecord } from '../../codec/generated/etcdpb.ts'
 import { CodecError } from '../../codec/wire.ts'
 import { EtcdStateError } from './etcd-state.ts'
 

@@ -1,7 +1,7 @@
 /** Metrics that are read from the member's components during a scrape. */
 
 import { Gauge, type Registry } from 'prom-client'
-import { AlarmType } from '../../codec/etcdserverpb.ts'
+import { AlarmType } from '../../codec/generated/etcdserverpb.ts'
 import { NO_MEMBER } from '../../raft/types.ts'
 import { shortId } from '../short-id.ts'
 import { ETCD_VERSION } from '../../config/version.ts'

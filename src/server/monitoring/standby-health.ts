@@ -3,7 +3,7 @@
 import { Gauge, type Registry } from 'prom-client'
 import { roughDurationText } from '../../base/amounts.ts'
 import type { Clock } from '../../base/ports.ts'
-import type { SourceRecord } from '../../codec/standbypb.ts'
+import type { SourceRecord } from '../../codec/generated/standbypb.ts'
 import type { Standby } from '../apply/standby.ts'
 
 const LAG_MAX_MS = 60_000

@@ -16,7 +16,7 @@ import {
   type DeleteRangeResponseInput,
   type ResponseOpInput,
   type TxnResponseInput,
-} from '../../codec/etcdserverpb.ts'
+} from '../../codec/generated/etcdserverpb.ts'
 import { delimitedHead } from '../../codec/wire.ts'
 import { MessageParts } from '../../rpc/message-parts.ts'
 import { etcdError, type DeferredValues } from '../errors.ts'

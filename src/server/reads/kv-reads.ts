@@ -19,7 +19,7 @@ import {
   type RangeStreamResponseInput,
   type TxnRequest,
   type TxnResponseInput,
-} from '../../codec/etcdserverpb.ts'
+} from '../../codec/generated/etcdserverpb.ts'
 import type { Alarms } from '../apply/alarms.ts'
 import { etcdError } from '../errors.ts'
 import type { OperationCounts } from '../monitoring/metric-sources.ts'

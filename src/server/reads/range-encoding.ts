@@ -8,7 +8,7 @@ import {
   encodeRangeResponse,
   type RangeResponseInput,
   type ResponseHeaderInput,
-} from '../../codec/etcdserverpb.ts'
+} from '../../codec/generated/etcdserverpb.ts'
 import type { EncodedKeyValue } from '../../mvcc/kv.ts'
 import { MessageParts } from '../../rpc/message-parts.ts'
 import type { RangeResult } from '../apply/range.ts'

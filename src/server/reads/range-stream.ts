@@ -13,7 +13,7 @@ import {
   type RangeRequest,
   type RangeStreamResponseInput,
   type ResponseHeaderInput,
-} from '../../codec/etcdserverpb.ts'
+} from '../../codec/generated/etcdserverpb.ts'
 import { drainWaiter } from './drain-waiter.ts'
 import { type ErrorName, etcdError } from '../errors.ts'
 import type { Yield, WaitOutside } from './sliced-reads.ts'

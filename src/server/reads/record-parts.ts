@@ -9,7 +9,10 @@
  * copied: the socket reads it from the store's buffer.
  */
 
-import { encodeDeleteRangeResponse, encodeRangeResponse } from '../../codec/etcdserverpb.ts'
+import {
+  encodeDeleteRangeResponse,
+  encodeRangeResponse,
+} from '../../codec/generated/etcdserverpb.ts'
 import { delimitedHead } from '../../codec/wire.ts'
 import { LONG_RECORD_BYTES, type EncodedKeyValue } from '../../mvcc/kv.ts'
 import type { MessageParts } from '../../rpc/message-parts.ts'

@@ -1,8 +1,8 @@
 /** clientspb.Clients: adds up the members' reports of their clients. */
 
 import { SharedRun } from '../../base/shared-run.ts'
-import * as pb from '../../codec/clientspb.ts'
-import { MissingMember_Reason as Reason } from '../../codec/settingspb.ts'
+import * as pb from '../../codec/generated/clientspb.ts'
+import { MissingMember_Reason as Reason } from '../../codec/generated/settingspb.ts'
 import type { Applier } from '../apply/applier.ts'
 import { findClientOrName, SHORT_SHARE, summed } from '../cluster/client-report.ts'
 import { LEASE_BYTES } from '../../memory/budget.ts'

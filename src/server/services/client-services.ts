@@ -1,6 +1,6 @@
 /** Builds the client-facing services from the member's parts. */
 
-import { WatchService as Watch } from '../../codec/etcdserverpb.ts'
+import { WatchService as Watch } from '../../codec/generated/etcdserverpb.ts'
 import { LeaseIds } from '../../lease/lease-ids.ts'
 import type { WatchHub } from '../../mvcc/watch-hub.ts'
 import type { MemberId } from '../../raft/types.ts'

@@ -16,8 +16,11 @@ import {
   type MemberRemoveResponseInput,
   type MemberUpdateRequest,
   type MemberUpdateResponseInput,
-} from '../../codec/etcdserverpb.ts'
-import { ConfChange_Type as ConfChangeType, type ConfChangeInput } from '../../codec/quoratepb.ts'
+} from '../../codec/generated/etcdserverpb.ts'
+import {
+  ConfChange_Type as ConfChangeType,
+  type ConfChangeInput,
+} from '../../codec/generated/quoratepb.ts'
 import { type ErrorName, errorText, etcdError, type Outcome } from '../errors.ts'
 import type { ChangeConfirmations } from '../cluster/change-confirmations.ts'
 import { memberIdOf } from '../cluster/member-id.ts'

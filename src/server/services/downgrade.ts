@@ -7,7 +7,7 @@
 import {
   DowngradeRequest_DowngradeAction as Action,
   type DowngradeRequest,
-} from '../../codec/etcdserverpb.ts'
+} from '../../codec/generated/etcdserverpb.ts'
 import { STATUS, StatusError } from '../../rpc/status.ts'
 import { etcdError } from '../errors.ts'
 

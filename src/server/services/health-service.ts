@@ -3,7 +3,7 @@
 import {
   HealthService as Rpc,
   HealthCheckResponse_ServingStatus as ServingStatus,
-} from '../../codec/health.ts'
+} from '../../codec/generated/health.ts'
 import { STATUS, StatusError } from '../../rpc/status.ts'
 import { serverStream, type ServiceMethod, unary } from './rpc.ts'
 

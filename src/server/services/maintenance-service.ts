@@ -21,7 +21,7 @@ import {
   type MoveLeaderResponseInput,
   type SnapshotResponseInput,
   type StatusResponseInput,
-} from '../../codec/etcdserverpb.ts'
+} from '../../codec/generated/etcdserverpb.ts'
 import type { StateStore } from '../../storage/ports.ts'
 import { ViewEndedError } from '../../storage/transfer-errors.ts'
 import { MEMBER_ZERO, type Alarm } from '../apply/alarms.ts'

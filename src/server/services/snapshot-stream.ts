@@ -5,7 +5,7 @@
 
 import { createHash } from 'node:crypto'
 import type { CallContext, ResponseStream } from '../../rpc/engine.ts'
-import type { SnapshotResponseInput } from '../../codec/etcdserverpb.ts'
+import type { SnapshotResponseInput } from '../../codec/generated/etcdserverpb.ts'
 import { STALL_MS } from '../../rpc/pools/response-pool.ts'
 import { etcdError } from '../errors.ts'
 import type { EtcdSnapshot } from '../etcd-files/etcd-snapshot.ts'

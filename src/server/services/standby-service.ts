@@ -15,7 +15,7 @@ import {
   type StandbyChange,
   type StandbyStatusInput,
   type StatusRequest,
-} from '../../codec/standbypb.ts'
+} from '../../codec/generated/standbypb.ts'
 import { STATUS, StatusError } from '../../rpc/status.ts'
 import type { Applier } from '../apply/applier.ts'
 import { ignoresBreak } from '../apply/apply-standby.ts'

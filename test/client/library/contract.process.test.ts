@@ -17,7 +17,7 @@ import type {
 import { connect, registerService, watchConfig, watchService } from '../../../src/client.ts'
 import { ClientConnection } from '../../../src/client/connection.ts'
 import { wirePrefix } from '../../../src/client/key-pages.ts'
-import { WatchService } from '../../../src/codec/etcdserverpb.ts'
+import { WatchService } from '../../../src/codec/generated/etcdserverpb.ts'
 import { PATIENCE_MS } from '../../support/patience.ts'
 import { CertificateFolder } from '../../support/certificates.ts'
 import { Child } from '../../support/processes/child-process.ts'

@@ -8,7 +8,7 @@ import { decodeMessages, packedMessages } from '../../../src/peer/message-codec.
 import { packArray } from '../../../src/peer/packer.ts'
 import type { Entry, MemberId, Message } from '../../../src/raft/types.ts'
 import { AssertionError } from '../../../src/base/assert.ts'
-import { encodeInternalRequest, encodePeerRequest } from '../../../src/codec/quoratepb.ts'
+import { encodeInternalRequest, encodePeerRequest } from '../../../src/codec/generated/quoratepb.ts'
 import { CodecError } from '../../../src/codec/wire.ts'
 import type { CallContext } from '../../../src/rpc/engine.ts'
 import { STATUS, StatusError } from '../../../src/rpc/status.ts'

@@ -6,8 +6,8 @@
 import { rangeContains } from '../../../src/base/key-range.ts'
 import type { WatchOutput } from '../../../src/mvcc/watch-output.ts'
 import type { WatchOptions } from '../../../src/mvcc/watcher.ts'
-import { decodeWatchResponse } from '../../../src/codec/etcdserverpb.ts'
-import { decodeKeyValue, type Event } from '../../../src/codec/mvccpb.ts'
+import { decodeWatchResponse } from '../../../src/codec/generated/etcdserverpb.ts'
+import { decodeKeyValue, type Event } from '../../../src/codec/generated/mvccpb.ts'
 import type { HistoryModel, ModelRecord } from '../../support/comparison/history-model.ts'
 
 interface SeenEvent {

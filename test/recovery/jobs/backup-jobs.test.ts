@@ -5,7 +5,7 @@ import { expect, test } from 'vitest'
 import {
   BackupReport_Restorability as Restorability,
   type BackupReport,
-} from '../../../src/codec/quoratepb.ts'
+} from '../../../src/codec/generated/quoratepb.ts'
 import { backupJobs, type MemberJobParts } from '../../../src/recovery/jobs/backup-jobs.ts'
 
 /** Returns the job of a member that leads, and whose thread finds the backup restorable. */

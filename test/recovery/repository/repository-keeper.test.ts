@@ -3,7 +3,7 @@
 import { expect, test } from 'vitest'
 import { readNotes, writeNote } from '../../../src/backup/member-notes.ts'
 import { nextOwner, readOwnership, takeRepository } from '../../../src/backup/ownership.ts'
-import { AlarmRequest_AlarmAction as AlarmAction } from '../../../src/codec/etcdserverpb.ts'
+import { AlarmRequest_AlarmAction as AlarmAction } from '../../../src/codec/generated/etcdserverpb.ts'
 import { memberCalls, type MemberCallParts } from '../../../src/recovery/jobs/member-calls.ts'
 import {
   RepositoryKeeper,

@@ -7,7 +7,7 @@ import {
   encodePutRequest,
   encodeRangeRequest,
   encodeTxnRequest,
-} from '../../../src/codec/etcdserverpb.ts'
+} from '../../../src/codec/generated/etcdserverpb.ts'
 import { keyFromText } from '../../../src/base/key.ts'
 import { startServer } from '../../../src/embed.ts'
 

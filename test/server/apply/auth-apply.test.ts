@@ -2,9 +2,12 @@
 
 import { expect, test } from 'vitest'
 
-import { Permission_Type as PermissionType } from '../../../src/codec/authpb.ts'
-import { AlarmRequest_AlarmAction, AlarmType } from '../../../src/codec/etcdserverpb.ts'
-import { encodeInternalRequest, type InternalRequest } from '../../../src/codec/quoratepb.ts'
+import { Permission_Type as PermissionType } from '../../../src/codec/generated/authpb.ts'
+import { AlarmRequest_AlarmAction, AlarmType } from '../../../src/codec/generated/etcdserverpb.ts'
+import {
+  encodeInternalRequest,
+  type InternalRequest,
+} from '../../../src/codec/generated/quoratepb.ts'
 import type { Applied } from '../../../src/server/apply/applier.ts'
 import { AUTH_FORMAT, CHECKPOINT_FORMAT } from '../../../src/server/apply/checkpoint.ts'
 import type { AuthenticatedUser } from '../../../src/auth/identity.ts'

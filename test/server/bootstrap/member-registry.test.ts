@@ -8,8 +8,8 @@ import {
   encodePutRequest,
   encodeRangeRequest,
   KVService,
-} from '../../../src/codec/etcdserverpb.ts'
-import { decodeKeyValue } from '../../../src/codec/mvccpb.ts'
+} from '../../../src/codec/generated/etcdserverpb.ts'
+import { decodeKeyValue } from '../../../src/codec/generated/mvccpb.ts'
 import { startServer, type Server } from '../../../src/embed.ts'
 import { STATUS } from '../../../src/rpc/status.ts'
 import {

@@ -1,5 +1,5 @@
 import { beforeEach, expect, test } from 'vitest'
-import { Shortage_Resource as Resource } from '../../../src/codec/clientspb.ts'
+import { Shortage_Resource as Resource } from '../../../src/codec/generated/clientspb.ts'
 import { ClientAccounts } from '../../../src/memory/client-accounts.ts'
 import { DEPARTED_MAX, PERIOD_MS } from '../../../src/memory/client-table.ts'
 import type { ConnectionAccount } from '../../../src/memory/connection-account.ts'

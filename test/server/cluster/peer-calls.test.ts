@@ -6,7 +6,7 @@ import {
   PeerCalls,
   type PeerHandlers,
 } from '../../../src/server/cluster/peer-calls.ts'
-import { encodePeerRequest, encodePeerResponse } from '../../../src/codec/quoratepb.ts'
+import { encodePeerRequest, encodePeerResponse } from '../../../src/codec/generated/quoratepb.ts'
 import { SOLO_TRANSPORT } from '../../support/members/solo-transport.ts'
 
 const MEMBER = '00000000000000a1'

@@ -4,7 +4,7 @@ import type { Peer, Transport } from '../../../src/peer/ports.ts'
 import {
   ConfChange_Type as ConfChangeType,
   encodePeerRequest,
-} from '../../../src/codec/quoratepb.ts'
+} from '../../../src/codec/generated/quoratepb.ts'
 import { PeerGateway } from '../../../src/server/cluster/peer-gateway.ts'
 import type { MemberServer } from '../../../src/server/server.ts'
 import { SOLO_TRANSPORT } from '../../support/members/solo-transport.ts'

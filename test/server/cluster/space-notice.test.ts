@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { AlarmRequest_AlarmAction, AlarmType } from '../../../src/codec/etcdserverpb.ts'
+import { AlarmRequest_AlarmAction, AlarmType } from '../../../src/codec/generated/etcdserverpb.ts'
 import { MEMBER_ID } from '../support/member.ts'
 import { TestServer } from '../support/test-server.ts'
 import { recordingLogger } from '../support/doubles.ts'

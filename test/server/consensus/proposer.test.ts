@@ -4,7 +4,7 @@ import { describe, expect, test } from 'vitest'
 
 import type { ProposeError, ProposeResult } from '../../../src/raft/proposals.ts'
 import type { EntryType } from '../../../src/raft/types.ts'
-import { decodeConfChange, decodeInternalRequest } from '../../../src/codec/quoratepb.ts'
+import { decodeConfChange, decodeInternalRequest } from '../../../src/codec/generated/quoratepb.ts'
 import {
   firstRequestId,
   Proposer,

@@ -2,7 +2,7 @@
 
 import { expect, test } from 'vitest'
 import { AuthStore } from '../../../src/auth/auth-store.ts'
-import { encodeEtcdRequest, type EtcdRequestInput } from '../../../src/codec/etcdpb.ts'
+import { encodeEtcdRequest, type EtcdRequestInput } from '../../../src/codec/generated/etcdpb.ts'
 import { writeLength } from '../../../src/codec/wire.ts'
 import { convertLog } from '../../../src/server/etcd-files/etcd-entries.ts'
 

@@ -2,7 +2,7 @@
 
 import { connect } from 'node:net'
 import { afterEach, expect, onTestFinished, test } from 'vitest'
-import { encodeRangeRequest } from '../../../src/codec/etcdserverpb.ts'
+import { encodeRangeRequest } from '../../../src/codec/generated/etcdserverpb.ts'
 import { FLAG, FRAME, SETTING } from '../../../src/rpc/native/protocol.ts'
 import { data, frame, headers, RawClient, settings, uint32 } from '../../rpc/native/raw-client.ts'
 import { GrpcClient, type Message } from '../../support/clients/grpc-client.ts'

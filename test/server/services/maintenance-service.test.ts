@@ -1,7 +1,7 @@
 import { beforeEach, describe, expect, test } from 'vitest'
 
-import type { SnapshotResponseInput } from '../../../src/codec/etcdserverpb.ts'
-import { ConfChange_Type as ConfChangeType } from '../../../src/codec/quoratepb.ts'
+import type { SnapshotResponseInput } from '../../../src/codec/generated/etcdserverpb.ts'
+import { ConfChange_Type as ConfChangeType } from '../../../src/codec/generated/quoratepb.ts'
 import type { RaftNode } from '../../../src/server/consensus/raft-node.ts'
 import { ResponseHeaders } from '../../../src/server/consensus/response-header.ts'
 import {

@@ -1,5 +1,5 @@
 import { afterEach, beforeEach, expect, test, vi } from 'vitest'
-import type { SnapshotResponseInput } from '../../../src/codec/etcdserverpb.ts'
+import type { SnapshotResponseInput } from '../../../src/codec/generated/etcdserverpb.ts'
 import type { ResponseStream } from '../../../src/rpc/engine.ts'
 import { STALL_MS } from '../../../src/rpc/pools/response-pool.ts'
 import type { MemoryGovernor } from '../../../src/memory/governor.ts'

@@ -1,6 +1,9 @@
 import { describe, expect, test } from 'vitest'
 
-import { AlarmType, type RangeStreamResponseInput } from '../../../src/codec/etcdserverpb.ts'
+import {
+  AlarmType,
+  type RangeStreamResponseInput,
+} from '../../../src/codec/generated/etcdserverpb.ts'
 import type { ResponseStream } from '../../../src/rpc/engine.ts'
 import type { StatusError } from '../../../src/rpc/status.ts'
 import {

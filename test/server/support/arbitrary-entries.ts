@@ -10,7 +10,7 @@ import {
   encodeInternalRequest,
   type ConfChangeInput,
   type InternalRequest,
-} from '../../../src/codec/quoratepb.ts'
+} from '../../../src/codec/generated/quoratepb.ts'
 import {
   arbitraryCompaction,
   arbitraryDelete,

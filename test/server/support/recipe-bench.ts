@@ -1,13 +1,13 @@
 /** Calls Lock and Election on an in-memory server, and tracks the outcome of each call. */
 
 import { decodeKeyValue } from '../../../src/mvcc/kv.ts'
-import type { RangeResponseInput } from '../../../src/codec/etcdserverpb.ts'
+import type { RangeResponseInput } from '../../../src/codec/generated/etcdserverpb.ts'
 import type {
   CampaignResponseInput,
   LeaderKeyInput,
   LeaderResponseInput,
-} from '../../../src/codec/v3electionpb.ts'
-import type { LockResponseInput } from '../../../src/codec/v3lockpb.ts'
+} from '../../../src/codec/generated/v3electionpb.ts'
+import type { LockResponseInput } from '../../../src/codec/generated/v3lockpb.ts'
 import type { CallContext, ResponseStream } from '../../../src/rpc/engine.ts'
 import { StatusError } from '../../../src/rpc/status.ts'
 import type { MemberOptions } from '../../../src/config/server-options.ts'

@@ -5,7 +5,7 @@ import {
   decodeWatchResponse,
   encodeWatchRequest,
   type WatchCreateRequestInput,
-} from '../../../src/codec/etcdserverpb.ts'
+} from '../../../src/codec/generated/etcdserverpb.ts'
 import type { ResponseStream } from '../../../src/rpc/engine.ts'
 import type { RequestStream } from '../../../src/rpc/request-stream.ts'
 import type { StatusError } from '../../../src/rpc/status.ts'

@@ -1,6 +1,6 @@
 /** The client side of an Observe call. It reads responses at once or slowly. */
 
-import type { LeaderResponseInput } from '../../../src/codec/v3electionpb.ts'
+import type { LeaderResponseInput } from '../../../src/codec/generated/v3electionpb.ts'
 import type { ResponseStream } from '../../../src/rpc/engine.ts'
 import { StatusError } from '../../../src/rpc/status.ts'
 import { Caller } from '../../server/support/recipe-bench.ts'

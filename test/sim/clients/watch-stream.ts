@@ -5,7 +5,7 @@ import {
   encodeWatchRequest,
   type WatchRequestInput,
   type WatchResponse,
-} from '../../../src/codec/etcdserverpb.ts'
+} from '../../../src/codec/generated/etcdserverpb.ts'
 import type { ResponseStream } from '../../../src/rpc/engine.ts'
 import type { RequestStream } from '../../../src/rpc/request-stream.ts'
 import { StatusError } from '../../../src/rpc/status.ts'

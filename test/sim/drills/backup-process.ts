@@ -7,7 +7,10 @@ import { ContinuousBackup } from '../../../src/backup/continuous/continuous-back
 import type { BackupClock, BackupSource } from '../../../src/backup/ports.ts'
 import type { Retention } from '../../../src/backup/retention.ts'
 import { FeedCursor } from '../../../src/client/revision-feed.ts'
-import { decodeWatchResponse, encodeWatchResponse } from '../../../src/codec/etcdserverpb.ts'
+import {
+  decodeWatchResponse,
+  encodeWatchResponse,
+} from '../../../src/codec/generated/etcdserverpb.ts'
 import { MemoryStore } from '../../backup/memory-store.ts'
 import type { SeededRandom } from '../../support/seeded-random.ts'
 import { Owner, type World } from '../world/world.ts'

@@ -3,7 +3,10 @@
 import { writeFileSync } from 'node:fs'
 import type { BackupClock, BackupSource, StampRun } from '../../../src/backup/ports.ts'
 import { FeedCursor } from '../../../src/client/revision-feed.ts'
-import { decodeWatchResponse, encodeWatchResponse } from '../../../src/codec/etcdserverpb.ts'
+import {
+  decodeWatchResponse,
+  encodeWatchResponse,
+} from '../../../src/codec/generated/etcdserverpb.ts'
 import type { SeededRandom } from '../../support/seeded-random.ts'
 import type { World } from '../world/world.ts'
 import { EMPTY, ModelCluster, type State } from './model-cluster.ts'

@@ -4,7 +4,7 @@ import { createHash } from 'node:crypto'
 import { keyFromText, type Key } from '../../../src/base/key.ts'
 import type { BackendRecord } from '../../../src/base/ports.ts'
 import { DatabaseWriter } from '../../../src/bbolt/database-writer.ts'
-import { Event_EventType, type Event } from '../../../src/codec/mvccpb.ts'
+import { Event_EventType, type Event } from '../../../src/codec/generated/mvccpb.ts'
 import {
   decodeKeyValue,
   encodeDeletion,

@@ -5,9 +5,12 @@
  */
 
 import type { WholeRevision } from '../../../src/client/revision-feed.ts'
-import { AlarmType } from '../../../src/codec/etcdserverpb.ts'
-import { decodeKeyValue } from '../../../src/codec/mvccpb.ts'
-import { encodeInternalRequest, type InternalRequestInput } from '../../../src/codec/quoratepb.ts'
+import { AlarmType } from '../../../src/codec/generated/etcdserverpb.ts'
+import { decodeKeyValue } from '../../../src/codec/generated/mvccpb.ts'
+import {
+  encodeInternalRequest,
+  type InternalRequestInput,
+} from '../../../src/codec/generated/quoratepb.ts'
 import { LeaseTable } from '../../../src/lease/lease-table.ts'
 import { Store, type Commit } from '../../../src/mvcc/store.ts'
 import { Applier } from '../../../src/server/apply/applier.ts'

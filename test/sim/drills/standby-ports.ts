@@ -3,8 +3,11 @@
 import { keyRange } from '../../../src/base/key-range.ts'
 import { FeedBreak, type FeedBatch, type FeedPosition } from '../../../src/client/revision-feed.ts'
 import { stubOf, type Channel } from '../../../src/client/stubs.ts'
-import { AlarmRequest_AlarmAction as Action, AlarmType } from '../../../src/codec/etcdserverpb.ts'
-import { StandbyService } from '../../../src/codec/standbypb.ts'
+import {
+  AlarmRequest_AlarmAction as Action,
+  AlarmType,
+} from '../../../src/codec/generated/etcdserverpb.ts'
+import { StandbyService } from '../../../src/codec/generated/standbypb.ts'
 import { StatusError } from '../../../src/rpc/status.ts'
 import { SERVER, type ClientCall } from '../../../src/server/caller.ts'
 import { etcdError } from '../../../src/server/errors.ts'

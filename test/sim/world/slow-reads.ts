@@ -11,7 +11,7 @@ import {
   type RangeStreamResponseInput,
   type TxnRequest,
   type TxnResponseInput,
-} from '../../../src/codec/etcdserverpb.ts'
+} from '../../../src/codec/generated/etcdserverpb.ts'
 import type { CallContext } from '../../../src/rpc/engine.ts'
 import { MemoryGovernor } from '../../../src/memory/governor.ts'
 import type { Balance } from '../../../src/memory/ledger.ts'

@@ -8,7 +8,7 @@ import { watched } from '../../../base/pending.ts'
 import {
   AlarmRequest_AlarmAction as AlarmAction,
   type AlarmRequest,
-} from '../../../codec/etcdserverpb.ts'
+} from '../../../codec/generated/etcdserverpb.ts'
 import type { ResponseStream } from '../../../rpc/engine.ts'
 import { StatusError } from '../../../rpc/status.ts'
 import { problemWithAdministrator, problemWithIdentity } from '../../apply/permission-check.ts'

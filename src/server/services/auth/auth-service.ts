@@ -17,7 +17,7 @@ import {
   type AuthUserGetRequest,
   type AuthUserGetResponseInput,
   type ResponseHeaderInput,
-} from '../../../codec/etcdserverpb.ts'
+} from '../../../codec/generated/etcdserverpb.ts'
 import type { AuthRequest } from '../../apply/apply-auth.ts'
 import { wirePermission } from '../../apply/apply-auth.ts'
 import { problemWithAdministrator } from '../../apply/permission-check.ts'

@@ -10,15 +10,15 @@ import type {
   LeaseService,
   MaintenanceService,
   WatchService,
-} from '../../../codec/etcdserverpb.ts'
-import type { ClientsService } from '../../../codec/clientspb.ts'
-import type { HealthService } from '../../../codec/health.ts'
-import type { PromotionService, StandbyService } from '../../../codec/standbypb.ts'
-import type { SettingsService } from '../../../codec/settingspb.ts'
-import type { HistoryService } from '../../../codec/historypb.ts'
-import type { UsageService } from '../../../codec/usagepb.ts'
-import type { ElectionService } from '../../../codec/v3electionpb.ts'
-import type { LockService } from '../../../codec/v3lockpb.ts'
+} from '../../../codec/generated/etcdserverpb.ts'
+import type { ClientsService } from '../../../codec/generated/clientspb.ts'
+import type { HealthService } from '../../../codec/generated/health.ts'
+import type { PromotionService, StandbyService } from '../../../codec/generated/standbypb.ts'
+import type { SettingsService } from '../../../codec/generated/settingspb.ts'
+import type { HistoryService } from '../../../codec/generated/historypb.ts'
+import type { UsageService } from '../../../codec/generated/usagepb.ts'
+import type { ElectionService } from '../../../codec/generated/v3electionpb.ts'
+import type { LockService } from '../../../codec/generated/v3lockpb.ts'
 
 /**
  * - nobody: no login is needed.

@@ -5,7 +5,11 @@
 
 import { keyRange } from '../../../base/key-range.ts'
 import { promiseOf, type Soon } from '../../../base/pending.ts'
-import type { DeleteRangeRequest, RequestOp, TxnRequest } from '../../../codec/etcdserverpb.ts'
+import type {
+  DeleteRangeRequest,
+  RequestOp,
+  TxnRequest,
+} from '../../../codec/generated/etcdserverpb.ts'
 import type { Store } from '../../../mvcc/store.ts'
 import { STATUS, StatusError } from '../../../rpc/status.ts'
 import type { Caller } from '../../caller.ts'

@@ -13,8 +13,8 @@ import {
   type RangeRequest,
   type TxnRequest,
   type TxnResponseInput,
-} from '../../../codec/etcdserverpb.ts'
-import type { KnownCompare } from '../../../codec/quoratepb.ts'
+} from '../../../codec/generated/etcdserverpb.ts'
+import type { KnownCompare } from '../../../codec/generated/quoratepb.ts'
 import type { Compactor } from '../../upkeep/compactor.ts'
 import { etcdError, type DeferredValues } from '../../errors.ts'
 import {

@@ -12,7 +12,7 @@ import {
   type RangeRequest,
   type RequestOp,
   type TxnRequest,
-} from '../../../codec/etcdserverpb.ts'
+} from '../../../codec/generated/etcdserverpb.ts'
 import type { ErrorName } from '../../errors.ts'
 import { DeletedKeys } from './deleted-keys.ts'
 

@@ -10,7 +10,7 @@ import { StatusError } from '../../../rpc/status.ts'
 import type {
   LeaseKeepAliveRequest,
   LeaseKeepAliveResponseInput,
-} from '../../../codec/etcdserverpb.ts'
+} from '../../../codec/generated/etcdserverpb.ts'
 import type { ClientCall } from '../../caller.ts'
 
 /** Reading pauses at this many pending requests. */

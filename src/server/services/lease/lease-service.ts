@@ -13,7 +13,7 @@ import {
   LeaseService as Rpc,
   type LeaseTimeToLiveRequest,
   type LeaseTimeToLiveResponseInput,
-} from '../../../codec/etcdserverpb.ts'
+} from '../../../codec/generated/etcdserverpb.ts'
 import type { Standby } from '../../apply/standby.ts'
 import { TOO_MANY_LEASES } from '../../../rpc/memory-errors.ts'
 import type { KeyMemory } from '../../cluster/key-memory.ts'

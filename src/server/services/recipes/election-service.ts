@@ -5,7 +5,7 @@ import {
   RangeRequest_SortTarget as SortTarget,
   type TxnRequest,
   type TxnResponseInput,
-} from '../../../codec/etcdserverpb.ts'
+} from '../../../codec/generated/etcdserverpb.ts'
 import {
   ElectionService as Rpc,
   type CampaignRequest,
@@ -16,7 +16,7 @@ import {
   type ProclaimResponseInput,
   type ResignRequest,
   type ResignResponseInput,
-} from '../../../codec/v3electionpb.ts'
+} from '../../../codec/generated/v3electionpb.ts'
 import type { Key } from '../../../base/key.ts'
 import { promiseOf } from '../../../base/pending.ts'
 import type { WatchHub } from '../../../mvcc/watch-hub.ts'

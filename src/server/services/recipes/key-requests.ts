@@ -7,7 +7,7 @@ import {
   type Compare,
   type RangeRequest,
   type RequestOp,
-} from '../../../codec/etcdserverpb.ts'
+} from '../../../codec/generated/etcdserverpb.ts'
 
 const RANGE: RangeRequest = {
   key: EMPTY_KEY,

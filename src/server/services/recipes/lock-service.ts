@@ -8,7 +8,7 @@ import {
   type LockResponseInput,
   type UnlockRequest,
   type UnlockResponseInput,
-} from '../../../codec/v3lockpb.ts'
+} from '../../../codec/generated/v3lockpb.ts'
 import { STATUS, StatusError } from '../../../rpc/status.ts'
 import type { KeyQueue } from './key-queue.ts'
 import type { QueuePlaces } from './queue-places.ts'

@@ -8,7 +8,7 @@ import { keyRange, prefixRange, rangeContains, rangesOverlap } from '../../../ba
 import { keyToBytes, type Key } from '../../../base/key.ts'
 import type { Logger } from '../../../base/ports.ts'
 import { problemWithPattern, SCHEMA_PREFIX } from '../../../base/schema-keys.ts'
-import type { CheckedValue } from '../../../codec/settingspb.ts'
+import type { CheckedValue } from '../../../codec/generated/settingspb.ts'
 import { valueOf } from '../../../mvcc/kv.ts'
 import type { Store } from '../../../mvcc/store.ts'
 import { STATUS, StatusError } from '../../../rpc/status.ts'

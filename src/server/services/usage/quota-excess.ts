@@ -12,7 +12,7 @@ import {
 import { ZERO_KEY, type Key } from '../../../base/key.ts'
 import { QUOTA_PREFIX, quotedPrefix, recordBytesOf } from '../../../base/quota-keys.ts'
 import { COMPACTION_CAUTION, RAISE_FOLDER_QUOTA } from '../../../client/no-room.ts'
-import type { PutRequest } from '../../../codec/etcdserverpb.ts'
+import type { PutRequest } from '../../../codec/generated/etcdserverpb.ts'
 import type { Store } from '../../../mvcc/store.ts'
 import { STATUS, StatusError } from '../../../rpc/status.ts'
 import type { KeyWrite } from '../kv/key-writes.ts'

@@ -1,6 +1,6 @@
 /** usagepb.Usage: the sizes and quotas of folders. */
 
-import * as pb from '../../../codec/usagepb.ts'
+import * as pb from '../../../codec/generated/usagepb.ts'
 import type { ResponseStream } from '../../../rpc/engine.ts'
 import { StatusError } from '../../../rpc/status.ts'
 import type { ClientCall } from '../../caller.ts'

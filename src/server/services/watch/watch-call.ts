@@ -8,7 +8,7 @@
 
 import { keyRange, rangeEnd, rangeStart } from '../../../base/key-range.ts'
 import { EMPTY_KEY, ZERO_KEY, type Key } from '../../../base/key.ts'
-import type { KeyWatch } from '../../../codec/settingspb.ts'
+import type { KeyWatch } from '../../../codec/generated/settingspb.ts'
 import type { WatchHub } from '../../../mvcc/watch-hub.ts'
 import type { WatchStream } from '../../../mvcc/watch-stream.ts'
 import {
@@ -16,7 +16,7 @@ import {
   decodeWatchRequest,
   type WatchCreateRequest,
   type WatchRequest,
-} from '../../../codec/etcdserverpb.ts'
+} from '../../../codec/generated/etcdserverpb.ts'
 import type { ResponseStream } from '../../../rpc/engine.ts'
 import type { EncodedMessage } from '../../../rpc/message-parts.ts'
 import { CodecError } from '../../../codec/wire.ts'

@@ -8,7 +8,7 @@ import {
   sizeOfWatchResponse,
   writeWatchResponse,
   type WatchResponseInput,
-} from '../../../codec/etcdserverpb.ts'
+} from '../../../codec/generated/etcdserverpb.ts'
 import { joinEvents } from '../../../mvcc/watch-event.ts'
 import type { EventsOutput, WatchOutput, WatchRejection } from '../../../mvcc/watch-output.ts'
 import { SharedMessage, type EncodedMessage } from '../../../rpc/message-parts.ts'

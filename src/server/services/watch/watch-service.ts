@@ -2,7 +2,7 @@
 
 import type { Key } from '../../../base/key.ts'
 import type { Clock, Random } from '../../../base/ports.ts'
-import type { KeyWatch } from '../../../codec/settingspb.ts'
+import type { KeyWatch } from '../../../codec/generated/settingspb.ts'
 import type { WatchHub } from '../../../mvcc/watch-hub.ts'
 import { atCallbackEnd } from '../../../rpc/callback-end.ts'
 import type { ResponseStream } from '../../../rpc/engine.ts'
@@ -15,7 +15,7 @@ import { WatchCall, type WatchCallParts } from './watch-call.ts'
 import { WatchResponses } from './watch-response.ts'
 import type { ClientCall } from '../../caller.ts'
 import { bidi, type ServiceMethod } from '../rpc.ts'
-import { WatchService as Rpc } from '../../../codec/etcdserverpb.ts'
+import { WatchService as Rpc } from '../../../codec/generated/etcdserverpb.ts'
 
 /** How long a flush runs before yielding. One call can take that long, to encode a large event as JSON. */
 const FLUSH_SLICE_MS = 10

@@ -5,8 +5,8 @@ import { describe, expect, onTestFinished, test, vi } from 'vitest'
 import {
   encodeWatchRequest,
   type AuthenticateResponseInput,
-} from '../../../../src/codec/etcdserverpb.ts'
-import { Permission_Type as PermissionType } from '../../../../src/codec/authpb.ts'
+} from '../../../../src/codec/generated/etcdserverpb.ts'
+import { Permission_Type as PermissionType } from '../../../../src/codec/generated/authpb.ts'
 import type { CallContext } from '../../../../src/rpc/engine.ts'
 import { Caller } from '../../support/recipe-bench.ts'
 import { bytes, k, putRequest, rangeRequest } from '../../support/requests.ts'

@@ -1,5 +1,5 @@
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest'
-import { decodeInternalRequest } from '../../../../src/codec/quoratepb.ts'
+import { decodeInternalRequest } from '../../../../src/codec/generated/quoratepb.ts'
 
 import type {
   AlarmResponseInput,
@@ -10,13 +10,13 @@ import type {
   RangeResponseInput,
   StatusResponseInput,
   TxnResponseInput,
-} from '../../../../src/codec/etcdserverpb.ts'
+} from '../../../../src/codec/generated/etcdserverpb.ts'
 import {
   AlarmRequest_AlarmAction,
   AlarmType,
   decodeDeleteRangeResponse,
   decodeTxnResponse,
-} from '../../../../src/codec/etcdserverpb.ts'
+} from '../../../../src/codec/generated/etcdserverpb.ts'
 import { STATUS } from '../../../../src/rpc/status.ts'
 import { fenceOf } from '../../../../src/client/fence.ts'
 import type { Encodable } from '../../../../src/server/reads/record-parts.ts'

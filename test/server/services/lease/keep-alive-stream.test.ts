@@ -6,7 +6,7 @@ import type { CallContext, ResponseStream } from '../../../../src/rpc/engine.ts'
 import type {
   LeaseKeepAliveRequest,
   LeaseKeepAliveResponseInput,
-} from '../../../../src/codec/etcdserverpb.ts'
+} from '../../../../src/codec/generated/etcdserverpb.ts'
 import type { StatusError } from '../../../../src/rpc/status.ts'
 import { etcdError } from '../../../../src/server/errors.ts'
 import { KeepAliveStream } from '../../../../src/server/services/lease/keep-alive-stream.ts'

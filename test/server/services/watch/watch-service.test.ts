@@ -13,8 +13,8 @@ import {
   encodeWatchResponse,
   type WatchCreateRequestInput,
   type WatchResponse,
-} from '../../../../src/codec/etcdserverpb.ts'
-import { decodeKeyValue } from '../../../../src/codec/mvccpb.ts'
+} from '../../../../src/codec/generated/etcdserverpb.ts'
+import { decodeKeyValue } from '../../../../src/codec/generated/mvccpb.ts'
 import { atCallbackEnd } from '../../../../src/rpc/callback-end.ts'
 import type { ResponseStream } from '../../../../src/rpc/engine.ts'
 import {

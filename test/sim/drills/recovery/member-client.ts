@@ -3,7 +3,7 @@
 import { Pending } from '../../../../src/base/pending.ts'
 import { CallError, onlyAnswer, type OutgoingCall } from '../../../../src/client/client-call.ts'
 import { EtcdClient } from '../../../../src/client/etcd-client.ts'
-import { MaintenanceService } from '../../../../src/codec/etcdserverpb.ts'
+import { MaintenanceService } from '../../../../src/codec/generated/etcdserverpb.ts'
 import type { Method, ResponseStream } from '../../../../src/rpc/engine.ts'
 import { STATUS, StatusError } from '../../../../src/rpc/status.ts'
 import { Caller } from '../../../server/support/recipe-bench.ts'

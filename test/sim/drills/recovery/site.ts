@@ -3,7 +3,7 @@
 import {
   BackupReport_Restorability as Restorability,
   type BackupReport,
-} from '../../../../src/codec/quoratepb.ts'
+} from '../../../../src/codec/generated/quoratepb.ts'
 import { parseCommandLine, type Config } from '../../../../src/config/config.ts'
 import type { MemberReports } from '../../../../src/server/cluster/member-reports.ts'
 import type { Generation } from './generation.ts'

@@ -1,5 +1,20 @@
 // Generated from proto/etcd.proto by scripts/generate-codec.mjs. Do not edit.
 
+import { isNoId, sizeOfHexId, writeHexId } from '../hex-id.ts'
+import {
+  NO_BYTES,
+  Reader,
+  finish,
+  sizeOfBigint,
+  sizeOfDelimited,
+  sizeOfInt,
+  sizeOfString,
+  writeBigint,
+  writeBytes,
+  writeInt,
+  writeLength,
+  writeString,
+} from '../wire.ts'
 import {
   type AlarmRequest,
   type AlarmRequestInput,
@@ -92,21 +107,6 @@ import {
   writePutRequest,
   writeTxnRequest,
 } from './etcdserverpb.ts'
-import { isNoId, sizeOfHexId, writeHexId } from './hex-id.ts'
-import {
-  NO_BYTES,
-  Reader,
-  finish,
-  sizeOfBigint,
-  sizeOfDelimited,
-  sizeOfInt,
-  sizeOfString,
-  writeBigint,
-  writeBytes,
-  writeInt,
-  writeLength,
-  writeString,
-} from './wire.ts'
 
 export interface Lease {
   readonly id: bigint

@@ -1,13 +1,6 @@
 // Generated from proto/v3lock.proto by scripts/generate-codec.mjs. Do not edit.
 
-import type { Key } from '../base/key.ts'
-import {
-  type ResponseHeader,
-  type ResponseHeaderInput,
-  readResponseHeader,
-  sizeOfResponseHeader,
-  writeResponseHeader,
-} from './etcdserverpb.ts'
+import type { Key } from '../../base/key.ts'
 import {
   Reader,
   finish,
@@ -16,7 +9,14 @@ import {
   writeBigint,
   writeKey,
   writeLength,
-} from './wire.ts'
+} from '../wire.ts'
+import {
+  type ResponseHeader,
+  type ResponseHeaderInput,
+  readResponseHeader,
+  sizeOfResponseHeader,
+  writeResponseHeader,
+} from './etcdserverpb.ts'
 
 /** Paths of v3lockpb.Lock, with the codecs of a server and of a client. */
 export const LockService = {

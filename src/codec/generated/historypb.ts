@@ -1,13 +1,6 @@
 // Generated from proto/history.proto by scripts/generate-codec.mjs. Do not edit.
 
-import type { Key } from '../base/key.ts'
-import {
-  type ResponseHeader,
-  type ResponseHeaderInput,
-  readResponseHeader,
-  sizeOfResponseHeader,
-  writeResponseHeader,
-} from './etcdserverpb.ts'
+import type { Key } from '../../base/key.ts'
 import {
   NO_BYTES,
   Reader,
@@ -22,7 +15,14 @@ import {
   writeKey,
   writeLength,
   writeString,
-} from './wire.ts'
+} from '../wire.ts'
+import {
+  type ResponseHeader,
+  type ResponseHeaderInput,
+  readResponseHeader,
+  sizeOfResponseHeader,
+  writeResponseHeader,
+} from './etcdserverpb.ts'
 
 /** Paths of historypb.History, with the codecs of a server and of a client. */
 export const HistoryService = {

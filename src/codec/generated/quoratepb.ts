@@ -1,6 +1,23 @@
 // Generated from proto/quorate.proto by scripts/generate-codec.mjs. Do not edit.
 
-import type { Key } from '../base/key.ts'
+import type { Key } from '../../base/key.ts'
+import { isNoId, sizeOfHexId, writeHexId } from '../hex-id.ts'
+import {
+  LOG_NESTING_MAX,
+  NO_BYTES,
+  Reader,
+  finish,
+  sizeOfBigint,
+  sizeOfDelimited,
+  sizeOfInt,
+  sizeOfString,
+  writeBigint,
+  writeBytes,
+  writeInt,
+  writeKey,
+  writeLength,
+  writeString,
+} from '../wire.ts'
 import {
   type ClientList,
   type ClientListInput,
@@ -90,7 +107,6 @@ import {
   writePutRequest,
   writeTxnRequest,
 } from './etcdserverpb.ts'
-import { isNoId, sizeOfHexId, writeHexId } from './hex-id.ts'
 import {
   type KeyWatch,
   type KeyWatchInput,
@@ -105,22 +121,6 @@ import {
   sizeOfStandbyChange,
   writeStandbyChange,
 } from './standbypb.ts'
-import {
-  LOG_NESTING_MAX,
-  NO_BYTES,
-  Reader,
-  finish,
-  sizeOfBigint,
-  sizeOfDelimited,
-  sizeOfInt,
-  sizeOfString,
-  writeBigint,
-  writeBytes,
-  writeInt,
-  writeKey,
-  writeLength,
-  writeString,
-} from './wire.ts'
 
 export interface InternalRequest {
   readonly requestId: number

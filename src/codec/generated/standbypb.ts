@@ -1,14 +1,7 @@
 // Generated from proto/standby.proto by scripts/generate-codec.mjs. Do not edit.
 
-import type { Key } from '../base/key.ts'
-import {
-  type Permission,
-  type PermissionInput,
-  readPermission,
-  sizeOfPermission,
-  writePermission,
-} from './authpb.ts'
-import { isNoId, sizeOfHexId, writeHexId } from './hex-id.ts'
+import type { Key } from '../../base/key.ts'
+import { isNoId, sizeOfHexId, writeHexId } from '../hex-id.ts'
 import {
   NO_BYTES,
   Reader,
@@ -23,7 +16,14 @@ import {
   writeKey,
   writeLength,
   writeString,
-} from './wire.ts'
+} from '../wire.ts'
+import {
+  type Permission,
+  type PermissionInput,
+  readPermission,
+  sizeOfPermission,
+  writePermission,
+} from './authpb.ts'
 
 /** Paths of standbypb.Standby, with the codecs of a server and of a client. */
 export const StandbyService = {

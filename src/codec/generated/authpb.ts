@@ -1,6 +1,6 @@
 // Generated from proto/auth.proto by scripts/generate-codec.mjs. Do not edit.
 
-import type { Key } from '../base/key.ts'
+import type { Key } from '../../base/key.ts'
 import {
   NO_BYTES,
   Reader,
@@ -13,7 +13,7 @@ import {
   writeKey,
   writeLength,
   writeString,
-} from './wire.ts'
+} from '../wire.ts'
 
 export interface UserAddOptions {
   readonly noPassword: boolean

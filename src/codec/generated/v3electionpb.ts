@@ -1,13 +1,6 @@
 // Generated from proto/v3election.proto by scripts/generate-codec.mjs. Do not edit.
 
-import type { Key } from '../base/key.ts'
-import {
-  type ResponseHeader,
-  type ResponseHeaderInput,
-  readResponseHeader,
-  sizeOfResponseHeader,
-  writeResponseHeader,
-} from './etcdserverpb.ts'
+import type { Key } from '../../base/key.ts'
 import {
   NO_BYTES,
   Reader,
@@ -20,7 +13,14 @@ import {
   writeInt,
   writeKey,
   writeLength,
-} from './wire.ts'
+} from '../wire.ts'
+import {
+  type ResponseHeader,
+  type ResponseHeaderInput,
+  readResponseHeader,
+  sizeOfResponseHeader,
+  writeResponseHeader,
+} from './etcdserverpb.ts'
 
 /** Paths of v3electionpb.Election, with the codecs of a server and of a client. */
 export const ElectionService = {

@@ -1,6 +1,6 @@
 // Generated from proto/health.proto by scripts/generate-codec.mjs. Do not edit.
 
-import { Reader, finish, sizeOfInt, sizeOfString, writeInt, writeString } from './wire.ts'
+import { Reader, finish, sizeOfInt, sizeOfString, writeInt, writeString } from '../wire.ts'
 
 export interface HealthCheckRequest {
   readonly service: string

@@ -1,6 +1,6 @@
 // Generated from proto/settings.proto by scripts/generate-codec.mjs. Do not edit.
 
-import type { Key } from '../base/key.ts'
+import type { Key } from '../../base/key.ts'
 import {
   NO_BYTES,
   Reader,
@@ -13,7 +13,7 @@ import {
   writeKey,
   writeLength,
   writeString,
-} from './wire.ts'
+} from '../wire.ts'
 
 /** Paths of settingspb.Settings, with the codecs of a server and of a client. */
 export const SettingsService = {

@@ -1,6 +1,6 @@
 // Generated from proto/kv.proto by scripts/generate-codec.mjs. Do not edit.
 
-import type { Key } from '../base/key.ts'
+import type { Key } from '../../base/key.ts'
 import {
   NO_BYTES,
   Reader,
@@ -12,7 +12,7 @@ import {
   writeBytes,
   writeInt,
   writeKey,
-} from './wire.ts'
+} from '../wire.ts'
 
 export interface KeyValue {
   readonly key: Key

@@ -1,20 +1,7 @@
 // Generated from proto/rpc.proto by scripts/generate-codec.mjs. Do not edit.
 
-import type { Key } from '../base/key.ts'
-import {
-  type Permission,
-  type PermissionInput,
-  type UserAddOptions,
-  type UserAddOptionsInput,
-  readPermission,
-  readUserAddOptions,
-  sizeOfPermission,
-  sizeOfUserAddOptions,
-  writePermission,
-  writeUserAddOptions,
-} from './authpb.ts'
-import { isNoId, sizeOfHexId, writeHexId } from './hex-id.ts'
-import { type Event, type EventInput, readEvent, sizeOfEvent, writeEvent } from './mvccpb.ts'
+import type { Key } from '../../base/key.ts'
+import { isNoId, sizeOfHexId, writeHexId } from '../hex-id.ts'
 import {
   NO_BYTES,
   Reader,
@@ -29,7 +16,20 @@ import {
   writeKey,
   writeLength,
   writeString,
-} from './wire.ts'
+} from '../wire.ts'
+import {
+  type Permission,
+  type PermissionInput,
+  type UserAddOptions,
+  type UserAddOptionsInput,
+  readPermission,
+  readUserAddOptions,
+  sizeOfPermission,
+  sizeOfUserAddOptions,
+  writePermission,
+  writeUserAddOptions,
+} from './authpb.ts'
+import { type Event, type EventInput, readEvent, sizeOfEvent, writeEvent } from './mvccpb.ts'
 
 /** Paths of etcdserverpb.KV, with the codecs of a server and of a client. */
 export const KVService = {

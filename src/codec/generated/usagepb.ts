@@ -1,13 +1,6 @@
 // Generated from proto/usage.proto by scripts/generate-codec.mjs. Do not edit.
 
-import type { Key } from '../base/key.ts'
-import {
-  type MissingMember,
-  type MissingMemberInput,
-  readMissingMember,
-  sizeOfMissingMember,
-  writeMissingMember,
-} from './settingspb.ts'
+import type { Key } from '../../base/key.ts'
 import {
   Reader,
   finish,
@@ -18,7 +11,14 @@ import {
   writeKey,
   writeLength,
   writeString,
-} from './wire.ts'
+} from '../wire.ts'
+import {
+  type MissingMember,
+  type MissingMemberInput,
+  readMissingMember,
+  sizeOfMissingMember,
+  writeMissingMember,
+} from './settingspb.ts'
 
 /** Paths of usagepb.Usage, with the codecs of a server and of a client. */
 export const UsageService = {

@@ -1,13 +1,6 @@
 // Generated from proto/clients.proto by scripts/generate-codec.mjs. Do not edit.
 
 import {
-  type MissingMember,
-  type MissingMemberInput,
-  readMissingMember,
-  sizeOfMissingMember,
-  writeMissingMember,
-} from './settingspb.ts'
-import {
   Reader,
   finish,
   sizeOfDelimited,
@@ -16,7 +9,14 @@ import {
   writeInt,
   writeLength,
   writeString,
-} from './wire.ts'
+} from '../wire.ts'
+import {
+  type MissingMember,
+  type MissingMemberInput,
+  readMissingMember,
+  sizeOfMissingMember,
+  writeMissingMember,
+} from './settingspb.ts'
 
 /** Paths of clientspb.Clients, with the codecs of a server and of a client. */
 export const ClientsService = {
