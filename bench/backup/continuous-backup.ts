@@ -13,7 +13,7 @@ import { keyFromText, ZERO_KEY } from '../../src/base/key.ts'
 import { DatabaseWriter } from '../../src/bbolt/database-writer.ts'
 import { pointFile, randomId } from '../../src/backup/chain/chain-names.ts'
 import { LogWriter } from '../../src/backup/continuous/log-writer.ts'
-import { FolderStore } from '../../src/backup/folder-store.ts'
+import { FolderStore } from '../../src/backup/stores/folder-store.ts'
 import { SYSTEM_CLOCK } from '../../src/backup/system-clock.ts'
 import type { WholeRevision } from '../../src/client/revision-feed.ts'
 import {

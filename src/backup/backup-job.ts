@@ -9,7 +9,7 @@
 import { utimesSync } from 'node:fs'
 import type { ProgressPort } from '../base/progress.ts'
 import { reasonOf } from '../base/reason.ts'
-import { savedText, schemeOf, type BackupStore } from './backup-store.ts'
+import { savedText, schemeOf, type BackupStore } from './stores/backup-store.ts'
 import { headOf, listWithRecords, readCatalog, type Catalog } from './chain/catalog.ts'
 import { checksumOf } from './chain/chain-check.ts'
 import { randomId } from './chain/chain-names.ts'
@@ -21,11 +21,11 @@ import {
   recordName,
 } from './chain/timeline-names.ts'
 import { FIRST_CHAIN_ID } from './chain/old-backups.ts'
-import { adoptOldFiles, beginTimeline, tipOf, type Break } from './timeline-start.ts'
+import { adoptOldFiles, beginTimeline, tipOf, type Break } from './timelines/timeline-start.ts'
 import type { BackupClock, BackupSource, BackupStatus, SavedSnapshot } from './ports.ts'
-import { Pruner, type PrunerParts } from './pruner.ts'
-import { withNewSnapshot } from './snapshot-intake.ts'
-import { isSnapshotOf } from './snapshot-members.ts'
+import { Pruner, type PrunerParts } from './timelines/pruner.ts'
+import { withNewSnapshot } from './timelines/snapshot-intake.ts'
+import { isSnapshotOf } from './restore/snapshot-members.ts'
 
 export interface BackupJobParts extends PrunerParts {
   readonly source: BackupSource

@@ -1,8 +1,8 @@
 /** The real repository of --backup-to, for the start of a member without data. */
 
-import { openBackupStore } from '../backup/store-opening.ts'
-import { schemeOf, type BackupStore } from '../backup/backup-store.ts'
-import { checkMounted } from '../backup/missing-mount.ts'
+import { openBackupStore } from '../backup/stores/store-opening.ts'
+import { schemeOf, type BackupStore } from '../backup/stores/backup-store.ts'
+import { checkMounted } from '../backup/stores/missing-mount.ts'
 import { SYSTEM_CLOCK } from '../backup/system-clock.ts'
 import { assert } from '../base/assert.ts'
 import type { Config } from '../config/config.ts'

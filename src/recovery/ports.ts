@@ -1,9 +1,9 @@
 /** A running member, as its backup sees it. In a server, the calls cross from another thread. */
 
-import type { ClusterRole, Signature } from '../backup/member-notes.ts'
-import type { MemberPolls } from '../backup/member-polls.ts'
-import type { Remote } from '../backup/port-calls.ts'
-import type { TailCalls } from '../backup/revision-tail.ts'
+import type { ClusterRole, Signature } from '../backup/ownership/member-notes.ts'
+import type { MemberPolls } from '../backup/sources/member-polls.ts'
+import type { Remote } from '../backup/sources/port-calls.ts'
+import type { TailCalls } from '../backup/sources/revision-tail.ts'
 import type { BackupReport, PlaceUse } from '../codec/generated/quoratepb.ts'
 import type { KnownRepository } from '../server/apply/known-repositories.ts'
 

@@ -1,6 +1,6 @@
 /** Writes chains by hand, with chosen times. */
 
-import type { BackupStore } from '../../src/backup/backup-store.ts'
+import type { BackupStore } from '../../src/backup/stores/backup-store.ts'
 import { logFile, pointFile, type ChainId } from '../../src/backup/chain/chain-names.ts'
 import { LogEncoder, type LogBody, type LogEntry } from '../../src/backup/chain/log-format.ts'
 import type { Position } from '../../src/backup/chain/position.ts'

@@ -14,7 +14,7 @@ import {
 } from '../../src/backup/chain/timeline-names.ts'
 import { readPlan } from '../../src/backup/chain/plan-reader.ts'
 import { planRestore } from '../../src/backup/chain/restore-planner.ts'
-import { adoptOldFiles, beginTimeline } from '../../src/backup/timeline-start.ts'
+import { adoptOldFiles, beginTimeline } from '../../src/backup/timelines/timeline-start.ts'
 import { temporaryDirectory } from '../support/storage/storage.ts'
 import { mustSucceed } from '../support/success.ts'
 import { ChainFiles, NINE } from './chain-files.ts'

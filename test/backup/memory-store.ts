@@ -2,7 +2,7 @@
 
 import { readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import type { BackupStore, FileUser, StoredFile } from '../../src/backup/backup-store.ts'
+import type { BackupStore, FileUser, StoredFile } from '../../src/backup/stores/backup-store.ts'
 
 let scratchFiles = 0
 

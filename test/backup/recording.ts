@@ -4,14 +4,14 @@ import { readdirSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, onTestFinished } from 'vitest'
 import { backupMetrics } from '../../src/backup/backup-metrics.ts'
-import type { BackupStore } from '../../src/backup/backup-store.ts'
+import type { BackupStore } from '../../src/backup/stores/backup-store.ts'
 import {
   ContinuousBackup,
   type ContinuousParts,
 } from '../../src/backup/continuous/continuous-backup.ts'
-import { FolderStore } from '../../src/backup/folder-store.ts'
+import { FolderStore } from '../../src/backup/stores/folder-store.ts'
 import type { BackupSource } from '../../src/backup/ports.ts'
-import { remoteSource } from '../../src/backup/remote-source.ts'
+import { remoteSource } from '../../src/backup/sources/remote-source.ts'
 import { SYSTEM_CLOCK } from '../../src/backup/system-clock.ts'
 import { EtcdClient, type ClientOptions } from '../../src/client/etcd-client.ts'
 import type { Server, ServerOptions } from '../../src/embed.ts'

@@ -7,7 +7,7 @@ import { noteName } from '../../src/backup/chain/timeline-names.ts'
 import type { BackupTarget } from '../../src/backup/chain/restore-plan.ts'
 import { planRestore } from '../../src/backup/chain/restore-planner.ts'
 import { mergeLog } from '../../src/backup/continuous/log-merging.ts'
-import { beginTimeline } from '../../src/backup/timeline-start.ts'
+import { beginTimeline } from '../../src/backup/timelines/timeline-start.ts'
 import { CHAIN, ChainFiles, NINE } from './chain-files.ts'
 import { MemoryStore } from './memory-store.ts'
 

@@ -3,8 +3,8 @@
 import { expect, test } from 'vitest'
 import { readCatalog } from '../../src/backup/chain/catalog.ts'
 import { noteName } from '../../src/backup/chain/timeline-names.ts'
-import { memberNoteName, readNotes, writeNote } from '../../src/backup/member-notes.ts'
-import { chosenStateOf, leaveRestoreNote } from '../../src/backup/restore-note.ts'
+import { memberNoteName, readNotes, writeNote } from '../../src/backup/ownership/member-notes.ts'
+import { chosenStateOf, leaveRestoreNote } from '../../src/backup/ownership/restore-note.ts'
 import { decodeOffer, encodeOffer } from '../../src/recovery/restore/offer.ts'
 import { MemoryStore } from './memory-store.ts'
 

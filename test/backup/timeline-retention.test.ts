@@ -5,8 +5,12 @@ import { expect, test } from 'vitest'
 import { headOf, readCatalog } from '../../src/backup/chain/catalog.ts'
 import { noteName } from '../../src/backup/chain/timeline-names.ts'
 import { planRestore } from '../../src/backup/chain/restore-planner.ts'
-import { DEFAULT_RETENTION, expiredFiles, type Retention } from '../../src/backup/retention.ts'
-import { beginTimeline } from '../../src/backup/timeline-start.ts'
+import {
+  DEFAULT_RETENTION,
+  expiredFiles,
+  type Retention,
+} from '../../src/backup/timelines/retention.ts'
+import { beginTimeline } from '../../src/backup/timelines/timeline-start.ts'
 import { CHAIN, ChainFiles } from './chain-files.ts'
 import { MemoryStore } from './memory-store.ts'
 

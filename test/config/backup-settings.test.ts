@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { DEFAULT_RETENTION } from '../../src/backup/retention.ts'
+import { DEFAULT_RETENTION } from '../../src/backup/timelines/retention.ts'
 import { parseCommandLine } from '../../src/config/config.ts'
 
 function parse(argv: readonly string[], env: Record<string, string> = {}, file = ''): object {

@@ -7,10 +7,10 @@
  */
 
 import { assert } from '../../base/assert.ts'
-import type { BackupStore, SmallFiles, StoredFile } from '../backup-store.ts'
-import { NO_TAG, ownershipOf } from '../ownership.ts'
-import { ownersOf, readIntactRecord, REPOSITORY_RECORD } from '../repository-record.ts'
-import { listWhole } from '../whole-listing.ts'
+import type { BackupStore, SmallFiles, StoredFile } from '../stores/backup-store.ts'
+import { NO_TAG, ownershipOf } from '../ownership/ownership.ts'
+import { ownersOf, readIntactRecord, REPOSITORY_RECORD } from '../ownership/repository-record.ts'
+import { listWhole } from '../ownership/whole-listing.ts'
 import { parseChainName, type ChainId, type PointFile } from './chain-names.ts'
 import {
   parseNote,

@@ -2,7 +2,7 @@
 
 import { crc32c } from '../../base/crc32c.ts'
 import { isNotFound } from '../../storage/failure.ts'
-import type { SmallFiles } from '../backup-store.ts'
+import type { SmallFiles } from '../stores/backup-store.ts'
 import { readChain } from './catalog.ts'
 import type { LogFile } from './chain-names.ts'
 import { decodeLog, LogFormatError, type LogEntry, type RevisionsEntry } from './log-format.ts'

@@ -7,7 +7,7 @@
 
 import { checkSnapshot } from '../../server/etcd-files/snapshot-check.ts'
 import { isNotFound } from '../../storage/failure.ts'
-import type { BackupStore, StoredFile } from '../backup-store.ts'
+import type { BackupStore, StoredFile } from '../stores/backup-store.ts'
 import type { ChainId } from './chain-names.ts'
 import {
   plainName,

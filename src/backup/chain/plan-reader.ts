@@ -2,7 +2,7 @@
 
 import { checkSnapshot, type CheckedSnapshot } from '../../server/etcd-files/snapshot-check.ts'
 import { isNotFound } from '../../storage/failure.ts'
-import type { BackupStore } from '../backup-store.ts'
+import type { BackupStore } from '../stores/backup-store.ts'
 import { timelineIn, type Catalog } from './catalog.ts'
 import { ChainDamage } from './log-reader.ts'
 import { adviceText, uncertaintyText, warningText } from './plan-texts.ts'

@@ -1,7 +1,7 @@
 /** Lists a repository and plans a restore from it, for the callers that want a refusal as an error. */
 
 import { keysText } from '../../base/amounts.ts'
-import type { BackupStore } from '../backup-store.ts'
+import type { BackupStore } from '../stores/backup-store.ts'
 import { timelineIn, readCatalog, type Catalog, type Timeline } from './catalog.ts'
 import { HistoryDigest } from './history-digest.ts'
 import { readPlan, searchSnapshots } from './plan-reader.ts'

@@ -11,7 +11,7 @@ import {
 } from '../../server/etcd-files/etcd-state.ts'
 import { SnapshotFile, type OnRead } from '../../server/etcd-files/snapshot-file.ts'
 import { isNotFound } from '../../storage/failure.ts'
-import type { BackupStore, SmallFiles } from '../backup-store.ts'
+import type { BackupStore, SmallFiles } from '../stores/backup-store.ts'
 import type { StampRun } from '../ports.ts'
 import { Ledger } from './ledger.ts'
 import { stampsOf, type LogEntry } from './log-format.ts'

@@ -1,6 +1,6 @@
 /** Joins the small files of a log, so that a quiet day takes a few hundred. */
 
-import type { SmallFiles } from '../backup-store.ts'
+import type { SmallFiles } from '../stores/backup-store.ts'
 import { logFile } from '../chain/chain-names.ts'
 import { decodeLog, LogEncoder, LogFormatError } from '../chain/log-format.ts'
 import type { Chain } from '../chain/restorable-ranges.ts'

@@ -3,7 +3,7 @@
  * file always shows, even if it had no revisions.
  */
 
-import type { SmallFiles } from '../backup-store.ts'
+import type { SmallFiles } from '../stores/backup-store.ts'
 import { logFile, type ChainId, type LogFile } from '../chain/chain-names.ts'
 import { LogEncoder, type LeasesEntry, type UsersEntry } from '../chain/log-format.ts'
 import type { Position } from '../chain/position.ts'

@@ -1,6 +1,6 @@
 /** Remembers a writer's newest small log files, so that merging them downloads nothing. */
 
-import { schemeOf, type BackupStore, type SmallFiles } from '../backup-store.ts'
+import { schemeOf, type BackupStore, type SmallFiles } from '../stores/backup-store.ts'
 import { FILE_BYTES, SMALL_SHARE } from './log-writer.ts'
 
 /** Keeps as many bytes as one merged file has. */

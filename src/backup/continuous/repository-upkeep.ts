@@ -1,11 +1,11 @@
 /** Keeps the repository of a continuous backup small: prunes old files, and merges the log's. */
 
-import type { SmallFiles } from '../backup-store.ts'
+import type { SmallFiles } from '../stores/backup-store.ts'
 import { headOf, rangesOfCluster, readCatalog, readChain, type Catalog } from '../chain/catalog.ts'
 import { parseChainName } from '../chain/chain-names.ts'
 import { gapsOf, isSound } from '../chain/restorable-ranges.ts'
-import { Pruner, type PrunerParts } from '../pruner.ts'
-import type { Retention } from '../retention.ts'
+import { Pruner, type PrunerParts } from '../timelines/pruner.ts'
+import type { Retention } from '../timelines/retention.ts'
 import { mergeLog } from './log-merging.ts'
 import type { Recorder } from './recorder.ts'
 

@@ -1,7 +1,7 @@
 /** Finds the point at which a new writer continues a lineage. */
 
 import { isNotFound } from '../../storage/failure.ts'
-import type { BackupStore } from '../backup-store.ts'
+import type { BackupStore } from '../stores/backup-store.ts'
 import { keyOf, type Lineage } from '../chain/catalog.ts'
 import { summarize } from '../chain/chain-check.ts'
 import { REASONS } from '../chain/timeline-names.ts'
@@ -9,7 +9,7 @@ import { decodeLog, LogFormatError } from '../chain/log-format.ts'
 import { ChainDamage } from '../chain/log-reader.ts'
 import { isSound, type RestorableRange } from '../chain/restorable-ranges.ts'
 import type { BackupClock, BackupSource } from '../ports.ts'
-import { lastLogged, type Break } from '../timeline-start.ts'
+import { lastLogged, type Break } from '../timelines/timeline-start.ts'
 import { clockBreak, OTHER_CLUSTER, type Recorder, type RecorderStart } from './recorder.ts'
 
 export interface Resumption extends RecorderStart {

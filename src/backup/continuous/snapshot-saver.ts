@@ -5,7 +5,7 @@
  *                        └─────────────────────┴─► otherwise it begins a new timeline
  */
 
-import { savedText, type BackupStore } from '../backup-store.ts'
+import { savedText, type BackupStore } from '../stores/backup-store.ts'
 import { headOf, readCatalog, readChain } from '../chain/catalog.ts'
 import { checkLog, summarize, type SnapshotSummary } from '../chain/chain-check.ts'
 import { pointFile, type ChainId } from '../chain/chain-names.ts'
@@ -13,14 +13,14 @@ import { ChainDamage } from '../chain/log-reader.ts'
 import type { Position } from '../chain/position.ts'
 import type { Snapshot } from '../chain/restorable-ranges.ts'
 import type { BackupClock, BackupSource, ReportText, SavedSnapshot } from '../ports.ts'
-import { withNewSnapshot } from '../snapshot-intake.ts'
+import { withNewSnapshot } from '../timelines/snapshot-intake.ts'
 import {
   adoptOldFiles,
   beginTimeline,
   laggingMember,
   tipOf,
   type Break,
-} from '../timeline-start.ts'
+} from '../timelines/timeline-start.ts'
 import type { Recorder, RecorderStart } from './recorder.ts'
 import type { SnapshotSchedule } from './snapshot-schedule.ts'
 

@@ -10,7 +10,7 @@ import { pipeline } from 'node:stream/promises'
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import { Decrypter, Encrypter, generateIdentity, identityToRecipient, Stanza } from 'age-encryption'
 import { checkFreeSpace, FreeSpaceCheck } from '../../storage/free-space.ts'
-import { BLOCKING_CALLS } from '../file-calls.ts'
+import { BLOCKING_CALLS } from '../stores/file-calls.ts'
 import { ageHeaderAt, ageHeaderOf, KEY_STANZA, type AgeHeader } from './age-header.ts'
 import { nameOfKey, type BackupKey, type Cipher, type Decryption } from './cipher.ts'
 

@@ -4,7 +4,7 @@
  */
 
 import { MessageChannel, Worker } from 'node:worker_threads'
-import { callsOver } from '../port-calls.ts'
+import { callsOver } from '../sources/port-calls.ts'
 import type { Cipher } from './cipher.ts'
 
 const IDLE_MS = 2000

@@ -3,7 +3,7 @@
 import { statSync } from 'node:fs'
 import { dirname } from 'node:path'
 import { reasonOf } from '../../base/reason.ts'
-import type { FileUser } from '../backup-store.ts'
+import type { FileUser } from '../stores/backup-store.ts'
 import { ageHeaderAt, showsFormat } from './age-header.ts'
 import { missingKey, NO_KEY } from './cipher.ts'
 import type { Keyring } from './keyring.ts'

@@ -6,7 +6,13 @@
  * - Writing and removing go by the key mark: they need every key that it lists.
  */
 
-import type { BackupStore, FileUser, StoredFile, StoreKeys, StoreOptions } from '../backup-store.ts'
+import type {
+  BackupStore,
+  FileUser,
+  StoredFile,
+  StoreKeys,
+  StoreOptions,
+} from '../stores/backup-store.ts'
 import { ageHeaderOf, showsFormat } from './age-header.ts'
 import { missingKey, nameOfKey, NO_KEY, type BackupKey } from './cipher.ts'
 import { withDecryptedFile } from './decrypted-file.ts'

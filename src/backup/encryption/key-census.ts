@@ -2,7 +2,7 @@
 
 import { counted } from '../../base/amounts.ts'
 import { isNotFound } from '../../storage/failure.ts'
-import type { BackupStore } from '../backup-store.ts'
+import type { BackupStore } from '../stores/backup-store.ts'
 import { parseChainName } from '../chain/chain-names.ts'
 import { parsePlainName } from '../chain/timeline-names.ts'
 import { KeyProblem, NO_KEY } from './cipher.ts'

@@ -8,7 +8,7 @@
  */
 
 import { SerialQueue } from '../../base/serial-queue.ts'
-import { removeAll, type BackupStore, type StoredFile } from '../backup-store.ts'
+import { removeAll, type BackupStore, type StoredFile } from '../stores/backup-store.ts'
 import { NO_KEY, type BackupKey } from './cipher.ts'
 import { newestKeys } from './newest-keys.ts'
 

@@ -3,7 +3,7 @@
  * sample, and may miss a key that was used briefly between two uses of another. `KeyCensus` reads all.
  */
 
-import type { BackupStore, StoreKeys } from '../backup-store.ts'
+import type { BackupStore, StoreKeys } from '../stores/backup-store.ts'
 import type { Timeline } from '../chain/catalog.ts'
 import { timeText } from '../chain/position.ts'
 import type { RestorableRange } from '../chain/restorable-ranges.ts'

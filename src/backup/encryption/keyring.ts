@@ -7,7 +7,7 @@ import {
   withTemporaryFile,
 } from '../../server/etcd-files/temporary-file.ts'
 import { makeFolder } from '../../storage/make-folder.ts'
-import type { FileUser, StoreOptions } from '../backup-store.ts'
+import type { FileUser, StoreOptions } from '../stores/backup-store.ts'
 import type { Cipher } from './cipher.ts'
 import { KeyFile } from './key-file.ts'
 

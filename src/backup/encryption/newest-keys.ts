@@ -1,7 +1,7 @@
 /** Finds the keys of a repository without a key mark, such as a copy that lacks the hidden files. */
 
 import { isNotFound } from '../../storage/failure.ts'
-import type { BackupStore, StoredFile } from '../backup-store.ts'
+import type { BackupStore, StoredFile } from '../stores/backup-store.ts'
 import { parseChainName } from '../chain/chain-names.ts'
 import { parsePlainName } from '../chain/timeline-names.ts'
 import { ageHeaderAt, ageHeaderOf, HEADER_BYTES_MAX, showsFormat } from './age-header.ts'

@@ -1,9 +1,9 @@
 /** `quorate backup --claim`, and the check that keeps the command out of another cluster's repository. */
 
-import type { BackupStore } from '../../backup/backup-store.ts'
-import { guardedStore } from '../../backup/guarded-store.ts'
-import { claimRepository, readOwnership } from '../../backup/ownership.ts'
-import { readRepositoryRecord } from '../../backup/repository-record.ts'
+import type { BackupStore } from '../../backup/stores/backup-store.ts'
+import { guardedStore } from '../../backup/stores/guarded-store.ts'
+import { claimRepository, readOwnership } from '../../backup/ownership/ownership.ts'
+import { readRepositoryRecord } from '../../backup/ownership/repository-record.ts'
 import type { BackupSource } from '../../backup/ports.ts'
 import type { EtcdClient } from '../../client/etcd-client.ts'
 import { visible } from '../../config/texts.ts'

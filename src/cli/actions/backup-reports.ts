@@ -1,6 +1,6 @@
 /** `quorate backup FOLDER --list` and `--verify`. */
 
-import { schemeOf, type BackupStore, type StoreOptions } from '../../backup/backup-store.ts'
+import { schemeOf, type BackupStore, type StoreOptions } from '../../backup/stores/backup-store.ts'
 import {
   keyOf,
   readCatalog,
@@ -20,8 +20,8 @@ import {
 } from '../../backup/chain/restorable-ranges.ts'
 import { KeyCensus } from '../../backup/encryption/key-census.ts'
 import { keyPeriodsOf, keyPeriodText } from '../../backup/encryption/key-periods.ts'
-import { openBackupStore } from '../../backup/store-opening.ts'
-import { verifyTimeline } from '../../backup/verification.ts'
+import { openBackupStore } from '../../backup/stores/store-opening.ts'
+import { verifyTimeline } from '../../backup/restore/verification.ts'
 import { counted, keysText, sizeText } from '../../base/amounts.ts'
 import { readingProgress } from '../../base/progress.ts'
 import { reasonOf } from '../../base/reason.ts'

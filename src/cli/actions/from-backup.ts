@@ -5,7 +5,7 @@ import {
   readBackupKeys,
   type BackupKeys,
   type BackupKeysOptions,
-} from '../../backup/backup-keys.ts'
+} from '../../backup/restore/backup-keys.ts'
 import { keyRange } from '../../base/key-range.ts'
 import { readingProgress } from '../../base/progress.ts'
 import type { WireRange } from '../../client/key-pages.ts'

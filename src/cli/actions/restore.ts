@@ -3,7 +3,7 @@
 import { randomUUID } from 'node:crypto'
 import { stat } from 'node:fs/promises'
 import { basename } from 'node:path'
-import { openBackupStore } from '../../backup/store-opening.ts'
+import { openBackupStore } from '../../backup/stores/store-opening.ts'
 import { counted } from '../../base/amounts.ts'
 import type { Logger } from '../../base/ports.ts'
 import { readingProgress } from '../../base/progress.ts'
@@ -21,8 +21,8 @@ import {
   type RestoredIdentity,
 } from '../../server/etcd-files/etcd-restore.ts'
 import { visible } from '../../config/texts.ts'
-import { kindOfBackup, MISSING, withSnapshotAt } from '../../backup/backup-location.ts'
-import type { StoreOptions } from '../../backup/backup-store.ts'
+import { kindOfBackup, MISSING, withSnapshotAt } from '../../backup/stores/backup-location.ts'
+import type { StoreOptions } from '../../backup/stores/backup-store.ts'
 import type { Action, Invocation } from '../command-spec.ts'
 import { print, warn } from '../output.ts'
 import { Progress } from '../progress.ts'
@@ -129,7 +129,7 @@ async function restorePoint(location: string, flags: Flags): Promise<number> {
   if (flags.skipHashCheck === true) return fail('--skip-hash-check needs a single file', 2)
   const destination = await destinationOf(flags)
   if (typeof destination === 'string') return fail(destination, 2)
-  const { restoreFolder } = await import('../../backup/folder-restore.ts')
+  const { restoreFolder } = await import('../../backup/restore/folder-restore.ts')
   const store = await openBackupStore(location, storeOptionsOf(flags))
   const options = { ...destination, revision, timeMs, clusterId, timeline, bumpRevision, isCopy }
   if (timeMs !== undefined && revision === undefined) showTime('--at', timeMs)
@@ -177,7 +177,7 @@ async function restorePoint(location: string, flags: Flags): Promise<number> {
 async function restoreNothing(location: string, flags: Flags): Promise<number> {
   const destination = await destinationOf(flags)
   if (typeof destination === 'string') return fail(destination, 2)
-  const { restoreEmpty } = await import('../../backup/empty-restore.ts')
+  const { restoreEmpty } = await import('../../backup/restore/empty-restore.ts')
   const options = { ...destination, bumpRevision: flags.bumpRevision }
   const store = await openBackupStore(location, storeOptionsOf(flags))
   const restored = await restoreEmpty(store, options, LOGGER)

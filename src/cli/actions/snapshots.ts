@@ -2,8 +2,8 @@
 
 import { fstatSync } from 'node:fs'
 import { rm } from 'node:fs/promises'
-import { withSnapshotAt } from '../../backup/backup-location.ts'
-import type { StoreOptions } from '../../backup/backup-store.ts'
+import { withSnapshotAt } from '../../backup/stores/backup-location.ts'
+import type { StoreOptions } from '../../backup/stores/backup-store.ts'
 import { sizeText } from '../../base/amounts.ts'
 import { crc32c } from '../../base/crc32c.ts'
 import { readingProgress } from '../../base/progress.ts'

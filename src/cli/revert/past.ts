@@ -1,6 +1,6 @@
 /** Finds the state that `quorate revert` goes back to, in the cluster's history or in a backup. */
 
-import type { BackupEnd } from '../../backup/backup-keys.ts'
+import type { BackupEnd } from '../../backup/restore/backup-keys.ts'
 import { UsageError } from '../../base/usage-error.ts'
 import { CallError } from '../../client/client-call.ts'
 import type { EtcdClient } from '../../client/etcd-client.ts'

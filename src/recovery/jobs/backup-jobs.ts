@@ -10,9 +10,9 @@ import {
   registerRestorable,
 } from '../../backup/backup-metrics.ts'
 import { NO_KEY } from '../../backup/encryption/cipher.ts'
-import type { Remote } from '../../backup/port-calls.ts'
+import type { Remote } from '../../backup/sources/port-calls.ts'
 import type { BackupStatus } from '../../backup/ports.ts'
-import { RevisionTails } from '../../backup/revision-tail.ts'
+import { RevisionTails } from '../../backup/sources/revision-tail.ts'
 import { assert } from '../../base/assert.ts'
 import type { Logger } from '../../base/ports.ts'
 import {

@@ -1,6 +1,6 @@
 /** Finds the retained states whose key a member no longer has. `keyProblem` covers the newest state. */
 
-import type { BackupStore } from '../../backup/backup-store.ts'
+import type { BackupStore } from '../../backup/stores/backup-store.ts'
 import { familyOf } from '../../backup/chain/catalog.ts'
 import { keyPeriodsOf, type KeyPeriod } from '../../backup/encryption/key-periods.ts'
 import type { Outlook } from './restore-problem.ts'

@@ -1,8 +1,8 @@
 /** All of a member's work on its repository. A server runs it in a thread, and the drills run it directly. */
 
-import type { BackupStore } from '../../backup/backup-store.ts'
+import type { BackupStore } from '../../backup/stores/backup-store.ts'
 import { KeyProblem } from '../../backup/encryption/cipher.ts'
-import { guardedStore } from '../../backup/guarded-store.ts'
+import { guardedStore } from '../../backup/stores/guarded-store.ts'
 import { assert } from '../../base/assert.ts'
 import { reasonOf } from '../../base/reason.ts'
 import { LeaderBackup, type BackupParts, type LeaderStatus } from './leader-backup.ts'

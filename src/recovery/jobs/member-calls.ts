@@ -1,8 +1,8 @@
 /** Answers the backup's questions from the member's own state. */
 
-import type { ClusterRole, Signature } from '../../backup/member-notes.ts'
-import { memberPolls } from '../../backup/member-polls.ts'
-import type { RevisionTails } from '../../backup/revision-tail.ts'
+import type { ClusterRole, Signature } from '../../backup/ownership/member-notes.ts'
+import { memberPolls } from '../../backup/sources/member-polls.ts'
+import type { RevisionTails } from '../../backup/sources/revision-tail.ts'
 import type { Logger } from '../../base/ports.ts'
 import { isFence, SUPERSEDED_FENCE } from '../../client/fence.ts'
 import {

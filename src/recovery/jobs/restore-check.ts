@@ -4,10 +4,10 @@
  */
 
 import { isDeepStrictEqual } from 'node:util'
-import type { BackupStore } from '../../backup/backup-store.ts'
+import type { BackupStore } from '../../backup/stores/backup-store.ts'
 import { keyPeriodText } from '../../backup/encryption/key-periods.ts'
 import type { BackupClock, RecorderStatus } from '../../backup/ports.ts'
-import { LISTING_PROBE, writeListingProbe } from '../../backup/whole-listing.ts'
+import { LISTING_PROBE, writeListingProbe } from '../../backup/ownership/whole-listing.ts'
 import { assert } from '../../base/assert.ts'
 import { reasonOf } from '../../base/reason.ts'
 import type { BackupReport } from '../../codec/generated/quoratepb.ts'

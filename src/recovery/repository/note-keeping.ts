@@ -1,10 +1,15 @@
 /** The notes that a running member writes to its repository, and those that the leader removes. */
 
-import type { BackupStore } from '../../backup/backup-store.ts'
+import type { BackupStore } from '../../backup/stores/backup-store.ts'
 import { headOf, type Catalog } from '../../backup/chain/catalog.ts'
-import { latestNote, removeNote, writeNote, type MemberNote } from '../../backup/member-notes.ts'
-import type { RepositoryOwner } from '../../backup/ownership.ts'
-import { leaveRestoreNote } from '../../backup/restore-note.ts'
+import {
+  latestNote,
+  removeNote,
+  writeNote,
+  type MemberNote,
+} from '../../backup/ownership/member-notes.ts'
+import type { RepositoryOwner } from '../../backup/ownership/ownership.ts'
+import { leaveRestoreNote } from '../../backup/ownership/restore-note.ts'
 import type { OwnFacts } from '../ports.ts'
 import type { Survey } from './repository-survey.ts'
 import { completedSignature, hasSigned, signatureIn } from './signature.ts'

@@ -5,7 +5,7 @@
  * with an unknown tag is therefore somebody else's.
  */
 
-import type { BackupStore } from '../../backup/backup-store.ts'
+import type { BackupStore } from '../../backup/stores/backup-store.ts'
 import { endMsOf } from '../../backup/chain/catalog.ts'
 import type { Position } from '../../backup/chain/position.ts'
 import {
@@ -19,9 +19,9 @@ import {
   takeRepository,
   type Ownership,
   type RepositoryOwner,
-} from '../../backup/ownership.ts'
+} from '../../backup/ownership/ownership.ts'
 import type { BackupClock } from '../../backup/ports.ts'
-import { predecessorsOf, readIntactRecord } from '../../backup/repository-record.ts'
+import { predecessorsOf, readIntactRecord } from '../../backup/ownership/repository-record.ts'
 import { assert } from '../../base/assert.ts'
 import type { PlaceUse } from '../../codec/generated/quoratepb.ts'
 import type { KnownRepository } from '../../server/apply/known-repositories.ts'

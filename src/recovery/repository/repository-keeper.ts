@@ -5,8 +5,8 @@
  *     follower   standing ─► the leader has reported its repository ─► note
  */
 
-import type { ClusterRole, MemberNote } from '../../backup/member-notes.ts'
-import type { RepositoryOwner } from '../../backup/ownership.ts'
+import type { ClusterRole, MemberNote } from '../../backup/ownership/member-notes.ts'
+import type { RepositoryOwner } from '../../backup/ownership/ownership.ts'
 import { assert } from '../../base/assert.ts'
 import { reasonOf } from '../../base/reason.ts'
 import { SerialQueue } from '../../base/serial-queue.ts'

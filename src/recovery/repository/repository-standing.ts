@@ -5,8 +5,8 @@
 
 import { familyOf, headOf, type Catalog } from '../../backup/chain/catalog.ts'
 import { isBeyond } from '../../backup/chain/position.ts'
-import type { MemberNote } from '../../backup/member-notes.ts'
-import { CLAIM_TAG, NO_TAG, type RepositoryOwner } from '../../backup/ownership.ts'
+import type { MemberNote } from '../../backup/ownership/member-notes.ts'
+import { CLAIM_TAG, NO_TAG, type RepositoryOwner } from '../../backup/ownership/ownership.ts'
 import { hasTag, type KnownRepository } from '../../server/apply/known-repositories.ts'
 import type { OtherMember, OwnFacts } from '../ports.ts'
 import { completedSignature, hasSigned, signatureIn } from './signature.ts'

@@ -1,7 +1,7 @@
 /** Reads everything that the choice of a restore needs to know about one repository. */
 
 import { orderOfUsers } from '../../auth/auth-state.ts'
-import type { BackupStore } from '../../backup/backup-store.ts'
+import type { BackupStore } from '../../backup/stores/backup-store.ts'
 import {
   endMsOf,
   headOf,
@@ -12,11 +12,11 @@ import {
 import { decodeLog, LogFormatError } from '../../backup/chain/log-format.ts'
 import type { BrokenPlan, Refusal, RestorePlan } from '../../backup/chain/restore-plan.ts'
 import { planRestore } from '../../backup/chain/restore-planner.ts'
-import { readNotes, type MemberNotes } from '../../backup/member-notes.ts'
-import { ownershipOf, standingBid, type Ownership } from '../../backup/ownership.ts'
-import { ownersOf, readIntactRecord } from '../../backup/repository-record.ts'
-import { chosenStateOf, type ChosenState } from '../../backup/restore-note.ts'
-import { decodeUsersVersion } from '../../backup/users-version.ts'
+import { readNotes, type MemberNotes } from '../../backup/ownership/member-notes.ts'
+import { ownershipOf, standingBid, type Ownership } from '../../backup/ownership/ownership.ts'
+import { ownersOf, readIntactRecord } from '../../backup/ownership/repository-record.ts'
+import { chosenStateOf, type ChosenState } from '../../backup/ownership/restore-note.ts'
+import { decodeUsersVersion } from '../../backup/chain/users-version.ts'
 import { isNotFound } from '../../storage/failure.ts'
 
 export interface Survey extends Ownership, MemberNotes {

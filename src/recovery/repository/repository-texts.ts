@@ -1,6 +1,6 @@
 /** Words the reasons for which a running member does not write to its repository. */
 
-import type { ChosenState } from '../../backup/restore-note.ts'
+import type { ChosenState } from '../../backup/ownership/restore-note.ts'
 import { shellWord } from '../../base/shell-word.ts'
 import type { OwnFacts } from '../ports.ts'
 import type { RepositoryRefusal } from './repository-standing.ts'

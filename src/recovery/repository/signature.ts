@@ -1,6 +1,6 @@
 /** Recognizes a cluster by its members' settings, which outlast its data and its id. */
 
-import type { MemberNote, Signature } from '../../backup/member-notes.ts'
+import type { MemberNote, Signature } from '../../backup/ownership/member-notes.ts'
 import { haveCommonUrl } from '../../base/address.ts'
 import type { Config } from '../../config/config.ts'
 import { FLAGS } from '../../config/flags.ts'

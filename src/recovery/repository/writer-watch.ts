@@ -4,9 +4,9 @@
  * repeatedly, for longer than a running backup ever pauses.
  */
 
-import type { BackupStore } from '../../backup/backup-store.ts'
+import type { BackupStore } from '../../backup/stores/backup-store.ts'
 import { parseChainName } from '../../backup/chain/chain-names.ts'
-import { parseOwnerFile, watcherOf } from '../../backup/ownership.ts'
+import { parseOwnerFile, watcherOf } from '../../backup/ownership/ownership.ts'
 
 export type WatchResult = 'watching' | 'live' | 'quiet'
 

@@ -1,9 +1,9 @@
 /** Decides whether a backup is that of the cluster which an empty member's settings describe. */
 
-import type { BackupStore } from '../../backup/backup-store.ts'
+import type { BackupStore } from '../../backup/stores/backup-store.ts'
 import type { RestorePlan } from '../../backup/chain/restore-plan.ts'
-import type { Signature } from '../../backup/member-notes.ts'
-import { peerUrlsIn } from '../../backup/snapshot-members.ts'
+import type { Signature } from '../../backup/ownership/member-notes.ts'
+import { peerUrlsIn } from '../../backup/restore/snapshot-members.ts'
 import { haveCommonUrl } from '../../base/address.ts'
 import type { Config } from '../../config/config.ts'
 import { founding } from '../../server/bootstrap/origin.ts'

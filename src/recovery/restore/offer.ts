@@ -1,6 +1,6 @@
 /** The summary of its repository that a member gives to the others, so that one of them can restore. */
 
-import { highestRevision } from '../../backup/restore-bump.ts'
+import { highestRevision } from '../../backup/restore/restore-bump.ts'
 import type { Survey } from '../repository/repository-survey.ts'
 
 export type Offer =

@@ -3,7 +3,7 @@
  * whether they could. It is pure, so every member comes to the same result.
  */
 
-import { membersOf, membersSince, type MemberNote } from '../../backup/member-notes.ts'
+import { membersOf, membersSince, type MemberNote } from '../../backup/ownership/member-notes.ts'
 import type { BackupOffer, Offer } from './offer.ts'
 import type { SavedState, Survey } from '../repository/repository-survey.ts'
 

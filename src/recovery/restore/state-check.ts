@@ -1,10 +1,10 @@
 /** Decides whether the member that was chosen may restore the state in its repository by itself. */
 
-import type { BackupStore } from '../../backup/backup-store.ts'
+import type { BackupStore } from '../../backup/stores/backup-store.ts'
 import { endMsOf } from '../../backup/chain/catalog.ts'
-import { latestNote } from '../../backup/member-notes.ts'
-import { standingBid } from '../../backup/ownership.ts'
-import { chosenStateOf, type ChosenState } from '../../backup/restore-note.ts'
+import { latestNote } from '../../backup/ownership/member-notes.ts'
+import { standingBid } from '../../backup/ownership/ownership.ts'
+import { chosenStateOf, type ChosenState } from '../../backup/ownership/restore-note.ts'
 import type { SavedState, Survey } from '../repository/repository-survey.ts'
 import type { RepositoryName } from '../repository/repository-texts.ts'
 import { isOwnBackup, type Claimant } from './backup-owner.ts'

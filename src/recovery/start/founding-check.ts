@@ -1,6 +1,6 @@
 /** Keeps a member without data from burying a backup under an empty cluster, or under a new standby. */
 
-import { latestNote, type MemberNote } from '../../backup/member-notes.ts'
+import { latestNote, type MemberNote } from '../../backup/ownership/member-notes.ts'
 import { reasonOf } from '../../base/reason.ts'
 import type { Origin, QueryCluster } from '../../server/bootstrap/origin.ts'
 import { isOwnBackup } from '../restore/backup-owner.ts'

@@ -4,10 +4,10 @@
  */
 
 import { join } from 'node:path'
-import type { BackupStore } from '../../backup/backup-store.ts'
+import type { BackupStore } from '../../backup/stores/backup-store.ts'
 import { headOf, readCatalog, type Timeline } from '../../backup/chain/catalog.ts'
-import { readOwnership } from '../../backup/ownership.ts'
-import { openBackupStore } from '../../backup/store-opening.ts'
+import { readOwnership } from '../../backup/ownership/ownership.ts'
+import { openBackupStore } from '../../backup/stores/store-opening.ts'
 import { reasonOf } from '../../base/reason.ts'
 import type { BackupSettings } from '../../config/backup-settings.ts'
 import type { Survivor } from '../../server/bootstrap/forced-cluster.ts'

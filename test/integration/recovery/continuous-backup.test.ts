@@ -2,7 +2,7 @@
 
 import { randomUUID } from 'node:crypto'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
-import { openBackupStore } from '../../../src/backup/store-opening.ts'
+import { openBackupStore } from '../../../src/backup/stores/store-opening.ts'
 import { checkHistoryLaw } from '../../backup/history-law.ts'
 import { quorate, Recording, restore, Source, startSource } from '../../backup/recording.ts'
 import { findEtcd, isMissing, programOf, suiteName } from '../../support/programs/programs.ts'

@@ -1,8 +1,12 @@
 /** A leader's checks of its repository, with the calls of a member whose proposals apply at once. */
 
 import { expect, test } from 'vitest'
-import { readNotes, writeNote } from '../../../src/backup/member-notes.ts'
-import { nextOwner, readOwnership, takeRepository } from '../../../src/backup/ownership.ts'
+import { readNotes, writeNote } from '../../../src/backup/ownership/member-notes.ts'
+import {
+  nextOwner,
+  readOwnership,
+  takeRepository,
+} from '../../../src/backup/ownership/ownership.ts'
 import { AlarmRequest_AlarmAction as AlarmAction } from '../../../src/codec/generated/etcdserverpb.ts'
 import { memberCalls, type MemberCallParts } from '../../../src/recovery/jobs/member-calls.ts'
 import {

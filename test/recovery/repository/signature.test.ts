@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import type { MemberNote } from '../../../src/backup/member-notes.ts'
+import type { MemberNote } from '../../../src/backup/ownership/member-notes.ts'
 import {
   completedSignature,
   DEFAULT_TOKEN,

@@ -1,5 +1,9 @@
 import { expect, test } from 'vitest'
-import { claimRepository, leaveBeacon, readOwnership } from '../../../src/backup/ownership.ts'
+import {
+  claimRepository,
+  leaveBeacon,
+  readOwnership,
+} from '../../../src/backup/ownership/ownership.ts'
 import { WriterWatch, type WatchResult } from '../../../src/recovery/repository/writer-watch.ts'
 import { CHAIN, ChainFiles } from '../../backup/chain-files.ts'
 import { MemoryStore } from '../../backup/memory-store.ts'

@@ -2,7 +2,7 @@
 
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
-import type { MemberNote } from '../../../src/backup/member-notes.ts'
+import type { MemberNote } from '../../../src/backup/ownership/member-notes.ts'
 import {
   decodeOffer,
   encodeOffer,

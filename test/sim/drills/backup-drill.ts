@@ -6,7 +6,7 @@
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import type { BackupStore } from '../../../src/backup/backup-store.ts'
+import type { BackupStore } from '../../../src/backup/stores/backup-store.ts'
 import type { BackupTarget } from '../../../src/backup/chain/restore-plan.ts'
 import { MemoryStore } from '../../backup/memory-store.ts'
 import { SeededRandom } from '../../support/seeded-random.ts'

@@ -2,10 +2,10 @@
 
 import { writeFileSync } from 'node:fs'
 import { BackupJob } from '../../../src/backup/backup-job.ts'
-import type { BackupStore } from '../../../src/backup/backup-store.ts'
+import type { BackupStore } from '../../../src/backup/stores/backup-store.ts'
 import { ContinuousBackup } from '../../../src/backup/continuous/continuous-backup.ts'
 import type { BackupClock, BackupSource } from '../../../src/backup/ports.ts'
-import type { Retention } from '../../../src/backup/retention.ts'
+import type { Retention } from '../../../src/backup/timelines/retention.ts'
 import { FeedCursor } from '../../../src/client/revision-feed.ts'
 import {
   decodeWatchResponse,

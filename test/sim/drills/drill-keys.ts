@@ -3,7 +3,7 @@
 import { accessSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { MessageChannel, receiveMessageOnPort, Worker } from 'node:worker_threads'
-import type { BackupStore } from '../../../src/backup/backup-store.ts'
+import type { BackupStore } from '../../../src/backup/stores/backup-store.ts'
 import { newKey } from '../../../src/backup/encryption/age-cipher.ts'
 import type { BackupKey, Cipher } from '../../../src/backup/encryption/cipher.ts'
 import { EncryptingStore, holdsData } from '../../../src/backup/encryption/encrypting-store.ts'

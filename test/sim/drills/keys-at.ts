@@ -1,6 +1,6 @@
 /** Reads the keys at one point of a repository, as `get --from` and `revert --from` do. */
 
-import type { BackupStore } from '../../../src/backup/backup-store.ts'
+import type { BackupStore } from '../../../src/backup/stores/backup-store.ts'
 import { choosePoint } from '../../../src/backup/chain/point-choice.ts'
 import type { BackupTarget } from '../../../src/backup/chain/restore-plan.ts'
 import type { Key } from '../../../src/base/key.ts'

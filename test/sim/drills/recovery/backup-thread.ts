@@ -2,8 +2,8 @@
 
 import { setMaxListeners } from 'node:events'
 import { writeFileSync } from 'node:fs'
-import type { BackupStore } from '../../../../src/backup/backup-store.ts'
-import { remoteSource } from '../../../../src/backup/remote-source.ts'
+import type { BackupStore } from '../../../../src/backup/stores/backup-store.ts'
+import { remoteSource } from '../../../../src/backup/sources/remote-source.ts'
 import type { EtcdClient } from '../../../../src/client/etcd-client.ts'
 import type { BackupSettings } from '../../../../src/config/backup-settings.ts'
 import type { RunningBackup } from '../../../../src/recovery/jobs/backup-jobs.ts'

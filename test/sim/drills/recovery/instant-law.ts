@@ -3,7 +3,7 @@
  * law keeps copies of the repositories, and reads them after the drill, so it changes no schedule.
  */
 
-import type { BackupStore } from '../../../../src/backup/backup-store.ts'
+import type { BackupStore } from '../../../../src/backup/stores/backup-store.ts'
 import { keyOf as chainKeyOf, readCatalog } from '../../../../src/backup/chain/catalog.ts'
 import { parseChainName } from '../../../../src/backup/chain/chain-names.ts'
 import {

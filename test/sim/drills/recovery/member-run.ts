@@ -1,6 +1,6 @@
 /** One run of a member's process. It starts in the order of `src/main/start-attempt.ts`, without sockets. */
 
-import type { BackupStore } from '../../../../src/backup/backup-store.ts'
+import type { BackupStore } from '../../../../src/backup/stores/backup-store.ts'
 import { assert } from '../../../../src/base/assert.ts'
 import type { Logger } from '../../../../src/base/ports.ts'
 import type { EtcdClient } from '../../../../src/client/etcd-client.ts'

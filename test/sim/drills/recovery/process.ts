@@ -1,6 +1,6 @@
 /** A process or a thread in virtual time. Once it is killed, nothing that it waits for resolves. */
 
-import type { Remote } from '../../../../src/backup/port-calls.ts'
+import type { Remote } from '../../../../src/backup/sources/port-calls.ts'
 import type { BackupClock } from '../../../../src/backup/ports.ts'
 import { Owner, type World } from '../../world/world.ts'
 

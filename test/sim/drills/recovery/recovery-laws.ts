@@ -14,7 +14,7 @@
 
 import { parseChainName } from '../../../../src/backup/chain/chain-names.ts'
 import { decodeLog } from '../../../../src/backup/chain/log-format.ts'
-import { watcherOf } from '../../../../src/backup/ownership.ts'
+import { watcherOf } from '../../../../src/backup/ownership/ownership.ts'
 import { usersIn } from '../../../../src/server/etcd-files/snapshot-users.ts'
 import { digestOf, Generation, Line, usersRankOf, type SavedPoint } from './generation.ts'
 import type { InstantLaw } from './instant-law.ts'

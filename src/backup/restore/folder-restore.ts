@@ -1,0 +1,249 @@
+/** `quorate restore FOLDER`: creates a data directory from any point of a backup. */
+
+import { createHash } from 'node:crypto'
+import { assert } from '../../base/assert.ts'
+import type { Logger } from '../../base/ports.ts'
+import { reasonOf } from '../../base/reason.ts'
+import {
+  bump,
+  restoreHistory,
+  type HistoryOptions,
+  type ReadHistory,
+  type Restored,
+  type RestoredIdentity,
+} from '../../server/etcd-files/etcd-restore.ts'
+import type { AddHistory } from '../../server/etcd-files/etcd-state.ts'
+import { staleListingText, type BackupStore } from '../stores/backup-store.ts'
+import { endMsOf, headOf, readCatalog } from '../chain/catalog.ts'
+import type { RestoreNote } from '../chain/timeline-names.ts'
+import { usersEntry } from '../chain/ledger.ts'
+import { DamagedPlan } from '../chain/plan-reader.ts'
+import { choosePoint, type ChosenPoint } from '../chain/point-choice.ts'
+import type { PointState } from '../chain/point-reader.ts'
+import type { BackupTarget } from '../chain/restore-plan.ts'
+import { latestNote, membersSince, readNotes, type MemberNote } from '../ownership/member-notes.ts'
+import { ownershipOf, placeBid } from '../ownership/ownership.ts'
+import { ownersOf, REPOSITORY_RECORD, readIntactRecord } from '../ownership/repository-record.ts'
+import { chooseBump, type BumpEvidence } from './restore-bump.ts'
+import { leaveRestoreNote } from '../ownership/restore-note.ts'
+
+export interface FolderRestoreOptions
+  extends BackupTarget, Omit<HistoryOptions, 'file' | 'bumpRevision' | 'identityOf'> {
+  /** By default, the revision is raised beyond any that clients can have seen. */
+  readonly bumpRevision: number | undefined
+  /** Set if members restore by themselves, and have compared their repositories. */
+  readonly unattended?: {
+    /** The highest that any of those repositories knows of. */
+    readonly highestRevision: number
+    readonly wallMs: number
+    /** Runs before the new cluster exists, with the state that was read. A rejection stops the restore. */
+    readonly onRestored: (note: RestoreNote | undefined, clusterId: string) => Promise<void>
+  }
+  /** No other member is restored, so the revision can be raised beyond every earlier restore. */
+  readonly isFirstMember?: boolean | undefined
+  /** The new cluster will run beside the original, so the repository is only read. */
+  readonly isCopy?: boolean | undefined
+  /** Derives the new cluster's ids from its token with this suffix. */
+  readonly identityOf: (tokenSuffix: string) => RestoredIdentity
+}
+
+export interface RestoredState {
+  /** The source's revision, before the bump. */
+  readonly sourceRevision: number
+  readonly timeMs: number
+  /** The new cluster's id. */
+  readonly clusterId: string
+  /** Selects the same state again, whatever the repository gains in the meantime. */
+  readonly exact: { timeline: number; revision: number; timeMs: number; bumpRevision: number }
+}
+
+export type RestoredPoint =
+  | (Extract<Restored, { ok: false }> & { readonly damage?: DamagedPlan | undefined })
+  | (Extract<Restored, { ok: true }> & RestoredState)
+
+/** `build` turns the records into a data directory. */
+export async function restoreFolder(
+  store: BackupStore,
+  options: FolderRestoreOptions,
+  logger: Logger,
+  build = restoreHistory,
+): Promise<RestoredPoint> {
+  const file = store.location
+  const chosen = await chooseRestorePoint(store, options).catch(reasonOf)
+  if (typeof chosen === 'string') return { ok: false, message: `cannot restore ${file}: ${chosen}` }
+  const { point, evidence } = chosen
+  const warn = (text: string): void => logger.warn(`warning: ${text}`)
+  let damage: DamagedPlan | undefined
+  let plan: ReturnType<typeof planOf> | undefined
+  const read: ReadHistory = async (pass, history) => {
+    // After a bump, everything is compacted.
+    const add: AddHistory = options.bumpRevision === 0 ? pass : (records) => pass(records, Infinity)
+    const leasesInUse = () => history.leasesInUse
+    const sink = { add, warn, onRead: options.onRead, leasesInUse }
+    const found = await point.read(sink).catch((error: unknown) => {
+      if (error instanceof DamagedPlan) damage = error
+      throw error
+    })
+    plan = planOf(point, evidence, found, history.checksum, options)
+    const {
+      revisionMs: _revisionMs,
+      readUntilMs: _readUntilMs,
+      completeMs: _completeMs,
+      ...state
+    } = found
+    const by = plan.exact.bumpRevision
+    await options.unattended?.onRestored(noteOf(point, plan), plan.clusterId)
+    return by === 0 ? state : bump(state, by, (records) => add(records, Infinity))
+  }
+  const identityOf = (): RestoredIdentity => plan?.identity ?? options.identityOf('')
+  const restored = await build(read, { ...options, file, bumpRevision: 0, identityOf }, logger)
+  if (!restored.ok) return { ...restored, damage }
+  assert(plan !== undefined, 'a restore reads its point')
+  for (const text of warningsAbout(point, plan, evidence.memberNotes)) warn(text)
+  if (options.isDryRun !== true && options.isCopy !== true && options.unattended === undefined) {
+    await recordRestore(store, point, plan, options, warn).catch((error: unknown) => {
+      warn(`the new cluster's backups will not be linked to their origin: ${reasonOf(error)}`)
+    })
+  }
+  return { ...restored, ...plan }
+}
+
+function warningsAbout(
+  point: ChosenPoint,
+  { clusterId: newClusterId, saferBump }: ReturnType<typeof planOf>,
+  notes: readonly MemberNote[],
+): string[] {
+  const warnings: string[] = []
+  const role = latestNote(notes, point.clusterId)?.role
+  if (role === 'fenced')
+    warnings.push(
+      'this cluster was fenced for a promotion; do not start it if its standby has taken over',
+    )
+  if (role === 'standby')
+    warnings.push(
+      'this is the backup of a standby; the new cluster accepts writes, so its source must be gone',
+    )
+  const saved = headOf(point.catalog, newClusterId)?.last.end.revision
+  if (saved !== undefined || latestNote(notes, newClusterId) !== undefined) {
+    warnings.push(
+      `this cluster has already run${saved === undefined ? '' : `, up to revision ${saved}`}; ` +
+        'unless this member is to join it, restore with another --initial-cluster-token',
+    )
+  } else if (saferBump !== undefined) {
+    warnings.push(
+      'this backup has been restored before; if that cluster has served clients, restore with ' +
+        `--bump-revision ${saferBump}, so that no revision is used twice`,
+    )
+  }
+  return warnings
+}
+
+/** A damaged note or record does not stop it. */
+async function chooseRestorePoint(
+  store: BackupStore,
+  options: FolderRestoreOptions,
+): Promise<{ readonly point: ChosenPoint; readonly evidence: BumpEvidence }> {
+  const { unattended, isFirstMember } = options
+  const isChosen = hasTarget(options) || unattended !== undefined
+  // With a target, these files only refine the bump.
+  const unlessChosen = (error: unknown): undefined => {
+    if (!isChosen) throw error
+    return undefined
+  }
+  const catalog = await readCatalog(store)
+  const hasRecord = catalog.names.has(REPOSITORY_RECORD)
+  const record = hasRecord ? await readIntactRecord(store).catch(unlessChosen) : undefined
+  const { owner } = ownershipOf(record, catalog.names)
+  const { notes = [] } = (await readNotes(store, catalog.names).catch(unlessChosen)) ?? {}
+  const point = await choosePoint(store, options, catalog)
+  const highestElsewhere = unattended?.highestRevision ?? (isFirstMember === true ? 0 : undefined)
+  const ageMs = unattended && unattended.wallMs - endMsOf(catalog)
+  const evidence = { catalog, memberNotes: notes, owners: ownersOf(owner), highestElsewhere, ageMs }
+  const successor = owner?.formerOwners.includes(point.clusterId) ? owner.owner : undefined
+  const { elsewhere } = membersSince(notes, point.clusterId, successor)
+  if (isChosen || elsewhere.length === 0) return { point, evidence }
+  throw new Error(
+    `it may be stale, because only the leader writes the backup, and ${elsewhere.join(', ')} did not ` +
+      'write here; compare "quorate backup FOLDER --list" on all members, and if this copy is the ' +
+      `newest, add --history ${point.timeline.number}`,
+  )
+}
+
+function hasTarget({ timeline, revision, timeMs }: BackupTarget): boolean {
+  return (timeline ?? revision ?? timeMs) !== undefined
+}
+
+function planOf(
+  { timeline, timeMs }: ChosenPoint,
+  evidence: BumpEvidence,
+  state: PointState,
+  digest: number,
+  options: FolderRestoreOptions,
+): RestoredState & { readonly identity: RestoredIdentity; readonly saferBump: number | undefined } {
+  const { revision, readUntilMs, revisionMs } = state
+  // A copy must not get the id of a real restore, whose note would let it take over the repository.
+  const copySuffix = options.isCopy === true ? ' copy' : ''
+  const identityWith = (by: number): RestoredIdentity =>
+    options.identityOf(fingerprintOf(timeline.clusterId, state, digest, by) + copySuffix)
+  const chosen = chooseBump(evidence, revision, identityWith)
+  const bumpRevision = options.bumpRevision ?? chosen.by
+  const isOwnChoice = options.bumpRevision === undefined && options.isCopy !== true
+  const saferBump = isOwnChoice ? chosen.safer : undefined
+  const identity = identityWith(bumpRevision)
+  const exact = { timeline: timeline.number, revision, timeMs: readUntilMs, bumpRevision }
+  const { clusterId } = identity
+  return {
+    identity,
+    clusterId,
+    sourceRevision: revision,
+    timeMs: timeMs ?? revisionMs,
+    exact,
+    saferBump,
+  }
+}
+
+/**
+ * The cluster id depends on the restored data. It therefore differs from the source's, whatever the
+ * token, and members that were restored to different states refuse each other.
+ */
+function fingerprintOf(sourceId: string, state: PointState, digest: number, by: number): string {
+  const { revision, compactedRevision, leases, auth } = state
+  const history = by > 0 ? ['bumped', by] : ['compacted', compactedRevision]
+  const hash = createHash('sha256').update([sourceId, revision, history, digest].join(' '))
+  const { users, roles } = usersEntry(auth)
+  for (const record of [...users, ...roles]) hash.update(record)
+  hash.update(` ${auth.enabled} ${auth.revision}`)
+  for (const { id, ttl } of leases) hash.update(` ${id}:${ttl}`)
+  return hash.digest('hex')
+}
+
+/** Tells the new cluster's first backup where it comes from. */
+function noteOf({ timeline }: ChosenPoint, restored: RestoredState): RestoreNote | undefined {
+  const { clusterId, timeMs, sourceRevision, exact } = restored
+  const parent = { ...timeline, revision: sourceRevision, bump: exact.bumpRevision }
+  // The snapshots of release 0.1.0 name no cluster.
+  return timeline.clusterId === '' ? undefined : { clusterId, timeMs, parent }
+}
+
+/** Records the state that the operator chose, so that an automatic restore does not override it. */
+async function recordRestore(
+  store: BackupStore,
+  point: ChosenPoint,
+  restored: RestoredState,
+  options: FolderRestoreOptions,
+  warn: (text: string) => void,
+): Promise<void> {
+  const note = noteOf(point, restored)
+  if (note === undefined) return
+  const { timeline, revision, timeMs } = restored.exact
+  const isEnd = (options.revision ?? options.timeMs) === undefined
+  const chosen = isEnd ? { timeline } : { timeline, revision, timeMs }
+  const isChosen = hasTarget(options) || options.clusterId !== undefined
+  if (!(await leaveRestoreNote(store, note, isChosen ? chosen : undefined)))
+    warn(`later writes may be missing: ${staleListingText(store, 'the note of this restore')}`)
+  await placeBid(store, {
+    clusterId: note.clusterId,
+    endMs: endMsOf(point.catalog),
+    kind: 'restored',
+  })
+}
