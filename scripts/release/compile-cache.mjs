@@ -1,5 +1,5 @@
 /**
- * Runs the assembled program until it has saved its compiled code (src/main/compiled-code.ts),
+ * Runs the assembled program until it has saved its compiled code (src/main/runtime/compiled-code.ts),
  * because a read-only installation cannot save any. This also proves that the program serves.
  */
 

@@ -8,7 +8,7 @@
  */
 
 import { NO_MEMBER, type MemberId } from '../raft/types.ts'
-import { Addresses } from '../main/addresses.ts'
+import { Addresses } from '../main/listeners/addresses.ts'
 import type { Config } from '../config/config.ts'
 import { openLog, type Log } from '../server/monitoring/logger.ts'
 import { Pause } from '../main/pause.ts'

@@ -15,14 +15,14 @@ if (major > 20 || (major === 20 && minor >= 19)) {
 async function run(): Promise<void> {
   // This comes first, because PID 1 of a container ignores SIGTERM and SIGINT until it has
   // handlers.
-  const { guardExit } = await import('./process-exit.ts')
+  const { guardExit } = await import('./runtime/process-exit.ts')
   guardExit()
   const { setFlagsFromString } = await import('node:v8')
   // These flags have sized this thread's heap. They would also override the limits of other threads,
   // and make V8 reject code that was compiled with other sizes.
   setFlagsFromString('--max-old-space-size=0')
   setFlagsFromString('--max-semi-space-size=0')
-  const { loadCompiled } = await import('./compiled-code.ts')
+  const { loadCompiled } = await import('./runtime/compiled-code.ts')
   const cache = loadCompiled(new URL('./command.js', import.meta.url))
   const { main } = await import('./command.ts')
   const exitCode = await main()

@@ -6,8 +6,8 @@ import type { OpenedStorage } from '../server/bootstrap/bootstrap.ts'
 import type { MemberServer } from '../server/server.ts'
 import { JOB_STOP_MS } from '../server/supervisor.ts'
 import { delay } from '../server/turn.ts'
-import type { ClientSockets } from './client-sockets.ts'
-import type { DnsSockets } from './dns-sockets.ts'
+import type { ClientSockets } from './listeners/client-sockets.ts'
+import type { DnsSockets } from './listeners/dns-sockets.ts'
 
 export interface OpenParts {
   readonly config: Config

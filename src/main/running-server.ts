@@ -6,7 +6,7 @@ import type { MethodName } from '../rpc/engine.ts'
 import type { Log } from '../server/monitoring/logger.ts'
 import type { MemberServer } from '../server/server.ts'
 import { JOB_STOP_MS } from '../server/supervisor.ts'
-import { Drain, DRAIN_LIMIT_MS, QUIET_MS } from './drain.ts'
+import { Drain, DRAIN_LIMIT_MS, QUIET_MS } from './listeners/drain.ts'
 import { realSurroundings, type Surroundings } from './surroundings.ts'
 import { abandon, stopJobs, type OpenParts } from './open-parts.ts'
 import {

@@ -22,8 +22,8 @@ import type { Log } from '../server/monitoring/logger.ts'
 import { notifySystemd } from '../server/monitoring/readiness.ts'
 import { firstSteps } from './first-steps.ts'
 import { governProcess } from '../memory/sampler.ts'
-import { missingSettings, withYoungGeneration } from './memory-settings.ts'
-import { hasPreloads, prepareRelaunch } from './relaunch.ts'
+import { missingSettings, withYoungGeneration } from './runtime/memory-settings.ts'
+import { hasPreloads, prepareRelaunch } from './runtime/relaunch.ts'
 import { Shutdown } from './shutdown.ts'
 
 /** `presets` are the variables that the launcher has set. */

@@ -3,7 +3,7 @@
 import { isatty } from 'node:tty'
 import type { Logger } from '../base/ports.ts'
 import type { Log } from '../server/monitoring/logger.ts'
-import { exposedThreadsEnded } from './process-exit.ts'
+import { exposedThreadsEnded } from './runtime/process-exit.ts'
 
 /**
  * A second signal exits at once, but only after this time. One Ctrl-C can arrive twice: from the

@@ -38,16 +38,16 @@ import type { StorageFailure } from '../storage/failure.ts'
 import { readTlsFiles } from '../tls/tls-files.ts'
 import { OriginSearch } from '../recovery/start/origin-search.ts'
 import { ownPeerUrls } from '../config/own-peer-urls.ts'
-import { Addresses } from './addresses.ts'
-import { clientApi } from './client-api.ts'
-import { ClientSockets } from './client-sockets.ts'
-import { loadDiagnostics, type Diagnostics } from './diagnostics.ts'
-import type { DnsSockets } from './dns-sockets.ts'
-import { EarlyClients } from './early-clients.ts'
-import { connectionsMax } from './file-budget.ts'
-import { StartupProbes } from './startup-probes.ts'
+import { Addresses } from './listeners/addresses.ts'
+import { clientApi } from './listeners/client-api.ts'
+import { ClientSockets } from './listeners/client-sockets.ts'
+import { loadDiagnostics, type Diagnostics } from './listeners/diagnostics.ts'
+import type { DnsSockets } from './listeners/dns-sockets.ts'
+import { EarlyClients } from './listeners/early-clients.ts'
+import { connectionsMax } from './runtime/file-budget.ts'
+import { StartupProbes } from './listeners/startup-probes.ts'
 import type { MemoryGovernor } from '../memory/governor.ts'
-import { keyHeap } from './key-heap.ts'
+import { keyHeap } from './runtime/key-heap.ts'
 import type { Surroundings, VacantDirectory } from './surroundings.ts'
 import { abandon, closeStorage, stopJobs, type OpenParts } from './open-parts.ts'
 
@@ -229,7 +229,7 @@ export class StartAttempt {
     registerSharedCaNames(server.metrics.registry, () => sockets.sharedCaNameCount)
     let dns: DnsSockets | undefined
     if (config.listenDnsUrls.length > 0) {
-      const { DnsSockets: Dns } = await import('./dns-sockets.ts')
+      const { DnsSockets: Dns } = await import('./listeners/dns-sockets.ts')
       const opened = await Dns.open(addresses, server.view, log.logger('dns'), keepsAlive)
       if (!opened.ok) return opened
       dns = opened.dns
@@ -241,7 +241,7 @@ export class StartAttempt {
       return { ok: false, code: 'ERR_CLUSTER', message: NO_STANDBY }
     }
     if (hasJobs(config)) {
-      await (await import('./jobs.ts')).startJobs(server, addresses, this.#surroundings, log)
+      await (await import('./jobs/jobs.ts')).startJobs(server, addresses, this.#surroundings, log)
       // An interrupted start has already closed everything else.
       if (this.#isOver) await stopJobs(server)
     }
@@ -265,7 +265,7 @@ export class StartAttempt {
         ask: newcomers.ask,
         listen: (answer, describe) => newcomers.listenForNewcomers(addresses, answer, describe),
       },
-      backup: async () => (await import('./backup-ports.ts')).backupPorts(addresses.asked),
+      backup: async () => (await import('./jobs/backup-ports.ts')).backupPorts(addresses.asked),
       logger: this.#log.logger('server'),
     })
   }

@@ -8,7 +8,7 @@ import {
   registerRestorable,
 } from '../../src/backup/backup-metrics.ts'
 import { Lag } from '../../src/base/lag.ts'
-import { registerJobMetrics } from '../../src/main/jobs.ts'
+import { registerJobMetrics } from '../../src/main/jobs/jobs.ts'
 import { ImportMetrics } from '../../src/mirror/import-metrics.ts'
 import { standbyMetrics } from '../../src/standby/standby-metrics.ts'
 import { Datacenters } from '../../src/discovery/datacenters.ts'

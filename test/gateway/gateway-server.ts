@@ -3,7 +3,7 @@
 import { Listener } from '../../src/rpc/listener.ts'
 import { NativeEngine } from '../../src/rpc/native/native-engine.ts'
 import type { AccessRules } from '../../src/gateway/access-rules.ts'
-import { clientHttp } from '../../src/main/client-http.ts'
+import { clientHttp } from '../../src/main/listeners/client-http.ts'
 import { HttpApi } from '../../src/gateway/http-api.ts'
 import { JsonGateway } from '../../src/gateway/json-gateway.ts'
 import { ServiceLists } from '../../src/discovery/service-lists.ts'

@@ -3,7 +3,7 @@
 import { fileURLToPath } from 'node:url'
 import { afterAll, expect, test } from 'vitest'
 import { parseUrls } from '../../../src/config/server-url.ts'
-import { bindFailure } from '../../../src/main/addresses.ts'
+import { bindFailure } from '../../../src/main/listeners/addresses.ts'
 import { Child } from '../../support/processes/child-process.ts'
 import { freePort } from '../../support/processes/free-port.ts'
 import { READY, TestBed } from '../../support/processes/test-bed.ts'

@@ -10,7 +10,7 @@ import { REPOSITORY_RECORD } from '../../../src/backup/ownership/repository-reco
 import { EtcdClient } from '../../../src/client/etcd-client.ts'
 import { localClientOptions } from '../../../src/client/local-client.ts'
 import { parseCommandLine } from '../../../src/config/config.ts'
-import { backupPorts } from '../../../src/main/backup-ports.ts'
+import { backupPorts } from '../../../src/main/jobs/backup-ports.ts'
 import { BackupSeed, type StartParts } from '../../../src/recovery/restore/backup-seed.ts'
 import { encodeOffer } from '../../../src/recovery/restore/offer.ts'
 import { refusalToFollow, refusalToFound } from '../../../src/recovery/start/founding-check.ts'

@@ -1,4 +1,4 @@
-/** Starts a member's backup as `src/main/backup-worker.ts` does, in a virtual thread. */
+/** Starts a member's backup as `src/main/jobs/backup-worker.ts` does, in a virtual thread. */
 
 import { setMaxListeners } from 'node:events'
 import { writeFileSync } from 'node:fs'

@@ -1,10 +1,10 @@
 /** Describes this thread's heap to a member, and logs how much memory its keys may take. */
 
 import { getHeapStatistics } from 'node:v8'
-import type { HeapUsage, Logger } from '../base/ports.ts'
-import { heapLimitBytes } from '../memory/heap-limit.ts'
-import { heapFlagFor, keyBytesInHeap } from '../memory/heap-limits.ts'
-import type { MemoryBudget } from '../memory/budget.ts'
+import type { HeapUsage, Logger } from '../../base/ports.ts'
+import { heapLimitBytes } from '../../memory/heap-limit.ts'
+import { heapFlagFor, keyBytesInHeap } from '../../memory/heap-limits.ts'
+import type { MemoryBudget } from '../../memory/budget.ts'
 
 const REASONS = {
   setting: '--memory-limit',

@@ -5,11 +5,11 @@ import { readFileSync } from 'node:fs'
 import { get } from 'node:http'
 import { createConnection, createServer, type AddressInfo } from 'node:net'
 import { expect, onTestFinished, test, vi } from 'vitest'
-import { setTcpOptions } from '../../src/base/tcp-options.ts'
-import { connect } from '../../src/client.ts'
-import { startServer } from '../../src/embed.ts'
-import { KeepAlivePacer } from '../../src/rpc/keep-alive-pacer.ts'
-import { freePort } from '../support/processes/free-port.ts'
+import { setTcpOptions } from '../../../src/base/tcp-options.ts'
+import { connect } from '../../../src/client.ts'
+import { startServer } from '../../../src/embed.ts'
+import { KeepAlivePacer } from '../../../src/rpc/keep-alive-pacer.ts'
+import { freePort } from '../../support/processes/free-port.ts'
 
 /** Returns the seconds until the next keep-alive probe, for both ends of the connections to `url`. */
 function probeSeconds(url: string): number[] {

@@ -3,7 +3,7 @@ import type { Socket } from 'node:net'
 import { Duplex, PassThrough } from 'node:stream'
 import { connect } from 'node:tls'
 import { expect, onTestFinished, test, vi } from 'vitest'
-import { EarlyClients } from '../../src/main/early-clients.ts'
+import { EarlyClients } from '../../../src/main/listeners/early-clients.ts'
 
 const SECURE_URL = { host: '127.0.0.1', port: 2379, href: 'https://127.0.0.1:2379' }
 

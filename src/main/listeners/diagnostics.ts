@@ -1,12 +1,12 @@
 /** Loads the code for traces and for profiles, each only if its flag is set. Both last until the process exits. */
 
-import type { Logger } from '../base/ports.ts'
-import type { Config } from '../config/config.ts'
-import type { LocalKeys } from '../gateway/local-keys.ts'
-import type { ProfileRoutes } from '../profiling/profile-routes.ts'
-import type { Method } from '../rpc/engine.ts'
-import type { MemberServer } from '../server/server.ts'
-import type { Surroundings } from './surroundings.ts'
+import type { Logger } from '../../base/ports.ts'
+import type { Config } from '../../config/config.ts'
+import type { LocalKeys } from '../../gateway/local-keys.ts'
+import type { ProfileRoutes } from '../../profiling/profile-routes.ts'
+import type { Method } from '../../rpc/engine.ts'
+import type { MemberServer } from '../../server/server.ts'
+import type { Surroundings } from '../surroundings.ts'
 
 export interface Diagnostics {
   traced?: (methods: readonly Method[]) => Method[]
@@ -24,12 +24,12 @@ export async function loadDiagnostics(
     return loaded
   }
   if (tracing !== undefined) {
-    const { withTracing } = await import('../tracing/tracing.ts')
+    const { withTracing } = await import('../../tracing/tracing.ts')
     loaded.traced = (methods) => withTracing(methods, tracing, { clock, random, logger, url })
   }
   if (enablePprof) {
-    const { V8Profiler } = await import('../profiling/v8-profiler.ts')
-    const { ProfileRoutes: Routes } = await import('../profiling/profile-routes.ts')
+    const { V8Profiler } = await import('../../profiling/v8-profiler.ts')
+    const { ProfileRoutes: Routes } = await import('../../profiling/profile-routes.ts')
     const parts = { profiler: await V8Profiler.start(), electionTimeoutMs, logger }
     loaded.profiles = (server, calls) => new Routes({ ...parts, server, calls })
   }

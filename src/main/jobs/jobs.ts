@@ -1,12 +1,12 @@
 /** The supervised jobs of one member. Only a server that has one loads this file. */
 
 import { Gauge } from 'prom-client'
-import type { JobReport } from '../codec/generated/quoratepb.ts'
-import type { Log } from '../server/monitoring/logger.ts'
-import type { MemberServer } from '../server/server.ts'
-import { awaitJobs, Supervisor, type SupervisedJob } from '../server/supervisor.ts'
-import type { Addresses } from './addresses.ts'
-import type { Surroundings } from './surroundings.ts'
+import type { JobReport } from '../../codec/generated/quoratepb.ts'
+import type { Log } from '../../server/monitoring/logger.ts'
+import type { MemberServer } from '../../server/server.ts'
+import { awaitJobs, Supervisor, type SupervisedJob } from '../../server/supervisor.ts'
+import type { Addresses } from '../listeners/addresses.ts'
+import type { Surroundings } from '../surroundings.ts'
 
 /** Starts the jobs that the settings ask for, and shows them in the metrics and to other members. */
 export async function startJobs(
@@ -23,7 +23,7 @@ export async function startJobs(
     jobs.push(...threadedBackupJobs(member, config.backup, log.logger('backup')))
   }
   if (config.standbyOf !== undefined) {
-    const { MemberStandby } = await import('../recovery/member-standby.ts')
+    const { MemberStandby } = await import('../../recovery/member-standby.ts')
     const standby = new MemberStandby(config, config.standbyOf, log.logger('standby'))
     jobs.push(standby.job(server))
     server.promoteWith(standby.promoter(server))

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { hasInheritedFiles, hasPreloads } from '../../src/main/relaunch.ts'
+import { hasInheritedFiles, hasPreloads } from '../../../src/main/runtime/relaunch.ts'
 
 test.each([
   [false, ['anon_inode:[eventpoll]', 'pipe:[1]', 'pipe:[1]', '/dev/null', '/dev/urandom']],

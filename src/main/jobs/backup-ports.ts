@@ -1,14 +1,14 @@
 /** The real repository of --backup-to, for the start of a member without data. */
 
-import { openBackupStore } from '../backup/stores/store-opening.ts'
-import { schemeOf, type BackupStore } from '../backup/stores/backup-store.ts'
-import { checkMounted } from '../backup/stores/missing-mount.ts'
-import { SYSTEM_CLOCK } from '../backup/system-clock.ts'
-import { assert } from '../base/assert.ts'
-import type { Config } from '../config/config.ts'
-import type { BackupPorts } from '../recovery/start/origin-search.ts'
-import { signatureOf } from '../recovery/repository/signature.ts'
-import { removeAbandonedTemporaryFiles } from '../server/etcd-files/temporary-file.ts'
+import { openBackupStore } from '../../backup/stores/store-opening.ts'
+import { schemeOf, type BackupStore } from '../../backup/stores/backup-store.ts'
+import { checkMounted } from '../../backup/stores/missing-mount.ts'
+import { SYSTEM_CLOCK } from '../../backup/system-clock.ts'
+import { assert } from '../../base/assert.ts'
+import type { Config } from '../../config/config.ts'
+import type { BackupPorts } from '../../recovery/start/origin-search.ts'
+import { signatureOf } from '../../recovery/repository/signature.ts'
+import { removeAbandonedTemporaryFiles } from '../../server/etcd-files/temporary-file.ts'
 
 /** Takes the settings as given. */
 export function backupPorts(asked: Config): BackupPorts {

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
-import { memoryBudgetOf } from '../../src/memory/budget.ts'
-import { missingSettings, withYoungGeneration } from '../../src/main/memory-settings.ts'
+import { memoryBudgetOf } from '../../../src/memory/budget.ts'
+import { missingSettings, withYoungGeneration } from '../../../src/main/runtime/memory-settings.ts'
 
 const MIB = 2 ** 20
 const missing = (env: Record<string, string>, mib: number, flags: string[] = [], presets = {}) =>

@@ -2,12 +2,12 @@
 
 import { request } from 'node:https'
 import { afterAll, beforeAll, expect, test } from 'vitest'
-import { LIVEZ_CHECKS } from '../../src/gateway/health.ts'
-import { CertificateFolder } from '../support/certificates.ts'
-import { Child } from '../support/processes/child-process.ts'
-import { freePort } from '../support/processes/free-port.ts'
-import { serverCommand } from '../support/programs/programs.ts'
-import { TestBed } from '../support/processes/test-bed.ts'
+import { LIVEZ_CHECKS } from '../../../src/gateway/health.ts'
+import { CertificateFolder } from '../../support/certificates.ts'
+import { Child } from '../../support/processes/child-process.ts'
+import { freePort } from '../../support/processes/free-port.ts'
+import { serverCommand } from '../../support/programs/programs.ts'
+import { TestBed } from '../../support/processes/test-bed.ts'
 
 const bed = new TestBed()
 const certificates = new CertificateFolder()

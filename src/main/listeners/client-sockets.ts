@@ -1,18 +1,18 @@
 /** The sockets that clients and monitors connect to: one listener for each URL in the settings. */
 
-import { addressOf } from '../base/address.ts'
-import type { Logger } from '../base/ports.ts'
-import { BAD_TLS_FILES, Listener, type ListenerOptions } from '../rpc/listener.ts'
-import { NativeEngine } from '../rpc/native/native-engine.ts'
-import type { TlsSettings } from '../tls/tls-settings.ts'
+import { addressOf } from '../../base/address.ts'
+import type { Logger } from '../../base/ports.ts'
+import { BAD_TLS_FILES, Listener, type ListenerOptions } from '../../rpc/listener.ts'
+import { NativeEngine } from '../../rpc/native/native-engine.ts'
+import type { TlsSettings } from '../../tls/tls-settings.ts'
 import { bindFailure, bindHost, type Addresses, type BindFailure } from './addresses.ts'
 import type { EarlyClients } from './early-clients.ts'
-import { connectionsMax } from './file-budget.ts'
-import type { ClientAccounts } from '../memory/client-accounts.ts'
-import { withAdmission } from '../gateway/http-admission.ts'
-import type { HttpApi } from '../gateway/http-api.ts'
-import { isSecure, type ServerUrl } from '../config/server-url.ts'
-import { openFilesLimit } from '../server/monitoring/open-files.ts'
+import { connectionsMax } from '../runtime/file-budget.ts'
+import type { ClientAccounts } from '../../memory/client-accounts.ts'
+import { withAdmission } from '../../gateway/http-admission.ts'
+import type { HttpApi } from '../../gateway/http-api.ts'
+import { isSecure, type ServerUrl } from '../../config/server-url.ts'
+import { openFilesLimit } from '../../server/monitoring/open-files.ts'
 
 export type OpenedSockets = { readonly ok: true; readonly sockets: ClientSockets } | BindFailure
 

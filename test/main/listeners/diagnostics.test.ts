@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
-import { parseCommandLine } from '../../src/config/config.ts'
-import { loadDiagnostics } from '../../src/main/diagnostics.ts'
-import { ManualClock, recordingLogger } from '../server/support/doubles.ts'
+import { parseCommandLine } from '../../../src/config/config.ts'
+import { loadDiagnostics } from '../../../src/main/listeners/diagnostics.ts'
+import { ManualClock, recordingLogger } from '../../server/support/doubles.ts'
 
 test('an embedded server neither traces nor profiles its host, and logs that', async () => {
   const parsed = parseCommandLine(['--enable-pprof', '--enable-distributed-tracing'], {}, () => '')

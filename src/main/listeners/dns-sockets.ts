@@ -1,19 +1,19 @@
 /** Opens a DNS server for each configured URL. All share one responder. */
 
-import { addressOf } from '../base/address.ts'
-import { ClosedConnections } from '../base/closed-connections.ts'
-import type { Logger } from '../base/ports.ts'
+import { addressOf } from '../../base/address.ts'
+import { ClosedConnections } from '../../base/closed-connections.ts'
+import type { Logger } from '../../base/ports.ts'
 import { bindFailure, bindHost, type Addresses, type BindFailure } from './addresses.ts'
-import { parseResolver } from '../config/resolver.ts'
-import { DNS_LIMITS } from '../discovery/dns/dns-connections.ts'
-import { DnsCounts } from '../discovery/dns/dns-counts.ts'
-import { readHostName, readName } from '../discovery/dns-name.ts'
-import { DnsResponder } from '../discovery/dns/dns-responder.ts'
-import { DnsServer } from '../discovery/dns/dns-server.ts'
-import { Forwarder } from '../discovery/dns/forwarder.ts'
-import type { MemberView } from '../server/member-view.ts'
-import { directoryState, ServiceDirectory } from '../discovery/service-directory.ts'
-import { ZoneAnswers } from '../discovery/dns/zone-answers.ts'
+import { parseResolver } from '../../config/resolver.ts'
+import { DNS_LIMITS } from '../../discovery/dns/dns-connections.ts'
+import { DnsCounts } from '../../discovery/dns/dns-counts.ts'
+import { readHostName, readName } from '../../discovery/dns-name.ts'
+import { DnsResponder } from '../../discovery/dns/dns-responder.ts'
+import { DnsServer } from '../../discovery/dns/dns-server.ts'
+import { Forwarder } from '../../discovery/dns/forwarder.ts'
+import type { MemberView } from '../../server/member-view.ts'
+import { directoryState, ServiceDirectory } from '../../discovery/service-directory.ts'
+import { ZoneAnswers } from '../../discovery/dns/zone-answers.ts'
 
 export type OpenedDns = { readonly ok: true; readonly dns: DnsSockets } | BindFailure
 

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { connectionsMax, extraTablesMax } from '../../src/main/file-budget.ts'
+import { connectionsMax, extraTablesMax } from '../../../src/main/runtime/file-budget.ts'
 
 test('the connection limit leaves file descriptors for the databases', () => {
   expect(connectionsMax(20_000, 10_000)).toBe(10_000)

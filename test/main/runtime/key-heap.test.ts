@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
-import { memoryBudgetOf } from '../../src/memory/budget.ts'
-import { keyHeap } from '../../src/main/key-heap.ts'
-import { recordingLogger } from '../server/support/doubles.ts'
+import { memoryBudgetOf } from '../../../src/memory/budget.ts'
+import { keyHeap } from '../../../src/main/runtime/key-heap.ts'
+import { recordingLogger } from '../../server/support/doubles.ts'
 
 const MIB = 2 ** 20
 

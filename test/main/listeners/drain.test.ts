@@ -1,6 +1,6 @@
 import { expect, onTestFinished, test, vi } from 'vitest'
-import { Drain, QUIET_MS } from '../../src/main/drain.ts'
-import { deferred } from '../support/deferred.ts'
+import { Drain, QUIET_MS } from '../../../src/main/listeners/drain.ts'
+import { deferred } from '../../support/deferred.ts'
 
 test.each([
   ['idle clients', 0, 0],

@@ -5,7 +5,7 @@ import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import { setFlagsFromString } from 'node:v8'
 import { afterEach, beforeEach, expect, test, vi } from 'vitest'
-import { loadCompiled } from '../../src/main/compiled-code.ts'
+import { loadCompiled } from '../../../src/main/runtime/compiled-code.ts'
 
 const LARGE = 'x'.repeat(2 ** 21)
 

@@ -3,9 +3,9 @@
  * launcher (deploy/archive/quorate) sets them beforehand. Without it, the server relaunches itself.
  */
 
-import type { Environment } from '../config/given-settings.ts'
-import { heapBytesForKeys, heapFlagFor } from '../memory/heap-limits.ts'
-import { PROGRAM_BYTES, TIGHT_BYTES, type MemoryBudget } from '../memory/budget.ts'
+import type { Environment } from '../../config/given-settings.ts'
+import { heapBytesForKeys, heapFlagFor } from '../../memory/heap-limits.ts'
+import { PROGRAM_BYTES, TIGHT_BYTES, type MemoryBudget } from '../../memory/budget.ts'
 
 type Budget = Pick<MemoryBudget, 'totalBytes' | 'keyBytes'>
 
