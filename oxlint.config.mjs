@@ -214,7 +214,7 @@ export default {
         ...allowOnly(
           [
             ...['./*.ts', '../errors.ts', 'msgpackr', '../../peer/ports.ts'],
-            ...[...PURE, 'codec'].map((folder) => `../../${folder}/*.ts`),
+            ...[...PURE, 'codec', 'codec/generated'].map((folder) => `../../${folder}/*.ts`),
           ],
           SERVER_ORDER,
         ),
