@@ -1,7 +1,12 @@
 /** However a client's calls end, the account gets back all that they were charged. */
 
 import { once } from 'node:events'
-import { connect as connectHttp2, constants, type ClientHttp2Stream } from 'node:http2'
+import {
+  connect as connectHttp2,
+  constants,
+  type ClientHttp2Session,
+  type ClientHttp2Stream,
+} from 'node:http2'
 import { connect, type Socket } from 'node:net'
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest'
 import { WebSocket } from 'ws'
@@ -187,9 +192,10 @@ describe.each(['native', 'grpc-js'])('HTTP/2 on the %s engine releases', (engine
     const giveRoom = takeAllRoom()
     const stream = send(socket, grpc('KV/Put', PUT))
     await until('the call waits', () => retry.mock.calls.length > 0)
+    const session = stream.session as ClientHttp2Session
     // Each round trip would let another window through.
     for (let i = 0; i < 10; i++)
-      await once(stream.session!.request({ ':path': '/version' }).resume(), 'close')
+      await once(session.request({ ':path': '/version' }).resume(), 'close')
     expect(stream.writableFinished).toBe(false)
     giveRoom()
     expect(Buffer.concat(await stream.toArray()).length).toBeGreaterThanOrEqual(300_000)

@@ -124,7 +124,7 @@ function Toolbar({ folder, page: { count, isPartial }, mayAdd }: ToolbarProps): 
         {isWhole && <Export folder={folder} />}
         {!isPartial && folder !== '' && <Comparison folder={folder} />}
         {isWhole && folder !== '' && mayAdd && <FolderDeletion folder={folder} count={count} />}
-      </div>{' '}
+      </div>
     </div>
   )
 }
