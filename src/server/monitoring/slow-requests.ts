@@ -128,9 +128,13 @@ export class SlowRequests {
 function clientFields({ identity, account }: Caller): LogFields {
   const name = (identity.type === 'client' && identity.user) || account?.client.application.name
   return {
-    ...(name && { client: visibleName(name.slice(0, NAME_LENGTH_MAX)) }),
+    ...(name && { client: shortName(name) }),
     ...(account && { 'remote-host': account.client.host }),
   }
+}
+
+function shortName(name: string): string {
+  return visibleName(name.slice(0, NAME_LENGTH_MAX))
 }
 
 function writeFields({ type, data }: Pick<Entry, 'type' | 'data'>): LogFields {
@@ -143,6 +147,9 @@ function writeFields({ type, data }: Pick<Entry, 'type' | 'data'>): LogFields {
       return { request: 'delete', ...rangeFields(request.value.key, request.value.rangeEnd) }
     case 'txn':
       return { request: 'txn', ...txnFields(request.value) }
+    case 'login':
+      // The server proposes it, so it has no caller.
+      return { request: 'login', client: shortName(request.value.name) }
     default:
       return { request: request?.case ?? 'none' }
   }

@@ -1,6 +1,7 @@
 import { describe, expect, onTestFinished, test } from 'vitest'
 
 import type { LogFields } from '../../../src/base/ports.ts'
+import { encodeInternalRequest } from '../../../src/codec/generated/quoratepb.ts'
 import { SERVER } from '../../../src/server/caller.ts'
 import { BlockWrites } from '../../../src/server/consensus/write-stages.ts'
 import { SlowRequests } from '../../../src/server/monitoring/slow-requests.ts'
@@ -94,4 +95,12 @@ test('a flood of slow writes is counted in full, but only a few in each tick are
   expect(lines.at(-1)).toMatchObject({ 'took-ms': 500, count: 99 })
   slow.onWrite(entry, 500, {}, SERVER)
   expect(slow.last).toHaveLength(21)
+})
+
+test('a slow login names its user', () => {
+  const limits = { warningApplyMs: 0, warningRequestMs: 0 }
+  const slow = new SlowRequests(limits, new ManualClock(), recordingLogger())
+  const data = encodeInternalRequest({ request: { case: 'login', value: { name: 'ann' } } })
+  slow.onWrite({ type: 'EntryNormal', index: 1, term: 1, data }, 500, {}, SERVER)
+  expect(slow.last[0]?.about).toEqual({ request: 'login', client: 'ann', bytes: data.length })
 })
