@@ -76,7 +76,7 @@ export class MemoryGovernor implements ClientUse {
 
   /** The bytes that clients may add before their growth is rationed. */
   get unrationedBytes(): number {
-    return this.#current.roomAbove('short', this)
+    return this.isShort ? 0 : this.#policy.roomAbove('short', this)
   }
 
   get isShort(): boolean {

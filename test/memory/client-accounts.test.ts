@@ -350,3 +350,13 @@ test('a refused connection stays open to explain itself only while there is room
   expect(new RefusedConnections().explain(account)).toBe(false)
   vi.useRealTimers()
 })
+
+test('no memory is reported as unrationed until a shortage ends', () => {
+  connect('shop', 'shop')!.reserve('held', STEP)
+  member.countsCharges = false
+  const steps = [1, 2.5, 3.5].map((freeSteps) => {
+    member.setFree(freeSteps * STEP)
+    return Math.max(0, member.governor.unrationedBytes / STEP)
+  })
+  expect(steps).toEqual([0, 0, 1.5])
+})
