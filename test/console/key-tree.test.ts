@@ -1,4 +1,5 @@
-import { beforeEach, expect, test } from 'vitest'
+import fc from 'fast-check'
+import { beforeEach, expect, test, vi } from 'vitest'
 import type { FolderResponse, FolderRequest } from '../../src/console/api-types.ts'
 import { fromText, toBase64 } from '../../src/console/page/bytes.ts'
 import { KeyTree } from '../../src/console/page/key-tree.ts'
@@ -54,6 +55,24 @@ test('the tree opens the path to a key, and any folder that is an only child', a
   tree = new KeyTree(answer)
   await tree.open(fromText(''))
   expect(rows()).toEqual(['- /a/', '  - /a/b/', '    - /a/b/c/', '      /a/b/c/1'])
+})
+
+test('two quick selections open their paths, whenever the responses arrive', async () => {
+  keys = ['/a/b/c/1', 'd']
+  const law = fc.asyncProperty(fc.scheduler(), async (scheduler) => {
+    tree = new KeyTree(scheduler.scheduleFunction(answer))
+    // A loop without a request would freeze the tab, and this test's timeout with it.
+    const open = vi.spyOn(tree, 'open').mockImplementation((folder) => {
+      expect(open.mock.calls.length).toBeLessThan(100)
+      return KeyTree.prototype.open.call(tree, folder)
+    })
+    const selections = ['/a/b/', '/a/'].map(async (key) =>
+      tree.reveal(await scheduler.schedule(Promise.resolve(fromText(key)))),
+    )
+    await scheduler.waitFor(Promise.all(selections))
+    expect(rows()).toEqual(['- /a/', '  - /a/b/', '    - /a/b/c/', '      /a/b/c/1', 'd'])
+  })
+  await fc.assert(law)
 })
 
 test('a refresh shows new keys, and does not reopen a folder that was closed meanwhile', async () => {

@@ -113,7 +113,8 @@ export class KeyTree {
     if (!this.#rows.value?.some((row) => 'key' in row && row.key === key)) await this.refresh()
     await this.open(NO_BYTES)
     for (;;) {
-      const next = this.#rows.value?.find(
+      // The rows on display may lag behind the open folders.
+      const next = this.#rowsOf(NO_BYTES, 0).find(
         (row) => row.type === 'folder' && !row.isOpen && key.startsWith(row.key),
       )
       if (next?.type !== 'folder') return
