@@ -43,6 +43,7 @@ class GrpcJsUpload implements Uploader {
   readonly #call: Transport
   readonly #account: ConnectionAccount
   #upload: Upload | undefined
+  #body: Buffer | undefined
   #remainingBytes = 0
   #hasPaused = false
 
@@ -85,10 +86,21 @@ class GrpcJsUpload implements Uploader {
       bytes,
       this,
     )
-    if (this.#pool.onReceived(this.#upload, bytes - remainingBytes) || stream.isPaused()) return
+    if (this.#pool.onReceived(this.#upload, bytes - remainingBytes)) return this.#joinChunks()
+    if (stream.isPaused()) return
     stream.pause()
     if (!this.#hasPaused) this.#account.reserve('held', WINDOW_BYTES)
     this.#hasPaused = true
+  }
+
+  /** Moves the received chunks into one buffer. glibc returns a large one to the system, but keeps small ones. */
+  #joinChunks(): void {
+    const { decoder } = this.#call
+    const body = (this.#body ??= Buffer.allocUnsafeSlow(decoder.readMessageSize))
+    let length = 0
+    for (const chunk of decoder.readPartialMessage)
+      length += chunk.buffer === body.buffer ? chunk.length : chunk.copy(body, length)
+    decoder.readPartialMessage = [body.subarray(0, length)]
   }
 
   /** Returns whether this upload had paused the stream. */
@@ -103,6 +115,7 @@ class GrpcJsUpload implements Uploader {
     this.#endPause()
     if (this.#upload !== undefined) this.#pool.leave(this.#upload)
     this.#upload = undefined
+    this.#body = undefined
   }
 
   /** A client may keep its stream open after the status, and grpc-js would keep the partial request. */
