@@ -19,8 +19,8 @@ const SEND_QUEUE = / (?!0{8})(\w{8}):\w{8} \w\w:\w{8} \w{8} +\d+ +\d+ (\d+)/
 const PAGE_BYTES = 4096
 /** Each costs the kernel some ten microseconds, and a sample may be taken in every turn. */
 const KERNEL_AGE_MS = { resident: 25, sockets: 1000 }
-/** A full collection of a smaller heap is too short for the flag of `#countBuffersWithHeap` to matter. */
-const SMALL_HEAP_BYTES = 48 * 1024 * 1024
+/** With a smaller heap and fewer buffers, full collections are too short and rare for `#countBuffersWithHeap` to matter. */
+const SMALL_BYTES = 48 * 1024 * 1024
 
 /** Governs the calling thread from now on. It sets flags of the whole process, so an embedded server does not call it. */
 export function governProcess(budget: MemoryBudget): MemoryGovernor {
@@ -54,7 +54,8 @@ class Sampler implements GovernedProcess {
     const heap = getHeapStatistics()
     const { used_heap_size: heapBytes, total_physical_size: heapPageBytes } = heap
     const { external_memory: bufferBytes } = heap
-    if (this.#needsBufferFlag && heapBytes >= SMALL_HEAP_BYTES) this.#countBuffersWithHeap()
+    if (this.#needsBufferFlag && Math.max(heapBytes, bufferBytes) >= SMALL_BYTES)
+      this.#countBuffersWithHeap()
     // Only Linux tells mapped files apart. Elsewhere, the heap and the buffers give an estimate.
     const residentBytes =
       this.#resident.read(nowMs, isExact ? 0 : KERNEL_AGE_MS.resident) ||
@@ -94,7 +95,8 @@ class Sampler implements GovernedProcess {
 
   /**
    * Node 24 starts a full GC for every 64 MiB of buffers, whatever the heap's size, and then marks for
-   * some milliseconds with each new buffer. That stalls a heap of a gigabyte for most of a second.
+   * some milliseconds with each new buffer. That stalls a heap of a gigabyte for most of a second,
+   * and takes a sixth of the CPU time of large puts.
    */
   #countBuffersWithHeap(): void {
     this.#needsBufferFlag = false
