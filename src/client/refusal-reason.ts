@@ -5,6 +5,7 @@
 
 import { once } from 'node:events'
 import type { Duplex } from 'node:stream'
+import { REFUSED } from './diagnosis/facts.ts'
 
 const PREFACE = 'PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n'
 const SETTINGS_TYPE = 4
@@ -28,7 +29,7 @@ export async function throwRefusal(
   socket.destroy()
   const type = frame?.[GOAWAY.typeAt]
   // The member has accepted this second connection, and so gives no reason.
-  if (type === SETTINGS_TYPE) throw new Error(`${endpoint} refused the connection: ${UNEXPLAINED}`)
+  if (type === SETTINGS_TYPE) throw new Error(`${endpoint} ${REFUSED}: ${UNEXPLAINED}`)
   const reason = type === GOAWAY.type && frame?.toString('latin1', GOAWAY.reasonAt)
-  throw reason ? new Error(`${endpoint} refused the connection: ${reason}`) : failure
+  throw reason ? new Error(`${endpoint} ${REFUSED}: ${reason}`) : failure
 }

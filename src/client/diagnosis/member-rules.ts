@@ -3,6 +3,7 @@
 import { grouped } from '../../base/amounts.ts'
 import {
   BEHIND_MS,
+  REFUSED,
   TIMED_OUT,
   type ClusterFacts,
   type FollowerFacts,
@@ -59,9 +60,7 @@ export function reachability(facts: ClusterFacts): Verdict[] {
     }
     return (isAnyUp ? warning : critical)(
       `${name === endpoint ? name : `${name} (${endpoint})`} cannot be reached from here: ${status.reason}.`,
-      isAnyUp
-        ? 'Check that it runs and that this machine may connect to it. Replace a member that is lost.'
-        : 'Check that the server runs, and that --endpoints and the TLS flags are right. Its log says if it is waiting for a quorum.',
+      adviceFor(status.reason, isAnyUp),
     )
   })
   const unserved = [...silent, ...servers.flatMap((server) => refusals(facts, server))]
@@ -79,6 +78,14 @@ export function reachability(facts: ClusterFacts): Verdict[] {
     ...unstarted,
     ...servers.flatMap((server) => moved(facts, members.value, server)),
   ]
+}
+
+function adviceFor(reason: string, isAnyUp: boolean): string {
+  if (reason.includes(REFUSED))
+    return 'It is running. Read its log, or run "quorate clients" as a user or with a certificate that no application shares.'
+  return isAnyUp
+    ? 'Check that it runs and that this machine may connect to it. Replace a member that is lost.'
+    : 'Check that the server runs, and that --endpoints and the TLS flags are right. Its log says if it is waiting for a quorum.'
 }
 
 function refusals(facts: ClusterFacts, server: ServerFacts): Verdict[] {

@@ -343,3 +343,11 @@ test.for([
   const [first, second] = ['age1a', other].map((backupKey) => ({ metrics: { backupKey } }))
   expect(diagnose(cluster(first ?? {}, second ?? {}, {})).findings).toHaveLength(count)
 })
+
+test('a member that refuses the connection is not taken for a lost one', () => {
+  const full = { ...DOWN, status: 'n3 refused the connection: the member is short of memory' }
+  const textOf = (third: Change): string => JSON.stringify(diagnose(cluster({}, {}, third)))
+  expect(textOf(DOWN)).toContain('Replace a member')
+  expect(textOf(full)).not.toContain('Replace a member')
+  expect(textOf(full)).toContain('It is running')
+})
