@@ -205,8 +205,7 @@ export function watchUntilBreak(
   return watchAndResume(client, watches, { signal, keepsMember: true, onBreak })
 }
 
-export interface RecordEvent {
-  readonly kv: Uint8Array
+interface RecordEvent {
   readonly record: KeyValue
   readonly isDeleted: boolean
 }
@@ -217,7 +216,7 @@ export function byRevision(events: readonly Event[]): Map<number, RecordEvent[]>
     if (kv === undefined) continue
     const record = decodeKeyValue(kv)
     const changes = revisions.get(record.modRevision) ?? []
-    changes.push({ kv, record, isDeleted: type === Event_EventType.DELETE })
+    changes.push({ record, isDeleted: type === Event_EventType.DELETE })
     revisions.set(record.modRevision, changes)
   }
   return revisions

@@ -2,6 +2,7 @@
 
 import { reportBreak } from '../watch-break.ts'
 import { localTime } from '../../client/local-time.ts'
+import type { CacheChange } from '../../client/range-cache.ts'
 import { Retries } from '../../client/retries.ts'
 import { visibleName } from '../../config/texts.ts'
 import { isBehind } from '../../discovery/datacenters.ts'
@@ -17,7 +18,7 @@ import { havingTags, parseTags, type Tagged } from '../../discovery/service-tags
 import type { Invocation } from '../command-spec.ts'
 import { jsonLine, print, printText, warn } from '../output.ts'
 import { isOwnDatacenter } from '../../discovery/client/own-datacenter.ts'
-import { ServiceView, type ServiceChange } from '../../discovery/client/service-view.ts'
+import { ServiceCache } from '../../discovery/client/service-cache.ts'
 
 interface SearchFlags {
   readonly zone: string
@@ -44,15 +45,15 @@ export async function watch(search: Search): Promise<never> {
   const { client, flags } = search
   const wanted = parseTags(flags.tag, flags.meta)
   const isWanted = havingTags(wanted)
-  const show = ({ type, instance }: ServiceChange): void => {
+  const show = ({ type, value: instance }: CacheChange<ServiceInstance>): void => {
     if (!isWanted(instance)) return
     if (flags.writeOut === 'json') print([jsonLine({ type, instance })])
     else print([`${type === 'added' ? '+' : '-'} ${lineOf(instance)}`])
   }
   const found = await scopesOf(search)
-  const view = new ServiceView(client, found.scopes)
-  const revision = await view.align()
-  // Unlike the view, the first list includes check results.
+  const cache = new ServiceCache(client, found.scopes)
+  const revision = await cache.align()
+  // Unlike the cache, the first list includes check results.
   const { instances } = await listServices(
     (read) => client.kv.range({ ...read, revision }),
     found,
@@ -60,12 +61,12 @@ export async function watch(search: Search): Promise<never> {
   )
   reportLag(found)
   reportHidden(instances)
-  for (const instance of instances) show({ type: 'added', instance })
+  for (const instance of instances) show({ type: 'added', value: instance })
   const retries = new Retries(client, { onBreak: reportBreak })
   for (let isFirst = true; ; isFirst = false) {
     try {
-      if (!isFirst) for await (const changes of view.recover()) changes.forEach(show)
-      for await (const changes of view.follow()) {
+      if (!isFirst) for await (const { changes } of cache.recover()) changes.forEach(show)
+      for await (const { changes } of cache.follow()) {
         retries.reset()
         changes.forEach(show)
       }

@@ -1,9 +1,8 @@
 /** Turns a state of the folders into the program's value, or rejects it. */
 
-import { mergeLayers } from './config-layers.ts'
+import { mergeLayers, type FolderState } from './config-layers.ts'
 import type { ConfigSchema } from './config-types.ts'
 import { configValue, type ParsedConfig } from './config-value.ts'
-import type { FolderState } from './folder-states.ts'
 
 export interface CheckedConfig<Value> extends FolderState, Pick<ParsedConfig, 'documents'> {
   readonly value: Value

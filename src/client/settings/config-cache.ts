@@ -5,7 +5,7 @@ import { readFile } from 'node:fs/promises'
 import { reasonOf } from '../../base/reason.ts'
 import { writeDurably } from '../../durable/durable-file.ts'
 import type { FileEntry } from '../../transfer/file-keys.ts'
-import type { FolderState } from './folder-states.ts'
+import type { FolderState } from './config-layers.ts'
 
 /** The first layer has a field of its own, so that 0.4.0 can share the file of a single folder. */
 interface CacheContents {

@@ -4,17 +4,18 @@ import { isDeepStrictEqual } from 'node:util'
 import type { Key } from '../../base/key.ts'
 import { reasonOf } from '../../base/reason.ts'
 import { sleep } from '../signals.ts'
-import { mergeLayers } from './config-layers.ts'
+import { FolderCache, mergeLayers, type FolderState } from './config-layers.ts'
 import type { AnyKey } from '../cluster-address.ts'
 import { EtcdClient } from '../etcd-client.ts'
+import { wirePrefix } from '../key-pages.ts'
 import type { EntryOptions } from '../library/entry-options.ts'
 import { textOf } from '../library/key-text.ts'
 import { ONE_SERVER, RetryPauses } from '../retry-pauses.ts'
 import { isTemporary } from '../retry-policy.ts'
+import { cancelReasonOf, watchOnce } from '../watch.ts'
 import { checkedConfig, type CheckedConfig } from './checked-config.ts'
 import { readCache, writeCache } from './config-cache.ts'
 import type { ConfigOptions } from './config-types.ts'
-import { folderStates, type FolderState } from './folder-states.ts'
 import { fingerprintOf, SetbackGuard } from './setback-guard.ts'
 
 /** Without a cache file, the start keeps trying for this long, which outlasts an election. */
@@ -79,18 +80,32 @@ export class ConfigFollower<Value> {
     }
   }
 
+  /** Every attempt reads again, which covers a compaction and a restored cluster alike. */
   async #readAndWatch(): Promise<void> {
-    for await (const update of folderStates(this.#client, this.#folders, this.#stop.signal)) {
-      if (update.type === 'watching') {
-        this.#isInOutage = false
-      } else if (update.type === 'cancelled') {
+    const cache = new FolderCache(this.#client, this.#folders)
+    const ranges = this.#folders.map(wirePrefix)
+    const { header } = await this.#client.kv.range({ ...ranges[0], countOnly: true })
+    const startRevision = header?.revision ?? 0
+    await cache.load(startRevision)
+    let state = cache.state(startRevision)
+    await this.#consider(state, true)
+    // Starting at the next revision could miss a deletion: see watch.ts.
+    const watches = ranges.map((range) => ({ ...range, startRevision }))
+    const updates = cache.follow({
+      answers: watchOnce(this.#client, watches, { signal: this.#stop.signal }),
+      onWatching: () => (this.#isInOutage = false),
+      onCancel: (response) => {
         // A single cancellation is routine: a compaction, or an expired login.
-        if (++this.#cancellations !== 2) continue
-        this.#report(`the server keeps cancelling the watch: ${update.reason}`)
-      } else {
-        if (update.type === 'changed') this.#resetBackoff()
-        await this.#consider(update.state, update.type === 'read')
-      }
+        if (++this.#cancellations !== 2) return
+        this.#report(`the server keeps cancelling the watch: ${cancelReasonOf(response)}`)
+      },
+    })
+    for await (const { revision, changes } of updates) {
+      if (changes.length === 0) continue
+      if (ranges.length > 1) await cache.load(revision)
+      state = cache.state(revision, ranges.length > 1 ? 0 : state.writtenAt)
+      this.#resetBackoff()
+      await this.#consider(state, false)
     }
   }
 

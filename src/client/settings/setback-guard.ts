@@ -11,7 +11,7 @@ import { isDeepStrictEqual } from 'node:util'
 import type { Key } from '../../base/key.ts'
 import type { EtcdClient } from '../etcd-client.ts'
 import { isRefusal } from '../refusals.ts'
-import { readFolder, type FolderState } from './folder-states.ts'
+import { FolderCache, type FolderState } from './config-layers.ts'
 
 /** Changes with any write to the settings, even one that repeats a value. */
 export function fingerprintOf({ layers, writtenAt }: FolderState): string {
@@ -42,8 +42,9 @@ export class SetbackGuard {
     const [emptied] = this.#emptied(state, known)
     if (emptied === undefined) return false
     try {
-      const past = await readFolder(this.#client, emptied, known.revision)
-      return past.entries().length === 0
+      const past = new FolderCache(this.#client, [emptied])
+      await past.load(known.revision)
+      return past.values.flat().length === 0
     } catch (error) {
       if (!isRefusal(error, 'compacted')) throw error
       // People remove a stage's last override, but hardly all settings of a running program.

@@ -25,7 +25,7 @@ import { keyOfInstance, type ServiceInstance } from '../service-instance.ts'
 import { isHost } from '../dns-name.ts'
 import { findScopes, UnknownDatacenterError, type ReadRange } from '../service-listing.ts'
 import { checkedTags, havingTags, type Tagged } from '../service-tags.ts'
-import { ServiceView } from './service-view.ts'
+import { ServiceCache } from './service-cache.ts'
 
 export type { ServiceInstance } from '../service-instance.ts'
 
@@ -191,10 +191,10 @@ async function* instanceLists(
       try {
         const isOwn = (name: string): Promise<boolean> => isOwnDatacenter(connection, name)
         const found = await findScopes(read, { service, zone, datacenter }, Date.now(), isOwn)
-        // A new view after each outage also covers a restored cluster.
-        const view = new ServiceView(client, found.scopes, names)
+        // A new cache after each outage also covers a restored cluster.
+        const cache = new ServiceCache(client, found.scopes, names)
         // A read does not end the outage: a member may serve it, and still refuse the watch.
-        for await (const all of statesOf(view, () => pauses.reset())) {
+        for await (const all of statesOf(cache, () => pauses.reset())) {
           const instances = all.filter(isWanted)
           const shown = JSON.stringify(instances)
           if (shown !== last) yield instances
@@ -217,14 +217,14 @@ async function* instanceLists(
 
 /** Each list is the state of one revision, even if that has changed several data centres. */
 async function* statesOf(
-  view: ServiceView,
+  cache: ServiceCache,
   onWatching: () => void,
 ): ReturnType<typeof watchService> {
-  await view.align()
-  yield view.instances
-  for await (const changes of view.follow(onWatching)) {
+  await cache.align()
+  yield cache.instances
+  for await (const { changes } of cache.follow({ onWatching })) {
     if (changes.length === 0) continue
-    await view.align()
-    yield view.instances
+    await cache.align()
+    yield cache.instances
   }
 }

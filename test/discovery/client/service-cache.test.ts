@@ -1,13 +1,13 @@
 import { expect, test } from 'vitest'
-import { ServiceView, type ServiceChange } from '../../../src/discovery/client/service-view.ts'
+import { ServiceCache } from '../../../src/discovery/client/service-cache.ts'
 import { startServer } from '../../../src/embed.ts'
 import { open, operator } from '../../client/library/support.ts'
 
 const SCOPE = { service: 'web', zone: 'z' }
 const entry = (port: number): string => JSON.stringify({ host: 'h', port })
 
-async function next(source: AsyncGenerator<ServiceChange[], void>): Promise<string[] | undefined> {
-  return (await source.next()).value?.map(({ type, instance }) => `${type} ${instance.port}`)
+async function next(source: ReturnType<ServiceCache['follow']>): Promise<string[] | undefined> {
+  return (await source.next()).value?.changes.map(({ type, value }) => `${type} ${value.port}`)
 }
 
 test('replays what it has missed, even a deletion at the revision of a compaction', async () => {
@@ -15,12 +15,12 @@ test('replays what it has missed, even a deletion at the revision of a compactio
   const { endpoints } = server
   const [db, client] = [await open({ endpoints }), operator({ endpoints })]
   await db.put('/skydns/z/web/a', entry(1))
-  const view = new ServiceView(client, [SCOPE])
-  await view.align()
+  const cache = new ServiceCache(client, [SCOPE])
+  await cache.align()
   const { revision } = await db.delete('/skydns/z/web/a')
-  expect(await next(view.recover())).toEqual([])
+  expect(await next(cache.recover())).toEqual([])
   await client.kv.compact({ revision })
-  expect(await next(view.follow())).toEqual(['removed 1'])
+  expect(await next(cache.follow())).toEqual(['removed 1'])
 })
 
 test.each([1, 3])('recovers in a new cluster that has had %i writes', async (writes) => {
@@ -29,11 +29,11 @@ test.each([1, 3])('recovers in a new cluster that has had %i writes', async (wri
   const put = async (id: string, port: number) =>
     (await open({ endpoints })).put(`/skydns/z/web/${id}`, entry(port))
   for (let i = 0; i < 2; i++) await put('a', 1)
-  const view = new ServiceView(operator({ endpoints }), [SCOPE])
-  await view.align()
+  const cache = new ServiceCache(operator({ endpoints }), [SCOPE])
+  await cache.align()
   await server.clear()
   for (let i = 0; i < writes; i++) await put('b', 2)
-  expect(await next(view.recover())).toEqual(['removed 1', 'added 2'])
+  expect(await next(cache.recover())).toEqual(['removed 1', 'added 2'])
 })
 
 test('aligns its scopes after a revision that changes two data centres', async () => {
@@ -41,11 +41,11 @@ test('aligns its scopes after a revision that changes two data centres', async (
   const { endpoints } = server
   const db = await open({ endpoints })
   await db.put('/skydns/z/web/a', entry(1))
-  const view = new ServiceView(operator({ endpoints }), [SCOPE, { ...SCOPE, datacenter: 'far' }])
-  await view.align()
+  const cache = new ServiceCache(operator({ endpoints }), [SCOPE, { ...SCOPE, datacenter: 'far' }])
+  await cache.align()
   const copy = { put: 'quorate/services/far/z/web/a', value: entry(2) }
   await db.txn({ success: [{ delete: '/skydns/z/web/a' }, copy] })
-  await next(view.follow())
-  await view.align()
-  expect(view.instances).toMatchObject([{ port: 2 }])
+  await next(cache.follow())
+  await cache.align()
+  expect(cache.instances).toMatchObject([{ port: 2 }])
 })
