@@ -5,7 +5,7 @@
 
 import type { ClientCertificates } from '../certificates.ts'
 import { Child } from './child-process.ts'
-import type { ExitResult } from './child-process.ts'
+import type { ExitResult, SpawnOptions } from './child-process.ts'
 import { freePort } from './free-port.ts'
 import { LAUNCHER_SETTINGS } from './launcher-settings.ts'
 import { memberFlags } from './member-flags.ts'
@@ -26,6 +26,8 @@ export interface MemberPlace {
   readonly dataDirectory: string
   /** If set, the URLs use https and the client presents these certificates. */
   readonly certificates?: ClientCertificates | undefined
+  /** Defaults to the launcher's settings and a temporary working directory. */
+  readonly spawnOptions?: SpawnOptions | undefined
 }
 
 export interface MemberStatus {
@@ -56,6 +58,7 @@ export class ClusterMember {
   certificates: ClientCertificates | undefined
   readonly #bed: TestBed
   readonly #command: readonly [string, ...string[]]
+  readonly #spawnOptions: SpawnOptions | undefined
   readonly #logs: string[] = []
   #arguments: readonly string[] = []
   #child: Child | undefined
@@ -66,6 +69,7 @@ export class ClusterMember {
   constructor(bed: TestBed, command: readonly [string, ...string[]], place: MemberPlace) {
     this.#bed = bed
     this.#command = command
+    this.#spawnOptions = place.spawnOptions
     this.name = place.name
     this.dataDirectory = place.dataDirectory
     this.endpoint = `127.0.0.1:${place.clientPort}`
@@ -85,9 +89,14 @@ export class ClusterMember {
 
   /** Uses other certificates for new calls. Calls in flight continue. */
   useCertificates(certificates: ClientCertificates): void {
-    this.#client.close()
     this.certificates = certificates
-    this.#client = new GrpcClient(this.endpoint, certificates)
+    this.disconnect()
+  }
+
+  /** Closes the client's connection. The next call opens a new one. */
+  disconnect(): void {
+    this.#client.close()
+    this.#client = new GrpcClient(this.endpoint, this.certificates)
   }
 
   /** The URL that peers dial. */
@@ -111,6 +120,12 @@ export class ClusterMember {
   /** The last process's flags, without those for name, folder and addresses. */
   get arguments(): readonly string[] {
     return this.#arguments
+  }
+
+  /** The current or last process. */
+  get child(): Child {
+    if (this.#child === undefined) throw new Error(`${this.name} was never started`)
+    return this.#child
   }
 
   get pid(): number | undefined {
@@ -148,10 +163,11 @@ export class ClusterMember {
     const placed = memberFlags(this, this.#listenPeerUrl)
     this.#arguments = more
     const [program, ...first] = this.#command
-    const child = new Child(program, [...first, ...placed.flat(), ...more], {
+    const options = this.#spawnOptions ?? {
       env: LAUNCHER_SETTINGS,
       cwd: this.#bed.temporaryDirectory(),
-    })
+    }
+    const child = new Child(program, [...first, ...placed.flat(), ...more], options)
     this.#child = this.#bed.track(child)
     this.#isPaused = false
     this.#isToEnd = false
@@ -174,16 +190,14 @@ export class ClusterMember {
 
   /** Sends SIGTERM and waits for the exit. */
   async terminate(): Promise<ExitResult> {
-    if (this.#child === undefined) throw new Error(`${this.name} was never started`)
     this.resume()
     this.#isToEnd ||= this.isRunning
-    return await this.#child.stop()
+    return await this.child.stop()
   }
 
   /** Waits for the process to exit by itself. */
   async exited(timeoutMs = PATIENCE_MS): Promise<ExitResult> {
-    if (this.#child === undefined) throw new Error(`${this.name} was never started`)
-    return await this.#child.waitForExit(timeoutMs)
+    return await this.child.waitForExit(timeoutMs)
   }
 
   /** Calls the listener when the current process has exited. */

@@ -14,7 +14,8 @@ import { deepStrictEqual } from 'node:assert'
 import { mkdtempSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import type { TestContext } from 'vitest'
-import type { ServerCertificates } from '../certificates.ts'
+import type { ClientCertificates, ServerCertificates } from '../certificates.ts'
+import type { SpawnOptions } from './child-process.ts'
 import { ClusterMember, decimalId, hexId, NOBODY } from './cluster-member.ts'
 import type { MemberPlace } from './cluster-member.ts'
 import { programUnderTest, type ClusterProgram } from './cluster-program.ts'
@@ -38,6 +39,10 @@ export interface ClusterOptions {
   readonly ports?: readonly Ports[]
   /** If set, clients and members use TLS and must present a certificate. */
   readonly certificates?: ServerCertificates
+  /** Like `certificates`, but the caller passes the members' TLS flags in `args`. */
+  readonly clientCertificates?: ClientCertificates
+  /** Defaults to the launcher's settings and a temporary working directory. */
+  readonly spawnOptions?: SpawnOptions
   /** Chooses the ports of other members. Defaults to free ports. */
   readonly portsOf?: (name: string) => Promise<Ports>
   /** Defaults to a temporary folder. */
@@ -80,7 +85,8 @@ export class ProcessCluster {
   readonly #everyone: ClusterMember[] = []
   #memberCount = 0
 
-  private constructor(bed: TestBed, program: ClusterProgram, options: ClusterOptions) {
+  /** Creates a cluster without members. Tests use `start`. */
+  constructor(bed: TestBed, program: ClusterProgram, options: ClusterOptions) {
     this.#bed = bed
     this.program = program
     this.#args = [...tlsFlags(options.certificates), ...(options.args ?? [])]
@@ -238,9 +244,18 @@ export class ProcessCluster {
 
   /** Starts an added member for the first time. */
   launchJoining(member: ClusterMember): void {
+    this.#launch(member, 'existing')
+  }
+
+  /** Starts all members as a new cluster. Does not wait until they are ready. */
+  launchFounders(): void {
+    for (const member of this.#members) this.#launch(member, 'new')
+  }
+
+  #launch(member: ClusterMember, state: 'new' | 'existing'): void {
     member.launch([
       ...['--initial-cluster', this.initialCluster],
-      ...['--initial-cluster-state', 'existing'],
+      ...['--initial-cluster-state', state],
       ...['--initial-cluster-token', this.token],
       ...this.#args,
     ])
@@ -319,14 +334,7 @@ export class ProcessCluster {
       const given = ports?.[n]
       this.#members.push(given === undefined ? await this.newcomer() : this.outsider(given))
     }
-    for (const member of this.#members) {
-      member.launch([
-        ...['--initial-cluster', this.initialCluster],
-        ...['--initial-cluster-state', 'new'],
-        ...['--initial-cluster-token', this.token],
-        ...this.#args,
-      ])
-    }
+    this.launchFounders()
   }
 
   #newName(): string {
@@ -342,7 +350,8 @@ export class ProcessCluster {
       advertisedPeerPort: ports.advertisedPeer,
       advertisedPeerHost: ports.advertisedPeerHost,
       dataDirectory: dataDirectoryOf?.(name) ?? join(this.#bed.temporaryDirectory(), name),
-      certificates: this.#options.certificates,
+      certificates: this.#options.certificates ?? this.#options.clientCertificates,
+      spawnOptions: this.#options.spawnOptions,
     }
     const { command } = this.program
     const member = new ClusterMember(this.#bed, commandOf?.(name, command) ?? command, place)

@@ -1,4 +1,4 @@
-/** The flags that give a server its name, folder and addresses, in tests and benchmarks. */
+/** The flags that give a server its name, folder and addresses. */
 
 export interface MemberAddresses {
   readonly name: string
