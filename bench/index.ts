@@ -242,4 +242,6 @@ function writeReport(report: Report): void {
 process.on('SIGHUP', () => process.exit(129))
 process.on('SIGINT', () => process.exit(130))
 process.on('SIGTERM', () => process.exit(143))
+// The compiled harness cannot find this folder. Servers get an earlier copy of the environment.
+process.env['QUORATE_TEST_PROTO'] ??= 'proto'
 await main(process.argv.slice(2))

@@ -1,7 +1,8 @@
 /** Alternates between servers (A B A B …), so that changes in machine load affect all of them. */
 
 import type { Options } from './options.ts'
-import { ServerProcess, type Target } from './servers/server-process.ts'
+import { ServerCluster } from './servers/server-cluster.ts'
+import type { ServerProcess, Target } from './servers/server-process.ts'
 
 /** All samples, in the order of the turns. */
 export async function inTurns<Sample>(
@@ -27,10 +28,10 @@ export async function withServer<Result>(
   { dataDir }: Pick<Options, 'dataDir'>,
   use: (server: ServerProcess) => Promise<Result>,
 ): Promise<Result> {
-  const server = await ServerProcess.start(target, dataDir)
+  const cluster = await ServerCluster.start(target, { dataDir, nodes: 1 })
   try {
-    return await use(server)
+    return await use(cluster.members[0]!)
   } finally {
-    await server.stop()
+    await cluster.stop()
   }
 }

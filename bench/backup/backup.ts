@@ -13,7 +13,8 @@ import { callOnce } from '../load-generator/call.ts'
 import type { GrpcConnection } from '../load-generator/connection.ts'
 import type { Options } from '../options.ts'
 import { measureDuring } from '../requests/responsive.ts'
-import { environment, newPlace, ServerProcess } from '../servers/server-process.ts'
+import { ServerCluster } from '../servers/server-cluster.ts'
+import { environment } from '../servers/server-process.ts'
 import type { Endpoint, Target } from '../servers/server-process.ts'
 import { count, fixed, median, table } from '../report/table.ts'
 import { inTurns, withServer } from '../turns.ts'
@@ -96,18 +97,18 @@ type Restored = Pick<BackupSample, 'fileBytes' | 'restoreMs' | 'restoreRssBytes'
 export async function measureRestore(target: Target, folder: string): Promise<Restored> {
   const [name = ''] = readdirSync(folder).filter((one) => one.endsWith('.db'))
   const file = path.join(folder, name)
-  const place = await newPlace('default', folder)
-  const into = ['--data-dir', place.dataDir]
+  const cluster = await ServerCluster.prepare(target, { dataDir: folder, nodes: 1 })
+  const server = cluster.members[0]!
+  const into = ['--data-dir', server.dataDir]
   const { elapsedMs, peakBytes } =
     target.kind === 'quorate'
       ? await runTool([process.execPath, target.entry, 'restore', file, ...into])
       : await runTool([...restorerOf(target), 'snapshot', 'restore', file, ...into])
   const startMs = performance.now()
-  const server = new ServerProcess(target, place, [place])
-  await server.ready()
+  await cluster.launch()
   const restoreMs = elapsedMs + performance.now() - startMs
   await server.end('SIGKILL')
-  await server.stop()
+  await cluster.stop()
   return { fileBytes: statSync(file).size, restoreMs, restoreRssBytes: peakBytes }
 }
 

@@ -41,8 +41,7 @@ export async function benchOwnBackup(target: Target, given: Options): Promise<Ow
     }
     const servers: ServerCluster[] = []
     try {
-      for (const one of [target, backedUp])
-        servers.push(await ServerCluster.start(one, options.dataDir, options.nodes))
+      for (const one of [target, backedUp]) servers.push(await ServerCluster.start(one, options))
       await measureBoth(servers)
     } finally {
       await Promise.all(servers.map((server) => server.stop()))
@@ -87,7 +86,7 @@ async function measureOne(
     readings.push([all.cpuSeconds, mains.reduce((sum, seconds) => sum + seconds)])
     return all
   }
-  const observed = { endpoints: server.endpoints, usage, stop: () => server.stop() }
+  const observed = { endpoints: server.endpoints, usage }
   const sample = await measure(observed, target, it, round, options)
   const [before = [0, 0], after = [0, 0]] = readings
   report(sample)

@@ -7,7 +7,6 @@
  */
 
 import { SlowLink } from '../../test/support/processes/slow-link.ts'
-import { TcpRelay } from '../../test/support/processes/tcp-relay.ts'
 import { canSlowDisk, withSlowDisk } from '../etcd-tool/slow-disk.ts'
 import type { Options } from '../options.ts'
 import { ServerCluster } from '../servers/server-cluster.ts'
@@ -36,19 +35,12 @@ export function benchControlPlane(
 ): Promise<ControlPlaneSample[]> {
   if (!canSlowDisk()) throw new Error('control-plane needs strace, to slow down the syncs')
   return inTurns(targets, options, async (target) => {
-    const relays: TcpRelay[] = []
-    let cluster: ServerCluster | undefined
+    const layout = { ...options, nodes: MEMBERS, newLink: () => new SlowLink(LINK_MS) }
+    const cluster = await ServerCluster.start(withSlowDisk(target, SYNC_MS), layout)
     try {
-      const slowed = withSlowDisk(target, SYNC_MS)
-      cluster = await ServerCluster.start(slowed, options.dataDir, MEMBERS, async (port) => {
-        const relay = await TcpRelay.through(new SlowLink(LINK_MS), port)
-        relays.push(relay)
-        return relay.listensAt.port
-      })
       return [{ target: target.label, steps: await measure(cluster, target.label, options) }]
     } finally {
-      await cluster?.stop()
-      for (const relay of relays) relay.close()
+      await cluster.stop()
     }
   })
 }

@@ -67,10 +67,10 @@ async function runSession(
   session: Session,
   options: Options,
 ): Promise<Sample[]> {
-  const contenders: Contender[] = []
+  const contenders: (Contender & { readonly server: ServerCluster })[] = []
   try {
     for (const target of targets) {
-      const server = await ServerCluster.start(target, options.dataDir, options.nodes)
+      const server = await ServerCluster.start(target, options)
       const run: Contender['run'] = (words) =>
         runTool(tool, server.endpoints, [...trustFlags(target), ...words])
       contenders.push({ target, server, run })

@@ -17,7 +17,7 @@ export async function benchIdle(
   options: Options,
 ): Promise<IdleSample[]> {
   return inTurns(targets, options, async (target, round) => {
-    const cluster = await ServerCluster.start(target, options.dataDir, options.nodes)
+    const cluster = await ServerCluster.start(target, options)
     try {
       const before = cluster.usage()
       await sleep(options.seconds * 1000)

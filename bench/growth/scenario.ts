@@ -36,7 +36,7 @@ export async function benchGrowth(
 
 async function measure(target: Target, churn: Churn, options: Options): Promise<GrowthSample> {
   const command = [...target.command, PROGRESS_FLAG]
-  const cluster = await ServerCluster.start({ ...target, command }, options.dataDir, MEMBERS)
+  const cluster = await ServerCluster.start({ ...target, command }, { ...options, nodes: MEMBERS })
   const members: Member[] = []
   try {
     for (const endpoint of cluster.endpoints) {

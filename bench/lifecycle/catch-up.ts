@@ -5,15 +5,11 @@
 
 import { setTimeout as sleep } from 'node:timers/promises'
 import { SlowLink } from '../../test/support/processes/slow-link.ts'
-import { TcpRelay } from '../../test/support/processes/tcp-relay.ts'
-import { callOnce } from '../load-generator/call.ts'
-import { GrpcConnection } from '../load-generator/connection.ts'
-import { bytesField, varintField } from '../load-generator/protobuf.ts'
 import type { Options } from '../options.ts'
 import { count, fixed, table } from '../report/table.ts'
 import { ServerCluster } from '../servers/server-cluster.ts'
-import { anonymousBytes, newPlace, ServerProcess } from '../servers/server-process.ts'
-import type { Place, Target } from '../servers/server-process.ts'
+import { anonymousBytes } from '../servers/server-process.ts'
+import type { ServerProcess, Target } from '../servers/server-process.ts'
 import { Cgroups } from '../storm/cgroup.ts'
 import { Cleanup } from '../storm/cleanup.ts'
 import { Bystander, type Writes } from './bystander.ts'
@@ -54,9 +50,8 @@ class CatchUpRun {
   readonly #cleanup = new Cleanup()
   readonly #bystander: Bystander
   readonly #links: SlowLink[] = []
-  readonly #places: Place[] = []
-  readonly #members: ServerProcess[] = []
   readonly #samples: CatchUpSample[] = []
+  #members: readonly ServerProcess[] = []
   #snapshots = 0
 
   constructor(target: Target, megabytes: number, options: Options) {
@@ -67,13 +62,20 @@ class CatchUpRun {
   }
 
   async run(): Promise<CatchUpSample[]> {
+    let cluster: ServerCluster | undefined
     try {
-      for (let n = 0; n < 3; n++) await this.#addPlace()
-      await this.#runEvents(await ServerCluster.of(this.#places.map((place) => this.#spawn(place))))
+      cluster = await ServerCluster.start(this.#target, {
+        nodes: 3,
+        dataDir: this.#options.dataDir,
+        commandOf: () => this.#limitedCommand(),
+        newLink: () => this.#newLink(),
+      })
+      this.#members = cluster.members
+      await this.#runEvents(cluster)
       return this.#samples
     } finally {
       this.#bystander.stop()
-      await Promise.all(this.#members.map((member) => member.stop()))
+      await cluster?.stop()
       this.#cleanup.run()
     }
   }
@@ -91,13 +93,13 @@ class CatchUpRun {
     await this.#measure('calm', leader, () => sleep(CALM_MS, true))
     await away.end('SIGTERM')
     await sleep(this.#options.seconds * 1000)
-    away.respawn()
+    await away.respawn()
     if (!(await this.#measure('a follower returns', leader, () => this.#untilLevel(away, leader))))
       return
     if (!(await this.#measure('rolling restart', leader, () => this.#restartInTurn()))) return
     await sleep(CALM_MS)
     const successor = await cluster.leader()
-    await this.#measure('a member joins', successor, () => this.#join(successor))
+    await this.#measure('a member joins', successor, () => this.#join(cluster, successor))
   }
 
   async #restartInTurn(): Promise<boolean> {
@@ -105,20 +107,16 @@ class CatchUpRun {
       const other = this.#members.find((one) => one !== member)!
       await this.#bystander.use(other)
       await member.end('SIGTERM')
-      member.respawn()
+      await member.respawn()
       if (!(await this.#untilLevel(member, other))) return false
     }
     return true
   }
 
-  async #join(leader: ServerProcess): Promise<boolean> {
-    const place = await this.#addPlace()
+  async #join(cluster: ServerCluster, leader: ServerProcess): Promise<boolean> {
+    const learner = await cluster.addLearner(leader)
     this.#limitLinks()
-    const url = Buffer.from(`http://127.0.0.1:${place.relayPort}`)
-    const asLearner = Buffer.concat([bytesField(1, url), varintField(2, 1)])
-    const admin = await GrpcConnection.connect(leader.host, leader.port)
-    await callOnce(admin, '/etcdserverpb.Cluster/MemberAdd', asLearner).finally(() => admin.close())
-    return this.#untilLevel(this.#spawn(place, '--initial-cluster-state=existing'), leader)
+    return this.#untilLevel(learner, leader)
   }
 
   async #measure(
@@ -167,15 +165,10 @@ class CatchUpRun {
     return isLevel
   }
 
-  async #addPlace(): Promise<Place> {
-    const own = await newPlace(`bench${this.#places.length + 1}`, this.#options.dataDir)
+  #newLink(): SlowLink {
     const link = new SlowLink()
-    const relay = await TcpRelay.through(link, own.peerPort)
-    this.#cleanup.add(() => relay.close())
-    const place = { ...own, relayPort: relay.listensAt.port }
     this.#links.push(link)
-    this.#places.push(place)
-    return place
+    return link
   }
 
   #limitLinks(): void {
@@ -183,15 +176,9 @@ class CatchUpRun {
   }
 
   /** etcd has no budget, and gets no limit. */
-  #spawn(place: Place, ...flags: string[]): ServerProcess {
-    const given = [...this.#target.command, ...flags]
-    const command = this.#target.kind === 'quorate' ? this.#limited(given) : given
-    const member = new ServerProcess({ ...this.#target, command }, place, this.#places)
-    this.#members.push(member)
-    return member
-  }
-
-  #limited(command: readonly string[]): string[] {
+  #limitedCommand(): readonly string[] {
+    const { kind, command } = this.#target
+    if (kind === 'etcd') return command
     const groups = new Cgroups(this.#cleanup)
     return groups.around([...command, ...groups.limitMemoryOrFlags(this.#options.memoryMib)])
   }

@@ -59,7 +59,7 @@ export async function benchFailOver(
   for (let first = 1; first <= options.rounds; first += roundsInTurn) {
     const last = Math.min(first + roundsInTurn - 1, options.rounds)
     for (const target of targets) {
-      const cluster = await ServerCluster.start(target, options.dataDir, options.nodes)
+      const cluster = await ServerCluster.start(target, options)
       const load = new EveryMemberLoad(cluster.members, options.valueBytes)
       try {
         // Do not alternate the signals: a stopping member waits for writes that an earlier kill

@@ -12,7 +12,6 @@ import type { LoadPlan, LoadResult } from '../load-generator/load.ts'
 import type { Workload } from '../load-generator/workload.ts'
 import type { Options } from '../options.ts'
 import { ServerCluster } from '../servers/server-cluster.ts'
-import { ServerProcess } from '../servers/server-process.ts'
 import type { Server, Target } from '../servers/server-process.ts'
 import { count, fixed, median, table } from '../report/table.ts'
 import { inTurns } from '../turns.ts'
@@ -54,11 +53,6 @@ export async function connectTo(server: Server): Promise<GrpcConnection> {
   return await GrpcConnection.connect(first.host, first.port, first.certificate)
 }
 
-async function start(target: Target, { nodes, dataDir }: Options): Promise<Server> {
-  if (nodes === 1) return await ServerProcess.start(target, dataDir)
-  return await ServerCluster.start(target, dataDir, nodes)
-}
-
 /** `prepare` runs on every fresh server, before the cases. */
 export async function compare(
   targets: readonly Target[],
@@ -67,7 +61,7 @@ export async function compare(
   prepare: (server: Server) => Promise<void>,
 ): Promise<Sample[]> {
   return inTurns(targets, options, async (target, round) => {
-    const server = await start(target, options)
+    const server = await ServerCluster.start(target, options)
     try {
       await prepare(server)
       const samples: Sample[] = []

@@ -20,7 +20,8 @@ export async function newCertificate(): Promise<ServerCertificate> {
   process.on('exit', () => rmSync(folder, { recursive: true, force: true }))
   const certFile = path.join(folder, 'cert.pem')
   const keyFile = path.join(folder, 'key.pem')
-  await ensureSelfSigned({ certFile, keyFile, hosts: ['127.0.0.1'], years: 1 }, SILENT)
+  // The harness's client expects the name localhost.
+  await ensureSelfSigned({ certFile, keyFile, hosts: ['127.0.0.1', 'localhost'], years: 1 }, SILENT)
   return { certFile, keyFile, text: readFileSync(certFile, 'utf8') }
 }
 

@@ -1,56 +1,94 @@
-/** A cluster under measurement: member processes on one machine, all with etcd's default settings. */
+/**
+ * The tests' `ProcessCluster` under measurement. Members get etcd's default settings, the user's
+ * environment, and fresh data directories on a real disk.
+ */
 
-import { assert } from '../../src/base/assert.ts'
-import { until } from '../../test/support/until.ts'
-import { callOnce } from '../load-generator/call.ts'
-import { GrpcConnection } from '../load-generator/connection.ts'
-import { readField } from '../load-generator/protobuf.ts'
-import { newPlace, ServerProcess } from './server-process.ts'
-import type { Endpoint, Place, Server, Target, Usage } from './server-process.ts'
+import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
+import { join } from 'node:path'
+import { freePorts, ProcessCluster } from '../../test/support/processes/cluster.ts'
+import type { ClusterOptions, Ports } from '../../test/support/processes/cluster.ts'
+import type { SlowLink } from '../../test/support/processes/slow-link.ts'
+import { TcpRelay } from '../../test/support/processes/tcp-relay.ts'
+import { TestBed } from '../../test/support/processes/test-bed.ts'
+import type { Cleanup } from '../storm/cleanup.ts'
+import { environment, ServerProcess } from './server-process.ts'
+import type { Endpoint, Server, Target, Usage } from './server-process.ts'
 
 const leaderTimeoutMs = 30_000
 
+type Command = [string, ...string[]]
+
+export interface Layout {
+  readonly nodes: number
+  /** The parent of the members' folders. */
+  readonly dataDir: string
+  readonly dataDirOf?: (index: number) => string | undefined
+  /** Replaces the target's command. */
+  readonly commandOf?: (index: number) => readonly string[]
+  /** Returns the link through which the others reach a new member. */
+  readonly newLink?: () => SlowLink | undefined
+  readonly token?: string
+  /** Kills the members before it releases their disks and control groups. */
+  readonly cleanup?: Cleanup
+}
+
 export class ServerCluster implements Server {
-  readonly members: readonly ServerProcess[]
+  readonly members: ServerProcess[] = []
+  readonly #bed = new TestBed()
+  readonly #cluster: ProcessCluster
+  readonly #relays: TcpRelay[] = []
   #endpoints: readonly Endpoint[] = []
-
-  private constructor(members: readonly ServerProcess[]) {
-    this.members = members
+  readonly #removeData = (): void => {
+    for (const { dataDir } of this.members) rmSync(dataDir, { recursive: true, force: true })
   }
 
-  /**
-   * Resolves when all members are ready and agree on a leader. `relay` returns the port at which the
-   * others reach a member's peer port.
-   */
-  static async start(
-    target: Target,
-    parentDir: string,
-    nodes: number,
-    relay?: (peerPort: number) => Promise<number>,
-  ): Promise<ServerCluster> {
-    const places: Place[] = []
-    for (let n = 1; n <= nodes; n++) {
-      const place = await newPlace(`bench${n}`, parentDir)
-      places.push(
-        relay === undefined ? place : { ...place, relayPort: await relay(place.peerPort) },
-      )
-    }
-    return ServerCluster.of(places.map((place) => new ServerProcess(target, place, places)))
+  private constructor(target: Target, layout: Layout) {
+    const { label: name, kind, command } = target
+    const program = { name, isEtcd: kind === 'etcd', minor: 6, command: command as Command }
+    this.#cluster = new ProcessCluster(this.#bed, program, {
+      ...settingsOf(target),
+      token: layout.token ?? 'etcd-cluster',
+      spawnOptions: { env: environment, keptReads: 100 },
+      portsOf: () => this.#newPorts(layout.newLink?.()),
+      commandOf: () => (layout.commandOf?.(this.members.length) ?? command) as Command,
+      dataDirectoryOf: () => {
+        const parent = layout.dataDirOf?.(this.members.length) ?? layout.dataDir
+        return join(mkdtempSync(join(parent, 'quorate-bench-')), 'data')
+      },
+    })
+    process.on('exit', this.#removeData)
   }
 
-  /** Like `start`, for members that the caller has just started. */
-  static async of(members: readonly ServerProcess[]): Promise<ServerCluster> {
-    const cluster = new ServerCluster(members)
+  /** Resolves when all members are ready and agree on a leader. */
+  static async start(target: Target, layout: Layout): Promise<ServerCluster> {
+    const cluster = await ServerCluster.prepare(target, layout)
     try {
-      await Promise.all(members.map((member) => member.ready()))
+      await cluster.launch()
       const leader = await cluster.leader()
-      const others = members.filter((member) => member !== leader)
+      const others = cluster.members.filter((member) => member !== leader)
       cluster.#endpoints = [leader, ...others].flatMap((member) => member.endpoints)
     } catch (error) {
       await cluster.stop()
       throw error
     }
     return cluster
+  }
+
+  /** Chooses ports and folders but starts nothing, so that the caller can time `launch`. */
+  static async prepare(target: Target, layout: Layout): Promise<ServerCluster> {
+    const cluster = new ServerCluster(target, layout)
+    while (cluster.members.length < layout.nodes) {
+      const member = await cluster.#cluster.newcomer()
+      cluster.#cluster.adopt(member)
+      cluster.members.push(new ServerProcess(member))
+    }
+    layout.cleanup?.add(() => cluster.#release())
+    return cluster
+  }
+
+  async launch(): Promise<void> {
+    this.#cluster.launchFounders()
+    await Promise.all(this.members.map((member) => member.ready()))
   }
 
   /** The initial leader comes first. */
@@ -67,37 +105,55 @@ export class ServerCluster implements Server {
     }
   }
 
+  /** Stops the members and removes their data. */
   async stop(): Promise<void> {
     // Stop them all at once, because a leader would wait for members that have already exited.
-    await Promise.all(this.members.map((member) => member.stop()))
+    await Promise.all(this.members.map((member) => member.end('SIGTERM')))
+    this.#release()
+    this.#removeData()
   }
 
   /** Resolves with the leader once all members agree on it. */
   async leader(): Promise<ServerProcess> {
-    const connections = await Promise.all(
-      this.members
-        .flatMap(({ endpoints }) => endpoints)
-        .map(({ host, port, certificate }) => GrpcConnection.connect(host, port, certificate)),
-    )
-    const agreed = async () => {
-      const views = await Promise.all(connections.map(viewOf))
-      return this.members.find((_, i) => views.every(({ leader }) => leader === views[i]!.member))
-    }
-    try {
-      return await until('one leader', agreed, leaderTimeoutMs)
-    } finally {
-      for (const connection of connections) connection.close()
-    }
+    const leader = await this.#cluster.leader(leaderTimeoutMs)
+    // An open connection would be part of the next measurement.
+    for (const member of this.#cluster.members) member.disconnect()
+    return this.members[this.#cluster.members.indexOf(leader)]!
+  }
+
+  /** Does not wait until the learner is ready. */
+  async addLearner(leader: ServerProcess): Promise<ServerProcess> {
+    const via = this.#cluster.member(this.members.indexOf(leader))
+    const learner = new ServerProcess(await this.#cluster.add({ isLearner: true, via }))
+    via.disconnect()
+    this.members.push(learner)
+    return learner
+  }
+
+  async #newPorts(link: SlowLink | undefined): Promise<Ports> {
+    const ports = await freePorts()
+    if (link === undefined) return ports
+    const relay = await TcpRelay.through(link, ports.peer)
+    this.#relays.push(relay)
+    return { ...ports, advertisedPeer: relay.listensAt.port }
+  }
+
+  /** Kills the members without waiting, and leaves their data. */
+  #release(): void {
+    process.off('exit', this.#removeData)
+    void this.#bed.cleanUp()
+    for (const relay of this.#relays.splice(0)) relay.close()
   }
 }
 
-/** A member's id, and that of the leader it knows (0 for none), as rounded 64-bit numbers. */
-async function viewOf(
-  connection: GrpcConnection,
-): Promise<{ readonly member: number; readonly leader: number }> {
-  const status = await callOnce(connection, '/etcdserverpb.Maintenance/Status', Buffer.alloc(0))
-  const header = readField(status.message, 1)[0]
-  assert(Buffer.isBuffer(header), 'a status has a header')
-  const member = Number(readField(header, 2)[0])
-  return { member, leader: Number(readField(status.message, 4)[0] ?? 0) }
+/** The quota fits the benchmarks' data. Unlike in the tests, clients need no certificate. */
+function settingsOf({ certificate, quotaBytes = 2 ** 35 }: Target): ClusterOptions {
+  const args = [`--quota-backend-bytes=${quotaBytes}`]
+  if (certificate === undefined) return { args }
+  const { certFile, keyFile, text: cert } = certificate
+  for (const side of ['', 'peer-'])
+    args.push(`--${side}cert-file=${certFile}`, `--${side}key-file=${keyFile}`)
+  args.push(`--peer-trusted-ca-file=${certFile}`)
+  const client = { cert, key: readFileSync(keyFile, 'utf8') }
+  return { args, clientCertificates: { authority: client, client } }
 }

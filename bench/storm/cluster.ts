@@ -4,8 +4,7 @@ import { accessSync, constants, mkdirSync, mkdtempSync, rmSync, writeFileSync } 
 import { join } from 'node:path'
 import { createImage, LoopDisk, runDiskTool } from '../../test/support/storage/loop-disk.ts'
 import { ServerCluster } from '../servers/server-cluster.ts'
-import { newPlace, ServerProcess } from '../servers/server-process.ts'
-import type { Place, Target } from '../servers/server-process.ts'
+import type { ServerProcess, Target } from '../servers/server-process.ts'
 import { Cgroups } from './cgroup.ts'
 import { Cleanup, whenFree } from './cleanup.ts'
 import { Clients } from './clients.ts'
@@ -53,7 +52,7 @@ export class StormCluster {
       faults.includes(fault) ? mountDisk(join(folder, name), cleanup) : undefined
     const hasLatency = faults.includes('read-latency')
     const backup = diskFor('hung-backup', 'backup')
-    const parts: (Omit<Member, 'process'> & { readonly place: Place })[] = []
+    const parts: Omit<Member, 'process'>[] = []
     for (let n = 1; n <= MEMBERS; n++) {
       const disk =
         hasLatency && n === 1
@@ -62,23 +61,24 @@ export class StormCluster {
       const cgroups = new Cgroups(cleanup)
       if (hasCgroups) cgroups.limitMemory(memoryMib * 2 ** 20)
       if (disk !== undefined) cgroups.limitWrites(disk.device, Infinity)
-      parts.push({ disk, cgroups, place: await newPlace(`bench${n}`, disk?.folder ?? folder) })
+      parts.push({ disk, cgroups })
     }
-    const places = parts.map(({ place }) => place)
-    const members = parts.map(({ disk, cgroups, place }) => {
-      const command = cgroups.around([
+    const commandOf = (index: number): string[] => {
+      const { disk, cgroups } = parts[index]!
+      return cgroups.around([
         ...target.command,
         ...(hasCgroups || target.kind === 'etcd' ? [] : [`--memory-limit=${memoryMib}MiB`]),
-        ...(disk === undefined ? [] : [`--wal-dir=${join(folder, `log-${place.name}`)}`]),
+        ...(disk === undefined ? [] : [`--wal-dir=${join(folder, `log${index + 1}`)}`]),
         ...(backup === undefined
           ? []
           : [`--backup-to=${join(backup.folder, 'backup')}`, '--backup-every=5s']),
       ])
-      const process = new ServerProcess({ ...target, command }, place, places)
-      cleanup.add(() => process.abandon())
-      return { process, cgroups, disk }
-    })
-    const leader = await (await ServerCluster.of(members.map(({ process }) => process))).leader()
+    }
+    const dataDirOf = (index: number) => parts[index]!.disk?.folder
+    const layout = { nodes: MEMBERS, dataDir: folder, dataDirOf, commandOf, cleanup }
+    const servers = await ServerCluster.start(target, layout)
+    const members = servers.members.map((process, index) => ({ process, ...parts[index]! }))
+    const leader = await servers.leader()
     // The clients make the member with the latency the leader, once they have filled the store.
     const first = hasLatency ? members[0]?.process : leader
     members.sort((a, b) => Number(b.process === first) - Number(a.process === first))

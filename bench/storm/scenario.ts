@@ -189,7 +189,7 @@ async function recover(
       const name = index === 0 ? 'the first leader' : `follower ${index}`
       if (cgroups.hasKilled) notes.push(`the kernel killed ${name} at its memory limit`)
       else notes.push(`${name} exited with ${process.exit}: ${process.log.slice(-300).trim()}`)
-      process.respawn()
+      await process.respawn()
     }
     const recovery = recoveryMs(bystander.all('write'), bystander.all('probe'), from)
     if (recovery !== undefined || Date.now() > from + RECOVERY_LIMIT_MS + SETTLE_MS) return recovery

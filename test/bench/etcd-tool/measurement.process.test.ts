@@ -12,7 +12,7 @@ afterEach(() => void vi.restoreAllMocks())
 function contender(label: string, rate: () => number): Contender {
   return {
     target: { label, kind: 'etcd', command: [], entry: '' },
-    server: { endpoints: [], usage: () => ({ cpuSeconds: 0, rssBytes: 0 }), stop: vi.fn() },
+    server: { endpoints: [], usage: () => ({ cpuSeconds: 0, rssBytes: 0 }) },
     run: async () => ({ perSecond: rate(), meanSeconds: 0, p99Seconds: 0 }),
   }
 }
