@@ -113,18 +113,20 @@ export class Balance {
   }
 
   #post(column: Column, bytes: number, baselineBytes: number): void {
+    this.#add(column, bytes, baselineBytes)
+    for (let above = this.#parent; above !== undefined; above = above.#parent)
+      above.#add(column, bytes, baselineBytes)
+  }
+
+  #add(column: Column, bytes: number, baselineBytes: number): void {
     const wasEmpty = this.isEmpty
     this.#bytes[column] += bytes
-    this.#baseline[column] += baselineBytes
     this.#totalBytes += bytes
+    if (baselineBytes !== 0) this.#baseline[column] += baselineBytes
     if (this.isEmpty) this.#baseline.fill(0)
-    const parent = this.#parent
-    if (parent === undefined) return
-    if (wasEmpty !== this.isEmpty) {
-      parent.#parts ??= new Set()
-      if (wasEmpty) parent.#parts.add(this)
-      else parent.#parts.delete(this)
-    }
-    parent.#post(column, bytes, baselineBytes)
+    if (this.#parent === undefined || wasEmpty === this.isEmpty) return
+    const parts = (this.#parent.#parts ??= new Set())
+    if (wasEmpty) parts.add(this)
+    else parts.delete(this)
   }
 }
