@@ -102,6 +102,7 @@ export class ConfigFollower<Value> {
     })
     for await (const { revision, changes } of updates) {
       if (changes.length === 0) continue
+      // The folders' watches are not in step, so all are read again at this revision.
       if (ranges.length > 1) await cache.load(revision)
       state = cache.state(revision, ranges.length > 1 ? 0 : state.writtenAt)
       this.#resetBackoff()
