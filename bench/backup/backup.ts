@@ -99,7 +99,7 @@ export async function measureRestore(target: Target, folder: string): Promise<Re
   const file = path.join(folder, name)
   const cluster = await ServerCluster.prepare(target, { dataDir: folder, nodes: 1 })
   const server = cluster.members[0]!
-  const into = ['--data-dir', server.dataDir]
+  const into = ['--data-dir', path.join(server.dataDir, 'data')]
   const { elapsedMs, peakBytes } =
     target.kind === 'quorate'
       ? await runTool([process.execPath, target.entry, 'restore', file, ...into])
@@ -107,6 +107,7 @@ export async function measureRestore(target: Target, folder: string): Promise<Re
   const startMs = performance.now()
   await cluster.launch()
   const restoreMs = elapsedMs + performance.now() - startMs
+  assert((await server.revision()) > 1, 'the member serves the restored keys')
   await server.end('SIGKILL')
   await cluster.stop()
   return { fileBytes: statSync(file).size, restoreMs, restoreRssBytes: peakBytes }

@@ -90,6 +90,10 @@ export class ServerProcess implements Server {
     return readUsage(this.pid)
   }
 
+  async revision(): Promise<number> {
+    return (await this.#member.status()).revision
+  }
+
   signal(signal: 'SIGSTOP' | 'SIGCONT'): void {
     this.#member.child.signal(signal)
   }
