@@ -6,6 +6,7 @@
 import type { BackupStore } from '../../../../src/backup/stores/backup-store.ts'
 import { keyOf as chainKeyOf, readCatalog } from '../../../../src/backup/chain/catalog.ts'
 import { parseChainName } from '../../../../src/backup/chain/chain-names.ts'
+import { isBeyond } from '../../../../src/backup/chain/position.ts'
 import {
   isSound,
   outagesOf,
@@ -90,6 +91,8 @@ export class InstantLaw {
     if (typeof found === 'string') {
       // Only a later revision proves the state, if the backup ends while it catches up.
       if (timeMs >= (stamps.get(range.to.revision) ?? 0)) return
+      // A snapshot without a log proves no time, even if its writer's clock is behind the stamps.
+      if (!isBeyond(range.to, range.from) && found.includes('may be missing')) return
       throw new LawBreach(11, `${subject} is refused: ${found}`)
     }
     this.#stage.count('instants')
