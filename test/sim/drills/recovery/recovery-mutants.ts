@@ -118,7 +118,7 @@ export const RECOVERY_MUTANTS: readonly (Mutant & { readonly seed: number })[] =
   },
   {
     name: 'older-users-win',
-    seed: 15,
+    seed: 20,
     bug: 'among repositories with the same revision, one with older users is restored',
     file: 'recovery/restore/offer.ts',
     was: 'const { usersOrder } = newest',
