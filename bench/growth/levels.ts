@@ -9,25 +9,38 @@ export interface Resources {
   readonly diskMiB: number
 }
 
+/** A member's medians during one tenth of the work. */
+export interface Level extends Resources {
+  /** The live heap at the end of that tenth. It is not measured for etcd. */
+  readonly heapMiB: number | undefined
+}
+
 export interface GrowthSample {
   readonly target: string
   readonly churn: string
   /** For example "2,000,000 distinct keys". */
   readonly work: string
   readonly seconds: number
-  /** The medians of each tenth of the work, for each member. The first leader comes first. */
-  readonly members: readonly (readonly Resources[])[]
+  /** The levels of each member. The first leader comes first. */
+  readonly members: readonly (readonly Level[])[]
 }
 
-/** A rise of up to `slack` is noise, even where it exceeds `TOLERANCE`. */
+/** A rise is noise up to `slack`, or up to the share `tolerance` of the level if that is more. */
+interface Noise {
+  readonly slack: number
+  readonly tolerance: number
+}
+
 export const MEASURES = [
-  { key: 'memoryMiB', title: 'memory MiB', slack: 4 },
-  { key: 'openFiles', title: 'open files', slack: 5 },
-  { key: 'diskMiB', title: 'disk MiB', slack: 16 },
+  // This includes garbage and what the allocator keeps of a burst, so it shows only a large leak.
+  { key: 'memoryMiB', title: 'memory MiB', slack: 4, tolerance: 0.25 },
+  { key: 'openFiles', title: 'open files', slack: 5, tolerance: 0.05 },
+  { key: 'diskMiB', title: 'disk MiB', slack: 16, tolerance: 0.05 },
 ] as const
 
+const LIVE_HEAP = { key: 'heapMiB', title: 'live heap MiB', slack: 4, tolerance: 0.05 } as const
+
 export const TENTHS = 10
-const TOLERANCE = 0.05
 
 /** The width of each of the two windows, and so the distance between them. */
 export const WINDOW_TENTHS = 3
@@ -40,32 +53,31 @@ export function lastLevels(tenths: readonly number[]): { from: number; to: numbe
   }
 }
 
-export function levelsOff(tenths: readonly number[], slack: number): boolean {
-  const { from, to } = lastLevels(withoutLoneStep(tenths.slice(-2 * WINDOW_TENTHS)))
-  return to - from <= Math.max(slack, from * TOLERANCE)
+export function levelsOff(tenths: readonly number[], { slack, tolerance }: Noise): boolean {
+  const { from, to } = lastLevels(tenths)
+  return to - from <= Math.max(slack, from * tolerance)
 }
 
-/**
- * Limits each rise to the second largest change. The allocator keeps what one burst took, so memory
- * can rise by one step at any time. A leak rises more than once.
- */
-function withoutLoneStep(values: readonly number[]): number[] {
-  const changes = values.slice(1).map((value, index) => value - values[index]!)
-  const limit = changes.map(Math.abs).toSorted((a, b) => b - a)[1]!
-  const result = [values[0]!]
-  for (const change of changes) result.push(result.at(-1)! + Math.min(change, limit))
-  return result
+interface Verdict {
+  readonly title: string
+  readonly member: string
+  readonly values: readonly number[]
+  readonly isLevel: boolean
 }
 
-export function allLevelOff({ members }: GrowthSample): boolean {
-  return members.every((tenths) =>
-    MEASURES.every(({ key, slack }) =>
-      levelsOff(
-        tenths.map((resources) => resources[key]),
-        slack,
-      ),
-    ),
+function verdictsOf({ members }: GrowthSample): Verdict[] {
+  return [LIVE_HEAP, ...MEASURES].flatMap(({ key, title, ...noise }) =>
+    members.flatMap((tenths, index) => {
+      const values = tenths.flatMap((level) => level[key] ?? [])
+      if (values.length === 0) return []
+      const member = index === 0 ? 'leader' : `follower ${index}`
+      return { title, member, values, isLevel: levelsOff(values, noise) }
+    }),
   )
+}
+
+export function allLevelOff(sample: GrowthSample): boolean {
+  return verdictsOf(sample).every(({ isLevel }) => isLevel)
 }
 
 export function mediansOf(readings: readonly Resources[]): Resources {
@@ -76,14 +88,14 @@ export function mediansOf(readings: readonly Resources[]): Resources {
 export function growthTables(samples: readonly GrowthSample[]): string {
   const shares = Array.from({ length: TENTHS }, (_, tenth) => `${(tenth + 1) * 10} %`)
   const head = ['resource', 'member', ...shares, 'levels off']
-  const tables = samples.map(({ target, work, seconds, members }) => {
-    const rows = MEASURES.flatMap(({ key, title, slack }) =>
-      members.map((tenths, index) => {
-        const values = tenths.map((resources) => resources[key])
-        const member = index === 0 ? 'leader' : `follower ${index}`
-        return [title, member, ...values.map(count), levelsOff(values, slack) ? 'yes' : 'NO']
-      }),
-    )
+  const tables = samples.map((sample) => {
+    const { target, work, seconds } = sample
+    const rows = verdictsOf(sample).map(({ title, member, values, isLevel }) => [
+      title,
+      member,
+      ...values.map(count),
+      isLevel ? 'yes' : 'NO',
+    ])
     return `${target}: ${work} in ${count(seconds)} s\n\n${table(head, rows, { names: 2 })}`
   })
   return tables.join('\n\n')

@@ -13,7 +13,8 @@ import { CHURNS, PROGRESS_FLAG } from './churns.ts'
 import type { Churn, Member } from './churns.ts'
 import { compactor } from './compactor.ts'
 import { mediansOf, TENTHS } from './levels.ts'
-import type { GrowthSample, Resources } from './levels.ts'
+import type { GrowthSample, Level, Resources } from './levels.ts'
+import { commandWithProbe, liveHeapMiB } from './live-heap.ts'
 
 /** The default of `--seconds`. A soak ends when its work is done, so that flag scales the work. */
 export const SOAK_SECONDS = 1500
@@ -35,7 +36,8 @@ export async function benchGrowth(
 }
 
 async function measure(target: Target, churn: Churn, options: Options): Promise<GrowthSample> {
-  const command = [...target.command, PROGRESS_FLAG]
+  const hasProbe = target.kind === 'quorate'
+  const command = [...(hasProbe ? commandWithProbe(target) : target.command), PROGRESS_FLAG]
   const cluster = await ServerCluster.start({ ...target, command }, { ...options, nodes: MEMBERS })
   const members: Member[] = []
   try {
@@ -50,12 +52,17 @@ async function measure(target: Target, churn: Churn, options: Options): Promise<
     const work = (churn.usualWork * options.work * options.seconds) / SOAK_SECONDS
     const steps = Math.ceil(work / churn.perStep / TENTHS)
     const compact = compactor(members[0]!.connection, KEPT_REVISIONS)
-    const tenths: Resources[][] = []
+    const tenths: Level[][] = []
     const startedAt = performance.now()
     for (let tenth = 0; tenth < TENTHS; tenth++) {
       const run = new Steps(churn, members, tenth * steps, steps)
-      tenths.push(await readDuring(run, processes, compact))
-      const memory = tenths[tenth]!.map(({ memoryMiB }) => count(memoryMiB)).join(', ')
+      const medians = await readDuring(run, processes, compact)
+      await compact()
+      const heaps = hasProbe
+        ? await Promise.all(processes.map((one) => liveHeapMiB(one, tenth)))
+        : []
+      tenths.push(medians.map((resources, index) => ({ ...resources, heapMiB: heaps[index] })))
+      const memory = medians.map(({ memoryMiB }) => count(memoryMiB)).join(', ')
       console.error(`${target.label}  ${churn.name} ${tenth + 1}/${TENTHS}: ${memory} MiB`)
     }
     return {

@@ -94,8 +94,13 @@ export class ServerProcess implements Server {
     return (await this.#member.status()).revision
   }
 
-  signal(signal: 'SIGSTOP' | 'SIGCONT'): void {
+  signal(signal: 'SIGSTOP' | 'SIGCONT' | 'SIGUSR2'): void {
     this.#member.child.signal(signal)
+  }
+
+  async waitForOutput(pattern: RegExp): Promise<RegExpExecArray> {
+    await this.#member.waitForOutput(pattern)
+    return pattern.exec(this.#member.child.output)!
   }
 
   /** Waits for the log line, because polling would add load and blur the time to serve. */
