@@ -12,7 +12,7 @@ export interface Resources {
 /** A member's medians during one tenth of the work. */
 export interface Level extends Resources {
   /** The live heap at the end of that tenth. It is not measured for etcd. */
-  readonly heapMiB: number | undefined
+  readonly heapMiB?: number | undefined
 }
 
 export interface GrowthSample {
