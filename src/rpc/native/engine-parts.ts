@@ -3,6 +3,7 @@
 import type { ENGINE_DEFAULTS, EngineOptions } from '../engine.ts'
 import type { ResponsePool } from '../pools/response-pool.ts'
 import type { AdmissionRules } from './admission-rules.ts'
+import type { CancelQueue } from './cancel-queue.ts'
 import type { Decompressor } from './compression.ts'
 import type { DeadlineWheel } from './deadline-wheel.ts'
 import type { FlushQueue } from './flush-queue.ts'
@@ -19,6 +20,7 @@ export interface EngineParts {
   readonly admission: AdmissionRules
   readonly deadlines: DeadlineWheel
   readonly flushes: FlushQueue
+  readonly cancels: CancelQueue
   readonly responsePool: ResponsePool
   readonly sendTurns: SendTurns
   readonly staticFields: readonly HeaderField[]

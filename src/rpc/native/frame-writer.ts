@@ -160,6 +160,7 @@ export class FrameWriter {
   }
 
   flush(): void {
+    if (this.#isClosed) return this.close()
     this.#isDirty = false
     const own = this.#end - this.#start
     if (own === 0 && this.#chunkBytes === 0) return
@@ -184,7 +185,7 @@ export class FrameWriter {
     if (this.#slab === NOTHING) this.#start = this.#end = 0
   }
 
-  /** Discards pending output and stops scheduling flushes. */
+  /** Discards pending output, and all later output too. */
   close(): void {
     this.#isClosed = true
     this.#chunks = []

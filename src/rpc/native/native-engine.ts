@@ -8,6 +8,7 @@ import { ENGINE_DEFAULTS, type Engine, type EngineOptions, type Method } from '.
 import type { HttpHandler } from '../http-exchange.ts'
 import { ResponsePool } from '../pools/response-pool.ts'
 import { AdmissionRules } from './admission-rules.ts'
+import { CancelQueue } from './cancel-queue.ts'
 import { Decompressor } from './compression.ts'
 import { Http2Connection } from './connection.ts'
 import { DeadlineWheel, loopTimer } from './deadline-wheel.ts'
@@ -42,6 +43,7 @@ export class NativeEngine implements Engine {
       deadlines: new DeadlineWheel(loopTimer()),
       flushes: new FlushQueue(),
       responsePool: options.responsePool ?? ResponsePool.unlimited(options.logger),
+      cancels: new CancelQueue(),
       sendTurns: new SendTurns(),
       staticFields: staticTable(),
       huffman: new HuffmanDecoder(),

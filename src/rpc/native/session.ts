@@ -171,7 +171,7 @@ export class Session implements FrameListener, Http2StreamHost, CallHost, Contro
 
   cancelAll(): void {
     this.#control.close()
-    for (const stream of this.#streams.all()) stream.onReset()
+    this.#parts.cancels.add(this.#streams.all())
   }
 
   // FrameListener

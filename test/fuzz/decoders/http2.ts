@@ -8,6 +8,7 @@ import {
   ENGINE_DEFAULTS,
 } from '../../../src/rpc/engine.ts'
 import { AdmissionRules } from '../../../src/rpc/native/admission-rules.ts'
+import { CancelQueue } from '../../../src/rpc/native/cancel-queue.ts'
 import { Decompressor } from '../../../src/rpc/native/compression.ts'
 import { Http2Connection } from '../../../src/rpc/native/connection.ts'
 import { DeadlineWheel } from '../../../src/rpc/native/deadline-wheel.ts'
@@ -362,6 +363,7 @@ function converse(chunks: readonly Buffer[]): { socket: FakeSocket; isEnded: boo
       deadlines: new DeadlineWheel({ nowMs: clock, schedule: ignore }),
       flushes,
       responsePool: ResponsePool.unlimited(logger),
+      cancels: new CancelQueue(),
       sendTurns: new SendTurns(),
       staticFields: STATIC_FIELDS,
       huffman: HUFFMAN,

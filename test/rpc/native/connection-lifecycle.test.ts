@@ -1,9 +1,10 @@
 /** A connection's lifecycle, with a fake clock and a fake socket. */
 
 import { Duplex } from 'node:stream'
-import { describe, expect, test } from 'vitest'
+import { describe, expect, test, vi } from 'vitest'
 import { defineUnary, ENGINE_DEFAULTS } from '../../../src/rpc/engine.ts'
 import { AdmissionRules } from '../../../src/rpc/native/admission-rules.ts'
+import { CancelQueue, CANCELS_PER_TURN } from '../../../src/rpc/native/cancel-queue.ts'
 import { Decompressor } from '../../../src/rpc/native/compression.ts'
 import { Http2Connection } from '../../../src/rpc/native/connection.ts'
 import { DeadlineWheel } from '../../../src/rpc/native/deadline-wheel.ts'
@@ -68,11 +69,12 @@ function connect(nowMs = (): number => 0): {
     socket,
     {
       options: { logger: recordingLogger([]), maxReceiveBytes: 1000 },
-      limits: ENGINE_DEFAULTS,
+      limits: { ...ENGINE_DEFAULTS, maxConcurrentStreams: 3 * CANCELS_PER_TURN },
       admission: new AdmissionRules([defineUnary(UNARY, TEXT_CODEC, (text) => text)], []),
       deadlines,
       flushes: new FlushQueue(),
       responsePool: ResponsePool.unlimited(recordingLogger([])),
+      cancels: new CancelQueue(),
       sendTurns: new SendTurns(),
       staticFields: staticTable(),
       huffman: new HuffmanDecoder(),
@@ -193,6 +195,24 @@ test("a call's deadline is cleared however the call ends", () => {
   expect(deadlines.count).toBe(1)
   socket.receive(frame(FRAME.PUSH_PROMISE, 0, 1))
   expect(deadlines.count).toBe(0)
+})
+
+test("a closed connection's calls are cancelled in slices, and send nothing meanwhile", async () => {
+  let nowMs = 0
+  const { socket, connection, deadlines, fireTimer } = connect(() => nowMs)
+  socket.receive(PREFACE, settings())
+  for (let i = 0; i < 2 * CANCELS_PER_TURN + 1; i++)
+    socket.receive(headers(2 * i + 1, UNARY, { 'grpc-timeout': '1S' }))
+  socket.receive(frame(FRAME.PUSH_PROMISE, 0, 1))
+  expect(deadlines.count).toBe(CANCELS_PER_TURN + 1)
+  await new Promise(setImmediate)
+  expect(deadlines.count).toBe(1)
+  const write = vi.spyOn(socket, 'write')
+  nowMs = 2000
+  fireTimer()
+  connection.flush()
+  expect(deadlines.count).toBe(0)
+  expect(write).not.toHaveBeenCalled()
 })
 
 test('responses made while reading are flushed after all reads, or earlier if large', async () => {
