@@ -9,8 +9,11 @@ import { nextTurn } from '../../server/turn.ts'
 
 const MODULUS = 2 ** 52
 const DELETED = -1
-/** Yields after this many records, because the log is written on the same thread. */
-const SLICE_RECORDS = 2000
+/**
+ * Yields after each slice, so that the thread can write the log and collect the records that it has read.
+ * A record's objects count as `recordBytes`.
+ */
+const SLICE = { bytes: 512 * 1024, recordBytes: 256 }
 
 export class HistoryDigest {
   readonly #after: number
@@ -18,7 +21,7 @@ export class HistoryDigest {
   /** The checksum of each key's newest record, by the key's number. */
   readonly #live: number[] = []
   #recent = 0
-  #count = 0
+  #sliceBytes = 0
 
   /** The checksums cover only the records after this revision. */
   constructor(after = 0) {
@@ -43,7 +46,10 @@ export class HistoryDigest {
       const checksum = revision.main > this.#after ? crc32c(value, crc32c(key)) >>> 0 : 0
       this.#live[this.#keys.numberOf(keyOf(value))] = tombstone ? DELETED : checksum
       if (revision.main > compactedRevision) this.#recent = (this.#recent + checksum) % MODULUS
-      if (++this.#count % SLICE_RECORDS === 0) await nextTurn()
+      this.#sliceBytes += value.length + SLICE.recordBytes
+      if (this.#sliceBytes < SLICE.bytes) continue
+      this.#sliceBytes = 0
+      await nextTurn()
     }
   }
 }

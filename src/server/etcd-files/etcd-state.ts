@@ -14,6 +14,7 @@ import { CodecError } from '../../codec/wire.ts'
 import type { LeaseState } from '../../lease/lease-table.ts'
 import { decodeRevision, REVISION_BYTES } from '../../mvcc/revision.ts'
 import type { Checkpoint } from '../apply/checkpoint.ts'
+import { nextTurn } from '../turn.ts'
 import { readAuth } from './etcd-auth.ts'
 
 type Kept = 'revision' | 'compactedRevision' | 'finishedCompactRevision' | 'alarms' | 'auth'
@@ -35,6 +36,8 @@ const KEY_BUCKET = 'key'
 const FIRST_REVISION = 1
 const SEPARATOR = 0x5f
 const TOMBSTONE_MARK = 0x74
+/** This many leases leave about 1 MiB of garbage, which a member's backup must collect before it reads on. */
+const SLICE_ITEMS = 2000
 
 /** Receives key records in revision order. Resolves when it can take more. */
 export type AddHistory = (
@@ -61,11 +64,11 @@ export async function readEtcdState(database: DatabaseReader, add: AddHistory): 
     revision: Math.max(FIRST_REVISION, lastRevision, compactedRevision),
     compactedRevision,
     finishedCompactRevision,
-    alarms: decodeAll(database, 'alarm', ({ key }) => {
+    alarms: await decodeAll(database, 'alarm', ({ key }) => {
       const { memberId, alarm } = decodeAlarmMember(key)
       return { memberId: memberId.padStart(16, '0'), type: alarm }
     }),
-    leases: decodeAll(database, 'lease', ({ value }) => {
+    leases: await decodeAll(database, 'lease', ({ value }) => {
       const { id, ttl, remainingTtl } = decodeLease(value)
       return { id, ttl, remainingTtl }
     }),
@@ -80,15 +83,18 @@ function all(database: DatabaseReader, bucket: string): BackendRecord[] {
   return [...database.records(bucket)].flat()
 }
 
-function decodeAll<Item>(
+async function decodeAll<Item>(
   database: DatabaseReader,
   bucket: string,
   decode: (record: BackendRecord) => Item,
-): Item[] {
+): Promise<Item[]> {
   // Page by page, because a lease's raw record takes more memory than the decoded one.
   const items: Item[] = []
   for (const records of database.records(bucket)) {
-    for (const record of records) items.push(decoding(bucket, () => decode(record)))
+    for (const record of records) {
+      items.push(decoding(bucket, () => decode(record)))
+      if (items.length % SLICE_ITEMS === 0) await nextTurn()
+    }
   }
   return items
 }
