@@ -22,6 +22,9 @@ async function run(): Promise<void> {
   // and make V8 reject code that was compiled with other sizes.
   setFlagsFromString('--max-old-space-size=0')
   setFlagsFromString('--max-semi-space-size=0')
+  // All functions of a request get hot at once. V8 would keep its compiler's memory, up to 20 MiB,
+  // until it has optimized the last of them. The code cache needs the same flags for every command.
+  if (major === 24) setFlagsFromString('--no-maglev-destroy-on-background')
   const { loadCompiled } = await import('./runtime/compiled-code.ts')
   const cache = loadCompiled(new URL('./command.js', import.meta.url))
   const { main } = await import('./command.ts')
