@@ -14,6 +14,7 @@ const KIB = 1024
 const MIB = 1024 * KIB
 const GIB = 1024 * MIB
 
+/** `FIXED_BYTES`, and 32 MiB to divide. */
 export const BUDGET_BYTES_MIN = 128 * MIB
 /** Up to this much memory, a member gives up some speed to save it. */
 export const TIGHT_BYTES = 512 * MIB
@@ -25,7 +26,9 @@ export const LEASE_BYTES = 750
 const FIXED_BYTES = PROGRAM_BYTES + 32 * MIB
 /** The largest table has 16 MiB, and about 30 bytes of index for each block of 4 KiB. */
 const TABLE_INDEX_BYTES = 128 * KIB
+/** LevelDB's default. */
 const WRITE_BUFFER_BYTES_MIN = 4 * MIB
+/** About half of the 1,000 tables that LevelDB maps into memory. */
 const FULL_STORE_TABLES = 512
 /** Followers are sent each entry before it is applied. In a larger cache, entries would outlive two scavenges. */
 const LOG_CACHE_BYTES = 128 * KIB

@@ -8,6 +8,7 @@ import { getHeapStatistics } from 'node:v8'
 import { resourceLimits } from 'node:worker_threads'
 
 const MIB = 1024 * 1024
+/** Node 24's default on a large machine: three spaces of 64 MiB. */
 const YOUNG_MIB_MAX = 192
 
 export interface HeapFacts {

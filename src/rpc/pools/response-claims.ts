@@ -5,6 +5,7 @@ import type { ConnectionAccount } from '../../memory/connection-account.ts'
 
 /** This many small responses are built at once, and as many large ones. */
 export const PLACES = 8
+/** Half of them, so that one connection leaves places to the others. */
 const PLACES_PER_CONNECTION = 4
 
 export interface PooledCall {

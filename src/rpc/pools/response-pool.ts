@@ -44,6 +44,7 @@ const RESPONSES_MIN = 8
 
 /** A reservation exceeds the forecast, because a read that outgrows it may have to start over. */
 const FORECAST_MARGIN = 1.125
+/** A reservation grows geometrically, so that a read starts over only a few times. */
 const GROWTH_MIN = 1.5
 
 /** The assumed size of a write's response. It allows a connection 64 concurrent writes, or 256 if their responses are small. */
@@ -55,6 +56,7 @@ const ESTIMATE_DECAY = 0.95
 /** A stalled client loses its responses after the first time if others wait, and after the second if not. */
 export const STALL_MS = 5000
 const PATIENT_MS = 60_000
+/** A tenth of `STALL_MS`. */
 const STALL_CHECK_MS = 500
 
 /** Enough to saturate any link. Building more for one connection gains nothing. */

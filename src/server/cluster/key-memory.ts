@@ -35,6 +35,7 @@ const DELETION_SHARE = 1 / 8
 const DELETION_SHARE_MIN = 1 / 128
 /** Tombstones that cannot be compacted yet are exempt, up to this share. The heap can still load that. */
 const KEPT_SHARE = 1 / 7
+/** The exemption leaves this share of the limit free, so that some writes fit again. */
 const REOPENED_SHARE = 1 / 32
 
 export class KeyMemory {
