@@ -1,6 +1,7 @@
 /** Explains why a server could not be reached. */
 
 import type { PeerCertificate } from 'node:tls'
+import { REFUSED } from './diagnosis/facts.ts'
 import type { DialOptions, FlagNames } from './dial-options.ts'
 
 const GLOBAL_FLAGS: FlagNames = { endpoints: '--endpoints', prefix: '--' }
@@ -30,7 +31,9 @@ export class DialError extends Error {
   constructor(reason: string, flagNames: DialOptions['flagNames'] = GLOBAL_FLAGS) {
     const advice =
       typeof flagNames === 'string' ? ' at the endpoints' : `; name one with ${flagNames.endpoints}`
-    super(flagNames === 'check' ? reason : `no server answers${advice} (${reason})`)
+    // A member that refuses a connection has answered, and the endpoints are right.
+    const isWhole = flagNames === 'check' || reason.includes(REFUSED)
+    super(isWhole ? reason : `no server answers${advice} (${reason})`)
     this.reason = reason
   }
 }
@@ -73,7 +76,7 @@ export function connectionReason(error: unknown, flagNames?: DialOptions['flagNa
     return `it does not speak TLS; try http://${flagNames === 'check' ? ' or grpc://' : ''}`
   }
   if (code === 'ERR_SSL_TLSV1_ALERT_INTERNAL_ERROR')
-    return 'it refused the TLS handshake, as a member does that is short of memory or has too many connections'
+    return `the server ${REFUSED} in the TLS handshake, as a member does that is short of memory or has too many connections`
   if (code === 'ERR_TLS_CERT_ALTNAME_INVALID') return otherNameReason(error as OtherNameError)
   if (code === 'ERR_SSL_TLSV13_ALERT_CERTIFICATE_REQUIRED') {
     if (cert === undefined) return 'it wants a client certificate, which a check cannot send'

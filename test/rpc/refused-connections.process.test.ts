@@ -69,7 +69,7 @@ describe.each([
       for (let count = 0; count < 40; count++) await dial(scheme)
     }
     const dials = dialUntilRefused().finally(() => vi.useRealTimers())
-    await expect(dials).rejects.toThrow(`refused the connection: ${SHORT}`)
+    await expect(dials).rejects.toThrow(new RegExp(`^\\S+ refused the connection: ${SHORT}`))
     member.setFree(10 * STEP)
     await dial(scheme)
   })
@@ -78,7 +78,9 @@ describe.each([
 test('our client names the cause of a refusal before the TLS handshake', async () => {
   await start(certificates)
   member.setFree(-STEP)
-  await expect(dial('https')).rejects.toThrow('is short of memory or has too many connections')
+  await expect(dial('https')).rejects.toThrow(
+    /^the server refused the connection .* is short of memory or has too many connections$/,
+  )
 })
 
 test('our client names the likely causes if the member accepts its second connection', async () => {
