@@ -20,7 +20,8 @@ const SEE_DU = '"quorate du" shows which folders take the space.'
 const FREE_KEY_MEMORY =
   'Give the member more memory, or free some: delete the keys and revoke the leases that you do ' +
   `not need, and drop old versions with "quorate compaction --physical REVISION" (${COMPACTION_CAUTION}). ` +
-  'The first lines of its log say what limits that memory, and "quorate du" counts the keys of each folder.'
+  'The first lines of its log say what limits that memory, and "quorate du" counts the keys of each folder. ' +
+  'If the log names a higher limit, clients have taken the rest: stop any that leak, and restart the member.'
 
 export const disk = eachServer(({ metrics }, name) => {
   if (!metrics.ok) return metrics.reason

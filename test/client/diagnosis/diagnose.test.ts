@@ -351,3 +351,8 @@ test('a member that refuses the connection is not taken for a lost one', () => {
   expect(textOf(full)).not.toContain('Replace a member')
   expect(textOf(full)).toContain('It is running')
 })
+
+test('the advice for full key memory covers a limit that has fallen', () => {
+  const facts = cluster({ metrics: { keyMemoryBytes: GIB, keyMemoryLimitBytes: GIB } })
+  expect(diagnose(facts).findings[0]?.advice).toContain('restart the member')
+})
