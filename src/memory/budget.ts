@@ -30,49 +30,8 @@ const TABLE_INDEX_BYTES = 128 * KIB
 const WRITE_BUFFER_BYTES_MIN = 4 * MIB
 /** About half of the 1,000 tables that LevelDB maps into memory. */
 const FULL_STORE_TABLES = 512
-/** Followers are sent each entry before it is applied. In a larger cache, entries would outlive two scavenges. */
-const LOG_CACHE_BYTES = 128 * KIB
 
-export interface MemoryBudget {
-  readonly totalBytes: number
-  readonly source: 'setting' | 'container' | 'machine'
-  readonly recordCacheBytes: number
-  /** Each of LevelDB's two buffers. */
-  readonly writeBufferBytes: number
-  /** LevelDB's cache for the tables that it cannot map into memory. */
-  readonly blockCacheBytes: number
-  /** The number of LevelDB's tables that may stay open with their indexes in memory. */
-  readonly extraOpenTables: number
-  /** Responses, events and uploads. Beyond it, each connection gets one at a time. */
-  readonly workBytes: number
-  /** A longer response is refused, because it alone could exceed the budget. */
-  readonly longestResponseBytes: number
-  /** The newest revisions, for watchers that are a little behind. */
-  readonly recentBytes: number
-  /** The log between two checkpoints. A start loads that, and as much again before it. */
-  readonly checkpointBytes: number
-  /** Applied entries in memory. Older ones are read from the disk. */
-  readonly logCacheBytes: number
-  /** Entries that the leader has accepted and not yet committed. */
-  readonly uncommittedBytes: number
-  /** Entries that the leader has sent to one follower, and that it has not acknowledged. */
-  readonly inflightBytes: number
-  /** Applied records that wait for the state disk. */
-  readonly unwrittenBytes: number
-  /** Revisions that the backup's thread has not taken yet. */
-  readonly backupTailBytes: number
-  /** A full log file of the backup. */
-  readonly backupFileBytes: number
-  /** Objects and buffers that wait for the garbage collector. */
-  readonly garbageBytes: number
-  /** The key index and the leases. Beyond it, the member raises the NOSPACE alarm. */
-  readonly keyBytes: number
-  readonly keySource: MemoryBudget['source']
-  /** The memory that is really there, whatever the budget's setting. */
-  readonly limitBytes: number
-  /** The heap of the thread that checks values against schemas. */
-  readonly schemaHeapBytes: number
-}
+export type MemoryBudget = Readonly<ReturnType<typeof divide>>
 
 /** Without a setting, the budget is the container's limit, or else the machine's memory. */
 export function memoryBudgetOf(
@@ -93,7 +52,7 @@ export function memoryBudgetOf(
   return { ...divide(settingBytes, 'setting'), keyBytes, keySource, limitBytes }
 }
 
-function divide(totalBytes: number, source: MemoryBudget['source']): MemoryBudget {
+function divide(totalBytes: number, source: 'setting' | 'container' | 'machine') {
   const budgetBytes = Math.max(totalBytes, BUDGET_BYTES_MIN)
   const roomBytes = budgetBytes - FIXED_BYTES
   const isTight = budgetBytes <= TIGHT_BYTES
@@ -105,18 +64,29 @@ function divide(totalBytes: number, source: MemoryBudget['source']): MemoryBudge
     return bytes
   }
   const shares = {
+    /** Each of LevelDB's two buffers. */
     writeBufferBytes: share(4, (isTight ? 8 : 16) * MIB, 2),
+    /** LevelDB's cache for the tables that it cannot map into memory. */
     blockCacheBytes: share(0.5, 8 * MIB),
+    /** The number of LevelDB's tables that may stay open with their indexes in memory. */
     extraOpenTables: Math.floor(share(1, 2 * GIB) / TABLE_INDEX_BYTES),
+    /** The newest revisions, for watchers that are a little behind. */
     recentBytes: share(1, 8 * MIB),
+    /** The log between two checkpoints. A start loads that, and as much again before it. */
     checkpointBytes: share(2, 64 * MIB),
+    /** Entries that the leader has accepted and not yet committed. */
     uncommittedBytes: share(2, GIB),
+    /** Applied records that wait for the state disk. */
     unwrittenBytes: share(2, 64 * MIB, 2),
+    /** Revisions that the backup's thread has not taken yet. */
     backupTailBytes: share(1, (isTight ? 3 : 16) * MIB, 2),
+    /** A full log file of the backup. */
     backupFileBytes: share(1, (isTight ? 3 : 8) * MIB, 3),
     // These shrink as memory runs short, so they are not part of the sum.
     recordCacheBytes: share(3, 128 * MIB, 0),
+    /** Objects and buffers that wait for the garbage collector. */
     garbageBytes: share(6, 160 * MIB, 0),
+    /** Responses, events and uploads. Beyond it, each connection gets one at a time. */
     workBytes: share(16, 8 * GIB, 0),
   }
   const freeBytes = budgetBytes - PROGRAM_BYTES
@@ -126,16 +96,20 @@ function divide(totalBytes: number, source: MemoryBudget['source']): MemoryBudge
     ...shares,
     totalBytes,
     source,
-    logCacheBytes: LOG_CACHE_BYTES,
-    // After a start, this uses the share of the log.
+    /** Applied entries in memory. In a larger cache they would outlive two scavenges, and followers rarely need them. */
+    logCacheBytes: 128 * KIB,
+    /** Entries that one follower has not acknowledged. After a start, they use the share of the log. */
     inflightBytes: shares.checkpointBytes,
-    // The rest are limits on one thing, which may use the shares that are empty.
+    /** The key index and the leases. Beyond it, the member raises the NOSPACE alarm. */
     keyBytes,
     keySource: source,
+    /** The memory that is really there, whatever the budget's setting. */
     limitBytes: budgetBytes,
+    /** A longer response is refused, because it alone could exceed the budget. */
     longestResponseBytes: Math.floor(
       Math.max(Math.min(budgetBytes / 2, (freeBytes * 2) / 3), budgetBytes - 256 * MIB),
     ),
+    /** The heap of the thread that checks values against schemas. */
     schemaHeapBytes: Math.min(Math.floor(budgetBytes / 4), 512 * MIB),
   }
 }
