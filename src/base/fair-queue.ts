@@ -12,6 +12,10 @@ export class FairQueue<Owner, Item> {
     return this.#items.keys()
   }
 
+  itemsOf(owner: Owner): Item[] {
+    return [...(this.#items.get(owner) ?? [])]
+  }
+
   has(owner: Owner): boolean {
     return this.#items.has(owner)
   }

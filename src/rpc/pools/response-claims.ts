@@ -24,11 +24,10 @@ export class PoolReader {
   readonly held = { count: 0, bytes: 0 }
   /** Its writes that are running, with their estimates. */
   readonly writing = { count: 0, bytes: 0 }
-  /** The assumed size of its next write's response. */
-  estimateBytes: number
+  /** The assumed size of its next write's response. At first it allows 64 concurrent writes. */
+  estimateBytes = 1024 * 1024
 
-  constructor(account: ConnectionAccount, estimateBytes: number) {
-    this.estimateBytes = estimateBytes
+  constructor(account: ConnectionAccount) {
     this.account = account
   }
 }

@@ -19,6 +19,7 @@
 
 import { sizeText } from '../../base/amounts.ts'
 import { assert } from '../../base/assert.ts'
+import { FairQueue } from '../../base/fair-queue.ts'
 import type { Logger } from '../../base/ports.ts'
 import { STATUS, StatusError } from '../status.ts'
 import type { ConnectionAccount } from '../../memory/connection-account.ts'
@@ -47,8 +48,7 @@ const FORECAST_MARGIN = 1.125
 /** A reservation grows geometrically, so that a read starts over only a few times. */
 const GROWTH_MIN = 1.5
 
-/** The assumed size of a write's response. It allows a connection 64 concurrent writes, or 256 if their responses are small. */
-const FIRST_ESTIMATE_BYTES = MIB
+/** It allows a connection 256 concurrent writes once their responses have been small. */
 const MIN_ESTIMATE_BYTES = MIB / 4
 /** The estimate shrinks by this factor with every smaller response. */
 const ESTIMATE_DECAY = 0.95
@@ -80,8 +80,7 @@ export class ResponsePool {
   readonly #large = new PoolLane()
   /** Only its queue is used, because writes need no place. */
   readonly #writes = new PoolLane()
-  /** Oldest first. */
-  readonly #unread = new Set<PoolClaim>()
+  readonly #unread = new FairQueue<PoolReader, PoolClaim>()
   readonly #readers = new WeakMap<ConnectionAccount, PoolReader>()
   #usedBytes = 0
   #stallCheck: NodeJS.Timeout | undefined
@@ -113,7 +112,7 @@ export class ResponsePool {
 
   /** The caller must `end` the claim. */
   open(call: PooledCall, account: ConnectionAccount): PoolClaim {
-    const reader = this.#readers.get(account) ?? new PoolReader(account, FIRST_ESTIMATE_BYTES)
+    const reader = this.#readers.get(account) ?? new PoolReader(account)
     this.#readers.set(account, reader)
     return {
       call,
@@ -191,7 +190,7 @@ export class ResponsePool {
       return false
     }
     this.#take(claim, 'unread')
-    this.#unread.add(claim)
+    this.#unread.add(reader, claim)
     if (isReserved) this.#admit()
     return true
   }
@@ -315,7 +314,8 @@ export class ResponsePool {
       reader.writing.count--
       reader.writing.bytes -= bytes
     } else if (state === 'building' || state === 'unread') {
-      ;(lane?.building ?? this.#unread).delete(claim)
+      lane?.building.delete(claim)
+      this.#unread.delete(reader, claim)
       reader.held.count--
       reader.held.bytes -= bytes
       this.#usedBytes -= bytes
@@ -359,21 +359,10 @@ export class ResponsePool {
   }
 
   #dropStalled(): void {
-    const stalled = new Map<PoolReader, PoolClaim[]>()
-    for (const claim of this.#unread) {
-      const { reader } = claim
-      if (reader.account.stalledMs < STALL_MS) continue
-      const claims = stalled.get(reader) ?? []
-      claims.push(claim)
-      stalled.set(reader, claims)
-    }
     let connections = 0
-    for (const [reader, claims] of stalled) {
-      const isInTheWay =
-        this.#isAwaitedBeside(reader) ||
-        (reader.account.stalledMs >= PATIENT_MS && this.#usedBytes > reader.held.bytes)
-      if (!this.#isFull || !isInTheWay) continue
-      for (const claim of claims) {
+    for (const reader of [...this.#unread.owners()]) {
+      if (!this.#isFull || !this.#isInTheWay(reader)) continue
+      for (const claim of this.#unread.itemsOf(reader)) {
         claim.call.dropResponse()
         this.end(claim)
       }
@@ -384,7 +373,10 @@ export class ResponsePool {
     this.#logger.warn(message, { connections })
   }
 
-  #isAwaitedBeside(reader: PoolReader): boolean {
+  #isInTheWay(reader: PoolReader): boolean {
+    const { stalledMs } = reader.account
+    if (stalledMs < STALL_MS) return false
+    if (stalledMs >= PATIENT_MS && this.#usedBytes > reader.held.bytes) return true
     const waiting = [...this.#large.queue.owners(), ...this.#small.queue.owners()]
     return waiting.some((other) => other !== reader)
   }

@@ -47,13 +47,14 @@ export interface Upload {
 export class UploadPool {
   readonly #governor: MemoryGovernor
   readonly #checkLogin: LoginCheck | undefined
-  /** The writes in these two stages. */
-  readonly #waiting = new FairQueue<ConnectionAccount, Upload>()
+  /** Other requests have a queue of their own, so that they do not wait behind their connection's writes. */
+  readonly #waitingWrites = new FairQueue<ConnectionAccount, Upload>()
+  readonly #waitingOthers = new FairQueue<ConnectionAccount, Upload>()
   readonly #complete = new FairQueue<ConnectionAccount, Upload>()
-  /** The number of admitted writes of each connection that has any. */
-  readonly #admitted = new Map<ConnectionAccount, number>()
+  /** The number of admitted writes of each connection. */
+  readonly #admitted = new WeakMap<ConnectionAccount, number>()
   #admittedBytes = 0
-  readonly #counts = { receiving: 0, complete: 0, running: 0 }
+  readonly #counts = { admitted: 0, running: 0 }
 
   constructor(governor: MemoryGovernor, checkLogin?: LoginCheck) {
     this.#governor = governor
@@ -98,101 +99,85 @@ export class UploadPool {
     if (upload.stage !== 'receiving') return upload.stage === 'running'
     const mayRun = !this.#complete.has(upload.account) && this.#mayRun(upload.account, upload)
     this.#move(upload, mayRun ? 'running' : 'complete')
-    if (!mayRun) this.#enqueue(this.#complete, upload)
     return mayRun
   }
 
   /** It may be called again. */
   leave(upload: Upload): void {
-    const { account, stage } = upload
+    const hasFreedRoom = isAdmitted(upload)
     this.#move(upload, 'ended')
-    if (!upload.isWrite || stage === 'login' || stage === 'ended') return
-    if (stage === 'waiting') return this.#waiting.delete(account, upload)
-    this.#complete.delete(account, upload)
-    this.#countAdmitted(upload, -1)
-    this.#resume()
+    if (hasFreedRoom) this.#resume()
   }
 
   /** Returns true if the upload is admitted. */
   #admitOrQueue(upload: Upload): boolean {
     const { account, isWrite } = upload
-    const mayReceive = isWrite
-      ? !this.#waiting.has(account) && this.#mayReceive(account, upload)
-      : this.#hasRoomFor(upload)
-    if (mayReceive) this.#admit(upload)
-    else if (isWrite) this.#enqueue(this.#waiting, this.#move(upload, 'waiting'))
-    else account.retry(this.#retrying(this.#move(upload, 'waiting')))
+    const mayReceive =
+      !(isWrite && this.#waitingWrites.has(account)) && this.#mayReceive(account, upload)
+    this.#move(upload, mayReceive ? 'receiving' : 'waiting')
     return mayReceive
   }
 
-  #retrying(upload: Upload): () => boolean {
-    return () => {
-      if (upload.stage !== 'waiting') return true
-      if (!this.#hasRoomFor(upload)) return false
-      this.#admit(upload)
-      upload.uploader.onUploadResumed()
-      return true
-    }
-  }
-
-  #enqueue(queue: FairQueue<ConnectionAccount, Upload>, upload: Upload): void {
-    queue.add(upload.account, upload)
-    this.#governor.retry(this.#resume)
-  }
-
-  readonly #mayReceive = (account: ConnectionAccount, upload: Upload): boolean =>
-    this.#admitted.has(account) ? this.#admittedBytes < this.maxBytes : this.#hasRoomFor(upload)
-
   /** The only upload may exceed the room, or it could wait forever. */
-  #hasRoomFor({ account, bytes }: Upload): boolean {
-    const { receiving, complete, running } = this.#counts
-    return account.hasRoom(receiving + complete + running === 0 ? 0 : bytes)
-  }
+  readonly #mayReceive = (account: ConnectionAccount, { isWrite, bytes }: Upload): boolean =>
+    isWrite && (this.#admitted.get(account) ?? 0) > 0
+      ? this.#admittedBytes < this.maxBytes
+      : account.hasRoom(this.#counts.admitted === 0 ? 0 : bytes)
 
   /** One write always runs, or a memory full of complete ones would stay so. */
   readonly #mayRun = (account: ConnectionAccount, { bytes }: Upload): boolean =>
     this.#counts.running === 0 || account.hasRoomToFinish(COPIES * bytes)
 
-  /** Returns whether no write is left in a queue. */
+  /** Returns whether the queues are empty. */
   readonly #resume = (): boolean => {
-    while (this.#complete.size + this.#waiting.size > 0) {
-      const upload = this.#complete.take(this.#mayRun) ?? this.#waiting.take(this.#mayReceive)
+    while (this.#complete.size + this.#waitingWrites.size + this.#waitingOthers.size > 0) {
+      const upload =
+        this.#complete.take(this.#mayRun) ??
+        this.#waitingWrites.take(this.#mayReceive) ??
+        this.#waitingOthers.take(this.#mayReceive)
       if (upload === undefined) return false
-      if (upload.stage === 'complete') this.#move(upload, 'running')
-      else this.#admit(upload)
+      this.#move(upload, upload.stage === 'complete' ? 'running' : 'receiving')
       upload.uploader.onUploadResumed()
     }
     return true
   }
 
-  #admit(upload: Upload): void {
-    this.#move(upload, 'receiving')
-    if (upload.isWrite) this.#countAdmitted(upload, 1)
-  }
-
-  #countAdmitted({ account, bytes }: Upload, sign: 1 | -1): void {
-    const count = (this.#admitted.get(account) ?? 0) + sign
-    if (count === 0) this.#admitted.delete(account)
-    else this.#admitted.set(account, count)
-    this.#admittedBytes += sign * bytes
-  }
-
-  #move(upload: Upload, stage: Upload['stage']): Upload {
+  /** An upload's queue and its charges follow from its stage. */
+  #move(upload: Upload, stage: Upload['stage']): void {
+    this.#queueOf(upload)?.delete(upload.account, upload)
     this.#charge(upload, -1)
     upload.stage = stage
     this.#charge(upload, 1)
-    return upload
+    const queue = this.#queueOf(upload)
+    queue?.add(upload.account, upload)
+    if (queue !== undefined) this.#governor.retry(this.#resume)
+  }
+
+  #queueOf({ stage, isWrite }: Upload): FairQueue<ConnectionAccount, Upload> | undefined {
+    if (stage === 'waiting') return isWrite ? this.#waitingWrites : this.#waitingOthers
+    return stage === 'complete' ? this.#complete : undefined
   }
 
   /** Releasing a transfer counts as progress, so every received chunk does. */
-  #charge({ account, stage, bytes, receivedBytes }: Upload, sign: 1 | -1): void {
-    if (stage === 'login' || stage === 'waiting' || stage === 'ended') return
-    this.#counts[stage] += sign
+  #charge(upload: Upload, sign: 1 | -1): void {
+    if (!isAdmitted(upload)) return
+    const { account, stage, isWrite, bytes, receivedBytes } = upload
+    this.#counts.admitted += sign
+    if (isWrite) {
+      this.#admitted.set(account, (this.#admitted.get(account) ?? 0) + sign)
+      this.#admittedBytes += sign * bytes
+    }
     if (stage === 'receiving') {
       const transferBytes = Math.max(receivedBytes, SMALL_REQUEST_BYTES)
       account.adjust('transfer', sign * transferBytes)
       account.adjust('expected', sign * Math.max(0, bytes - transferBytes))
     } else account.adjust('work', sign * bytes)
-    if (stage === 'running') account.adjust('expected', sign * COPIES * bytes)
+    if (stage !== 'running') return
+    this.#counts.running += sign
+    account.adjust('expected', sign * COPIES * bytes)
   }
+}
+
+function isAdmitted({ stage }: Upload): boolean {
+  return stage === 'receiving' || stage === 'complete' || stage === 'running'
 }
