@@ -2,9 +2,8 @@
 
 import { CountedWarnings } from '../base/counted-warnings.ts'
 import type { Clock, Logger } from '../base/ports.ts'
-import type { AccountClient, Application } from './account-client.ts'
 import { LEASE_BYTES } from './budget.ts'
-import { ClientTable } from './client-table.ts'
+import { ClientTable, type AccountClient, type Application } from './client-table.ts'
 import { ConnectionAccount } from './connection-account.ts'
 import type { MemoryGovernor } from './governor.ts'
 import type { Charge } from './ledger.ts'
@@ -60,9 +59,8 @@ export class ClientAccounts {
     if (this.#open.size >= this.maxConnections && !this.#mayReplace(host)) return 'max-connections'
     if (this.governor.freeBytes < 0) return 'memory'
     const account = new ConnectionAccount(this.governor, this.clients.enter('', host))
-    join(account)
+    account.balance.count('connections', 1)
     this.#open.set(account, { charge: 'work', bytes: CONNECTION_BYTES[transport] })
-    this.governor.connections++
     this.governor.connectionBytes += CONNECTION_BYTES[transport]
     account.reserve('work', CONNECTION_BYTES[transport])
     account.onRefused = this.#onRefused
@@ -77,8 +75,10 @@ export class ClientAccounts {
     if (!this.identify(account, name)) return 'memory'
     if (this.#open.size <= this.maxConnections) return undefined
     const majority = this.#majority()
-    const newest = [...this.#open.keys()].findLast((one) => majority?.connections.has(one))
-    if (newest === undefined || majority?.connections.has(account)) return 'max-connections'
+    const isInMajority = ({ client }: ConnectionAccount): boolean =>
+      client === majority || client.application === majority
+    const newest = [...this.#open.keys()].findLast(isInMajority)
+    if (newest === undefined || isInMajority(account)) return 'max-connections'
     this.#disconnect(newest)
     return undefined
   }
@@ -88,13 +88,10 @@ export class ClientAccounts {
     const own = this.#open.get(account)
     if (own === undefined) return true
     recharge(account, own, 'held')
-    const client = this.clients.enter(name, account.client.host)
-    if (client !== account.client) {
-      account.balance.moveTo(client.balance)
-      this.#leave(account)
-      account.client = client
-      join(account)
-    }
+    const former = account.client
+    account.client = this.clients.enter(name, former.host)
+    if (account.client !== former) account.balance.moveTo(account.client.balance)
+    this.clients.departIfEmpty(former)
     // Only a connection that is newer than the shortage has grown by its own size.
     const isNew = account.balance.growthOf('held') >= own.bytes
     account.isRefused ||= isNew && !account.mayGrow()
@@ -119,18 +116,23 @@ export class ClientAccounts {
     const own = this.#open.get(account)
     if (own === undefined) return
     this.#open.delete(account)
-    this.governor.connections--
+    account.balance.count('connections', -1)
     this.governor.connectionBytes -= own.bytes
     account.release(own.charge, own.bytes)
-    account.client.takeTraffic(account)
-    this.#leave(account)
+    account.passOnTraffic()
+    this.clients.departIfEmpty(account.client)
+  }
+
+  /** Brings the traffic of all clients up to date. */
+  readonly collectTraffic = (): void => {
+    for (const account of this.#open.keys()) account.passOnTraffic()
   }
 
   /** `afterMs` is the planned time since the previous tick. */
   tick(afterMs: number): void {
     const { governor } = this
     governor.tick(afterMs)
-    this.clients.tick()
+    this.clients.tick(this.collectTraffic)
     if (this.#refused !== undefined && !governor.isTight) this.#refused = undefined
     if (!governor.isWorkWaiting || governor.spareBytes >= 0) return
     if (governor.runMs < this.#stallCheckDueMs) return
@@ -148,12 +150,12 @@ export class ClientAccounts {
   }
 
   readonly #onRefused = (client: AccountClient): void => {
-    const { balance, connections } = groupOf(client)
+    const { balance } = groupOf(client)
     this.#refused = client
     this.#warnings.warn('short', 'memory is short: refusing a client that keeps growing', {
       client: client.application.name,
       'remote-host': client.host,
-      connections: connections.size,
+      connections: balance.countOf('connections'),
       bytes: balance.allocatedBytes,
     })
   }
@@ -166,13 +168,6 @@ export class ClientAccounts {
     if (this.#open.size >= this.maxConnections + HANDSHAKES_BEYOND_LIMIT) return false
     const majority = this.#majority()
     return majority !== undefined && !('host' in majority && majority.host === host)
-  }
-
-  #leave(account: ConnectionAccount): void {
-    const { client } = account
-    client.connections.delete(account)
-    client.application.connections.delete(account)
-    this.clients.departIfEmpty(client)
   }
 
   /**
@@ -225,9 +220,4 @@ function recharge(account: ConnectionAccount, own: OwnCharge, charge: Charge): v
   account.reserve(charge, own.bytes)
   account.release(own.charge, own.bytes)
   own.charge = charge
-}
-
-function join(account: ConnectionAccount): void {
-  account.client.connections.add(account)
-  account.client.application.connections.add(account)
 }

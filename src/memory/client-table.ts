@@ -1,21 +1,53 @@
 /** The clients that a member knows, by name and address: those that hold memory, and some that have left. */
 
 import type { Clock } from '../base/ports.ts'
-import { AccountClient, Application } from './account-client.ts'
-import type { Balance } from './ledger.ts'
+import { LEASE_BYTES } from './budget.ts'
+import { Balance } from './ledger.ts'
 
 /** A script may connect for each call, and still leak leases or keep a member busy. */
 export const DEPARTED_MAX = 1000
 /** Rates cover the current period and the one before it. */
 export const PERIOD_MS = 5000
 
+/** The clients of one user or certificate name, by address. Those without a name have the empty one. */
+export interface Application {
+  readonly name: string
+  readonly balance: Balance
+  readonly clients: Map<string, AccountClient>
+}
+
+/** An application's instances at one address. */
+export class AccountClient {
+  readonly application: Application
+  readonly host: string
+  readonly balance: Balance
+  /** Its traffic in the current period, and in the one before. */
+  current = { calls: 0, bytes: 0 }
+  previous = { calls: 0, bytes: 0 }
+
+  constructor(application: Application, host: string) {
+    this.application = application
+    this.host = host
+    this.balance = new Balance(application.balance)
+  }
+
+  /** The existing leases that it was granted through this member. */
+  get leases(): number {
+    return this.balance.bytesOf('leases') / LEASE_BYTES
+  }
+
+  countLease(change: 1 | -1): void {
+    if (change > 0) this.balance.reserve('leases', LEASE_BYTES)
+    else this.balance.release('leases', LEASE_BYTES)
+  }
+}
+
 export class ClientTable {
   readonly #clock: Clock
   readonly #total: Balance
   readonly #applications = new Map<string, Application>()
-  readonly #present = new Map<string, AccountClient>()
   /** Oldest first. */
-  readonly #departed = new Map<string, AccountClient>()
+  readonly #departed = new Set<AccountClient>()
   #startMs: { readonly previous: number; readonly current: number }
 
   constructor(clock: Clock, total: Balance) {
@@ -31,74 +63,62 @@ export class ClientTable {
 
   /** Returns the client for a new connection. */
   enter(name: string, host: string): AccountClient {
-    const key = keyOf(name, host)
-    const application = this.#applications.get(name) ?? new Application(name, this.#total)
-    const client =
-      this.#present.get(key) ?? this.#departed.get(key) ?? new AccountClient(application, host)
-    if (client.application !== application) client.balance.moveTo(application.balance)
-    client.application = application
+    const application = this.#applications.get(name) ?? {
+      name,
+      balance: new Balance(this.#total),
+      clients: new Map<string, AccountClient>(),
+    }
+    const client = application.clients.get(host) ?? new AccountClient(application, host)
     this.#applications.set(name, application)
-    this.#departed.delete(key)
-    this.#present.set(key, client)
+    application.clients.set(host, client)
+    this.#departed.delete(client)
     return client
   }
 
   /** A client stays present while its abandoned calls hold memory, so reconnecting gains it nothing. */
   departIfEmpty(client: AccountClient): void {
-    const { application, host, connections, balance } = client
-    if (connections.size > 0 || balance.allocatedBytes > 0) return
-    const key = keyOf(application.name, host)
-    this.#present.delete(key)
-    if (!isWorthListing(client)) return
-    this.#departed.set(key, client)
-    if (this.#departed.size <= DEPARTED_MAX) return
-    const [smallest] = [...this.#departed].reduce((a, b) => (b[1].leases < a[1].leases ? b : a))
-    this.#departed.delete(smallest)
+    const { balance, leases, current, previous } = client
+    if (balance.countOf('connections') + balance.allocatedBytes > 0) return
+    this.#departed.add(client)
+    if (leases + current.calls + previous.calls === 0) this.#forget(client)
+    else if (this.#departed.size > DEPARTED_MAX)
+      this.#forget([...this.#departed].reduce((a, b) => (b.leases < a.leases ? b : a)))
   }
 
   /** Returns the client, or else the named application, that has more than `count` connections. */
   withConnectionsAbove(count: number): AccountClient | Application | undefined {
-    for (const application of this.#applications.values()) {
-      if (application.connections.size <= count) continue
-      for (const { client } of application.connections) {
-        if (client.connections.size > count) return client
-      }
-      if (application.name !== '') return application
-    }
-    return undefined
+    const isAbove = ({ balance }: AccountClient | Application): boolean =>
+      balance.countOf('connections') > count
+    const application = [...this.#applications.values()].find(isAbove)
+    const client = [...(application?.clients.values() ?? [])].find(isAbove)
+    return client ?? (application?.name === '' ? undefined : application)
   }
 
-  /** Returns all clients, with their traffic up to now. */
   list(): AccountClient[] {
-    for (const client of this.#present.values()) {
-      for (const connection of client.connections) client.takeTraffic(connection)
-      this.departIfEmpty(client)
-    }
-    for (const [key, client] of this.#departed) {
-      if (!isWorthListing(client)) this.#departed.delete(key)
-    }
-    return [...this.#present.values(), ...this.#departed.values()]
+    const all = (): AccountClient[] =>
+      [...this.#applications.values()].flatMap(({ clients }) => [...clients.values()])
+    for (const client of all()) this.departIfEmpty(client)
+    return all()
   }
 
-  tick(): void {
+  /** Calls `collectTraffic` before a period ends. */
+  tick(collectTraffic: () => void): void {
     const nowMs = this.#clock.nowMs()
     if (nowMs - this.#startMs.current < PERIOD_MS) return
     this.#startMs = { previous: this.#startMs.current, current: nowMs }
+    collectTraffic()
     for (const client of this.list()) {
       client.previous = client.current
       client.current = { calls: 0, bytes: 0 }
     }
-    for (const [name, { balance }] of this.#applications) {
-      if (balance.isEmpty) this.#applications.delete(name)
+    for (const [name, { balance, clients }] of this.#applications) {
+      if (balance.isEmpty && clients.size === 0) this.#applications.delete(name)
     }
     this.#total.assertSums()
   }
-}
 
-function isWorthListing(client: AccountClient): boolean {
-  return client.leases > 0 || client.recentCalls > 0
-}
-
-function keyOf(name: string, host: string): string {
-  return `${host} ${name}`
+  #forget(client: AccountClient): void {
+    this.#departed.delete(client)
+    client.application.clients.delete(client.host)
+  }
 }

@@ -1,6 +1,6 @@
 /** One connection's memory, and its progress. Its charges can outlast it, as its proposals do. */
 
-import type { AccountClient, GroupedConnection } from './account-client.ts'
+import type { AccountClient } from './client-table.ts'
 import type { MemoryGovernor } from './governor.ts'
 import { Balance, type Charge } from './ledger.ts'
 
@@ -20,12 +20,13 @@ export interface SocketProbe {
   reset(): void
 }
 
-export class ConnectionAccount implements GroupedConnection {
+export class ConnectionAccount {
   readonly governor: MemoryGovernor
   readonly balance: Balance
   client: AccountClient
-  /** The calls in flight, the streams that renew leases, and the watches. */
-  readonly counts = { calls: 0, renewals: 0, watches: 0 }
+  /** The calls in flight, and the streams that renew leases. */
+  readonly counts = { calls: 0, renewals: 0 }
+  /** It counts its own traffic, because its first call comes before its user is known. */
   readonly traffic = { calls: 0, bytes: 0 }
   /** Whether it stays open only to tell its client why it is refused. */
   isRefused = false
@@ -77,7 +78,7 @@ export class ConnectionAccount implements GroupedConnection {
 
   /** `change` is 1 for a new watch, and -1 for one that ends. */
   countWatch(bytes: number, change: 1 | -1): void {
-    this.counts.watches += change
+    this.balance.count('watches', change)
     this.adjust('held', change * bytes)
   }
 
@@ -89,6 +90,12 @@ export class ConnectionAccount implements GroupedConnection {
   onSent(bytes: number): void {
     this.traffic.bytes += bytes
     this.governor.onAllocated(bytes)
+  }
+
+  passOnTraffic(): void {
+    this.client.current.calls += this.traffic.calls
+    this.client.current.bytes += this.traffic.bytes
+    this.traffic.calls = this.traffic.bytes = 0
   }
 
   /** Whether it may open a stream or a watch. Reserve its memory first, if that is known. */

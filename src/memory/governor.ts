@@ -12,7 +12,6 @@ const COPIED_BYTES_MAX = 256 * 1024
 
 export class MemoryGovernor implements ClientUse {
   readonly total = new Balance()
-  connections = 0
   connectionBytes = 0
   /** The planned intervals of all ticks so far, so that a pause is not blamed on a client. */
   runMs = 0
@@ -47,6 +46,10 @@ export class MemoryGovernor implements ClientUse {
   }
 
   // ClientUse
+
+  get connections(): number {
+    return this.total.countOf('connections')
+  }
 
   get heldBytes(): number {
     return this.total.bytesOf('held')

@@ -16,21 +16,30 @@ import { assert } from '../base/assert.ts'
  * - `expected`: what admitted work has yet to allocate, so that no sample shows it
  * - `leases`: counts toward the limit for keys
  */
-export type Charge = keyof typeof COLUMNS
+export type Charge = 'held' | 'work' | 'transfer' | 'expected' | 'leases'
+/** A balance counts these besides its bytes. */
+type Tally = 'connections' | 'watches'
 
-const COLUMNS = { held: 0, work: 1, transfer: 2, expected: 3, leases: 4 } as const
-const CHARGES = Object.keys(COLUMNS) as Charge[]
+const COLUMNS = {
+  held: 0,
+  work: 1,
+  transfer: 2,
+  expected: 3,
+  leases: 4,
+  connections: 5,
+  watches: 6,
+} as const
 
 /** An array is faster to index than an object, and every call is charged several times. */
-type Row = [number, number, number, number, number]
-type Column = (typeof COLUMNS)[Charge]
+type Row = [number, number, number, number, number, number, number]
+type Column = (typeof COLUMNS)[Charge | Tally]
 
 export class Balance {
   #parent: Balance | undefined
   /** The balances below this one that are not empty. */
   #parts: Set<Balance> | undefined
-  readonly #bytes: Row = [0, 0, 0, 0, 0]
-  readonly #baseline: Row = [0, 0, 0, 0, 0]
+  readonly #bytes: Row = [0, 0, 0, 0, 0, 0, 0]
+  readonly #baseline: Row = [0, 0, 0, 0, 0, 0, 0]
   #totalBytes = 0
 
   constructor(parent?: Balance) {
@@ -53,6 +62,14 @@ export class Balance {
 
   bytesOf(charge: Charge): number {
     return this.#bytes[COLUMNS[charge]]
+  }
+
+  countOf(tally: Tally): number {
+    return this.#bytes[COLUMNS[tally]]
+  }
+
+  count(tally: Tally, change: 1 | -1): void {
+    this.#post(COLUMNS[tally], change, 0)
   }
 
   reserve(charge: Charge, bytes: number): void {
@@ -102,29 +119,23 @@ export class Balance {
   assertSums(): void {
     if (this.#parts === undefined) return
     for (const part of this.#parts) part.assertSums()
-    for (const charge of CHARGES) {
-      let bytes = this.bytesOf(charge)
-      for (const part of this.#parts) bytes -= part.bytesOf(charge)
-      assert(charge === 'leases' ? bytes >= 0 : bytes === 0, 'a balance is the sum of its parts', {
-        charge,
-        bytes,
-      })
+    for (const column of Object.values(COLUMNS)) {
+      let rest = this.#bytes[column]
+      for (const part of this.#parts) rest -= part.#bytes[column]
+      const isSum = column === COLUMNS.leases ? rest >= 0 : rest === 0
+      assert(isSum, 'a balance is the sum of its parts', { column, rest })
     }
   }
 
   #post(column: Column, bytes: number, baselineBytes: number): void {
-    this.#add(column, bytes, baselineBytes)
-    for (let above = this.#parent; above !== undefined; above = above.#parent)
-      above.#add(column, bytes, baselineBytes)
-  }
-
-  #add(column: Column, bytes: number, baselineBytes: number): void {
     const wasEmpty = this.isEmpty
     this.#bytes[column] += bytes
     this.#totalBytes += bytes
     if (baselineBytes !== 0) this.#baseline[column] += baselineBytes
     if (this.isEmpty) this.#baseline.fill(0)
-    if (this.#parent === undefined || wasEmpty === this.isEmpty) return
+    if (this.#parent === undefined) return
+    this.#parent.#post(column, bytes, baselineBytes)
+    if (wasEmpty === this.isEmpty) return
     const parts = (this.#parent.#parts ??= new Set())
     if (wasEmpty) parts.add(this)
     else parts.delete(this)

@@ -1,8 +1,9 @@
 /** Finds the account of a connection from its socket, in every protocol. */
 
-import { Application, AccountClient } from '../memory/account-client.ts'
+import { AccountClient } from '../memory/client-table.ts'
 import { ConnectionAccount } from '../memory/connection-account.ts'
 import { MemoryGovernor } from '../memory/governor.ts'
+import { Balance } from '../memory/ledger.ts'
 
 /** It is a property, because node:http2 shows only a proxy of its socket. */
 const ACCOUNT = Symbol('account')
@@ -32,5 +33,6 @@ export function unlimitedGovernor(): MemoryGovernor {
 
 /** For callers that are no clients, such as the member's own jobs. */
 export function unlimitedAccount(governor = unlimitedGovernor()): ConnectionAccount {
-  return new ConnectionAccount(governor, new AccountClient(new Application('', governor.total), ''))
+  const application = { name: '', balance: new Balance(governor.total), clients: new Map() }
+  return new ConnectionAccount(governor, new AccountClient(application, ''))
 }

@@ -3,7 +3,7 @@
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import fc from 'fast-check'
 import { beforeEach, describe, expect, test, vi } from 'vitest'
-import type { AccountClient } from '../../src/memory/account-client.ts'
+import type { AccountClient } from '../../src/memory/client-table.ts'
 import { ClientAccounts } from '../../src/memory/client-accounts.ts'
 import type { ConnectionAccount } from '../../src/memory/connection-account.ts'
 import { MemoryGovernor } from '../../src/memory/governor.ts'

@@ -8,7 +8,7 @@ import {
 } from '../../codec/generated/clientspb.ts'
 import { LEASE_BYTES } from '../../memory/budget.ts'
 import type { ClientAccounts } from '../../memory/client-accounts.ts'
-import type { AccountClient } from '../../memory/account-client.ts'
+import type { AccountClient } from '../../memory/client-table.ts'
 
 /** With these limits, a report fits into one call between members. */
 const CLIENTS_MAX = 10_000
@@ -26,6 +26,7 @@ export const CLIENT_FIGURES = [
 ] as const
 
 export function reportClients(accounts: ClientAccounts): ClientList {
+  accounts.collectTraffic()
   const seconds = accounts.clients.recentMs / 1000
   const clients = accounts.clients.list().map((client) => useOf(client, seconds))
   return {
@@ -66,16 +67,16 @@ export function findClientOrName(
 }
 
 function useOf(client: AccountClient, seconds: number): ClientUse {
-  const { application, host, connections, leases, balance } = client
+  const { application, host, leases, balance, current, previous } = client
   return {
     name: application.name.slice(0, NAME_LENGTH_MAX),
     address: host,
-    connections: connections.size,
-    watches: [...connections].reduce((sum, { counts }) => sum + counts.watches, 0),
+    connections: balance.countOf('connections'),
+    watches: balance.countOf('watches'),
     leases,
     memoryBytes: Math.ceil(balance.allocatedBytes) + leases * LEASE_BYTES,
-    callsPerSecond: Math.ceil(client.recentCalls / seconds),
-    bytesPerSecond: Math.ceil(client.recentBytes / seconds),
+    callsPerSecond: Math.ceil((current.calls + previous.calls) / seconds),
+    bytesPerSecond: Math.ceil((current.bytes + previous.bytes) / seconds),
   }
 }
 
