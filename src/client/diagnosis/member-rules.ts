@@ -1,6 +1,7 @@
 /** The rules about membership, leadership and replication. */
 
 import { grouped } from '../../base/amounts.ts'
+import { isRefusal } from '../refusals.ts'
 import {
   BEHIND_MS,
   REFUSED,
@@ -81,7 +82,7 @@ export function reachability(facts: ClusterFacts): Verdict[] {
 }
 
 function adviceFor(reason: string, isAnyUp: boolean): string {
-  if (reason.includes(REFUSED))
+  if (reason.includes(REFUSED) || isRefusal(new Error(reason), 'short-of-memory'))
     return 'It is running. Read its log, or run "quorate clients" as a user or with a certificate that no application shares.'
   return isAnyUp
     ? 'Check that it runs and that this machine may connect to it. Replace a member that is lost.'

@@ -4,6 +4,7 @@ import { diagnose, type Check } from '../../../src/client/diagnosis/diagnose.ts'
 import { TIMED_OUT } from '../../../src/client/diagnosis/facts.ts'
 import type * as facts from '../../../src/client/diagnosis/facts.ts'
 import { productionSteps } from '../../../src/client/diagnosis/production-steps.ts'
+import { OUT_OF_MEMORY } from '../../../src/rpc/memory-errors.ts'
 
 const DAY_MS = 86_400_000
 const GIB = 2 ** 30
@@ -344,8 +345,11 @@ test.for([
   expect(diagnose(cluster(first ?? {}, second ?? {}, {})).findings).toHaveLength(count)
 })
 
-test('a member that refuses the connection is not taken for a lost one', () => {
-  const full = { ...DOWN, status: 'n3 refused the connection: the member is short of memory' }
+test.each([
+  ['the connection', 'n3 refused the connection: the member is short of memory'],
+  ['the call', OUT_OF_MEMORY],
+])('a member that refuses %s is not taken for a lost one', (_, status) => {
+  const full = { ...DOWN, status }
   const textOf = (third: Change): string => JSON.stringify(diagnose(cluster({}, {}, third)))
   expect(textOf(DOWN)).toContain('Replace a member')
   expect(textOf(full)).not.toContain('Replace a member')
