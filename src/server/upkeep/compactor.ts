@@ -24,9 +24,10 @@ import { delay, nextTurn } from '../turn.ts'
 const SLICE_WORK = 100
 /**
  * A busy turn adds more records than that, so history would grow despite the compactions. A slice
- * therefore grows with the records added since the last one. Each is visited and discarded.
+ * therefore grows with the records added since the last one. Only every other slice walks the index,
+ * and a record may cost the visit of a key too, so 4 would just keep level.
  */
-const WORK_PER_NEW_RECORD = 3
+const WORK_PER_NEW_RECORD = 6
 const SLICE_WORK_MAX = 5000
 /** Records that are not in the page cache take far longer, so a slice is limited in time too. */
 const MS_PER_WORK_MAX = 0.02

@@ -385,18 +385,20 @@ describe('stopping', () => {
   })
 })
 
-test('a compaction removes records faster than busy turns add them', async () => {
-  const harness = await Harness.filled(10, 400)
-  harness.compact(4001)
-  await harness.runUntil(() => harness.records < 4000)
-  let added = 0
-  while (harness.store.finishedCompactRevision < 4001) {
-    // One busy turn follows each slice.
-    for (let i = 0; i < 300; i++) harness.put(`a${added++ % 10}`)
-    const before = harness.records
-    await harness.runUntil(
-      () => harness.records < before || harness.store.finishedCompactRevision === 4001,
-    )
-  }
-  expect(added).toBeLessThan(4000)
-})
+test.each([
+  { keys: 10, versions: 400 },
+  { keys: 4000, versions: 2 },
+])(
+  'a compaction of $keys keys with $versions versions removes records faster than busy turns add them',
+  async ({ keys, versions }) => {
+    const harness = await Harness.filled(keys, versions)
+    const revision = harness.store.currentRevision
+    harness.compact(revision)
+    let added = 0
+    await harness.runUntil(() => {
+      for (let i = 0; i < 100; i++) harness.put(`a${added++ % 10}`)
+      return harness.store.finishedCompactRevision === revision
+    })
+    expect(added).toBeLessThan(keys * (versions - 1))
+  },
+)
