@@ -95,10 +95,11 @@ export class ClientTable {
   }
 
   list(): AccountClient[] {
-    const all = (): AccountClient[] =>
-      [...this.#applications.values()].flatMap(({ clients }) => [...clients.values()])
-    for (const client of all()) this.departIfEmpty(client)
-    return all()
+    // A departure may evict a later client, which a copy of the table would bring back.
+    for (const { clients } of this.#applications.values()) {
+      for (const client of clients.values()) this.departIfEmpty(client)
+    }
+    return [...this.#applications.values()].flatMap(({ clients }) => [...clients.values()])
   }
 
   /** Calls `collectTraffic` before a period ends. */

@@ -56,6 +56,18 @@ test('a stream of new addresses takes bounded room, and displaces no client with
   expect(clients[0]).toMatchObject({ address: 'host 0', leases: 1 })
 })
 
+test('a client whose call outlasts its connection displaces only one other from a full table', () => {
+  const late = connect('late')
+  late.reserve('work', 1)
+  const others = Array.from({ length: DEPARTED_MAX }, (_, i) => connect(`host ${i}`))
+  for (const account of [late, ...others]) {
+    account.traffic.calls++
+    accounts.close(account)
+  }
+  late.release('work', 1)
+  expect(reportClients(accounts).clients.length).toBe(DEPARTED_MAX)
+})
+
 test.each([
   { freeSteps: 2.5, heldSteps: [9, 8], named: ['0'] },
   { freeSteps: 10, heldSteps: [9, 8], named: [] },
