@@ -145,6 +145,18 @@ test('a count ends beside a faster writer, and is never repeated', () => {
   expect(read).not.toHaveBeenCalled()
 })
 
+test('a count may fall to zero, and fails an assertion below that', () => {
+  const subject = new Subject()
+  subject.put(['a/1'], 'x')
+  const revision = { main: subject.store.currentRevision, sub: 0 }
+  subject.setQuota('a/')
+  subject.settle()
+  const { count } = subject.table.all[0]!
+  count.onDiscarded(k('a/1'), revision, subject.storedBytes('a/'))
+  expect(count.bytes).toBe(0)
+  expect(() => count.onDiscarded(k('a/1'), revision, 1)).toThrow('only bytes that were counted')
+})
+
 test('ignores and lists the bad quotas that an older release has accepted', () => {
   const subject = new Subject()
   subject.setQuota('')
