@@ -21,9 +21,15 @@ const PAGE_BYTES = 4096
 const KERNEL_AGE_MS = { resident: 25, sockets: 1000 }
 /** With a smaller heap and fewer buffers, full collections are too short and rare for `#countBuffersWithHeap` to matter. */
 const SMALL_BYTES = 48 * 1024 * 1024
+/**
+ * The slab from which Node cuts small buffers. Each cached log entry can keep a whole slab alive, so with
+ * the 64 KiB of newer Node releases, 128 KiB of short entries could hold over 100 MiB.
+ */
+const BUFFER_POOL_BYTES = 8 * 1024
 
 /** Governs the calling thread from now on. It sets flags of the whole process, so an embedded server does not call it. */
 export function governProcess(budget: MemoryBudget): MemoryGovernor {
+  Buffer.poolSize = BUFFER_POOL_BYTES
   // Without a container's limit, the control group may be that of other programs too.
   const sockets = isMainThread && budget.keySource === 'container' ? socketCounter() : undefined
   const limits = { ...budget, heapLimitBytes: heapLimitBytes() }
