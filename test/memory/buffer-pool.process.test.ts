@@ -22,6 +22,7 @@ const PROBE = `
 const bed = new TestBed()
 afterAll(() => bed.cleanUp())
 
+// Windows has no SIGUSR2.
 test.runIf(process.platform !== 'win32')(
   'a short put between many gets keeps no large slab alive',
   async (context) => {
