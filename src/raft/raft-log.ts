@@ -23,6 +23,7 @@
 import { assert } from '../base/assert.ts'
 import { bisect } from '../base/bisect.ts'
 import { CachedEntry } from './cached-entry.ts'
+import { EntrySlab } from './entry-slab.ts'
 import type { Entry, EntryType, InitialState } from './types.ts'
 
 /** The bytes that each entry counts toward size limits, in addition to its data. */
@@ -83,6 +84,9 @@ export class RaftLog {
   #unappliedBytes = 0
   /** The size of the entries in memory up to `applying`. */
   #cachedBytes = 0
+  readonly #slab = new EntrySlab()
+  /** The cached entries up to this index have been packed. */
+  #packed = 0
   #write: LogWrite | undefined
   /** The index of the last founding entry, or 0. */
   readonly #lastFoundingIndex: number
@@ -317,9 +321,14 @@ export class RaftLog {
     this.#applied = index
   }
 
-  /** Once the applied entries exceed `maxBytes`, evicts down to half of that, to do it rarely. */
+  /** Once the applied entries exceed `maxBytes`, evicts down to half of that, to do it rarely. Packs the rest. */
   shrinkCache(maxBytes: number): void {
     if (this.#cachedBytes > maxBytes) this.#evict(this.#applied, maxBytes / 2)
+    const end = this.#applied - this.#evicted
+    for (let at = Math.max(0, this.#packed - this.#evicted); at < end; at++) {
+      this.#entries[at] = this.#slab.pack(this.#entries[at] as Entry)
+    }
+    this.#packed = this.#applied
   }
 
   /** Evicts the entries up to `index`, but stops when only `keptBytes` are left. */

@@ -448,8 +448,9 @@ export class RawNode {
 
   /** Everything up to `index` is in the state machine. */
   applied(index: number): void {
+    const { maxCachedBytes = Infinity } = this.#raft.config
     this.#raft.log.appliedTo(index)
-    this.#raft.log.shrinkCache(this.#raft.config.maxCachedBytes ?? Infinity)
+    if (maxCachedBytes < Infinity) this.#raft.log.shrinkCache(maxCachedBytes)
     maybeTakeOver(this.#raft)
   }
 

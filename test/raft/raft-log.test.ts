@@ -369,3 +369,29 @@ test('eviction bounds the applied entries in memory, and keeps their terms and a
   log.compact(4)
   expect([3, 4, 5, 6].map((index) => log.term(index))).toEqual([undefined, 2, 2, 5])
 })
+
+test('cached entries keep their data, but not the larger buffers in which they arrived', () => {
+  const maxBytes = 128 * 1024
+  const sizes = fc.oneof(fc.nat(100), fc.nat(16 * 1024))
+  const law = fc.property(fc.array(fc.array(sizes), { minLength: 5 }), (batches) => {
+    const log = logOf()
+    const sent: Uint8Array[] = []
+    for (const batch of batches) {
+      for (const size of batch) {
+        sent.push(new Uint8Array(64 * 1024).subarray(0, size).fill(sent.length + 1))
+        log.append(1, 'EntryNormal', sent.at(-1)!)
+      }
+      log.beginWrite()
+      log.finishWrite()
+      log.commitTo(log.lastIndex)
+      log.beginApply(Infinity)
+      log.appliedTo(log.lastIndex)
+      log.shrinkCache(maxBytes)
+    }
+    const cached = log.slice(log.evicted + 1, log.lastIndex, Infinity)
+    for (const { index, data } of cached) expect(Buffer.compare(data, sent[index - 1]!)).toBe(0)
+    const buffers = [...new Set(cached.map(({ data }) => data.buffer))]
+    expect(buffers.reduce((sum, { byteLength }) => sum + byteLength, 0)).toBeLessThan(3 * maxBytes)
+  })
+  fc.assert(law)
+})
