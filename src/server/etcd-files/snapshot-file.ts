@@ -13,8 +13,8 @@ import { nextTurn } from '../turn.ts'
 const HASH_BYTES = 32
 /** Pages fill whole sectors, so the remainder shows whether there is a hash. */
 const SECTOR_BYTES = 512
-/** The read-ahead size: most pages are small and adjacent. */
-const WINDOW_BYTES = 1024 * 1024
+/** The read-ahead size. Most pages are small and adjacent, but each jump to a branch allocates a new window. */
+const WINDOW_BYTES = 128 * 1024
 
 /** Reports that a pass over a file of `size` bytes has read `bytes` more. */
 export type OnRead = (pass: 'hash' | 'pages', bytes: number, size: number) => void
@@ -55,7 +55,7 @@ export class SnapshotFile implements ByteSource {
     }
   }
 
-  /** Like `findHashProblem`, but yields to other work after each megabyte. */
+  /** Like `findHashProblem`, but yields to other work after each window. */
   async hasRightHash(): Promise<boolean> {
     for (const steps = this.#checkHash(); ; await nextTurn()) {
       const { done, value } = steps.next()
