@@ -100,6 +100,8 @@ function divide(totalBytes: number, source: 'setting' | 'container' | 'machine')
     logCacheBytes: 128 * KIB,
     /** Entries that one follower has not acknowledged. After a start, they use the share of the log. */
     inflightBytes: shares.checkpointBytes,
+    /** Clients leave this much unused, because replication and the backup each copy a large value several times. */
+    marginBytesMin: 16 * MIB,
     // The rest are limits on one thing, which may use the shares that are empty.
     /** The key index and the leases. Beyond it, the member raises the NOSPACE alarm. */
     keyBytes,

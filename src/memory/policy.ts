@@ -59,6 +59,8 @@ export interface MemoryLimits {
   /** The budget's parts for garbage, and for the work of all clients. */
   readonly garbageBytes: number
   readonly workBytes: number
+  /** The memory that clients must leave unused, however small the limit. */
+  readonly marginBytesMin?: number
 }
 
 /** The growth since memory became short, of all clients and along the path of one connection. */
@@ -79,13 +81,18 @@ export class MemoryPolicy {
   readonly stepBytes: number
   readonly pacing: GarbagePacing
   readonly #limits: MemoryLimits
+  /** The part of `marginBytesMin` that the margin's steps do not cover. */
+  readonly #extraMarginBytes: number
   /** From the latest sample: the bytes that clients, and that keys, can safely add. */
   #free = { forClients: Infinity, residentForClients: Infinity, forKeys: Infinity }
   #socketBytes = 0
   #isTight = false
   /** V8 leaves its free pages out of the heap's size, so they show only as a drop from its peak. */
   #heapPages = { bytes: 0, peakBytes: 0 }
-  /** The free and the charged memory together, now and at most since the last collection. */
+  /**
+   * The free and the charged memory together, now and at most since the last collection. It leaves out
+   * the minimum that `freeBytes` grants, which would hide the garbage of a member with few clients.
+   */
   #capacity = { bytes: 0, peakBytes: 0 }
   /** The moment with the most connections. */
   #busiest = { connectionBytes: 0, nativeBytes: 0 }
@@ -102,6 +109,8 @@ export class MemoryPolicy {
   constructor(limits: MemoryLimits) {
     this.#limits = limits
     this.stepBytes = Math.min(limits.limitBytes, limits.heapLimitBytes) / STEPS
+    const marginBytes = (limits.limitBytes * MARGIN_STEPS) / STEPS
+    this.#extraMarginBytes = Math.max(0, (limits.marginBytesMin ?? 0) - marginBytes)
     this.pacing = new GarbagePacing(limits)
   }
 
@@ -120,7 +129,10 @@ export class MemoryPolicy {
     const residentForClients = unusedBytes + Math.min(Math.max(0, keptByGlibc), reusableBytes)
     this.#socketBytes = socketBytes
     this.#free = {
-      forClients: Math.min(residentForClients, heapLimitBytes * USABLE_HEAP_SHARE - heapBytes),
+      forClients: Math.min(
+        residentForClients - this.#extraMarginBytes,
+        heapLimitBytes * USABLE_HEAP_SHARE - heapBytes,
+      ),
       residentForClients,
       forKeys: unusedBytes + Math.min(keptByV8, reusableBytes),
     }
@@ -209,7 +221,7 @@ export class MemoryPolicy {
     const paced = this.pacing.collectionFor(sample)
     if (this.#collectingSinceMs !== undefined) return paced && 'scavenge'
     const isNeeded =
-      isWorkWaiting || this.#lacksKeyRoom || this.freeBytes(use) < LEVELS.tight * this.stepBytes
+      isWorkWaiting || this.#lacksKeyRoom || this.#free.forClients < LEVELS.tight * this.stepBytes
     const collection = (isNeeded ? this.#collectionForShortage(sample, use) : undefined) ?? paced
     if (collection === 'full' || collection === 'trim') this.#collectingSinceMs = sample.nowMs
     return collection
@@ -256,8 +268,9 @@ export class MemoryPolicy {
     if (forKeys === Infinity) return
     const marginBytes = KEY_STEPS.margin * step
     const clientRoom = Math.min(CLIENT_ROOM.steps * step, CLIENT_ROOM.bytesMax)
+    const shortBytes = LEVELS.short * step + this.#extraMarginBytes
     // A small store is not what clients lack, so keys give up no more than their own size.
-    const yieldedBytes = Math.min(LEVELS.short * step + clientRoom - use.heldBytes, keys.bytes)
+    const yieldedBytes = Math.min(shortBytes + clientRoom - use.heldBytes, keys.bytes)
     const floorBytes = Math.max(yieldedBytes, KEY_STEPS.floor * step)
     const checkpointBytes = keys.leases * CHECKPOINT.leaseBytes - CHECKPOINT.coveredSteps * step
     const roomBytes =
@@ -294,7 +307,7 @@ export class MemoryPolicy {
 
   #onFree(use: ClientUse): void {
     const freeBytes = this.freeBytes(use)
-    this.#capacity.bytes = freeBytes + use.heldBytes + use.drainingBytes
+    this.#capacity.bytes = this.#free.forClients + use.heldBytes + use.drainingBytes
     this.#isTight = freeBytes <= (this.#isTight ? RELAXED_STEPS : LEVELS.tight) * this.stepBytes
     if (this.roomAbove('full', use) >= 0) this.#failedCollections = 0
   }

@@ -35,7 +35,7 @@ export interface GovernedProcess {
   collect(collection: Collection): Promise<unknown>
   /** Sets by how much V8 lets its heap grow before it collects (with 0, V8 decides), and whether it compacts. */
   tuneHeap(growingPercent: number, compacts: boolean): void
-  /** Blocks the thread, unless clients wait for it. */
+  /** Frees the thread's garbage and blocks it, unless clients wait for it. */
   rest(ms: number): void
   /** Calls back after `ms`, or in the next turn for 0. It does not keep the process alive. */
   schedule(callback: () => void, ms: number): void

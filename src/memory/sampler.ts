@@ -22,8 +22,8 @@ const KERNEL_AGE_MS = { resident: 25, sockets: 1000 }
 /** With a smaller heap and fewer buffers, full collections are too short and rare for `#countBuffersWithHeap` to matter. */
 const SMALL_BYTES = 48 * 1024 * 1024
 /**
- * The slab from which Node cuts small buffers. Each cached log entry can keep a whole slab alive, so with
- * the 64 KiB of newer Node releases, 128 KiB of short entries could hold over 100 MiB.
+ * The slab from which Node cuts small buffers. A short record or response that waits in a queue keeps
+ * its whole slab alive, and newer Node releases would make that 64 KiB.
  */
 const BUFFER_POOL_BYTES = 8 * 1024
 
@@ -90,7 +90,10 @@ class Sampler implements GovernedProcess {
   }
 
   rest(ms: number): void {
-    if (!isMainThread) Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, ms)
+    if (isMainThread || ms === 0) return
+    // Buffers that have outlived a scavenge would stay for the whole pause.
+    this.#gc({ type: 'major' })
+    Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, ms)
   }
 
   schedule(callback: () => void, ms: number): void {

@@ -1,6 +1,7 @@
 /** The policy's decisions for a member of 256 MiB, whose step is 8 MiB and whose zero is at 232. */
 
 import { describe, expect, test } from 'vitest'
+import { memoryBudgetOf } from '../../src/memory/budget.ts'
 import { MemoryPolicy } from '../../src/memory/policy.ts'
 import type { ClientUse, MemorySample } from '../../src/memory/sample.ts'
 
@@ -25,7 +26,10 @@ class Subject {
   use!: ClientUse
 
   constructor(heapLimitMib = Infinity, limitMib = 256) {
-    const limits = { limitBytes: limitMib * MIB, heapLimitBytes: heapLimitMib * MIB }
+    const limits = {
+      ...memoryBudgetOf(0, 0, limitMib * MIB, Infinity),
+      heapLimitBytes: heapLimitMib * MIB,
+    }
     this.policy = new MemoryPolicy({ ...limits, garbageBytes: 15 * MIB, workBytes: 40 * MIB })
   }
 
@@ -112,6 +116,15 @@ test.each([
   },
 )
 
+test.each([
+  [128, 16],
+  [160, 16],
+  [192, 18],
+])('in %d MiB, clients leave a margin of %d', (limit, margin) => {
+  const { policy, use } = new Subject(Infinity, limit).at({ resident: 100 })
+  expect(limit - 100 - policy.freeBytes(use) / MIB).toBe(margin)
+})
+
 test('pages that V8 has returned are free for clients only once', () => {
   const subject = new Subject().at({ resident: 216, pages: 63, connected: 150 })
   const { policy, use } = subject.at({ resident: 210, pages: 57, connected: 150 })
@@ -180,6 +193,13 @@ describe('a collection', () => {
     const subject = new Subject().at({ resident: 150 })
     expect(subject.collection()).toBeUndefined()
     expect(subject.at(state).collection(isWorkWaiting)).toBe(collection)
+  })
+
+  test.each([0, 4])('runs near the limit even if clients hold only %d MiB', (held) => {
+    const subject = new Subject().at({ resident: 230, held })
+    expect(subject.collection()).toBeUndefined()
+    expect(subject.at({ resident: 233, held }).collection()).toBeUndefined()
+    expect(subject.at({ resident: 240, held }).collection()).toBe('full')
   })
 
   test('runs if what may be garbage leaves keys no room', () => {
