@@ -14,7 +14,7 @@ export function writeProofPage(rows, leftOut, build, isFull) {
   const missing = rows.filter(({ verdict }) => verdict === 'not run')
   if (missing.length > 0)
     throw new Error(
-      `${missing.length} of ${rows.length} steps have not run on this build; run "${command}" first`,
+      `${missing.length} of ${rows.length} steps have not run on this build and Node; run "${command}" first`,
     )
   const page = readFileSync(join(ROOT, PAGE), 'utf8')
   if (!GENERATED.test(page)) throw new Error(`${PAGE} lacks the comments around its results`)
@@ -39,7 +39,7 @@ function originOf(rows, build, command) {
   const minutes = Math.ceil(rows.reduce((sum, { seconds }) => sum + seconds, 0) / 60)
   return (
     `\`${command}\` ran on ${MANIFEST.version} (source digest \`${build}\`), with seed ${all('seed')}.\n` +
-    `It took ${minutes} min on ${all('machine')}.`
+    `It took ${minutes} min on ${all('machine')}, with Node ${all('node')} in the PATH.`
   )
 }
 

@@ -7,6 +7,7 @@ import { digestOfProduct, ROOT } from '../setup.mjs'
 
 const BUILDS = join(ROOT, 'dist-bench', 'release-checks')
 const KEPT_BUILDS = 5
+const NODE = process.versions.node
 
 export class Results {
   build = buildId()
@@ -20,10 +21,10 @@ export class Results {
     return (this.#runs[id] ?? Object.values(this.#runs)[0])?.seed
   }
 
-  /** A saved run counts only if it had the step's present command. */
+  /** A saved run counts only if it had the step's present command, and this Node. */
   of({ id, command, summary }) {
     const run = this.#runs[id]
-    if (run?.command !== command) return { verdict: 'not run' }
+    if (run?.command !== command || run.node !== NODE) return { verdict: 'not run' }
     const log = join(this.folder, run.log)
     if (!fs.existsSync(log)) return { verdict: 'not run' }
     const figures = summary?.(stripVTControlCharacters(fs.readFileSync(log, 'utf8')))
@@ -47,7 +48,7 @@ export class Results {
     // Another process may have run other checks in the meantime.
     this.#runs = readRuns(this.#file)
     const failures = (this.#runs[id]?.failures ?? 0) + (run.isOk ? 0 : 1)
-    this.#runs[id] = { command, seed, ...run, failures, log }
+    this.#runs[id] = { command, seed, node: NODE, ...run, failures, log }
     fs.writeFileSync(partial, `${JSON.stringify(this.#runs, undefined, 2)}\n`)
     fs.renameSync(partial, this.#file)
   }

@@ -69,6 +69,16 @@ describe.skipIf(isMissing(AS_ROOT))(suiteName('the checks before a release', AS_
     expect(check().calls).toHaveLength(2)
   })
 
+  test('reuse no result of another Node, and name theirs in the manual', async () => {
+    const { check, read, write } = await checkout()
+    write('other.cjs', "Object.defineProperty(process.versions, 'node', { value: '24.99.0' })")
+    const otherNode = { NODE_OPTIONS: '--require ./other.cjs' }
+    check()
+    expect(check([], otherNode).calls).toHaveLength(2)
+    expect(check(['--write-proof'], otherNode).status).toBe(0)
+    expect(read(PROOF)).toContain('with Node 24.99.0 in the PATH')
+  })
+
   test('stop if the sources change during a step', async () => {
     const { check } = await checkout()
     const stderr = expect.stringContaining('the sources changed')
