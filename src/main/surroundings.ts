@@ -26,7 +26,7 @@ import type { FoundingWitness } from '../server/bootstrap/founding-witness.ts'
 import type { AskAsNewcomer } from '../server/bootstrap/rejoin.ts'
 import type { PeerGateway } from '../server/cluster/peer-gateway.ts'
 import type { Config } from '../config/config.ts'
-import { writeBufferFor } from '../memory/budget.ts'
+import { LOG_THREAD_LIMIT_BYTES, writeBufferFor } from '../memory/budget.ts'
 import type { Log } from '../server/monitoring/logger.ts'
 import type { PeerMetrics } from '../server/monitoring/peer-metrics.ts'
 import { openFilesLimit } from '../server/monitoring/open-files.ts'
@@ -115,7 +115,7 @@ export function realSurroundings(config: Config, log: Log): Surroundings {
     keepsAlive: true,
     vacantDirectory: () => vacantDirectory(config, log),
     memberFolder: () => memberFolderIn(config.dataDirectory),
-    openStorage: (onFatal) => openStorage(config, log, onFatal),
+    openStorage: (onFatal) => openStorage(config, log, onFatal, { ownsProcess: true }),
     openTransport: (local) => listenForPeers(local, dialer, log),
     query: (url, timeoutMs) => askForCluster(url, timeoutMs, dialer),
     resolve: retryingLookup(log.logger('server')),
@@ -183,6 +183,7 @@ export async function openStorage(
   config: Config,
   log: Log,
   onFatal: (error: Error) => void,
+  { ownsProcess } = { ownsProcess: false },
 ): Promise<StorageResult> {
   const options = { onFatal, logger: log.logger('storage') }
   const { dataDirectory, walDirectory } = config
@@ -197,7 +198,9 @@ export async function openStorage(
   const extraOpenTables = extraTablesMax(openFilesLimit(), maxConnections, memory.extraOpenTables)
   const writeBufferBytes = writeBufferFor(config.quotaBackendBytes, memory.writeBufferBytes)
   const limits = { unsafeNoFsync, memory: { ...memory, extraOpenTables, writeBufferBytes } }
-  const stores = await openStores(opened.directory, { ...options, ...limits })
+  // The host of an embedded server may keep the pool busy.
+  const appendsInPool = ownsProcess && memory.limitBytes < LOG_THREAD_LIMIT_BYTES
+  const stores = await openStores(opened.directory, { ...options, ...limits, appendsInPool })
   if (!stores.ok) return stores
   const { entries, bytes } = stores.storage.recoveredLog
   options.logger.info('opened the data directory', {

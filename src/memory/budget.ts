@@ -18,6 +18,8 @@ const GIB = 1024 * MIB
 export const BUDGET_BYTES_MIN = 128 * MIB
 /** Up to this much memory, a member gives up some speed to save it. */
 export const TIGHT_BYTES = 512 * MIB
+/** Below this limit, the 8 MiB of the log's thread would leave a full leader no room for its backup. */
+export const LOG_THREAD_LIMIT_BYTES = 192 * MIB
 /** Node, the compiled program, and the threads of the log and the backup. */
 export const PROGRAM_BYTES = 64 * MIB
 /** A lease, as measured on a leader. */
@@ -100,9 +102,9 @@ function divide(totalBytes: number, source: 'setting' | 'container' | 'machine')
     logCacheBytes: 128 * KIB,
     /** Entries that one follower has not acknowledged. After a start, they use the share of the log. */
     inflightBytes: shares.checkpointBytes,
-    /** Clients leave this much unused, because replication and the backup each copy a large value several times. */
-    marginBytesMin: 16 * MIB,
     // The rest are limits on one thing, which may use the shares that are empty.
+    /** Clients leave this much unused. A new leader needs it to bring its followers and its backup up to date. */
+    marginBytesMin: 20 * MIB,
     /** The key index and the leases. Beyond it, the member raises the NOSPACE alarm. */
     keyBytes,
     keySource: source,

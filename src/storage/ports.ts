@@ -20,6 +20,8 @@ export interface StorageOptions {
   readonly files?: Files
   /** Skips syncing the Raft log: an append resolves once the operating system has it. */
   readonly unsafeNoFsync?: boolean
+  /** Writes the Raft log in libuv's pool, which saves the memory of a thread. */
+  readonly appendsInPool?: boolean
   /** This process has just written the tables, so they need no check. */
   readonly hasNewTables?: boolean
   readonly memory?: LevelMemory

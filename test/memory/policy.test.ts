@@ -117,9 +117,9 @@ test.each([
 )
 
 test.each([
-  [128, 16],
-  [160, 16],
-  [192, 18],
+  [128, 20],
+  [192, 20],
+  [256, 24],
 ])('in %d MiB, clients leave a margin of %d', (limit, margin) => {
   const { policy, use } = new Subject(Infinity, limit).at({ resident: 100 })
   expect(limit - 100 - policy.freeBytes(use) / MIB).toBe(margin)

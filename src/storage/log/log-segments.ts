@@ -54,6 +54,7 @@ export interface LogSegmentsOptions {
   readonly onFailure: LogFailure
   /** Whether an append is synced before it resolves. */
   readonly isSynced: boolean
+  readonly appendsInPool?: boolean
 }
 
 export class LogSegments {
@@ -61,7 +62,7 @@ export class LogSegments {
   readonly #options: LogSegmentsOptions
   readonly #files: Files
   readonly #directory: string
-  readonly #writer = new PageWriter()
+  readonly #writer: PageWriter
   /** Oldest first. The last one takes the blocks; the others are closed. */
   #segments: readonly LogSegment[]
   /** The segments before the anchor, oldest first. */
@@ -80,6 +81,7 @@ export class LogSegments {
     this.#options = options
     this.#files = options.files
     this.#directory = directory
+    this.#writer = options.appendsInPool === true ? PageWriter.withoutThread() : new PageWriter()
     this.#segments = []
     this.#next = undefined
     this.#preparing = undefined

@@ -55,7 +55,7 @@ export async function openRaftLogStore(
   directory: string,
   options: StorageOptions,
 ): Promise<OpenedRaftLog> {
-  const { files = REAL_FILES, logger, unsafeNoFsync = false } = options
+  const { files = REAL_FILES, logger, unsafeNoFsync = false, appendsInPool = false } = options
   const opened = await openAnchor(files, directory)
   if (!opened.ok) return opened
   const { db } = opened
@@ -65,7 +65,7 @@ export async function openRaftLogStore(
   }
   // LevelDB locks the database of the anchor, so this process has the directory to itself.
   const segments = new LogSegments(
-    { files, logger, onFailure, isSynced: !unsafeNoFsync },
+    { files, logger, onFailure, isSynced: !unsafeNoFsync, appendsInPool },
     directory,
   )
   let marker: OverwritableFile | undefined
