@@ -30,6 +30,10 @@ const text = (program: string, ...args: string[]) => String(execFileSync(program
 const pathOf = (name: string) => fs.realpathSync(programOf(findProgram(name)).path)
 
 export async function builtImage(checkout: string): Promise<Image> {
+  if (process.execPath.startsWith('/tmp/'))
+    throw new Error(
+      'Node keeps its path in the image, and pods mount over /tmp; move Node elsewhere',
+    )
   const folder = join(IMAGES, hashOfInputs(checkout))
   if (!fs.existsSync(folder)) {
     fs.mkdirSync(IMAGES, { recursive: true })
