@@ -50,11 +50,13 @@ export class Health {
   readonly #standby: MemberView['standbyHealth']
   readonly #backlog: MemberView['backlog']
   readonly #commitWatch: MemberView['commitWatch']
+  readonly #hasStarted: MemberView['hasStarted']
   readonly #firstContact: FirstContact
 
   constructor(view: MemberView) {
     const { applier, raftNode, readIndex, standbyHealth, backlog, commitWatch } = view
     this.#firstContact = new FirstContact(view)
+    this.#hasStarted = view.hasStarted
     this.#backlog = backlog
     this.#commitWatch = commitWatch
     this.#standby = standbyHealth
@@ -95,7 +97,8 @@ export class Health {
           : undefined
       case 'linearizable_read': {
         const outcome = await this.#readIndex.wait()
-        return outcome === 'ready' ? undefined : errorText(outcome)
+        if (outcome !== 'ready') return errorText(outcome)
+        return this.#hasStarted() ? undefined : 'the member is starting'
       }
       case 'standby':
         return this.#standby.figures?.problem

@@ -68,6 +68,8 @@ export interface MemberView {
   readonly time: Pick<ClusterTime, 'nowMs'>
   /** Infinity without a quota. */
   readonly quotaBackendBytes: number
+  /** Whether the start has ended. Until then, the client port holds requests. */
+  readonly hasStarted: () => boolean
   /** Registers a listener for every new revision. It runs while the entry is applied. */
   readonly onCommit: (listener: (commit: Commit) => void) => void
 }

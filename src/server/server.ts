@@ -76,6 +76,7 @@ export class MemberServer {
       wallMs,
       quotaBackendBytes,
       meter: parts.services.usage.meter,
+      hasStarted: () => this.#isCaughtUp,
       onCommit,
     }
     this.#options = options

@@ -51,6 +51,7 @@ class FakeMember {
       readIndex: { wait },
       metrics: this.metrics,
       standbyHealth: {},
+      hasStarted: () => true,
       clock: { nowMs: () => this.nowMs },
       peers: { activeSinceMs: (id: string) => (this.connected.includes(id) ? 0 : undefined) },
       backlog: this.backlog,

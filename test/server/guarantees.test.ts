@@ -143,3 +143,19 @@ test.each<[string, (member: TestMember) => Promise<unknown>]>([
   expect(await isSettled(result)).toBe(false)
   await result
 })
+
+test('a starting member that can read is not ready until it serves clients', async () => {
+  const { cluster, leader, followers } = await start(3)
+  const member = followers[0]!
+  const statuses = () =>
+    cluster.run(Promise.all(['/livez', '/readyz', '/health'].map((path) => statusOf(member, path))))
+  member.crash()
+  leader.onMessage = (message) => (message.type === 'MsgProp' ? undefined : message)
+  await cluster.boot(member)
+  await cluster.until(() => member.server.leadership.leader === leader.id)
+  expect(await cluster.run(member.server.view.readIndex.wait())).toBe('ready')
+  expect(await statuses()).toEqual([200, 503, 503])
+  leader.onMessage = (message) => message
+  await cluster.until(() => member.isStarted)
+  expect(await statuses()).toEqual([200, 200, 200])
+})
