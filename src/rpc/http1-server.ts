@@ -15,7 +15,7 @@ import type { ClosedClients, ConnectionLimit } from './connection-limits.ts'
 import type { HttpHandler } from './http-exchange.ts'
 import { continuingListener, httpListener, type NodeListener } from './http-listener.ts'
 import { PipelinedRequests } from './pipelined-requests.ts'
-import { isForWebSocket, putBack } from './upgrade-offer.ts'
+import { CAN_PUT_BACK, isForWebSocket, putBack } from './upgrade-offer.ts'
 import { webSocketListener } from './websocket-listener.ts'
 
 /** Keyed by Node's error code. Any other error is a malformed request. */
@@ -59,7 +59,7 @@ export class Http1Server {
       requestTimeout: 0, // a watch request may stay open forever
       keepAliveTimeout: options.keepAliveTimeoutMs,
       connectionsCheckingInterval: Math.min(headersTimeoutMs, 5000),
-      shouldUpgradeCallback: isForWebSocket,
+      ...(!CAN_PUT_BACK && { shouldUpgradeCallback: isForWebSocket }),
     }
     const server = Object.assign(createServer(settings), { httpAllowHalfOpen: true })
     this.server = server

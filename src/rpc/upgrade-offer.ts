@@ -1,11 +1,16 @@
 /**
- * Handles Upgrade headers in node:http: WebSocket is accepted, and h2c is ignored. Node 22 and
- * later ask whether to upgrade. Node 20 detaches the parser for any Upgrade header, so such a
- * request is put back without that header.
+ * Handles Upgrade headers in node:http: WebSocket is accepted, and h2c is ignored. Node detaches the
+ * parser for any Upgrade header, so such a request is put back without that header.
  */
 
 import type { IncomingMessage } from 'node:http'
 import type { Duplex } from 'node:stream'
+
+/**
+ * From Node 26 on, the parser consumes the body too, so the request cannot be put back. There we decline the
+ * upgrade instead, although node:http then drops a request that is pipelined after it.
+ */
+export const CAN_PUT_BACK = parseInt(process.versions.node, 10) < 26
 
 export function isForWebSocket({ headers }: IncomingMessage): boolean {
   return headers.upgrade?.toLowerCase() === 'websocket'

@@ -8,6 +8,7 @@ import { ClientAccounts } from '../../src/memory/client-accounts.ts'
 import { unlimitedGovernor } from '../../src/rpc/socket-accounts.ts'
 import { GrpcJsEngine } from '../../src/rpc/grpc-js-engine.ts'
 import { Listener, type ListenerLimits } from '../../src/rpc/listener.ts'
+import { CAN_PUT_BACK } from '../../src/rpc/upgrade-offer.ts'
 import { deferred } from '../support/deferred.ts'
 import { collect, EngineHarness, recordingLogger, TEXT_CODEC } from './engine-harness.ts'
 
@@ -93,20 +94,26 @@ test('several requests on one HTTP/1.1 connection are answered in order', async 
   expect((await answer).match(/GET \/\d/g)).toEqual(['GET /1', 'GET /2', 'GET /3'])
 })
 
-test('an h2c upgrade offer, as Java and curl send it, is answered over HTTP/1.1', async () => {
-  const socket = (await serve()).socket()
-  const answer = read(socket)
-  const head = `POST /1 HTTP/1.1\r\nHost: x\r\n${OFFER}`
-  socket.write(`${head}Content-Length: 7\r\n\r\n{"a":1}`)
-  socket.write('GET /2 HTTP/1.1\r\nHost: x\r\nConnection: close\r\n\r\n')
-  expect((await answer).match(/[A-Z]+ \/\d/g)).toEqual(['POST /1', 'GET /2'])
-})
+test.runIf(CAN_PUT_BACK)(
+  'a request that is pipelined after an h2c upgrade offer is answered',
+  async () => {
+    const socket = (await serve()).socket()
+    const answer = read(socket)
+    const head = `POST /1 HTTP/1.1\r\nHost: x\r\n${OFFER}`
+    socket.write(`${head}Content-Length: 7\r\n\r\n{"a":1}`)
+    socket.write('GET /2 HTTP/1.1\r\nHost: x\r\nConnection: close\r\n\r\n')
+    expect((await answer).match(/[A-Z]+ \/\d/g)).toEqual(['POST /1', 'GET /2'])
+  },
+)
 
-test('an h2c upgrade offer with a chunked body is answered over HTTP/1.1', async () => {
+test.each([
+  ['of known length', 'Content-Length: 7\r\n\r\n{"a":1}'],
+  ['in chunks', 'Transfer-Encoding: chunked\r\n\r\n7\r\n{"a":1}\r\n0\r\n\r\n'],
+])('an h2c upgrade offer with a body %s is answered over HTTP/1.1', async (_, rest) => {
   const socket = (await serve()).socket()
   const first = once(socket, 'data')
   const head = `POST /1 HTTP/1.1\r\nHost: x\r\n${OFFER}`
-  socket.write(`${head}Transfer-Encoding: chunked\r\n\r\n7\r\n{"a":1}\r\n0\r\n\r\n`)
+  socket.write(head + rest)
   expect(String(await first)).toContain('POST /1')
   const answer = read(socket)
   socket.write('GET /2 HTTP/1.1\r\nHost: x\r\nConnection: close\r\n\r\n')
