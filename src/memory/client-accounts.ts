@@ -6,7 +6,7 @@ import { LEASE_BYTES } from './budget.ts'
 import { ClientTable, type AccountClient, type Application } from './client-table.ts'
 import { ConnectionAccount } from './connection-account.ts'
 import type { MemoryGovernor } from './governor.ts'
-import type { Charge } from './ledger.ts'
+import type { Balance, Charge } from './ledger.ts'
 
 /** The memory of an idle connection, as measured with TLS. The other figure is an estimate. */
 const CONNECTION_BYTES = { plain: 12 * 1024, tls: 72 * 1024 }
@@ -36,6 +36,8 @@ export class ClientAccounts {
   readonly #warnings: CountedWarnings
   /** The open connections, oldest first, with the charge for each. */
   readonly #open = new Map<ConnectionAccount, OwnCharge>()
+  /** A proposal outlasts its connection, and closing more connections would not release it sooner. */
+  #shedBalances: Balance[] = []
   #refused: AccountClient | undefined
   #stallCheckDueMs = 0
 
@@ -172,29 +174,34 @@ export class ClientAccounts {
 
   /**
    * Sorts the connections by the growth of their application, then by their own, and then the newest
-   * first. Growth counts in coarse units, so that the calls in flight of a steady client do not.
+   * first. A steady client's calls pile up while the cluster stalls, so calls count only beyond an
+   * eighth of a step.
    */
   #byGrowth(): ConnectionAccount[] {
-    const units = ({ balance }: Application | ConnectionAccount, unitBytes: number): number =>
-      Math.max(0, Math.floor((balance.growthOf('held') + balance.drainingBytes) / unitBytes))
+    const eighth = this.governor.stepBytes / 8
+    const units = (bytes: number, unitBytes: number): number =>
+      Math.max(0, Math.floor(bytes / unitBytes))
     const ranked = [...this.#open.keys()].reverse().map((account) => ({
       account,
-      application: units(account.client.application, this.governor.stepBytes / 8),
-      own: units(account, CONNECTION_BYTES.plain),
+      application: units(growthOf(account.client.application), eighth),
+      own: units(growthOf(account) - Math.min(account.callBytes, eighth), CONNECTION_BYTES.plain),
     }))
     return ranked
       .sort((a, b) => b.application - a.application || b.own - a.own)
       .map(({ account }) => account)
   }
 
-  /** Closes the first connections, until they hold half a step together. */
+  /** Closes the first connections, until the closed ones hold half a step together. */
   #shed(accounts: readonly ConnectionAccount[]): void {
+    this.#shedBalances = this.#shedBalances.filter(({ allocatedBytes }) => allocatedBytes > 0)
     let bytes = this.governor.stepBytes / 2
+    for (const balance of this.#shedBalances) bytes -= balance.allocatedBytes
     for (const account of accounts) {
       if (bytes <= 0) return
       bytes -= sizeOf(account)
       this.onDisconnected?.(account.client)
       account.balance.writeOff()
+      this.#shedBalances.push(account.balance)
       // After an orderly close, the kernel would keep the queue for minutes.
       if (account.queuedBytes > 0) account.socket?.reset()
       this.#disconnect(account)
@@ -210,6 +217,10 @@ export class ClientAccounts {
 /** Returns what the log reports on: a client's application, or its address if it has no name. */
 function groupOf(client: AccountClient): Application | AccountClient {
   return client.application.name === '' ? client : client.application
+}
+
+function growthOf({ balance }: Application | ConnectionAccount): number {
+  return balance.growthOf('held') + balance.drainingBytes
 }
 
 function sizeOf({ balance, queuedBytes }: ConnectionAccount): number {

@@ -26,6 +26,8 @@ export class ConnectionAccount {
   client: AccountClient
   /** The calls in flight, and the streams that renew leases. */
   readonly counts = { calls: 0, renewals: 0 }
+  /** The part of its `held` bytes that the calls in flight and their requests take. */
+  callBytes = 0
   /** It counts its own traffic, because its first call comes before its user is known. */
   readonly traffic = { calls: 0, bytes: 0 }
   /** Whether it stays open only to tell its client why it is refused. */

@@ -55,8 +55,7 @@ export class CallState {
     const { account, method } = this
     if (this.#isFinished || this.#chargedBytes > 0) return
     const count = countOf(method)
-    this.#chargedBytes = CALL_BYTES
-    account.reserve('held', CALL_BYTES)
+    this.#charge(CALL_BYTES)
     if (count !== undefined) account.counts[count]++
     if (count === undefined ? account.mayGrow() : account.mayCall(count)) return
     throw method.kind === 'unary' && !account.isRefused ? BUSY : EXHAUSTED
@@ -113,10 +112,7 @@ export class CallState {
     this.#options.observer?.onReceived(path, kind, bytes.length)
     this.account.traffic.bytes += bytes.length
     if (kind === 'bidi') this.account.traffic.calls++
-    if (kind !== 'bidi' && this.#chargedBytes > 0) {
-      this.#chargedBytes += bytes.length
-      this.account.reserve('held', bytes.length)
-    }
+    if (kind !== 'bidi' && this.#chargedBytes > 0) this.#charge(bytes.length)
     try {
       return this.method.codec.decode(bytes)
     } catch (error) {
@@ -166,12 +162,18 @@ export class CallState {
     return new StatusError(STATUS.UNKNOWN, 'unexpected error in the server')
   }
 
+  /** Reserves a positive amount, and releases a negative one. */
+  #charge(bytes: number): void {
+    this.#chargedBytes += bytes
+    if (countOf(this.method) === 'calls') this.account.callBytes += bytes
+    this.account.adjust('held', bytes)
+  }
+
   #releaseCharge(): void {
     if (this.#chargedBytes === 0) return
     const count = countOf(this.method)
     if (count !== undefined) this.account.counts[count]--
-    this.account.release('held', this.#chargedBytes)
-    this.#chargedBytes = 0
+    this.#charge(-this.#chargedBytes)
   }
 
   #guard(listener: () => void): void {

@@ -254,6 +254,30 @@ describe('when something else takes the memory', () => {
       Array.from({ length: 57 }, (_, i) => 399 - i),
     )
   })
+
+  test.each([
+    ['stays with the calls that pile up during an election', 60, false],
+    ['goes with a thousand calls in flight', 1000, true],
+  ])('an old connection %s', async (_, calls, isClosed) => {
+    const [oldest] = connectMany(400, 'shop', (i) => `host ${i}`)
+    member.freeBytes -= STEP / 2
+    await pass(TICK_MS)
+    for (let i = 0; i < calls; i++) begin(oldest!, RANGE)
+    member.freeBytes -= 2.2 * STEP
+    await pass(2 * TICK_MS)
+    expect([disconnected.length > 0, disconnected.includes(oldest!)]).toEqual([true, isClosed])
+  })
+
+  test('nobody else is disconnected until the work of a closed connection has ended', async () => {
+    const [writer] = connectMany(400, 'shop', (i) => `host ${i}`)
+    writer!.reserve('work', STEP / 2)
+    member.freeBytes -= 2.7 * STEP
+    await pass(5000)
+    expect(disconnected.length).toBe(1)
+    writer!.release('work', STEP / 2)
+    await pass(5000)
+    expect(disconnected.length).toBe(58)
+  })
 })
 
 describe('while work waits for memory', () => {
