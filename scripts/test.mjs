@@ -52,7 +52,9 @@ const isComplete = suite.isComplete || Boolean(process.env.QUORATE_TEST_COMPLETE
 if (suite.usesShippedNode) await useShippedNode({ isRequired: isComplete })
 if (isComplete) installForTests()
 else appendInstalled()
-// Every Node process would spend 60 ms loading these certificates, and tests use only loopback.
+// Every Node process would spend 60 ms loading these certificates. Only the builds of earlier
+// releases need them, to download packages.
+process.env.QUORATE_TEST_CA_CERTS ??= process.env.NODE_EXTRA_CA_CERTS ?? ''
 delete process.env.NODE_EXTRA_CA_CERTS
 
 const { parseCLI, startVitest } = await import('vitest/node')

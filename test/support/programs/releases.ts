@@ -40,7 +40,9 @@ export function builtRelease(name = LAST_RELEASE): string {
   const folder = folderOf(commit)
   mkdirSync(dirname(folder), { recursive: true })
   const build = [process.execPath, join(ROOT, 'scripts', 'old-build.mjs'), commit, folder]
-  execFileSync('flock', [`${folder}.lock`, ...build], { timeout: BUILD_TIMEOUT_MS })
+  // `npm test` sets the extra certificates aside, but the registry may need them.
+  const env = { NODE_EXTRA_CA_CERTS: process.env.QUORATE_TEST_CA_CERTS, ...process.env }
+  execFileSync('flock', [`${folder}.lock`, ...build], { env, timeout: BUILD_TIMEOUT_MS })
   return folder
 }
 
