@@ -133,6 +133,16 @@ export class Installation {
     return this.exec(pod, 'quorate', ...this.login, ...PATIENT_FLAGS, ...args)
   }
 
+  /** Waits until DNS has the pod's address. It may still have that of the pod that was replaced. */
+  async resolved(pod: string): Promise<void> {
+    const name = `${pod}.quorate-members.${this.namespace}.svc`
+    const lookUp = `dns.promises.lookup('${name}').then(({ address }) => console.log(address))`
+    await untilEventually(`the address of ${name}`, async () => {
+      const address = await this.exec(pod, 'node', '--eval', lookUp)
+      return address.trim() === this.pod(pod).sandbox.address
+    })
+  }
+
   /** Runs `act`, and waits until these pods have been replaced. */
   async replacing(pods: readonly string[], act: () => Promise<unknown>): Promise<void> {
     const old = pods.map((name) => this.pod(name))

@@ -148,6 +148,7 @@ describeInKubernetes('the chart in an outage', [], (namespaceFor) => {
     await untilEventually('an unready pod', async () => !(await pod.passes('readinessProbe')))
     expect(await pod.passes('startupProbe')).toBe(true)
     expect(await pod.passes('livenessProbe')).toBe(true)
+    await shop.resolved(FIRST)
     await shop.exec(FIRST, 'sh', '-c', [await advisedCommand(shop, 'backup'), ...login].join(' '))
     expect(await shop.commonData()).toContain(BLUE)
   })
