@@ -41,7 +41,7 @@ export function builtRelease(name = LAST_RELEASE): string {
   mkdirSync(dirname(folder), { recursive: true })
   const build = [process.execPath, join(ROOT, 'scripts', 'old-build.mjs'), commit, folder]
   // `npm test` sets the extra certificates aside, but the registry may need them.
-  const env = { NODE_EXTRA_CA_CERTS: process.env.QUORATE_TEST_CA_CERTS, ...process.env }
+  const env = { NODE_EXTRA_CA_CERTS: process.env['QUORATE_TEST_CA_CERTS'], ...process.env }
   execFileSync('flock', [`${folder}.lock`, ...build], { env, timeout: BUILD_TIMEOUT_MS })
   return folder
 }
