@@ -17,7 +17,7 @@ interface Warning {
 }
 
 export class CountedWarnings {
-  readonly #logger: Logger
+  readonly #logger: Pick<Logger, 'warn'>
   readonly #clock: Clock
   readonly #intervalMs: number
   readonly #onFirst: () => void
@@ -25,7 +25,7 @@ export class CountedWarnings {
 
   /** `onFirst` is called when ticks become necessary after a quiet period. */
   constructor(
-    logger: Logger,
+    logger: Pick<Logger, 'warn'>,
     clock: Clock,
     intervalMs: number,
     onFirst: () => void = () => undefined,

@@ -9,6 +9,7 @@ import {
 } from 'node:http'
 import type { Socket } from 'node:net'
 import type { Duplex } from 'node:stream'
+import type { ConnectionGuard } from '../base/connection-guard.ts'
 import type { Logger } from '../base/ports.ts'
 import { remoteAddressOf } from '../base/remote-address.ts'
 import type { ClosedClients, ConnectionLimit } from './connection-limits.ts'
@@ -31,6 +32,7 @@ export interface Http1Options {
   readonly handler: HttpHandler
   readonly logger: Logger
   readonly closed: ClosedClients
+  readonly guard: ConnectionGuard
   readonly maxHeaderBytes: number
   readonly headersTimeoutMs: number
   readonly bodyTimeoutMs: number

@@ -15,6 +15,7 @@
 import { once } from 'node:events'
 import { createServer, type AddressInfo, type Server, type Socket } from 'node:net'
 import type { Duplex } from 'node:stream'
+import { ConnectionGuard } from '../base/connection-guard.ts'
 import { CountedWarnings } from '../base/counted-warnings.ts'
 import type { Logger } from '../base/ports.ts'
 import { newClosedClients, type ClosedClients } from './connection-limits.ts'
@@ -101,6 +102,7 @@ export interface ListenerOptions {
   readonly logger: Logger
   /** Counts the connections that were closed for exceeding a limit. */
   readonly closed?: ClosedClients | undefined
+  readonly guard?: ConnectionGuard | undefined
   /** Listeners that share the accounts also share `maxConnections`. */
   readonly accounts?: ClientAccounts
   readonly limits?: Partial<ListenerLimits>
@@ -120,6 +122,7 @@ export class Listener {
   readonly #logger: Logger
   readonly #warnings: CountedWarnings
   readonly #closed: ClosedClients
+  readonly #guard: ConnectionGuard
   readonly #accounts: ClientAccounts
   readonly #refused = new RefusedConnections()
   readonly #limits: ListenerLimits
@@ -149,11 +152,13 @@ export class Listener {
     this.#accounts.maxConnections = this.#limits.maxConnections
     this.#held = options.isHeld === true ? [] : undefined
     this.#closed = options.closed ?? newClosedClients(options.logger)
+    this.#guard = options.guard ?? new ConnectionGuard(options.logger, CLOCK)
     this.#http1 = new Http1Server({
       ...this.#limits,
       handler: options.onHttp,
       logger: options.logger,
       closed: this.#closed,
+      guard: this.#guard,
     })
     this.#address = address
     this.#server = address.taken ?? createServer()

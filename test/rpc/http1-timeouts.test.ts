@@ -4,6 +4,7 @@ import { once } from 'node:events'
 import type { Socket } from 'node:net'
 import { text as readAll } from 'node:stream/consumers'
 import { afterEach, expect, test } from 'vitest'
+import { ConnectionGuard } from '../../src/base/connection-guard.ts'
 import type { ConnectionLimit } from '../../src/rpc/connection-limits.ts'
 import { sendReply, type HttpHandler } from '../../src/rpc/http-exchange.ts'
 import { LISTENER_DEFAULTS, type ListenerLimits } from '../../src/rpc/listener.ts'
@@ -55,7 +56,9 @@ test('a stream whose request stays open outlives every timeout', async () => {
 
 test('node:http does not limit how long a request takes', async () => {
   await serve()
-  const parts = { handler, logger: recordingLogger([]), closed: harness.closed }
+  const logger = recordingLogger([])
+  const guard = new ConnectionGuard(logger, { nowMs: () => 0 })
+  const parts = { handler, logger, guard, closed: harness.closed }
   const { server } = new Http1Server({ ...LISTENER_DEFAULTS, ...parts })
   expect(server.requestTimeout).toBe(0)
   server.close()

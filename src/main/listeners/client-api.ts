@@ -56,12 +56,14 @@ export async function clientApi(
   server.metrics.closedConnections.add(closed)
   accounts.onDisconnected = ({ application, host }) =>
     closed.record('memory', { client: application.name, 'remote-host': host })
-  const options = { ...engineSettingsOf(config), logger, closed, observer: calls, ...pools }
+  const guard = server.metrics.closedConnections.newGuard(logger, server.view.clock)
+  const options = { ...engineSettingsOf(config), logger, closed, guard, observer: calls, ...pools }
   return {
     engine: await newEngine(config.grpcEngine, methods, options),
     onHttp,
     logger,
     closed,
+    guard,
     accounts,
   }
 }

@@ -150,15 +150,16 @@ export class ClientSockets {
     tls: TlsSettings | undefined,
   ): Promise<BindFailure | undefined> {
     const { addresses, http, logger, keepsAlive } = this.#options
-    const { closed } = this.#options.wire
+    const { closed, guard } = this.#options.wire
     const security = tls !== undefined && isSecure(url) ? { tls } : {}
     const taken = addresses.give(url)
     const listening = await Listener.listen(
       { host: bindHost(url), port: url.port, taken, isUnref: !keepsAlive, ...security },
       // The metrics port serves only HTTP, so its engine has no methods.
       {
-        engine: new NativeEngine([], { logger, closed, maxReceiveBytes: 0 }),
+        engine: new NativeEngine([], { logger, closed, guard, maxReceiveBytes: 0 }),
         closed,
+        guard,
         onHttp: withAdmission(http.handle.bind(http)),
         accounts: this.#options.monitors,
         logger,
