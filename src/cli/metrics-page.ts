@@ -9,6 +9,8 @@ import { parseUrls, type ServerUrl } from '../config/server-url.ts'
 export async function serveMetrics(url: string, registry: Registry): Promise<void> {
   const { host, port, href } = addressIn(url)
   const server = createServer((request, response) => {
+    // One request for each connection, because node:http loses a request after an Upgrade header.
+    response.setHeader('connection', 'close')
     if (request.url?.split('?')[0] !== '/metrics') {
       response.writeHead(404).end('404 page not found\n')
       return

@@ -35,7 +35,8 @@ export function serveHttp(socket: Socket, pages: PeerPages, onLost: () => void):
     const [, method = '', path = ''] = REQUEST_LINE.exec(head) ?? []
     const isKnown = path === '/members' || path === '/version'
     if (!isKnown) onLost()
-    socket.end(isKnown ? page(method, path, pages) : notFound())
+    const text = isKnown ? page(method, path, pages) : notFound()
+    socket.end(method === 'HEAD' ? text.slice(0, text.indexOf('\r\n\r\n') + 4) : text)
   }
   socket.on('data', onData).resume()
 }

@@ -2,6 +2,7 @@
 
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import type { Http2ServerRequest, Http2ServerResponse } from 'node:http2'
+import type { Socket } from 'node:net'
 import type { TLSSocket } from 'node:tls'
 import { NO_ADDRESS, remoteAddressOf } from '../base/remote-address.ts'
 import { certificateNameOf } from '../tls/certificate-name.ts'
@@ -12,6 +13,7 @@ import type {
   HttpRequest,
   HttpResponse,
 } from './http-exchange.ts'
+import { ParserStream } from './http1/parser-stream.ts'
 import { accountOf } from './socket-accounts.ts'
 
 /**
@@ -50,7 +52,7 @@ export function continuingListener(handler: HttpHandler): NodeListener {
 }
 
 export function httpRequestOf(request: NodeRequest): HttpRequest {
-  const { socket } = request
+  const socket = socketOf(request)
   const headers = request.headers as HttpHeaders
   const authority = headers[':authority']
   return {
@@ -63,6 +65,10 @@ export function httpRequestOf(request: NodeRequest): HttpRequest {
     certificateName: certificateNameOf(socket),
     input: request.httpVersionMajor === 1 ? socket : undefined,
   }
+}
+
+function socketOf({ socket }: NodeRequest): Socket {
+  return socket instanceof ParserStream ? socket.socket : socket
 }
 
 class NodeHttpBody implements HttpBody {

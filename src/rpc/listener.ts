@@ -25,6 +25,7 @@ import { sniffProtocol, type Protocol } from './connection-sniffer.ts'
 import type { Engine } from './engine.ts'
 import { sendReply, type HttpHandler } from './http-exchange.ts'
 import { Http1Server } from './http1-server.ts'
+import type { Http1Limits } from './http1/connection.ts'
 import { KeepAlivePacer } from './keep-alive-pacer.ts'
 import { TlsAcceptor } from '../tls/tls-acceptor.ts'
 import type { TlsSettings } from '../tls/tls-settings.ts'
@@ -55,22 +56,10 @@ export interface ListenAddress {
   readonly taken?: Server | undefined
 }
 
-export interface ListenerLimits {
+export interface ListenerLimits extends Http1Limits {
   readonly maxConnections: number
   /** How long a new connection may take for its TLS handshake, and again to reveal its protocol. */
   readonly sniffTimeoutMs: number
-  readonly maxHeaderBytes: number
-  /** How long an HTTP/1 request's headers may take to arrive. */
-  readonly headersTimeoutMs: number
-  /** How long its body may stall before the response starts. The total duration is unlimited. */
-  readonly bodyTimeoutMs: number
-  /** How long an HTTP/1 connection may be idle between requests. */
-  readonly keepAliveTimeoutMs: number
-  /**
-   * How long a half-closed HTTP/1 connection may wait for a response. `nc` half-closes after its
-   * request, and a client that has left looks the same.
-   */
-  readonly halfClosedTimeoutMs: number
 }
 
 export const LISTENER_DEFAULTS: ListenerLimits = {

@@ -4,13 +4,11 @@ import { once } from 'node:events'
 import type { Socket } from 'node:net'
 import { text as readAll } from 'node:stream/consumers'
 import { afterEach, expect, test } from 'vitest'
-import { ConnectionGuard } from '../../src/base/connection-guard.ts'
 import type { ConnectionLimit } from '../../src/rpc/connection-limits.ts'
 import { sendReply, type HttpHandler } from '../../src/rpc/http-exchange.ts'
-import { LISTENER_DEFAULTS, type ListenerLimits } from '../../src/rpc/listener.ts'
+import type { ListenerLimits } from '../../src/rpc/listener.ts'
 import { NativeEngine } from '../../src/rpc/native/native-engine.ts'
-import { Http1Server } from '../../src/rpc/http1-server.ts'
-import { EngineHarness, recordingLogger } from './engine-harness.ts'
+import { EngineHarness } from './engine-harness.ts'
 import { readBody } from './read-body.ts'
 
 let harness: EngineHarness
@@ -54,16 +52,6 @@ test('a stream whose request stays open outlives every timeout', async () => {
   expect(await readAll(stream)).toMatch(/4\r\nlate\r\n0\r\n\r\n$/)
 })
 
-test('node:http does not limit how long a request takes', async () => {
-  await serve()
-  const logger = recordingLogger([])
-  const guard = new ConnectionGuard(logger, { nowMs: () => 0 })
-  const parts = { handler, logger, guard, closed: harness.closed }
-  const { server } = new Http1Server({ ...LISTENER_DEFAULTS, ...parts })
-  expect(server.requestTimeout).toBe(0)
-  server.close()
-})
-
 test('a malformed chunk does not put a second response inside the first', async () => {
   await serve()
   const stream = send(`${chunked('/stream')}1\r\na\r\n`)
@@ -77,6 +65,7 @@ const LIMITS: [ConnectionLimit, string, Partial<ListenerLimits>, string][] = [
   ['header-timeout', 'an unfinished head', { headersTimeoutMs: 40 }, HEAD],
   ['header-timeout', 'an unfinished head with LF', { headersTimeoutMs: 40 }, 'GET / HTTP/1.1\n'],
   ['header-size', 'a large head', { maxHeaderBytes: 1000 }, `${HEAD}X: ${'x'.repeat(2000)}`],
+  ['header-size', 'a thousand headers', {}, `${HEAD}${'X: y\r\n'.repeat(999)}\r\n`],
   ['body-timeout', 'a short body', { bodyTimeoutMs: 40 }, `${HEAD}Content-Length: 9\r\n\r\na`],
   ['body-timeout', 'a chunked body', { bodyTimeoutMs: 40 }, `${chunked('/')}1\r\na\r\n`],
   ['idle-timeout', 'a GET', { keepAliveTimeoutMs: 40 }, 'GET / HTTP/1.1\r\nHost: x\r\n\r\n'],
@@ -86,6 +75,19 @@ test.each(LIMITS)('%s closes and counts a connection after %s', async (limit, _,
   await serve(limits)
   await readAll(send(text))
   expect([...harness.closed.counts].filter(([, count]) => count > 0)).toEqual([[limit, 1]])
+})
+
+test('the last of 999 headers still says where the body ends', async () => {
+  await serve()
+  const head = `${HEAD}Connection: close\r\n${'X: y\r\n'.repeat(996)}Content-Length: 2\r\n\r\n`
+  expect(await readAll(send(`${head}ab`))).toMatch(/\[\/ ab\]$/)
+})
+
+test('a lone LF between chunks is accepted only after a head that has one too', async () => {
+  await serve()
+  const body = '2\nab\n0\n\n'
+  expect(await readAll(send(chunked('/').replaceAll('\r', '') + body))).toMatch(/\[\/ ab\]$/)
+  expect(await readAll(send(chunked('/') + body))).toMatch(/^HTTP\/1.1 400 /)
 })
 
 test.each([

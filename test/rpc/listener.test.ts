@@ -8,7 +8,6 @@ import { ClientAccounts } from '../../src/memory/client-accounts.ts'
 import { unlimitedGovernor } from '../../src/rpc/socket-accounts.ts'
 import { GrpcJsEngine } from '../../src/rpc/grpc-js-engine.ts'
 import { Listener, type ListenerLimits } from '../../src/rpc/listener.ts'
-import { CAN_PUT_BACK } from '../../src/rpc/upgrade-offer.ts'
 import { deferred } from '../support/deferred.ts'
 import { collect, EngineHarness, recordingLogger, TEXT_CODEC } from './engine-harness.ts'
 
@@ -94,17 +93,14 @@ test('several requests on one HTTP/1.1 connection are answered in order', async 
   expect((await answer).match(/GET \/\d/g)).toEqual(['GET /1', 'GET /2', 'GET /3'])
 })
 
-test.runIf(CAN_PUT_BACK)(
-  'a request that is pipelined after an h2c upgrade offer is answered',
-  async () => {
-    const socket = (await serve()).socket()
-    const answer = read(socket)
-    const head = `POST /1 HTTP/1.1\r\nHost: x\r\n${OFFER}`
-    socket.write(`${head}Content-Length: 7\r\n\r\n{"a":1}`)
-    socket.write('GET /2 HTTP/1.1\r\nHost: x\r\nConnection: close\r\n\r\n')
-    expect((await answer).match(/[A-Z]+ \/\d/g)).toEqual(['POST /1', 'GET /2'])
-  },
-)
+test('a request that is pipelined after an h2c upgrade offer is answered', async () => {
+  const socket = (await serve()).socket()
+  const answer = read(socket)
+  const head = `POST /1 HTTP/1.1\r\nHost: x\r\n${OFFER}`
+  socket.write(`${head}Content-Length: 7\r\n\r\n{"a":1}`)
+  socket.write('GET /2 HTTP/1.1\r\nHost: x\r\nConnection: close\r\n\r\n')
+  expect((await answer).match(/[A-Z]+ \/\d/g)).toEqual(['POST /1', 'GET /2'])
+})
 
 test.each([
   ['of known length', 'Content-Length: 7\r\n\r\n{"a":1}'],

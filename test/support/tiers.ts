@@ -20,6 +20,7 @@ export const SMOKE_FILES = [
   'test/storage/log/log-segments.process.test.ts',
   'test/storage/state/state-install.process.test.ts',
   // Clients.
+  'test/fuzz/conversations/http1-law.process.test.ts',
   'test/integration/clients/etcdctl-fail-over.test.ts',
   'test/integration/clients/etcdctl.test.ts',
   'test/rpc/native/native-engine.process.test.ts',
