@@ -113,7 +113,7 @@ describe('the package', () => {
     typeCheck('--module', 'esnext', '--moduleResolution', 'bundler', 'a.mts')
   })
 
-  test.each(['0.3.0', '0.4.0', '0.5.0', '0.6.0', '0.7.0', '0.8.0'])(
+  test.each(['0.3.0', '0.4.0', '0.5.0', '0.6.0', '0.7.0', '0.8.0', '0.10.0'])(
     'compiles a program for the types of %s',
     (version) => {
       const program = join(FIXTURES, `release-${version}`, 'program.mts.txt')

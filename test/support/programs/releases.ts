@@ -15,11 +15,12 @@ export const RELEASES = {
   '0.7.0': { version: [0, 7, 0], commit: '81803e634248c1d5dcc9c9dbda93f2a95ac03b3c' },
   '0.8.0': { version: [0, 8, 0], commit: '790a05f67c45fa669ed71fbb9607686d0c5ca119' },
   '0.9.0': { version: [0, 9, 0], commit: '08d0478833a77b8494a30fb1c7ec41a58bd7e1e9' },
+  '0.10.0': { version: [0, 10, 0], commit: 'ea665ed5fcbd5aa83a12838b291efe68fbb7774e' },
 } as const
 
 export type ReleaseName = keyof typeof RELEASES
 
-export const LAST_RELEASE: ReleaseName = '0.9.0'
+export const LAST_RELEASE: ReleaseName = '0.10.0'
 
 const ROOT = fileURLToPath(new URL('../../..', import.meta.url))
 const BUILD_TIMEOUT_MS = 600_000
