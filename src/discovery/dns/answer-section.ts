@@ -2,7 +2,8 @@
  * Chooses and orders the records of one reply, so that every instance gets traffic. Clients use the
  * first record, so the records rotate. The forwarders supply the addresses of hosts outside our
  * zones. Without them, only a CNAME can lead to such a host, and a reply has room for one: these
- * hosts then take turns with each other and with the addresses, and no turn may be cached.
+ * hosts then take turns with each other, and no turn may be cached. For a caching resolver, which
+ * can follow a CNAME, they also take turns with the addresses.
  */
 
 import type { Answer, RecordType } from 'dns-packet'

@@ -93,12 +93,14 @@ export class DnsResponder {
       }
       return forwarder.ask(bytes, transport)
     }
-    const found = this.#answers.answer({ name, zone, type: question.type })
+    // Caching resolvers ask for DNSSEC records. Programs do not, and may want every instance.
+    const isResolver = edns?.flag_do === true
+    const reachesOutside = isResolver || forwarder !== undefined
+    const found = this.#answers.answer({ name, zone, type: question.type, reachesOutside })
     const encoded = (records: readonly Answer[], isRecursive = false): Buffer => {
       if (records.length === 0) return reply.nothing(found.isKnown, this.#answers.authority(zone))
       const own = records.map((one) => (one.name === name ? { ...one, name: question.name } : one))
-      // Caching resolvers ask for DNSSEC records. Programs do not, and may want every instance.
-      if (edns?.flag_do) return reply.full(...cacheable(own, found.additionals), isRecursive)
+      if (isResolver) return reply.full(...cacheable(own, found.additionals), isRecursive)
       return reply.full(own, found.additionals, isRecursive)
     }
     turns.count = turnCountOf(found)

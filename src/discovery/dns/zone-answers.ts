@@ -39,6 +39,11 @@ export interface Question {
   readonly name: string
   readonly zone: string
   readonly type: string
+  /**
+   * Whether the client or a forwarder can look up a host outside our zones. If not, a CNAME record
+   * is a dead end, so it never replaces the records that we have.
+   */
+  readonly reachesOutside: boolean
 }
 
 const EMPTY: ZoneAnswer = { isKnown: true, aliases: [], records: [], outside: [], additionals: [] }
@@ -78,7 +83,7 @@ export class ZoneAnswers {
       this.#cachedReads = 0
       this.#cached.clear()
     }
-    const key = `${question.type} ${question.name}`
+    const key = `${question.type} ${question.name} ${question.reachesOutside}`
     const cached = this.#cached.get(key)
     if (cached !== undefined) return cached
     this.#directory.begin()
@@ -101,33 +106,37 @@ export class ZoneAnswers {
   #answer(question: Question, depth = 0): ZoneAnswer {
     const { name, zone, type } = question
     if (name === zone && type === 'SOA') return only([this.authority(zone)])
-    if (name === zone && type === 'NS') return this.#nameServers(zone)
+    if (name === zone && type === 'NS') return this.#nameServers(question)
     const entries = ADDRESS_TYPES.has(type)
       ? this.#hosts.entriesOf(name)
       : this.#directory.below(name)
     if (entries === undefined) return this.#withoutKeys(question)
     const alias = ALIASED_TYPES.has(type) && mayBeAlias(name, zone) ? aliasIn(entries) : undefined
     if (alias === undefined) return this.#records(question, entries)
-    return this.#followed({ type: 'CNAME', name, ttl: alias.ttl, data: alias.host }, type, depth)
+    const record = { type: 'CNAME', name, ttl: alias.ttl, data: alias.host } as const
+    const followed = this.#followed(record, question, depth)
+    const isDeadEnd = type === 'SRV' && !question.reachesOutside && followed.records.length === 0
+    return isDeadEnd ? this.#records(question, entries) : followed
   }
 
   /** A name exists if any below it does, or resolvers that ask label by label would stop at it. */
-  #withoutKeys({ name, zone, type }: Question): ZoneAnswer {
+  #withoutKeys(question: Question): ZoneAnswer {
+    const { name, zone, type } = question
     if (this.#directory.leadsToZone(name)) return EMPTY
     const [isSrvName, service, domain = ''] = SRV_NAME.exec(name) ?? []
     if (isSrvName === undefined || !isBelow(domain, zone)) return { ...EMPTY, isKnown: false }
     const plainName = joinNames(service, domain)
     const entries = this.#directory.below(plainName)
     if (entries === undefined) return { ...EMPTY, isKnown: this.#directory.leadsToZone(plainName) }
-    return service !== undefined && type === 'SRV' ? this.#services(name, entries) : EMPTY
+    return service !== undefined && type === 'SRV' ? this.#services(question, entries) : EMPTY
   }
 
-  #followed(alias: StringAnswer, type: string, depth: number): ZoneAnswer {
+  #followed(alias: StringAnswer, question: Question, depth: number): ZoneAnswer {
     const { data: name } = alias
     const zone = this.#directory.zoneOf(name)
     if (zone === undefined) return { ...EMPTY, aliases: [alias], outsideTarget: name }
-    if (type === 'CNAME') return { ...EMPTY, aliases: [alias] }
-    const next = depth < CHAIN_MAX ? this.#answer({ name, zone, type }, depth + 1) : EMPTY
+    if (question.type === 'CNAME') return { ...EMPTY, aliases: [alias] }
+    const next = depth < CHAIN_MAX ? this.#answer({ ...question, name, zone }, depth + 1) : EMPTY
     const isEmpty = next.aliases.length + next.records.length + next.outside.length === 0
     return isEmpty ? EMPTY : { ...next, aliases: [alias, ...next.aliases] }
   }
@@ -137,9 +146,9 @@ export class ZoneAnswers {
     if (ADDRESS_TYPES.has(type)) return this.#addresses(question, entries)
     switch (type) {
       case 'SRV':
-        return this.#services(name, entries)
+        return this.#services(question, entries)
       case 'MX':
-        return this.#mailHosts(name, entries)
+        return this.#mailHosts(question, entries)
       case 'TXT':
         return only(
           this.#directory
@@ -157,18 +166,20 @@ export class ZoneAnswers {
     }
   }
 
-  #addresses({ name, zone, type }: Question, entries: readonly ServiceEntry[]): ZoneAnswer {
+  #addresses(question: Question, entries: readonly ServiceEntry[]): ZoneAnswer {
+    const { name, zone, type, reachesOutside } = question
     const records: StringAnswer[] = []
     const outside: StringAnswer[] = []
     for (const { kind, host: data, ttl } of this.#hosts.flattened(entries)) {
       if (kind === 'name') outside.push({ type: 'CNAME', name, ttl, data })
       else if (kind === type && kind !== 'text') records.push({ type: kind, name, ttl, data })
     }
-    return { ...only(records), outside, mayBeAlias: mayBeAlias(name, zone) }
+    const isAliasUseful = reachesOutside || records.length === 0
+    return { ...only(records), outside, mayBeAlias: isAliasUseful && mayBeAlias(name, zone) }
   }
 
-  #services(name: string, entries: readonly ServiceEntry[]): ZoneAnswer {
-    const targets = new Targets(this.#hosts)
+  #services({ name, reachesOutside }: Question, entries: readonly ServiceEntry[]): ZoneAnswer {
+    const targets = new Targets(this.#hosts, reachesOutside)
     const records = new Map<string, ZoneRecord>()
     const weightOf = srvWeights(entries)
     for (const entry of entries) {
@@ -182,8 +193,8 @@ export class ZoneAnswers {
     return only([...records.values()], targets.addresses)
   }
 
-  #mailHosts(name: string, entries: readonly ServiceEntry[]): ZoneAnswer {
-    const targets = new Targets(this.#hosts)
+  #mailHosts({ name, reachesOutside }: Question, entries: readonly ServiceEntry[]): ZoneAnswer {
+    const targets = new Targets(this.#hosts, reachesOutside)
     const records = entries
       .filter(({ isMail, kind }) => isMail && kind !== 'text')
       .map((entry): ZoneRecord => {
@@ -193,8 +204,8 @@ export class ZoneAnswers {
     return only(records, targets.addresses)
   }
 
-  #nameServers(zone: string): ZoneAnswer {
-    const targets = new Targets(this.#hosts)
+  #nameServers({ zone, reachesOutside }: Question): ZoneAnswer {
+    const targets = new Targets(this.#hosts, reachesOutside)
     const records = (this.#directory.ownBelow(joinNames('ns.dns', zone)) ?? [])
       .filter(({ kind }) => kind === 'A' || kind === 'AAAA')
       .map((entry): ZoneRecord => {
@@ -210,9 +221,11 @@ class Targets {
   readonly addresses: ZoneRecord[] = []
   readonly #hosts: NamedHosts
   readonly #names = new Set<string>()
+  readonly #reachesOutside: boolean
 
-  constructor(hosts: NamedHosts) {
+  constructor(hosts: NamedHosts, reachesOutside: boolean) {
     this.#hosts = hosts
+    this.#reachesOutside = reachesOutside
   }
 
   /** Returns the name of the entry's host, and how long that name holds. */
@@ -228,11 +241,11 @@ class Targets {
     return target
   }
 
-  /** Adds none if some are outside our zones, so that the client asks for all of them. */
+  /** Adds none if a question of its own would also find addresses outside our zones. */
   #addAddressesOf(name: string): void {
     this.#names.add(name)
     const hosts = this.#hosts.flattened([{ kind: 'name', host: name, ttl: Infinity }])
-    if (hosts.some(({ kind }) => kind === 'name')) return
+    if (this.#reachesOutside && hosts.some(({ kind }) => kind === 'name')) return
     for (const { kind, host, ttl } of hosts) {
       if (kind === 'A') this.addresses.push({ type: kind, name, ttl, data: host })
     }

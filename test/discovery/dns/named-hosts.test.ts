@@ -1,6 +1,6 @@
 /** Entries with host names give valid answers that lead to every instance. */
 
-import { decode, encode, type Answer, type RecordType } from 'dns-packet'
+import { decode, DNSSEC_OK, encode, type Answer, type RecordType } from 'dns-packet'
 import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest'
 import { DnsResponder } from '../../../src/discovery/dns/dns-responder.ts'
 import type { Forwarder } from '../../../src/discovery/dns/forwarder.ts'
@@ -12,6 +12,8 @@ import { callerOf } from '../../support/clients/direct-calls.ts'
 import { newMemoryServer } from '../../support/members/memory-server.ts'
 
 const ZONES = ['z', 'y', '10.in-addr.arpa']
+/** Only caching resolvers ask for DNSSEC records. */
+const RESOLVER = [{ type: 'OPT', name: '.', flags: DNSSEC_OK } as Answer]
 const ENTRIES: Readonly<Record<string, object>> = {
   'z/one': { host: '10.0.0.1', ttl: 60 },
   'y/two': { host: '10.0.0.2' },
@@ -53,14 +55,19 @@ beforeAll(async () => {
 afterAll(() => server.stop())
 
 /** Returns the different answers to twelve questions, each with its records sorted. */
-async function answersTo(question: string, forwarder?: Partial<Forwarder>): Promise<string[]> {
+async function answersTo(
+  question: string,
+  forwarder?: Partial<Forwarder>,
+  additionals: Answer[] = [],
+): Promise<string[]> {
   const [name, type] = question.split(' ') as [string, RecordType]
   const answers = new ZoneAnswers(new ServiceDirectory(directoryState(server.view), ZONES))
   const responder = new DnsResponder(answers, ZONES, forwarder as Forwarder)
   const found = new Set<string>()
   for (let i = 0; i < 12; i++) {
-    const reply = decode((await responder.respond(encode({ questions: [{ name, type }] }), 'tcp'))!)
-    const records = [...reply.answers!, ...reply.additionals!] as ZoneRecord[]
+    const query = encode({ questions: [{ name, type }], additionals })
+    const reply = decode((await responder.respond(query, 'tcp'))!)
+    const records = [...reply.answers!, ...reply.additionals!].filter((one) => one.type !== 'OPT')
     found.add(records.map(shown).toSorted().join(', '))
   }
   return [...found].toSorted()
@@ -80,7 +87,7 @@ test.each([
   ['out.z A', 'out.z 300 CNAME n1.example'],
   ['out.z SRV', 'out.z 300 CNAME n1.example'],
 ])('a name with nothing but one host name is an alias: %s', async (question, expected) => {
-  expect(await answersTo(question)).toEqual([expected])
+  expect(await answersTo(question, undefined, RESOLVER)).toEqual([expected])
 })
 
 test.each([
@@ -105,16 +112,30 @@ test.each([
   ['via.z SRV', 'via.z 300 SRV n1.example:2'],
   ['_to-mixed._tcp.z SRV', '_to-mixed._tcp.z 300 SRV mixed.z:0'],
 ])('a target is no alias, and has all its addresses or none: %s', async (question, expected) => {
-  expect(await answersTo(question)).toEqual([expected])
+  expect(await answersTo(question, undefined, RESOLVER)).toEqual([expected])
 })
 
-test('without forwarders, outside hosts take turns with the addresses, uncached', async () => {
+test('without forwarders, a program always gets an address if an instance has one', async () => {
+  expect(await answersTo('mixed.z A')).toEqual(['mixed.z 300 A 10.0.0.3'])
+  expect(await answersTo('to-mixed.z A')).toEqual([
+    'mixed.z 300 A 10.0.0.3, to-mixed.z 300 CNAME mixed.z',
+  ])
+  expect(await answersTo('out-port.z A')).toEqual(['out-port.z 0 CNAME n1.example'])
+})
+
+test('without forwarders, a program gets the SRV records and addresses that the member has', async () => {
+  expect(await answersTo('out.z SRV')).toEqual(['out.z 300 SRV n1.example:0'])
+  expect(await answersTo('_to-mixed._tcp.z SRV')).toEqual([
+    '_to-mixed._tcp.z 300 SRV mixed.z:0, mixed.z 300 A 10.0.0.3',
+  ])
+})
+
+test('without forwarders, a caching resolver gets outside hosts in turn, uncached', async () => {
   const turns = ['mixed.z 0 A 10.0.0.3', 'mixed.z 0 CNAME n1.example', 'mixed.z 0 CNAME n2.example']
-  expect(await answersTo('mixed.z A')).toEqual(turns)
-  expect(await answersTo('to-mixed.z A')).toEqual(
+  expect(await answersTo('mixed.z A', undefined, RESOLVER)).toEqual(turns)
+  expect(await answersTo('to-mixed.z A', undefined, RESOLVER)).toEqual(
     turns.map((one) => `${one}, to-mixed.z 300 CNAME mixed.z`),
   )
-  expect(await answersTo('out-port.z A')).toEqual(['out-port.z 0 CNAME n1.example'])
 })
 
 describe('with forwarders', () => {
