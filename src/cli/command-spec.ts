@@ -86,6 +86,7 @@ export type CommandTable = Readonly<Record<string, CommandEntry>>
 export interface OutputFlags {
   readonly writeOut: Format
   readonly hex?: boolean
+  readonly pretty?: boolean
 }
 
 /** One run of a command. `Args` and `Flags` are the results of the parsers in its table. */

@@ -16,6 +16,11 @@ export function print(lines: readonly Line[]): void {
   process.stdout.write(Buffer.concat(parts))
 }
 
+/** Whether output may have what a person likes and a script would trip over: quotes, totals and tags. */
+export function isPretty({ pretty = false }: { readonly pretty?: boolean }): boolean {
+  return pretty || process.stdout.isTTY
+}
+
 /** For sentences that may quote other people's text. */
 export function printText(lines: readonly string[]): void {
   print(lines.map(harmless))

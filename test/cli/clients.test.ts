@@ -34,7 +34,7 @@ function tablesIn(output: string): string[][] {
 }
 
 test('follows the clients with the total of each name, the largest first', async () => {
-  const [clients, names] = tablesIn(await outputOf(SPREAD))
+  const [clients, names] = tablesIn(await outputOf(SPREAD, '--pretty'))
   expect(clients).toHaveLength(1 + SPREAD.length)
   expect(names).toEqual([
     'name addresses connections watches leases memory calls/s bytes/s',
@@ -44,8 +44,9 @@ test('follows the clients with the total of each name, the largest first', async
   ])
 })
 
-test('prints no totals while each name has one address', async () => {
-  expect(tablesIn(await outputOf(SPREAD.slice(0, 2)))).toHaveLength(1)
+test('prints no totals in a pipe, or while each name has one address', async () => {
+  expect(tablesIn(await outputOf(SPREAD))).toHaveLength(1)
+  expect(tablesIn(await outputOf(SPREAD.slice(0, 2), '--pretty'))).toHaveLength(1)
 })
 
 test('prints the same with -w table', async () => {

@@ -30,10 +30,10 @@ beforeAll(async () => {
 afterAll(() => server.stop())
 
 test.each([
-  'ls /odd/',
+  'ls /odd/ --pretty',
   'ls /odd/ -w json',
   'du /odd/ -w json',
-  'service list',
+  'service list --pretty',
   'service list -w json',
 ])('%s prints a name with control characters harmlessly, on one line', async (line) => {
   const printed = await quorate(...line.split(' '))
@@ -41,20 +41,30 @@ test.each([
   expect(printed).not.toContain('\nb')
 })
 
-test('ls quotes such a name as du does, and its JSON keeps the name', async () => {
+test('ls and service list give a pipe the lines that a script can look up', async () => {
+  expect(await quorate('ls', '/odd/')).toBe(`/odd/${HOSTILE}\n`)
+  expect(await quorate('service', 'list')).toContain('\nb 10.0.0.1:80\n')
+})
+
+test('on a terminal, ls quotes such a name as du does, and its JSON keeps the name', async () => {
+  const { isTTY } = process.stdout
+  onTestFinished(() => void (process.stdout.isTTY = isTTY))
+  process.stdout.isTTY = true
   expect(await quorate('ls', '/odd/')).toBe('"/odd/a\\x1b[2J\\u009b\\u202e\\nb"\n')
   const { entries } = JSON.parse(await quorate('ls', '/odd/', '-w', 'json'))
   expect(entries[0].name).toBe(`/odd/${HOSTILE}`)
 })
 
 test('ls prints ordinary names as they are', async () => {
-  expect(await quorate('ls', '/plain/')).toBe(ORDINARY.map((name) => `/plain/${name}\n`).join(''))
+  expect(await quorate('ls', '/plain/', '--pretty')).toBe(
+    ORDINARY.map((name) => `/plain/${name}\n`).join(''),
+  )
 })
 
 test('ls keeps the bytes of a Latin-1 name, unless one is a control character', async () => {
   for (const name of ['\udc9b', 'caf\udce9']) await quorate('put', `/latin/${name}`, 'v')
   const env = { ...PATIENT_TIMEOUTS, ETCDCTL_ENDPOINTS: server.endpoints[0]! }
-  const { stdout } = await runInProcess(['ls', '/latin/'], '', env)
+  const { stdout } = await runInProcess(['ls', '/latin/', '--pretty'], '', env)
   expect(stdout.toString('latin1')).toBe('/latin/café\n"/latin/\\x9b"\n')
 })
 

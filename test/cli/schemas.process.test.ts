@@ -102,9 +102,10 @@ test('schema set counts only its own failures, and has a hint if it covers nothi
   expect((await quorate('schema set own/* -', '{}')).err).toContain('Hint: a pattern must match')
 })
 
-test('schema list escapes the control characters of a pattern', async () => {
+test('schema list escapes the control characters of a pattern, but not in a pipe', async () => {
   await mustSucceed(quorate('schema set /odd\x1b[2J -', '{}'))
-  expect((await quorate('schema list')).out).toContain('"/odd\\x1b[2J"\n')
+  expect((await quorate('schema list')).out).toContain('\n/odd\x1b[2J\n')
+  expect((await quorate('schema list --pretty')).out).toContain('"/odd\\x1b[2J"\n')
 })
 
 test('apply and schema check warn of white space around a number', async () => {

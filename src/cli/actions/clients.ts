@@ -5,7 +5,7 @@ import { ClientsService, type ClientUse } from '../../codec/generated/clientspb.
 import { visibleName } from '../../config/texts.ts'
 import type { Invocation } from '../command-spec.ts'
 import { tableLines } from '../formats/table.ts'
-import { jsonLine, print, warn } from '../output.ts'
+import { isPretty, jsonLine, print, warn } from '../output.ts'
 import { needsRelease, USAGE_RELEASE, warnOfMissing } from './settings-gaps.ts'
 
 type Amounts = Omit<ClientUse, 'name' | 'address'>
@@ -30,7 +30,8 @@ export async function listClients({ flags, client }: Invocation): Promise<void> 
     ])
   } else {
     print(clientLines(clients))
-    if (names.some(({ addresses }) => addresses > 1)) print(['', ...totalLines(names)])
+    if (isPretty(flags) && names.some(({ addresses }) => addresses > 1))
+      print(['', ...totalLines(names)])
     if (more) warn('Only the largest clients of each member are listed.')
     if (otherLeases > 0)
       warn(`Not listed: ${counted(otherLeases, 'lease')} whose client is unknown.`)

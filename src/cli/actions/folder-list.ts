@@ -5,7 +5,7 @@ import { keyToBytes, type Key } from '../../base/key.ts'
 import { walkFolder, type FolderChild } from '../../client/folder-walk.ts'
 import type { Invocation } from '../command-spec.ts'
 import { nameLine } from '../formats/go-text.ts'
-import { jsonLine, print } from '../output.ts'
+import { isPretty, jsonLine, print } from '../output.ts'
 import { keyOfText, textOfKey } from '../raw-text.ts'
 import { bytesLine } from './keys.ts'
 import { withReadableKeys } from './readable-keys.ts'
@@ -32,12 +32,13 @@ export async function ls({
   })
   const { stdout } = process
   const isJson = flags.writeOut === 'json'
+  const isQuoted = isPretty(flags) && !flags.hex
   if (isJson) stdout.write(`{"revision":${walk.revision},"entries":[`)
   let count = 0
   for await (const page of walk.pages()) {
     if (isJson) stdout.write(page.map((one) => (count++ === 0 ? '' : ',') + jsonOf(one)).join(''))
-    else if (flags.hex) print(page.map(({ key }) => bytesLine(keyToBytes(key), flags)))
-    else print(page.map(({ key }) => nameLine(textOfKey(key))))
+    else if (isQuoted) print(page.map(({ key }) => nameLine(textOfKey(key))))
+    else print(page.map(({ key }) => bytesLine(keyToBytes(key), flags)))
     if (stdout.writableNeedDrain) await once(stdout, 'drain')
   }
   if (isJson) print([']}'])

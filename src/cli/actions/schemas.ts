@@ -17,7 +17,7 @@ import type { Invocation } from '../command-spec.ts'
 import { checkFolders, storedRule } from '../files/folder-schemas.ts'
 import { schemaOfFile } from '../files/schema-file.ts'
 import { nameLine } from '../formats/go-text.ts'
-import { print, warn } from '../output.ts'
+import { isPretty, print, warn } from '../output.ts'
 import { keyOfText, textOfKey } from '../raw-text.ts'
 import { withWarnings } from '../revert/check-warnings.ts'
 import { keyText } from '../revert/revert-text.ts'
@@ -61,8 +61,9 @@ export async function getSchema({
   print([decodeKeyValue(record).value])
 }
 
-export async function listSchemas({ client }: Invocation): Promise<void> {
-  print((await patternsOf(client)).map((pattern) => nameLine(textOfKey(pattern))))
+export async function listSchemas({ client, flags }: Invocation): Promise<void> {
+  const patterns = (await patternsOf(client)).map(textOfKey)
+  print(isPretty(flags) ? patterns.map(nameLine) : patterns)
 }
 
 export async function deleteSchema({

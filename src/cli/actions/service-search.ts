@@ -4,7 +4,7 @@ import { reportBreak } from '../watch-break.ts'
 import { localTime } from '../../client/local-time.ts'
 import type { CacheChange } from '../../client/range-cache.ts'
 import { Retries } from '../../client/retries.ts'
-import { visibleName } from '../../config/texts.ts'
+import { visible, visibleName } from '../../config/texts.ts'
 import { isBehind } from '../../discovery/datacenters.ts'
 import { joinNames } from '../../discovery/dns-name.ts'
 import { addressOf, type ServiceInstance } from '../../discovery/service-instance.ts'
@@ -16,7 +16,7 @@ import {
 } from '../../discovery/service-listing.ts'
 import { havingTags, parseTags, type Tagged } from '../../discovery/service-tags.ts'
 import type { Invocation } from '../command-spec.ts'
-import { jsonLine, print, printText, warn } from '../output.ts'
+import { isPretty, jsonLine, print, printText, warn } from '../output.ts'
 import { isOwnDatacenter } from '../../discovery/client/own-datacenter.ts'
 import { ServiceCache } from '../../discovery/client/service-cache.ts'
 
@@ -33,12 +33,15 @@ export async function list(search: Search): Promise<void> {
   const wanted = parseTags(search.flags.tag, search.flags.meta)
   const found = await scopesOf(search)
   const { instances, failing } = await listServices(search.client.kv.range, found, wanted)
+  const lines = (some: readonly CheckedInstance[]): string[] =>
+    some.map((one) => lineOf(one, search.flags) + checkText(one))
   if (search.flags.writeOut === 'json') print([jsonLine(instances)])
-  else printText(instances.map((one) => lineOf(one) + checkText(one)))
+  else if (isPretty(search.flags)) printText(lines(instances))
+  else print(lines(instances))
   reportLag(found)
   reportHidden(instances)
   // Failing instances go to stderr, so that scripts do not send traffic to them.
-  for (const one of failing) warn(lineOf(one) + checkText(one))
+  lines(failing).forEach(warn)
 }
 
 export async function watch(search: Search): Promise<never> {
@@ -48,7 +51,7 @@ export async function watch(search: Search): Promise<never> {
   const show = ({ type, value: instance }: CacheChange<ServiceInstance>): void => {
     if (!isWanted(instance)) return
     if (flags.writeOut === 'json') print([jsonLine({ type, instance })])
-    else print([`${type === 'added' ? '+' : '-'} ${lineOf(instance)}`])
+    else print([`${type === 'added' ? '+' : '-'} ${lineOf(instance, flags)}`])
   }
   const found = await scopesOf(search)
   const cache = new ServiceCache(client, found.scopes)
@@ -109,11 +112,12 @@ function checkText({ check }: CheckedInstance): string {
   return `  ${status} since ${time}${text === '' ? '' : `: ${text}`}`
 }
 
-function lineOf(instance: ServiceInstance): string {
+/** A filter shows the tags in a pipe too, because a script that uses one expects them. */
+function lineOf(instance: ServiceInstance, flags: Search['flags']): string {
   const { service, id, datacenter } = instance
-  return visibleName(
-    `${joinNames(service, datacenter)}/${id} ${addressOf(instance)}${tagsText(instance)}`,
-  )
+  const line = `${joinNames(service, datacenter)}/${id} ${addressOf(instance)}`
+  const showsTags = isPretty(flags) || flags.tag !== undefined || flags.meta !== undefined
+  return showsTags ? visibleName(line + tagsText(instance)) : visible(line)
 }
 
 /** ` [canary, eu] {version=2}` */

@@ -67,8 +67,14 @@ export const CLUSTER_COMMANDS: CommandTable = {
     summary: 'List the clients of all members, the one that holds the most memory first',
     details:
       'A client is a user or certificate name at an address. Its leases are those that it was ' +
-      'granted, and its rates cover the last 5 to 10 seconds. If a name has several addresses, ' +
-      'a second table gives the total of each name. With logins on, this needs the root role.',
+      'granted, and its rates cover the last 5 to 10 seconds. With logins on, this needs the ' +
+      'root role.',
+    flags: [
+      {
+        syntax: '--pretty',
+        help: 'add the totals of names with several addresses, as on a terminal',
+      },
+    ],
     formats: ['simple', 'json', 'table'],
     isExtension: true,
     load: async () => (await import('../actions/clients.ts')).listClients,

@@ -82,6 +82,7 @@ export const KEY_COMMANDS = {
     flags: [
       { syntax: '--rev <revision>', help: 'read at this revision', parse: parseRevision },
       CONSISTENCY,
+      { syntax: '--pretty', help: 'quote names with control characters, as on a terminal' },
     ],
     formats: ['simple', 'json'],
     isExtension: true,

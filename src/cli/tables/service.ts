@@ -89,6 +89,7 @@ const SEARCH = {
       help: 'only instances with this metadata; repeatable',
       parse: append,
     },
+    { syntax: '--pretty', help: 'show tags and metadata, as on a terminal' },
   ],
   formats: ['simple', 'json'],
   isExtension: true,

@@ -126,6 +126,9 @@ export const SETTINGS_COMMANDS = {
       },
       list: {
         summary: 'List the patterns that have a schema',
+        flags: [
+          { syntax: '--pretty', help: 'quote patterns with control characters, as on a terminal' },
+        ],
         ...OWN,
         load: async () => (await schemas()).listSchemas,
       },
