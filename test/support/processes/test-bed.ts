@@ -31,6 +31,8 @@ export interface StartOptions {
   readonly dataDirectory?: string
   /** The path of the Node binary, if not the one that runs the tests. */
   readonly node?: string
+  /** The entry point of another build. */
+  readonly program?: string
 }
 
 export interface RunningServer {
@@ -67,7 +69,8 @@ export class TestBed {
    */
   async startQuorate(options: StartOptions = {}): Promise<RunningServer> {
     const [node, ...entry] = serverCommand()
-    return await this.#startServer([options.node ?? node, ...entry], options)
+    const program = options.program === undefined ? entry : [options.program]
+    return await this.#startServer([options.node ?? node, ...program], options)
   }
 
   async startEtcd(program: Program, options: StartOptions = {}): Promise<RunningServer> {
