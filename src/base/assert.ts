@@ -26,6 +26,19 @@ export function assert(
   if (!condition) throw new AssertionError(text, details)
 }
 
+/**
+ * Runs a change to state that all clients share. An exception may leave that state half changed, so
+ * it becomes a failed assertion, which no connection's guard swallows. `part` names the state.
+ */
+export function failStop<Result>(part: string, change: () => Result): Result {
+  try {
+    return change()
+  } catch (cause) {
+    if (cause instanceof AssertionError) throw cause
+    throw Object.assign(new AssertionError(`a change to ${part} failed`, { cause }), { cause })
+  }
+}
+
 /** The last branch of an exhaustive `switch`: fails to compile while a case is missing. */
 export function unreachable(value: never): never {
   throw new AssertionError('unreachable value', { value })

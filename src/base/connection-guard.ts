@@ -8,9 +8,10 @@ import { AssertionError } from './assert.ts'
 import { CountedWarnings } from './counted-warnings.ts'
 import type { Clock, LogFields, Logger } from './ports.ts'
 import { remoteAddressOf, type RemoteEnd } from './remote-address.ts'
+import { reasonOf } from './reason.ts'
 
-/** The minimum time between two log lines. */
-const LOG_INTERVAL_MS = 1000
+/** The minimum time between two log lines about the same error. */
+const LOG_INTERVAL_MS = 10_000
 
 /** A socket, or an object that stands for one. */
 export interface GuardedConnection extends RemoteEnd {
@@ -61,6 +62,7 @@ export class ConnectionGuard {
   report(error: unknown, fields: LogFields): void {
     if (error instanceof AssertionError) throw error
     this.#count++
-    this.#log.warn('', 'serving a client failed unexpectedly', { ...fields, error })
+    this.#log.tick()
+    this.#log.warn(reasonOf(error), 'serving a client failed unexpectedly', { ...fields, error })
   }
 }

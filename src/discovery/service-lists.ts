@@ -37,6 +37,7 @@ import { NOT_ALLOWED } from '../gateway/gateway-errors.ts'
 import { LocalKeys, waitOf } from '../gateway/local-keys.ts'
 import { readTarget } from '../gateway/request-target.ts'
 import type { ResponsePool } from '../rpc/pools/response-pool.ts'
+import { failClient } from '../rpc/client-boundary.ts'
 
 const PATH = '/services'
 const PROMETHEUS_PATH = '/services/prometheus'
@@ -86,10 +87,12 @@ export class ServiceLists {
       send({ name: this.#ownName })
       return true
     }
-    this.#answer(request, response).then(
-      (listing) => send(path === PATH ? listing : targetsOf(listing.instances)),
-      (thrown: unknown) => sendReply(response, this.#replyTo(thrown)),
-    )
+    this.#answer(request, response)
+      .then(
+        (listing) => send(path === PATH ? listing : targetsOf(listing.instances)),
+        (thrown: unknown) => sendReply(response, this.#replyTo(request, thrown)),
+      )
+      .catch((error: unknown) => failClient(request.account, error))
     return true
   }
 
@@ -113,9 +116,9 @@ export class ServiceLists {
     return query.has('passing') ? listing : { ...listing, failing }
   }
 
-  #replyTo(thrown: unknown): HttpReply {
+  #replyTo(request: HttpRequest, thrown: unknown): HttpReply {
     const isOwn = thrown instanceof UsageError || thrown instanceof UnknownDatacenterError
     const code = thrown instanceof UsageError ? STATUS.INVALID_ARGUMENT : STATUS.NOT_FOUND
-    return this.#keys.replyTo(isOwn ? new StatusError(code, thrown.message) : thrown)
+    return this.#keys.replyTo(request, isOwn ? new StatusError(code, thrown.message) : thrown)
   }
 }

@@ -15,6 +15,7 @@ import { CodecError } from '../codec/wire.ts'
 import type { ConnectionAccount } from '../memory/connection-account.ts'
 import { unlimitedAccount } from '../rpc/socket-accounts.ts'
 import type { UploadPool } from '../rpc/pools/upload-pool.ts'
+import { forClient } from '../rpc/client-boundary.ts'
 
 /** One method as the gateway serves it. */
 export interface Route {
@@ -68,14 +69,12 @@ export class GatewayContext implements CallContext {
       throw new StatusError(STATUS.INVALID_ARGUMENT, text)
     }
     this.#deadlineMs = performance.now() + timeoutMs
-    this.#deadline = setTimeout(
-      () => {
-        if (this.state.isFinished) return
-        this.state.cancel(STATUS.DEADLINE_EXCEEDED)
-        onDeadline(new StatusError(STATUS.DEADLINE_EXCEEDED, 'context deadline exceeded'))
-      },
-      Math.min(timeoutMs, 2 ** 31 - 1),
-    )
+    const expire = (): void => {
+      if (this.state.isFinished) return
+      this.state.cancel(STATUS.DEADLINE_EXCEEDED)
+      onDeadline(new StatusError(STATUS.DEADLINE_EXCEEDED, 'context deadline exceeded'))
+    }
+    this.#deadline = setTimeout(forClient, Math.min(timeoutMs, 2 ** 31 - 1), this.account, expire)
   }
 
   /** Clears the deadline timer. */

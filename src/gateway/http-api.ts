@@ -28,6 +28,7 @@ import type { CheckPath, Metrics } from '../server/monitoring/metrics.ts'
 import type { MemberView } from '../server/member-view.ts'
 import { plainTarget, readTarget } from './request-target.ts'
 import { versionsOf } from '../config/version.ts'
+import { failClient, reportBug } from '../rpc/client-boundary.ts'
 
 interface Reply {
   readonly status: number
@@ -66,14 +67,16 @@ export class HttpApi {
   /** An HttpHandler. */
   handle(request: HttpRequest, _body: HttpBody, response: HttpResponse): void {
     const { method, target } = request
-    this.#reply(method, target).then(
-      (reply) => sendReplyIfRoom(request, response, toHttp(reply), errorReply(BUSY)),
-      (error) => {
-        this.#logger.error('HTTP request failed', { url: target, error })
-        const reply = { status: 500, body: 'Internal Server Error\n', contentType: TEXT }
-        sendReply(response, toHttp(reply))
-      },
-    )
+    this.#reply(method, target)
+      .then(
+        (reply) => sendReplyIfRoom(request, response, toHttp(reply), errorReply(BUSY)),
+        (error) => {
+          reportBug(request.account, error, this.#logger, { url: target })
+          const reply = { status: 500, body: 'Internal Server Error\n', contentType: TEXT }
+          sendReply(response, toHttp(reply))
+        },
+      )
+      .catch((error: unknown) => failClient(request.account, error))
   }
 
   async #reply(method: string, target: string): Promise<Reply> {

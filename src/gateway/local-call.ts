@@ -56,7 +56,12 @@ export class LocalCall implements PendingListener<unknown>, PooledCall {
   dropResponse(): void {}
 
   onValue(response: unknown): void {
-    const bytes = this.#method.codec.encode(response)
+    let bytes: Uint8Array
+    try {
+      bytes = this.#method.codec.encode(response)
+    } catch (thrown) {
+      return this.onFailure(thrown)
+    }
     const isCounted = this.#claim.state !== 'new' || bytes.length >= COUNTED_RESPONSE_BYTES
     if (isCounted && !this.#pool.hold(this.#claim, bytes.length)) return
     // By then the route has sent its reply, which has a charge of its own.

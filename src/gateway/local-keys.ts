@@ -27,6 +27,8 @@ import { ResponsePool } from '../rpc/pools/response-pool.ts'
 import { LocalCall } from './local-call.ts'
 import { SharedMessage } from '../rpc/message-parts.ts'
 import { EXHAUSTED, OUT_OF_MEMORY } from '../rpc/memory-errors.ts'
+import { reportBug } from '../rpc/client-boundary.ts'
+import { pathOf } from './request-target.ts'
 
 /** Below nginx's 60 s response timeout and the 50 s that is usual with HAProxy. */
 const WAIT_MS = 45_000
@@ -137,9 +139,9 @@ export class LocalKeys {
     }
   }
 
-  replyTo(thrown: unknown): HttpReply {
+  replyTo({ account, target }: HttpRequest, thrown: unknown): HttpReply {
     if (thrown instanceof StatusError) return errorReply(thrown)
-    this.#logger.error('reading keys for an HTTP request failed unexpectedly', { error: thrown })
+    reportBug(account, thrown, this.#logger, { path: pathOf(target) })
     return errorReply(new StatusError(STATUS.INTERNAL, 'internal error'))
   }
 

@@ -27,6 +27,7 @@ import { nestedJson } from '../transfer/value-tree.ts'
 import { errorReply, NOT_ALLOWED } from './gateway-errors.ts'
 import { waitOf, type LocalKeys } from './local-keys.ts'
 import { KEY_PATH, readTarget } from './request-target.ts'
+import { failClient } from '../rpc/client-boundary.ts'
 
 /** A folder is converted in one turn. */
 const FOLDER_KEYS = 10_000
@@ -63,9 +64,10 @@ export class PlainValues {
   /** Returns false, without responding, if the path is not below /kv/. */
   handle(path: string, request: HttpRequest, response: HttpResponse): boolean {
     if (!path.startsWith(KEY_PATH)) return false
-    void this.#answer(path, request, response)
-      .catch((thrown: unknown) => this.#keys.replyTo(thrown))
+    this.#answer(path, request, response)
+      .catch((thrown: unknown) => this.#keys.replyTo(request, thrown))
       .then((reply) => send(request, response, reply))
+      .catch((error: unknown) => failClient(request.account, error))
     return true
   }
 

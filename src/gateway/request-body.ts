@@ -13,6 +13,7 @@ import { STATUS, StatusError } from '../rpc/status.ts'
 import { hasLeft } from '../server/caller.ts'
 import { afterDisconnects } from '../server/consensus/pause-recovery.ts'
 import type { GatewayContext } from './gateway-call.ts'
+import { forClient } from '../rpc/client-boundary.ts'
 
 export interface BodyLimits {
   readonly uploads: UploadPool
@@ -70,7 +71,7 @@ export class RequestBody implements Uploader {
 
   onUploadResumed(): void {
     this.#hasWaited = true
-    setImmediate(() => {
+    setImmediate(forClient, this.#context.account, () => {
       if (this.#stage === 'unread') this.#listen()
       else if (this.#stage === 'reading') this.#body.resume()
       else this.#deliverIfAdmitted()

@@ -32,6 +32,8 @@ import { errorReply, streamError } from './gateway-errors.ts'
 import { JsonObjects } from './json-objects.ts'
 import type { BodyLimits } from './request-body.ts'
 import { sharedLine } from './shared-lines.ts'
+import { guardMethods } from '../rpc/client-boundary.ts'
+import type { ConnectionAccount } from '../memory/connection-account.ts'
 
 /** Reading the body pauses once this many request bytes are waiting for the service. */
 const WAITING_BYTES_MAX = 64 * 1024
@@ -76,6 +78,10 @@ export class StreamCall implements ResponseStream<unknown>, BidiHost, Uploader {
     this.#options = options
     this.#context = new GatewayContext(route, request, options)
     this.#objects = new JsonObjects(limits.maxBytes, (text) => this.#onObject(text))
+  }
+
+  get account(): ConnectionAccount {
+    return this.#context.account
   }
 
   run(): void {
@@ -271,6 +277,9 @@ export class StreamCall implements ResponseStream<unknown>, BidiHost, Uploader {
     }
   }
 }
+
+// Services, the applier and the pools call these, outside the connection's own callbacks.
+guardMethods(StreamCall, ['end', 'fail', 'onUploadResumed'])
 
 /** etcd leaves such a client waiting forever. */
 function emptyWatch(): StatusError {

@@ -15,6 +15,8 @@ import { STATUS } from '../rpc/status.ts'
 import { encodeRequest, GatewayContext, type GatewayOptions, type Route } from './gateway-call.ts'
 import { errorReply } from './gateway-errors.ts'
 import { RequestBody, type BodyLimits, type BodyListener } from './request-body.ts'
+import { forClient, guardMethods } from '../rpc/client-boundary.ts'
+import type { ConnectionAccount } from '../memory/connection-account.ts'
 
 /** Responses of this size or more are sent in pieces, yielding after each. */
 const LARGE_BYTES = 256 * 1024
@@ -47,6 +49,10 @@ export class UnaryCall implements PendingListener<unknown>, PooledCall, BodyList
     this.#response = response
     this.#options = options
     this.#context = new GatewayContext(route, request, options)
+  }
+
+  get account(): ConnectionAccount {
+    return this.#context.account
   }
 
   run(request: HttpRequest, body: HttpBody, limits: BodyLimits): void {
@@ -193,7 +199,7 @@ export class UnaryCall implements PendingListener<unknown>, PooledCall, BodyList
       if (done === true || response.isGone) {
         this.#leave()
         response.end()
-      } else if (response.write(Buffer.from(value))) setImmediate(sendNext)
+      } else if (response.write(Buffer.from(value))) setImmediate(forClient, this.account, sendNext)
     }
     response.start(200, HEADERS)
     response.onDrain(sendNext)
@@ -201,3 +207,6 @@ export class UnaryCall implements PendingListener<unknown>, PooledCall, BodyList
     sendNext()
   }
 }
+
+// Services, the applier and the pools call these, outside the connection's own callbacks.
+guardMethods(UnaryCall, ['onValue', 'onFailure', 'onAdmitted', 'dropResponse'])

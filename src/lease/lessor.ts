@@ -13,7 +13,7 @@
  * than the real time and is corrected when it comes due, so a renewal does not have to reorder a queue.
  */
 
-import { assert } from '../base/assert.ts'
+import { assert, failStop } from '../base/assert.ts'
 import { Heap } from '../base/heap.ts'
 import type { Clock } from '../base/ports.ts'
 import type { Lease, LeaseObserver, LeaseTable } from './lease-table.ts'
@@ -192,7 +192,7 @@ export class Lessor implements LeaseObserver {
     if (this.#checkExpired(term, nowMs)) return { ok: false, error: 'expired', lease }
     // Right after a promotion, a lease may have more time left than a renewal would give it.
     term.deadlineMs = Math.max(term.deadlineMs, nowMs + lease.ttl * 1000)
-    this.#queueCheckpoint(term)
+    failStop('the leases', () => this.#queueCheckpoint(term))
     return { ok: true, lease, mustClearCheckpoint: term.mayBeCheckpointed }
   }
 
@@ -208,7 +208,7 @@ export class Lessor implements LeaseObserver {
   /** Returns all leases, earliest deadline first; in grant order while demoted. */
   byExpiry(): Lease[] {
     if (this.#epoch === undefined) return [...this.#table.all()]
-    this.startTimers(Infinity)
+    failStop('the leases', () => this.startTimers(Infinity))
     const terms = Array.from(this.#terms.values()).sort((a, b) => a.deadlineMs - b.deadlineMs)
     return terms.map(({ lease }) => lease)
   }

@@ -7,7 +7,7 @@
  * Charges only say who holds the memory. The sampler says how much is free.
  */
 
-import { assert } from '../base/assert.ts'
+import { assert, failStop } from '../base/assert.ts'
 
 /**
  * - `held`: stays as long as the client wants: connections, calls, streams and watches
@@ -69,18 +69,18 @@ export class Balance {
   }
 
   count(tally: Tally, change: 1 | -1): void {
-    this.#post(COLUMNS[tally], change, 0)
+    failStop('the ledger', () => this.#post(COLUMNS[tally], change, 0))
   }
 
   reserve(charge: Charge, bytes: number): void {
     assert(bytes >= 0, 'a reservation is not negative')
-    this.#post(COLUMNS[charge], bytes, 0)
+    failStop('the ledger', () => this.#post(COLUMNS[charge], bytes, 0))
   }
 
   release(charge: Charge, bytes: number): void {
     const column = COLUMNS[charge]
     assert(bytes >= 0 && bytes <= this.#bytes[column], 'a balance releases only what it holds')
-    this.#post(column, -bytes, 0)
+    failStop('the ledger', () => this.#post(column, -bytes, 0))
   }
 
   /** Makes the present charges, here and below, the baseline from which growth is measured. */
@@ -109,10 +109,13 @@ export class Balance {
   moveTo(parent: Balance): void {
     const bytes: Row = [...this.#bytes]
     const baseline: Row = [...this.#baseline]
-    for (const column of Object.values(COLUMNS))
-      this.#post(column, -bytes[column], -baseline[column])
-    this.#parent = parent
-    for (const column of Object.values(COLUMNS)) this.#post(column, bytes[column], baseline[column])
+    failStop('the ledger', () => {
+      for (const column of Object.values(COLUMNS))
+        this.#post(column, -bytes[column], -baseline[column])
+      this.#parent = parent
+      for (const column of Object.values(COLUMNS))
+        this.#post(column, bytes[column], baseline[column])
+    })
   }
 
   /** Checks this balance and those below it. A lease is charged to an address, so it has no part. */

@@ -12,7 +12,7 @@
  * only by `bump`; nothing is read below an index compaction that has begun.
  */
 
-import { assert } from '../base/assert.ts'
+import { assert, failStop } from '../base/assert.ts'
 import { withDamageAdvice } from '../base/damage.ts'
 import type { KeyRange } from '../base/key-range.ts'
 import type { Key } from '../base/key.ts'
@@ -259,7 +259,7 @@ export class Store {
     const kept = this.#records.get(main, sub)
     if (kept !== undefined) return kept
     const record = this.#read(revision)
-    this.#records.add(main, sub, record)
+    failStop('the record cache', () => this.#records.add(main, sub, record))
     return record
   }
 

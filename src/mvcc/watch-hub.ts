@@ -18,7 +18,7 @@
  * `revision`; a stalled or starving one does.
  */
 
-import { assert } from '../base/assert.ts'
+import { assert, failStop } from '../base/assert.ts'
 import type { Commit, Store } from './store.ts'
 import { ApplyPace } from './apply-pace.ts'
 import { CatchUpRound } from './catch-up-round.ts'
@@ -300,9 +300,9 @@ export class WatchHub {
         this.#bytes += bytes
         this.#events += events
       },
-      admit: (watcher) => this.#admit(watcher),
-      resume: (stream, watchers) => this.#resume(stream, watchers),
-      remove: (watcher) => this.#remove(watcher),
+      admit: (watcher) => failStop('the watch hub', () => this.#admit(watcher)),
+      resume: (stream, watchers) => failStop('the watch hub', () => this.#resume(stream, watchers)),
+      remove: (watcher) => failStop('the watch hub', () => this.#remove(watcher)),
       awaitRevision: (stream, awaits) => {
         if (awaits) this.#awaiting.add(stream)
         else this.#awaiting.delete(stream)

@@ -15,6 +15,7 @@ import type { MemberServer } from '../server/server.ts'
 import { unary } from '../server/services/rpc.ts'
 import { delay } from '../server/turn.ts'
 import type { V8Profiler } from './v8-profiler.ts'
+import { failClient, reportBug } from '../rpc/client-boundary.ts'
 
 const CPU_PATH = '/debug/pprof/profile'
 const HEAP_PATH = '/debug/pprof/heap'
@@ -56,9 +57,10 @@ export class ProfileRoutes {
   /** Returns false, without responding, if the path is not below /debug/pprof/. */
   handle(path: string, request: HttpRequest, response: HttpResponse): boolean {
     if (!path.startsWith('/debug/pprof/')) return false
-    void this.#answer(path, request, response)
-      .catch((error: unknown) => this.#replyTo(error))
-      .then((reply) => sendReplyIfRoom(request, response, reply, this.#replyTo(BUSY)))
+    this.#answer(path, request, response)
+      .catch((error: unknown) => this.#replyTo(request, error))
+      .then((reply) => sendReplyIfRoom(request, response, reply, this.#replyTo(request, BUSY)))
+      .catch((error: unknown) => failClient(request.account, error))
     return true
   }
 
@@ -98,9 +100,9 @@ export class ProfileRoutes {
     return leadsOthers && profiler.pauseMs > electionTimeoutMs / 2
   }
 
-  #replyTo(error: unknown): HttpReply {
+  #replyTo({ account, target }: HttpRequest, error: unknown): HttpReply {
     if (error instanceof StatusError) return refusal(httpStatusOf(error), error.message)
-    this.#parts.logger.error('a profile failed unexpectedly', { error })
+    reportBug(account, error, this.#parts.logger, { url: target })
     return refusal(500, 'Internal Server Error')
   }
 }

@@ -119,7 +119,11 @@ export class BidiRequests implements RequestStream<unknown> {
     this.#isScheduled = true
     queueMicrotask(() => {
       this.#isScheduled = false
-      this.#deliverWaiting()
+      try {
+        this.#deliverWaiting()
+      } catch (thrown) {
+        this.#host.onThrown(thrown)
+      }
     })
   }
 

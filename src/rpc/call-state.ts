@@ -5,13 +5,13 @@
  * Invariant: a call finishes exactly once. Later events have no effect.
  */
 
-import { AssertionError } from '../base/assert.ts'
 import { reasonOf } from '../base/reason.ts'
 import type { EngineOptions, Method } from './engine.ts'
 import type { EncodedMessage } from './message-parts.ts'
 import { BUSY, EXHAUSTED } from './memory-errors.ts'
 import { STATUS, StatusError, type StatusCode } from './status.ts'
 import type { ConnectionAccount } from '../memory/connection-account.ts'
+import { reportBug } from './client-boundary.ts'
 
 export type CallReporting = Pick<EngineOptions, 'logger' | 'observer'>
 
@@ -154,11 +154,7 @@ export class CallState {
    */
   statusOf(thrown: unknown): StatusError {
     if (thrown instanceof StatusError) return thrown
-    if (thrown instanceof AssertionError) rethrowLater(thrown)
-    this.#options.logger.error('a call failed unexpectedly', {
-      method: this.method.path,
-      error: thrown,
-    })
+    reportBug(this.account, thrown, this.#options.logger, { method: this.method.path })
     return new StatusError(STATUS.UNKNOWN, 'unexpected error in the server')
   }
 
@@ -189,11 +185,4 @@ export class CallState {
 function countOf({ kind, path }: Method): 'calls' | 'renewals' | undefined {
   if (kind === 'unary' || path === RANGE_STREAM_PATH) return 'calls'
   return path === KEEP_ALIVE_PATH ? 'renewals' : undefined
-}
-
-/** Throws from a microtask, where nothing can catch the error. */
-function rethrowLater(error: Error): void {
-  queueMicrotask(() => {
-    throw error
-  })
 }

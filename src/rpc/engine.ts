@@ -5,7 +5,6 @@
 
 import type { Duplex } from 'node:stream'
 import type { Soon } from '../base/pending.ts'
-import type { ConnectionGuard } from '../base/connection-guard.ts'
 import type { Logger } from '../base/ports.ts'
 import type { CallContext } from './call-context.ts'
 import type { ClosedClients } from './connection-limits.ts'
@@ -169,7 +168,6 @@ export interface EngineOptions {
   readonly logger: Logger
   /** Counts the connections that were closed for exceeding a limit. */
   readonly closed?: ClosedClients | undefined
-  readonly guard?: ConnectionGuard | undefined
   readonly observer?: CallObserver
   /** The largest request message. Responses are not limited. */
   readonly maxReceiveBytes: number

@@ -17,6 +17,7 @@ import { STATUS, type StatusError } from './status.ts'
 import type { ServerHttp2Stream } from 'node:http2'
 import type { ConnectionAccount } from '../memory/connection-account.ts'
 import { accountOf } from './socket-accounts.ts'
+import { forClient, guardMethods } from './client-boundary.ts'
 
 export type GrpcJsUnaryCall = ServerUnaryCall<Buffer, Buffer>
 export type WritableCall = ServerWritableStream<Buffer, Buffer>
@@ -101,6 +102,10 @@ export class GrpcJsResponseStream implements ResponseStream<unknown> {
     })
   }
 
+  get account(): ConnectionAccount {
+    return this.#state.account
+  }
+
   send(response: unknown): boolean {
     if (this.#state.isFinished) return false
     let bytes: Buffer
@@ -114,7 +119,9 @@ export class GrpcJsResponseStream implements ResponseStream<unknown> {
     const queued = bytes.length + 5
     this.#queuedBytes += queued
     this.#state.account.reserve('transfer', queued)
-    transportOf(this.#call).sendMessage(bytes, () => this.#onSent(queued))
+    transportOf(this.#call).sendMessage(bytes, () =>
+      forClient(this.account, () => this.#onSent(queued)),
+    )
     this.#isBlocked = this.#queuedBytes >= SEND_QUEUE_BYTES
     return !this.#isBlocked
   }
@@ -151,6 +158,9 @@ export class GrpcJsResponseStream implements ResponseStream<unknown> {
     this.#state.abort(() => this.fail(this.#state.statusOf(thrown)))
   }
 }
+
+// Services call these, outside the connection's own callbacks.
+guardMethods(GrpcJsResponseStream, ['send', 'end', 'fail'])
 
 /**
  * A call's `write` waits for the previous message, so it sends only one in each turn. The transport

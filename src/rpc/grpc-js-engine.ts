@@ -34,6 +34,8 @@ import type { HttpHandler } from './http-exchange.ts'
 import { httpListener, type NodeListener } from './http-listener.ts'
 import { ResponsePool } from './pools/response-pool.ts'
 import { servicesOf, unknownMethod } from './unknown-method.ts'
+import { forClient, guardEvents } from './client-boundary.ts'
+import { accountOf } from './socket-accounts.ts'
 
 type MethodOf<Kind extends Method['kind']> = Extract<Method, { kind: Kind }>
 
@@ -49,6 +51,11 @@ type HttpSocket = Duplex & { [ON_HTTP]?: NodeListener }
 interface ServerInternals {
   commonServerOptions: ServerOptions
   _retrieveHandler(path: string): object | null
+  _streamHandler(
+    interceptors: unknown,
+    stream: ServerHttp2Stream,
+    headers: IncomingHttpHeaders,
+  ): void
   /** Returns false if it has responded to the stream. */
   _verifyContentType(stream: ServerHttp2Stream, headers: IncomingHttpHeaders): boolean
 }
@@ -166,6 +173,13 @@ export class GrpcJsEngine implements Engine {
     internals.commonServerOptions.settings = {
       maxConcurrentStreams: options.maxConcurrentStreams,
       maxHeaderListSize: options.maxHeaderBytes,
+    }
+    const onStream = internals._streamHandler.bind(server)
+    // node:http2 reads past the socket's events, and so past its guard.
+    internals._streamHandler = (interceptors, stream, headers) => {
+      const account = accountOf(stream.session?.socket ?? stream)
+      guardEvents(account, stream)
+      forClient(account, () => onStream(interceptors, stream, headers))
     }
     const known = internals._retrieveHandler.bind(server)
     internals._retrieveHandler = (path) => known(path) ?? this.#unknown(path)

@@ -8,6 +8,7 @@ import { GrpcJsContext, streamOf, type GrpcJsUnaryCall } from './grpc-js-call.ts
 import type { PoolClaim, PooledCall } from './pools/response-claims.ts'
 import { COUNTED_RESPONSE_BYTES, type ResponsePool } from './pools/response-pool.ts'
 import { STATUS } from './status.ts'
+import { guardMethods } from './client-boundary.ts'
 
 export class GrpcJsUnary extends GrpcJsContext implements PendingListener<unknown>, PooledCall {
   /** The records, their encoding, and the frame that grpc-js makes of it. */
@@ -57,16 +58,17 @@ export class GrpcJsUnary extends GrpcJsContext implements PendingListener<unknow
   onValue(response: unknown): void {
     this.state.onSettled()
     if (this.state.isFinished) return
+    let bytes: Buffer
     try {
-      const bytes = this.state.draft(response)
-      const isCounted =
-        this.#claim !== undefined || (this.#isRead && bytes.length >= COUNTED_RESPONSE_BYTES)
-      if (isCounted && !this.#pool.hold(this.#claimed(), bytes.length)) return
-      this.state.onSent(bytes)
-      if (this.state.finish(STATUS.OK)) this.#respond(null, bytes)
+      bytes = this.state.draft(response)
     } catch (thrown) {
-      this.onFailure(thrown)
+      return this.onFailure(thrown)
     }
+    const isCounted =
+      this.#claim !== undefined || (this.#isRead && bytes.length >= COUNTED_RESPONSE_BYTES)
+    if (isCounted && !this.#pool.hold(this.#claimed(), bytes.length)) return
+    this.state.onSent(bytes)
+    if (this.state.finish(STATUS.OK)) this.#respond(null, bytes)
   }
 
   onFailure(thrown: unknown): void {
@@ -108,3 +110,6 @@ export class GrpcJsUnary extends GrpcJsContext implements PendingListener<unknow
     return (this.#claim = claim)
   }
 }
+
+// The applier and the response pool call these, outside the connection's own callbacks.
+guardMethods(GrpcJsUnary, ['onValue', 'onFailure', 'onAdmitted', 'dropResponse'])

@@ -14,6 +14,7 @@ import {
 } from './pools/upload-pool.ts'
 import { accountOf } from './socket-accounts.ts'
 import { STATUS, StatusError } from './status.ts'
+import { guardMethods } from './client-boundary.ts'
 
 /** A paused stream still receives its flow-control window, which node:http2 leaves at the default. */
 const WINDOW_BYTES = 64 * 1024
@@ -41,7 +42,7 @@ class GrpcJsUpload implements Uploader {
   readonly #pool: UploadPool
   readonly #path: string
   readonly #call: Transport
-  readonly #account: ConnectionAccount
+  readonly account: ConnectionAccount
   #upload: Upload | undefined
   #body: Buffer | undefined
   #remainingBytes = 0
@@ -51,12 +52,12 @@ class GrpcJsUpload implements Uploader {
     this.#pool = pool
     this.#path = path
     this.#call = call
-    this.#account = accountOf(call.stream.session?.socket ?? call)
+    this.account = accountOf(call.stream.session?.socket ?? call)
   }
 
   /** Charges the objects of grpc-js too, because a unary call has no other charge until its request is complete. */
   start(): void {
-    this.#account.reserve('held', CALL_BYTES)
+    this.account.reserve('held', CALL_BYTES)
     this.#call.stream.on('data', this.#onData).on('finish', this.#stop).on('close', this.#stop)
   }
 
@@ -82,14 +83,14 @@ class GrpcJsUpload implements Uploader {
     if (remainingBytes === 0 || bytes <= SMALL_REQUEST_BYTES) return
     this.#upload ??= this.#pool.enter(
       { path: this.#path },
-      contextOf(this.#call, this.#account),
+      contextOf(this.#call, this.account),
       bytes,
       this,
     )
     if (this.#pool.onReceived(this.#upload, bytes - remainingBytes)) return this.#joinChunks()
     if (stream.isPaused()) return
     stream.pause()
-    if (!this.#hasPaused) this.#account.reserve('held', WINDOW_BYTES)
+    if (!this.#hasPaused) this.account.reserve('held', WINDOW_BYTES)
     this.#hasPaused = true
   }
 
@@ -107,7 +108,7 @@ class GrpcJsUpload implements Uploader {
   #endPause(): boolean {
     if (!this.#hasPaused) return false
     this.#hasPaused = false
-    this.#account.release('held', WINDOW_BYTES)
+    this.account.release('held', WINDOW_BYTES)
     return true
   }
 
@@ -121,11 +122,14 @@ class GrpcJsUpload implements Uploader {
   /** A client may keep its stream open after the status, and grpc-js would keep the partial request. */
   readonly #stop = (): void => {
     this.#call.stream.removeAllListeners('data').off('finish', this.#stop).off('close', this.#stop)
-    this.#account.release('held', CALL_BYTES)
+    this.account.release('held', CALL_BYTES)
     this.#call.decoder.readPartialMessage = []
     this.#endUpload()
   }
 }
+
+// The upload pool calls these, outside the connection's own callbacks.
+guardMethods(GrpcJsUpload, ['onUploadResumed', 'onUploadRefused'])
 
 /** Returns the context for the check of the caller's login. */
 function contextOf(

@@ -81,7 +81,7 @@ export interface HttpResponse {
   cut(): void
 }
 
-/** A handler must catch its own exceptions. */
+/** An exception closes the client's connection. A handler passes that of a promise to `failClient`. */
 export type HttpHandler = (request: HttpRequest, body: HttpBody, response: HttpResponse) => void
 
 export interface HttpReply {

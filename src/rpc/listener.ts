@@ -9,7 +9,8 @@
  *
  * If plaintext and TLS share an address, the first bytes distinguish those too.
  *
- * Every socket has an error listener from the start, so one client's errors never affect another.
+ * Every socket has an error listener and a guard (client-boundary.ts) from the start, so one client's
+ * errors never affect another.
  */
 
 import { once } from 'node:events'
@@ -36,6 +37,8 @@ import type { ConnectionAccount } from '../memory/connection-account.ts'
 import { RefusedConnections, turnAway } from './refused-connections.ts'
 import { probeOf } from './socket-probe.ts'
 import { accountOf, setAccount, unlimitedGovernor } from './socket-accounts.ts'
+import { guardSocket } from './client-boundary.ts'
+import { guardedHandler } from './guarded-handler.ts'
 
 export interface ListenAddress {
   /** A name or an address; an IPv6 address without brackets. Empty for every interface. */
@@ -154,7 +157,7 @@ export class Listener {
   }
 
   static async listen(address: ListenAddress, options: ListenerOptions): Promise<ListenResult> {
-    const onHttp = address.isGrpcOnly === true ? refuseHttp : options.onHttp
+    const onHttp = address.isGrpcOnly === true ? refuseHttp : guardedHandler(options.onHttp)
     const listener = new Listener(address, { ...options, onHttp })
     const fail = (code: string, message: string): ListenResult => {
       void listener.close(0)
@@ -171,7 +174,8 @@ export class Listener {
   async #listen(): Promise<void> {
     const { path, port, host, isUnref } = this.#address
     const server = this.#server
-    server.removeAllListeners('connection').on('connection', (socket) => this.accept(socket))
+    server.removeAllListeners('connection')
+    server.on('connection', (socket) => this.#guard.run(socket, () => this.accept(socket)))
     const at = path === undefined ? { port, ...(host !== '' && { host }) } : { path }
     if (!server.listening) await once(server.listen(at, BACKLOG), 'listening')
     if (isUnref === true) server.unref()
@@ -250,7 +254,8 @@ export class Listener {
       warnings: this.#warnings,
       onSecured: (secured, accepted) => {
         secured.on('error', () => undefined)
-        this.#sniff(secured, accepted)
+        guardSocket(accountOf(accepted), secured, this.#guard)
+        this.#guard.run(secured, () => this.#sniff(secured, accepted))
       },
     })
     if (!created.ok) return created.message
@@ -278,14 +283,15 @@ export class Listener {
     account.disconnect = () => socket.destroy()
     account.socket = probeOf(socket)
     setAccount(socket, account)
+    // Ignore resets and broken pipes: the engine sees the socket close.
+    socket.on('error', () => undefined)
+    socket.once('close', () => this.#forget(socket))
+    guardSocket(account, socket, this.#guard)
     if (this.#address.isUnref === true) socket.unref()
     setTcpOptions(socket)
     this.#pacer.add(socket)
     this.#sockets.add(socket)
     this.#undecided.add(socket)
-    // Ignore resets and broken pipes: the engine sees the socket close.
-    socket.on('error', () => undefined)
-    socket.once('close', () => this.#forget(socket))
     if (this.#held === undefined) this.#begin(socket)
     else this.#held.push(socket)
   }

@@ -18,6 +18,8 @@ import {
   type HttpResponse,
 } from './http-exchange.ts'
 import { httpRequestOf } from './http-listener.ts'
+import { failClient, forClient } from './client-boundary.ts'
+import { accountOf } from './socket-accounts.ts'
 
 /** The maximum message size. Watch requests are small. */
 const MESSAGE_MAX = 1024 * 1024
@@ -40,24 +42,27 @@ export function webSocketListener(
     socket.on('error', () => undefined)
     server ??= newServer()
     server
-      .then((webSockets) => {
-        const asked = httpRequestOf(request)
-        const exchange = new WebSocketExchange(socket, (onOpen) => {
-          webSockets.handleUpgrade(request, socket, head, (webSocket) => {
-            webSocket.on('error', ({ code }: NodeJS.ErrnoException) => {
-              if (code !== 'WS_ERR_UNSUPPORTED_MESSAGE_LENGTH') return
-              closed.record('websocket-message-size', { 'remote-addr': asked.peerAddress })
+      .then(
+        (webSockets) => {
+          const asked = httpRequestOf(request)
+          const exchange = new WebSocketExchange(socket, (onOpen) => {
+            webSockets.handleUpgrade(request, socket, head, (webSocket) => {
+              webSocket.on('error', ({ code }: NodeJS.ErrnoException) => {
+                if (code !== 'WS_ERR_UNSUPPORTED_MESSAGE_LENGTH') return
+                closed.record('websocket-message-size', { 'remote-addr': asked.peerAddress })
+              })
+              onOpen(webSocket)
             })
-            onOpen(webSocket)
           })
-        })
-        const headers = { ...asked.headers, authorization: tokenOf(asked.headers) }
-        handler({ ...asked, headers, isWebSocket: true }, exchange, exchange)
-      })
-      .catch((error: unknown) => {
-        logger.error('a WebSocket failed', { error })
-        socket.destroy()
-      })
+          const headers = { ...asked.headers, authorization: tokenOf(asked.headers) }
+          handler({ ...asked, headers, isWebSocket: true }, exchange, exchange)
+        },
+        (error: unknown) => {
+          logger.error('cannot load the library for WebSockets', { error })
+          socket.destroy()
+        },
+      )
+      .catch((error: unknown) => failClient(accountOf(socket), error))
   }
 }
 
@@ -147,7 +152,9 @@ class WebSocketExchange implements HttpBody, HttpResponse {
     if (webSocket === undefined) return this.#socket.write(bytes)
     if (bytes.length === 0) return !this.#isFull
     this.#cork()
-    webSocket.send(bytes, { binary: false }, () => this.#onSent())
+    webSocket.send(bytes, { binary: false }, () =>
+      forClient(accountOf(this.#socket), () => this.#onSent()),
+    )
     this.#isFull ||= webSocket.bufferedAmount >= QUEUE_BYTES
     return !this.#isFull
   }
@@ -182,7 +189,7 @@ class WebSocketExchange implements HttpBody, HttpResponse {
   #cork(): void {
     if (this.#socket.writableCorked > 0) return
     this.#socket.cork()
-    atCallbackEnd(() => this.#socket.uncork())
+    atCallbackEnd(() => forClient(accountOf(this.#socket), () => this.#socket.uncork()))
   }
 
   #onSent(): void {

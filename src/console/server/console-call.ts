@@ -16,6 +16,7 @@ import { STATUS, StatusError } from '../../rpc/status.ts'
 import { GatewayContext } from '../../gateway/gateway-call.ts'
 import { errorReply } from '../../gateway/gateway-errors.ts'
 import { RequestBody, type BodyListener } from '../../gateway/request-body.ts'
+import { failClient } from '../../rpc/client-boundary.ts'
 
 const LIMITS = {
   /** A step of an import holds about a megabyte, or one value, in base64. */
@@ -56,10 +57,12 @@ export class ConsoleCall implements BodyListener {
   }
 
   onBody(bytes: Buffer): void {
-    this.#answer(bytes).then(
-      (answer) => this.#send(answer),
-      (thrown: unknown) => this.onFailure(thrown),
-    )
+    this.#answer(bytes)
+      .then(
+        (answer) => this.#send(answer),
+        (thrown: unknown) => this.onFailure(thrown),
+      )
+      .catch((error: unknown) => failClient(this.#request.account, error))
   }
 
   onFailure(thrown: unknown): void {

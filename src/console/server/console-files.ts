@@ -12,6 +12,7 @@ import {
   type HttpRequest,
   type HttpResponse,
 } from '../../rpc/http-exchange.ts'
+import { failClient } from '../../rpc/client-boundary.ts'
 
 /** Next to the built server. The folder does not exist in the source tree. */
 const FOLDER = new URL('./console/', import.meta.url)
@@ -71,14 +72,16 @@ export class ConsoleFiles {
   /** `name` is a path below /ui/, and empty for the page itself. */
   send(name: string, request: HttpRequest, response: HttpResponse): void {
     this.#files ??= this.#read()
-    this.#files.then(
-      (files) => answer(files.get(name === '' ? INDEX : name), request, response),
-      (error) => {
-        this.#files = undefined
-        this.#logger.error('failed to read the console files', { error })
-        sendReply(response, text(500, 'failed to read the console files; see the log\n'))
-      },
-    )
+    this.#files
+      .then(
+        (files) => answer(files.get(name === '' ? INDEX : name), request, response),
+        (error) => {
+          this.#files = undefined
+          this.#logger.error('failed to read the console files', { error })
+          sendReply(response, text(500, 'failed to read the console files; see the log\n'))
+        },
+      )
+      .catch((error: unknown) => failClient(request.account, error))
   }
 
   async #read(): Promise<ReadonlyMap<string, File>> {

@@ -8,6 +8,7 @@ import type { ClosedConnections } from '../../base/closed-connections.ts'
 import { remoteAddressOf } from '../../base/remote-address.ts'
 import { DnsFrames, framed } from './dns-frames.ts'
 import { QuestionTurns } from './question-turns.ts'
+import type { ConnectionGuard, GuardedConnection } from '../../base/connection-guard.ts'
 
 /** Longer than resolvers keep an idle connection: Unbound's 60 s is the longest. */
 const IDLE_MS = 120_000
@@ -24,19 +25,25 @@ export const DNS_LIMITS = {
 export type ClosedDnsConnections = Pick<ClosedConnections<keyof typeof DNS_LIMITS>, 'record'>
 
 /** `send` may be called later. */
-export type AnswerQuestion = (question: Buffer, send: (answer: Buffer) => void) => void
+export type AnswerQuestion = (
+  question: Buffer,
+  send: (answer: Buffer) => void,
+  client: GuardedConnection,
+) => void
 
 export class DnsConnections {
   /** Ordered from least to most recently active. */
   readonly #sockets = new Set<Socket>()
   readonly #closed: ClosedDnsConnections
+  readonly #guard: ConnectionGuard
   readonly #turns: QuestionTurns
   readonly #waiting = new Map<Socket, Waiting>()
 
-  constructor(answer: AnswerQuestion, closed: ClosedDnsConnections) {
+  constructor(answer: AnswerQuestion, closed: ClosedDnsConnections, guard: ConnectionGuard) {
+    this.#guard = guard
     this.#closed = closed
     this.#turns = new QuestionTurns((question, socket) => {
-      answer(question, (message) => this.#send(socket, message))
+      guard.run(socket, () => answer(question, (message) => this.#send(socket, message), socket))
     })
   }
 
@@ -45,6 +52,7 @@ export class DnsConnections {
     if (idlest !== undefined && this.#sockets.size >= CONNECTIONS_MAX)
       this.#drop(idlest, 'dns-connections')
     this.#sockets.add(socket)
+    this.#guard.cover(socket, socket)
     socket.on('error', () => undefined)
     socket.on('close', () => this.#sockets.delete(socket))
     socket.setTimeout(IDLE_MS, () => this.#drop(socket, 'dns-idle'))
@@ -78,7 +86,8 @@ export class DnsConnections {
   }
 
   #writeAll(): void {
-    for (const [socket, waiting] of this.#waiting) this.#write(socket, waiting)
+    for (const [socket, waiting] of this.#waiting)
+      this.#guard.run(socket, () => this.#write(socket, waiting))
     this.#waiting.clear()
   }
 

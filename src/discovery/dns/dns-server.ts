@@ -6,6 +6,7 @@ import { DnsConnections, type ClosedDnsConnections } from './dns-connections.ts'
 import type { DnsCounts } from './dns-counts.ts'
 import type { DnsResponder } from './dns-responder.ts'
 import { UdpListener } from './udp-listener.ts'
+import type { ConnectionGuard, GuardedConnection } from '../../base/connection-guard.ts'
 
 export interface DnsAddress {
   /** Empty for every interface. */
@@ -31,6 +32,7 @@ export interface DnsServerParts {
   readonly responder: DnsResponder
   readonly counts: DnsCounts
   readonly closed: ClosedDnsConnections
+  readonly guard: ConnectionGuard
   readonly logger: Logger
   readonly clock: Clock
 }
@@ -46,10 +48,13 @@ export class DnsServer {
   private constructor(parts: DnsServerParts) {
     this.#parts = parts
     this.#connections = new DnsConnections(
-      (question, write) => this.#answer(question, 'tcp', write),
+      (question, write, client) => this.#answer(question, 'tcp', write, client),
       parts.closed,
+      parts.guard,
     )
-    this.#tcp = createServer({ noDelay: true }, (socket) => this.#connections.accept(socket))
+    this.#tcp = createServer({ noDelay: true }, (socket) =>
+      parts.guard.run(socket, () => this.#connections.accept(socket)),
+    )
   }
 
   static async listen(address: DnsAddress, parts: DnsServerParts): Promise<DnsListening> {
@@ -88,37 +93,29 @@ export class DnsServer {
     if (failure !== undefined) return failure
     this.#udp = new UdpListener(this.port, {
       ...this.#parts,
-      answer: (question, write) => this.#answer(question, 'udp', write),
+      answer: (question, write, client) => this.#answer(question, 'udp', write, client),
     })
     return this.#udp.listen((this.#tcp.address() as AddressInfo).address)
   }
 
-  #answer(message: Buffer, transport: 'udp' | 'tcp', write: Write): void {
-    try {
-      const answer = this.#parts.responder.respond(message, transport)
-      if (Buffer.isBuffer(answer)) this.#send(answer, write)
-      else if (answer !== undefined) void this.#sendLater(answer, write)
-    } catch (error) {
-      this.#fail(error)
-    }
+  /** The caller guards the part that runs at once. */
+  #answer(
+    message: Buffer,
+    transport: 'udp' | 'tcp',
+    write: Write,
+    client: GuardedConnection,
+  ): void {
+    const answer = this.#parts.responder.respond(message, transport)
+    if (Buffer.isBuffer(answer)) return this.#send(answer, write)
+    answer
+      ?.then((late) => this.#send(late, write))
+      .catch((error: unknown) => this.#parts.guard.fail(client, error))
   }
 
+  /** The server may have closed while a forwarder had the question. */
   #send(answer: Buffer, write: Write): void {
+    if (this.#isClosed) return
     this.#parts.counts.count(answer)
     write(answer)
-  }
-
-  async #sendLater(answer: Promise<Buffer>, write: Write): Promise<void> {
-    try {
-      const late = await answer
-      // The server may have closed in the meantime.
-      if (!this.#isClosed) this.#send(late, write)
-    } catch (error) {
-      this.#fail(error)
-    }
-  }
-
-  #fail(error: unknown): void {
-    this.#parts.logger.error('a DNS question failed unexpectedly', { error })
   }
 }

@@ -12,6 +12,7 @@ import type { Clock, Logger } from '../../base/ports.ts'
 import { reasonOf } from '../../base/reason.ts'
 import type { AnswerQuestion } from './dns-connections.ts'
 import { localAddresses } from './local-addresses.ts'
+import type { ConnectionGuard, GuardedConnection } from '../../base/connection-guard.ts'
 
 /** The pause after a scan that found nothing, and the time for which a socket counts as new. */
 const SCAN_PAUSE_MS = 1000
@@ -25,6 +26,7 @@ const NO_ADDRESSES =
 
 export interface UdpListenerParts {
   readonly answer: AnswerQuestion
+  readonly guard: ConnectionGuard
   readonly logger: Logger
   readonly clock: Clock
 }
@@ -74,8 +76,16 @@ export class UdpListener {
     })
     socket.on('error', (error: NodeJS.ErrnoException) => (failure = error.code ?? error.message))
     socket.on('message', (question, client) => {
-      if (address === this.#wildcard) this.#answerUnknown(question, client, address)
-      else this.#parts.answer(question, (answer) => this.#send(address, answer, client))
+      // There is no connection to close, so an exception costs only the question.
+      const asker = {
+        remoteAddress: client.address,
+        remotePort: client.port,
+        destroy: () => undefined,
+      }
+      this.#parts.guard.run(asker, () => {
+        if (address === this.#wildcard) this.#answerUnknown(question, client, address, asker)
+        else this.#parts.answer(question, (answer) => this.#send(address, answer, client), asker)
+      })
     })
     socket.once('listening', () => {
       this.#sockets.set(address, socket)
@@ -87,7 +97,12 @@ export class UdpListener {
   }
 
   /** The client probably asked one of the newest addresses, and ignores the other copies. */
-  #answerUnknown(question: Buffer, client: RemoteInfo, wildcard: string): void {
+  #answerUnknown(
+    question: Buffer,
+    client: RemoteInfo,
+    wildcard: string,
+    asker: GuardedConnection,
+  ): void {
     const nowMs = this.#parts.clock.nowMs()
     if (nowMs >= this.#nextScanMs) {
       const opened = this.#scan().map((address) => ({ address, openedMs: nowMs }))
@@ -98,10 +113,11 @@ export class UdpListener {
     const candidates = this.#newSockets
       .filter(({ openedMs }) => nowMs - openedMs < SCAN_PAUSE_MS)
       .filter(({ address }) => isIPv4(address) === isIPv4(plain.address))
-    this.#parts.answer(question, (answer) => {
+    const send = (answer: Buffer): void => {
       for (const { address } of candidates.toReversed()) this.#send(address, answer, plain)
       this.#send(wildcard, answer, client)
-    })
+    }
+    this.#parts.answer(question, send, asker)
   }
 
   /** A forwarded answer may arrive after its address is gone. */

@@ -57,7 +57,7 @@ export async function clientApi(
   accounts.onDisconnected = ({ application, host }) =>
     closed.record('memory', { client: application.name, 'remote-host': host })
   const guard = server.metrics.closedConnections.newGuard(logger, server.view.clock)
-  const options = { ...engineSettingsOf(config), logger, closed, guard, observer: calls, ...pools }
+  const options = { ...engineSettingsOf(config), logger, closed, observer: calls, ...pools }
   return {
     engine: await newEngine(config.grpcEngine, methods, options),
     onHttp,

@@ -157,7 +157,7 @@ export class ClientSockets {
       { host: bindHost(url), port: url.port, taken, isUnref: !keepsAlive, ...security },
       // The metrics port serves only HTTP, so its engine has no methods.
       {
-        engine: new NativeEngine([], { logger, closed, guard, maxReceiveBytes: 0 }),
+        engine: new NativeEngine([], { logger, closed, maxReceiveBytes: 0 }),
         closed,
         guard,
         onHttp: withAdmission(http.handle.bind(http)),

@@ -38,9 +38,11 @@ export class DnsSockets {
     const { clock } = member
     const closed = new ClosedConnections(DNS_LIMITS, logger, clock)
     member.metrics.closedConnections.add(closed)
+    const guard = member.metrics.closedConnections.newGuard(logger, clock)
+    const parts = { responder, counts, closed, guard, logger, clock }
     for (const url of listenDnsUrls) {
       const at = { host: bindHost(url), port: url.port, taken: addresses.give(url) }
-      const listening = await DnsServer.listen(at, { responder, counts, closed, logger, clock })
+      const listening = await DnsServer.listen(at, parts)
       if (!listening.ok) {
         await dns.close()
         return bindFailure(url, listening.code, 'listen-dns-urls')

@@ -33,6 +33,7 @@ import {
 } from '../pools/upload-pool.ts'
 import type { ConnectionAccount } from '../../memory/connection-account.ts'
 import { EXHAUSTED } from '../memory-errors.ts'
+import { forClient, guardMethods } from '../client-boundary.ts'
 
 /** The connection, as a call sees it. */
 export interface CallHost {
@@ -243,7 +244,7 @@ export class Call
   /** Room is freed while entries are applied, when no handler may run. */
   onUploadResumed(): void {
     this.#stream.resumeUpload()
-    if (this.#isParked) setImmediate(() => this.#handleIfAdmitted())
+    if (this.#isParked) setImmediate(forClient, this.account, () => this.#handleIfAdmitted())
   }
 
   onUploadRefused(thrown: unknown): void {
@@ -424,3 +425,16 @@ export class Call
     this.#request = undefined
   }
 }
+
+// Services, the applier, timers and the pools call these, outside the connection's own callbacks.
+guardMethods(Call, [
+  'send',
+  'end',
+  'fail',
+  'onValue',
+  'onFailure',
+  'onDeadline',
+  'onAdmitted',
+  'dropResponse',
+  'onUploadResumed',
+])

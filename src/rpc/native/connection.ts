@@ -10,7 +10,6 @@
 import type { Socket } from 'node:net'
 import type { Duplex } from 'node:stream'
 import type { TLSSocket } from 'node:tls'
-import { AssertionError } from '../../base/assert.ts'
 import { NO_ADDRESS, remoteAddressOf } from '../../base/remote-address.ts'
 import { certificateNameOf } from '../../tls/certificate-name.ts'
 import type { ConnectionLimit } from '../connection-limits.ts'
@@ -30,6 +29,7 @@ import { Session, type SessionHost } from './session.ts'
 import type { ConnectionAccount } from '../../memory/connection-account.ts'
 import { OUT_OF_MEMORY } from '../memory-errors.ts'
 import { accountOf } from '../socket-accounts.ts'
+import { guardMethods } from '../client-boundary.ts'
 
 /** Reading stops at this write backlog, because even acknowledgements would add to it. */
 const BACKLOG_BYTES_MAX = 1024 * 1024
@@ -76,7 +76,7 @@ export class Http2Connection implements SessionHost {
     const { keepaliveMs, keepaliveTimeoutMs } = parts.limits
     this.#socket = socket
     this.account = accountOf(socket)
-    this.account.disconnect = () => this.#fail(ERROR.ENHANCE_YOUR_CALM, OUT_OF_MEMORY)
+    this.account.disconnect = () => this.evict()
     this.certificateName = certificateNameOf(socket)
     this.#parts = parts
     this.#onClosed = onClosed
@@ -146,6 +146,11 @@ export class Http2Connection implements SessionHost {
     this.#writer.ping(DRAIN_PING, 0, false)
   }
 
+  /** Closes the connection because the member is short of memory. */
+  evict(): void {
+    this.#fail(ERROR.ENHANCE_YOUR_CALM, OUT_OF_MEMORY)
+  }
+
   destroy(): void {
     this.#socket.destroy()
   }
@@ -175,23 +180,13 @@ export class Http2Connection implements SessionHost {
       this.#reader.push(chunk)
       this.#session.flow.pump()
     } catch (error) {
-      this.#onError(error)
+      if (!(error instanceof ConnectionError)) throw error
+      if (error.limit !== undefined) this.#record(error.limit)
+      this.#fail(error.code, error.message)
     }
     this.#isReading = false
     // Flush now, so that a client that sends nonstop gets backpressure.
     if (!this.#writer.hasRoom) this.flush()
-  }
-
-  #onError(error: unknown): void {
-    if (error instanceof ConnectionError) {
-      if (error.limit !== undefined) this.#record(error.limit)
-      this.#fail(error.code, error.message)
-      return
-    }
-    // A bug in the server. It must not affect other clients, unless an assertion failed.
-    this.#parts.options.logger.error('serving a client connection failed', { error })
-    this.#fail(ERROR.INTERNAL_ERROR, '')
-    if (error instanceof AssertionError) throw error
   }
 
   #record(limit: ConnectionLimit): void {
@@ -258,6 +253,9 @@ export class Http2Connection implements SessionHost {
     this.#onClosed(this)
   }
 }
+
+// Their callers serve all connections in one loop.
+guardMethods(Http2Connection, ['flush', 'tick', 'drain', 'evict'])
 
 function addressOf(socket: Duplex): string {
   return remoteAddressOf(socket as Partial<Socket>) ?? NO_ADDRESS

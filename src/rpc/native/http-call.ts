@@ -1,7 +1,5 @@
 /** One non-gRPC request on one HTTP/2 stream. */
 
-import { AssertionError } from '../../base/assert.ts'
-import type { Logger } from '../../base/ports.ts'
 import { BidiRequests, type BidiHost } from '../bidi-requests.ts'
 import type { HttpBody, HttpHandler, HttpHeaders, HttpResponse } from '../http-exchange.ts'
 import type { RequestStream } from '../request-stream.ts'
@@ -11,10 +9,10 @@ import type { HeaderEncoder } from './response-headers.ts'
 import type { Stream, StreamListener } from './stream.ts'
 import type { ConnectionAccount } from '../../memory/connection-account.ts'
 import { CALL_BYTES } from '../call-state.ts'
+import { failClient } from '../client-boundary.ts'
 
 /** The connection, as a request sees it. */
 export interface HttpCallHost {
-  readonly options: { readonly logger: Logger }
   readonly responseHeaders: HeaderEncoder
   readonly account: ConnectionAccount
   readonly peerAddress: string
@@ -57,11 +55,7 @@ export class HttpCall implements HttpResponse, StreamListener, BidiHost {
       certificateName,
       account,
     }
-    try {
-      handler(request, this.#body as RequestStream<unknown> as HttpBody, this)
-    } catch (thrown) {
-      this.onThrown(thrown)
-    }
+    handler(request, this.#body as RequestStream<unknown> as HttpBody, this)
   }
 
   // HttpResponse
@@ -148,9 +142,7 @@ export class HttpCall implements HttpResponse, StreamListener, BidiHost {
   }
 
   onThrown(thrown: unknown): void {
-    this.#host.options.logger.error('an HTTP request failed unexpectedly', { error: thrown })
-    this.cut()
-    if (thrown instanceof AssertionError) throw thrown
+    failClient(this.#host.account, thrown)
   }
 
   #charge(sign: 1 | -1): void {

@@ -11,8 +11,11 @@ import {
 import { PartialMessage } from './partial-message.ts'
 import { MESSAGE_PREFIX_BYTES } from './protocol.ts'
 import type { RequestBuffers } from './request-buffers.ts'
+import { forClient } from '../client-boundary.ts'
+import type { ConnectionAccount } from '../../memory/connection-account.ts'
 
 export interface MessageSink {
+  readonly account?: ConnectionAccount
   /** True once no more messages are accepted. */
   readonly isOver: boolean
   /** Set if the sink calls `recycle` when it is done with its message. */
@@ -149,7 +152,8 @@ export class RequestMessages {
       },
       onDecompressed: (message) => {
         sink.hold(-bytes.length)
-        if (message !== undefined && !sink.isOver) this.#proceed(message)
+        if (message !== undefined && !sink.isOver)
+          forClient(sink.account, () => this.#proceed(message))
       },
     }
     this.#decompressor?.decompress(compressed)

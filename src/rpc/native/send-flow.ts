@@ -7,6 +7,8 @@
 import type { FrameWriter } from './frame-writer.ts'
 import { DEFAULT_WINDOW_BYTES, MAX_WINDOW_BYTES, MIN_MAX_FRAME_BYTES } from './protocol.ts'
 import type { LongSender, SendTurns } from './send-turns.ts'
+import { forClient } from '../client-boundary.ts'
+import type { ConnectionAccount } from '../../memory/connection-account.ts'
 
 /** Larger frames gain nothing, and delay other streams. */
 const FRAME_BYTES_MAX = 64 * 1024
@@ -29,6 +31,7 @@ export interface WaitingQueue {
 export class SendFlow implements LongSender {
   readonly writer: FrameWriter
   readonly #turns: SendTurns
+  readonly #account: ConnectionAccount | undefined
   /** The connection's window, and the initial window of a new stream. */
   window = DEFAULT_WINDOW_BYTES
   initialWindow = DEFAULT_WINDOW_BYTES
@@ -40,7 +43,8 @@ export class SendFlow implements LongSender {
   /** Bytes of large messages sent since the queues were last empty. */
   #longBytes = 0
 
-  constructor(writer: FrameWriter, turns: SendTurns) {
+  constructor(writer: FrameWriter, turns: SendTurns, account?: ConnectionAccount) {
+    this.#account = account
     this.writer = writer
     this.#turns = turns
   }
@@ -96,7 +100,7 @@ export class SendFlow implements LongSender {
 
   onTurn(): void {
     this.#mayHaveRoom = true
-    this.pump()
+    forClient(this.#account, () => this.pump())
   }
 
   onQueued(queue: WaitingQueue, bytes: number): void {

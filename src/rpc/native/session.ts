@@ -105,7 +105,7 @@ export class Session implements FrameListener, Http2StreamHost, CallHost, Contro
     this.#blocks = new HeaderBlocks(parts.staticFields, parts.huffman, parts.limits)
     this.#guard = new FloodGuard(() => parts.nowMs())
     this.#control = new ControlFrames(this, parts, writer, this.#streams)
-    this.flow = new SendFlow(writer, parts.sendTurns)
+    this.flow = new SendFlow(writer, parts.sendTurns, host.account)
     this.requestBuffers = parts.requestBuffers
   }
 

@@ -18,6 +18,7 @@ import type { SendFlow } from './send-flow.ts'
 import { SendQueue, type QueueOwner } from './send-queue.ts'
 import type { ConnectionAccount } from '../../memory/connection-account.ts'
 import { CALL_BYTES } from '../call-state.ts'
+import { forClient } from '../client-boundary.ts'
 
 /** The connection, as a stream sees it. */
 export interface Http2StreamHost {
@@ -168,8 +169,8 @@ export class Stream implements QueueOwner {
   /** The client has reset the stream, or the connection is gone. */
   onReset(): void {
     if (this.#isClosed) return
-    this.#close(false)
-    this.#listener?.onStreamGone()
+    forClient(this.#host.account, () => this.#close(false))
+    forClient(this.#host.account, () => this.#listener?.onStreamGone())
   }
 
   // Flow control for an upload

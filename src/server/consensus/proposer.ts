@@ -37,6 +37,7 @@ import {
 import { RetryBudget } from './retry-budget.ts'
 import { isSmallWrite } from './small-writes.ts'
 import { WriteAdmission, type AdmissionOptions, type WriteLoad } from './write-admission.ts'
+import { failStop } from '../../base/assert.ts'
 
 /**
  * Our envelope is larger than etcd's by the proposer's ID. The size limit is etcd's, so these bytes
@@ -246,9 +247,11 @@ export class Proposer {
   ): Proposal {
     const requestedMs = this.#options.clock.nowMs()
     const proposal = new Proposal(requestId, lane, caller, type, data, requestedMs, listener)
-    this.#waiting.set(requestId, proposal)
-    if (this.#mustWait(proposal) || this.#held.blocks(proposal)) this.#move(proposal, 'held')
-    else this.#offer(proposal)
+    failStop('the Raft log', () => {
+      this.#waiting.set(requestId, proposal)
+      if (this.#mustWait(proposal) || this.#held.blocks(proposal)) this.#move(proposal, 'held')
+      else this.#offer(proposal)
+    })
     return proposal
   }
 

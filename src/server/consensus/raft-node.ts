@@ -12,7 +12,7 @@
  * once. So followers write in parallel with their leader.
  */
 
-import { assert } from '../../base/assert.ts'
+import { assert, failStop } from '../../base/assert.ts'
 import type { Logger } from '../../base/ports.ts'
 import type { ProposeResult } from '../../raft/proposals.ts'
 import type { RaftStatus, RawNode } from '../../raft/raw-node.ts'
@@ -226,7 +226,7 @@ export class RaftNode {
 
   /** With `orAnyVoter`, any voter that catches up first becomes the leader instead. */
   transferLeadership(to: MemberId, orAnyVoter = false): TransferResult {
-    const outcome = this.#raw.transferLeadership(to, orAnyVoter)
+    const outcome = failStop('the leadership', () => this.#raw.transferLeadership(to, orAnyVoter))
     this.schedule()
     return outcome
   }

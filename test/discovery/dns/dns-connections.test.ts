@@ -6,9 +6,12 @@ import { afterEach, beforeEach, expect, test, vi } from 'vitest'
 import { DnsConnections, type AnswerQuestion } from '../../../src/discovery/dns/dns-connections.ts'
 import { DnsFrames, framed } from '../../../src/discovery/dns/dns-frames.ts'
 import { until } from '../../support/until.ts'
+import { ConnectionGuard } from '../../../src/base/connection-guard.ts'
+import { recordingLogger } from '../../rpc/engine-harness.ts'
 
 let server: Server
 let client: Socket
+const guard = new ConnectionGuard(recordingLogger([]), { nowMs: () => 0 })
 const closed = { record: vi.fn<(limit: string) => void>() }
 
 beforeEach(async () => {
@@ -28,7 +31,7 @@ async function connected(answer: AnswerQuestion): Promise<Socket> {
   const accepted = once(server, 'connection') as Promise<[Socket]>
   client = connect((server.address() as AddressInfo).port, '127.0.0.1')
   const [socket] = await accepted
-  new DnsConnections(answer, closed).accept(socket)
+  new DnsConnections(answer, closed, guard).accept(socket)
   return socket
 }
 
@@ -79,7 +82,7 @@ test('a silent client is disconnected after two minutes, and that is recorded', 
 })
 
 test('a connection over the limit replaces the one that was idle longest', () => {
-  const connections = new DnsConnections(() => undefined, closed)
+  const connections = new DnsConnections(() => undefined, closed, guard)
   const sockets = Array.from({ length: 2001 }, () => new Socket())
   for (const socket of sockets.slice(0, -1)) connections.accept(socket)
   expect(closed.record).not.toHaveBeenCalled()

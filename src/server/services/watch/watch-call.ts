@@ -27,6 +27,7 @@ import type { ClientCall } from '../../caller.ts'
 import type { ErrorName } from '../../errors.ts'
 import type { KeyAccess } from '../auth/key-access.ts'
 import type { WatchResponses } from './watch-response.ts'
+import { guardMethods } from '../../../rpc/client-boundary.ts'
 
 /** The bytes that an engine buffers for a slow client before it applies backpressure. */
 const ENGINE_QUEUE_BYTES = 64 * 1024
@@ -94,6 +95,10 @@ export class WatchCall {
     // A half-close ends nothing: the client has no more requests, but keeps listening.
     requests.onEnd(() => undefined)
     engine.onDrain(() => this.#unblock(parts.onDrained))
+  }
+
+  get account(): ClientCall['account'] {
+    return this.#client.account
   }
 
   /**
@@ -271,6 +276,9 @@ export class WatchCall {
     this.#parts.onProgressWanted(this)
   }
 }
+
+// The service flushes the calls of all clients in one loop.
+guardMethods(WatchCall, ['flush'])
 
 /** Any other problem with the caller is reported as 'permission-denied'. */
 function asRejection(problem: ErrorName): WatchRejection {
