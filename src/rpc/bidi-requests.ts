@@ -20,6 +20,8 @@ export interface BidiHost {
 }
 
 export class BidiRequests implements RequestStream<unknown> {
+  /** Runs when the handler starts to read. */
+  onFirstRead: (() => void) | undefined
   readonly #host: BidiHost
   #messageListener: ((request: unknown) => void) | undefined
   #endListener: (() => void) | undefined
@@ -36,6 +38,7 @@ export class BidiRequests implements RequestStream<unknown> {
   }
 
   onMessage(listener: (request: unknown) => void): void {
+    if (this.#messageListener === undefined) this.onFirstRead?.()
     this.#messageListener = listener
     this.#schedule()
   }

@@ -30,8 +30,8 @@ import {
 } from './grpc-js-call.ts'
 import { GrpcJsUnary } from './grpc-js-unary.ts'
 import { uploadInterceptor } from './grpc-js-upload.ts'
-import type { HttpHandler } from './http-exchange.ts'
-import { httpListener, type NodeListener } from './http-listener.ts'
+import { expectsContinue, type HttpHandler } from './http-exchange.ts'
+import { continuingListener, httpListener } from './http-listener.ts'
 import { ResponsePool } from './pools/response-pool.ts'
 import { servicesOf, unknownMethod } from './unknown-method.ts'
 import { forClient, guardEvents } from './client-boundary.ts'
@@ -45,7 +45,7 @@ const NO_GRACE_LIMIT_MS = 2 ** 31 - 1
 /** The socket property that holds the connection's handler for non-gRPC requests. */
 const ON_HTTP = Symbol('onHttp')
 
-type HttpSocket = Duplex & { [ON_HTTP]?: NodeListener }
+type HttpSocket = Duplex & { [ON_HTTP]?: HttpHandler | undefined }
 
 /** Private grpc-js members with no public equivalent. A test fails if they disappear. */
 interface ServerInternals {
@@ -88,7 +88,7 @@ export class GrpcJsEngine implements Engine {
     }
     this.#sockets.add(socket)
     socket.once('close', () => this.#onSocketClosed(socket))
-    if (onHttp !== undefined) socket[ON_HTTP] = httpListener(onHttp)
+    socket[ON_HTTP] = onHttp
     this.#injector.injectConnection(socket)
   }
 
@@ -189,7 +189,8 @@ export class GrpcJsEngine implements Engine {
       const onHttp = socket?.[ON_HTTP]
       if (onHttp === undefined || isGrpcCall(headers)) return isGrpc(stream, headers)
       const request = new Http2ServerRequest(stream, headers, {}, [])
-      onHttp(request, new Http2ServerResponse(stream))
+      const listener = expectsContinue(headers) ? continuingListener(onHttp) : httpListener(onHttp)
+      listener(request, new Http2ServerResponse(stream))
       return false
     }
   }

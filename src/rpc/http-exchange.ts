@@ -91,6 +91,11 @@ export interface HttpReply {
   readonly body: string | Uint8Array
 }
 
+/** Whether the client holds back its body until it gets the status 100. */
+export function expectsContinue({ expect }: { readonly expect?: string | undefined }): boolean {
+  return expect?.toLowerCase() === '100-continue'
+}
+
 /** Sends a complete response. The transport omits the body for HEAD. */
 export function sendReply(response: HttpResponse, reply: HttpReply): void {
   const { status, headers, body } = reply

@@ -84,6 +84,30 @@ describe.each(WIRES)('$protocol with the $engine engine', ({ protocol, engine })
       expect(seen?.headers['host']).toMatch(new RegExp(`^(127.0.0.1|localhost):${target.port}$`))
     })
 
+    test('a client that expects 100 Continue is asked for its body once the handler reads it', async () => {
+      const target = await serve((_request, body, response) => {
+        readBody(body, (bytes) => sendReply(response, { status: 200, headers: {}, body: bytes }))
+      })
+      const request = open(protocol, target, { path: '/', headers: { expect: '100-Continue' } })
+      await once(request.body, 'continue')
+      request.body.end('late')
+      const { stream } = await request.answer
+      expect(String(await stream.toArray())).toBe('late')
+      request.destroy()
+    })
+
+    test('a client that expects 100 Continue is not asked for a body that nobody reads', async () => {
+      const target = await serve((_request, _body, response) => {
+        sendReply(response, { status: 404, headers: {}, body: '' })
+      })
+      const request = open(protocol, target, { path: '/', headers: { expect: '100-continue' } })
+      const onContinue = vi.fn()
+      request.body.on('continue', onContinue)
+      expect(await request.answer).toMatchObject({ status: 404 })
+      expect(onContinue).not.toHaveBeenCalled()
+      request.destroy()
+    })
+
     test('a response to HEAD has no body, and gRPC calls still work', async () => {
       const target = await serve((_request, _body, response) => {
         sendReply(response, { status: 200, headers: {}, body: 'eight...' })

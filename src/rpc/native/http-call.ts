@@ -1,7 +1,13 @@
 /** One non-gRPC request on one HTTP/2 stream. */
 
 import { BidiRequests, type BidiHost } from '../bidi-requests.ts'
-import type { HttpBody, HttpHandler, HttpHeaders, HttpResponse } from '../http-exchange.ts'
+import {
+  expectsContinue,
+  type HttpBody,
+  type HttpHandler,
+  type HttpHeaders,
+  type HttpResponse,
+} from '../http-exchange.ts'
 import type { RequestStream } from '../request-stream.ts'
 import { ERROR } from './protocol.ts'
 import type { RequestHead } from './request-head.ts'
@@ -10,6 +16,8 @@ import type { Stream, StreamListener } from './stream.ts'
 import type { ConnectionAccount } from '../../memory/connection-account.ts'
 import { CALL_BYTES } from '../call-state.ts'
 import { failClient } from '../client-boundary.ts'
+
+const CONTINUE = 100
 
 /** The connection, as a request sees it. */
 export interface HttpCallHost {
@@ -55,6 +63,7 @@ export class HttpCall implements HttpResponse, StreamListener, BidiHost {
       certificateName,
       account,
     }
+    if (expectsContinue(headers)) this.#body.onFirstRead = () => this.#askForBody()
     handler(request, this.#body as RequestStream<unknown> as HttpBody, this)
   }
 
@@ -143,6 +152,11 @@ export class HttpCall implements HttpResponse, StreamListener, BidiHost {
 
   onThrown(thrown: unknown): void {
     failClient(this.#host.account, thrown)
+  }
+
+  #askForBody(): void {
+    if (this.isOver || this.#stream.hasAnswered) return
+    this.#stream.sendInterim(this.#host.responseHeaders.http(CONTINUE, {}))
   }
 
   #charge(sign: 1 | -1): void {

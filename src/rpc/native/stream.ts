@@ -212,6 +212,11 @@ export class Stream implements QueueOwner {
     this.end(undefined)
   }
 
+  /** Sends an interim HTTP response, which the real one follows (RFC 9113 §8.1). */
+  sendInterim(block: Buffer): void {
+    if (!this.#isClosed) this.#host.flow.writer.headers(this.id, block, false)
+  }
+
   /** Starts an HTTP response; later messages are its body. `isLast` means that it has no body. */
   startHttp(block: Buffer, isLast: boolean): void {
     if (this.#isClosed) return
