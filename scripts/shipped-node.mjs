@@ -1,9 +1,8 @@
-/** Moves benchmarks and long tests to the Node release that users get: the one in the image. */
+/** Moves benchmarks and long tests to the build of Node that a release ships. */
 
-import { readFileSync } from 'node:fs'
-import { join } from 'node:path'
 import { installPackages } from './programs/installer.mjs'
-import { fail, ROOT, say } from './setup.mjs'
+import { SHIPPED_NODE } from './programs/nodes.mjs'
+import { fail, say } from './setup.mjs'
 import { runNode } from './tool.mjs'
 
 /**
@@ -11,28 +10,25 @@ import { runNode } from './tool.mjs'
  * and exits with its exit code. Unless `isRequired`, it stays on this Node if it cannot get that one.
  */
 export async function useShippedNode({ isRequired = false } = {}) {
-  const image = readFileSync(join(ROOT, 'deploy', 'docker', 'Dockerfile'), 'utf8')
-  const [, major] = /^FROM node:(\d+)/m.exec(image)
-  if (process.version.startsWith(`v${major}.`)) return
-  const problem = putInPath(major)
+  const { version } = SHIPPED_NODE
+  if (process.versions.node === version) return
+  const problem = putInPath()
   if (problem !== undefined) {
     const report = isRequired ? fail : say
     return report(
-      `running on Node ${process.versions.node}, but releases ship ${major}: ${problem}`,
+      `running on Node ${process.versions.node}, but releases ship ${version}: ${problem}`,
     )
   }
-  say(`switching to Node ${major}, which releases ship`)
+  say(`switching to Node ${version}, which releases ship`)
   process.exit(await runNode('node', process.argv.slice(1)))
 }
 
 /** Returns the reason for a failure, or undefined. */
-function putInPath(major) {
+function putInPath() {
   if (process.env.QUORATE_TEST_THIS_NODE) return 'QUORATE_TEST_THIS_NODE is set'
   if (process.platform === 'win32') return 'it is not fetched on Windows'
   try {
-    installPackages([
-      { from: 'conda', name: `nodejs=${major}`, programs: ['node'], isPinned: true },
-    ])
+    installPackages([SHIPPED_NODE])
     return undefined
   } catch (error) {
     return error.message

@@ -45,8 +45,7 @@ jobs:
           persist-credentials: false
       - uses: actions/setup-node@v4
         with:
-          node-version: '24'
-          check-latest: true
+          node-version-file: scripts/node-version
       - run: npm run release
       - uses: actions/upload-artifact@v4
         with:

@@ -21,7 +21,12 @@ const SHOWN_LINES = 10
 const APT_OPTIONS = ['-qq', '-o', 'DPkg::Lock::Timeout=600']
 const IS_ROOT = process.getuid?.() === 0
 /** Each one puts a package's programs into `bin` in a new folder. */
-const INSTALLERS = { conda: installFromConda, 'debian-unpacked': unpackFromDebian, go: buildWithGo }
+const INSTALLERS = {
+  conda: installFromConda,
+  'debian-unpacked': unpackFromDebian,
+  go: buildWithGo,
+  npm: unpackFromNpm,
+}
 
 /** Installs the packages of the given sources, or of all. Exits with one sentence if that fails. */
 export function installForTests(sources = []) {
@@ -90,6 +95,16 @@ export function installFromConda(folder, { name, flags = [] }) {
   say(`installing conda-forge's ${name}`)
   const options = ['--yes', '--quiet', '--override-channels', '--channel=conda-forge', ...flags]
   run('micromamba', ['create', '--prefix', folder, ...options, name])
+}
+
+/** For a package that consists of programs. Unpacking it runs none of its scripts. */
+function unpackFromNpm(folder, { name }) {
+  say(`unpacking npm's ${name}`)
+  mkdirSync(folder, { recursive: true })
+  run('npm', ['pack', '--loglevel=error', name], folder)
+  const [archive] = readdirSync(folder)
+  run('tar', ['-xzf', archive, '--strip-components=1'], folder)
+  rmSync(join(folder, archive))
 }
 
 /** Newer distributions have a package for each program, so it takes all that have such a name. */

@@ -1,5 +1,5 @@
 /**
- * The Node that the tests pack into a release. They may themselves run on conda-forge's, which needs
+ * The Node that the tests pack into a release. They may themselves run on a distribution's, which needs
  * a shared library and cannot be packed, so the others in PATH count too.
  */
 

@@ -14,7 +14,7 @@ async function runSuite(suite: string, source: string, packages: object[] = [], 
   const projects = [{ test: { name: 'unit', globals: true } }]
   const files = {
     'scripts/programs/list.mjs': `export const PACKAGES = ${JSON.stringify(packages)}`,
-    'deploy/docker/Dockerfile': `FROM node:${process.versions.node}`,
+    'scripts/node-version': process.versions.node,
     'vitest.config.mjs': `export default ${JSON.stringify({ test: { projects, cache: false } })}`,
     'one.test.js': `test('passes', () => {}); ${source}`,
   }

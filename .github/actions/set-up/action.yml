@@ -6,7 +6,7 @@ runs:
   steps:
     - uses: actions/setup-node@v4
       with:
-        node-version: '24'
+        node-version-file: scripts/node-version
     - uses: mamba-org/setup-micromamba@v2
     # Several suites run in user namespaces, which Ubuntu restricts.
     - run: sudo sysctl kernel.apparmor_restrict_unprivileged_userns=0
