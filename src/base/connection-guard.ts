@@ -62,7 +62,12 @@ export class ConnectionGuard {
   report(error: unknown, fields: LogFields): void {
     if (error instanceof AssertionError) throw error
     this.#count++
+    const stack = error instanceof Error ? error.stack : undefined
     this.#log.tick()
-    this.#log.warn(reasonOf(error), 'serving a client failed unexpectedly', { ...fields, error })
+    this.#log.warn(reasonOf(error), 'serving a client failed unexpectedly', {
+      ...fields,
+      error,
+      stack,
+    })
   }
 }

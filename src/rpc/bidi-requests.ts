@@ -60,13 +60,14 @@ export class BidiRequests implements RequestStream<unknown> {
   // Called by the host for each incoming message.
 
   add(bytes: Buffer): void {
+    if (this.#host.isOver) return
     if (this.#isFlowing) {
       this.#deliver(bytes)
       return
     }
-    if (!this.#host.hold(bytes.length)) return
     // Copy, because a view would retain the whole chunk it was read from.
     this.#waiting.push(Buffer.from(bytes))
+    this.#host.hold(bytes.length) // a refusal ends the call, and `drop` releases these bytes too
   }
 
   /**

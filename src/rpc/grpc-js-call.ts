@@ -170,6 +170,16 @@ function transportOf(call: WritableCall | DuplexCall): ServerInterceptingCallInt
   return (call as unknown as { readonly call: ServerInterceptingCallInterface }).call
 }
 
+/**
+ * Whether the call ended before its request was complete. grpc-js still runs the handler of such a
+ * call, but never reports the end to it. A test fails if this private member disappears.
+ */
+export function hasEnded(call: AnyCall): boolean {
+  const transport = (call as unknown as { readonly call: { readonly cancelNotified: boolean } })
+    .call
+  return transport.cancelNotified || streamOf(call).destroyed
+}
+
 /** Reads a private member of grpc-js. A test fails if it disappears. */
 export function streamOf(call: AnyCall): ServerHttp2Stream {
   return (call as unknown as { readonly call: { readonly stream: ServerHttp2Stream } }).call.stream

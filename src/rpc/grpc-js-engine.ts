@@ -26,6 +26,7 @@ import {
   GrpcJsContext,
   GrpcJsRequestStream,
   GrpcJsResponseStream,
+  hasEnded,
   type DuplexCall,
 } from './grpc-js-call.ts'
 import { GrpcJsUnary } from './grpc-js-unary.ts'
@@ -135,12 +136,15 @@ export class GrpcJsEngine implements Engine {
   }
 
   #unary(method: MethodOf<'unary'>): handleUnaryCall<Buffer, Buffer> {
-    return (call, callback) =>
+    return (call, callback) => {
+      if (hasEnded(call)) return
       new GrpcJsUnary(call, callback, method, this.#options, this.#responses).start()
+    }
   }
 
   #serverStream(method: MethodOf<'server-stream'>): handleServerStreamingCall<Buffer, Buffer> {
     return (call) => {
+      if (hasEnded(call)) return
       const context = new GrpcJsContext(call, method, this.#options)
       const responses = new GrpcJsResponseStream(call, context.state)
       try {
@@ -177,6 +181,8 @@ export class GrpcJsEngine implements Engine {
     const onStream = internals._streamHandler.bind(server)
     // node:http2 reads past the socket's events, and so past its guard.
     internals._streamHandler = (interceptors, stream, headers) => {
+      // The event comes a tick late, when a later frame may have ended the stream or its session.
+      if (stream.destroyed) return void stream.on('error', () => undefined)
       const account = accountOf(stream.session?.socket ?? stream)
       guardEvents(account, stream)
       forClient(account, () => onStream(interceptors, stream, headers))

@@ -110,7 +110,9 @@ class NodeHttpResponse implements HttpResponse {
   constructor(response: NodeResponse, knowsNextRequest?: () => boolean) {
     this.#response = response
     this.#knowsNextRequest = knowsNextRequest
-    response.on('close', () => this.#onClose())
+    // The response of node:http2 to a HEAD request does not report its stream's end.
+    const closing = 'stream' in response ? response.stream : response
+    closing.on('close', () => this.#onClose())
     response.on('error', () => undefined)
   }
 
@@ -136,7 +138,7 @@ class NodeHttpResponse implements HttpResponse {
   write(bytes: Uint8Array): boolean {
     if (this.#isGone) return false
     const response = this.#response as ServerResponse
-    if (bytes.length > 0) return response.write(bytes)
+    if (bytes.length > 0 && response.req.method !== 'HEAD') return response.write(bytes)
     response.flushHeaders()
     return true
   }

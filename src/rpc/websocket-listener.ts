@@ -93,6 +93,7 @@ class WebSocketExchange implements HttpBody, HttpResponse {
   constructor(socket: Duplex, accept: (onOpen: (webSocket: WebSocket) => void) => void) {
     this.#socket = socket
     this.#accept = accept
+    this.#isGone = socket.destroyed
     socket.on('close', () => this.#onClose())
   }
 
@@ -168,7 +169,7 @@ class WebSocketExchange implements HttpBody, HttpResponse {
     if (bytes !== undefined) this.write(bytes)
     this.#isEnded = true
     this.#goneListeners = []
-    if (this.#webSocket === undefined) this.#socket.end()
+    if (this.#webSocket === undefined) this.#socket.end(() => this.#socket.destroy())
     else this.#webSocket.close()
   }
 
@@ -178,7 +179,9 @@ class WebSocketExchange implements HttpBody, HttpResponse {
     this.#socket.destroy()
   }
 
+  /** Sends an ordinary response. Further input is discarded, so that the client's end is noticed. */
   #refuse(status: number, headers: HttpHeaders): void {
+    this.#socket.on('drain', () => this.#drainListener?.()).resume()
     const lines = Object.entries({ ...headers, connection: 'close' })
       .filter(([, value]) => value !== undefined)
       .map(([name, value]) => `${name}: ${value}\r\n`)

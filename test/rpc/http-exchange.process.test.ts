@@ -4,7 +4,12 @@ import { once } from 'node:events'
 import { afterAll, afterEach, describe, expect, test, vi } from 'vitest'
 import { defineUnary } from '../../src/rpc/engine.ts'
 import { GrpcJsEngine } from '../../src/rpc/grpc-js-engine.ts'
-import { sendReply, type HttpHandler, type HttpRequest } from '../../src/rpc/http-exchange.ts'
+import {
+  sendChargedReply,
+  sendReply,
+  type HttpHandler,
+  type HttpRequest,
+} from '../../src/rpc/http-exchange.ts'
 import { NativeEngine } from '../../src/rpc/native/native-engine.ts'
 import { CertificateFolder } from '../support/certificates.ts'
 import { deferred } from '../support/deferred.ts'
@@ -116,6 +121,16 @@ describe.each(WIRES)('$protocol with the $engine engine', ({ protocol, engine })
       expect(answer).toMatchObject({ status: 200, body: '' })
       expect(answer.headers['content-length']).toBe('8')
       expect(await harness!.client().call('/test.Text/Unary', 'grpc')).toBe('grpc')
+    })
+
+    test('a large response to HEAD leaves no charge', async () => {
+      let seen: HttpRequest | undefined
+      const target = await serve((request, _body, response) => {
+        seen = request
+        sendChargedReply(request, response, { status: 200, headers: {}, body: PIECE })
+      })
+      expect(await ask(protocol, target, { method: 'HEAD', path: '/' })).toMatchObject({ body: '' })
+      expect(seen?.account?.balance.bytesOf('transfer')).toBe(0)
     })
 
     test('a slow client applies backpressure to the handler, and loses nothing', async () => {

@@ -4,6 +4,7 @@ import { on, once } from 'node:events'
 import { WebSocket } from 'ws'
 import { afterEach, expect, test } from 'vitest'
 import {
+  sendChargedReply,
   sendReply,
   SWITCHING_PROTOCOLS,
   type HttpHandler,
@@ -19,11 +20,15 @@ afterEach(async () => {
   harness = undefined
 })
 
-async function open(handler: HttpHandler, ...more: [string[]?, object?]): Promise<WebSocket> {
+async function serve(handler: HttpHandler): Promise<void> {
   const newEngine = (...[methods, options]: ConstructorParameters<typeof NativeEngine>) =>
     new NativeEngine(methods, options)
   harness = await EngineHarness.start(newEngine, [], {}, {}, undefined, handler)
-  return new WebSocket(`ws://127.0.0.1:${harness.listener.port}/talk`, ...more)
+}
+
+async function open(handler: HttpHandler, ...more: [string[]?, object?]): Promise<WebSocket> {
+  await serve(handler)
+  return new WebSocket(`ws://127.0.0.1:${harness!.listener.port}/talk`, ...more)
 }
 
 test('a WebSocket opens before any message, and preserves message boundaries', async () => {
@@ -53,6 +58,18 @@ test('a WebSocket is refused with any status other than 101', async () => {
   )
   const [error] = (await once(socket, 'error')) as [Error]
   expect(error.message).toBe('Unexpected server response: 403')
+})
+
+test('a large response in place of the upgrade ends, and releases its charge', async () => {
+  const asked = deferred<HttpRequest>()
+  await serve((request, _body, response) => {
+    sendChargedReply(request, response, { status: 200, headers: {}, body: Buffer.alloc(2 ** 24) })
+    asked.resolve(request)
+  })
+  const socket = harness!.socket().resume()
+  socket.write('GET / HTTP/1.1\r\nHost: a\r\nConnection: Upgrade\r\nUpgrade: websocket\r\n\r\n')
+  await once(socket, 'end')
+  expect((await asked.promise).account?.balance.bytesOf('transfer')).toBe(0)
 })
 
 test.each([

@@ -146,7 +146,7 @@ export class HttpCall implements HttpResponse, StreamListener, BidiHost {
 
   hold(bytes: number): boolean {
     if (this.#host.hold(bytes) || bytes <= 0 || this.isOver) return true
-    this.cut()
+    this.#stream.reset(ERROR.INTERNAL_ERROR) // unlike `cut`, this tells the handler
     return false
   }
 
