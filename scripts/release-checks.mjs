@@ -27,6 +27,13 @@ function simulated(seed) {
         minutes: 3,
         summary: summaries.fuzz,
       },
+      {
+        title: 'fuzzing the listeners',
+        script: 'test:slow test/fuzz/conversations',
+        env: { QUORATE_TEST_FACTOR: '20', QUORATE_TEST_SEED: String(seed) },
+        minutes: 2,
+        summary: summaries.tests,
+      },
     ],
     simulator: [
       {
@@ -82,7 +89,7 @@ function underLoad() {
     ],
     growth: [{ title: 'growth', script: 'bench soak', minutes: 10, summary: summaries.growth }],
     'long-tests': [
-      { title: 'long tests', script: 'test:long', minutes: 38, summary: summaries.tests },
+      { title: 'long tests', script: 'test:long', minutes: 36, summary: summaries.tests },
     ],
     year: [{ title: "an operator's year", script: 'bench soak --year' }],
   }

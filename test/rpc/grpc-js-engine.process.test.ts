@@ -1,12 +1,19 @@
 import { once } from 'node:events'
-import { gzipSync } from 'node:zlib'
 import { expect, onTestFinished, test } from 'vitest'
 import { defineServerStream } from '../../src/rpc/engine.ts'
 import { GrpcJsEngine } from '../../src/rpc/grpc-js-engine.ts'
 import { engineConformance } from './engine-conformance.ts'
 import { EngineHarness, TEXT_CODEC } from './engine-harness.ts'
-import { data, frame, headers as headersFrame, RawClient, uint32 } from './native/raw-client.ts'
-import { FLAG, FRAME } from '../../src/rpc/native/protocol.ts'
+import {
+  call as wholeCall,
+  data,
+  frame,
+  message,
+  headers as headersFrame,
+  RawClient,
+  uint32,
+} from './native/raw-client.ts'
+import { FRAME } from '../../src/rpc/native/protocol.ts'
 
 engineConformance('grpc-js', (methods, options) => new GrpcJsEngine(methods, options))
 engineConformance('grpc-js', (methods, options) => new GrpcJsEngine(methods, options), 'TLS')
@@ -32,25 +39,20 @@ test('messages that a stream sends together share their frames', async () => {
 
 const ENDLESS = '/test.Test/Endless'
 
-/** grpc-js decompresses on another thread, so this call can end before its handler runs. */
-function slowCall(text: string, more = {}): Buffer {
-  const zipped = gzipSync(text.padEnd(2_000_000))
-  const body = Buffer.concat([Buffer.of(1), uint32(zipped.length), zipped])
-  const head = headersFrame(1, ENDLESS, { 'grpc-encoding': 'gzip', ...more })
-  return Buffer.concat([head, data(1, body, FLAG.END_STREAM)])
-}
-
+const UNFINISHED = [headersFrame(1, ENDLESS, { 'grpc-timeout': '20m' }), data(1, message('ended'))]
 const PAGE = headersFrame(1, '/page', { 'content-type': 'text/plain' })
 
+const BAD_FRAME = frame(FRAME.WINDOW_UPDATE, 0, 0, uint32(0))
+
 test.each([
-  ['its deadline', [slowCall('ended', { 'grpc-timeout': '1m' })]],
-  ['a GOAWAY with an error', [PAGE, frame(FRAME.GOAWAY, 0, 0, '0000000000000002')]],
-  ['a connection error', [PAGE, frame(FRAME.WINDOW_UPDATE, 0, 0, uint32(0))]],
-])('a request that %s ends before its handler starts leaves nothing behind', async (_, frames) => {
+  ['a call that misses its deadline before its request ends', UNFINISHED],
+  ['a plain request with a GOAWAY', [PAGE, frame(FRAME.GOAWAY, 0, 0, '0000000000000002')]],
+  ['a plain request with a connection error', [PAGE, BAD_FRAME]],
+])('%s leaves no handler running, and no error', async (_, frames) => {
   const running = new Set<string>()
   const method = defineServerStream(ENDLESS, TEXT_CODEC, (text, stream, context) => {
-    running.add(text.trim())
-    context.onCancel(() => running.delete(text.trim()))
+    running.add(text)
+    context.onCancel(() => running.delete(text))
     stream.send('started')
   })
   const harness = await EngineHarness.start(
@@ -61,7 +63,10 @@ test.each([
   const client = () => new RawClient(harness.socket()).greet()
   const first = client().write(...frames)
   await expect.poll(() => first.isClosed || first.blocks.length > 0).toBe(true)
-  await client().write(slowCall('open')).ofType(FRAME.DATA)
+  first.socket.destroy()
+  await client()
+    .write(wholeCall(1, ENDLESS, 'open'))
+    .ofType(FRAME.DATA)
   await expect.poll(() => [...running]).toEqual(['open'])
   expect(harness.log.filter(({ level }) => level === 'error')).toEqual([])
 })
