@@ -15,7 +15,6 @@ import type { Logger } from '../base/ports.ts'
 import { UsageError } from '../base/usage-error.ts'
 import type { Method } from '../rpc/engine.ts'
 import {
-  sendChargedReply,
   sendReply,
   type HttpReply,
   type HttpRequest,
@@ -78,7 +77,7 @@ export class ServiceLists {
       return true
     }
     const send = (body: object): void =>
-      sendChargedReply(request, response, {
+      this.#keys.send(request, response, {
         status: 200,
         headers: HEADERS,
         body: JSON.stringify(body),

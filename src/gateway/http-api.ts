@@ -4,6 +4,7 @@
  */
 
 import type { Logger } from '../base/ports.ts'
+import { SharedRun } from '../base/shared-run.ts'
 import {
   sendReply,
   sendReplyIfRoom,
@@ -32,7 +33,7 @@ import { failClient, reportBug } from '../rpc/client-boundary.ts'
 
 interface Reply {
   readonly status: number
-  readonly body: string
+  readonly body: string | Uint8Array
   readonly contentType: string
   readonly location?: string
 }
@@ -45,6 +46,8 @@ const JSON_TYPE = 'application/json'
 export class HttpApi {
   readonly #health: Health
   readonly #metrics: Metrics
+  /** Overlapping requests share one text, so that a burst of them cannot fill the memory. */
+  readonly #scrapes = new SharedRun(async () => Buffer.from(await this.#metrics.scrape()))
   readonly #membership: Membership
   readonly #logger: Logger
   readonly #routes: ReadonlyMap<string, Handler>
@@ -114,7 +117,7 @@ export class HttpApi {
 
   async #metricsReply(): Promise<Reply> {
     const { contentType } = this.#metrics.registry
-    return { status: 200, body: await this.#metrics.scrape(), contentType }
+    return { status: 200, body: await this.#scrapes.run(), contentType }
   }
 
   /** The path itself runs all its checks, and each check has its own subpath. */

@@ -64,7 +64,7 @@ export class LocalCall implements PendingListener<unknown>, PooledCall {
     }
     const isCounted = this.#claim.state !== 'new' || bytes.length >= COUNTED_RESPONSE_BYTES
     if (isCounted && !this.#pool.hold(this.#claim, bytes.length)) return
-    // By then the route has sent its reply, which has a charge of its own.
+    // By then the route has sent its reply, which has a claim of its own.
     if (isCounted) setImmediate(() => this.#pool.end(this.#claim))
     this.#context.account.onSent(bytes.length)
     this.#context.state.finish(STATUS.OK)

@@ -18,12 +18,18 @@ import {
 } from '../codec/generated/etcdserverpb.ts'
 import { parseDurationMs } from '../config/durations.ts'
 import type { Method, ResponseStream, UnaryMethod } from '../rpc/engine.ts'
-import type { HttpReply, HttpRequest, HttpResponse } from '../rpc/http-exchange.ts'
+import {
+  sendInPieces,
+  sendReply,
+  type HttpReply,
+  type HttpRequest,
+  type HttpResponse,
+} from '../rpc/http-exchange.ts'
 import type { RequestStream } from '../rpc/request-stream.ts'
 import { STATUS, StatusError } from '../rpc/status.ts'
 import { GatewayContext } from './gateway-call.ts'
 import { errorReply } from './gateway-errors.ts'
-import { ResponsePool } from '../rpc/pools/response-pool.ts'
+import { COUNTED_RESPONSE_BYTES, ResponsePool } from '../rpc/pools/response-pool.ts'
 import { LocalCall } from './local-call.ts'
 import { SharedMessage } from '../rpc/message-parts.ts'
 import { EXHAUSTED, OUT_OF_MEMORY } from '../rpc/memory-errors.ts'
@@ -137,6 +143,16 @@ export class LocalKeys {
       clearTimeout(timer)
       context.state.cancel(STATUS.CANCELLED)
     }
+  }
+
+  /** Sends a route's reply. A large one counts in the pool until the client has read it. */
+  send(request: HttpRequest, response: HttpResponse, reply: HttpReply): void {
+    const { account } = request
+    const { length } = reply.body
+    if (account === undefined || length < COUNTED_RESPONSE_BYTES) return sendReply(response, reply)
+    const call = { copies: 1, onAdmitted: () => undefined, dropResponse: () => response.cut() }
+    const claim = this.#responses.adopt(call, account, length)
+    sendInPieces(request, response, reply, () => this.#responses.end(claim))
   }
 
   replyTo({ account, target }: HttpRequest, thrown: unknown): HttpReply {

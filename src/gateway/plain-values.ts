@@ -14,12 +14,7 @@ import { endOfPrefix } from '../base/key-range.ts'
 import { EMPTY_KEY, type Key } from '../base/key.ts'
 import type { WireRange } from '../client/key-pages.ts'
 import { decodeKeyValue, type KeyValue } from '../codec/generated/mvccpb.ts'
-import {
-  sendChargedReply,
-  type HttpReply,
-  type HttpRequest,
-  type HttpResponse,
-} from '../rpc/http-exchange.ts'
+import type { HttpReply, HttpRequest, HttpResponse } from '../rpc/http-exchange.ts'
 import { STATUS, StatusError } from '../rpc/status.ts'
 import type { Bytes } from '../transfer/byte-text.ts'
 import { DEPTH_MAX, FileError } from '../transfer/file-keys.ts'
@@ -66,9 +61,16 @@ export class PlainValues {
     if (!path.startsWith(KEY_PATH)) return false
     this.#answer(path, request, response)
       .catch((thrown: unknown) => this.#keys.replyTo(request, thrown))
-      .then((reply) => send(request, response, reply))
+      .then((reply) => this.#send(request, response, reply))
       .catch((error: unknown) => failClient(request.account, error))
     return true
+  }
+
+  /** A 304 has no Content-Length, which a cache would take for the length of the value. */
+  #send(request: HttpRequest, response: HttpResponse, reply: HttpReply): void {
+    if (reply.status !== 304) return this.#keys.send(request, response, reply)
+    response.start(reply.status, reply.headers)
+    response.end()
   }
 
   async #answer(path: string, request: HttpRequest, response: HttpResponse): Promise<HttpReply> {
@@ -134,13 +136,6 @@ export class PlainValues {
     if (ranges.length === 0) throw refusal
     return { reply: errorReply(new StatusError(STATUS.NOT_FOUND, 'no such key')), revision, ranges }
   }
-}
-
-/** A 304 has no Content-Length, which a cache would take for the length of the value. */
-function send(request: HttpRequest, response: HttpResponse, reply: HttpReply): void {
-  if (reply.status !== 304) return sendChargedReply(request, response, reply)
-  response.start(reply.status, reply.headers)
-  response.end()
 }
 
 /** The ETag comes from the contents, so it holds on every member and after a restore. */

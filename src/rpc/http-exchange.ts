@@ -15,7 +15,8 @@ export type HttpHeaders = Readonly<Record<string, string | undefined>>
 /** The status that accepts a WebSocket upgrade. */
 export const SWITCHING_PROTOCOLS = 101
 
-const CHARGED_BODY_BYTES = 64 * 1024
+/** A body of this size or more counts as large. */
+const PIECE_BYTES = 64 * 1024
 
 /**
  * The receiving side of an HTTP/1 connection. It ends when the client disconnects, but also when it
@@ -104,31 +105,44 @@ export function sendReply(response: HttpResponse, reply: HttpReply): void {
   response.end(bytes)
 }
 
-/** Like `sendReply`, but charges a large body to the connection until the client has read it. */
-export function sendChargedReply(
+/**
+ * Like `sendReply`, but writes a large body only as fast as the client reads it, because TLS copies
+ * all that it is given. `onEnd` runs once, when the body is sent or the client has left.
+ */
+export function sendInPieces(
   { account }: HttpRequest,
   response: HttpResponse,
   reply: HttpReply,
+  onEnd?: () => void,
 ): void {
   const { status, headers, body } = reply
-  if (account === undefined || body.length < CHARGED_BODY_BYTES) return sendReply(response, reply)
   const bytes = typeof body === 'string' ? Buffer.from(body) : body
-  let chargedBytes = bytes.length
-  account.reserve('transfer', chargedBytes)
+  let sentBytes = 0
+  let isOver = false
   const end = (): void => {
-    account.release('transfer', chargedBytes)
-    chargedBytes = 0
+    if (isOver) return
+    isOver = true
+    onEnd?.()
     response.end()
   }
+  const sendMore = (): void => {
+    if (sentBytes > 0) account?.onProgress()
+    while (sentBytes < bytes.length && !response.isGone) {
+      const piece = bytes.subarray(sentBytes, sentBytes + PIECE_BYTES)
+      sentBytes += piece.length
+      if (!response.write(piece)) return
+    }
+    end()
+  }
   response.start(status, { ...headers, 'content-length': String(bytes.length) })
-  response.onDrain(end)
+  response.onDrain(sendMore)
   response.onGone(end)
-  if (response.write(bytes)) end()
+  sendMore()
 }
 
 /**
- * Like `sendChargedReply`, for a reply that no pool has admitted. A client that has left others unread
- * gets `refusal` instead while there is no room.
+ * Sends a reply that must not wait for a pool, and charges a large one until the client has read it.
+ * A client that has left others unread gets `refusal` instead while there is no room.
  */
 export function sendReplyIfRoom(
   request: HttpRequest,
@@ -137,7 +151,10 @@ export function sendReplyIfRoom(
   refusal: HttpReply,
 ): void {
   const { account } = request
-  const hasUnread = account !== undefined && account.balance.bytesOf('transfer') > 0
-  const isRefused = hasUnread && reply.body.length >= CHARGED_BODY_BYTES && !account.hasRoom()
-  sendChargedReply(request, response, isRefused ? refusal : reply)
+  const { length } = reply.body
+  if (account === undefined || length < PIECE_BYTES) return sendReply(response, reply)
+  const hasUnread = account.balance.bytesOf('transfer') > 0
+  if (hasUnread && !account.hasRoom()) return sendReply(response, refusal)
+  account.reserve('transfer', length)
+  sendInPieces(request, response, reply, () => account.release('transfer', length))
 }

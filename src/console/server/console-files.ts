@@ -7,6 +7,7 @@ import { promisify } from 'node:util'
 import { gzip } from 'node:zlib'
 import type { Logger } from '../../base/ports.ts'
 import {
+  sendInPieces,
   sendReply,
   type HttpHeaders,
   type HttpRequest,
@@ -117,8 +118,8 @@ function answer(file: File | undefined, request: HttpRequest, response: HttpResp
     response.end()
   } else if (headers['accept-encoding']?.includes('gzip') === true) {
     const compressed = { ...file.headers, 'content-encoding': 'gzip' }
-    sendReply(response, { status: 200, headers: compressed, body: file.compressed })
-  } else sendReply(response, { status: 200, headers: file.headers, body: file.plain })
+    sendInPieces(request, response, { status: 200, headers: compressed, body: file.compressed })
+  } else sendInPieces(request, response, { status: 200, headers: file.headers, body: file.plain })
 }
 
 function text(status: number, body: string): Parameters<typeof sendReply>[1] {

@@ -29,6 +29,7 @@ import { pairOfKey, pairOfPrefix, type KeyPair } from './prefix.ts'
 import { ConsoleRequest, invalidArgument } from './console-request.ts'
 import { viewQuotas } from './quota-view.ts'
 import { ReadableKeys } from './readable-keys.ts'
+import { ResponseRoom } from './response-room.ts'
 import { pastFolder } from './revert/past-folder.ts'
 import { previewStep, revertStep, valuesToWrite, type RevertPorts } from './revert/revert-steps.ts'
 import { viewServices } from './service-view.ts'
@@ -49,7 +50,12 @@ export interface ConsolePorts extends MemberView, Pick<RevertPorts, 'api'> {
 }
 
 type Read = (request: ConsoleRequest, yieldTurn: Yield, call: ClientCall) => Promise<object>
-type List = (keys: ReadableKeys, request: ConsoleRequest, yieldTurn: Yield) => Promise<object>
+type List = (
+  keys: ReadableKeys,
+  request: ConsoleRequest,
+  yieldTurn: Yield,
+  room: ResponseRoom,
+) => Promise<object>
 
 export class ConsoleService {
   readonly #ports: ConsolePorts
@@ -64,26 +70,27 @@ export class ConsoleService {
     const { store, leases, stamps } = applier
     return [
       this.#list('/quorate.Keys/folder', folderPage),
-      this.#list('/quorate.Keys/search', (keys, request, yieldTurn) =>
-        searchKeys(keys, request, clock, yieldTurn),
+      this.#list('/quorate.Keys/search', (keys, request, yieldTurn, room) =>
+        searchKeys(keys, request, clock, yieldTurn, room),
       ),
       own('/quorate.Keys/changes', (request, call) => summarizeChanges(this.#ports, request, call)),
-      this.#read('/quorate.Keys/history', ofKeyOrFolder, (request, yieldTurn) =>
-        keyHistory(store, stamps, request, yieldTurn),
+      this.#read('/quorate.Keys/history', ofKeyOrFolder, (request, yieldTurn, call) =>
+        keyHistory(store, stamps, request, yieldTurn, new ResponseRoom(call)),
       ),
-      this.#read('/quorate.Keys/services', belowPrefix, (request, yieldTurn, { identity }) => {
+      this.#read('/quorate.Keys/services', belowPrefix, (request, yieldTurn, call) => {
         const prefix = request.key('prefix')
         const mayRead = (start: string): boolean => {
           const value = pairOfPrefix(start as Key)
-          return access.problemWith({ case: 'range', value }, identity) === undefined
+          return access.problemWith({ case: 'range', value }, call.identity) === undefined
         }
         const copies = datacenters.list.filter(({ name }) => mayRead(keyIn(name, homeKey(prefix))))
         const showsChecks = mayRead(checkKeyOf(prefix))
-        const ports = { store, times: stamps, leases, datacenters: copies, showsChecks }
+        const room = new ResponseRoom(call)
+        const ports = { store, times: stamps, leases, datacenters: copies, showsChecks, room }
         return viewServices(ports, request, yieldTurn)
       }),
-      this.#read('/quorate.Keys/traffic', everything, (_request, yieldTurn) =>
-        viewTraffic(store, yieldTurn),
+      this.#read('/quorate.Keys/traffic', everything, (_request, yieldTurn, call) =>
+        viewTraffic(store, yieldTurn, new ResponseRoom(call)),
       ),
       own('/quorate.Keys/sizes', (request, call) =>
         viewSizes(this.#ports, request.key('prefix'), call),
@@ -147,7 +154,7 @@ export class ConsoleService {
       reads.run(call, (yieldTurn) => {
         const allowed = access.readableKeys(call)
         const keys = new ReadableKeys(applier.store, applier.stamps, allowed, request.key('prefix'))
-        return list(keys, request, yieldTurn)
+        return list(keys, request, yieldTurn, new ResponseRoom(call))
       }),
     )
   }

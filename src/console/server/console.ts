@@ -9,7 +9,6 @@
  * All URLs are relative, so a proxy may mount the console under any path.
  */
 
-import type { Logger } from '../../base/ports.ts'
 import type { Method } from '../../rpc/engine.ts'
 import {
   sendReply,
@@ -18,10 +17,9 @@ import {
   type HttpRequest,
   type HttpResponse,
 } from '../../rpc/http-exchange.ts'
-import type { UploadPool } from '../../rpc/pools/upload-pool.ts'
 import { STATUS, StatusError } from '../../rpc/status.ts'
 import { isOwnPage } from '../../gateway/access-rules.ts'
-import { ConsoleCall } from './console-call.ts'
+import { ConsoleCall, type ConsoleCallParts } from './console-call.ts'
 import type { ConsoleFiles } from './console-files.ts'
 import { errorReply, NOT_ALLOWED, NOT_FOUND } from '../../gateway/gateway-errors.ts'
 import type { JsonGateway } from '../../gateway/json-gateway.ts'
@@ -49,14 +47,12 @@ const READING: ReadonlySet<string> = new Set([
 /** The calls of the console's own API that write. */
 const WRITING: ReadonlySet<string> = new Set(['revert'])
 
-export interface ConsoleParts {
+export interface ConsoleParts extends ConsoleCallParts {
   readonly files: ConsoleFiles
   readonly gateway: JsonGateway
   /** The methods of `ConsoleService`, wrapped in their interceptors. */
   readonly methods: readonly Method[]
-  readonly uploadPool: UploadPool
   readonly isReadOnly: boolean
-  readonly logger: Logger
 }
 
 export class Console {
@@ -97,11 +93,7 @@ export class Console {
     else if (this.#parts.isReadOnly && WRITING.has(name)) sendReply(response, READ_ONLY)
     else if (method?.kind !== 'unary') sendReply(response, NOT_FOUND)
     else if (request.method !== 'POST') sendReply(response, NOT_ALLOWED)
-    else
-      new ConsoleCall(method, request, response, this.#parts.logger).run(
-        body,
-        this.#parts.uploadPool,
-      )
+    else new ConsoleCall(method, request, response, this.#parts).run(body)
   }
 }
 

@@ -9,6 +9,7 @@ import { childOf, keyAfter, SLASH } from '../../client/folder-walk.ts'
 import type { KeyVersion } from '../../mvcc/store.ts'
 import type { Yield } from '../../server/reads/sliced-reads.ts'
 import { base64 } from './prefix.ts'
+import type { ResponseRoom } from './response-room.ts'
 import type { ConsoleRequest } from './console-request.ts'
 import type { ReadableKeys } from './readable-keys.ts'
 
@@ -24,6 +25,7 @@ export async function folderPage(
   keys: ReadableKeys,
   request: ConsoleRequest,
   yieldTurn: Yield,
+  room: ResponseRoom,
 ): Promise<FolderResponse> {
   const { prefix, revision, isPartial } = keys
   const separator = request.key('separator') || SLASH
@@ -37,7 +39,7 @@ export async function folderPage(
   let version = firstFrom(request.key('after'))
   while (version !== undefined && entries.length < limit && bytes < PAGE_BYTES) {
     const child = childOf(version.key, prefix, separator)
-    const key = base64(child.key)
+    const key = room.base64(child.key)
     const details = withDetails && !child.isFolder ? keys.details(version) : undefined
     if (child.isFolder) entries.push({ key, count: keys.count(child.key) })
     else entries.push({ key, ...(details && { details }) })

@@ -5,7 +5,7 @@ import { prefixRange, type KeyRange } from '../../base/key-range.ts'
 import { leaseOf, valueOf, type EncodedKeyValue } from '../../mvcc/kv.ts'
 import type { PastChange, Store } from '../../mvcc/store.ts'
 import type { Yield } from '../../server/reads/sliced-reads.ts'
-import { base64 } from './prefix.ts'
+import type { ResponseRoom } from './response-room.ts'
 import type { ConsoleRequest } from './console-request.ts'
 
 const CHANGES = 50
@@ -26,12 +26,13 @@ export async function keyHistory(
   times: RevisionTimes,
   request: ConsoleRequest,
   yieldTurn: Yield,
+  room: ResponseRoom,
 ): Promise<HistoryResponse> {
   const limit = request.limit('limit', CHANGES, CHANGES_MAX)
   // Pin the history, because reading it takes several turns.
   const pin = store.pin(store.compactedRevision)
   try {
-    return await readHistory(store, times, historyRange(request), limit, yieldTurn)
+    return await readHistory(store, times, historyRange(request), limit, yieldTurn, room)
   } finally {
     pin.release()
   }
@@ -43,6 +44,7 @@ async function readHistory(
   range: KeyRange,
   limit: number,
   yieldTurn: Yield,
+  room: ResponseRoom,
 ): Promise<HistoryResponse> {
   const found = store.newestChanges(range, limit + 1)
   const changes: ListedChange[] = []
@@ -50,7 +52,7 @@ async function readHistory(
   let slice = 0
   for (const change of found.slice(0, limit)) {
     if (bytes > RESPONSE_BYTES) break
-    const [described, read] = describeChange(store, times, change)
+    const [described, read] = describeChange(store, times, change, room)
     changes.push(described)
     bytes += read
     slice += read
@@ -72,17 +74,18 @@ function describeChange(
   store: Store,
   times: RevisionTimes,
   change: PastChange,
+  room: ResponseRoom,
 ): [ListedChange, number] {
   const { key, main, version, previous } = change
   const put = version === 0 ? undefined : store.record(change)
   const before = previous === undefined ? undefined : store.record(previous)
   const record = put ?? before
   const described = {
-    key: base64(key),
+    key: room.base64(key),
     revision: main,
     version,
-    value: valueIn(record),
-    previous: put === undefined ? null : valueIn(before),
+    value: valueIn(record, room),
+    previous: put === undefined ? null : valueIn(before, room),
     lease: String(record === undefined ? 0n : leaseOf(record)),
     time: times.timeOf(main) ?? null,
     user: times.userOf(main),
@@ -90,6 +93,6 @@ function describeChange(
   return [described, (put?.length ?? 0) + (before?.length ?? 0)]
 }
 
-function valueIn(record: EncodedKeyValue | undefined): string | null {
-  return record === undefined ? null : Buffer.from(valueOf(record)).toString('base64')
+function valueIn(record: EncodedKeyValue | undefined, room: ResponseRoom): string | null {
+  return record === undefined ? null : room.base64(valueOf(record))
 }

@@ -10,6 +10,7 @@ import { TextFinder } from '../../base/text-finder.ts'
 import type { KeyVersion } from '../../mvcc/store.ts'
 import type { Yield } from '../../server/reads/sliced-reads.ts'
 import { base64 } from './prefix.ts'
+import type { ResponseRoom } from './response-room.ts'
 import { invalidArgument, type ConsoleRequest } from './console-request.ts'
 import type { ReadableKeys } from './readable-keys.ts'
 
@@ -31,6 +32,7 @@ export async function searchKeys(
   request: ConsoleRequest,
   clock: Clock,
   yieldTurn: Yield,
+  room: ResponseRoom,
 ): Promise<SearchResponse> {
   const text = request.key('text')
   if (text === '') throw invalidArgument('text is required')
@@ -46,7 +48,13 @@ export async function searchKeys(
   }
   const { found, details, looked } = search
   const next = start === undefined ? null : base64(start)
-  return { keys: found.map(base64), details, isPartial: keys.isPartial, looked, next }
+  return {
+    keys: found.map((key) => room.base64(key)),
+    details,
+    isPartial: keys.isPartial,
+    looked,
+    next,
+  }
 }
 
 class KeySearch {

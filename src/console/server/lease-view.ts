@@ -7,7 +7,7 @@ import { NO_MEMBER } from '../../raft/types.ts'
 import type { Caller } from '../../server/caller.ts'
 import type { MemberView } from '../../server/member-view.ts'
 import { delay } from '../../server/turn.ts'
-import { base64 } from './prefix.ts'
+import type { ResponseRoom } from './response-room.ts'
 
 const KEYS_MAX = 10
 /** How long to wait for the leader to report the remaining TTLs. */
@@ -26,6 +26,7 @@ export async function describeLeases(
   view: MemberView,
   leases: readonly Lease[],
   { identity }: Caller,
+  room: ResponseRoom,
 ): Promise<ReadonlyMap<Lease, ShownLease>> {
   const { auth } = view.applier
   const tooLate = delay(LEADER_TIMEOUT_MS)
@@ -48,7 +49,10 @@ export async function describeLeases(
       id: id.toString(16),
       ttlSeconds: ttl,
       leftSeconds: leftMs === undefined ? null : Math.max(Math.ceil(leftMs / 1000), 0),
-      keys: keys.inOrder().slice(0, KEYS_MAX).map(base64),
+      keys: keys
+        .inOrder()
+        .slice(0, KEYS_MAX)
+        .map((key) => room.base64(key)),
       keyCount: keys.size,
       holder: showsHolder ? { user: seen.user, address: seen.address, member: seen.member } : null,
       renewedTime: ageMs === undefined ? null : Math.round(view.time.nowMs() - ageMs),

@@ -12,7 +12,7 @@ import type { MemberView } from '../../server/member-view.ts'
 import type { ConsoleRequest } from './console-request.ts'
 import { describeLeases, maySeeLease } from './lease-view.ts'
 import { findQueues, placesOf, turnOf } from './lock-queues.ts'
-import { base64 } from './prefix.ts'
+import { ResponseRoom } from './response-room.ts'
 
 /** Response limits: leases, queues, places per queue, leases of places, and bytes per value. */
 const LEASES_MAX = 100
@@ -32,8 +32,9 @@ export async function viewLocks(
   isWanted: QueueFilter = () => true,
 ): Promise<LocksResponse> {
   const all = view.leaseLoop.list()
+  const room = new ResponseRoom(caller)
   const { queues, queueCount } = await view.reads.run(caller, (yieldTurn) =>
-    readQueues(view, all, request, caller, isWanted, yieldTurn),
+    readQueues(view, all, request, caller, isWanted, yieldTurn, room),
   )
   const visible = all.filter((lease) => maySeeLease(view, lease, caller))
   const listed = request.flag('withoutLeases') ? [] : visible.slice(0, LEASES_MAX)
@@ -42,7 +43,10 @@ export async function viewLocks(
     ...queues.flatMap(({ places }) => places.slice(1)),
   ].flatMap(({ visibleLease }) => visibleLease ?? [])
   const described = new Set([...listed, ...holdersFirst.slice(0, DESCRIBED_MAX)])
-  const states = await describeLeases(view, [...described], caller)
+  const states = await describeLeases(view, [...described], caller, room)
+  // Each place repeats the keys of its lease.
+  for (const lease of holdersFirst)
+    for (const { length } of states.get(lease)?.keys ?? []) room.take(length)
   return {
     queues: queues.map((queue) => ({
       ...queue,
@@ -65,6 +69,7 @@ async function readQueues(
   caller: Caller,
   isWanted: QueueFilter,
   yieldTurn: Yield,
+  room: ResponseRoom,
 ): Promise<{ readonly queues: readonly FoundQueue[]; readonly queueCount: number }> {
   const text = new TextFinder(request.key('text'))
   const found = await findQueues(leases, view.access.readableKeys(caller), yieldTurn)
@@ -75,7 +80,7 @@ async function readQueues(
   const queues: FoundQueue[] = []
   for (const [name, keys] of longest) {
     await yieldTurn()
-    const queue = queueOf(view, name, keys, caller)
+    const queue = queueOf(view, name, keys, caller, room)
     if (queue !== undefined) queues.push(queue)
   }
   // Keys without a lease have made some queues longer.
@@ -90,6 +95,7 @@ function queueOf(
   name: Key,
   leased: readonly Key[],
   caller: Caller,
+  room: ResponseRoom,
 ): FoundQueue | undefined {
   const { store, stamps } = view.applier
   const places = placesOf(store, name, leased)
@@ -97,23 +103,28 @@ function queueOf(
   if (holder === undefined) return undefined
   const turn = turnOf(store, name, holder)
   return {
-    name: base64(name),
+    name: room.base64(name),
     heldTime: stamps.get(turn.revision)?.timeMs ?? null,
     // An entry from version 0.2.0 has no time of its own, only a later one's.
     isHeldLonger: !turn.isExact || stamps.timeOf(turn.revision) === undefined,
-    places: places.slice(0, PLACES_MAX).map((place) => placeOf(view, place, caller)),
+    places: places.slice(0, PLACES_MAX).map((place) => placeOf(view, place, caller, room)),
     placeCount: places.length,
   }
 }
 
-function placeOf(view: MemberView, version: KeyVersion, caller: Caller): FoundPlace {
+function placeOf(
+  view: MemberView,
+  version: KeyVersion,
+  caller: Caller,
+  room: ResponseRoom,
+): FoundPlace {
   const { store, stamps, leases } = view.applier
   const { key, createRevision, modRevision } = version
   const record = store.recordOnce(modRevision)
   const lease = leases.get(leaseOf(record))
   return {
-    key: base64(key),
-    value: Buffer.from(valueOf(record).subarray(0, VALUE_BYTES)).toString('base64'),
+    key: room.base64(key),
+    value: room.base64(valueOf(record).subarray(0, VALUE_BYTES)),
     lease: lease?.id.toString(16) ?? '',
     createRevision,
     time: stamps.timeOf(createRevision) ?? null,

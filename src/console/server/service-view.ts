@@ -20,6 +20,7 @@ import {
 } from '../../discovery/service-keys.ts'
 import type { RevisionTimes } from './key-history.ts'
 import { base64 } from './prefix.ts'
+import type { ResponseRoom } from './response-room.ts'
 import { invalidArgument, type ConsoleRequest } from './console-request.ts'
 
 const INSTANCES = 1000
@@ -40,6 +41,7 @@ export interface ServiceViewPorts {
   readonly datacenters: readonly Datacenter[]
   /** Whether the caller may read check results. */
   readonly showsChecks: boolean
+  readonly room: ResponseRoom
 }
 
 export async function viewServices(
@@ -87,7 +89,7 @@ export async function viewServices(
 
 /** Returns the unregistered instances whose health check is critical. */
 async function failingBelow(
-  { store }: ServiceViewPorts,
+  { store, room }: ServiceViewPorts,
   prefix: Key,
   yieldTurn: Yield,
 ): Promise<ServiceState[]> {
@@ -106,6 +108,7 @@ async function failingBelow(
       const check = readCheck(decodeKeyValue(record).value)
       const instance = instanceOf(record, '')
       if (check?.status !== 'critical' || instance === undefined || exists(store, key)) continue
+      room.take(record.length)
       const time = Date.parse(check.since) || null
       failing.push({ ...shownFields(key, instance), time, leaseSeconds: null, check })
       if (failing.length === INSTANCES) return failing
@@ -149,6 +152,7 @@ function stateIn(
 ): ServiceState[] {
   const instance = instanceOf(record, '')
   if (instance === undefined) return []
+  ports.room.take(record.length)
   const time = ports.times.timeOf(sinceRevision) ?? null
   const leaseSeconds = ports.leases.get(leaseOf(record))?.ttl ?? null
   const check = checkOf(ports, key)

@@ -4,6 +4,7 @@ import type { Key } from '../../base/key.ts'
 import type { ClientCall } from '../../server/caller.ts'
 import type { MemberView } from '../../server/member-view.ts'
 import type { FolderSizesResponse } from '../api-types.ts'
+import { ResponseRoom } from './response-room.ts'
 
 const ENTRIES = 20
 
@@ -13,5 +14,9 @@ export async function viewSizes(
   call: ClientCall,
 ): Promise<FolderSizesResponse> {
   const sizes = await meter.measure(prefix, ENTRIES, call)
-  return { ...sizes, entries: sizes.entries.map((entry) => ({ ...entry, key: btoa(entry.key) })) }
+  const room = new ResponseRoom(call)
+  return {
+    ...sizes,
+    entries: sizes.entries.map((entry) => ({ ...entry, key: room.base64(entry.key as Key) })),
+  }
 }

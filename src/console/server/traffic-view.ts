@@ -4,7 +4,7 @@ import type { TrafficResponse } from '../api-types.ts'
 import type { Key } from '../../base/key.ts'
 import type { Store } from '../../mvcc/store.ts'
 import type { Yield } from '../../server/reads/sliced-reads.ts'
-import { base64 } from './prefix.ts'
+import type { ResponseRoom } from './response-room.ts'
 
 /** The number of recent changes to scan. */
 const CHANGES = 1000
@@ -14,7 +14,11 @@ const TOP_COUNT = 10
 /** `/registry/pods/default` counts towards `/registry/pods/`. */
 const FOLDER = /^.?[^/]*\/(?:[^/]*\/)?/s
 
-export async function viewTraffic(store: Store, yieldTurn: Yield): Promise<TrafficResponse> {
+export async function viewTraffic(
+  store: Store,
+  yieldTurn: Yield,
+  room: ResponseRoom,
+): Promise<TrafficResponse> {
   const pin = store.pin(store.compactedRevision)
   try {
     const changes = store.newestChanges({ type: 'all' }, CHANGES)
@@ -28,8 +32,11 @@ export async function viewTraffic(store: Store, yieldTurn: Yield): Promise<Traff
     }
     return {
       changes: changes.length,
-      folders: largest(folders).map(([folder, count]) => ({ key: base64(folder as Key), count })),
-      values: largest(sizes).map(([key, bytes]) => ({ key: base64(key), bytes })),
+      folders: largest(folders).map(([folder, count]) => ({
+        key: room.base64(folder as Key),
+        count,
+      })),
+      values: largest(sizes).map(([key, bytes]) => ({ key: room.base64(key), bytes })),
     }
   } finally {
     pin.release()

@@ -81,7 +81,7 @@ function newHttp(
   const { maxReceiveBytes } = engineSettingsOf(config)
   const observer = server.metrics.calls
   const gateway = new JsonGateway(methods, { logger, observer, maxReceiveBytes, ...pools })
-  const { responsePool } = pools
+  const { responsePool, uploadPool } = pools
   const datacenters = new Datacenters(server.view.applier.store, wallMs)
   datacenters.register(server.metrics.registry)
   const parts = {
@@ -90,7 +90,7 @@ function newHttp(
     values: config.enableGrpcGateway
       ? new PlainValues(new LocalKeys(methods, logger, responsePool))
       : undefined,
-    console: newConsole(server, methods, config, { gateway, ...pools }, datacenters, log),
+    console: newConsole(server, methods, config, { gateway, uploadPool }, datacenters, log),
     profiles,
     services: new ServiceLists(methods, {
       logger,
@@ -119,7 +119,10 @@ function newConsole(
   const { clusterName } = config
   const ports = { ...server.view, datacenters, api, listening: config, clusterName }
   const methods = new ConsoleService(ports).methods().map((method) => server.intercept(method))
-  return new Console({ ...calls, files, methods, isReadOnly: mode === 'read-only', logger })
+  // Some calls wait for other members while they hold a place, which must not hold up ranges.
+  const responsePool = new ResponsePool(server.accounts.governor, config.memory, logger)
+  const isReadOnly = mode === 'read-only'
+  return new Console({ ...calls, responsePool, files, methods, isReadOnly, logger })
 }
 
 function engineSettingsOf(config: Config): EngineSettings {

@@ -189,10 +189,17 @@ export class ResponsePool {
       this.#enqueue(claim, this.#laneOf(claim))
       return false
     }
-    this.#take(claim, 'unread')
-    this.#unread.add(reader, claim)
+    this.#keep(claim)
     if (isReserved) this.#admit()
     return true
+  }
+
+  /** Counts a response that a route has made from its admitted reads, until the claim ends. */
+  adopt(call: PooledCall, account: ConnectionAccount, bytes: number): PoolClaim {
+    const claim = this.open(call, account)
+    claim.bytes = bytes
+    this.#keep(claim)
+    return claim
   }
 
   /** Call this when the client has read the response or has gone. It may be called again. */
@@ -295,6 +302,11 @@ export class ResponsePool {
     claim.bytes = estimateBytes
     writing.count++
     writing.bytes += estimateBytes
+  }
+
+  #keep(claim: PoolClaim): void {
+    this.#take(claim, 'unread')
+    this.#unread.add(claim.reader, claim)
   }
 
   #take(claim: PoolClaim, state: 'building' | 'unread'): void {

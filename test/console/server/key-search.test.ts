@@ -2,6 +2,7 @@ import { expect, test } from 'vitest'
 import type { ConsoleRequest } from '../../../src/console/server/console-request.ts'
 import { searchKeys } from '../../../src/console/server/key-search.ts'
 import type { ReadableKeys } from '../../../src/console/server/readable-keys.ts'
+import { ResponseRoom } from '../../../src/console/server/response-room.ts'
 import { ManualClock } from '../../server/support/doubles.ts'
 
 test('a search yields between long keys', async () => {
@@ -18,6 +19,7 @@ test('a search yields between long keys', async () => {
     request as unknown as ConsoleRequest,
     new ManualClock(),
     async () => void yields++,
+    new ResponseRoom({}),
   )
   expect({ looked, yields }).toEqual({ looked: 3, yields: 2 })
 })

@@ -14,7 +14,7 @@ import { CHANGES_LIMIT_MAX } from '../../changes-types.ts'
 import type * as Api from '../../changes-types.ts'
 import type { Excerpt } from '../../revert-types.ts'
 import type { ConsoleRequest } from '../console-request.ts'
-import { base64 } from '../prefix.ts'
+import { ResponseRoom } from '../response-room.ts'
 import { secretMark } from '../secret-mark.ts'
 import { changedKeys, type DeletedKeyGroup, type KeyQuery } from './changed-keys.ts'
 import { KeyGroup, type ChangedKey } from './folder-groups.ts'
@@ -60,7 +60,10 @@ export function summarizeChanges(
     const pin = store.pin(store.compactedRevision)
     try {
       const query = { prefix, ranges, after, busyAfter, limit, compacted: pin.revision }
-      return { ...start, ...(await new Summary(applier, yieldTurn).of(query)) }
+      return {
+        ...start,
+        ...(await new Summary(applier, yieldTurn, new ResponseRoom(call)).of(query)),
+      }
     } finally {
       pin.release()
     }
@@ -83,11 +86,13 @@ function startOf({ applier: { store, stamps }, time }: Ports, sinceMs: number | 
 class Summary {
   readonly #state: Ports['applier']
   readonly #yieldTurn: Yield
+  readonly #room: ResponseRoom
   #sliceBytes = 0
 
-  constructor(state: Ports['applier'], yieldTurn: Yield) {
+  constructor(state: Ports['applier'], yieldTurn: Yield, room: ResponseRoom) {
     this.#state = state
     this.#yieldTurn = yieldTurn
+    this.#room = room
   }
 
   async of(query: KeyQuery): Promise<Omit<Api.ChangesResponse, keyof Start>> {
@@ -97,7 +102,11 @@ class Summary {
     for (const group of all.slice(0, query.limit)) {
       groups.push(
         group instanceof KeyGroup
-          ? { type: 'folder', prefix: base64(group.prefix), ...(await this.#keysOf(group)) }
+          ? {
+              type: 'folder',
+              prefix: this.#room.base64(group.prefix),
+              ...(await this.#keysOf(group)),
+            }
           : this.#deletion(group),
       )
     }
@@ -121,7 +130,12 @@ class Summary {
   #deletion({ first, last, keyCount, revision }: DeletedKeyGroup): Api.Deletion {
     const shared = first.slice(0, sharedLength(first, last))
     const folder = shared.slice(0, shared.lastIndexOf('/') + 1) as Key
-    return { type: 'deletion', prefix: base64(folder), keyCount, ...this.#origin(revision) }
+    return {
+      type: 'deletion',
+      prefix: this.#room.base64(folder),
+      keyCount,
+      ...this.#origin(revision),
+    }
   }
 
   async #keysOf({ keyCount, changeCount, newest }: KeyGroup): Promise<Api.KeyChanges> {
@@ -146,7 +160,7 @@ class Summary {
     const newest = record ?? earlier
     this.#sliceBytes += KEY_BYTES + (before?.length ?? 0) + (after?.length ?? 0)
     return {
-      key: base64(key),
+      key: this.#room.base64(key),
       count,
       version,
       ...this.#origin(main),

@@ -10,10 +10,15 @@ import type { WritePort } from '../../../client/revert/guarded-writer.ts'
 import * as pb from '../../../codec/generated/etcdserverpb.ts'
 import type { CallContext, Method } from '../../../rpc/engine.ts'
 import { STATUS, StatusError } from '../../../rpc/status.ts'
-import { hasLeft } from '../../../server/caller.ts'
+import { hasLeft, IdentifiedCall, type ClientCall } from '../../../server/caller.ts'
 
 /** Each attempt waits for a leader by itself. The page offers to continue after the last one. */
 const ATTEMPTS = 3
+
+/** A read that finds no room would run the whole step again, with the writes that it has made. */
+class UnreservedCall extends IdentifiedCall {
+  override reserve(): void {}
+}
 
 export class LocalWrites implements WritePort {
   readonly #api: readonly Method[]
@@ -21,9 +26,9 @@ export class LocalWrites implements WritePort {
   /** Whether a transaction may have taken effect without a response. */
   isInDoubt = false
 
-  constructor(api: readonly Method[], context: CallContext) {
+  constructor(api: readonly Method[], call: ClientCall) {
     this.#api = api
-    this.#context = context
+    this.#context = new UnreservedCall(call, call.identity)
   }
 
   async range(request: pb.RangeRequestInput): Promise<pb.RangeResponse> {

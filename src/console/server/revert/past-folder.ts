@@ -14,6 +14,7 @@ import { findRevision } from '../../../server/services/history/revision-search.t
 import type { PastFolder, PastResponse } from '../../revert-types.ts'
 import type { ConsoleRequest } from '../console-request.ts'
 import { base64 } from '../prefix.ts'
+import { ResponseRoom } from '../response-room.ts'
 import { excerptOf } from './excerpt.ts'
 import { checkReadable } from './stored-differences.ts'
 
@@ -28,7 +29,9 @@ export function pastFolder(
   call: Caller,
 ): Promise<PastResponse> {
   const { reads, access } = ports
-  return reads.run(call, (yieldTurn) => list(ports, access.readableKeys(call), request, yieldTurn))
+  return reads.run(call, (yieldTurn) =>
+    list(ports, access.readableKeys(call), request, yieldTurn, new ResponseRoom(call)),
+  )
 }
 
 async function list(
@@ -36,6 +39,7 @@ async function list(
   allowed: KeySet,
   request: ConsoleRequest,
   yieldTurn: Yield,
+  room: ResponseRoom,
 ): Promise<PastResponse> {
   const range = prefixRange(request.key('prefix'))
   const intervals = allowed.within(range)
@@ -71,7 +75,7 @@ async function list(
   for (const { key, modRevision } of versions.slice(0, ENTRIES)) {
     const record = decodeKeyValue(store.recordOnce(modRevision))
     const excerpt = excerptOf(record, store.compactedRevision)
-    entries.push({ key: base64(key), isLeased: record.lease !== 0n, ...excerpt })
+    entries.push({ key: room.base64(key), isLeased: record.lease !== 0n, ...excerpt })
     bytes += excerpt.size
     if (bytes < SLICE_BYTES) continue
     bytes = 0

@@ -27,6 +27,7 @@ import {
 } from '../../revert-types.ts'
 import type { ConsoleRequest } from '../console-request.ts'
 import { base64 } from '../prefix.ts'
+import { ResponseRoom } from '../response-room.ts'
 import { excerptOf } from './excerpt.ts'
 import { LocalWrites } from './local-writes.ts'
 import { readEntries, readStep, targetOf, type Step } from './stored-differences.ts'
@@ -153,7 +154,13 @@ export function valuesToWrite(
     const values: CheckedValue[] = []
     for (const [key, value] of request.entries('entries', STEP_KEYS) ?? []) {
       if (!allowed.holds({ type: 'point', key })) throw etcdError('permission-denied')
-      const { differences } = await readEntries(store, [[key, value]], Infinity, yieldTurn)
+      const { differences } = await readEntries(
+        store,
+        [[key, value]],
+        Infinity,
+        yieldTurn,
+        new ResponseRoom(call),
+      )
       if (value && differences.length > 0) values.push({ key, value })
       await yieldTurn()
     }
@@ -174,15 +181,22 @@ function readable(
     const intervals = allowed.within(range)
     if (intervals.length === 0) throw etcdError('permission-denied')
     const revision = store.currentRevision
+    const room = new ResponseRoom(call)
     const entries = request.entries('entries', STEP_KEYS)
     if (entries !== undefined) {
       const isReadable = entries.every(([one]) => allowed.holds({ type: 'point', key: one }))
       if (!isReadable) throw etcdError('permission-denied')
-      const step = await readEntries(store, entries, request.integer('base') ?? revision, yieldTurn)
+      const step = await readEntries(
+        store,
+        entries,
+        request.integer('base') ?? revision,
+        yieldTurn,
+        room,
+      )
       return { ...step, revision, isPartial: false }
     }
     const target = targetOf(request, revision)
-    const step = await readStep(store, target, intervals, request.key('after'), yieldTurn)
+    const step = await readStep(store, target, intervals, request.key('after'), yieldTurn, room)
     return { ...step, revision, isPartial: !allowed.holds(range), neededRevision: target.oldest }
   })
 }

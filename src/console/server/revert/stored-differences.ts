@@ -18,6 +18,7 @@ import type { Yield } from '../../../server/reads/sliced-reads.ts'
 import { etcdError } from '../../../server/errors.ts'
 import { STEP_KEYS } from '../../revert-types.ts'
 import { invalidArgument, type ConsoleRequest } from '../console-request.ts'
+import type { ResponseRoom } from '../response-room.ts'
 
 const STEP_BYTES = 4 * 1024 * 1024
 const SLICE_KEYS = 100
@@ -81,6 +82,7 @@ export async function readStep(
   intervals: readonly Interval[],
   from: Key,
   yieldTurn: Yield,
+  room: ResponseRoom,
 ): Promise<Step> {
   const differences: Difference[] = []
   let keys = 0
@@ -89,6 +91,7 @@ export async function readStep(
     const version = versionAt(index, key, revision)
     const record = version && store.recordOnce(version.modRevision)
     bytes += record?.length ?? 0
+    room.take(record?.length ?? 0)
     return record && decodeKeyValue(record)
   }
   const compare = (key: Key, index: KeyIndex): void => {
@@ -127,6 +130,7 @@ export async function readEntries(
   entries: readonly (readonly [Key, Uint8Array | undefined])[],
   base: number,
   yieldTurn: Yield,
+  room: ResponseRoom,
 ): Promise<Step> {
   const differences: Difference[] = []
   let bytes = 0
@@ -134,6 +138,7 @@ export async function readEntries(
     const version = revision < store.compactedRevision ? undefined : store.versionAt(key, revision)
     const record = version && decodeKeyValue(store.recordOnce(version.modRevision))
     bytes += record?.value.length ?? 0
+    room.take(record?.value.length ?? 0)
     return record
   }
   for (const [at, [key, value]] of entries.entries()) {
