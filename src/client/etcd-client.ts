@@ -64,6 +64,8 @@ export class EtcdClient implements Channel {
   #current: Promise<ClientConnection> | undefined
   /** The value of `#current`, once it has resolved. */
   #ready: ClientConnection | undefined
+  /** A connection whose member has refused a call for memory. It serves if no dial succeeds. */
+  #fallback: ClientConnection | undefined
   /** Undefined until the first login. */
   #ticket: Ticket | undefined
   /** Includes retired connections that still have calls. */
@@ -223,7 +225,7 @@ export class EtcdClient implements Channel {
   async #open(closed: AbortSignal, kept?: ClientConnection): Promise<ClientConnection> {
     const { user } = this.#options
     for (let failures = 0; ; failures++) {
-      const connection = kept?.isRetired === false ? kept : await this.#dial(closed)
+      const connection = kept?.isRetired === false ? kept : await this.#dialOrFallBack(closed)
       try {
         if (user !== undefined) await this.#logIn(connection, user, this.#hasChoice(failures))
         return connection
@@ -233,6 +235,29 @@ export class EtcdClient implements Channel {
         if (!mayRetry || !isMemberFailure(error)) throw error
       }
     }
+  }
+
+  async #dialOrFallBack(closed: AbortSignal): Promise<ClientConnection> {
+    const fallback = this.#fallback
+    this.#fallback = undefined
+    try {
+      const connection = await this.#dial(closed)
+      fallback?.retire()
+      return connection
+    } catch (error) {
+      if (fallback?.isRetired === false) return fallback
+      throw error
+    }
+  }
+
+  /**
+   * Sends the next calls to another member. The connection stays until there is a new one, because
+   * members that are short of memory still serve the connections that they have.
+   */
+  #moveOnFrom(connection: ClientConnection): void {
+    if (this.#ready !== connection || connection.isRetired || this.serverCount === 1) return
+    this.#fallback = connection
+    this.#current = this.#ready = undefined
   }
 
   async #dial(closed: AbortSignal): Promise<ClientConnection> {
@@ -253,7 +278,10 @@ export class EtcdClient implements Channel {
       trace?.(`call failed: ${reasonOf(error)}`)
       error.renewsLogin = isStaleLogin(error) && user !== undefined
       connection.lacksLeader ||= isRefusal(error, 'no-leader')
-      if (isMemberFailure(error)) fail()
+      if (isRefusal(error, 'short-of-memory')) {
+        demote()
+        this.#moveOnFrom(connection)
+      } else if (isMemberFailure(error)) fail()
     }
     const hangUp = (): void => {
       session.off('close', fail)

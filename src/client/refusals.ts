@@ -44,7 +44,7 @@ const REFUSAL_PATTERNS = {
   'not-taken':
     /^the connection was lost(?: before the call was sent|: Stream .* NGHTTP2_REFUSED_STREAM$)/,
   'received-too-large': /received message larger than max/,
-  /** The rest of the sentence differs between Quorate's releases. */
+  /** The call had no effect. The rest of the sentence differs between Quorate's releases. */
   'short-of-memory': /^the member is short of memory/,
 } as const
 

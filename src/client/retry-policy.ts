@@ -53,7 +53,7 @@ export function commandRule(path: string): CallRule {
     mayRetry(error, isSent, hasChoice) {
       if (error instanceof CallError && error.renewsLogin) return logins++ === 0
       if (isLearnerRefusal(error)) return hasChoice
-      const isSafe = isRepeatable || !isSent || isRefusal(error, 'not-taken')
+      const isSafe = isRepeatable || !isSent || isRefusal(error, 'not-taken', 'short-of-memory')
       return isSafe && hasCode(error, STATUS.UNAVAILABLE)
     },
   }

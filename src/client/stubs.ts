@@ -1,9 +1,11 @@
 /** Turns the generated description of a service into typed methods: `kv.range(request)`. */
 
 import { onlyAnswer, type OutgoingCall } from './client-call.ts'
+import { isRefusal } from './refusals.ts'
 
 /** Carries encoded messages to a server. */
 export interface Channel {
+  readonly serverCount: number
   call(path: string, request: Uint8Array): Promise<Uint8Array>
   open(
     path: string,
@@ -81,10 +83,17 @@ function bind(channel: Channel, { path, client }: ClientMethod): unknown {
     }
   }
   async function* stream(request: never, options?: StreamOptions): AsyncGenerator<unknown, void> {
-    const call = await open(options)
-    call.send(request)
-    call.end()
-    yield* call.answers()
+    for (let tries = 1; ; tries++) {
+      const call = await open(options)
+      call.send(request)
+      call.end()
+      try {
+        return yield* call.answers()
+      } catch (error) {
+        // This refusal comes before the first response, and the next call goes to another member.
+        if (!isRefusal(error, 'short-of-memory') || tries >= channel.serverCount) throw error
+      }
+    }
   }
   async function unary(request: never, options?: StreamOptions): Promise<unknown> {
     if (options !== undefined) return onlyAnswer(stream(request, options))

@@ -32,7 +32,7 @@ import { errorReply } from './gateway-errors.ts'
 import { COUNTED_RESPONSE_BYTES, ResponsePool } from '../rpc/pools/response-pool.ts'
 import { LocalCall } from './local-call.ts'
 import { SharedMessage } from '../rpc/message-parts.ts'
-import { EXHAUSTED, OUT_OF_MEMORY } from '../rpc/memory-errors.ts'
+import { BUSY } from '../rpc/memory-errors.ts'
 import { reportBug } from '../rpc/client-boundary.ts'
 import { pathOf } from './request-target.ts'
 
@@ -127,15 +127,12 @@ export class LocalKeys {
         }
         const responses: ResponseStream<unknown> = {
           send: (answer) => {
-            const kind =
-              answer instanceof SharedMessage ? 'change' : kindOf(method.codec.encode(answer))
-            if (kind === 'refusal') reject(EXHAUSTED)
-            else if (kind === 'change') end()
+            if (answer instanceof SharedMessage || isChange(method.codec.encode(answer))) end()
             return true
           },
           onDrain: () => undefined,
           end,
-          fail: end,
+          fail: (error) => (error === BUSY ? reject(error) : end()),
         }
         method.handle(requests, responses, context)
       })
@@ -193,10 +190,9 @@ export class LocalKeys {
 }
 
 /** A watch whose revision was compacted may have missed a change, so that counts as one. */
-function kindOf(response: Uint8Array): 'change' | 'refusal' | 'other' {
-  const { events, canceled, cancelReason } = decodeWatchResponse(response)
-  if (cancelReason === OUT_OF_MEMORY) return 'refusal'
-  return events.length > 0 || canceled ? 'change' : 'other'
+function isChange(response: Uint8Array): boolean {
+  const { events, canceled } = decodeWatchResponse(response)
+  return events.length > 0 || canceled
 }
 
 function withToken(request: HttpRequest, authorization: string): HttpRequest {

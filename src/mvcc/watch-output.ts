@@ -7,7 +7,6 @@ export type WatchRejection =
   | 'compacted'
   | 'empty-range'
   | 'duplicate-id'
-  | 'out-of-memory'
   // The caller is not authenticated, or may not read the keys.
   | 'permission-denied'
   | 'user-empty'

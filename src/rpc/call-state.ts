@@ -6,9 +6,9 @@
  */
 
 import { reasonOf } from '../base/reason.ts'
-import type { EngineOptions, Method } from './engine.ts'
+import type { CallContext, EngineOptions, Method } from './engine.ts'
 import type { EncodedMessage } from './message-parts.ts'
-import { BUSY, EXHAUSTED } from './memory-errors.ts'
+import { refusalOf } from './memory-errors.ts'
 import { STATUS, StatusError, type StatusCode } from './status.ts'
 import type { ConnectionAccount } from '../memory/connection-account.ts'
 import { reportBug } from './client-boundary.ts'
@@ -51,14 +51,14 @@ export class CallState {
   }
 
   /** Charges the call until it finishes. Throws a StatusError if its connection may not grow. */
-  admit(): void {
+  admit(call?: Pick<CallContext, 'metadata'>): void {
     const { account, method } = this
     if (this.#isFinished || this.#chargedBytes > 0) return
     const count = countOf(method)
     this.#charge(CALL_BYTES)
     if (count !== undefined) account.counts[count]++
     if (count === undefined ? account.mayGrow() : account.mayCall(count)) return
-    throw method.kind === 'unary' && !account.isRefused ? BUSY : EXHAUSTED
+    throw refusalOf(method, call)
   }
 
   /** A unary handler outlives a canceled call, and keeps its charge until `onSettled`. */

@@ -36,7 +36,7 @@ export class GrpcJsUnary extends GrpcJsContext implements PendingListener<unknow
 
   start(): void {
     try {
-      this.state.admit()
+      this.state.admit(this)
       const request = this.state.decode(this.#call.request)
       this.#isRead = isRead(this.#method, request)
       const mayRun = !isLargeWrite(this.#method, request) || this.#pool.beginWrite(this.#claimed())

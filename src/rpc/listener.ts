@@ -34,7 +34,7 @@ import { plainAddress } from '../tls/address-check.ts'
 import { certificateNameOf } from '../tls/certificate-name.ts'
 import { ClientAccounts, type ConnectionRefusal } from '../memory/client-accounts.ts'
 import type { ConnectionAccount } from '../memory/connection-account.ts'
-import { RefusedConnections, turnAway } from './refused-connections.ts'
+import { closeSoon, turnAway } from './refused-connections.ts'
 import { probeOf } from './socket-probe.ts'
 import { accountOf, setAccount, unlimitedGovernor } from './socket-accounts.ts'
 import { guardSocket } from './client-boundary.ts'
@@ -116,7 +116,6 @@ export class Listener {
   readonly #closed: ClosedClients
   readonly #guard: ConnectionGuard
   readonly #accounts: ClientAccounts
-  readonly #refused = new RefusedConnections()
   readonly #limits: ListenerLimits
   readonly #server: Server
   readonly #http1: Http1Server
@@ -330,12 +329,11 @@ export class Listener {
       account.onUser = undefined
       if (this.#accounts.identify(account, name)) return
       this.#onRefused(socket, 'memory')
-      if (!this.#refused.explain(account)) account.disconnect()
+      closeSoon(account)
     }
     const refusal = this.#accounts.admit(account, certificateNameOf(socket) ?? '')
     if (refusal === undefined) return !socket.destroyed
     this.#onRefused(socket, refusal)
-    if (refusal === 'memory' && protocol === 'http2' && this.#refused.explain(account)) return true
     turnAway(socket, protocol, refusal)
     return false
   }

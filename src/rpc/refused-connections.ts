@@ -16,23 +16,15 @@ const REASONS: Readonly<Record<ConnectionRefusal, string>> = {
 /** A fatal `internal_error`, which is all that TLS can say before its handshake (RFC 8446 §6). */
 const TLS_ALERT = Buffer.from([21, 3, 3, 0, 2, 2, 80])
 
+/** gRPC connects again at once after a connection that has worked, so this paces its handshakes. */
+const LINGER_MS = 1000
+
 /**
- * etcd's clients report a reason only from a failed call, but they back off only from a connection that
- * never worked. So in every three seconds, this many refused connections stay open for one.
+ * Closes a connection that is refused after it has started, once its user is known. Until then, all
+ * its calls fail in a way that sends them to another member.
  */
-const EXPLAINED = { count: 32, openMs: 1000, everyMs: 3000 }
-
-export class RefusedConnections {
-  #explainedCount = 0
-
-  /** Returns true if the connection may stay for a moment, in which all its calls fail. That is work, and needs room. */
-  explain(account: ConnectionAccount): boolean {
-    if (this.#explainedCount >= EXPLAINED.count || !account.hasRoom()) return false
-    this.#explainedCount++
-    setTimeout(() => account.disconnect(), EXPLAINED.openMs).unref()
-    setTimeout(() => this.#explainedCount--, EXPLAINED.everyMs).unref()
-    return true
-  }
+export function closeSoon(account: ConnectionAccount): void {
+  setTimeout(() => account.disconnect(), account.hasRoom() ? LINGER_MS : 0).unref()
 }
 
 /** Closes a connection on which the server has sent nothing. Its client reads the reason even after a reset. */

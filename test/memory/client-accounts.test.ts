@@ -9,7 +9,6 @@ import type { ConnectionAccount } from '../../src/memory/connection-account.ts'
 import { MemoryGovernor } from '../../src/memory/governor.ts'
 import { CALL_BYTES, CallState } from '../../src/rpc/call-state.ts'
 import { defineBidi, defineUnary, type Method } from '../../src/rpc/engine.ts'
-import { RefusedConnections } from '../../src/rpc/refused-connections.ts'
 import { STATUS, type StatusError } from '../../src/rpc/status.ts'
 import { recordingLogger, TEXT_CODEC } from '../rpc/engine-harness.ts'
 import { FakeProcess } from './doubles.ts'
@@ -163,14 +162,14 @@ describe('an established connection of an application that is refused', () => {
   })
 
   test('may replace a stream, but not add one', () => {
-    expect(begin(established, WATCH)).toBe(STATUS.RESOURCE_EXHAUSTED)
+    expect(begin(established, WATCH)).toBe(STATUS.UNAVAILABLE)
     watch.finish(STATUS.OK)
     expect(admits(established, WATCH)).toBe(true)
   })
 
   test.each([
     ['calls', RANGE, STATUS.UNAVAILABLE],
-    ['renewals', KEEP_ALIVE, STATUS.RESOURCE_EXHAUSTED],
+    ['renewals', KEEP_ALIVE, STATUS.UNAVAILABLE],
   ])('may have sixteen %s at once', (_, method, code) => {
     const calls = Array.from({ length: 17 }, () => begin(established, method))
     expect(calls.filter((call) => typeof call === 'number')).toEqual([code])
@@ -364,15 +363,6 @@ test('beside a leak of leases under the same name, a client may replace its own'
   expect(isGranted()).toBe(false)
   shop.countLease(-1)
   expect(isGranted()).toBe(true)
-})
-
-test('a refused connection stays open to explain itself only while there is room for work', () => {
-  vi.useFakeTimers()
-  const account = connect('batch', 'batch')!
-  expect(new RefusedConnections().explain(account)).toBe(true)
-  account.reserve('work', 5.5 * STEP)
-  expect(new RefusedConnections().explain(account)).toBe(false)
-  vi.useRealTimers()
 })
 
 test('no memory is reported as unrationed until a shortage ends', () => {

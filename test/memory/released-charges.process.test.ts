@@ -286,7 +286,7 @@ describe('HTTP/1 releases', () => {
     mayGrow.mockReturnValueOnce(true).mockReturnValueOnce(true).mockReturnValueOnce(false)
     const status = await statusOf({ path: '/kv/k?revision=2&wait=10m' })
     mayGrow.mockRestore()
-    expect(status).toBe(429)
+    expect(status).toBe(503)
     await expectCharged(0)
   })
 

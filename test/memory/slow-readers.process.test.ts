@@ -94,7 +94,7 @@ const ROUTES: Record<keyof ClientHttpParts, readonly Route[]> = {
 
 test('every method of the console has a case', () => {
   const methods = new ConsoleService({ applier: {} } as never).methods()
-  const names = methods.map(({ path }) => path.split('/')[2])
+  const names = methods.map(({ path }) => path.slice(path.lastIndexOf('/') + 1))
   expect(names.toSorted()).toEqual(Object.keys(CONSOLE_CALLS).toSorted())
 })
 

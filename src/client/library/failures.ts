@@ -30,6 +30,7 @@ export function provesNotApplied(error: unknown): boolean {
     'too-many-requests',
     'received-too-large',
     'not-taken',
+    'short-of-memory',
     'folder-quota',
   )
 }

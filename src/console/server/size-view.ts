@@ -17,6 +17,6 @@ export async function viewSizes(
   const room = new ResponseRoom(call)
   return {
     ...sizes,
-    entries: sizes.entries.map((entry) => ({ ...entry, key: room.base64(entry.key as Key) })),
+    entries: sizes.entries.map((entry) => ({ ...entry, key: room.base64(entry.key) })),
   }
 }

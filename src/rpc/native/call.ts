@@ -32,7 +32,7 @@ import {
   type UploadPool,
 } from '../pools/upload-pool.ts'
 import type { ConnectionAccount } from '../../memory/connection-account.ts'
-import { EXHAUSTED } from '../memory-errors.ts'
+import { BUSY, isFromGoClient, refusalOf } from '../memory-errors.ts'
 import { forClient, guardMethods } from '../client-boundary.ts'
 
 /** The connection, as a call sees it. */
@@ -100,7 +100,7 @@ export class Call
     if (timeoutMs !== NO_TIMEOUT) this.#host.deadlines.set(this, timeoutMs)
     const method = this.#method
     try {
-      this.#state.admit()
+      this.#state.admit(this)
       if (method.kind === 'bidi' && this.#requests !== undefined)
         method.handle(this.#requests, this, this)
     } catch (thrown) {
@@ -175,7 +175,12 @@ export class Call
   fail(error: StatusError): void {
     if (!this.#state.finish(error.code)) return
     this.#release()
-    this.#stream.end(error)
+    // With a password, Go's client logs in before each stream. If it takes two members in turn, every
+    // retry comes here again. After REFUSED_STREAM, gRPC itself retries on the next member.
+    const isRefused = error === BUSY && this.#method.kind === 'bidi' && !this.#stream.hasAnswered
+    if (isRefused && isFromGoClient(this) && this.metadata('token') !== undefined)
+      this.#stream.reset(ERROR.REFUSED_STREAM)
+    else this.#stream.end(error)
   }
 
   // StreamListener
@@ -287,7 +292,7 @@ export class Call
 
   hold(bytes: number): boolean {
     if (this.#host.hold(bytes) || bytes <= 0 || this.isOver) return true
-    this.onBadMessage(EXHAUSTED)
+    this.onBadMessage(refusalOf(this.#method, this))
     return false
   }
 

@@ -7,6 +7,7 @@ import type { Registry } from 'prom-client'
 import type { CallContext, Method, ResponseStream } from '../../rpc/engine.ts'
 import { awaitable } from '../../base/pending.ts'
 import type { RequestStream } from '../../rpc/request-stream.ts'
+import { refusalOf } from '../../rpc/memory-errors.ts'
 import { StatusError } from '../../rpc/status.ts'
 import type { RangeRequest } from '../../codec/generated/etcdserverpb.ts'
 import { etcdError, type ErrorName } from '../errors.ts'
@@ -105,7 +106,8 @@ export class CallGuard {
     this.#clientVersions.register(registry)
   }
 
-  #checkFor({ kind, path }: ServiceMethod): CallCheck {
+  #checkFor(method: ServiceMethod): CallCheck {
+    const { kind, path } = method
     const { isLearner, refusal, onCall } = this.#ports
     const type = kind === 'unary' ? 'unary' : 'stream'
     const isForData = DATA_SERVICES.test(path)
@@ -113,6 +115,7 @@ export class CallGuard {
       onCall()
       if (identity.type === 'client' && identity.user !== '')
         context.account?.onUser?.(identity.user)
+      if (context.account?.isRefused === true) throw refusalOf(method, context)
       if (isLearner() && !isServedByLearner(path, request)) {
         throw etcdError('not-supported-for-learner')
       }

@@ -27,13 +27,14 @@ afterAll(() => rmSync(folder, { recursive: true }))
 function ask(name: string, headers: HttpHeaders = {}, method = 'GET'): Promise<Answer> {
   return new Promise((resolve) => {
     let head: Pick<Answer, 'status' | 'headers'>
+    const pieces: Uint8Array[] = []
     const response: HttpResponse = {
       isGone: false,
       onGone: () => undefined,
       start: (status, given) => void (head = { status, headers: given }),
-      write: () => true,
+      write: (piece) => pieces.push(piece) > 0,
       onDrain: () => undefined,
-      end: (body = Buffer.alloc(0)) => resolve({ ...head, body: Buffer.from(body) }),
+      end: (last = Buffer.alloc(0)) => resolve({ ...head, body: Buffer.concat([...pieces, last]) }),
       cut: () => undefined,
     }
     const request = { method, target: `/ui/${name}`, headers, peerAddress: '', isSecure: false }

@@ -23,6 +23,7 @@ import { CodecError } from '../../../codec/wire.ts'
 import type { RequestStream } from '../../../rpc/request-stream.ts'
 import { STATUS, StatusError } from '../../../rpc/status.ts'
 import type { WatchOutput, WatchRejection } from '../../../mvcc/watch-output.ts'
+import { BUSY } from '../../../rpc/memory-errors.ts'
 import type { ClientCall } from '../../caller.ts'
 import type { ErrorName } from '../../errors.ts'
 import type { KeyAccess } from '../auth/key-access.ts'
@@ -102,14 +103,14 @@ export class WatchCall {
   }
 
   /**
-   * Handles one request. Returns false if it is malformed, which ends the call. The bytes are
+   * Handles one request. Returns false if that has ended the call. The bytes are
    * decoded here and not by the engine, so that a decoding error also removes the watches.
    */
   receive(bytes: Uint8Array): boolean {
     if (this.#isClosed) return true
     try {
       this.#onRequest(decodeWatchRequest(bytes))
-      return true
+      return !this.#isClosed
     } catch (error) {
       if (!(error instanceof CodecError)) throw error
       const message = `grpc: error unmarshalling request: ${error.message}`
@@ -261,7 +262,8 @@ export class WatchCall {
       this.#parts.access.onRefused(this.#client, problem)
       return this.stream.reject(asRejection(problem))
     }
-    if (this.#client.account?.mayGrow() === false) return this.stream.reject('out-of-memory')
+    // Clients give up a canceled watch, but resume the watches of a failed stream on another member.
+    if (this.#client.account?.mayGrow() === false) return this.fail(BUSY)
     this.stream.create(request.watchId, {
       range: keyRange(key, request.rangeEnd),
       startRevision,

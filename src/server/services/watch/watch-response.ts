@@ -14,7 +14,6 @@ import type { EventsOutput, WatchOutput, WatchRejection } from '../../../mvcc/wa
 import { SharedMessage, type EncodedMessage } from '../../../rpc/message-parts.ts'
 import { errorText, goErrorText } from '../../errors.ts'
 import type { ResponseHeaders } from '../../consensus/response-header.ts'
-import { OUT_OF_MEMORY } from '../../../rpc/memory-errors.ts'
 
 /** Holds the responses of one stream's flush for the next stream. */
 const CACHE_BYTES = 1024 * 1024
@@ -25,7 +24,6 @@ const REASONS: Readonly<Record<WatchRejection, string>> = {
   compacted: errorText('compacted'),
   'empty-range': 'mvcc: watcher range is empty',
   'duplicate-id': 'mvcc: duplicate watch ID provided on the WatchStream',
-  'out-of-memory': OUT_OF_MEMORY,
   'permission-denied': goErrorText('permission-denied'),
   'user-empty': goErrorText('user-empty'),
   'auth-old-revision': goErrorText('auth-old-revision'),
