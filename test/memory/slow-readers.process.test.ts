@@ -5,7 +5,13 @@
 
 import { once } from 'node:events'
 import { readFileSync, writeFileSync } from 'node:fs'
-import { connect, type ClientHttp2Session, type ClientHttp2Stream } from 'node:http2'
+import {
+  connect,
+  type ClientHttp2Session,
+  type ClientHttp2Stream,
+  type IncomingHttpHeaders,
+} from 'node:http2'
+import { buffer } from 'node:stream/consumers'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { ConsoleService } from '../../src/console/server/console-service.ts'
 import type { ClientHttpParts } from '../../src/main/listeners/client-http.ts'
@@ -100,6 +106,8 @@ test('every method of the console has a case', () => {
 
 const bed = new TestBed()
 let server: RunningServer
+/** An established client that reads its responses. */
+let bystander: ClientHttp2Session
 
 /** Writes large values, locks with long names, and service instances with much metadata. */
 async function fill(client: JsonClient): Promise<void> {
@@ -124,10 +132,10 @@ function ask(session: ClientHttp2Session, { path, fields }: Route): ClientHttp2S
   return stream.on('error', () => undefined)
 }
 
-async function read({ path, fields }: Route): Promise<{ status: number; bytes: number }> {
-  const post = fields && { method: 'POST', body: JSON.stringify(fields) }
-  const response = await fetch(server.clientUrl + path, post)
-  return { status: response.status, bytes: (await response.arrayBuffer()).byteLength }
+async function read(route: Route): Promise<{ status: unknown; bytes: number }> {
+  const stream = ask(bystander, route)
+  const [headers] = (await once(stream, 'response')) as [IncomingHttpHeaders]
+  return { status: headers[':status'], bytes: (await buffer(stream)).length }
 }
 
 /** Returns the peak since the last call, without mapped files, which the kernel can reclaim. */
@@ -162,6 +170,7 @@ describe.skipIf(isMissing(ON_LINUX))(suiteName('with many slow readers', ON_LINU
   beforeAll(async () => {
     server = await bed.startQuorate({ args: [`--memory-limit=${LIMIT_MIB}MiB`] })
     await fill(new JsonClient(server.clientUrl))
+    bystander = connect(server.clientUrl).on('error', () => undefined)
   })
   afterAll(() => bed.cleanUp())
 
