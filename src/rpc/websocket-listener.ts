@@ -169,7 +169,7 @@ class WebSocketExchange implements HttpBody, HttpResponse {
     if (bytes !== undefined) this.write(bytes)
     this.#isEnded = true
     this.#goneListeners = []
-    if (this.#webSocket === undefined) this.#socket.end(() => this.#socket.destroy())
+    if (this.#webSocket === undefined) this.#socket.end()
     else this.#webSocket.close()
   }
 

@@ -60,14 +60,12 @@ const rare = fc.oneof(
 const entry = fc
   .tuple(fc.record({ host, port }, { requiredKeys: ['host'] }), rare)
   .map(([usual, more]): Entry => ({ ...usual, ...more }))
-const fleet = fc
-  .tuple(fc.constantFrom(9, 30, 101, 300), port)
-  .map(([length, each]) =>
-    Array.from({ length }, (_, index) => ({
-      host: `10.1.${index >> 8}.${index & 255}`,
-      port: each,
-    })),
-  )
+const fleet = fc.tuple(fc.constantFrom(9, 30, 101, 300), port).map(([length, each]) =>
+  Array.from({ length }, (_, index) => ({
+    host: `10.1.${index >> 8}.${index & 255}`,
+    port: each,
+  })),
+)
 const instances = fc.oneof(
   { weight: 4, arbitrary: fc.tuple(entry) },
   { weight: 10, arbitrary: fc.array(entry, { maxLength: 5 }) },

@@ -64,10 +64,9 @@ export class Http1Connection {
 
   /** Takes a paused socket. Resume it once node:http has `stream`. */
   constructor(socket: Socket, host: Http1Host) {
-    this.stream = new ParserStream(socket)
+    this.stream = new ParserStream(socket, host.guard)
     this.#socket = socket
     this.#host = host
-    host.guard.cover(socket, this.stream)
     this.stream.on('resume', () => this.#read()).once('close', this.#closeSocket)
     socket.allowHalfOpen = true
     socket.on('data', this.#onData)

@@ -5,6 +5,7 @@
 
 import type { Socket } from 'node:net'
 import { Duplex } from 'node:stream'
+import type { ConnectionGuard } from '../../base/connection-guard.ts'
 
 type Callback = (error?: Error | null) => void
 
@@ -15,10 +16,13 @@ interface Write {
 
 export class ParserStream extends Duplex {
   readonly socket: Socket
+  readonly #guard: ConnectionGuard
 
-  constructor(socket: Socket) {
+  constructor(socket: Socket, guard: ConnectionGuard) {
     super({ decodeStrings: false })
     this.socket = socket
+    this.#guard = guard
+    guard.cover(socket, this)
   }
 
   /** Unlike `push`, this never buffers, so node:http has parsed the bytes when it returns. */
@@ -30,17 +34,23 @@ export class ParserStream extends Duplex {
     return undefined
   }
 
+  /** node:http ends a response in `done`, so that needs the guard too. */
   override _writev(writes: Write[], done: Callback): void {
-    this.socket.cork()
-    for (const [index, { chunk, encoding }] of writes.entries()) {
-      this.socket.write(chunk, encoding, index === writes.length - 1 ? done : undefined)
-    }
-    this.socket.uncork()
+    const onWritten: Callback = (error) => this.#guard.run(this.socket, () => done(error))
+    this.#guard.run(this.socket, () => this.#write(writes, onWritten))
   }
 
   /** Closes the stream once its last write has reached the kernel. */
   override _final(done: Callback): void {
     done()
     this.destroy()
+  }
+
+  #write(writes: Write[], done: Callback): void {
+    this.socket.cork()
+    for (const [index, { chunk, encoding }] of writes.entries()) {
+      this.socket.write(chunk, encoding, index === writes.length - 1 ? done : undefined)
+    }
+    this.socket.uncork()
   }
 }

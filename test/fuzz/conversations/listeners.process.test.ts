@@ -10,13 +10,14 @@ import { until } from '../../support/until.ts'
 import { conversationsOf, converse } from './conversation.ts'
 import { DNS_OVER_TCP, DNS_OVER_UDP } from './dns.ts'
 import { FuzzedMember } from './fuzzed-member.ts'
+import { HTTP1 } from './http1.ts'
 import { HTTP2 } from './http2.ts'
 import { PEER } from './peer.ts'
 import { WEBSOCKET } from './websocket.ts'
 
 /** Only HTTP/2 depends on the engine. */
 const GENERATORS = {
-  native: [HTTP2, WEBSOCKET, DNS_OVER_UDP, DNS_OVER_TCP, PEER],
+  native: [HTTP1, HTTP2, WEBSOCKET, DNS_OVER_UDP, DNS_OVER_TCP, PEER],
   'grpc-js': [HTTP2],
 }
 const BATCHES = 5 * TEST_FACTOR
