@@ -35,6 +35,15 @@ function simulated(seed) {
         summary: summaries.tests,
       },
     ],
+    compatibility: [
+      {
+        title: 'comparison with the last release',
+        script: 'test:slow test/compatibility',
+        env: { QUORATE_TEST_FACTOR: '5', QUORATE_TEST_SEED: String(seed) },
+        minutes: 8,
+        summary: summaries.tests,
+      },
+    ],
     simulator: [
       {
         title: "the simulator's profiles",
@@ -89,7 +98,7 @@ function underLoad() {
     ],
     growth: [{ title: 'growth', script: 'bench soak', minutes: 10, summary: summaries.growth }],
     'long-tests': [
-      { title: 'long tests', script: 'test:long', minutes: 36, summary: summaries.tests },
+      { title: 'long tests', script: 'test:long', minutes: 38, summary: summaries.tests },
     ],
     year: [{ title: "an operator's year", script: 'bench soak --year' }],
   }
