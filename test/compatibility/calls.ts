@@ -15,9 +15,9 @@ import { linesOf, Member } from './member.ts'
  * results depend on the clock or the disk. The comparisons with etcd cover them.
  */
 const LEFT_OUT =
-  /\/(Lock|Campaign|Observe|Watch|Await\w+|Member(Add|Remove|Update)|AuthEnable|Alarm|Downgrade|Snapshot|Hash|Status)$|^\/(standby|clients)pb/
+  /\/(Lock|Campaign|Proclaim|Observe|Watch|Await\w+|Member(Add|Remove|Update)|AuthEnable|Alarm|Downgrade|Snapshot|Hash|Status)$|^\/(standby|clients)pb/
 /** The fields that differ from run to run. */
-const VARYING = /^(TTL|clientURLs|time_ms|\w+_time_ms)$/
+const VARYING = /^(TTL|done|total|clientURLs|time_ms|\w+_time_ms)$/
 
 /** A lease without an id gets a random one, and one with a short TTL expires at a random point. */
 function isRepeatable({ path, requests }: Call): boolean {
@@ -26,10 +26,20 @@ function isRepeatable({ path, requests }: Call): boolean {
   return BigInt.asIntN(64, ID) !== 0n && BigInt.asIntN(64, TTL) >= 600n
 }
 
+/** A compaction that goes on in the background would change the sizes at a random point. */
+function withoutRace(call: Call): Call {
+  if (!call.path.endsWith('KV/Compact')) return call
+  const fields = call.requests[0]!.filter(([name]) => name !== 'physical')
+  return { ...call, requests: [[...fields, ['physical', true]]] }
+}
+
 export const CALLS: Surface<Call[]> = {
   name: 'calls',
   inputs: {
-    of: fc.array(arbitraryCall().filter(isRepeatable), { minLength: 250, maxLength: 250 }),
+    of: fc.array(arbitraryCall().filter(isRepeatable).map(withoutRace), {
+      minLength: 250,
+      maxLength: 250,
+    }),
     count: 4,
   },
   async ask(build, calls, bed) {
@@ -93,11 +103,15 @@ async function overGrpc(session: ClientHttp2Session, { path, requests }: Call, r
     const message = output!.decode(bytes.subarray(at + 5), bytes.readUInt32BE(at + 1))
     messages.push(output!.toObject(message, { longs: String, bytes: String }))
   }
+  // `Sizes` reports its progress a varying number of times.
   const { 'grpc-status': code, 'grpc-message': text } = {
     ...(headers as IncomingHttpHeaders),
     ...end,
   }
-  return { status: code === '0' ? 'OK' : `${String(code)} ${String(text)}`, messages }
+  return {
+    status: code === '0' ? 'OK' : `${String(code)} ${String(text)}`,
+    messages: path.endsWith('/Sizes') ? messages.slice(-1) : messages,
+  }
 }
 
 function framed(message: Buffer): Buffer[] {

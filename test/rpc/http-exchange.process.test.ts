@@ -5,7 +5,7 @@ import { afterAll, afterEach, describe, expect, test, vi } from 'vitest'
 import { defineUnary } from '../../src/rpc/engine.ts'
 import { GrpcJsEngine } from '../../src/rpc/grpc-js-engine.ts'
 import {
-  sendChargedReply,
+  sendReplyIfRoom,
   sendReply,
   type HttpHandler,
   type HttpRequest,
@@ -127,7 +127,12 @@ describe.each(WIRES)('$protocol with the $engine engine', ({ protocol, engine })
       let seen: HttpRequest | undefined
       const target = await serve((request, _body, response) => {
         seen = request
-        sendChargedReply(request, response, { status: 200, headers: {}, body: PIECE })
+        sendReplyIfRoom(
+          request,
+          response,
+          { status: 200, headers: {}, body: PIECE },
+          { status: 503, headers: {}, body: '' },
+        )
       })
       expect(await ask(protocol, target, { method: 'HEAD', path: '/' })).toMatchObject({ body: '' })
       expect(seen?.account?.balance.bytesOf('transfer')).toBe(0)

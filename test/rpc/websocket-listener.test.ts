@@ -4,7 +4,7 @@ import { on, once } from 'node:events'
 import { WebSocket } from 'ws'
 import { afterEach, expect, test } from 'vitest'
 import {
-  sendChargedReply,
+  sendReplyIfRoom,
   sendReply,
   SWITCHING_PROTOCOLS,
   type HttpHandler,
@@ -63,7 +63,12 @@ test('a WebSocket is refused with any status other than 101', async () => {
 test('a large response in place of the upgrade ends, and releases its charge', async () => {
   const asked = deferred<HttpRequest>()
   await serve((request, _body, response) => {
-    sendChargedReply(request, response, { status: 200, headers: {}, body: Buffer.alloc(2 ** 24) })
+    sendReplyIfRoom(
+      request,
+      response,
+      { status: 200, headers: {}, body: Buffer.alloc(2 ** 24) },
+      { status: 503, headers: {}, body: '' },
+    )
     asked.resolve(request)
   })
   const socket = harness!.socket().resume()

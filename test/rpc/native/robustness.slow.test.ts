@@ -403,7 +403,7 @@ describe('memory is bounded', () => {
     }
     // Messages that are waiting for decompression count too.
     const last = [201 + 2 * 63, 201 + 2 * 64].map((id) => hoarder.trailers(id))
-    expect(await Promise.race(last)).toMatchObject({ 'grpc-status': '8' })
+    expect(await Promise.race(last)).toMatchObject({ 'grpc-status': '14' })
   })
 
   test('a table entry that is referenced many times is refused (HPACK bomb)', async () => {
