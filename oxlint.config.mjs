@@ -16,7 +16,7 @@ export const LAYERS = [
   ['config'],
   ['server'],
   ['gateway'],
-  ['discovery', 'tracing', 'profiling'],
+  ['discovery', 'tracing', 'profiling', 'supervision'],
   ['backup', 'mirror', 'standby'],
   ['recovery'],
   ['console', 'cli'],

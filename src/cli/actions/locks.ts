@@ -20,8 +20,8 @@ import { bytesOfText, keyOfText, textOfBytes, textOfKey } from '../raw-text.ts'
 import { reportBreak } from '../watch-break.ts'
 import { withInterruption } from './interruption.ts'
 import { pairLines } from './keys.ts'
-import { runUntilLoss, STOP_SHARE } from './locked-program.ts'
-import { runProgram } from './program.ts'
+import { runUntilLoss, STOP_SHARE } from '../../supervision/locked-program.ts'
+import { runProgram } from '../../supervision/program.ts'
 
 /** In seconds. Go's client uses it for elections, and for a lock whose TTL is not positive. */
 const DEFAULT_TTL = 60

@@ -19,7 +19,7 @@ import { Registration } from '../../discovery/client/registration.ts'
 import type { Invocation } from '../command-spec.ts'
 import { warn } from '../output.ts'
 import { withInterruption } from './interruption.ts'
-import { SupervisedProgram } from './supervised-program.ts'
+import { SupervisedProgram } from '../../supervision/supervised-program.ts'
 
 interface ServiceFlags {
   readonly name: string

@@ -15,7 +15,7 @@ import { print, warn } from '../output.ts'
 import { textOfBytes, textOfKey } from '../raw-text.ts'
 import { reportBreak } from '../watch-break.ts'
 import { pairLines } from './keys.ts'
-import { runProgram } from './program.ts'
+import { runProgram } from '../../supervision/program.ts'
 import { rangeOf, type RangeFlags } from './request.ts'
 
 interface WatchFlags extends RangeFlags {

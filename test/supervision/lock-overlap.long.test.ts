@@ -3,9 +3,9 @@
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest'
-import { TcpRelay } from '../../support/processes/tcp-relay.ts'
-import { TestBed } from '../../support/processes/test-bed.ts'
-import { findEtcd, isMissing, programOf, suiteName } from '../../support/programs/programs.ts'
+import { TcpRelay } from '../support/processes/tcp-relay.ts'
+import { TestBed } from '../support/processes/test-bed.ts'
+import { findEtcd, isMissing, programOf, suiteName } from '../support/programs/programs.ts'
 import { pidOf, startInGroup, startInTerminal, stateOf } from './support.ts'
 
 const etcd = findEtcd()

@@ -2,9 +2,9 @@
 
 import { readFileSync } from 'node:fs'
 import { onTestFinished } from 'vitest'
-import { PATIENT_TIMEOUTS } from '../../support/patience.ts'
-import { Child } from '../../support/processes/child-process.ts'
-import { serverCommand } from '../../support/programs/programs.ts'
+import { PATIENT_TIMEOUTS } from '../support/patience.ts'
+import { Child } from '../support/processes/child-process.ts'
+import { serverCommand } from '../support/programs/programs.ts'
 
 /** Starts a command as the leader of a process group, so that a test can signal the group. */
 export function startInGroup(words: readonly string[]): Child {

@@ -3,8 +3,8 @@
  * the last renewal, it gets SIGTERM after 70% of the TTL and SIGKILL after 90%.
  */
 
-import type { KeptLease } from '../../client/locks/kept-lease.ts'
-import { onAbort } from '../../client/signals.ts'
+import type { KeptLease } from '../client/locks/kept-lease.ts'
+import { onAbort } from '../client/signals.ts'
 import { SupervisedProgram } from './supervised-program.ts'
 
 /** The lease's `trustedShare`. It leaves a renewal time to outlast an election or a frozen member. */

@@ -14,9 +14,8 @@
  */
 
 import { spawnSync, type ChildProcess } from 'node:child_process'
-import { MONOTONIC_CLOCK } from '../../client/locks/alarm-clock.ts'
-import { onAbort, sleep } from '../../client/signals.ts'
-import { warn } from '../output.ts'
+import { MONOTONIC_CLOCK } from '../client/locks/alarm-clock.ts'
+import { onAbort, sleep } from '../client/signals.ts'
 import { ProcessTree, signalGroup } from './process-tree.ts'
 import { startProgram, type ProgramOptions } from './program.ts'
 import { SignalWitness } from './signal-witness.ts'
@@ -192,7 +191,8 @@ export class SupervisedProgram {
     const mustWait = (): boolean =>
       this.#options.includesChildren ?? (areTerminated && !this.#hurry.signal.aborted)
     for (let pauseMs = POLL_MS.first; mustWait() && this.#tree?.isRunning(); pauseMs *= 2) {
-      if (pauseMs === POLL_MS.longest) warn("quorate: waiting for the program's children to exit")
+      if (pauseMs === POLL_MS.longest)
+        process.stderr.write("quorate: waiting for the program's children to exit\n")
       await sleep(Math.min(pauseMs, POLL_MS.longest))
     }
   }

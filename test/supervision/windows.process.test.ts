@@ -5,7 +5,7 @@ import { EventEmitter } from 'node:events'
 import { syncBuiltinESMExports } from 'node:module'
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import { expect, onTestFinished, test, vi } from 'vitest'
-import { SupervisedProgram } from '../../../src/cli/actions/supervised-program.ts'
+import { SupervisedProgram } from '../../src/supervision/supervised-program.ts'
 
 function start() {
   const child = Object.assign(new EventEmitter(), { pid: 42, exitCode: null, kill: vi.fn() })

@@ -4,9 +4,9 @@ import { execFileSync } from 'node:child_process'
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
-import type { Child } from '../../support/processes/child-process.ts'
-import { TestBed, type RunningServer } from '../../support/processes/test-bed.ts'
-import { findProgram, isMissing, suiteName } from '../../support/programs/programs.ts'
+import type { Child } from '../support/processes/child-process.ts'
+import { TestBed, type RunningServer } from '../support/processes/test-bed.ts'
+import { findProgram, isMissing, suiteName } from '../support/programs/programs.ts'
 import { isRunning, pidOf, startInGroup, startInTerminal, stateOf } from './support.ts'
 
 /** Reports its signals and its input, and survives them. It has a child that does the same. */
