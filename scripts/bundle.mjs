@@ -88,6 +88,7 @@ async function bundle() {
     cwd: ROOT,
     input: {
       'server/index': 'src/main/index.ts',
+      'server/session-leader': 'src/supervision/session-leader.ts',
       embed: 'src/embed.ts',
       vitest: 'src/vitest.ts',
       ...workers(),

@@ -116,6 +116,8 @@ function unpackFromDebian(folder, { name, programs }) {
   const pattern = `^(${[name, ...programs].join('|')})$`
   run('apt-get', [...APT_OPTIONS, 'download', pattern, ...missingLibraries(name)], folder)
   for (const file of readdirSync(folder)) run('dpkg-deb', ['--extract', file, 'files'], folder)
+  // A program such as sudo must not be left on the machine with root's rights.
+  run('chmod', ['-R', 'ug-s', 'files'], folder)
   mkdirSync(join(folder, 'bin'))
   for (const program of programs) writeLauncher(folder, program)
 }

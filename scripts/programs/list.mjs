@@ -26,12 +26,14 @@ export const PACKAGES = [
   { from: 'debian', name: 'iptables', programs: ['iptables'] },
   { from: 'debian', name: 'maven', programs: ['mvn'] },
   { from: 'debian', name: 'openssl', programs: ['openssl'] },
+  { from: 'debian', name: 'perl-base', programs: ['perl'] },
   { from: 'debian', name: 'procps', programs: ['pgrep'] },
   { from: 'debian', name: 'python3-venv', programs: [] },
   { from: 'debian', name: 'strace', programs: ['strace'] },
   { from: 'debian', name: 'systemd', programs: ['systemd-analyze'] },
   { from: 'debian', name: 'systemd-container', programs: ['systemd-nspawn'] },
   { from: 'debian', name: 'tzdata', programs: [] },
+  { from: 'debian', name: 'util-linux', programs: ['flock', 'setpriv', 'setsid', 'unshare'] },
   { from: 'debian', name: 'zsh', programs: ['zsh'] },
 
   // Installing these would start their services. conda-forge's Prometheus lacks promtool.
@@ -39,6 +41,8 @@ export const PACKAGES = [
   { from: 'debian-unpacked', name: 'haproxy', programs: ['haproxy'] },
   { from: 'debian-unpacked', name: 'prometheus', programs: ['prometheus', 'promtool'] },
   { from: 'debian-unpacked', name: 'unbound', programs: ['unbound'] },
+  // The tests install their own copy of sudo, in a mount namespace.
+  { from: 'debian-unpacked', name: 'sudo', programs: ['sudo'], suffix: '-unpacked' },
 
   { from: 'conda', name: 'actionlint', programs: ['actionlint'] },
   { from: 'conda', name: 'coredns', programs: ['coredns'] },

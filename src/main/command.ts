@@ -3,11 +3,18 @@
 import { inFlags, runCommand } from '../cli/commands.ts'
 
 const PRESETS = '_QUORATE_PRESETS'
+/** The launcher sets this variable if it was started with SIGHUP ignored, as by `nohup`. */
+const NOHUP = '_QUORATE_NOHUP'
 
 /** Resolves with the exit code of a client command, or with undefined if there was none. */
 export async function main(): Promise<number | undefined> {
   const words = inFlags(process.argv.slice(2))
   const presets = takePresets()
+  if (process.env[NOHUP] !== undefined) {
+    Reflect.deleteProperty(process.env, NOHUP)
+    const { ignoreHangUp } = await import('../supervision/hang-up.ts')
+    ignoreHangUp()
+  }
   const exitCode = await runCommand(words)
   if (exitCode !== undefined) return exitCode
   const { runServerCommand } = await import('./server-command.ts')

@@ -13,25 +13,42 @@ const GRACE_SHARE = 0.2
 /** Allows for clock drift, a late timer, and the time that the kernel takes to end a process. */
 const MARGIN_SHARE = 0.1
 
-/** Returns the program's exit code, once its children have exited too. */
+/** After a loss, `fate` says what has become of the program, as a clause for the error. */
+export type LockedRun =
+  | { readonly kind: 'finished'; readonly code: number }
+  | { readonly kind: 'lost'; readonly fate: string }
+
+/** Resolves once the program and its children have exited. */
 export async function runUntilLoss(
   command: readonly string[],
   variables: Readonly<Record<string, string>>,
   lease: KeptLease,
-): Promise<number> {
+): Promise<LockedRun> {
+  let stopListening = (): void => undefined
   const program = new SupervisedProgram(command, {
+    commandName: 'lock',
     variables,
     includesChildren: true,
+    onStart: () => {
+      stopListening = onAbort(lease.signal, () => program.terminate(graceMsOf(lease)))
+    },
     // The lease may have expired during the suspension, and no timer has fired yet.
     beforeResume: () => lease.checkDeadline(),
   })
-  const stopListening = onAbort(lease.signal, () => program.terminate(graceMsOf(lease)))
   try {
-    return await program.exitCode
+    const code = await program.exitCode
+    if (!lease.signal.aborted) return { kind: 'finished', code }
+    return { kind: 'lost', fate: fateOf(program, code) }
   } finally {
     stopListening()
     await program.close()
   }
+}
+
+function fateOf({ unstoppable, wasTerminated }: SupervisedProgram, code: number): string {
+  if (unstoppable !== undefined)
+    return `could not stop ${unstoppable}, so the program may have run without the lock`
+  return wasTerminated ? 'the program was stopped' : `the program had already exited with ${code}`
 }
 
 function graceMsOf({ ttlMs, remainingMs }: KeptLease): number {

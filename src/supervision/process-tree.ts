@@ -1,87 +1,79 @@
 /**
- * The processes of a program that leads its own session. On Linux that includes children that have
- * left its process group, as `timeout` and `setsid` do. Elsewhere it is the group alone.
+ * Finds and signals the processes of a program that runs under a session leader: the members of
+ * that session, and their descendants in other sessions. Without /proc, it can reach only the
+ * process groups of the leader and of the program.
  */
 
-import { readdirSync, readFileSync, readlinkSync } from 'node:fs'
+import { listProcesses, type ProcessEntry } from './process-table.ts'
 
-interface ProcessEntry {
-  readonly pid: number
-  readonly parent: number
-  readonly group: number
-  readonly session: number
+/** A negative `pid` stands for a process group whose members /proc does not show. */
+export type TreeMember = Pick<ProcessEntry, 'pid' | 'name' | 'group' | 'ignoresSigterm'>
+
+/** `refused` means that the target belongs to another user. */
+export type Delivery = 'sent' | 'refused' | 'gone'
+
+/** A negative `target` is a process group. Signal 0 only tests whether a signal could be sent. */
+export function sendSignal(target: number, signal: NodeJS.Signals | 0): Delivery {
+  try {
+    process.kill(target, signal)
+    return 'sent'
+  } catch (error) {
+    return (error as NodeJS.ErrnoException).code === 'EPERM' ? 'refused' : 'gone'
+  }
 }
 
 export class ProcessTree {
-  readonly #leader: number
+  readonly leader: number
+  readonly #program: number
   /** Remembered between scans, because a child cannot be traced once its parent has exited. */
   #sessions: Set<number>
 
-  constructor(leader: number) {
-    this.#leader = leader
-    this.#sessions = new Set([leader])
+  constructor(leader: number, program: number) {
+    this.leader = leader
+    this.#program = program
+    // The program's ID is that of a session if the program calls setsid.
+    this.#sessions = new Set([leader, program])
   }
 
-  isRunning(): boolean {
-    return this.#groups().length > 0
+  /** Returns the running processes, without the session leader and its signal witness. */
+  running(): TreeMember[] {
+    const { leader } = this
+    const table = listProcesses()
+    const members: TreeMember[] = this.#trace(table).filter(
+      ({ pid, parent, hasExited }) =>
+        !hasExited && (pid === this.#program || (pid !== leader && parent !== leader)),
+    )
+    // A mount option can hide other users' processes, so an empty list proves nothing.
+    for (const group of [leader, this.#program]) {
+      if (table.some((entry) => entry.group === group) || sendSignal(-group, 0) === 'gone') continue
+      members.push({ pid: -group, name: 'a process group', group, ignoresSigterm: false })
+    }
+    return members
   }
 
-  signal(signal: NodeJS.Signals): void {
-    for (const group of this.#groups()) signalGroup(group, signal)
+  /**
+   * Signals the running processes, and returns them. It signals whole groups, which also reaches a
+   * child that was forked after the scan.
+   */
+  signal(signal: NodeJS.Signals): TreeMember[] {
+    const members = this.running()
+    const groups = new Set(members.map(({ group }) => group))
+    // The leader's group comes last, because the leader may be the caller.
+    if (groups.delete(this.leader)) groups.add(this.leader)
+    for (const group of groups) sendSignal(-group, signal)
+    return members
   }
 
-  #groups(): number[] {
-    if (!hasOwnProc()) return signalGroup(this.#leader, 0) ? [this.#leader] : []
-    const all = runningProcesses()
+  #trace(table: readonly ProcessEntry[]): ProcessEntry[] {
     const members = new Map<number, ProcessEntry>()
     const isNewMember = ({ pid, parent, session }: ProcessEntry): boolean =>
       !members.has(pid) && (this.#sessions.has(session) || members.has(parent))
-    for (let found = all.find(isNewMember); found; found = all.find(isNewMember)) {
+    for (let found = table.find(isNewMember); found; found = table.find(isNewMember)) {
       members.set(found.pid, found)
       this.#sessions.add(found.session)
     }
-    // The ID of an empty session may be reused.
+    // Empty sessions are forgotten, because the kernel may reuse their IDs.
     this.#sessions = new Set([...members.values()].map(({ session }) => session))
-    return [...new Set([...members.values()].map(({ group }) => group))]
-  }
-}
-
-/** Returns whether the group exists. It may belong to another user, and then ignores us. */
-export function signalGroup(group: number, signal: NodeJS.Signals | 0): boolean {
-  try {
-    return process.kill(-group, signal)
-  } catch (error) {
-    return (error as NodeJS.ErrnoException).code === 'EPERM'
-  }
-}
-
-/** The /proc of another PID namespace has IDs that mean other processes here. */
-function hasOwnProc(): boolean {
-  try {
-    return readlinkSync('/proc/self') === String(process.pid)
-  } catch {
-    return false
-  }
-}
-
-function runningProcesses(): ProcessEntry[] {
-  return readdirSync('/proc').flatMap((name) => (/^\d+$/.test(name) ? (entryOf(name) ?? []) : []))
-}
-
-/** Skips zombies, which may stay forever in a container without an init process. */
-function entryOf(pid: string): ProcessEntry | undefined {
-  try {
-    const stat = readFileSync(`/proc/${pid}/stat`, 'latin1')
-    const [state, parent, group, session] = stat.slice(stat.lastIndexOf(')') + 2).split(' ')
-    if (state === 'Z') return undefined
-    return {
-      pid: Number(pid),
-      parent: Number(parent),
-      group: Number(group),
-      session: Number(session),
-    }
-  } catch {
-    // It has exited since the listing.
-    return undefined
+    return [...members.values()]
   }
 }

@@ -7,37 +7,26 @@ import { spawn, type ChildProcessByStdio } from 'node:child_process'
 import { createInterface } from 'node:readline'
 import type { Readable, Writable } from 'node:stream'
 
+const STOP_SIGNALS = ['SIGINT', 'SIGTERM'] as const
+/** A program may survive these signals: it reloads, reopens its logs, or prints its threads. */
+const OTHER_SIGNALS = ['SIGHUP', 'SIGQUIT', 'SIGUSR1', 'SIGUSR2', 'SIGALRM'] as const
+export const FORWARDED_SIGNALS = [...STOP_SIGNALS, ...OTHER_SIGNALS]
+
+export function isStopSignal(signal: NodeJS.Signals): boolean {
+  return STOP_SIGNALS.some((stop) => stop === signal)
+}
+
 /**
- * Prints the name of each signal, and an empty line for each line of input. It avoids the word
- * "quorate", so that a `pkill -f quorate` does not look like a signal to all processes.
+ * Prints the name of each signal, and an empty line for each line of input. The script avoids the
+ * word "quorate", so that `pkill -f quorate` does not look like a signal to all processes.
  */
-const REPORT = `
+const SCRIPT = `
 trap '' PIPE TSTP
 for name do trap "echo SIG$name; trapped=1" $name; done
 while trapped=; do
-  if read -r line; then leader=$leader$line; echo
+  if read -r line; then echo
   elif [ -z "$trapped" ]; then break; fi
 done`
-
-/**
- * Runs when the input ends, which means that this process has died. Kills the tree of the leader
- * that was read, if any. It finds the tree as `ProcessTree` does: by parent ($2) and session ($4).
- */
-const KILL_TREE = `
-[ "$leader" ] || exit
-members=" $leader " groups=-$leader known=
-while [ "$known" != "$members" ] && [ /proc/self -ef /proc/$$ ]; do
-  known=$members
-  for file in /proc/[0-9]*/stat; do
-    read -r line <"$file" || continue
-    pid=\${line%% *}; set -- \${line##*) }
-    case $members in
-      *" $pid "*) ;;
-      *" $2 "* | *" $4 "*) members="$members$pid " groups="$groups -$3" ;;
-    esac
-  done
-done
-kill -s KILL -- $groups`
 
 export class SignalWitness {
   readonly #shell: ChildProcessByStdio<Writable, Readable, null>
@@ -47,12 +36,12 @@ export class SignalWitness {
   readonly #exited: Promise<void>
 
   /** A witness that cannot start, as in an image without a shell, reports no signals. */
-  constructor(signals: readonly NodeJS.Signals[], { hasOwnSession }: { hasOwnSession: boolean }) {
-    const names = signals.map((signal) => signal.slice('SIG'.length))
-    this.#shell = spawn('/bin/sh', ['-c', REPORT + KILL_TREE, 'sh', ...names], {
+  constructor(place: 'our group' | 'own session') {
+    const names = FORWARDED_SIGNALS.map((signal) => signal.slice('SIG'.length))
+    this.#shell = spawn('/bin/sh', ['-c', SCRIPT, 'sh', ...names], {
       env: {},
       stdio: ['pipe', 'pipe', 'ignore'],
-      detached: hasOwnSession,
+      detached: place === 'own session',
     })
     this.#shell.stdin.on('error', () => undefined)
     createInterface(this.#shell.stdout).on('line', (line) => {
@@ -64,16 +53,19 @@ export class SignalWitness {
     })
   }
 
-  /** Returns whether the signal has arrived since the last call for it. */
-  async hasReceived(signal: NodeJS.Signals): Promise<boolean> {
+  /** Resolves once the shell has reported all signals so far. Its traps are set by then. */
+  flush(): Promise<void> {
+    // A SIGSTOP to our group stops the shell too, and we may have been continued alone.
+    this.#signal('SIGCONT')
     // A shell runs its pending traps before it replies.
-    await this.#exchange('')
-    return this.#received.delete(signal)
+    this.#shell.stdin.write('\n')
+    return Promise.race([new Promise<void>((reply) => this.#waiters.push(reply)), this.#exited])
   }
 
-  /** Makes the witness kill a session's leader and its tree if this process dies before `close`. */
-  guard(leader: number): void {
-    void this.#exchange(String(leader))
+  /** Returns whether the signal has arrived since the last call for that signal. */
+  async hasReceived(signal: NodeJS.Signals): Promise<boolean> {
+    await this.flush()
+    return this.#received.delete(signal)
   }
 
   close(): Promise<void> {
@@ -81,15 +73,8 @@ export class SignalWitness {
     return this.#exited
   }
 
-  /** Node does not refuse to signal a child that has only just failed to start, and has no ID. */
+  /** A child that has only just failed to start has no ID, and Node would signal our group. */
   #signal(signal: NodeJS.Signals): void {
     if (this.#shell.pid !== undefined) this.#shell.kill(signal)
-  }
-
-  #exchange(line: string): Promise<void> {
-    // A SIGSTOP to our group has stopped it too, and we may have been continued alone.
-    this.#signal('SIGCONT')
-    this.#shell.stdin.write(`${line}\n`)
-    return Promise.race([new Promise<void>((reply) => this.#waiters.push(reply)), this.#exited])
   }
 }

@@ -1,199 +1,225 @@
 /**
  * A program that gets its signals through this process, so that a command can prepare for a stop.
  *
- * By default it runs in its own session, out of reach of Ctrl-C and of signals to our process group.
- * Each signal is passed on once, to the processes that it would have reached otherwise:
+ * By default the program runs in its own session. Each signal is forwarded once, to the processes
+ * that it would have reached without that session:
  *
- *     sent to                          witnessed          passed on to
- *     this process                     nowhere            the program
- *     our group, as by Ctrl-C          in our group       the program's group
- *     all processes, as by systemd     in another session nobody: the program has it already
- *
- * A wrapper such as `npm start` may die of a stop signal without passing it on. So the processes that
- * a stopped program leaves behind get SIGTERM, unless the signal has reached them already.
+ *     sent to                          forwarded to
+ *     this process                     the program
+ *     our group, as by Ctrl-C          the program's group
+ *     all processes, as by systemd     nobody, because the program has it already
  */
 
-import { spawnSync, type ChildProcess } from 'node:child_process'
+import { spawnSync } from 'node:child_process'
+import { write } from 'node:fs'
+import { constants } from 'node:os'
 import { MONOTONIC_CLOCK } from '../client/locks/alarm-clock.ts'
 import { onAbort, sleep } from '../client/signals.ts'
-import { ProcessTree, signalGroup } from './process-tree.ts'
-import { startProgram, type ProgramOptions } from './program.ts'
-import { SignalWitness } from './signal-witness.ts'
+import { visibleName } from '../config/texts.ts'
+import type { ProgramExit, StartedProgram } from './launch.ts'
+import { listProcesses } from './process-table.ts'
+import { sendSignal, type TreeMember } from './process-tree.ts'
+import { launchOf, startProgram, type ProgramOptions } from './program.ts'
+import { startInSession, type ProgramInSession } from './session.ts'
+import { SignalInbox, type Audience, type StopPreparation } from './signal-inbox.ts'
+import { isStopSignal } from './signal-witness.ts'
 
-const STOP_SIGNALS = ['SIGINT', 'SIGTERM'] as const
-/** A program may survive these: it reloads, reopens its logs, or prints its threads. */
-const OTHER_SIGNALS = ['SIGHUP', 'SIGQUIT', 'SIGUSR1', 'SIGUSR2', 'SIGALRM'] as const
-const WITNESSED = [...STOP_SIGNALS, ...OTHER_SIGNALS]
 /** Only a parent is notified of an exit, so the program's children are polled. */
 const POLL_MS = { first: 10, longest: 640 }
+const NAMED_PROCESSES = 5
+const STDERR = 2
 
 export interface Supervision extends ProgramOptions {
+  /** The command that supervises the program, such as `lock`. A warning names it. */
+  readonly commandName: string
   /** Leaves the program in our session, where it can open /dev/tty but gets Ctrl-C directly. */
   readonly keepsTerminal?: boolean | undefined
-  /** Stop signals go to all of the program's children too, and it ends with the last of them. */
+  /** Sends stop signals to the program's children too, and waits until all of them have exited. */
   readonly includesChildren?: boolean
-  /** Runs at the first stop signal, which waits for it. A second one aborts `hurry`. */
-  readonly beforeStop?: (hurry: AbortSignal) => Promise<void>
+  readonly onStart?: () => void
+  readonly beforeStop?: StopPreparation
   /** Runs after Ctrl-Z and `fg`, while the program is still suspended. */
   readonly beforeResume?: () => void
 }
 
+/** Only a program in its own session has a tree and needs closing. */
+type Program = StartedProgram & Partial<ProgramInSession>
+
+type Target = Pick<TreeMember, 'pid' | 'name'>
+
 export class SupervisedProgram {
   /** The exit code as a shell reports it. Rejects if the program cannot start. */
   readonly exitCode: Promise<number>
+  /** Whether `terminate` has found any process to stop. */
+  wasTerminated = false
+  /** Names the processes that we were not allowed to stop, if there were any. */
+  unstoppable: string | undefined
   readonly #options: Supervision
-  readonly #isWindows = process.platform === 'win32'
-  readonly #child: ChildProcess
-  /** Undefined if the program shares our session. */
-  readonly #tree: ProcessTree | undefined
-  readonly #groupWitness: SignalWitness | undefined
-  readonly #outsideWitness: SignalWitness | undefined
-  readonly #listeners = new Map<NodeJS.Signals, () => void>()
-  /** Stop signals that wait for `beforeStop`. */
-  readonly #held = new Set<NodeJS.Signals>()
-  readonly #hurry = new AbortController()
+  readonly #inbox: SignalInbox
   readonly #closed = new AbortController()
-  #prepared: Promise<void> | undefined
-  #interrupts = 0
-  /** Whether a stop signal has reached the program, but none has reached its children. */
-  #areChildrenSpared: boolean | undefined
-  /** Children are awaited only after SIGTERM, because a shell's background jobs ignore SIGINT. */
-  #isTerminated = false
+  /** The stop signals so far, by number, and whether each has reached the program's children. */
+  readonly #stops = new Map<number, boolean>()
+  /** The processes that were not ignoring SIGTERM when the first stop signal came. */
+  #responsive: Set<number> | undefined
+  #program: Program | undefined
+  #hasExited = false
 
   /** Starts the program. Call `close` once it has ended. */
   constructor(command: readonly string[], options: Supervision) {
     this.#options = options
+    this.#inbox = new SignalInbox(options.beforeStop)
     // On Windows, a detached program would lose the console.
-    const hasOwnSession = !this.#isWindows && options.keepsTerminal !== true
-    if (!this.#isWindows)
-      this.#groupWitness = new SignalWitness(WITNESSED, { hasOwnSession: false })
-    if (hasOwnSession) this.#outsideWitness = new SignalWitness(WITNESSED, { hasOwnSession })
-    this.#listen(hasOwnSession)
-    try {
-      const { child, exitCode } = startProgram(command, options, hasOwnSession)
-      this.#child = child
-      this.exitCode = exitCode.then((code) => this.#afterChildren().then(() => code))
-    } catch (error) {
-      void this.close()
-      throw error
-    }
-    if (hasOwnSession && this.#child.pid !== undefined) {
-      this.#tree = new ProcessTree(this.#child.pid)
-      // SIGKILL cannot be passed on, and must not leave the program behind.
-      this.#outsideWitness?.guard(this.#child.pid)
-    }
+    const hasOwnSession = process.platform !== 'win32' && options.keepsTerminal !== true
+    const start = hasOwnSession ? startInSession : startProgram
+    this.exitCode = start(launchOf(command, options)).then((program) => this.#follow(program))
   }
 
-  get hasStarted(): boolean {
-    return this.#child.pid !== undefined
-  }
-
-  /** Sends SIGTERM to the program and its children, and SIGKILL to those that outlast `graceMs`. */
+  /**
+   * Sends SIGTERM to the program and its children, and SIGKILL to those that outlast `graceMs`.
+   * Call it only once the program has started.
+   */
   terminate(graceMs: number): void {
-    if (graceMs <= 0) return void this.#kill()
+    this.unstoppable = undefined
     const killMs = MONOTONIC_CLOCK.nowMs() + graceMs
-    onAbort(
-      this.#closed.signal,
-      MONOTONIC_CLOCK.at(killMs, () => void this.#kill()),
-    )
-    this.#signalAll('SIGTERM')
+    const cancel = MONOTONIC_CLOCK.at(killMs, () => void this.#kill())
+    onAbort(this.#closed.signal, cancel)
+    this.wasTerminated = this.#stopAll(graceMs > 0 ? 'SIGTERM' : 'SIGKILL').length > 0
   }
 
-  /** Ends the witnesses, and gives the signals back to this process. */
+  /** Ends the helper processes, and gives the signals back to this process. */
   async close(): Promise<void> {
     this.#closed.abort()
-    this.#hurry.abort()
-    await Promise.all([this.#groupWitness?.close(), this.#outsideWitness?.close()])
-    for (const [signal, listener] of this.#listeners) process.off(signal, listener)
+    process.off('SIGWINCH', this.#signalGroups).off('SIGTSTP', this.#suspend)
+    await this.#program?.close?.()
+    await this.#inbox.close()
   }
 
-  #listen(hasOwnSession: boolean): void {
-    for (const signal of STOP_SIGNALS) this.#listeners.set(signal, () => void this.#stop(signal))
-    for (const signal of OTHER_SIGNALS) this.#listeners.set(signal, () => void this.#relay(signal))
-    if (hasOwnSession) {
-      this.#listeners.set('SIGWINCH', () => this.#signalGroup('SIGWINCH'))
-      this.#listeners.set('SIGTSTP', this.#suspend)
+  async #follow(program: Program): Promise<number> {
+    this.#program = program
+    if (program.tree) process.on('SIGWINCH', this.#signalGroups).on('SIGTSTP', this.#suspend)
+    this.#options.onStart?.()
+    this.#inbox.deliverTo((signal, audience) => this.#forward(signal, audience))
+    const exit = await program.exit
+    this.#hasExited = true
+    if (this.#options.includesChildren) await this.#waitWhile(() => true)
+    else await this.#cleanUpAfterWrapper(exit)
+    return exit.code
+  }
+
+  #forward(signal: NodeJS.Signals, audience: Audience): void {
+    const isStop = isStopSignal(signal)
+    if (isStop) this.#recordStop(constants.signals[signal], audience)
+    if (audience === 'all') return
+    if (isStop && this.#options.includesChildren) this.#stopAll(signal)
+    else if (audience === 'group') this.#signalGroups(signal)
+    else this.#signalProgram(signal)
+  }
+
+  #recordStop(signal: number, audience: Audience): void {
+    this.#stops.set(signal, audience !== 'process' || this.#stops.get(signal) === true)
+    this.#responsive ??= new Set(
+      listProcesses().flatMap((one) => (one.ignoresSigterm ? [] : one.pid)),
+    )
+  }
+
+  /**
+   * Returns the process groups that stand in for ours: that of the session leader, and the one that
+   * the program leads if it has called setpgid or setsid, as `timeout` does.
+   */
+  #groups(): number[] {
+    return [this.#program?.tree?.leader, this.#program?.pid].filter((id) => id !== undefined)
+  }
+
+  readonly #signalGroups = (signal: NodeJS.Signals): void => {
+    for (const group of this.#groups()) sendSignal(-group, signal)
+  }
+
+  #signalProgram(signal: NodeJS.Signals): Target[] {
+    if (this.#program === undefined || this.#hasExited) return []
+    const target = { pid: this.#program.pid, name: 'the program' }
+    if (sendSignal(target.pid, signal) === 'refused' && isStopSignal(signal))
+      this.#warnOfRefusals([target])
+    return [target]
+  }
+
+  /** Signals the program and its children, and returns the processes that were running. */
+  #stopAll(signal: NodeJS.Signals): Target[] {
+    if (process.platform === 'win32' && !this.#hasExited) {
+      spawnSync('taskkill', ['/pid', String(this.#program?.pid), '/t', '/f'], { stdio: 'ignore' })
     }
-    for (const [signal, listener] of this.#listeners) process.on(signal, listener)
+    const targets = this.#program?.tree?.signal(signal) ?? this.#signalProgram(signal)
+    this.#warnOfRefusals(targets)
+    return targets
   }
 
-  /** A repeat of a signal that is still held only shortens the wait. */
-  async #stop(signal: NodeJS.Signals): Promise<void> {
-    if (this.#prepared !== undefined) this.#hurry.abort()
-    this.#prepared ??= this.#options.beforeStop?.(this.#hurry.signal)
-    if (this.#held.has(signal)) return
-    this.#held.add(signal)
-    await this.#prepared
-    this.#held.delete(signal)
-    await this.#relay(signal, true)
+  /** Repeats the signal, because a child may start a new group between a scan and the signal. */
+  async #kill(): Promise<void> {
+    while (!this.#closed.signal.aborted) {
+      this.#stopAll('SIGKILL')
+      await sleep(POLL_MS.longest, this.#closed.signal)
+    }
   }
 
-  async #relay(signal: NodeJS.Signals, isStop = false): Promise<void> {
-    const [wasForGroup, wasForAll] = await Promise.all([
-      this.#groupWitness?.hasReceived(signal),
-      this.#outsideWitness?.hasReceived(signal),
-    ])
-    // Windows gives Ctrl-C to the whole console and can only kill, so that waits for a second one.
-    const wasForConsole = this.#isWindows && signal === 'SIGINT' && this.#interrupts++ === 0
-    // A program in our session may have left our group, as `timeout` does.
-    const hasArrived = this.#tree
-      ? wasForAll
-      : (wasForGroup && !this.#leadsGroup()) || wasForConsole
-    const includesChildren = isStop && this.#options.includesChildren
-    this.#isTerminated ||= signal === 'SIGTERM'
-    if (isStop && this.#areChildrenSpared !== false)
-      this.#areChildrenSpared = !(hasArrived || includesChildren || wasForGroup)
-    if (hasArrived || this.#closed.signal.aborted) return
-    if (includesChildren) this.#signalAll(signal)
-    else if (wasForGroup) this.#signalGroup(signal)
-    else this.#child.kill(signal)
+  /** A signal to a group succeeds if it reaches any member, so each process is tested by itself. */
+  #warnOfRefusals(targets: readonly Target[]): void {
+    const refusing = targets.filter(({ pid }) => sendSignal(pid, 0) === 'refused')
+    if (refusing.length === 0 || this.unstoppable !== undefined) return
+    this.unstoppable = namesOf(refusing)
+    const advice = `use "sudo quorate ${this.#options.commandName}" instead of sudo in the program`
+    warn(`cannot stop ${this.unstoppable}: permission denied; ${advice}`)
   }
 
   readonly #suspend = (): void => {
+    const tree = this.#program?.tree
+    if (tree === undefined) return
     // The kernel discards SIGTSTP for a group that has no parent in its session.
-    this.#tree?.signal('SIGSTOP')
+    tree.signal('SIGSTOP')
+    // The leader must stay awake, so that it can kill the program if we are killed.
+    sendSignal(tree.leader, 'SIGCONT')
     process.off('SIGTSTP', this.#suspend)
     // Without a listener, this call returns only when the shell continues us.
     process.kill(process.pid, 'SIGTSTP')
     process.on('SIGTSTP', this.#suspend)
     this.#options.beforeResume?.()
-    this.#tree?.signal('SIGCONT')
+    tree.signal('SIGCONT')
   }
 
-  /** Repeats, because a child may start a new group between a scan and the signal. */
-  async #kill(): Promise<void> {
-    while (!this.#closed.signal.aborted) {
-      this.#signalAll('SIGKILL')
-      await sleep(POLL_MS.longest, this.#closed.signal)
-    }
+  /**
+   * A wrapper such as `npm start` or `sh -c` dies of a stop signal without forwarding it. Its
+   * children then get SIGTERM from us, unless a stop signal has reached them already. A program that
+   * handles the signal is no such wrapper, and may leave processes behind on purpose.
+   */
+  async #cleanUpAfterWrapper({ killedBy }: ProgramExit): Promise<void> {
+    if (!this.#stops.has(killedBy) || this.#program?.tree === undefined) return
+    const wereSpared = ![...this.#stops.values()].includes(true)
+    if (wereSpared) this.#stopAll('SIGTERM')
+    // We do not wait after SIGINT, because a shell's background jobs ignore that signal.
+    else if (!this.#stops.get(constants.signals.SIGTERM)) return
+    // A server may ignore SIGTERM while it shuts down, but one that ignored it before never exits.
+    const willExit = ({ pid, group, ignoresSigterm }: TreeMember): boolean =>
+      (wereSpared || this.#groups().includes(group)) &&
+      (!ignoresSigterm || this.#responsive?.has(pid) === true) &&
+      sendSignal(pid, 0) === 'sent'
+    await this.#waitWhile((member) => !this.#inbox.hurry.aborted && willExit(member))
   }
 
-  #leadsGroup(): boolean {
-    return this.#child.pid !== undefined && signalGroup(this.#child.pid, 0)
-  }
-
-  #signalGroup(signal: NodeJS.Signals): void {
-    if (this.#child.pid !== undefined) signalGroup(this.#child.pid, signal)
-  }
-
-  #signalAll(signal: NodeJS.Signals): void {
-    if (!this.hasStarted) return
-    if (this.#tree) return this.#tree.signal(signal)
-    if (this.#isWindows && this.#child.exitCode === null) {
-      spawnSync('taskkill', ['/pid', String(this.#child.pid), '/t', '/f'], { stdio: 'ignore' })
-    }
-    this.#child.kill(signal)
-  }
-
-  async #afterChildren(): Promise<void> {
-    if (this.#areChildrenSpared) this.#tree?.signal('SIGTERM')
-    const areTerminated = this.#areChildrenSpared === true || this.#isTerminated
-    const mustWait = (): boolean =>
-      this.#options.includesChildren ?? (areTerminated && !this.#hurry.signal.aborted)
-    for (let pauseMs = POLL_MS.first; mustWait() && this.#tree?.isRunning(); pauseMs *= 2) {
-      if (pauseMs === POLL_MS.longest)
-        process.stderr.write("quorate: waiting for the program's children to exit\n")
+  async #waitWhile(isAwaited: (member: TreeMember) => boolean): Promise<void> {
+    const tree = this.#program?.tree
+    for (let pauseMs = POLL_MS.first; tree?.running().some(isAwaited); pauseMs *= 2) {
+      if (pauseMs === POLL_MS.longest) warn("waiting for the program's children to exit")
       await sleep(Math.min(pauseMs, POLL_MS.longest))
     }
   }
+}
+
+/** Returns a list such as `process 12 (sudo), process 13 (tar)`. */
+function namesOf(targets: readonly Target[]): string {
+  const names = targets.map(({ pid, name }) => `process ${Math.abs(pid)} (${visibleName(name)})`)
+  const unnamed = names.splice(NAMED_PROCESSES).length
+  return names.join(', ') + (unnamed > 0 ? ` and ${unnamed} more` : '')
+}
+
+/** Writes on another thread, because a full pipe would block this thread and delay a SIGKILL. */
+function warn(text: string): void {
+  write(STDERR, `quorate: ${text}\n`, () => undefined)
 }

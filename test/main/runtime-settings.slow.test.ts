@@ -8,6 +8,7 @@ import { fileURLToPath } from 'node:url'
 import { afterAll, describe, expect, onTestFinished, test } from 'vitest'
 import { PATIENT_FLAGS } from '../support/patience.ts'
 import { Child, type SpawnOptions } from '../support/processes/child-process.ts'
+import { installLauncher } from '../support/processes/launcher.ts'
 import { READY, TestBed } from '../support/processes/test-bed.ts'
 import { until } from '../support/until.ts'
 
@@ -148,15 +149,7 @@ describe.runIf(process.platform === 'linux')('on Linux', () => {
   })
 
   describe('the launcher', () => {
-    function launcher(): string {
-      const folder = bed.temporaryDirectory()
-      fs.cpSync(join(ROOT, 'deploy/archive/quorate'), join(folder, 'bin/quorate'))
-      fs.chmodSync(join(folder, 'bin/quorate'), 0o755)
-      fs.mkdirSync(join(folder, 'lib'))
-      fs.symlinkSync(process.execPath, join(folder, 'lib/node'))
-      fs.symlinkSync(join(ROOT, 'dist'), join(folder, 'lib/dist'))
-      return join(folder, 'bin/quorate')
-    }
+    const launcher = (): string => installLauncher(bed.temporaryDirectory())
 
     test("starts a server once with its whole limit, and hides its settings from a command's child", async () => {
       const cwd = bed.temporaryDirectory()

@@ -1,6 +1,8 @@
 /** `lock --wait` and `lock --stop-on-loss`, with Quorate and with a real etcd. */
 
-import { readFileSync } from 'node:fs'
+import childProcess from 'node:child_process'
+import { existsSync, readFileSync, writeFileSync } from 'node:fs'
+import { syncBuiltinESMExports } from 'node:module'
 import { hostname } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, onTestFinished, test, vi } from 'vitest'
@@ -52,8 +54,22 @@ function manualClock(): ManualAlarmClock {
   const clock = new ManualAlarmClock()
   vi.spyOn(MONOTONIC_CLOCK, 'nowMs').mockImplementation(() => clock.nowMs())
   vi.spyOn(MONOTONIC_CLOCK, 'at').mockImplementation((timeMs, ring) => clock.at(timeMs, ring))
-  onTestFinished(() => void vi.restoreAllMocks())
+  useBuiltLeader()
+  onTestFinished(() => {
+    vi.restoreAllMocks()
+    syncBuiltinESMExports()
+  })
   return clock
+}
+
+/** A command in this process runs from the sources, and only the build has a session leader. */
+function useBuiltLeader(): void {
+  const { spawn } = childProcess
+  const built = (word: string): string => word.replace('/src/supervision/', '/dist/server/')
+  vi.spyOn(childProcess, 'spawn').mockImplementation((file, words, options) =>
+    spawn(file, words.map(built), options),
+  )
+  syncBuiltinESMExports()
 }
 
 for (const { name, needs, start } of SERVERS) {
@@ -115,6 +131,18 @@ for (const { name, needs, start } of SERVERS) {
       await job.children()
       clock.advance(ttl * 950)
       expect([(await ended).code, job.logged('TERM')]).toEqual([1, []])
+    })
+
+    test('a job that has finished before the loss is noticed is not reported as stopped', async () => {
+      const [go, clock] = [join(bed.temporaryDirectory(), 'go'), manualClock()]
+      const job = ': >"$0.ready"; until [ -e "$0" ]; do sleep 0.02; done; exit 5'
+      const ended = run('/late', '--stop-on-loss', '--', 'sh', '-c', job, go)
+      await until('the job runs', () => existsSync(`${go}.ready`))
+      // The time passes without any alarm, as it does for a command that was frozen.
+      vi.spyOn(MONOTONIC_CLOCK, 'nowMs').mockReturnValue(clock.nowMs() + ttl * 1000)
+      writeFileSync(go, '')
+      const { code, stderr } = await ended
+      expect([code, stderr]).toEqual([1, expect.stringMatching(/had already exited with 5\n$/)])
     })
 
     test('a job whose key is deleted gets SIGTERM, and fails even if it exits with 0', async () => {

@@ -1,8 +1,9 @@
 /** The program of `service run` gets each signal once, and a stop signal after it is unlisted. */
 
-import { execFileSync } from 'node:child_process'
+import { execFileSync, spawnSync } from 'node:child_process'
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { setTimeout as sleep } from 'node:timers/promises'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import type { Child } from '../support/processes/child-process.ts'
 import { TestBed, type RunningServer } from '../support/processes/test-bed.ts'
@@ -56,6 +57,11 @@ async function start(...flags: string[]): Promise<{ command: Child; pid: number;
   return { command, ...(await ready(command)) }
 }
 
+function withDescendants(pid: number): number[] {
+  const { stdout } = spawnSync('pgrep', ['-P', String(pid)], { encoding: 'utf8' })
+  return [pid, ...(stdout.match(/\d+/g) ?? []).map(Number).flatMap(withDescendants)]
+}
+
 function signalsOf({ output }: Child, name = 'program'): string[] {
   return output.match(new RegExp(`(?<=${name} got )\\w+`, 'g')) ?? []
 }
@@ -64,6 +70,12 @@ function signalsOf({ output }: Child, name = 'program'): string[] {
 async function flush(command: Child): Promise<void> {
   command.signal('SIGUSR2')
   await command.waitForOutput(/program got SIGUSR2/)
+}
+
+/** Call it once the command has received a signal. It would drop a repeat within half a second. */
+async function repeat(command: Child, send = () => command.signal('SIGTERM')): Promise<void> {
+  await sleep(510)
+  send()
 }
 
 test.each(['SIGINT', 'SIGTERM'] as const)(
@@ -103,7 +115,7 @@ test.each([
     await command.waitForOutput(/program got/)
     expect(await isListed()).toBe(false)
     if (end === 'its exit') process.kill(pid, 'SIGALRM')
-    else command.signal('SIGTERM')
+    else await repeat(command)
     await expect.poll(() => isRunning(command.pid)).toBe(false)
     expect(signalsOf(command)).toEqual(['SIGTERM'])
   },
@@ -118,8 +130,7 @@ test('a program that exits by itself may leave a process behind', async () => {
 
 test("a signal to every process, as in systemd's default mode, is not repeated", async () => {
   const { command } = await start('--drain=1h')
-  const children = execFileSync('pgrep', ['-P', String(command.pid)], { encoding: 'utf8' })
-  for (const pid of [command.pid, ...children.trim().split('\n')]) process.kill(+pid, 'SIGTERM')
+  for (const pid of withDescendants(command.pid)) process.kill(pid, 'SIGTERM')
   await command.waitForOutput(/draining/)
   await command.waitForOutput(/program got/)
   command.signal('SIGINT')
@@ -135,12 +146,12 @@ test('a second signal ends the drain, and only a third reaches the program as a 
   await expect.poll(isListed).toBe(false)
   await flush(command)
   expect(signalsOf(command)).toEqual(['SIGUSR2'])
-  command.signal('SIGTERM')
+  await repeat(command)
   await command.waitForOutput(/program got SIGTERM/)
   command.signal('SIGHUP')
   await command.waitForOutput(/program got SIGHUP/)
   expect(signalsOf(command)).toEqual(['SIGUSR2', 'SIGTERM', 'SIGHUP'])
-  command.signal('SIGTERM')
+  await repeat(command)
   await expect.poll(() => signalsOf(command).slice(3)).toEqual(['SIGTERM'])
 })
 
@@ -167,7 +178,8 @@ test('SIGKILL to the group leaves neither the program nor its child', async () =
 })
 
 test('a process that the program leaves in the background outlives the command', async () => {
-  const line = 'pgrep -P $PPID; sleep 1000 >&- 2>&- & echo child $!'
+  const line =
+    'echo $PPID; pgrep -P $PPID,$(ps -o ppid= -p $PPID | tr -d " "); sleep 1000 >&- 2>&- & echo child $!'
   const command = startInGroup(runWords('--', 'sh', '-c', line))
   const child = await pidOf(command, 'child')
   await command.waitForExit()
@@ -193,7 +205,7 @@ describe.skipIf(isMissing(script))(suiteName('on a terminal', script), () => {
     terminal.write('\x03')
     await terminal.waitForOutput(/draining/)
     expect(signalsOf(terminal)).toEqual(['SIGWINCH'])
-    terminal.write('\x03')
+    await repeat(terminal, () => terminal.write('\x03'))
     await expect.poll(() => signalsOf(terminal)).toEqual(['SIGWINCH', 'SIGINT'])
   })
 

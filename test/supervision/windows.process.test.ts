@@ -5,12 +5,14 @@ import { EventEmitter } from 'node:events'
 import { syncBuiltinESMExports } from 'node:module'
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import { expect, onTestFinished, test, vi } from 'vitest'
+import { MONOTONIC_CLOCK } from '../../src/client/locks/alarm-clock.ts'
 import { SupervisedProgram } from '../../src/supervision/supervised-program.ts'
 
-function start() {
-  const child = Object.assign(new EventEmitter(), { pid: 42, exitCode: null, kill: vi.fn() })
+async function start() {
+  const child = Object.assign(new EventEmitter(), { pid: 42 })
   const spawn = vi.spyOn(childProcess, 'spawn').mockReturnValue(child as never)
   const spawnSync = vi.spyOn(childProcess, 'spawnSync').mockReturnValue({} as never)
+  const kill = vi.spyOn(process, 'kill').mockReturnValue(true)
   syncBuiltinESMExports()
   onTestFinished(() => {
     vi.restoreAllMocks()
@@ -18,39 +20,59 @@ function start() {
   })
   vi.spyOn(process, 'platform', 'get').mockReturnValue('win32')
   const on = vi.spyOn(process, 'on').mockReturnValue(process)
-  const beforeStop = vi.fn(() => Promise.resolve())
-  const program = new SupervisedProgram(['app'], { beforeStop })
+  const beforeStop = vi.fn((_hurry: AbortSignal) => Promise.resolve())
+  const program = new SupervisedProgram(['app'], { commandName: 'lock', beforeStop })
   onTestFinished(() => program.close())
-  return { child, program, beforeStop, spawn, spawnSync, listeners: new Map(on.mock.calls) }
+  await nextTurn()
+  const listeners = new Map(on.mock.calls)
+  const send = (signal: NodeJS.Signals, atMs: number): void => {
+    vi.spyOn(MONOTONIC_CLOCK, 'nowMs').mockReturnValue(atMs)
+    listeners.get(signal)?.(signal)
+  }
+  return { program, beforeStop, spawn, spawnSync, kill, listeners, send }
 }
 
-test('the program shares the console, and nothing else is started', () => {
-  const { spawn, listeners } = start()
-  expect(spawn.mock.calls).toMatchObject([['app', [], { detached: false }]])
+test('the program shares the console, and nothing else is started', async () => {
+  const { spawn, listeners } = await start()
+  expect(spawn.mock.calls).toEqual([['app', [], expect.not.objectContaining({ detached: true })]])
   expect(listeners.has('SIGWINCH')).toBe(false)
 })
 
 test('the first Ctrl-C lets the program stop by itself, and the second kills it', async () => {
-  const { child, beforeStop, listeners } = start()
+  const { kill, beforeStop, send } = await start()
   for (const kills of [0, 1]) {
-    listeners.get('SIGINT')?.()
+    send('SIGINT', kills * 1000)
     await nextTurn()
-    expect(child.kill).toHaveBeenCalledTimes(kills)
+    expect(kill).toHaveBeenCalledTimes(kills)
   }
   expect(beforeStop).toHaveBeenCalledOnce()
 })
 
-// This holds on every platform, but real signals that come so close together may merge anyway.
-test('a signal that is repeated during the drain is passed on once', async () => {
-  const { child, listeners } = start()
-  listeners.get('SIGTERM')?.()
-  listeners.get('SIGTERM')?.()
-  await nextTurn()
-  expect(child.kill.mock.calls).toEqual([['SIGTERM']])
-})
-
-test('terminating the program kills its children too', () => {
-  const { program, spawnSync } = start()
+test('terminating the program kills its children too', async () => {
+  const { program, spawnSync } = await start()
   program.terminate(1000)
   expect(spawnSync.mock.calls).toMatchObject([['taskkill', ['/pid', '42', '/t', '/f'], {}]])
+})
+
+// The tests below hold on every platform. They are here because this file controls the time.
+
+test('a signal that is repeated during the drain is passed on once', async () => {
+  const { kill, send } = await start()
+  send('SIGTERM', 0)
+  send('SIGTERM', 1000)
+  await nextTurn()
+  expect(kill.mock.calls).toEqual([[42, 'SIGTERM']])
+})
+
+test.each([
+  [499, false],
+  [500, true],
+])('a repeat after %i ms counts as a second signal: %s', async (afterMs, isSecond) => {
+  const { kill, beforeStop, send } = await start()
+  for (const atMs of [0, afterMs]) {
+    send('SIGTERM', atMs)
+    await nextTurn()
+  }
+  expect(beforeStop.mock.calls[0]?.[0].aborted).toBe(isSecond)
+  expect(kill).toHaveBeenCalledTimes(isSecond ? 2 : 1)
 })

@@ -121,10 +121,10 @@ async function hold(invocation: Invocation<unknown>, wanted: Wanted): Promise<nu
       if (own === undefined) throw new Error(`interrupted while waiting for ${wanted.name}`)
       if (own instanceof Error) throw own
       if (wanted.program?.length && wanted.stopsOnLoss) {
-        const code = await runUntilLoss(wanted.program, variablesOf(own), lease)
-        if (!lease.signal.aborted) return code
+        const run = await runUntilLoss(wanted.program, variablesOf(own), lease)
+        if (run.kind === 'finished') return run.code
         // Reported only now, because a write to a full pipe would delay the SIGKILL.
-        throw new Error(`${(await lost).message}; the program was stopped`)
+        throw new Error(`${(await lost).message}; ${run.fate}`)
       }
       if (wanted.program?.length) {
         void lost.then(({ message }) => warn(`quorate: ${message}`))

@@ -50,13 +50,14 @@ export async function run({
 }: Invocation<[string[]], RunFlags>): Promise<number> {
   const service = listedService(options, flags)
   const program = new SupervisedProgram(command, {
+    commandName: 'service run',
     hasInput: true,
+    onStart: service.begin,
     // A program may prompt on /dev/tty, but a drain must keep Ctrl-C from it.
     keepsTerminal: flags.drain === undefined && hasTerminal(),
     // Unlist first, so that no client is sent to a program that is about to exit.
     beforeStop: (hurry) => service.close().then(() => drain(flags.drain ?? 0, hurry)),
   })
-  if (program.hasStarted) service.begin()
   try {
     return await program.exitCode
   } finally {

@@ -1,0 +1,205 @@
+/** A job behaves under `lock` and `service run` as it does under `flock`. */
+
+import { chmodSync, readFileSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { afterAll, beforeAll, describe, expect, test } from 'vitest'
+import { keysOf, open } from '../client/library/support.ts'
+import { PATIENT_TIMEOUTS } from '../support/patience.ts'
+import { Child, type SpawnOptions } from '../support/processes/child-process.ts'
+import { installLauncher } from '../support/processes/launcher.ts'
+import { TestBed, type RunningServer } from '../support/processes/test-bed.ts'
+import {
+  AS_ROOT,
+  findProgram,
+  isMissing,
+  serverCommand,
+  suiteName,
+} from '../support/programs/programs.ts'
+import { asSudoer, SUDO_NEEDS } from '../support/programs/sudo.ts'
+import { isRunning, pidOf } from './support.ts'
+
+const COMMANDS = ['lock', 'lock --stop-on-loss', 'service run'] as const
+const NEEDS = ['perl', 'flock', 'setsid'].map(findProgram)
+const bed = new TestBed()
+const launcher = installLauncher(bed.temporaryDirectory())
+let server: RunningServer
+let names = 0
+
+beforeAll(async () => {
+  server = await bed.startQuorate()
+})
+afterAll(() => bed.cleanUp())
+
+/** Returns the words that go between `quorate` and the program. */
+function wordsOf(command: string, name = `job${++names}`): string[] {
+  const own = command.startsWith('lock') ? [name, '--ttl=600'] : [`--name=${name}`, '--port=1']
+  return [...command.split(' '), `--endpoints=${server.endpoint}`, ...own, '--']
+}
+
+/** The words lead a new process group. */
+function start(words: readonly string[], options: SpawnOptions = {}): Child {
+  const env = { ...PATIENT_TIMEOUTS, ...options.env }
+  return bed.track(new Child('setsid', words, { cwd: bed.temporaryDirectory(), ...options, env }))
+}
+
+function startJob(command: string, ...program: string[]): Child {
+  return start([...serverCommand(), ...wordsOf(command), ...program])
+}
+
+async function outcomeOf(child: Child): Promise<[number | null, string]> {
+  return [(await child.waitForExit()).code, String(child.stdout)]
+}
+
+describe.skipIf(isMissing(...NEEDS))(suiteName('a job', ...NEEDS), () => {
+  describe.each(COMMANDS)('under %s', (command) => {
+    test.each([
+      ['starts a process group', 5, ['perl', '-e', 'setpgrp or die; print "ran"; exit 5']],
+      ['starts a session', 6, ['setsid', 'sh', '-c', 'echo ran; exit 6']],
+      ['dies of a real-time signal', 163, ['sh', '-c', 'echo ran; kill -35 $$']],
+    ])('ends as under flock if it %s', async (_, code, program) => {
+      const expected = await outcomeOf(start(['flock', 'file', ...program]))
+      expect(expected).toEqual([code, expect.stringContaining('ran')])
+      expect(await outcomeOf(startJob(command, ...program))).toEqual(expected)
+    })
+
+    test('survives a hang-up after nohup, as does the command', async () => {
+      const job = ['sh', '-c', 'trap "exit 7" USR2; echo job $$; while :; do sleep 0.05; done']
+      const holder = start(['nohup', launcher, ...wordsOf(command), ...job])
+      const pid = await pidOf(holder, 'job')
+      for (const target of [-holder.pid, pid]) process.kill(target, 'SIGHUP')
+      process.kill(pid, 'SIGUSR2')
+      expect((await holder.waitForExit()).code).toBe(7)
+    })
+
+    test('is reported as missing after nohup too', async () => {
+      const holder = start(['nohup', launcher, ...wordsOf(command), 'no-such-job'])
+      expect((await holder.waitForExit()).code).toBe(1)
+      expect(holder.stderr).toMatch(/^Error: cannot run no-such-job: no such program/)
+    })
+  })
+
+  test('dies of a hang-up without nohup', async () => {
+    const holder = start([
+      launcher,
+      ...wordsOf('service run'),
+      'sh',
+      '-c',
+      'echo job $$; exec sleep 1000',
+    ])
+    await pidOf(holder, 'job')
+    process.kill(-holder.pid, 'SIGHUP')
+    expect((await holder.waitForExit()).code).toBe(129)
+  })
+
+  test('gets its environment unchanged in its own session', async () => {
+    const env = { 'odd.name': 'a', PWD: '/b', NODE_OPTIONS: '--no-deprecation' }
+    const words = [...serverCommand(), ...wordsOf('service run'), 'printenv', ...Object.keys(env)]
+    expect(await outcomeOf(start(words, { env }))).toEqual([0, 'a\n/b\n--no-deprecation\n'])
+  })
+
+  test('gets a signal that it sends to its parent', async () => {
+    const job = 'trap "exit 9" TERM; kill $PPID; while :; do sleep 0.05; done'
+    expect((await startJob('service run', 'sh', '-c', job).waitForExit()).code).toBe(9)
+  })
+
+  test('does not outlive its session leader', async () => {
+    const holder = startJob('service run', 'sh', '-c', 'echo leader $PPID; exec sleep 1000')
+    await holder.waitForOutput(/is listed/)
+    process.kill(await pidOf(holder, 'leader'), 'SIGKILL')
+    expect((await holder.waitForExit()).code).toBe(137)
+  })
+
+  test.each([0, 143])('keeps its helper if it handles SIGTERM and exits with %i', async (code) => {
+    const job = `trap "exit ${code}" TERM; nohup sleep 1000 >&- 2>&- & echo helper $!; wait`
+    const holder = startJob('service run', 'sh', '-c', job)
+    const helper = await pidOf(holder, 'helper')
+    expect((await holder.stop()).code).toBe(code)
+    expect(isRunning(helper)).toBe(true)
+  })
+
+  test('is not awaited behind a wrapper if it ignores SIGTERM', async () => {
+    const job = `sh -c 'trap "" TERM; echo job $$; exec sleep 1000 >&- 2>&-'; true`
+    const holder = startJob('service run', 'sh', '-c', job)
+    const pid = await pidOf(holder, 'job')
+    expect((await holder.stop()).code).toBe(143)
+    expect(isRunning(pid)).toBe(true)
+  })
+})
+
+test('watch fails if a real-time signal kills its program', async () => {
+  const db = await open({ endpoints: server.clientUrl })
+  await db.put('watched', 'a')
+  const watch = ['watch', `--endpoints=${server.endpoint}`, '--rev=1', 'watched', '--']
+  const watcher = start([...serverCommand(), ...watch, 'sh', '-c', 'kill -35 $$'])
+  await watcher.waitForOutput(/sh exited with code 163/)
+  expect((await watcher.waitForExit()).code).toBe(1)
+})
+
+const UNSHARE = [AS_ROOT, findProgram('unshare')]
+
+describe.skipIf(isMissing(...UNSHARE))(suiteName('as process 1', ...UNSHARE), () => {
+  test.each([
+    ['its own /proc', ['--mount-proc']],
+    ["the outer namespace's /proc", []],
+  ])('with %s, the command waits for an orphan, but not for its zombie', async (_, flags) => {
+    const cwd = bed.temporaryDirectory()
+    const job = '(until [ -e go ]; do sleep 0.05; done; echo finished) & kill -35 $$'
+    const lock = [...serverCommand(), ...wordsOf('lock --stop-on-loss'), 'sh', '-c', job]
+    const holder = start(['unshare', '--pid', '--kill-child', ...flags, ...lock], { cwd })
+    await holder.waitForOutput(/waiting for the program's children/)
+    writeFileSync(join(cwd, 'go'), '')
+    expect(await outcomeOf(holder)).toEqual([163, 'finished\n'])
+  })
+})
+
+describe.skipIf(isMissing(...UNSHARE))(suiteName('without /proc, as on macOS', ...UNSHARE), () => {
+  test.each([
+    ['in the group of its leader', []],
+    ['in its own group', ['setsid']],
+  ])('SIGTERM stops a job and its child %s', async (_, prefix) => {
+    const hide = ['unshare', '--mount', 'sh', '-c', 'mount -t tmpfs none /proc && exec "$@"', 'sh']
+    const job = [...prefix, 'sh', '-c', 'sleep 1000 & echo child $!; wait']
+    const holder = start([...hide, ...serverCommand(), ...wordsOf('lock --stop-on-loss'), ...job])
+    const child = await pidOf(holder, 'child')
+    expect((await holder.stop()).code).toBe(143)
+    expect(isRunning(child)).toBe(false)
+  })
+})
+
+describe.skipIf(isMissing(...SUDO_NEEDS))(suiteName('with sudo', ...SUDO_NEEDS), () => {
+  /** The script's step is a child of the script, so that sudo does not forward signals to it. */
+  async function loseLock(before: readonly string[], inside: readonly string[]) {
+    const cwd = bed.temporaryDirectory()
+    chmodSync(cwd, 0o777)
+    writeFileSync(join(cwd, 'backup.sh'), 'sleep 1000 & echo step $!; wait')
+    const name = `sudo${++names}`
+    const lock = [...serverCommand(), ...wordsOf('lock --stop-on-loss', name)]
+    const user = asSudoer(bed.temporaryDirectory())
+    const holder = start([...user, ...before, ...lock, ...inside, 'sh', 'backup.sh'], { cwd })
+    const step = await pidOf(holder, 'step')
+    await expect.poll(() => readFileSync(`/proc/${step}/comm`, 'utf8')).toBe('sleep\n')
+    const db = await open({ endpoints: server.clientUrl })
+    expect(await keysOf(db, `${name}/`)).toHaveLength(1)
+    await db.delete(`${name}/`, { prefix: true })
+    return { holder, step }
+  }
+
+  test('in the program, a loss names the step that keeps running, and claims no stop', async () => {
+    const { holder, step } = await loseLock([], ['sudo'])
+    await holder.waitForOutput(/cannot stop .*"sudo quorate lock"/)
+    expect(holder.stderr).toContain(`process ${step} (sleep)`)
+    expect([isRunning(step), holder.exit]).toEqual([true, undefined])
+    process.kill(step, 'SIGKILL')
+    expect((await holder.waitForExit()).code).toBe(1)
+    expect(holder.stderr).toMatch(/^Error: lost .*could not stop .*may have run without the lock$/m)
+    expect(holder.stderr).not.toContain('was stopped')
+  })
+
+  test('before the command, a loss stops the step', async () => {
+    const { holder, step } = await loseLock(['sudo', '-E'], [])
+    expect((await holder.waitForExit()).code).toBe(1)
+    expect(holder.stderr).toMatch(/^Error: lost .*; the program was stopped$/m)
+    expect(holder.stderr).not.toContain('cannot stop')
+    expect(isRunning(step)).toBe(false)
+  })
+})
