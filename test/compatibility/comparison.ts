@@ -6,6 +6,7 @@
 import { inspect } from 'node:util'
 import fc from 'fast-check'
 import { TestBed } from '../support/processes/test-bed.ts'
+import type { Need } from '../support/programs/programs.ts'
 import { TEST_FACTOR } from '../support/test-factor.ts'
 
 export interface Build {
@@ -30,6 +31,7 @@ export interface Answer {
 
 export interface Surface<Input = unknown> {
   readonly name: string
+  readonly needs?: readonly Need[]
   /** A generator with the number of inputs in CI, or a table. */
   readonly inputs: { readonly of: fc.Arbitrary<Input>; readonly count: number } | readonly Input[]
   /** Asks every build the same questions, in the same order. The bed is cleaned up afterwards. */

@@ -48,4 +48,19 @@ export const EXCEPTIONS: readonly Exception[] = [
     reason: 'A script that adds up a column counted every client twice.',
     covers: (loss) => hadLine(loss, ['clients'], / addresses /),
   },
+  {
+    name: 'no exit code 0 after a real-time signal',
+    reason: 'A job that was killed looked successful.',
+    covers: ({ question, path, old, now }) =>
+      question.endsWith('it gets a real-time signal') &&
+      path === '.exit' &&
+      old === 0 &&
+      now === 162,
+  },
+  {
+    name: 'no death by SIGHUP under nohup',
+    reason: 'The job died when its terminal was closed.',
+    covers: ({ question, path, old, now }) =>
+      /under nohup.*SIGHUP$/.test(question) && path === '.exit' && old === 129 && now === 7,
+  },
 ]

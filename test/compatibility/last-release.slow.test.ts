@@ -18,15 +18,18 @@ import { compare, reportOf, type Build, type Surface } from './comparison.ts'
 import { DNS } from './dns.ts'
 import { EXCEPTIONS, EXCEPTIONS_SINCE } from './exceptions.ts'
 import { FLAGS } from './flags.ts'
+import { JOBS } from './jobs.ts'
 import { SETTINGS_FILES } from './settings-files.ts'
 
-const SURFACES: readonly Surface[] = [COMMANDS, SETTINGS_FILES, FLAGS, DNS, CALLS]
+const SURFACES: readonly Surface[] = [JOBS, COMMANDS, SETTINGS_FILES, FLAGS, DNS, CALLS]
 const OLD = (process.env['QUORATE_TEST_OLD'] ?? LAST_RELEASE) as ReleaseName
 const NEW = process.env['QUORATE_TEST_NEW'] as ReleaseName | undefined
 const RELEASE = findRelease(OLD)
 
 describe.skipIf(isMissing(RELEASE))(suiteName(`what worked in ${OLD}`, RELEASE), () => {
-  test.for(SURFACES)('still works: $name', async (surface) => {
+  test.for(SURFACES)('still works: $name', async (surface, { skip }) => {
+    const { name, needs = [] } = surface
+    skip(isMissing(...needs), suiteName(name, ...needs))
     const { losses, accepted, asked } = await compare(surface, buildOf(OLD), buildOf(NEW))
     const exceptions = OLD === EXCEPTIONS_SINCE ? EXCEPTIONS : []
     const breaks = losses.filter((loss) => !exceptions.some(({ covers }) => covers(loss)))
