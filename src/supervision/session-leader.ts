@@ -26,7 +26,7 @@ let starting: Promise<StartedProgram> | undefined
 let runningPid: number | undefined
 
 for (const signal of FORWARDED_SIGNALS) process.on(signal, () => void forward(signal))
-process.on('disconnect', () => void killProgram().finally(exit))
+process.on('disconnect', () => void killProgram().then(exit))
 process.on('message', (order: Launch | 'exit') => {
   if (order === 'exit') return void exit()
   run(order).catch((error: unknown) => report({ kind: 'failed', reason: reasonOf(error) }))

@@ -192,7 +192,10 @@ class Run implements Disposable {
       this.#command() === undefined &&
       !this.#processes().some(({ words }) => /^(job|helper)/.test(words))
     await this.#until('all have exited', isOver)
-    const worked = new Set(this.#read('log').split('\n'))
+    // The exit of process 1 kills the helpers, which may or may not have finished by then.
+    const ignored = this.#case.way === 'as process 1' ? /^$|is ready|^helper/ : /^$|is ready/
+    const lines = this.#read('log').split('\n')
+    const worked = new Set(lines.filter((line) => !ignored.test(line)))
     if ((await this.#key()) === undefined) worked.add('the key is gone')
     // These parents repeat a signal to the group, and the copy may hit the command as it exits.
     const isRepeated =
