@@ -20,7 +20,7 @@ type Recipient = (signal: NodeJS.Signals, audience: Audience) => void
 export class SignalInbox {
   readonly #hurry = new AbortController()
   /** Aborts at the second stop signal, and when the inbox is closed. */
-  readonly hurry = this.#hurry.signal
+  readonly hurry: AbortSignal = this.#hurry.signal
   readonly #beforeStop: StopPreparation | undefined
   readonly #groupWitness: SignalWitness | undefined
   readonly #outsideWitness: SignalWitness | undefined
