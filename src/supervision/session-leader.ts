@@ -51,6 +51,7 @@ async function forward(signal: NodeJS.Signals): Promise<void> {
   await sleep(WITNESS_DELAY_MS)
   const wasForGroup = await witness.hasReceived(signal)
   pendingSignals.delete(signal)
+  await starting?.catch(() => undefined)
   if (!wasForGroup && runningPid !== undefined) sendSignal(runningPid, signal)
 }
 

@@ -63,6 +63,8 @@ export class SupervisedProgram {
   #responsive: Set<number> | undefined
   #program: Program | undefined
   #hasExited = false
+  /** Ctrl-Z may come after the program has started, but before we know its ID. */
+  #mustSuspend = false
 
   /** Starts the program. Call `close` once it has ended. */
   constructor(command: readonly string[], options: Supervision) {
@@ -70,6 +72,7 @@ export class SupervisedProgram {
     this.#inbox = new SignalInbox(options.beforeStop)
     // On Windows, a detached program would lose the console.
     const hasOwnSession = process.platform !== 'win32' && options.keepsTerminal !== true
+    if (hasOwnSession) process.on('SIGTSTP', this.#suspend)
     const start = hasOwnSession ? startInSession : startProgram
     this.exitCode = start(launchOf(command, options)).then((program) => this.#follow(program))
   }
@@ -96,8 +99,9 @@ export class SupervisedProgram {
 
   async #follow(program: Program): Promise<number> {
     this.#program = program
-    if (program.tree) process.on('SIGWINCH', this.#signalGroups).on('SIGTSTP', this.#suspend)
+    if (program.tree) process.on('SIGWINCH', this.#signalGroups)
     this.#options.onStart?.()
+    if (this.#mustSuspend) this.#suspend()
     this.#inbox.deliverTo((signal, audience) => this.#forward(signal, audience))
     const exit = await program.exit
     this.#hasExited = true
@@ -171,6 +175,7 @@ export class SupervisedProgram {
 
   readonly #suspend = (): void => {
     const tree = this.#program?.tree
+    this.#mustSuspend = tree === undefined
     if (tree === undefined) return
     // The kernel discards SIGTSTP for a group that has no parent in its session.
     tree.signal('SIGSTOP')

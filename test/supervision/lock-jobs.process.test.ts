@@ -1,7 +1,7 @@
 /** `lock --wait` and `lock --stop-on-loss`, with Quorate and with a real etcd. */
 
 import childProcess from 'node:child_process'
-import { existsSync, readFileSync, writeFileSync } from 'node:fs'
+import { readFileSync, writeFileSync } from 'node:fs'
 import { syncBuiltinESMExports } from 'node:module'
 import { hostname } from 'node:os'
 import { join } from 'node:path'
@@ -135,9 +135,10 @@ for (const { name, needs, start } of SERVERS) {
 
     test('a job that has finished before the loss is noticed is not reported as stopped', async () => {
       const [go, clock] = [join(bed.temporaryDirectory(), 'go'), manualClock()]
-      const job = ': >"$0.ready"; until [ -e "$0" ]; do sleep 0.02; done; exit 5'
+      const job = 'until [ -e "$0" ]; do sleep 0.02; done; exit 5'
+      const listeners = process.listenerCount('SIGWINCH')
       const ended = run('/late', '--stop-on-loss', '--', 'sh', '-c', job, go)
-      await until('the job runs', () => existsSync(`${go}.ready`))
+      await until('the job is supervised', () => process.listenerCount('SIGWINCH') > listeners)
       // The time passes without any alarm, as it does for a command that was frozen.
       vi.spyOn(MONOTONIC_CLOCK, 'nowMs').mockReturnValue(clock.nowMs() + ttl * 1000)
       writeFileSync(go, '')
