@@ -12,12 +12,7 @@ test.each([
   [['register', '--name', 'a', '--port', '1', '--check', 'a:1'], 1, /a check is http:/],
   [['register', '--name', 'a', '--port', '1', '--zone', 'b c'], 1, /do not form a DNS name/],
   [['register', '--name', 'a', '--port', '1', '--host', 'b c'], 2, /"b c" is not an address/],
-  [
-    ['run', '--name=a', '--port=1', '--', '/no/such/program'],
-    1,
-    /^Error: cannot run \S+: no such program/,
-  ],
-  [['run', '--name=a', '--port=0x1', '--', '/'], 1, /cannot run \/: it is not an executable file/],
+  [['run', '--name=a', '--port=0x1'], 2, /missing required argument 'program'/],
   [['--name', 'list', 'run', '--port=1'], 2, /missing required argument 'program'/],
   [['register', '--name=a', '--port=1', '--meta=v'], 2, /must have the form KEY=VALUE, not "v"/],
   [['run', '--name=a', '--port=1', '--tag=', '--', '/'], 2, /non-empty strings/],

@@ -71,11 +71,27 @@ describe.skipIf(isMissing(...NEEDS))(suiteName('a job', ...NEEDS), () => {
       expect((await holder.waitForExit()).code).toBe(7)
     })
 
-    test('is reported as missing after nohup too', async () => {
+    test('fails to start after nohup too, if it is missing', async () => {
       const holder = start(['nohup', launcher, ...wordsOf(command), 'no-such-job'])
       expect((await holder.waitForExit()).code).toBe(1)
       expect(holder.stderr).toMatch(/^Error: cannot run no-such-job: no such program/)
     })
+  })
+
+  test.each([
+    ['/no/such/program', /^Error: cannot run \S+: no such program/],
+    ['/', /^Error: cannot run \/: it is not an executable file/],
+  ])('fails to start in its own session, and is not listed, if it is %s', async (path, error) => {
+    const holder = startJob('service run', path)
+    expect((await holder.waitForExit()).code).toBe(1)
+    expect(holder.stderr).toMatch(error)
+  })
+
+  test('inherits no file of the command or of its session leader', async () => {
+    const job = ['sh', '-c', 'ls /proc/$$/fd; true']
+    const alone = await outcomeOf(start(job))
+    expect(alone).toEqual([0, expect.stringMatching(/^0\n1\n/)])
+    expect(await outcomeOf(startJob('service run', ...job))).toEqual(alone)
   })
 
   test('dies of a hang-up without nohup', async () => {
@@ -117,7 +133,7 @@ describe.skipIf(isMissing(...NEEDS))(suiteName('a job', ...NEEDS), () => {
     expect(isRunning(helper)).toBe(true)
   })
 
-  test('is not awaited behind a wrapper if it ignores SIGTERM', async () => {
+  test('does not delay the command if it ignores SIGTERM behind a wrapper', async () => {
     const job = `sh -c 'trap "" TERM; echo job $$; exec sleep 1000 >&- 2>&-'; true`
     const holder = startJob('service run', 'sh', '-c', job)
     const pid = await pidOf(holder, 'job')
