@@ -1,8 +1,9 @@
 /** Turns a program's connection settings into those of the client. */
 
 import { isIP } from 'node:net'
-import { checkServerIdentity, createSecureContext, type SecureContextOptions } from 'node:tls'
+import { createSecureContext, type SecureContextOptions } from 'node:tls'
 import { isUint8Array } from 'node:util/types'
+import { checkIdentity } from '../tls/server-identity.ts'
 import { trustListsOf, type TrustLists } from '../tls/trust-lists.ts'
 import type { CertificateChecks, ClientTlsOptions, ClusterAddress } from './cluster-address.ts'
 import type { Credentials } from './dial-options.ts'
@@ -69,7 +70,7 @@ function checksOf(options: ClientTlsOptions): CertificateChecks {
   }
   if (!servername || isIP(servername) === 0) return checks
   // A handshake cannot name an IP address, but a certificate can.
-  const verify = check ?? checkServerIdentity
+  const verify = check ?? checkIdentity
   return { ...checks, servername: '', checkServerIdentity: (_, cert) => verify(servername, cert) }
 }
 

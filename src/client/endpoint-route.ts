@@ -4,6 +4,7 @@ import { once } from 'node:events'
 import { connect, isIP, isIPv4, type Socket } from 'node:net'
 import { connect as connectTls, type ConnectionOptions } from 'node:tls'
 import { setTcpOptions } from '../base/tcp-options.ts'
+import { checkIdentity } from '../tls/server-identity.ts'
 import { WRONG_NAMESAKE } from '../tls/trust-lists.ts'
 import { SilenceError } from './dial-errors.ts'
 import type { DialOptions } from './dial-options.ts'
@@ -141,6 +142,7 @@ async function secureSocket(
   for (let index = 0; ; index++) {
     const secureContext = contexts[index]
     const socket = connectTls({
+      checkServerIdentity: checkIdentity,
       ...options,
       ...defaults,
       ...checks,

@@ -3,6 +3,7 @@
 import { isIP, type LookupFunction } from 'node:net'
 import type { TLSSocket } from 'node:tls'
 import type { Logger } from '../base/ports.ts'
+import { checkIdentity } from './server-identity.ts'
 import { refusalOf } from './certificate-rules.ts'
 import { nodeTls } from './node-tls.ts'
 import { RenewedFiles } from './renewed-files.ts'
@@ -62,8 +63,7 @@ export class TlsDialer {
     const { settings, isUnchecked } = this.#dialing
     const { revoked } = this.#files.current()
     const { context, tryAnother } = this.#files.choose(`${host}:${port}`)
-    const { checkServerIdentity, connect } = nodeTls()
-    const socket = connect({
+    const socket = nodeTls().connect({
       host,
       port,
       ...(lookup && { lookup }),
@@ -74,7 +74,7 @@ export class TlsDialer {
       checkServerIdentity: (name, certificate) => {
         // Node returns the server's certificate only once: a second call finds none.
         const refusal = refusalOf(socket.getPeerX509Certificate(), settings, revoked)
-        return refusal === undefined ? checkServerIdentity(name, certificate) : new Error(refusal)
+        return refusal === undefined ? checkIdentity(name, certificate) : new Error(refusal)
       },
     })
     socket.on('error', ({ code }: NodeJS.ErrnoException) => code === WRONG_NAMESAKE && tryAnother())
