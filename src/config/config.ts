@@ -331,7 +331,7 @@ function toConfig(
     warningRequestMs: settings['warning-unary-request-duration'] || DEFAULT_WARNING_REQUEST_MS,
     metrics: settings.metrics,
     listenMetricsUrls: settings['listen-metrics-urls'],
-    tracing: tracingSettingsOf(settings),
+    tracing: tracingSettingsOf(settings, warnings),
     enablePprof: settings['enable-pprof'],
   }
 }

@@ -1,6 +1,8 @@
 /** The settings of --enable-distributed-tracing. */
 
+import { endpoint } from './flag-values.ts'
 import type { Settings } from './flags.ts'
+import { quoted } from './texts.ts'
 
 export interface TracingSettings {
   readonly address: string
@@ -11,10 +13,25 @@ export interface TracingSettings {
   readonly ratePerMillion: number
 }
 
-export function tracingSettingsOf(settings: Settings): TracingSettings | undefined {
+/** gRPC's name for an address that DNS resolves, which is what we do with every address. */
+const DNS_SCHEME = /^dns:\/\/\//
+
+/** A bad address turns tracing off: spans have keys, and must not go to a default address instead. */
+export function tracingSettingsOf(
+  settings: Settings,
+  warnings: string[],
+): TracingSettings | undefined {
   if (!settings['enable-distributed-tracing']) return undefined
+  const given = settings['distributed-tracing-address']
+  const address = endpoint(given.replace(DNS_SCHEME, ''))
+  if (!address.ok) {
+    warnings.push(
+      `tracing is off, because ${quoted(given)} is no collector's address: ${address.reason}`,
+    )
+    return undefined
+  }
   return {
-    address: settings['distributed-tracing-address'],
+    address: address.value,
     serviceName: settings['distributed-tracing-service-name'],
     instanceId: settings['distributed-tracing-instance-id'],
     ratePerMillion: settings['distributed-tracing-sampling-rate'],

@@ -12,8 +12,11 @@ export const SPANS_MAX = 2048
 const FULL_SPANS = 1536
 /** A batch is encoded in one turn. */
 const BATCH_SPANS = 256
-/** The wait for a batch to fill, and after a failure. */
-const PAUSE_MS = 200
+/** The wait for a batch to fill. */
+const FILL_MS = 200
+const RETRY_MS = 1000
+/** Spans wait for a collector that restarts. After this many failures in a row, each batch gets one try. */
+const TRIES_MAX = 30
 
 export const BEHIND = 'the collector does not keep up'
 
@@ -28,7 +31,8 @@ export class SpanQueue implements SpanProcessor {
   readonly #spans: ReadableSpan[] = []
   #timer: NodeJS.Timeout | undefined
   #isSending = false
-  #hasFailed = false
+  /** The failed exports since the last one that succeeded. */
+  #failures = 0
 
   constructor(ports: ExportPorts) {
     this.#ports = ports
@@ -53,20 +57,22 @@ export class SpanQueue implements SpanProcessor {
 
   #schedule(): void {
     if (this.#isSending || this.#spans.length === 0) return
-    if (this.#spans.length >= BATCH_SPANS && !this.#hasFailed) void this.#send()
-    else this.#timer ??= setTimeout(() => void this.#send(), PAUSE_MS).unref()
+    if (this.#spans.length >= BATCH_SPANS && this.#failures === 0) return void this.#send()
+    const pauseMs = this.#failures === 0 ? FILL_MS : RETRY_MS
+    this.#timer ??= setTimeout(() => void this.#send(), pauseMs).unref()
   }
 
   async #send(): Promise<void> {
     clearTimeout(this.#timer)
     this.#timer = undefined
     this.#isSending = true
+    const batch = this.#spans.splice(0, BATCH_SPANS)
     try {
-      await this.#ports.send(this.#spans.splice(0, BATCH_SPANS))
-      this.#hasFailed = false
+      await this.#ports.send(batch)
+      this.#failures = 0
     } catch (error) {
-      this.#hasFailed = true
-      this.#ports.onDropped(reasonOf(error))
+      if (++this.#failures < TRIES_MAX) this.#spans.unshift(...batch)
+      else this.#ports.onDropped(reasonOf(error))
     }
     this.#isSending = false
     this.#schedule()

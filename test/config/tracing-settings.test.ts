@@ -28,9 +28,21 @@ test.each(['--', '--experimental-'])('reads the tracing flags that start with %s
 })
 
 test.each([
+  ['dns:///jaeger:1', 'jaeger:1'],
+  ['xds:///jaeger', undefined],
+  ['a b', undefined],
+])('the address %s sends spans to %s', (given, address) => {
+  const { config, warnings } = start([
+    '--enable-distributed-tracing',
+    `--distributed-tracing-address=${given}`,
+  ])
+  expect(config.tracing?.address).toBe(address)
+  expect(warnings).toEqual(address ? [] : [expect.stringMatching(/^tracing is off/)])
+})
+
+test.each([
   ['enable-pprof', 'maybe'],
   ['enable-distributed-tracing', 'maybe'],
-  ['distributed-tracing-address', 'a b'],
   ['distributed-tracing-sampling-rate', '-1'],
   ['distributed-tracing-sampling-rate', '0.5'],
   ['distributed-tracing-sampling-rate', '1000001'],

@@ -36,10 +36,21 @@ test('holds a bounded number of spans for a hung collector, and sends them when 
   expect([queue.isFull, batches.length]).toEqual([false, 1 + SPANS_MAX / 256])
 })
 
-test('reports a failed batch, and pauses before the next', async () => {
+test('keeps its spans while the collector restarts', async () => {
+  let isUp = false
+  const { batches, drops } = filledQueue(20, async () => {
+    if (!isUp) throw new Error('refused')
+  })
+  await vi.advanceTimersByTimeAsync(1200)
+  isUp = true
+  await vi.advanceTimersByTimeAsync(10_000)
+  expect([batches, drops]).toEqual([[20, 20, 20], []])
+})
+
+test('drops and reports a batch after half a minute of failures, and pauses before the next', async () => {
   const { batches, drops } = filledQueue(1000, () => Promise.reject(new Error('refused')))
-  await vi.advanceTimersByTimeAsync(199)
-  expect(drops).toEqual(['refused'])
-  await vi.advanceTimersByTimeAsync(1)
-  expect(batches).toHaveLength(2)
+  await vi.advanceTimersByTimeAsync(28_999)
+  expect(drops).toEqual([])
+  await vi.advanceTimersByTimeAsync(1000)
+  expect([batches.length, drops]).toEqual([30, ['refused']])
 })

@@ -1,6 +1,6 @@
 /** Flags for logging, metrics, traces and profiles. */
 
-import { anyText, endpoint, logOutputs, oneOf, wholeNumber, type Parsed } from '../flag-values.ts'
+import { anyText, logOutputs, oneOf, wholeNumber, type Parsed } from '../flag-values.ts'
 import { logRotation } from '../log-rotation.ts'
 import { BOOLEAN, DURATION, HTTP_URLS, type Flag, choice } from './flag.ts'
 
@@ -70,8 +70,7 @@ export const MONITORING_FLAGS = {
     placeholder: 'address',
     default: 'localhost:4317',
     description: "the collector's host and port, for OTLP over gRPC",
-    parse: endpoint,
-    isLenient: true,
+    parse: anyText,
   },
   'distributed-tracing-service-name': {
     placeholder: 'name',
