@@ -23,7 +23,8 @@ COPY --from=build /opt/quorate /opt/quorate
 ENV PATH=/opt/quorate/bin:$PATH
 # etcd's image has its programs at these paths.
 RUN ln -s /opt/quorate/bin/quorate /usr/local/bin/etcd \
-    && ln -s /opt/quorate/lib/etcdctl /usr/local/bin/etcdctl
+    && ln -s /opt/quorate/lib/etcdctl /usr/local/bin/etcdctl \
+    && ln -s /opt/quorate/lib/etcdctl /usr/local/bin/etcdutl
 # The data directory is ./<name>.etcd.
 WORKDIR /data
 # A new volume takes its folder's owner. Files written for etcd use the first two.

@@ -9,6 +9,7 @@ import {
   sendReply,
   sendReplyIfRoom,
   type HttpBody,
+  type HttpHeaders,
   type HttpReply,
   type HttpRequest,
   type HttpResponse,
@@ -36,11 +37,13 @@ interface Reply {
   readonly body: string | Uint8Array
   readonly contentType: string
   readonly location?: string
+  readonly isGzip?: boolean
 }
 
-type Handler = (query: URLSearchParams) => Promise<Reply> | Reply
+type Handler = (query: URLSearchParams, headers: HttpHeaders) => Promise<Reply> | Reply
 
 const TEXT = 'text/plain; charset=utf-8'
+const ACCEPTS_GZIP = /\bgzip\b(?!\s*;\s*q=0(?:\.0*)?\s*(?:,|$))/i
 const JSON_TYPE = 'application/json'
 
 export class HttpApi {
@@ -48,6 +51,7 @@ export class HttpApi {
   readonly #metrics: Metrics
   /** Overlapping requests share one text, so that a burst of them cannot fill the memory. */
   readonly #scrapes = new SharedRun(async () => Buffer.from(await this.#metrics.scrape()))
+  readonly #compressedScrapes = new SharedRun(async () => compressed(await this.#scrapes.run()))
   readonly #membership: Membership
   readonly #logger: Logger
   readonly #routes: ReadonlyMap<string, Handler>
@@ -60,7 +64,7 @@ export class HttpApi {
     this.#routes = new Map<string, Handler>([
       ['/health', (query) => this.#healthReply(query)],
       ['/version', () => jsonReply(versionsOf(this.#membership.clusterVersion))],
-      ['/metrics', () => this.#metricsReply()],
+      ['/metrics', (_query, headers) => this.#metricsReply(headers)],
       ['/debug/vars', () => jsonReply(debugVariables(member.raftNode.status()))],
       ...this.#checkRoutes('livez', LIVEZ_CHECKS),
       ...this.#checkRoutes('readyz', [...READYZ_CHECKS, ...OPTIONAL_CHECKS]),
@@ -69,12 +73,11 @@ export class HttpApi {
 
   /** An HttpHandler. */
   handle(request: HttpRequest, _body: HttpBody, response: HttpResponse): void {
-    const { method, target } = request
-    this.#reply(method, target)
+    this.#reply(request)
       .then(
         (reply) => sendReplyIfRoom(request, response, toHttp(reply), errorReply(BUSY)),
         (error) => {
-          reportBug(request.account, error, this.#logger, { url: target })
+          reportBug(request.account, error, this.#logger, { url: request.target })
           const reply = { status: 500, body: 'Internal Server Error\n', contentType: TEXT }
           sendReply(response, toHttp(reply))
         },
@@ -82,7 +85,7 @@ export class HttpApi {
       .catch((error: unknown) => failClient(request.account, error))
   }
 
-  async #reply(method: string, target: string): Promise<Reply> {
+  async #reply({ method, target, headers }: HttpRequest): Promise<Reply> {
     // Load balancers use OPTIONS as a probe, and browsers as a CORS preflight.
     if (method === 'OPTIONS') return { status: 200, body: '', contentType: TEXT }
     const { pathname, searchParams } = readTarget(target)
@@ -95,7 +98,7 @@ export class HttpApi {
     if (method !== 'GET' && !(method === 'HEAD' && pathname === '/metrics')) {
       return { status: 405, body: 'Method Not Allowed\n', contentType: TEXT }
     }
-    return handler(searchParams)
+    return handler(searchParams, headers)
   }
 
   async #healthReply(query: URLSearchParams): Promise<Reply> {
@@ -115,8 +118,10 @@ export class HttpApi {
     return { status: 503, body: `${body}\n`, contentType: TEXT }
   }
 
-  async #metricsReply(): Promise<Reply> {
+  async #metricsReply(headers: HttpHeaders): Promise<Reply> {
     const { contentType } = this.#metrics.registry
+    if (ACCEPTS_GZIP.test(headers['accept-encoding'] ?? ''))
+      return { status: 200, body: await this.#compressedScrapes.run(), contentType, isGzip: true }
     return { status: 200, body: await this.#scrapes.run(), contentType }
   }
 
@@ -163,12 +168,19 @@ function jsonReply(content: object): Reply {
   return { status: 200, body: JSON.stringify(content), contentType: JSON_TYPE }
 }
 
-function toHttp({ status, body, contentType, location }: Reply): HttpReply {
+/** Compresses on the main thread, in about a millisecond, because a disk that hangs may block the pool. */
+async function compressed(text: Uint8Array): Promise<Uint8Array> {
+  const { gzipSync } = await import('node:zlib')
+  return gzipSync(text, { level: 1 })
+}
+
+function toHttp({ status, body, contentType, location, isGzip }: Reply): HttpReply {
   const headers = {
     'content-type': contentType,
     'x-content-type-options': 'nosniff',
     ...(status === 405 ? { allow: 'GET' } : {}),
     ...(location !== undefined && { location }),
+    ...(isGzip === true && { 'content-encoding': 'gzip', vary: 'accept-encoding' }),
   }
   return { status, headers, body }
 }

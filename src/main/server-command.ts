@@ -6,7 +6,7 @@
  *   2  invalid settings
  */
 
-import { readFileSync, statSync } from 'node:fs'
+import { readFileSync, statSync, writeFile } from 'node:fs'
 import type { Logger } from '../base/ports.ts'
 import { handleOutputErrors } from '../cli/output-errors.ts'
 import { parseCommandLine, type Config } from '../config/config.ts'
@@ -135,6 +135,7 @@ async function runServer(config: Config, log: Log, relaunch?: () => void): Promi
   // An unexpected error is a bug or a broken invariant. Carrying on could corrupt data.
   process.on('uncaughtException', (error) => exit('server stopped: unexpected error', error))
   process.on('unhandledRejection', (error) => exit('server stopped: unexpected error', error))
+  nameProcess()
   logMemoryBudget(config.memory, logger)
   const governor = governProcess(config.memory)
   const shutdown = new Shutdown(log, [...config.logOutputs, ...config.auth.auditOutputs])
@@ -155,6 +156,11 @@ async function runServer(config: Config, log: Log, relaunch?: () => void): Promi
   const urls = exposedUrls(bound, server.isAuthEnabled)
   if (urls.length > 0) logger.warn(EXPOSED, { urls })
   if (process.stderr.isTTY && config.logFormat !== 'json') process.stderr.write(firstSteps(bound))
+}
+
+/** Sets the name that `top` and `pgrep` show on Linux. Setting `process.title` would hide the flags. */
+function nameProcess(): void {
+  writeFile('/proc/self/comm', 'quorate', { flag: 'r+' }, () => undefined)
 }
 
 function logMemoryBudget(memory: MemoryBudget, logger: Logger): void {

@@ -59,10 +59,11 @@ describe('the image', () => {
     [['get', 'etcd'], 'quorate:get:etcd:'],
     [['etcd', '--name', 'n1'], 'etcd:--name:n1:'],
     [['etcdctl', 'version'], 'etcdctl:version:'],
+    [['etcdutl', 'snapshot', 'restore'], 'etcdutl:snapshot:restore:'],
     [['/bin/sh', '-c', 'etcd'], 'etcd:'],
   ] as const)('runs the command %j as %s', async ([command, expected]) => {
     const PATH = await temporaryDirectory()
-    for (const name of ['quorate', 'etcd', 'etcdctl']) {
+    for (const name of ['quorate', 'etcd', 'etcdctl', 'etcdutl']) {
       writeFileSync(join(PATH, name), `#!/bin/sh\nprintf %s: ${name} "$@"`, { mode: 0o755 })
     }
     const entrypoint = join(ROOT, 'deploy/docker', basename(argumentsOf('ENTRYPOINT').join()))
