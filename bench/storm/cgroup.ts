@@ -82,6 +82,11 @@ export class Cgroups {
     return /^oom_kill [1-9]/m.test(readFileSync(this.#memoryEvents, 'latin1'))
   }
 
+  /** Moves a running process into the groups. */
+  add(pid: number): void {
+    for (const folder of this.#folders) set(folder, 'cgroup.procs', pid)
+  }
+
   /** Returns a command that joins the groups first, so that the program sees its limit at startup. */
   around(command: readonly string[]): string[] {
     const joinGroup = ['sh', '-c', 'echo $$ > "$0/cgroup.procs" && exec "$@"']

@@ -72,8 +72,54 @@ groups:
           summary: '{{ or $labels.name $labels.server_id }} stays behind its leader, and is {{ if lt $value 0.5 }}not {{ end }}catching up'
           runbook: docs/outages.md#the-cluster-is-slow
 
+      - alert: QuorateShortOfCpu
+        expr: avg_over_time(quorate_cpu_throttled_ratio{job=~".*quorate.*"}[2m]) >= 0.25
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: 'a CPU limit throttles {{ $labels.instance }} in {{ $value | humanizePercentage }} of its periods'
+          runbook: docs/outages.md#the-cluster-is-slow
+
+      - alert: QuorateLostFile
+        expr: quorate_lost_files{job=~".*quorate.*"} > 0
+        labels: { severity: critical }
+        annotations:
+          summary: '{{ $labels.instance }} has lost a file of its data directory, and will not start again'
+          runbook: docs/outages.md#a-file-was-deleted
+
+      - alert: QuorateDiskLow
+        expr: quorate_disk_free_bytes{job=~".*quorate.*"} < quorate_disk_reserve_bytes
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: 'the disk of {{ $labels.instance }} has only {{ $value | humanize }}B free'
+          runbook: docs/outages.md#a-disk-is-full
+
+      # Tools renew short-lived certificates with a third of their life left. A CA file may list retired CAs.
+      - alert: QuorateCertificateExpiring
+        expr: >-
+          quorate_tls_certificate_expiry_timestamp_seconds{job=~".*quorate.*"} - time() < clamp_max(0.2 *
+          (quorate_tls_certificate_expiry_timestamp_seconds - quorate_tls_certificate_start_timestamp_seconds), 2592000)
+          unless quorate_tls_certificate_expiry_timestamp_seconds{role="trusted"} < time()
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: 'the certificate "{{ $labels.subject }}" on the {{ $labels.port }} port of {{ $labels.instance }} expires in {{ $value | humanizeDuration }}'
+          runbook: docs/outages.md#expired-certificates
+
+      - alert: QuorateCertificateReloadFailed
+        expr: quorate_tls_reload_failed{job=~".*quorate.*"} == 1
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: '{{ $labels.instance }} cannot load the TLS files of its {{ $labels.port }} port, and uses earlier ones'
+          runbook: docs/outages.md#expired-certificates
+
+      # A CPU limit also delays syncs and round trips.
       - alert: QuorateSlowDisk
-        expr: histogram_quantile(0.99, rate(etcd_disk_wal_fsync_duration_seconds_bucket[5m])) > 0.1
+        expr: >-
+          histogram_quantile(0.99, rate(etcd_disk_wal_fsync_duration_seconds_bucket[5m])) > 0.1
+          unless on (job, instance) max_over_time(quorate_cpu_throttled_ratio[5m]) >= 0.25
         for: 10m
         labels: { severity: warning }
         annotations:
@@ -81,7 +127,9 @@ groups:
           runbook: docs/outages.md#the-cluster-is-slow
 
       - alert: QuorateSlowNetwork
-        expr: histogram_quantile(0.99, rate(etcd_network_peer_round_trip_time_seconds_bucket[5m])) > 0.15
+        expr: >-
+          histogram_quantile(0.99, rate(etcd_network_peer_round_trip_time_seconds_bucket[5m])) > 0.15
+          unless on (job) max_over_time(quorate_cpu_throttled_ratio[5m]) >= 0.25
         for: 10m
         labels: { severity: warning }
         annotations:
@@ -131,7 +179,9 @@ groups:
           runbook: docs/outages.md#a-member-runs-out-of-memory
 
       - alert: QuorateOverloaded
-        expr: nodejs_eventloop_lag_p99_seconds > 0.1 and on (job, instance) etcd_server_id
+        expr: >-
+          nodejs_eventloop_lag_p99_seconds > 0.1 and on (job, instance) etcd_server_id
+          unless on (job, instance) quorate_cpu_throttled_ratio >= 0.25
         for: 5m
         labels: { severity: warning }
         annotations:

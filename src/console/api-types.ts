@@ -317,6 +317,7 @@ export interface DiagnosisResponse {
 export interface Finding {
   readonly check:
     | ('reachability' | 'identity' | 'leader' | 'voters' | 'lag' | 'versions' | 'standby')
+    | ('files' | 'cpu' | 'space')
     | ('alarms' | 'quota' | 'folders' | 'compaction' | 'disk' | 'jobs' | 'schemas')
     | ('clients' | 'certificates' | 'access')
   readonly severity: 'warning' | 'critical'

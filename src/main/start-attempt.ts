@@ -30,7 +30,7 @@ import type { Log } from '../server/monitoring/logger.ts'
 import { PeerMetrics } from '../server/monitoring/peer-metrics.ts'
 import { ProcessMetrics } from '../server/monitoring/process-metrics.ts'
 import { openFilesLimit } from '../server/monitoring/open-files.ts'
-import { registerSharedCaNames } from '../server/monitoring/tls-metrics.ts'
+import { watchHost, type WatchedParts } from './host-ports.ts'
 import { MemberServer } from '../server/server.ts'
 import { delay } from '../server/turn.ts'
 import { readForceFlag, type ForceFlag } from '../recovery/start/force-flag.ts'
@@ -201,14 +201,18 @@ export class StartAttempt {
     observer.register(registry)
     if (peers.transport.closed) server.metrics.closedConnections.add(peers.transport.closed)
     if (this.#surroundings.ownsProcess) server.metrics.process = new ProcessMetrics(registry)
-    return this.#serve(addresses, early, server, storage, diagnostics).finally(closeEarly)
+    return this.#serve(
+      addresses,
+      early,
+      { server, storage, peers: peers.transport },
+      diagnostics,
+    ).finally(closeEarly)
   }
 
   async #serve(
     addresses: Addresses,
     early: EarlyClients,
-    server: MemberServer,
-    storage: OpenedStorage,
+    { server, storage, peers }: Omit<WatchedParts, 'sockets'>,
     diagnostics: Diagnostics,
   ): Promise<AttemptResult> {
     const { config } = addresses
@@ -226,7 +230,7 @@ export class StartAttempt {
     if (!listening.ok) return listening
     const { sockets } = listening
     this.#closers.push(() => sockets.close(0))
-    registerSharedCaNames(server.metrics.registry, () => sockets.sharedCaNameCount)
+    watchHost({ server, storage, peers, sockets }, this.#surroundings, log.logger('server'))
     let dns: DnsSockets | undefined
     if (config.listenDnsUrls.length > 0) {
       const { DnsSockets: Dns } = await import('./listeners/dns-sockets.ts')

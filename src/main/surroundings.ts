@@ -212,7 +212,7 @@ export async function openStorage(
     'direct-writes': stores.storage.log.isDirect === true,
     'took-ms': Math.round(CLOCK.nowMs() - startMs),
   })
-  return stores
+  return { ok: true, storage: { ...stores.storage, paths: opened.directory } }
 }
 
 /** Self-signed certificates are kept in the data directory, as in etcd. */

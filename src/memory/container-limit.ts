@@ -6,6 +6,7 @@
 import { readFileSync } from 'node:fs'
 import { posix } from 'node:path'
 
+const ROOT = '/sys/fs/cgroup'
 const INHERITED = /^hierarchical_memory_limit (\d+)$/m
 
 /** The file in which the kernel counts a group's socket buffers. The pattern captures the bytes. */
@@ -16,12 +17,10 @@ export interface SocketCounter {
 
 const VERSIONS = {
   1: {
-    root: '/sys/fs/cgroup/memory',
     limits: ['memory.limit_in_bytes'],
     sockets: { path: 'memory.kmem.tcp.usage_in_bytes', pattern: /^(\d+)/ },
   },
   2: {
-    root: '/sys/fs/cgroup',
     limits: ['memory.max', 'memory.high'],
     sockets: { path: 'memory.stat', pattern: /^sock (\d+)$/m },
   },
@@ -46,19 +45,27 @@ export function socketCounter(read = readOrEmpty): SocketCounter | undefined {
     .find(({ path, pattern }) => pattern.test(read(path)))
 }
 
-/** Lists the folders upward. A container may see its own group at the root, and none of the others. */
 function ownGroups(read: typeof readOrEmpty) {
-  const groups = [...read('/proc/self/cgroup').matchAll(/^\d+:([^:]*):(\/.*)$/gm)]
-  const pathOf = (controller: string): string | undefined =>
-    groups.find(([, names = '']) => names.split(',').includes(controller))?.[2]
-  const version = VERSIONS[pathOf('memory') === undefined ? 2 : 1]
-  const upward = (path: string): string[] =>
-    path === '/' ? [path] : [path, ...upward(posix.dirname(path))]
-  const paths = upward(pathOf('memory') ?? pathOf('') ?? '/')
-  return { ...version, folders: paths.map((path) => posix.join(version.root, path)) }
+  const folders = groupFolders('memory', read)
+  return { ...VERSIONS[folders.at(-1) === `${ROOT}/` ? 2 : 1], folders }
 }
 
-function readOrEmpty(path: string): string {
+/**
+ * Lists the folders of the process's group for a controller, and of the groups above it. A container
+ * may see its own group at the root, and none of the others.
+ */
+export function groupFolders(controller: 'memory' | 'cpu', read = readOrEmpty): string[] {
+  const groups = [...read('/proc/self/cgroup').matchAll(/^\d+:([^:]*):(\/.*)$/gm)]
+  const pathOf = (name: string): string | undefined =>
+    groups.find(([, names = '']) => names.split(',').includes(name))?.[2]
+  // Version 1 has a tree for each controller, and version 2 has one for all.
+  const root = pathOf(controller) === undefined ? ROOT : `${ROOT}/${controller}`
+  const upward = (path: string): string[] =>
+    path === '/' ? [path] : [path, ...upward(posix.dirname(path))]
+  return upward(pathOf(controller) ?? pathOf('') ?? '/').map((path) => posix.join(root, path))
+}
+
+export function readOrEmpty(path: string): string {
   try {
     return readFileSync(path, 'latin1')
   } catch {

@@ -13,6 +13,7 @@ import { CountedWarnings } from '../base/counted-warnings.ts'
 import type { Clock, LogFields, Logger } from '../base/ports.ts'
 import { remoteAddressOf } from '../base/remote-address.ts'
 import type { MemberId } from '../raft/types.ts'
+import type { TlsStatus } from '../tls/renewed-files.ts'
 import { TlsAcceptor } from '../tls/tls-acceptor.ts'
 import type { TlsSettings } from '../tls/tls-settings.ts'
 import type { ClosedPeers, PeerLimit } from './closed-peers.ts'
@@ -155,6 +156,10 @@ export class Acceptor {
         resolve(undefined)
       })
     })
+  }
+
+  get tlsStatus(): TlsStatus | undefined {
+    return this.#tls?.status
   }
 
   /** Sets up TLS. Returns an error message if the settings are unusable. */

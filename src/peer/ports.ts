@@ -3,6 +3,7 @@
  * tests, and one contract suite runs against both.
  */
 
+import type { TlsStatus } from '../tls/renewed-files.ts'
 import type { ClosedPeers } from './closed-peers.ts'
 import type { BackendRecord } from '../base/ports.ts'
 import type { MemberId, Message, MsgSnap } from '../raft/types.ts'
@@ -76,6 +77,8 @@ export interface TransportEvents {
 export interface Transport {
   /** Counts the connections closed for exceeding a limit; absent if there are no sockets. */
   readonly closed?: ClosedPeers
+  /** Undefined if it does not listen with TLS. */
+  readonly tlsStatus?: TlsStatus | undefined
   /**
    * Sets the recorded members, which may include this one. The transport also answers peers at the
    * URLs that they announce (address-book.ts). New URLs apply to the next connection.

@@ -13,6 +13,7 @@ import { assert } from '../base/assert.ts'
 import type { MemberId, Message } from '../raft/types.ts'
 import type { TlsDialer } from '../tls/tls-dialer.ts'
 import type { TlsSettings } from '../tls/tls-settings.ts'
+import type { TlsStatus } from '../tls/renewed-files.ts'
 import { Acceptor, type ListenUrl } from './acceptor.ts'
 import { AddressBook } from './address-book.ts'
 import { newClosedPeers, type ClosedPeers } from './closed-peers.ts'
@@ -118,6 +119,10 @@ export class TcpTransport implements Transport {
   /** The bound ports, in URL order. */
   get ports(): readonly number[] {
     return this.#acceptor?.ports ?? []
+  }
+
+  get tlsStatus(): TlsStatus | undefined {
+    return this.#acceptor?.tlsStatus
   }
 
   setPeers(peers: readonly Peer[]): void {

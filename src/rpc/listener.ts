@@ -28,6 +28,7 @@ import { sendReply, type HttpHandler } from './http-exchange.ts'
 import { Http1Server } from './http1-server.ts'
 import type { Http1Limits } from './http1/connection.ts'
 import { KeepAlivePacer } from './keep-alive-pacer.ts'
+import type { TlsStatus } from '../tls/renewed-files.ts'
 import { TlsAcceptor } from '../tls/tls-acceptor.ts'
 import type { TlsSettings } from '../tls/tls-settings.ts'
 import { plainAddress } from '../tls/address-check.ts'
@@ -237,8 +238,8 @@ export class Listener {
     })
   }
 
-  get sharedCaNames(): readonly string[] {
-    return this.#tls?.sharedCaNames ?? []
+  get tlsStatus(): TlsStatus | undefined {
+    return this.#tls?.status
   }
 
   /** Sets up TLS. Returns an error message if the settings are unusable. */

@@ -204,7 +204,12 @@ function buildCore({ storage, member, options, onCommit, overdueMs }: PartsInput
     memberId,
     isReachable: (id) => transport.activeSinceMs(id) !== undefined,
   })
-  const slowRequests = new SlowRequests(options, clock, logger)
+  const slowRequests = new SlowRequests(
+    options,
+    clock,
+    logger,
+    () => metrics.host?.isShortOfCpu === true,
+  )
   state.observeWrites((seconds) => metrics.disk.backendCommit.observe(seconds))
   const standbyHealth = new StandbyHealth(applier.standby, clock, time)
   const instruments = { metrics, operations, figures, elections, slowRequests, standbyHealth }

@@ -267,6 +267,7 @@ export class MemberServer {
     const { clock, ageClock, pause } = this.#options
     const parts = this.#parts
     this.metrics.process?.onTick(lateMs)
+    this.metrics.host?.tick()
     for (const job of this.jobs) job.tick()
     if (pause?.allowsTick() === false) return parts.leaseLoop.skipTick(afterMs, lateMs)
     parts.consensus.tick(afterMs, lateMs)

@@ -17,6 +17,7 @@ import {
   type ReadFile,
   type TlsFiles,
   type TlsMaterial,
+  type UsedCertificate,
 } from './tls-files.ts'
 import type { TlsSettings } from './tls-settings.ts'
 
@@ -24,6 +25,14 @@ export type OpenedFiles =
   | { readonly ok: true; readonly files: RenewedFiles }
   /** One sentence. */
   | { readonly ok: false; readonly message: string }
+
+export interface TlsStatus {
+  readonly certificates: readonly UsedCertificate[]
+  /** The names that several trusted CAs share. */
+  readonly sharedCaNames: readonly string[]
+  /** Whether the files on disk are unusable, so that earlier ones are in use. */
+  readonly hasFailed: boolean
+}
 
 export type RenewalLogger = Pick<Logger, 'info' | 'warn'>
 
@@ -64,6 +73,7 @@ export class RenewedFiles {
   #version: string | undefined
   /** A check has timed out, and is still running. */
   #isOverdue = false
+  #hasFailed = false
 
   /** Reads nothing until the first `refresh`. */
   constructor(settings: TlsSettings, logger: RenewalLogger) {
@@ -78,6 +88,13 @@ export class RenewedFiles {
     files.#version = versionOf(files.#paths.map(fileVersionSync))
     files.#loaded = load(settings, cachedReader(readFileSync))
     return files.#loaded.ok ? { ok: true, files } : files.#loaded
+  }
+
+  /** The state as of the last check. It also starts a check, because no handshake may come for days. */
+  get status(): TlsStatus {
+    void this.refresh()
+    const { certificates, sharedNames: sharedCaNames } = this.current()
+    return { certificates, sharedCaNames, hasFailed: this.#hasFailed }
   }
 
   /** Resolves once every earlier change of the files is in use, or the check is overdue. */
@@ -130,6 +147,7 @@ export class RenewedFiles {
     if (version === this.#version && this.#loaded.ok) return
     this.#version = version
     const read = load(this.#settings, await readAll(this.#paths))
+    this.#hasFailed = !read.ok
     if (!this.#loaded.ok) {
       this.#loaded = read
     } else if (read.ok) {

@@ -20,7 +20,7 @@ import {
 import { refusalOf } from './certificate-rules.ts'
 import { failureText } from './handshake-failure.ts'
 import { nodeTls } from './node-tls.ts'
-import { RenewedFiles } from './renewed-files.ts'
+import { RenewedFiles, type TlsStatus } from './renewed-files.ts'
 import { ShortWrites } from './short-writes.ts'
 import { needsClientCertificate, type TlsSettings } from './tls-settings.ts'
 import { NAMESAKE_REMEDY, namesakeProblem, WRONG_NAMESAKE } from './trust-lists.ts'
@@ -97,10 +97,8 @@ export class TlsAcceptor {
     return { ok: true, acceptor: new TlsAcceptor(options, opened.files) }
   }
 
-  /** The names that several trusted CAs share. A call also checks the files, for the next one. */
-  get sharedCaNames(): readonly string[] {
-    void this.#files.refresh()
-    return this.#files.current().sharedNames
+  get status(): TlsStatus {
+    return this.#files.status
   }
 
   accept(socket: Socket): void {

@@ -18,7 +18,18 @@ export type ReadFile = (path: string) => string | Buffer
 /** The settings that name files. */
 export type FileSetting = 'certFile' | 'keyFile' | 'trustedCaFile' | 'crlFile'
 
+export interface UsedCertificate {
+  /** `own` is the certificate to present, `issuer` the rest of its chain, and `trusted` a CA to accept. */
+  readonly role: 'own' | 'issuer' | 'trusted'
+  /** The common name, which may be empty. */
+  readonly name: string
+  readonly serial: string
+  readonly validFromMs: number
+  readonly validToMs: number
+}
+
 export interface TlsMaterial extends Omit<TrustLists, 'lists'> {
+  readonly certificates: readonly UsedCertificate[]
   /** The usual one, and one more for each CA that a namesake hides in it. */
   readonly contexts: readonly [SecureContext, ...SecureContext[]]
   /** Revoked serial numbers, normalized by `comparableSerial`. */
@@ -51,12 +62,17 @@ export function readTlsFiles(settings: TlsSettings, reader: ReadFile): TlsFiles 
     const names = cipherSuites.length === 0 ? Object.keys(TLS_CIPHERS) : cipherSuites
     const known = names.map(opensslCipher).filter((name) => name)
     const ciphers = new Set([...TLS13_CIPHERS, ...known])
-    const identity = certFile === '' ? {} : readIdentity(settings, readFile)
-    const authorities = trustedCaFile === '' ? [] : readAuthorities(trustedCaFile, readFile)
+    const { chain = [], ...identity } = certFile === '' ? {} : readIdentity(settings, readFile)
+    const authorities =
+      trustedCaFile === '' ? [] : certificatesIn('trustedCaFile', trustedCaFile, readFile)
+    const certificates = [
+      ...chain.map((one, index) => described(one, index === 0 ? 'own' : 'issuer')),
+      ...authorities.map((one) => described(one, 'trusted')),
+    ]
     const {
       lists: [usual = [], ...others],
       ...trust
-    } = trustListsOf(authorities)
+    } = trustListsOf(authorities.map(String))
     const contextOf = (ca: readonly string[]): SecureContext =>
       nodeTls().createSecureContext({
         ...identity,
@@ -75,7 +91,7 @@ export function readTlsFiles(settings: TlsSettings, reader: ReadFile): TlsFiles 
           (inspectsCertificates(settings) ? constants.SSL_OP_NO_TICKET : 0),
       })
     const contexts = [contextOf(usual), ...others.map(contextOf)] as const
-    return { ok: true, contexts, ...trust, revoked: readRevoked(crlFile, readFile) }
+    return { ok: true, certificates, contexts, ...trust, revoked: readRevoked(crlFile, readFile) }
   } catch (error) {
     if (error instanceof Unusable) {
       return { ok: false, message: error.message, setting: error.setting }
@@ -116,14 +132,18 @@ function read(setting: FileSetting, path: string, readFile: ReadFile): Buffer {
 function readIdentity(
   { certFile, keyFile }: TlsSettings,
   readFile: ReadFile,
-): { readonly cert: string; readonly key: string } {
+): { readonly cert: string; readonly key: string; readonly chain: readonly X509Certificate[] } {
   const certificates = certificatesIn('certFile', certFile, readFile)
   const keys = keysIn(keyFile, readFile)
   for (const key of keys) {
     const own = certificates.find((certificate) => certificate.checkPrivateKey(key))
     if (own === undefined) continue
-    const cert = chainFrom(own, certificates).map(String).join('')
-    return { cert, key: key.export({ type: 'pkcs8', format: 'pem' }).toString() }
+    const chain = chainFrom(own, certificates)
+    return {
+      chain,
+      cert: chain.map(String).join(''),
+      key: key.export({ type: 'pkcs8', format: 'pem' }).toString(),
+    }
   }
   throw new Unusable(
     'keyFile',
@@ -172,8 +192,10 @@ function keysIn(path: string, readFile: ReadFile): readonly KeyObject[] {
   }
 }
 
-function readAuthorities(path: string, readFile: ReadFile): string[] {
-  return certificatesIn('trustedCaFile', path, readFile).map(String)
+function described(certificate: X509Certificate, role: UsedCertificate['role']): UsedCertificate {
+  const { subject, serialNumber: serial, validFrom, validTo } = certificate
+  const name = /^CN=(.*)$/m.exec(subject)?.[1] ?? ''
+  return { role, name, serial, validFromMs: Date.parse(validFrom), validToMs: Date.parse(validTo) }
 }
 
 function readRevoked(path: string, readFile: ReadFile): ReadonlySet<string> {

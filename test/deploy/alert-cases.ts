@@ -1,5 +1,7 @@
 /** Failures and their lookalikes as Prometheus sees them, each with exactly the alerts that fire. */
 
+import { SHORT_OF_CPU_SHARE } from '../../src/client/diagnosis/facts.ts'
+
 /** Values by series, in promtool's notation, with one sample a minute. */
 export type Series = Readonly<Record<string, string>>
 
@@ -90,6 +92,15 @@ function limit(alert: string, bad: number, good: number, of: (n: number) => Seri
 
 const gauge = (name: string) => (value: number) => ({ [ofPod(name)]: steady(value) })
 
+const THROTTLED = 'quorate_cpu_throttled_ratio'
+
+/** A case starts at day 0. */
+function certificate(role: string, fromDay: number, toDay: number): Series {
+  const series = (time: string): string =>
+    ofPod(`quorate_tls_certificate_${time}_timestamp_seconds`, 0, `, role="${role}"`)
+  return { [series('start')]: steady(fromDay * 86_400), [series('expiry')]: steady(toDay * 86_400) }
+}
+
 const MEMBER_CASES: readonly AlertCase[] = [
   when('a healthy cluster', {}),
   ...limit('ConnectionsRefused', 1, 0, (step) => ({
@@ -122,6 +133,27 @@ const MEMBER_CASES: readonly AlertCase[] = [
     [ofPod('quorate_follower_behind_seconds', 0, ', server_id="2", name="n2"')]: steady(seconds),
     [ofPod('quorate_follower_gaining', 0, ', server_id="2", name="n2"')]: steady(0),
   })),
+  ...limit('ShortOfCpu', SHORT_OF_CPU_SHARE, SHORT_OF_CPU_SHARE - 0.01, gauge(THROTTLED)),
+  when(
+    'a CPU limit that delays syncs, round trips and the event loop',
+    {
+      ...gauge(THROTTLED)(0.5),
+      ...histogram('etcd_disk_wal_fsync_duration_seconds', 0.2, 0.4),
+      ...histogram('etcd_network_peer_round_trip_time_seconds', 0.2, 0.4),
+      ...gauge('nodejs_eventloop_lag_p99_seconds')(0.2),
+    },
+    'ShortOfCpu',
+  ),
+  ...limit('LostFile', 1, 0, gauge('quorate_lost_files')),
+  ...limit('DiskLow', 99, 100, (bytes) => ({
+    ...gauge('quorate_disk_free_bytes')(bytes),
+    ...gauge('quorate_disk_reserve_bytes')(100),
+  })),
+  ...limit('CertificateReloadFailed', 1, 0, gauge('quorate_tls_reload_failed')),
+  ...limit('CertificateExpiring', 29, 31, (days) => certificate('own', days - 365, days)),
+  ...limit('CertificateExpiring', 1, 2, (days) => certificate('own', days - 6, days)),
+  when('a certificate that has expired', certificate('own', -365, -1), 'CertificateExpiring'),
+  when('a retired CA', certificate('trusted', -365, -1)),
   ...limit('SlowDisk', 0.2, 0.02, (s) =>
     histogram('etcd_disk_wal_fsync_duration_seconds', s, 2 * s),
   ),

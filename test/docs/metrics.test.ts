@@ -14,7 +14,7 @@ import { standbyMetrics } from '../../src/standby/standby-metrics.ts'
 import { Datacenters } from '../../src/discovery/datacenters.ts'
 import { DnsCounts } from '../../src/discovery/dns/dns-counts.ts'
 import { ProcessMetrics } from '../../src/server/monitoring/process-metrics.ts'
-import { registerSharedCaNames } from '../../src/server/monitoring/tls-metrics.ts'
+import { HostWatch } from '../../src/server/monitoring/host-watch.ts'
 import { PeerMetrics } from '../../src/server/monitoring/peer-metrics.ts'
 import { memoryBudgetOf } from '../../src/memory/budget.ts'
 import { ResponsePool } from '../../src/rpc/pools/response-pool.ts'
@@ -47,7 +47,15 @@ registerBackupRisks(registry, () => ({
   hasKey: false,
   isEncrypted: false,
 }))
-registerSharedCaNames(registry, () => 0)
+new HostWatch({
+  cpu: undefined,
+  syncs: () => view.metrics.disk.syncs,
+  diskSpace: async () => undefined,
+  lostFiles: async () => [],
+  tls: () => new Map(),
+  clock: view.clock,
+  logger: recordingLogger(),
+}).register(registry)
 registerAccountGauges(registry, unlimitedGovernor())
 registerLoadGauges(
   registry,

@@ -4,14 +4,18 @@ import { backupSummary, type BackupSummary } from './backup-summary.ts'
 import { clients } from './client-rules.ts'
 import type { ClusterFacts } from './facts.ts'
 import { folders } from './folder-rules.ts'
+import { cpu, files, space } from './host-rules.ts'
 import { jobs } from './job-rules.ts'
 import { identity, lag, leader, reachability, standby, versions, voters } from './member-rules.ts'
 import { access, certificates } from './security-rules.ts'
 import { alarms, compaction, disk, quota, schemas } from './storage-rules.ts'
 import type { Gap, Problem } from './verdict.ts'
 
-/** Scripts rely on these names. */
+/** Scripts rely on these names. Causes come before the checks that would show their effects. */
 const RULES = {
+  files,
+  cpu,
+  space,
   reachability,
   identity,
   leader,

@@ -104,6 +104,8 @@ export interface MetricFacts {
   readonly standbyLagSeconds?: number | undefined
   /** The log's syncs since the server started, and how many took longer than SLOW_SYNC_MS. */
   readonly syncs: { readonly count: number; readonly slow: number } | undefined
+  /** Undefined for etcd, and up to 0.10.0. */
+  readonly host?: HostFacts | undefined
   readonly jobs?: readonly JobFacts[]
   /** Only the leader has it, with --backup-to. */
   readonly backup?: BackupFacts | undefined
@@ -119,6 +121,20 @@ export interface MetricFacts {
   /** Former keys that a member lacks, each with the last state that needs it. Only the leader knows. */
   readonly missingKeys?: readonly { readonly key: string; readonly untilMs: number }[]
 }
+
+/** The state of a member's machine, as that member sees it. */
+export interface HostFacts {
+  readonly throttledPercent: number
+  /** Both are 0 if the file system does not report them. */
+  readonly diskFreeBytes: number
+  readonly diskReserveBytes: number
+  readonly lostFiles: number
+  /** `client` or `peer`, if the TLS files of that port cannot be loaded. */
+  readonly staleTlsPorts: readonly string[]
+}
+
+/** A member is short of CPU time if its limit throttles it in this share of the periods. */
+export const SHORT_OF_CPU_SHARE = 0.25
 
 export interface ClientFacts {
   readonly found: readonly ShortageFacts[]

@@ -3,6 +3,7 @@
 import { NAMESAKE_EFFECT, NAMESAKE_REMEDY, namesakeProblem } from '../../tls/trust-lists.ts'
 import { placeOf } from '../endpoint-address.ts'
 import type { CertificateFacts, ClusterFacts } from './facts.ts'
+import { tlsReloads } from './host-rules.ts'
 import { critical, eachServer, listed, warning, type Verdict } from './verdict.ts'
 
 const DAY_MS = 24 * 60 * 60 * 1000
@@ -35,7 +36,7 @@ export function certificates(facts: ClusterFacts): Verdict[] {
     if (validToMs - nowMs > noticeMs) return []
     return warning(`${subject} expires on ${timeText(validToMs)}.`, advice)
   })
-  return [...problems, ...namesakes(facts), ...gaps]
+  return [...tlsReloads(facts), ...problems, ...namesakes(facts), ...gaps]
 }
 
 /** A server that refuses us shows no metrics, and then our own file is the best guess at its file. */

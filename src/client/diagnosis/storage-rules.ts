@@ -104,7 +104,7 @@ export function compaction({ servers }: ClusterFacts): Verdict[] {
     return revision - compacted > MAX_HISTORY ? [warning(problem, advice)] : []
   }
   if (revision <= MAX_UNCOMPACTED) {
-    return [{ reason: 'servers do not report the setting, and the history is too short to tell' }]
+    return [{ reason: 'the history is too short to tell whether anything compacts it' }]
   }
   return [
     warning(`The history of ${grouped(revision)} revisions has never been compacted.`, advice),

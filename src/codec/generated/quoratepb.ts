@@ -2754,6 +2754,7 @@ export interface MemberReport {
   readonly watches: readonly KeyWatch[]
   readonly watchCount: number
   readonly memory: MemoryReport | undefined
+  readonly host: HostReport | undefined
 }
 
 export interface MemberReportInput {
@@ -2777,6 +2778,7 @@ export interface MemberReportInput {
   watches?: readonly KeyWatchInput[] | undefined
   watchCount?: number | undefined
   memory?: MemoryReportInput | undefined
+  host?: HostReportInput | undefined
 }
 
 export function readMemberReport(reader: Reader): MemberReport {
@@ -2800,6 +2802,7 @@ export function readMemberReport(reader: Reader): MemberReport {
   const watches: KeyWatch[] = []
   let watchCount = 0
   let memory: MemoryReport | undefined
+  let host: HostReport | undefined
   while (reader.pos < reader.end) {
     const tag = reader.tag()
     switch (tag) {
@@ -2884,6 +2887,12 @@ export function readMemberReport(reader: Reader): MemberReport {
         reader.leave(outer)
         break
       }
+      case 0xc2: {
+        const outer = reader.enter()
+        host = readHostReport(reader)
+        reader.leave(outer)
+        break
+      }
       default:
         reader.skip(tag)
     }
@@ -2909,6 +2918,7 @@ export function readMemberReport(reader: Reader): MemberReport {
     watches,
     watchCount,
     memory,
+    host,
   }
 }
 
@@ -2934,6 +2944,7 @@ export function sizeOfMemberReport(message: MemberReportInput): number {
     watches,
     watchCount,
     memory,
+    host,
   } = message
   let size = 0
   if (release !== undefined && release.length !== 0) {
@@ -2996,6 +3007,9 @@ export function sizeOfMemberReport(message: MemberReportInput): number {
   if (memory !== undefined) {
     size += 2 + sizeOfDelimited(sizeOfMemoryReport(memory))
   }
+  if (host !== undefined) {
+    size += 2 + sizeOfDelimited(sizeOfHostReport(host))
+  }
   return size
 }
 
@@ -3021,8 +3035,17 @@ export function writeMemberReport(buffer: Buffer, end: number, message: MemberRe
     watches,
     watchCount,
     memory,
+    host,
   } = message
   let pos = end
+  if (host !== undefined) {
+    {
+      const start = writeHostReport(buffer, pos, host)
+      pos = writeLength(buffer, start, pos - start)
+      buffer[--pos] = 0x01
+      buffer[--pos] = 0xc2
+    }
+  }
   if (memory !== undefined) {
     {
       const start = writeMemoryReport(buffer, pos, memory)
@@ -3152,6 +3175,113 @@ export function encodeMemberReport(message: MemberReportInput): Uint8Array {
   const size = sizeOfMemberReport(message)
   const buffer = Buffer.allocUnsafe(size)
   return finish(buffer, writeMemberReport(buffer, size, message))
+}
+
+export interface HostReport {
+  readonly throttledPercent: number
+  readonly diskFreeBytes: number
+  readonly diskReserveBytes: number
+  readonly lostFiles: number
+  readonly staleTlsPorts: readonly string[]
+}
+
+export interface HostReportInput {
+  throttledPercent?: number | undefined
+  diskFreeBytes?: number | undefined
+  diskReserveBytes?: number | undefined
+  lostFiles?: number | undefined
+  staleTlsPorts?: readonly string[] | undefined
+}
+
+export function readHostReport(reader: Reader): HostReport {
+  let throttledPercent = 0
+  let diskFreeBytes = 0
+  let diskReserveBytes = 0
+  let lostFiles = 0
+  const staleTlsPorts: string[] = []
+  while (reader.pos < reader.end) {
+    const tag = reader.tag()
+    switch (tag) {
+      case 0x08:
+        throttledPercent = reader.uint32()
+        break
+      case 0x10:
+        diskFreeBytes = reader.uint64()
+        break
+      case 0x18:
+        diskReserveBytes = reader.uint64()
+        break
+      case 0x20:
+        lostFiles = reader.uint32()
+        break
+      case 0x2a:
+        staleTlsPorts.push(reader.string())
+        break
+      default:
+        reader.skip(tag)
+    }
+  }
+  return { throttledPercent, diskFreeBytes, diskReserveBytes, lostFiles, staleTlsPorts }
+}
+
+export function sizeOfHostReport(message: HostReportInput): number {
+  const { throttledPercent, diskFreeBytes, diskReserveBytes, lostFiles, staleTlsPorts } = message
+  let size = 0
+  if (throttledPercent !== undefined && throttledPercent !== 0) {
+    size += 1 + sizeOfInt(throttledPercent)
+  }
+  if (diskFreeBytes !== undefined && diskFreeBytes !== 0) {
+    size += 1 + sizeOfInt(diskFreeBytes)
+  }
+  if (diskReserveBytes !== undefined && diskReserveBytes !== 0) {
+    size += 1 + sizeOfInt(diskReserveBytes)
+  }
+  if (lostFiles !== undefined && lostFiles !== 0) {
+    size += 1 + sizeOfInt(lostFiles)
+  }
+  if (staleTlsPorts !== undefined) {
+    for (const value of staleTlsPorts) size += 1 + sizeOfString(value)
+  }
+  return size
+}
+
+export function writeHostReport(buffer: Buffer, end: number, message: HostReportInput): number {
+  const { throttledPercent, diskFreeBytes, diskReserveBytes, lostFiles, staleTlsPorts } = message
+  let pos = end
+  if (staleTlsPorts !== undefined) {
+    for (let i = staleTlsPorts.length - 1; i >= 0; i--) {
+      const value = staleTlsPorts[i]!
+      pos = writeString(buffer, pos, value)
+      buffer[--pos] = 0x2a
+    }
+  }
+  if (lostFiles !== undefined && lostFiles !== 0) {
+    pos = writeInt(buffer, pos, lostFiles)
+    buffer[--pos] = 0x20
+  }
+  if (diskReserveBytes !== undefined && diskReserveBytes !== 0) {
+    pos = writeInt(buffer, pos, diskReserveBytes)
+    buffer[--pos] = 0x18
+  }
+  if (diskFreeBytes !== undefined && diskFreeBytes !== 0) {
+    pos = writeInt(buffer, pos, diskFreeBytes)
+    buffer[--pos] = 0x10
+  }
+  if (throttledPercent !== undefined && throttledPercent !== 0) {
+    pos = writeInt(buffer, pos, throttledPercent)
+    buffer[--pos] = 0x08
+  }
+  return pos
+}
+
+export function decodeHostReport(bytes: Uint8Array): HostReport {
+  return readHostReport(new Reader(bytes, LOG_NESTING_MAX))
+}
+
+export function encodeHostReport(message: HostReportInput): Uint8Array {
+  const size = sizeOfHostReport(message)
+  const buffer = Buffer.allocUnsafe(size)
+  return finish(buffer, writeHostReport(buffer, size, message))
 }
 
 export interface MemoryReport {

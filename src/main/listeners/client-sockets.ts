@@ -4,6 +4,7 @@ import { addressOf } from '../../base/address.ts'
 import type { Logger } from '../../base/ports.ts'
 import { BAD_TLS_FILES, Listener, type ListenerOptions } from '../../rpc/listener.ts'
 import { NativeEngine } from '../../rpc/native/native-engine.ts'
+import type { TlsStatus } from '../../tls/renewed-files.ts'
 import type { TlsSettings } from '../../tls/tls-settings.ts'
 import { bindFailure, bindHost, type Addresses, type BindFailure } from './addresses.ts'
 import type { EarlyClients } from './early-clients.ts'
@@ -76,8 +77,9 @@ export class ClientSockets {
     return undefined
   }
 
-  get sharedCaNameCount(): number {
-    return new Set(this.#listeners.flatMap(({ sharedCaNames }) => sharedCaNames)).size
+  /** All listeners use the same files. */
+  get tlsStatus(): TlsStatus | undefined {
+    return [...this.#listeners, ...this.#metricsListeners].flatMap((one) => one.tlsStatus ?? [])[0]
   }
 
   serve(): void {

@@ -19,6 +19,7 @@ import type { Peer } from '../../peer/ports.ts'
 import { RawNode } from '../../raft/raw-node.ts'
 import { NO_MEMBER, type Entry } from '../../raft/types.ts'
 import type { RaftLogStore, RecoveredLog, StateStore } from '../../storage/ports.ts'
+import type { StorePaths } from '../../storage/stores.ts'
 import {
   decodeCheckpoint,
   encodeCheckpoint,
@@ -73,6 +74,8 @@ export interface OpenedStorage {
   readonly state: StateStore
   /** Undefined in a new directory. */
   readonly recoveredCheckpoint: Uint8Array | undefined
+  /** Undefined if the storage is in memory. */
+  readonly paths?: StorePaths
 }
 
 export interface Bootstrapped {

@@ -5,7 +5,6 @@
 
 import { EMPTY_KEY, type Key } from '../../base/key.ts'
 import type { Clock } from '../../base/ports.ts'
-import { SLOW_SYNC_MS } from '../../client/diagnosis/facts.ts'
 import type {
   BackupReport,
   HolderReport,
@@ -100,7 +99,7 @@ export class MemberReports {
     const watches = key === '' ? [] : this.watchesOf(key, keyRevision)
     const { applier, raftNode, state, peers, lags, metrics, quotaBackendBytes } = this.#ports
     const { leader, commit, progress } = raftNode.status()
-    const syncs = metrics.disk.walSyncs(SLOW_SYNC_MS / 1000)
+    const syncs = metrics.host?.syncs ?? metrics.disk.syncs
     return {
       release: (this.#release ??= packageVersion()),
       hasLeader: leader !== NO_MEMBER,
@@ -111,7 +110,7 @@ export class MemberReports {
       usedBytes: state.bytesInUse,
       quotaBytes: Number.isFinite(quotaBackendBytes) ? quotaBackendBytes : -1,
       syncs: syncs.count,
-      slowSyncs: syncs.above,
+      slowSyncs: syncs.slow,
       progress: [...progress].map(([memberId, follower]) => ({
         memberId,
         ...follower,
@@ -127,6 +126,7 @@ export class MemberReports {
       holders: leases.flatMap(({ lease, grantIndex }) => this.#clientOf(lease, grantIndex)),
       jobs: this.#ports.jobs.map(({ report }) => report),
       backup: this.backupOf(),
+      host: metrics.host?.report,
       clients: withClients ? reportClients(this.#ports.accounts) : undefined,
       memory: withMemory ? this.#memory() : undefined,
     }

@@ -1,6 +1,7 @@
 /** Disk latencies, under the names that etcd uses for its own files. */
 
 import type { Registry } from 'prom-client'
+import { SLOW_SYNC_MS } from '../../client/diagnosis/facts.ts'
 import type { Clock } from '../../base/ports.ts'
 import { registerCounter, registerGauge } from './plain-metric.ts'
 import { exponentialBounds, Histogram } from './histogram.ts'
@@ -102,9 +103,9 @@ export class DiskMetrics {
     )
   }
 
-  /** Counts the log's syncs, and those that took longer than `seconds`, a bucket's bound. */
-  walSyncs(seconds: number): { readonly count: number; readonly above: number } {
-    return { count: this.#walFsync.count(), above: this.#walFsync.count(seconds) }
+  /** The log's syncs since the start, and how many of them doctor would call slow. */
+  get syncs(): { readonly count: number; readonly slow: number } {
+    return { count: this.#walFsync.count(), slow: this.#walFsync.count(SLOW_SYNC_MS / 1000) }
   }
 
   /** Records a Raft log write. Writing and syncing are one step here. */

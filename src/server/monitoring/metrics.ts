@@ -10,6 +10,7 @@ import { CallMetrics } from './call-metrics.ts'
 import { ConnectionMetrics } from './connection-metrics.ts'
 import { DiskMetrics } from './disk-metrics.ts'
 import { exponentialBounds, Histogram, HistogramFamily } from './histogram.ts'
+import type { HostWatch } from './host-watch.ts'
 import type { MetricSources } from './metric-sources.ts'
 import { metricText, type MetricValues } from './metric-text.ts'
 import { registerCounter } from './plain-metric.ts'
@@ -101,6 +102,8 @@ export class Metrics {
   })
   /** Undefined when the server is embedded in another program. */
   process: ProcessMetrics | undefined
+  /** Undefined until the member has its sockets. */
+  host: HostWatch | undefined
   #healthSuccesses = 0
   #healthFailures = 0
 

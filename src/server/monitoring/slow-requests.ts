@@ -45,12 +45,19 @@ export class SlowRequests {
   readonly #limits: SlowLimits
   readonly #clock: Clock
   readonly #warnings: CountedWarnings
+  readonly #isShortOfCpu: () => boolean
   readonly #last: SlowRequest[] = []
   #timeoutsInTick = 0
   #writesInTick = 0
   #lastFields: LogFields = {}
 
-  constructor(limits: SlowLimits, clock: Clock, logger: Logger) {
+  constructor(
+    limits: SlowLimits,
+    clock: Clock,
+    logger: Logger,
+    isShortOfCpu = (): boolean => false,
+  ) {
+    this.#isShortOfCpu = isShortOfCpu
     this.#limits = limits
     this.#clock = clock
     this.#warnings = new CountedWarnings(logger, clock, INTERVAL_MS)
@@ -108,13 +115,19 @@ export class SlowRequests {
     this.#writesInTick = 0
   }
 
-  #keep(tookMs: number, about: LogFields, stages: Stages): void {
+  /**
+   * Returns the stages to report. A throttled member notices late that a sync or a reply is done, so
+   * its stages would blame the disk or the other members for its own CPU limit.
+   */
+  #keep(tookMs: number, about: LogFields, measured: Stages): Stages {
+    const stages = this.#isShortOfCpu() ? { 'cpu-limit-ms': tookMs } : measured
     this.#last.push({ atMs: this.#clock.nowMs(), tookMs, about, stages })
     if (this.#last.length > LAST_MAX) this.#last.shift()
+    return stages
   }
 
-  #warn(tookMs: number, about: LogFields, stages: Stages): void {
-    this.#keep(tookMs, about, stages)
+  #warn(tookMs: number, about: LogFields, measured: Stages): void {
+    const stages = this.#keep(tookMs, about, measured)
     const times: Record<string, number> = {}
     for (const [name, ms] of Object.entries({ 'took-ms': tookMs, ...stages })) {
       times[name] = Math.round(ms * 10) / 10

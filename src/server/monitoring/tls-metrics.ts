@@ -1,9 +1,47 @@
-/** The metric through which doctor sees a fault of the server's CA file. */
+/** The metrics of the certificates that a member uses, by the kind of port: `client` or `peer`. */
 
 import type { Registry } from 'prom-client'
-import { registerGauge } from './plain-metric.ts'
+import type { TlsStatus } from '../../tls/renewed-files.ts'
+import { registerGauge, registerSamples } from './plain-metric.ts'
 
-export function registerSharedCaNames(registry: Registry, count: () => number): void {
-  const help = 'The number of names that several CAs in --trusted-ca-file share.'
-  registerGauge(registry, 'quorate_tls_shared_ca_names', help, count)
+export function registerTlsMetrics(
+  registry: Registry,
+  statuses: () => ReadonlyMap<string, TlsStatus>,
+): void {
+  const timeGauge = (name: string, help: string, field: 'validFromMs' | 'validToMs'): void =>
+    registerSamples(registry, 'gauge', name, help, () =>
+      [...statuses()].flatMap(([port, { certificates }]) =>
+        certificates.map(({ role, name: subject, serial, [field]: timeMs }) => ({
+          labels: { port, role, subject, serial },
+          value: timeMs / 1000,
+        })),
+      ),
+    )
+  timeGauge(
+    'quorate_tls_certificate_start_timestamp_seconds',
+    'The time from which a certificate in use is valid.',
+    'validFromMs',
+  )
+  timeGauge(
+    'quorate_tls_certificate_expiry_timestamp_seconds',
+    'The time at which a certificate in use expires.',
+    'validToMs',
+  )
+  registerSamples(
+    registry,
+    'gauge',
+    'quorate_tls_reload_failed',
+    '1 while the TLS files on disk are unusable, so that the member uses earlier ones.',
+    () =>
+      [...statuses()].map(([port, { hasFailed }]) => ({
+        labels: { port },
+        value: Number(hasFailed),
+      })),
+  )
+  registerGauge(
+    registry,
+    'quorate_tls_shared_ca_names',
+    'The number of names that several CAs in --trusted-ca-file share.',
+    () => statuses().get('client')?.sharedCaNames.length ?? 0,
+  )
 }

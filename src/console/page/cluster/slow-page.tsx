@@ -26,6 +26,7 @@ const STAGES = {
   'majority-ms': 'majorityStage',
   'apply-ms': 'workStage',
   'read-ms': 'workStage',
+  'cpu-limit-ms': 'cpuLimitStage',
 } as const
 
 export function SlowPage(): JSX.Element {

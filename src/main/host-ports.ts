@@ -1,0 +1,41 @@
+/** Connects a member's watch of its machine to its storage, its sockets and its process. */
+
+import type { Logger } from '../base/ports.ts'
+import type { Transport } from '../peer/ports.ts'
+import type { OpenedStorage } from '../server/bootstrap/bootstrap.ts'
+import { CpuThrottling } from '../server/monitoring/cpu-throttling.ts'
+import { HostWatch } from '../server/monitoring/host-watch.ts'
+import type { MemberServer } from '../server/server.ts'
+import { LostFiles } from '../storage/lost-files.ts'
+import type { TlsStatus } from '../tls/renewed-files.ts'
+import type { ClientSockets } from './listeners/client-sockets.ts'
+import type { Surroundings } from './surroundings.ts'
+
+export interface WatchedParts {
+  readonly server: MemberServer
+  readonly storage: OpenedStorage
+  readonly peers: Pick<Transport, 'tlsStatus'>
+  readonly sockets: Pick<ClientSockets, 'tlsStatus'>
+}
+
+export function watchHost(
+  { server: { metrics }, storage: { log, paths }, peers, sockets }: WatchedParts,
+  { ownsProcess, clock }: Pick<Surroundings, 'ownsProcess' | 'clock'>,
+  logger: Logger,
+): void {
+  const files = paths && new LostFiles(paths)
+  const tls = (): Map<string, TlsStatus> => {
+    const all = Object.entries({ client: sockets.tlsStatus, peer: peers.tlsStatus })
+    return new Map(all.flatMap(([port, status]) => (status ? [[port, status] as const] : [])))
+  }
+  metrics.host = new HostWatch({
+    cpu: ownsProcess && process.platform === 'linux' ? new CpuThrottling() : undefined,
+    syncs: () => metrics.disk.syncs,
+    diskSpace: () => log.diskSpace(),
+    lostFiles: async () => (await files?.search()) ?? [],
+    tls,
+    clock,
+    logger,
+  })
+  metrics.host.register(metrics.registry)
+}

@@ -1,0 +1,54 @@
+import { readdirSync, renameSync } from 'node:fs'
+import { join } from 'node:path'
+import { ClassicLevel } from 'classic-level'
+import { expect, onTestFinished, test } from 'vitest'
+import { LostFiles } from '../../src/storage/lost-files.ts'
+import { temporaryDirectory } from '../support/storage/storage.ts'
+
+async function openDatabases() {
+  const folder = await temporaryDirectory()
+  const paths = { log: join(folder, 'log'), state: join(folder, 'state') }
+  const databases: ClassicLevel[] = []
+  for (const path of [paths.log, join(paths.log, 'segment-000001'), paths.state]) {
+    const db = new ClassicLevel(path)
+    onTestFinished(() => db.close())
+    await db.put('key', 'value')
+    await db.compactRange('a', 'z')
+    databases.push(db)
+  }
+  return { folder, databases, files: new LostFiles(paths) }
+}
+
+test.each([
+  ['log', /\.log$/],
+  ['log/segment-000001', /\.log$/],
+  ['state', /\.ldb$/],
+  ['state', /^CURRENT$/],
+  ['state', /^MANIFEST/],
+  ['', /^state$/],
+])(
+  'in "%s", a file like %s counts as lost from the second search until it is back',
+  async (place, pattern) => {
+    const { folder, files } = await openDatabases()
+    expect(await files.search()).toEqual([])
+    const name = readdirSync(join(folder, place)).find((one) => pattern.test(one))!
+    const [path, away] = [join(folder, place, name), join(folder, 'away')]
+    renameSync(path, away)
+    expect(await files.search()).toEqual([])
+    expect(await files.search()).toEqual([path.replace(/(?<=MANIFEST)-\d+$/, '')])
+    renameSync(away, path)
+    expect(await files.search()).toEqual([])
+  },
+)
+
+test('the files that LevelDB itself replaces are not lost', async () => {
+  const { databases, files } = await openDatabases()
+  for (let round = 0; round < 5; round++) {
+    const rewrites = databases.map(async (db) => {
+      await db.put('key', String(round))
+      await db.compactRange('a', 'z')
+    })
+    expect(await files.search()).toEqual([])
+    await Promise.all(rewrites)
+  }
+})
