@@ -89,7 +89,7 @@ function valuesOf(kind: string) {
 const settingOf = (which: 0 | 1): fc.Arbitrary<Setting> =>
   fc
     .constantFrom(...KNOWN)
-    .chain(({ name, values }) => fc.tuple(fc.constant(name), fc.constantFrom(...values![which]!)))
+    .chain(({ name, values }) => fc.tuple(fc.constant(name), fc.constantFrom(...values![which])))
 
 /** One refused value hides all others, so an input has only one odd value. */
 const input = fc.record({

@@ -105,6 +105,17 @@ describe('unary calls', () => {
     )
   })
 
+  test.each([
+    [MAX_BYTES - 100, 200],
+    [MAX_BYTES * 2, 429],
+  ])('a value of %i bytes in a chunked body gets %i', async (bytes, status) => {
+    const body = new Blob([
+      JSON.stringify({ key: 'YQ==', value: btoa('x'.repeat(bytes)) }),
+    ]).stream()
+    const response = await fetch(`${url}/v3/kv/put`, { method: 'POST', body, duplex: 'half' })
+    expect([response.status, await response.json()]).toMatchObject([status, {}])
+  })
+
   test('a large response arrives intact', async () => {
     for (let i = 0; i < 8; i++) {
       await ask('/v3/kv/put', { key: btoa(`large${i}`), value: btoa(String(i).repeat(90_000)) })
