@@ -75,6 +75,15 @@ export const t = translator({
     '历史记录长期未压缩，最终会占满配额。请开启自动压缩。',
   ],
   diskFinding: ['A disk is slow.', '有成员的磁盘同步缓慢，会拖慢写入并可能引发选举。'],
+  filesFinding: [
+    'A data file was deleted.',
+    '有成员的数据文件已被删除。请运行 quorate doctor 查看处理办法。',
+  ],
+  cpuFinding: [
+    'A CPU limit slows a member down.',
+    '有成员受到 CPU 限额的限制，请求因此变慢。请提高或取消该限额。',
+  ],
+  spaceFinding: ['A disk is nearly full.', '有成员的磁盘即将写满。请释放空间或扩容。'],
   jobsFinding: [
     'A background job needs attention.',
     '备份或备用同步任务出现问题。成员仍在正常提供服务，请查看其日志。',
