@@ -5,6 +5,7 @@
 
 import type { KeptLease } from '../client/locks/kept-lease.ts'
 import { onAbort } from '../client/signals.ts'
+import { hidesProcesses } from './process-table.ts'
 import { SupervisedProgram } from './supervised-program.ts'
 
 /** The lease's `trustedShare`. It leaves a renewal time to outlast an election or a frozen member. */
@@ -48,6 +49,8 @@ export async function runUntilLoss(
 function fateOf({ unstoppable, wasTerminated }: SupervisedProgram, code: number): string {
   if (unstoppable !== undefined)
     return `could not stop ${unstoppable}, so the program may have run without the lock`
+  if (wasTerminated && hidesProcesses())
+    return 'the program has exited, but /proc hides any processes that it started as another user'
   return wasTerminated ? 'the program was stopped' : `the program had already exited with ${code}`
 }
 

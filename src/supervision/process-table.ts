@@ -1,6 +1,6 @@
 /** Reads Linux's list of processes from /proc. On other systems the list is empty. */
 
-import { readdirSync, readFileSync, readlinkSync } from 'node:fs'
+import { existsSync, readdirSync, readFileSync, readlinkSync } from 'node:fs'
 import { constants } from 'node:os'
 
 export interface ProcessEntry {
@@ -25,6 +25,11 @@ export function listProcesses(): ProcessEntry[] {
   const names = attempt(() => readdirSync('/proc'))?.filter((name) => /^\d+$/.test(name)) ?? []
   const entries = names.flatMap((name) => attempt(() => readEntry(Number(name))) ?? [])
   return isProcOurs() ? entries : inOurNamespace(entries)
+}
+
+/** Whether /proc leaves out other users' processes, as it does with the mount option `hidepid`. */
+export function hidesProcesses(): boolean {
+  return existsSync('/proc/self') && !existsSync('/proc/1/stat')
 }
 
 export function findProcess(pid: number): ProcessEntry | undefined {

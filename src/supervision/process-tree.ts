@@ -27,6 +27,8 @@ export class ProcessTree {
   readonly #program: number
   /** Remembered between scans, because a child cannot be traced once its parent has exited. */
   #sessions: Set<number>
+  /** Remembered because the kernel may reuse the program's ID. */
+  #isProgramGone = false
 
   constructor(leader: number, program: number) {
     this.leader = leader
@@ -48,6 +50,14 @@ export class ProcessTree {
       if (table.some((entry) => entry.group === group) || sendSignal(-group, 0) === 'gone') continue
       members.push({ pid: -group, name: 'a process group', group, ignoresSigterm: false })
     }
+    this.#isProgramGone ||= sendSignal(this.#program, 0) === 'gone'
+    if (!this.#isProgramGone && !table.some(({ pid }) => pid === this.#program))
+      members.push({
+        pid: this.#program,
+        name: 'the program',
+        group: leader,
+        ignoresSigterm: false,
+      })
     return members
   }
 

@@ -184,13 +184,13 @@ describe.skipIf(isMissing(...UNSHARE))(suiteName('without /proc, as on macOS', .
 
 describe.skipIf(isMissing(...SUDO_NEEDS))(suiteName('with sudo', ...SUDO_NEEDS), () => {
   /** The script's step is a child of the script, so that sudo does not forward signals to it. */
-  async function loseLock(before: readonly string[], inside: readonly string[]) {
+  async function loseLock(before: string[], inside: string[], machine: string[] = []) {
     const cwd = bed.temporaryDirectory()
     chmodSync(cwd, 0o777)
     writeFileSync(join(cwd, 'backup.sh'), 'sleep 1000 & echo step $!; wait')
     const name = `sudo${++names}`
     const lock = [...serverCommand(), ...wordsOf('lock --stop-on-loss', name)]
-    const user = asSudoer(bed.temporaryDirectory())
+    const user = [...machine, ...asSudoer(bed.temporaryDirectory())]
     const holder = start([...user, ...before, ...lock, ...inside, 'sh', 'backup.sh'], { cwd })
     const step = await pidOf(holder, 'step')
     await expect.poll(() => readFileSync(`/proc/${step}/comm`, 'utf8')).toBe('sleep\n')
@@ -208,6 +208,18 @@ describe.skipIf(isMissing(...SUDO_NEEDS))(suiteName('with sudo', ...SUDO_NEEDS),
     process.kill(step, 'SIGKILL')
     expect((await holder.waitForExit()).code).toBe(1)
     expect(holder.stderr).toMatch(/^Error: lost .*could not stop .*may have run without the lock$/m)
+    expect(holder.stderr).not.toContain('was stopped')
+  })
+
+  test('in the program, a loss claims no stop of processes that /proc hides', async () => {
+    const hide = 'mount -t proc -o hidepid=2 proc /proc && exec "$@"'
+    const machine = ['unshare', '--mount', 'sh', '-c', hide, 'sh']
+    const { holder, step } = await loseLock([], ['sudo'], machine)
+    await holder.waitForOutput(/^Error: lost /m)
+    expect(isRunning(step)).toBe(true)
+    process.kill(step, 'SIGKILL')
+    expect((await holder.waitForExit()).code).toBe(1)
+    expect(holder.stderr).toContain('/proc hides any processes that it started as another user')
     expect(holder.stderr).not.toContain('was stopped')
   })
 
