@@ -51,6 +51,8 @@ const READS = [
   'user|role get NAME FORMAT',
   'alarm|member list FORMAT',
   'revert FOLDER --prefix --rev=6 --dry-run',
+  'auth status FORMAT',
+  'endpoint hashkv |-wjson',
 ]
 const WRITES = [
   'put KEY TEXT |--prev-kv FORMAT',
@@ -58,9 +60,21 @@ const WRITES = [
   'role grant-permission NAME read|readwrite KEY |--prefix',
   'quota set FOLDER --keys=50 FORMAT',
   'schema set /schemas/TEXT schema.json',
+  'role add|delete NAME FORMAT',
+  'user delete NAME FORMAT',
 ]
 /** These show what the writes have made. */
-const LISTS = ['quota list FORMAT', 'schema list', 'role get NAME FORMAT']
+const LISTS = ['quota list FORMAT', 'schema list', 'schema check', 'role get NAME FORMAT']
+const REMOVALS = [
+  'quota delete FOLDER FORMAT',
+  `lease revoke ${LEASE.toString(16)} FORMAT`,
+  'compaction 5 FORMAT',
+]
+/** It never ends, so it is stopped once it has shown `LAST_KEY`. */
+const WATCH = 'watch / --prefix --rev=2 |--prev-kv |--hex|-wjson|-wfields'
+const LAST_KEY = '/the-end'
+/** The last key's value, as text, in base64 and in hexadecimal. */
+const END = /(?:zzz|enp6|\\x7a\\x7a\\x7a).*\n/
 
 const text = fc.constantFrom(...TEXTS)
 const folder = fc.constantFrom('/', '/app/', '/app/', '/app/a/')
@@ -113,7 +127,7 @@ const input = fc.record({
   instances: fc.array(instance, { minLength: 3, maxLength: 8 }),
   /** The last byte of each watcher's address. */
   clients: fc.array(fc.integer({ min: 1, max: 4 }), { minLength: 1, maxLength: 5 }),
-  commands: fc.tuple(...[...READS, ...WRITES, ...LISTS].map(argumentsOf)),
+  commands: fc.tuple(...[WATCH, ...READS, ...WRITES, ...LISTS, ...REMOVALS].map(argumentsOf)),
 })
 type Input = typeof input extends fc.Arbitrary<infer T> ? T : never
 
@@ -125,7 +139,7 @@ export const COMMANDS: Surface<Input> = {
     await fill(member, state)
     const answers: Answer[] = []
     for (const [index, args] of commands.entries()) {
-      const outcome = await member.run(args)
+      const outcome = await (index === 0 ? member.runUntil(args, END) : member.run(args))
       answers.push({
         kind: args
           .slice(0, /^(service|lease|user|role|quota|schema)$/.test(args[0]!) ? 2 : 1)
@@ -133,7 +147,7 @@ export const COMMANDS: Surface<Input> = {
         question: `quorate ${args.map((one) => JSON.stringify(one)).join(' ')}`,
         value: { exit: outcome.exit, stdout: linesOf(masked(args[0]!, outcome.stdout)) },
         isRefusal: isRefusal(outcome),
-        changesState: index >= READS.length,
+        changesState: index > READS.length,
       })
     }
     return answers
@@ -146,6 +160,7 @@ async function fill(member: Member, { keys, instances, clients }: Omit<Input, 'c
   for (const [key, value, odds] of keys) await member.put(key, value, odds === 0 ? LEASE : 0)
   for (const { service, id, entry } of instances)
     await member.put(`/skydns/local/skydns/${service}/${id}`, JSON.stringify(entry))
+  await member.put(LAST_KEY, 'zzz')
   for (const name of ['a', 'Ä日本', '\x1b[1m']) {
     await member.call('auth/role/add', { name })
     await member.call('auth/user/add', { name, password: 'secret' })

@@ -12,6 +12,7 @@ import {
   LAST_RELEASE,
   type ReleaseName,
 } from '../support/programs/releases.ts'
+import { TEST_SEED } from '../support/test-seed.ts'
 import { CALLS } from './calls.ts'
 import { COMMANDS } from './commands.ts'
 import { compare, reportOf, type Build, type Surface } from './comparison.ts'
@@ -33,7 +34,8 @@ describe.skipIf(isMissing(RELEASE))(suiteName(`what worked in ${OLD}`, RELEASE),
     const { losses, accepted, asked } = await compare(surface, buildOf(OLD), buildOf(NEW))
     const exceptions = OLD === EXCEPTIONS_SINCE ? EXCEPTIONS : []
     const breaks = losses.filter((loss) => !exceptions.some(({ covers }) => covers(loss)))
-    if (breaks.length > 0) expect.fail(`\n${reportOf(breaks).join('\n\n')}`)
+    if (breaks.length > 0)
+      expect.fail(`with QUORATE_TEST_SEED=${TEST_SEED}:\n${reportOf(breaks).join('\n\n')}`)
     expect(accepted / asked, 'the share of valid inputs').toBeGreaterThan(1 / 3)
   })
 })

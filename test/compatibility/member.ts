@@ -44,15 +44,27 @@ export class Member {
   }
 
   /** Runs a command with its output in a pipe. */
-  async run(args: readonly string[], stdin = ''): Promise<Outcome> {
-    const { endpoint } = this.server
-    const env = { ...PATIENT_TIMEOUTS, ETCDCTL_ENDPOINTS: endpoint }
+  run(args: readonly string[], stdin = ''): Promise<Outcome> {
+    return this.#outcomeOf(this.#spawn(args, stdin))
+  }
+
+  /** Runs a command that does not end by itself, and interrupts it once it has printed `end`. */
+  async runUntil(args: readonly string[], end: RegExp): Promise<Outcome> {
+    const child = this.#spawn(args, '')
+    await child.waitForOutput(end)
+    await child.stop()
+    return this.#outcomeOf(child)
+  }
+
+  #spawn(args: readonly string[], stdin: string): Child {
+    const env = { ...PATIENT_TIMEOUTS, ETCDCTL_ENDPOINTS: this.server.endpoint }
     const options = { env, cwd: this.folder, stdin }
-    const child = this.#bed.track(
-      new Child(process.execPath, [this.#build.program, ...args], options),
-    )
+    return this.#bed.track(new Child(process.execPath, [this.#build.program, ...args], options))
+  }
+
+  async #outcomeOf(child: Child): Promise<Outcome> {
     const { code, signal } = await child.waitForExit()
-    const stdout = child.stdout.toString('latin1').replaceAll(endpoint, 'ENDPOINT')
+    const stdout = child.stdout.toString('latin1').replaceAll(this.server.endpoint, 'ENDPOINT')
     return { exit: code ?? signal, stdout }
   }
 }
