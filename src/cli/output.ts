@@ -17,8 +17,8 @@ export function print(lines: readonly Line[]): void {
 }
 
 /** Whether output may have what a person likes and a script would trip over: quotes, totals and tags. */
-export function isPretty({ pretty = false }: { readonly pretty?: boolean }): boolean {
-  return pretty || process.stdout.isTTY
+export function isPretty({ pretty }: { readonly pretty?: boolean }): boolean {
+  return pretty ?? process.stdout.isTTY
 }
 
 /** For sentences that may quote other people's text. */

@@ -111,8 +111,8 @@ Each has --help.
       summary: 'Runs a program, and lists it as a service while it runs and its check passes',
       details:
         'On SIGINT or SIGTERM it unlists the program, waits for --drain, and then passes the ' +
-        'signal on. A second signal ends the wait. Without --drain, a program on a terminal gets ' +
-        'Ctrl-C directly. Under systemd, set KillMode=mixed.',
+        'signal on. Another signal, over half a second later, ends the wait. Without --drain, a ' +
+        'program on a terminal gets Ctrl-C directly. Under systemd, set KillMode=mixed.',
       flags: [...INSTANCE_FLAGS, DRAIN],
       args: [
         {
