@@ -55,7 +55,7 @@ export function addShellFiles(folder) {
 /** Copies the library code for this platform, without the package's own commands. */
 function copyPackage(from, to, cpu) {
   const unused = new RegExp(
-    `^(deps|test|types|browser|node_modules|\\..*|prebuilds/(?!linux-${cpu}$)[^/]+)$|\\.musl\\.node$`,
+    `^(deps|test|types|browser|doc|vendor|musl_\\w+|node_modules|\\..*|prebuilds/(?!linux-${cpu}$)[^/]+)$|\\.musl\\.node$`,
   )
   copy(from, to, (file) => {
     if (unused.test(file)) return false
