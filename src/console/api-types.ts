@@ -209,6 +209,8 @@ export interface MemberResponse {
   }
   /** `quorate promote` has raised the CORRUPT alarm to stop this cluster's writes. */
   readonly isFenced: boolean
+  /** A member has raised the NOSPACE alarm for lack of memory, and will clear it by itself. */
+  readonly hasMemoryStop?: boolean
   readonly members: readonly MemberState[]
   readonly raft: ShownRaftState
   /** One sample per second for the last five minutes, oldest first. */

@@ -3,7 +3,7 @@
  *
  *     | program | storage, replication and backup | keys and leases | record cache and clients |
  *
- * The last part gets whatever the others really leave. If they leave too little, policy.ts lowers the limit for keys.
+ * The last part is not fixed: clients borrow whatever the others do not use at the moment.
  */
 
 import { totalmem } from 'node:os'
@@ -14,23 +14,29 @@ const KIB = 1024
 const MIB = 1024 * KIB
 const GIB = 1024 * MIB
 
-/** `FIXED_BYTES`, and 32 MiB to divide. */
+/** The smallest budget: `FIXED_BYTES`, and 32 MiB to divide. */
 export const BUDGET_BYTES_MIN = 128 * MIB
 /** Up to this much memory, a member gives up some speed to save it. */
 export const TIGHT_BYTES = 512 * MIB
-/** Below this limit, the 8 MiB of the log's thread would leave a full leader no room for its backup. */
+/**
+ * The log gets its own thread from this limit on. Below it, that thread's 8 MiB would leave a full
+ * leader no room for its backup.
+ */
 export const LOG_THREAD_LIMIT_BYTES = 192 * MIB
-/** Node, the compiled program, and the threads of the log and the backup. */
+/** The memory of Node, the compiled program, and the threads of the log and the backup. */
 export const PROGRAM_BYTES = 64 * MIB
-/** A lease, as measured on a leader. */
+/** The memory of one lease, as measured on a leader. */
 export const LEASE_BYTES = 750
-/** The program, and a margin for connections, the allocator and the kernel's cache of files. */
+/**
+ * The part of a budget that is not divided: the program, and a margin for connections, the allocator
+ * and the kernel's cache of files.
+ */
 const FIXED_BYTES = PROGRAM_BYTES + 32 * MIB
-/** The largest table has 16 MiB, and about 30 bytes of index for each block of 4 KiB. */
+/** The index of LevelDB's largest table, which has 16 MiB and about 30 bytes for each block of 4 KiB. */
 const TABLE_INDEX_BYTES = 128 * KIB
-/** LevelDB's default. */
+/** The smallest write buffer, which is LevelDB's default. */
 const WRITE_BUFFER_BYTES_MIN = 4 * MIB
-/** About half of the 1,000 tables that LevelDB maps into memory. */
+/** A store at its quota should have this many tables: about half of the 1,000 that LevelDB maps into memory. */
 const FULL_STORE_TABLES = 512
 
 export type MemoryBudget = Readonly<ReturnType<typeof divide>>
@@ -59,7 +65,7 @@ function divide(totalBytes: number, source: 'setting' | 'container' | 'machine')
   const roomBytes = budgetBytes - FIXED_BYTES
   const isTight = budgetBytes <= TIGHT_BYTES
   let sharedBytes = 0
-  /** Takes that many 64ths of the room, and adds them to the sum `count` times. */
+  /** Returns `parts` 64ths of the room, up to `max`. `count` says how many such buffers can be full at once. */
   const share = (parts: number, max: number, count = 1): number => {
     const bytes = Math.min(Math.floor((roomBytes * parts) / 64), max)
     sharedBytes += count * bytes
@@ -74,7 +80,7 @@ function divide(totalBytes: number, source: 'setting' | 'container' | 'machine')
     extraOpenTables: Math.floor(share(1, 2 * GIB) / TABLE_INDEX_BYTES),
     /** The newest revisions, for watchers that are a little behind. */
     recentBytes: share(1, 8 * MIB),
-    /** The log between two checkpoints. A start loads that, and as much again before it. */
+    /** The log between two checkpoints. A start loads twice this much. */
     checkpointBytes: share(2, 64 * MIB),
     /** Entries that the leader has accepted and not yet committed. */
     uncommittedBytes: share(2, GIB),
@@ -84,11 +90,11 @@ function divide(totalBytes: number, source: 'setting' | 'container' | 'machine')
     backupTailBytes: share(1, (isTight ? 3 : 16) * MIB, 2),
     /** A full log file of the backup. */
     backupFileBytes: share(1, (isTight ? 3 : 8) * MIB, 3),
-    // These shrink as memory runs short, so they are not part of the sum.
+    // The next three shrink as memory runs short, so they need no room of their own.
     recordCacheBytes: share(3, 128 * MIB, 0),
     /** Objects and buffers that wait for the garbage collector. */
     garbageBytes: share(6, 160 * MIB, 0),
-    /** Responses, events and uploads. Beyond it, each connection gets one at a time. */
+    /** Responses, events and uploads. Beyond this, each connection gets one at a time. */
     workBytes: share(16, 8 * GIB, 0),
   }
   const freeBytes = budgetBytes - PROGRAM_BYTES
@@ -98,14 +104,17 @@ function divide(totalBytes: number, source: 'setting' | 'container' | 'machine')
     ...shares,
     totalBytes,
     source,
-    /** Applied entries in memory. In a larger cache they would outlive two scavenges, and followers rarely need them. */
+    /**
+     * The applied entries that stay in memory. Followers rarely need them, and in a larger cache they
+     * would outlive two scavenges.
+     */
     logCacheBytes: 128 * KIB,
-    /** Entries that one follower has not acknowledged. After a start, they use the share of the log. */
+    /** Entries that one follower has not acknowledged. They reuse the share of the log that a start loads. */
     inflightBytes: shares.checkpointBytes,
-    // The rest are limits on one thing, which may use the shares that are empty.
-    /** Clients leave this much unused. A new leader needs it to bring its followers and its backup up to date. */
+    // The following figures are limits rather than shares, so they may overlap.
+    /** Clients leave this much unused, so that a new leader can update its followers and its backup. */
     marginBytesMin: 20 * MIB,
-    /** The key index and the leases. Beyond it, the member raises the NOSPACE alarm. */
+    /** The limit for the key index and the leases. Keys that reach it raise the NOSPACE alarm. */
     keyBytes,
     keySource: source,
     /** The memory that is really there, whatever the budget's setting. */
@@ -119,7 +128,7 @@ function divide(totalBytes: number, source: 'setting' | 'container' | 'machine')
   }
 }
 
-/** Each of LevelDB's buffers becomes a table. So only a store that may grow large needs large ones. */
+/** Sizes LevelDB's write buffer. Each full buffer becomes a table, so only a large store needs a large one. */
 export function writeBufferFor(quotaBytes: number, maxBytes: number): number {
   const wanted = Math.max(WRITE_BUFFER_BYTES_MIN, Math.floor(quotaBytes / FULL_STORE_TABLES))
   return Math.min(wanted, maxBytes)

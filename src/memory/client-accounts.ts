@@ -8,19 +8,30 @@ import { ConnectionAccount } from './connection-account.ts'
 import type { MemoryGovernor } from './governor.ts'
 import type { Balance, Charge } from './ledger.ts'
 
-/** The memory of an idle connection, as measured with TLS. The other figure is an estimate. */
+/** The memory of an idle connection. The figure for TLS is measured, and the other is an estimate. */
 const CONNECTION_BYTES = { plain: 12 * 1024, tls: 72 * 1024 }
-/** TCP retransmits five times within this, so a brief loss of packets is no stall. */
+/**
+ * A connection without progress for this long is stalled. TCP retransmits five times in that time,
+ * so a brief loss of packets is no stall.
+ */
 const STALL_MS = 10_000
-/** A sample shows the effect of a disconnect only after a collection. */
+/** The time between two searches for stalled connections. Closing one frees memory only after a collection. */
 const STALL_CHECK_MS = 1000
+/** A connection that is older than this is established, and is not refused when its user turns up. */
+const NEW_MS = 10_000
 const WARNING_INTERVAL_MS = 10_000
-/** The connections beyond the limit whose name is not known yet. The reserved file descriptors cover them. */
+/**
+ * This many connections may exceed --max-connections until their name is known. The reserved file
+ * descriptors cover them.
+ */
 const HANDSHAKES_BEYOND_LIMIT = 32
 
 export type ConnectionRefusal = 'memory' | 'max-connections'
 
-/** The charge for a connection itself. It is work unless that is admitted, so a flood takes no reserve. */
+/**
+ * A connection's fixed cost. It counts as `work` until the connection is admitted, so that a flood
+ * of handshakes takes nobody's share.
+ */
 interface OwnCharge {
   charge: Charge
   readonly bytes: number
@@ -36,21 +47,37 @@ export class ClientAccounts {
   readonly #warnings: CountedWarnings
   /** The open connections, oldest first, with the charge for each. */
   readonly #open = new Map<ConnectionAccount, OwnCharge>()
-  /** A proposal outlasts its connection, and closing more connections would not release it sooner. */
+  /**
+   * The balances of connections that were closed for memory. Their proposals outlast them, and
+   * closing more connections would not release those sooner.
+   */
   #shedBalances: Balance[] = []
-  #refused: AccountClient | undefined
+  #refused: { readonly client: AccountClient; readonly atMs: number } | undefined
   #stallCheckDueMs = 0
 
   constructor(governor: MemoryGovernor, clock: Clock, logger: Logger) {
     this.governor = governor
     this.clients = new ClientTable(clock, governor.total)
     this.#warnings = new CountedWarnings(logger, clock, WARNING_INTERVAL_MS)
-    governor.onExhausted = () => this.#shed(this.#byGrowth())
+    governor.onExhausted = (cause) => {
+      const { roomBytes } = governor
+      const isOverShare = ({ client }: ConnectionAccount): boolean =>
+        client.shareLeft('held', roomBytes) <= 0
+      this.#shed(this.#inOrderOfShedding().filter((one) => cause === 'full' || isOverShare(one)))
+    }
   }
 
-  /** The client that was refused last, while memory is still short. */
+  /** The client that was refused last, as long as it is over its share or keeps being refused. */
   get refused(): AccountClient | undefined {
-    return this.#refused
+    return this.#refused?.client
+  }
+
+  /** The bytes that the largest client may add before it is refused. */
+  get unrationedBytes(): number {
+    if (this.#refused !== undefined) return 0
+    const { roomBytes } = this.governor
+    const left = this.clients.list().map((client) => client.shareLeft('held', roomBytes))
+    return left.reduce((a, b) => Math.min(a, b), roomBytes)
   }
 
   /** Opens the account of a connection whose name is not known yet. Pass it to `admit` and `close`. */
@@ -63,7 +90,6 @@ export class ClientAccounts {
     const account = new ConnectionAccount(this.governor, this.clients.enter('', host))
     account.balance.count('connections', 1)
     this.#open.set(account, { charge: 'work', bytes: CONNECTION_BYTES[transport] })
-    this.governor.connectionBytes += CONNECTION_BYTES[transport]
     account.reserve('work', CONNECTION_BYTES[transport])
     account.onRefused = this.#onRefused
     return account
@@ -85,25 +111,26 @@ export class ClientAccounts {
     return undefined
   }
 
-  /** Moves a connection to the application of this name. Returns false if that may not grow by it. */
+  /** Moves a connection to the application of this name. Returns false if that has no room for it. */
   identify(account: ConnectionAccount, name: string): boolean {
     const own = this.#open.get(account)
     if (own === undefined) return true
-    recharge(account, own, 'held')
     const former = account.client
+    if (own.charge === 'held' && former.application.name === name) return true
+    recharge(account, own, 'held')
     account.client = this.clients.enter(name, former.host)
     if (account.client !== former) account.balance.moveTo(account.client.balance)
     this.clients.departIfEmpty(former)
-    // Only a connection that is newer than the shortage has grown by its own size.
-    const isNew = account.balance.growthOf('held') >= own.bytes
-    account.isRefused ||= isNew && !account.mayGrow()
+    const isEstablished = account.hasCalled && this.governor.runMs - account.openedMs > NEW_MS
+    account.isRefused ||= !isEstablished && !this.#makeRoomFor(account)
     if (account.isRefused) recharge(account, own, 'work')
+    else account.onAdmitted()
     return !account.isRefused
   }
 
-  /** Whether a client may be granted a lease, if keys and leases take `bytes` of their limit. */
-  mayLease(client: AccountClient, bytes: number, limitBytes: number): boolean {
-    if (this.governor.mayLease(client.balance, bytes, limitBytes)) return true
+  /** Whether a client may be granted a lease, if keys and leases have `roomBytes` left. */
+  mayLease(client: AccountClient, roomBytes: number): boolean {
+    if (client.mayLease(roomBytes)) return true
     const leases = groupOf(client).balance.bytesOf('leases') / LEASE_BYTES
     this.#warnings.warn('leases', 'memory is short: refusing a client that keeps adding leases', {
       client: client.application.name,
@@ -113,13 +140,12 @@ export class ClientAccounts {
     return false
   }
 
-  /** It may be called again. */
+  /** Releases a connection's own charge. A second call does nothing. */
   close(account: ConnectionAccount): void {
     const own = this.#open.get(account)
     if (own === undefined) return
     this.#open.delete(account)
     account.balance.count('connections', -1)
-    this.governor.connectionBytes -= own.bytes
     account.release(own.charge, own.bytes)
     account.passOnTraffic()
     this.clients.departIfEmpty(account.client)
@@ -135,7 +161,9 @@ export class ClientAccounts {
     const { governor } = this
     governor.tick(afterMs)
     this.clients.tick(this.collectTraffic)
-    if (this.#refused !== undefined && !governor.isTight) this.#refused = undefined
+    const refused = this.#refused
+    const isOld = refused !== undefined && governor.runMs - refused.atMs > WARNING_INTERVAL_MS
+    if (isOld && refused.client.shareLeft('held', governor.roomBytes) > 0) this.#refused = undefined
     if (!governor.isWorkWaiting || governor.spareBytes >= 0) return
     if (governor.runMs < this.#stallCheckDueMs) return
     this.#stallCheckDueMs = Infinity
@@ -153,13 +181,39 @@ export class ClientAccounts {
 
   readonly #onRefused = (client: AccountClient): void => {
     const { balance } = groupOf(client)
-    this.#refused = client
+    this.#refused = { client, atMs: this.governor.runMs }
     this.#warnings.warn('short', 'memory is short: refusing a client that keeps growing', {
       client: client.application.name,
       'remote-host': client.host,
       connections: balance.countOf('connections'),
       bytes: balance.allocatedBytes,
     })
+  }
+
+  /** Returns whether a new connection is within its client's share, or has replaced an unused one. */
+  #makeRoomFor(account: ConnectionAccount): boolean {
+    const { client } = account
+    if (client.shareLeft('held', this.governor.roomBytes) > 0) return true
+    const unused = client.application.name === '' ? this.#unusedBeside(client) : undefined
+    if (unused === undefined) this.#onRefused(client)
+    else this.#disconnect(unused)
+    return unused !== undefined
+  }
+
+  /**
+   * Finds a connection without a name that has made no call, at the address with the most connections.
+   * Such connections must not keep a user from logging in. That address must have more than the
+   * newcomer's, or the two would replace each other forever.
+   */
+  #unusedBeside(newcomer: AccountClient): ConnectionAccount | undefined {
+    let found: ConnectionAccount | undefined
+    for (const [account, { charge }] of this.#open) {
+      const { client, hasCalled } = account
+      if (hasCalled || charge !== 'held' || client.application !== newcomer.application) continue
+      const mostBytes = (found?.client ?? newcomer).balance.bytesOf('held')
+      if (client.balance.bytesOf('held') > mostBytes) found = account
+    }
+    return found
   }
 
   #majority(): AccountClient | Application | undefined {
@@ -173,22 +227,19 @@ export class ClientAccounts {
   }
 
   /**
-   * Sorts the connections by the growth of their application, then by their own, and then the newest
-   * first. A steady client's calls pile up while the cluster stalls, so calls count only beyond an
-   * eighth of a step.
+   * Sorts the connections by the size of their application, then by their own, and then the newest
+   * first. Sizes count in eighths of a step, so a steady client whose calls pile up while the
+   * cluster stalls does not move to the front.
    */
-  #byGrowth(): ConnectionAccount[] {
-    const eighth = this.governor.stepBytes / 8
-    const units = (bytes: number, unitBytes: number): number =>
-      Math.max(0, Math.floor(bytes / unitBytes))
-    const ranked = [...this.#open.keys()].reverse().map((account) => ({
-      account,
-      application: units(growthOf(account.client.application), eighth),
-      own: units(growthOf(account) - Math.min(account.callBytes, eighth), CONNECTION_BYTES.plain),
-    }))
-    return ranked
-      .sort((a, b) => b.application - a.application || b.own - a.own)
-      .map(({ account }) => account)
+  #inOrderOfShedding(): ConnectionAccount[] {
+    const unitsOf = ({ balance }: Application | ConnectionAccount): number =>
+      Math.floor((8 * balance.allocatedBytes) / this.governor.stepBytes)
+    return [...this.#open.keys()]
+      .reverse()
+      .sort(
+        (a, b) =>
+          unitsOf(b.client.application) - unitsOf(a.client.application) || unitsOf(b) - unitsOf(a),
+      )
   }
 
   /** Closes the first connections, until the closed ones hold half a step together. */
@@ -200,7 +251,6 @@ export class ClientAccounts {
       if (bytes <= 0) return
       bytes -= sizeOf(account)
       this.onDisconnected?.(account.client)
-      account.balance.writeOff()
       this.#shedBalances.push(account.balance)
       // After an orderly close, the kernel would keep the queue for minutes.
       if (account.queuedBytes > 0) account.socket?.reset()
@@ -217,10 +267,6 @@ export class ClientAccounts {
 /** Returns what the log reports on: a client's application, or its address if it has no name. */
 function groupOf(client: AccountClient): Application | AccountClient {
   return client.application.name === '' ? client : client.application
-}
-
-function growthOf({ balance }: Application | ConnectionAccount): number {
-  return balance.growthOf('held') + balance.drainingBytes
 }
 
 function sizeOf({ balance, queuedBytes }: ConnectionAccount): number {

@@ -3,10 +3,14 @@
 import type { Clock } from '../base/ports.ts'
 import { LEASE_BYTES } from './budget.ts'
 import { Balance } from './ledger.ts'
+import { shareLeft } from './policy.ts'
 
-/** A script may connect for each call, and still leak leases or keep a member busy. */
+/**
+ * A member remembers this many clients that have disconnected. A script may connect for each call,
+ * and still leak leases or keep a member busy.
+ */
 export const DEPARTED_MAX = 1000
-/** Rates cover the current period and the one before it. */
+/** Traffic is counted in periods of this length. A rate covers the current one and the one before. */
 export const PERIOD_MS = 5000
 
 /** The clients of one user or certificate name, by address. Those without a name have the empty one. */
@@ -21,9 +25,10 @@ export class AccountClient {
   readonly application: Application
   readonly host: string
   readonly balance: Balance
-  /** Its traffic in the current period, and in the one before. */
+  /** The traffic in the current period, and in the one before. */
   current = { calls: 0, bytes: 0 }
   previous = { calls: 0, bytes: 0 }
+  #leasesMax = 1
 
   constructor(application: Application, host: string) {
     this.application = application
@@ -31,7 +36,7 @@ export class AccountClient {
     this.balance = new Balance(application.balance)
   }
 
-  /** The existing leases that it was granted through this member. */
+  /** The number of existing leases that this client was granted through this member. */
   get leases(): number {
     return this.balance.bytesOf('leases') / LEASE_BYTES
   }
@@ -39,6 +44,18 @@ export class AccountClient {
   countLease(change: 1 | -1): void {
     if (change > 0) this.balance.reserve('leases', LEASE_BYTES)
     else this.balance.release('leases', LEASE_BYTES)
+    this.#leasesMax = Math.max(this.#leasesMax, this.leases)
+  }
+
+  /** Returns how much this client may add to a charge. It is over its share at 0 or less. */
+  shareLeft(charge: 'held' | 'leases', roomBytes: number): number {
+    const nameBytes = this.application.balance.bytesOf(charge)
+    return shareLeft(this.balance.bytesOf(charge), nameBytes, roomBytes)
+  }
+
+  /** A client may always have one lease, and replace those that it has had. */
+  mayLease(roomBytes: number): boolean {
+    return this.leases < this.#leasesMax || this.shareLeft('leases', roomBytes) > 0
   }
 }
 
@@ -46,7 +63,7 @@ export class ClientTable {
   readonly #clock: Clock
   readonly #total: Balance
   readonly #applications = new Map<string, Application>()
-  /** Oldest first. */
+  /** The clients that have disconnected, oldest first. */
   readonly #departed = new Set<AccountClient>()
   #startMs: { readonly previous: number; readonly current: number }
 
@@ -75,7 +92,10 @@ export class ClientTable {
     return client
   }
 
-  /** A client stays present while its abandoned calls hold memory, so reconnecting gains it nothing. */
+  /**
+   * Marks a client as departed once it has no connection and holds nothing. Its abandoned calls
+   * count too, so it gains nothing by reconnecting.
+   */
   departIfEmpty(client: AccountClient): void {
     const { balance, leases, current, previous } = client
     if (balance.countOf('connections') + balance.allocatedBytes > 0) return

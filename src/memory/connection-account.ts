@@ -1,4 +1,4 @@
-/** One connection's memory, and its progress. Its charges can outlast it, as its proposals do. */
+/** One connection's memory and progress. A charge can outlast the connection, as a proposal does. */
 
 import type { AccountClient } from './client-table.ts'
 import type { MemoryGovernor } from './governor.ts'
@@ -6,9 +6,17 @@ import { Balance, type Charge } from './ledger.ts'
 
 /** A connection may always have this many calls in flight, and as many streams that renew leases. */
 const FREE_CALLS = 16
-/** A smaller transfer, such as the events of a watcher that keeps up, is not worth waiting for. */
+/**
+ * A connection may hold this much more than it has had. That covers a first stream and its watch,
+ * which a client that has just been admitted could not get from another member.
+ */
+const SLACK_BYTES = 4096
+/** A smaller transfer never counts as stalled. The events of a watcher that keeps up are one. */
 const TRANSFER_BYTES_MIN = 4096
-/** Pings and renewals go on while other streams are stuck, but take minutes to add up to this. */
+/**
+ * A client makes progress by taking this much of its output. Pings and renewals go on while its
+ * other streams are stuck, but need minutes to add up to this.
+ */
 const PROGRESS_BYTES = 16 * 1024
 
 export interface SocketProbe {
@@ -23,33 +31,38 @@ export interface SocketProbe {
 export class ConnectionAccount {
   readonly governor: MemoryGovernor
   readonly balance: Balance
+  readonly openedMs: number
   client: AccountClient
+  hasCalled = false
   /** The calls in flight, and the streams that renew leases. */
   readonly counts = { calls: 0, renewals: 0 }
-  /** The part of its `held` bytes that the calls in flight and their requests take. */
+  /** The part of the `held` bytes that those calls and streams, and their requests, take. */
   callBytes = 0
-  /** It counts its own traffic, because its first call comes before its user is known. */
+  /** The traffic that `client` has yet to get. The first call comes before the user is known. */
   readonly traffic = { calls: 0, bytes: 0 }
-  /** Whether it stays open only to tell its client why it is refused. */
+  /** Whether the connection was refused. All its calls fail until it is closed. */
   isRefused = false
   /** Closes the connection. An engine may replace this with a way that reports the reason. */
   disconnect: () => void = () => undefined
-  /** Takes the first user who calls on this connection. */
+  /** Takes the first user who logs in or calls on this connection. */
   onUser: ((name: string) => void) | undefined
-  /** Called when it may not grow. */
+  /** Called when the connection may not grow. */
   onRefused: ((client: AccountClient) => void) | undefined
   socket: SocketProbe | undefined
   /** The bytes that the kernel had yet to deliver, when the member last asked. */
   queuedBytes = 0
+  /** The most that the connection was admitted to hold, in calls and in all else. */
+  readonly #admittedBytes = { calls: 0, lasting: 0 }
   #progress = { atMs: 0, deliveredBytes: 0 }
 
   constructor(governor: MemoryGovernor, client: AccountClient) {
     this.governor = governor
+    this.openedMs = governor.runMs
     this.client = client
     this.balance = new Balance(client.balance)
   }
 
-  /** Whether it has so few calls in flight that it cannot be the cause of an overload. */
+  /** Whether the connection has so few calls in flight that it cannot cause an overload. */
   get hasFewCalls(): boolean {
     return this.counts.calls <= FREE_CALLS
   }
@@ -100,17 +113,22 @@ export class ConnectionAccount {
     this.traffic.calls = this.traffic.bytes = 0
   }
 
-  /** Whether it may open a stream or a watch. Reserve its memory first, if that is known. */
+  /** Whether the connection may open a stream or a watch. Reserve its memory first, if that is known. */
   mayGrow(): boolean {
-    if (this.isRefused) return false
-    if (this.governor.mayGrow(this.balance)) return true
-    this.onRefused?.(this.client)
-    return false
+    this.hasCalled = true
+    return this.#mayHold('lasting', this.#lastingBytes)
   }
 
-  /** Like `mayGrow`, for a call that it has counted already. */
+  /** Like `mayGrow`, for a call that is already counted and charged. */
   mayCall(kind: 'calls' | 'renewals'): boolean {
-    return (this.counts[kind] <= FREE_CALLS && !this.isRefused) || this.mayGrow()
+    this.hasCalled = true
+    if (this.counts[kind] <= FREE_CALLS) return !this.isRefused
+    return this.#mayHold('calls', this.callBytes)
+  }
+
+  /** Lets the connection keep what it holds, and regain that later. */
+  onAdmitted(): void {
+    this.#admittedBytes.lasting = Math.max(this.#admittedBytes.lasting, this.#lastingBytes)
   }
 
   /** Whether new work may start. If not, it waits in `retry`. */
@@ -126,6 +144,26 @@ export class ConnectionAccount {
 
   retry(attempt: () => boolean): void {
     this.governor.retry(attempt)
+  }
+
+  /** A connection grows within its client's share. Beyond that, it only regains what it has had. */
+  #mayHold(part: 'calls' | 'lasting', bytes: number): boolean {
+    if (this.isRefused) return false
+    const { roomBytes, stepBytes } = this.governor
+    const admitted = this.#admittedBytes
+    if (this.client.shareLeft('held', roomBytes) > 0) {
+      admitted[part] = Math.max(admitted[part], bytes)
+      return true
+    }
+    // The connections may have had their peaks at different times, so not all of them need fit.
+    if (bytes <= admitted[part] + SLACK_BYTES && roomBytes > -stepBytes) return true
+    this.onRefused?.(this.client)
+    return false
+  }
+
+  /** The memory of the connection itself, and of its streams and watches. */
+  get #lastingBytes(): number {
+    return this.balance.bytesOf('held') - this.callBytes
   }
 
   get #hasTransfer(): boolean {

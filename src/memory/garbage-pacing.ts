@@ -1,33 +1,35 @@
 /**
- * The policy's part that sizes both generations of the heap, from the budget and the load. V8 lets 64 MiB of dead
- * buffers and a young generation of up to 128 MiB pile up, whatever the container's limit. But its pages take
- * memory only once they are used, so a generation is as large as the garbage between two collections.
+ * The part of the policy that limits garbage, by the budget and the load. By itself, V8 lets 64 MiB
+ * of dead buffers and a young generation of up to 128 MiB pile up, whatever the container's limit.
+ * A page takes memory only once it is used, so earlier collections keep both generations small.
  *
  *     floor ────── old garbage ────── base ────── young garbage ────── bytes in use
  *     after the last full GC          after the last scavenge
  *
- * Young garbage forces a scavenge, and old garbage a full GC. Under a light load, a few MiB are enough. Under a
- * heavy one, collections would then take too much time, so each kind of garbage may take half of the bound.
+ * Young garbage forces a scavenge, and old garbage a full GC. Under a light load, a few MiB of garbage
+ * are enough. Under a heavy one, collections would then take too much time, so each kind of garbage
+ * may take half of the `BOUND`.
  *
- * V8 starts its own full GC when the heap and its buffers have grown by some percent. A small, busy heap gets
- * more, or V8 would collect it every few seconds. A large or crowded heap gets less.
+ * V8 starts its own full GC when the heap and its buffers have grown by some percent. We raise that
+ * percentage for a small, busy heap, which V8 would collect every few seconds. We lower it for a heap
+ * that is large or has little memory to spare.
  *
  * A forced collection makes V8 finish any marking in one pause, which takes seconds in a heap of a
- * gigabyte. So a large heap gets none, as long as there is memory to spare. In a small container it always gets them,
- * because glibc keeps the memory that dead buffers once took, and keys cannot use it later.
+ * gigabyte. So a large heap gets no forced collections while there is memory to spare, unless it is
+ * in a small container, where dead buffers would take the room of keys.
  */
 
 import { TIGHT_BYTES, type MemoryBudget } from './budget.ts'
-import type { Collection, MemorySample } from './sample.ts'
+import type { MemorySample } from './sample.ts'
 
 const MIB = 1024 * 1024
-/** Marking takes over a millisecond for each MiB, so a larger heap would pause for more than a heartbeat. */
+/** A heap is large from this size on. At a millisecond for each MiB, marking it outlasts a heartbeat. */
 const LARGE_HEAP_BYTES = 128 * MIB
-/** Enough for V8's dead buffers, a heap's growth, and LevelDB. */
+/** A process with this much to spare can afford V8's dead buffers, the heap's growth, and LevelDB. */
 const SPARE_BYTES = 192 * MIB
-/** The bound is at most this share of the memory that the process has left, which clients need too. */
+/** The bound for all garbage is at most this share of the unused memory, which clients need too. */
 const BOUND = { spareShare: 1 / 8, bytesMin: 3 * MIB }
-/** Two steps of the policy. With less, full collections would run back to back. */
+/** The least growth between two of V8's full collections. With less, they would run back to back. */
 const GROWING_PERCENT_MIN = 6
 /**
  * Below the bound, a collection needs this much garbage, and this long since the previous one. A scavenge delays
@@ -37,17 +39,24 @@ const EARLY = {
   scavenge: { bytes: 4 * MIB, afterMs: 200 },
   full: { bytes: 16 * MIB, afterMs: 30_000 },
 }
-/** The pause between two samples aims at a change of `bytes`, and at most doubles. */
+/** The pause between two samples. It adapts so that the heap changes by about `bytes` in it. */
 const PAUSE = { minMs: 8, maxMs: 1000, bytes: MIB }
-/** With less memory to spare, a burst could overrun it in a pause. So after a change below `bytes`, sample in the next turn. */
+/**
+ * With less than `spareBytes` unused, a burst could overrun the limit during a long pause. So after a
+ * change of less than `bytes`, the next sample waits only for the next turn of the event loop.
+ */
 const NARROW = { spareBytes: 256 * MIB, bytes: 16 * 1024 }
-/** A member is busy once it has allocated this much in each of several periods: about 70 puts a second, and longer than a start. */
+/**
+ * A member is busy once it has allocated `bytes` in each of `count` periods. That is about 70 puts a
+ * second, for longer than a start takes.
+ */
 const BUSY = { bytes: MIB, periodMs: 500, count: 5 }
 
+type PacedCollection = keyof typeof EARLY
 type Budget = Pick<MemoryBudget, 'garbageBytes' | 'limitBytes'>
 
 export class GarbagePacing {
-  /** For V8's `--heap-growing-percent`. With 0, V8 decides. */
+  /** The value for V8's `--heap-growing-percent`. With 0, V8 decides. */
   growingPercent = 0
   /** Whether V8 should compact its heap. That saves a sixth of it with long keys, and lengthens full collections. */
   compacts = false
@@ -65,8 +74,8 @@ export class GarbagePacing {
     this.#budget = budget
   }
 
-  /** Buffers are freed a while after a collection. */
-  collectionFor(sample: MemorySample): Collection | undefined {
+  /** Returns the collection that is due, and updates the heap's tuning. */
+  collectionFor(sample: MemorySample): PacedCollection | undefined {
     const { heapBytes, bufferBytes, residentBytes, nowMs } = sample
     const bytes = heapBytes + bufferBytes
     const { garbageBytes, limitBytes } = this.#budget
@@ -102,8 +111,8 @@ export class GarbagePacing {
     nowMs: number,
     maxBytes: number,
     worthBytes: number,
-  ): Collection | undefined {
-    const dueBytes = (kind: keyof typeof EARLY): number =>
+  ): PacedCollection | undefined {
+    const dueBytes = (kind: PacedCollection): number =>
       nowMs - this.#collectedMs[kind] < EARLY[kind].afterMs
         ? maxBytes
         : Math.min(maxBytes, EARLY[kind].bytes)
@@ -119,7 +128,7 @@ export class GarbagePacing {
     return 'full'
   }
 
-  /** Returns true at the end of each period, from the first busy ones on. */
+  /** Counts an allocation. Returns true at the end of each period, once the member has ever been busy. */
   #hasBeenBusy(allocatedBytes: number, nowMs: number): boolean {
     this.#period.bytes += allocatedBytes
     if (nowMs - this.#period.sinceMs < BUSY.periodMs) return false

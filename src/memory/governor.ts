@@ -1,22 +1,26 @@
 /** Feeds the policy with samples and the ledger's totals, and carries out its decisions. */
 
 import type { Clock } from '../base/ports.ts'
+import { KeyGrowth, type Rooms } from './key-growth.ts'
 import { Balance, type Charge } from './ledger.ts'
-import { MemoryPolicy, type KeyMemoryUse, type MemoryLimits } from './policy.ts'
+import { MemoryPolicy, type MemoryLimits } from './policy.ts'
 import type { ClientUse, Collection, GovernedProcess } from './sample.ts'
 
-/** Charges may be far too low, so the process is sampled after they add up to a small part of the free memory. */
+/**
+ * The process is sampled once new charges add up to this share of the free memory. The share is
+ * small, because a charge is an estimate and may be far too low.
+ */
 const SAMPLE = { freeShare: 1 / 64, bytesMin: 64 * 1024 }
 /** An engine passes this much to a socket before it waits for the kernel. */
 const COPIED_BYTES_MAX = 256 * 1024
 
 export class MemoryGovernor implements ClientUse {
   readonly total = new Balance()
-  connectionBytes = 0
-  /** The planned intervals of all ticks so far, so that a pause is not blamed on a client. */
+  readonly keys: KeyGrowth
+  /** The sum of the ticks' planned intervals. It leaves out pauses, which are no client's fault. */
   runMs = 0
-  /** Called when memory stays full, and connections must be closed. */
-  onExhausted: (() => void) | undefined
+  /** Called when connections must be closed, because the member stays full or its keys need room. */
+  onExhausted: ((cause: 'full' | 'keys') => void) | undefined
   readonly #policy: MemoryPolicy
   readonly #clock: Clock
   readonly #process: GovernedProcess | undefined
@@ -28,12 +32,11 @@ export class MemoryGovernor implements ClientUse {
   #deniedMs = -Infinity
   #tickMs = 0
   #bytesUntilSample = 0
-  #isShort = false
-  #areLeasesShort = false
 
   /** Without a process, as in an embedded server, only the charges count toward the limit. */
   constructor(limits: MemoryLimits, clock: Clock, process?: GovernedProcess) {
     this.#policy = new MemoryPolicy(limits)
+    this.keys = new KeyGrowth(this.#policy.stepBytes)
     this.#clock = clock
     this.#process = process
     if (process !== undefined) this.#pace(process)
@@ -77,18 +80,17 @@ export class MemoryGovernor implements ClientUse {
     return this.#current.spareBytes(this)
   }
 
-  /** The bytes that clients may add before their growth is rationed. */
-  get unrationedBytes(): number {
-    return this.isShort ? 0 : this.#policy.roomAbove('short', this)
+  get roomBytes(): number {
+    return this.#current.roomBytes(this)
   }
 
-  get isShort(): boolean {
-    if (this.#isStale) this.#sample()
-    return this.#isShort
+  /** Infinity without a process. It may be a tick old, so that every write can afford to ask. */
+  get keyRoomBytes(): number {
+    return this.#policy.keyRoomBytes(this)
   }
 
   get isFull(): boolean {
-    return this.#current.roomAbove('full', this) < 0
+    return this.roomBytes < 0
   }
 
   get isTight(): boolean {
@@ -106,26 +108,6 @@ export class MemoryGovernor implements ClientUse {
   /** Whether some work has found no room since the previous tick. */
   get isWorkWaiting(): boolean {
     return this.runMs - this.#deniedMs <= this.#tickMs
-  }
-
-  get keyLimitBytes(): number {
-    return this.#policy.keyLimitBytes
-  }
-
-  /** A connection that is no larger than when memory became short only replaces what it has released. */
-  mayGrow(connection: Balance): boolean {
-    if (!this.isShort || connection.growthOf('held') <= 0) return true
-    const ownBytes = connection.growthAlongPath('held')
-    return this.#policy.mayGrow({ totalBytes: this.total.growthOf('held'), ownBytes }, this)
-  }
-
-  /** Whether a client may be granted a lease, if keys and leases take `bytes` of their limit. */
-  mayLease(client: Balance, bytes: number, limitBytes: number): boolean {
-    const isShort = this.#policy.areLeasesShort(bytes, limitBytes)
-    if (isShort && !this.#areLeasesShort) this.total.markBaseline('leases')
-    this.#areLeasesShort = isShort
-    if (!isShort || client.growthOf('leases') <= 0) return true
-    return client.growthAlongPath('leases') <= Math.max(0, limitBytes - bytes)
   }
 
   /** Whether work of this size may start, for a client with these balances. */
@@ -154,13 +136,17 @@ export class MemoryGovernor implements ClientUse {
     this.adjust(this.#shared, 'work', bytes)
   }
 
-  /** The copy reaches the kernel's buffer over several turns, so a sample would show it too late. */
+  /**
+   * Expects one client's copy of a shared event. The copy reaches the kernel's buffer over several
+   * turns, so a sample would show it too late.
+   */
   onSharedSent(bytes: number): void {
     this.#copiedBytes.current += Math.min(bytes, COPIED_BYTES_MAX)
   }
 
-  onKeys(keys: KeyMemoryUse, afterMs: number): void {
-    this.#policy.onKeys(keys, this, afterMs)
+  /** Reports the size of the keys and leases, once in each tick. */
+  onKeys(bytes: number, afterMs: number): void {
+    this.keys.tick(bytes, this.#rooms, afterMs)
   }
 
   async sendQueues(): Promise<ReadonlyMap<number, number>> {
@@ -184,12 +170,13 @@ export class MemoryGovernor implements ClientUse {
     }
   }
 
-  get #isStale(): boolean {
-    return this.#bytesUntilSample <= 0 || this.#process === undefined
+  get #rooms(): Rooms {
+    return { forClients: this.#policy.roomBytes(this), forKeys: this.keyRoomBytes }
   }
 
+  /** The policy, after a new sample if the last one is stale. */
   get #current(): MemoryPolicy {
-    if (this.#isStale) this.#sample()
+    if (this.#bytesUntilSample <= 0 || this.#process === undefined) this.#sample()
     return this.#policy
   }
 
@@ -198,9 +185,6 @@ export class MemoryGovernor implements ClientUse {
     if (this.#process === undefined) policy.onCharges(this)
     else policy.onSample(this.#process.sample(true), this)
     this.#bytesUntilSample = Math.max(policy.freeBytes(this) * SAMPLE.freeShare, SAMPLE.bytesMin)
-    const isShort = policy.isShort(this, this.#isShort)
-    if (isShort && !this.#isShort) this.total.markBaseline('held')
-    this.#isShort = isShort
   }
 
   /** Takes a sample, and lets the waiting work try in its order of arrival. */
@@ -222,12 +206,14 @@ export class MemoryGovernor implements ClientUse {
   #collect(): void {
     const process = this.#process
     if (process === undefined) {
-      if (this.isFull) this.onExhausted?.()
+      if (this.isFull) this.onExhausted?.('full')
       return
     }
     const sample = process.sample(false)
     this.#policy.onSample(sample, this)
-    const collection = this.#policy.collectionFor(sample, this, this.isWorkWaiting)
+    const { isOverdrawn, isStopped } = this.keys
+    const demand = { isWorkWaiting: this.isWorkWaiting, isOverdrawn, isStopped }
+    const collection = this.#policy.collectionFor(sample, this, demand)
     if (collection === undefined) return
     const done = process.collect(collection)
     process.rest(this.#policy.restMs)
@@ -236,6 +222,8 @@ export class MemoryGovernor implements ClientUse {
 
   #onCollected(collection: Collection): void {
     this.#resume()
-    if (this.#policy.onCollected(collection, this.#clock.nowMs(), this)) this.onExhausted?.()
+    const isFull = this.#policy.onCollected(collection, this.#clock.nowMs(), this)
+    const needsRoom = collection !== 'full' && this.keys.onCollected(this.#rooms)
+    if (isFull || needsRoom) this.onExhausted?.(isFull ? 'full' : 'keys')
   }
 }

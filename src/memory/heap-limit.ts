@@ -8,13 +8,13 @@ import { getHeapStatistics } from 'node:v8'
 import { resourceLimits } from 'node:worker_threads'
 
 const MIB = 1024 * 1024
-/** Node 24's default on a large machine: three spaces of 64 MiB. */
+/** The largest young generation. It is Node 24's default on a large machine: three spaces of 64 MiB. */
 const YOUNG_MIB_MAX = 192
 
 export interface HeapFacts {
-  /** Both generations. */
+  /** The size of both generations together. */
   readonly totalMib: number
-  /** Node's flags. The last one of a name counts. */
+  /** Node's flags. If a flag is repeated, its last value counts. */
   readonly flags: string
   /** The memory as Node sees it. */
   readonly memoryMib: number
@@ -24,7 +24,7 @@ export interface HeapFacts {
 export function heapLimitBytes(facts = ownHeapFacts()): number {
   const { totalMib } = facts
   const mib = expectedMib(facts)
-  // Otherwise the heap was sized in a way that the flags do not show.
+  // An implausible size means that the heap was sized in a way that the flags do not show.
   const isPlausible = mib > 0 && mib < totalMib
   return MIB * (isPlausible ? mib : Math.max(totalMib - YOUNG_MIB_MAX, totalMib / 4))
 }

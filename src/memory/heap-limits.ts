@@ -2,23 +2,24 @@
 
 const MIB = 1024 * 1024
 
-/** The program's part of V8's heap. Keys may take a share of the rest, because a GC needs room too. */
+/** New keys may take this share of the heap beyond the program's part. A collection needs the rest. */
 const ACCEPTED = { programBytes: 24 * MIB, share: 0.8 }
-/** A load has no margin for traffic, because earlier releases accepted keys until the heap was full. */
+/** Stored keys may take more at a start, because earlier releases accepted keys until the heap was full. */
 const LOADED = { programBytes: 18 * MIB, share: 0.95 }
 /**
  * V8 also aborts once a heap is 80% full, if collections then take most of the time. Their time grows
  * with the number of objects, so each key or lease keeps some of the heap free.
  */
 const GC_RESERVE = { bytesEach: 64, shareMax: 0.15 }
+/** The average gap that a small object leaves in the heap's pages. */
 const GAP_BYTES_EACH = 20
 
-/** Takes off the gaps that `keyCount` small objects leave in the heap's pages. */
+/** Returns the part of `keyBytes` that `keyCount` keys can fill, given the gaps between them. */
 export function keyBytesInMemory(keyBytes: number, keyCount: number): number {
   return Math.floor(keyBytes - Math.min(keyCount * GAP_BYTES_EACH, keyBytes * GC_RESERVE.shareMax))
 }
 
-/** `count` is the number of keys and leases. */
+/** Returns the bytes that `count` keys and leases may take in a heap of this size. */
 export function keyBytesInHeap(heapLimitBytes: number, count: number): number {
   return Math.floor(heapRoomBytes(heapLimitBytes, count, ACCEPTED))
 }

@@ -17,7 +17,7 @@ import { assert, failStop } from '../base/assert.ts'
  * - `leases`: counts toward the limit for keys
  */
 export type Charge = 'held' | 'work' | 'transfer' | 'expected' | 'leases'
-/** A balance counts these besides its bytes. */
+/** The things that a balance counts, besides its bytes. */
 type Tally = 'connections' | 'watches'
 
 const COLUMNS = {
@@ -30,7 +30,7 @@ const COLUMNS = {
   watches: 6,
 } as const
 
-/** An array is faster to index than an object, and every call is charged several times. */
+/** A balance's figures. An array is faster than an object, and every call is charged several times. */
 type Row = [number, number, number, number, number, number, number]
 type Column = (typeof COLUMNS)[Charge | Tally]
 
@@ -39,7 +39,6 @@ export class Balance {
   /** The balances below this one that are not empty. */
   #parts: Set<Balance> | undefined
   readonly #bytes: Row = [0, 0, 0, 0, 0, 0, 0]
-  readonly #baseline: Row = [0, 0, 0, 0, 0, 0, 0]
   #totalBytes = 0
 
   constructor(parent?: Balance) {
@@ -69,56 +68,31 @@ export class Balance {
   }
 
   count(tally: Tally, change: 1 | -1): void {
-    failStop('the ledger', () => this.#post(COLUMNS[tally], change, 0))
+    failStop('the ledger', () => this.#post(COLUMNS[tally], change))
   }
 
   reserve(charge: Charge, bytes: number): void {
     assert(bytes >= 0, 'a reservation is not negative')
-    failStop('the ledger', () => this.#post(COLUMNS[charge], bytes, 0))
+    failStop('the ledger', () => this.#post(COLUMNS[charge], bytes))
   }
 
   release(charge: Charge, bytes: number): void {
     const column = COLUMNS[charge]
     assert(bytes >= 0 && bytes <= this.#bytes[column], 'a balance releases only what it holds')
-    failStop('the ledger', () => this.#post(column, -bytes, 0))
+    failStop('the ledger', () => this.#post(column, -bytes))
   }
 
-  /** Makes the present charges, here and below, the baseline from which growth is measured. */
-  markBaseline(charge: Charge): void {
-    this.#baseline[COLUMNS[charge]] = this.bytesOf(charge)
-    for (const part of this.#parts ?? []) part.markBaseline(charge)
-  }
-
-  /** Negative if the balance has shrunk since its baseline. */
-  growthOf(charge: Charge): number {
-    return this.bytesOf(charge) - this.#baseline[COLUMNS[charge]]
-  }
-
-  /** Adds up the growth of this balance and those above it, except for the member's. */
-  growthAlongPath(charge: Charge): number {
-    if (this.#parent === undefined) return 0
-    return Math.max(0, this.growthOf(charge)) + this.#parent.growthAlongPath(charge)
-  }
-
-  /** Lowers the baselines above, so that a release of all that this balance holds frees no room to grow. */
-  writeOff(): void {
-    if (this.#parent !== undefined) this.#parent.#post(COLUMNS.held, 0, -this.bytesOf('held'))
-  }
-
-  /** The charges move along, and count as growth there only if they did here. */
+  /** Moves this balance, with its charges, below another one. */
   moveTo(parent: Balance): void {
     const bytes: Row = [...this.#bytes]
-    const baseline: Row = [...this.#baseline]
     failStop('the ledger', () => {
-      for (const column of Object.values(COLUMNS))
-        this.#post(column, -bytes[column], -baseline[column])
+      for (const column of Object.values(COLUMNS)) this.#post(column, -bytes[column])
       this.#parent = parent
-      for (const column of Object.values(COLUMNS))
-        this.#post(column, bytes[column], baseline[column])
+      for (const column of Object.values(COLUMNS)) this.#post(column, bytes[column])
     })
   }
 
-  /** Checks this balance and those below it. A lease is charged to an address, so it has no part. */
+  /** Checks this balance and those below it. Leases are charged to an address, not to its connections. */
   assertSums(): void {
     if (this.#parts === undefined) return
     for (const part of this.#parts) part.assertSums()
@@ -130,14 +104,12 @@ export class Balance {
     }
   }
 
-  #post(column: Column, bytes: number, baselineBytes: number): void {
+  #post(column: Column, bytes: number): void {
     const wasEmpty = this.isEmpty
     this.#bytes[column] += bytes
     this.#totalBytes += bytes
-    if (baselineBytes !== 0) this.#baseline[column] += baselineBytes
-    if (this.isEmpty) this.#baseline.fill(0)
     if (this.#parent === undefined) return
-    this.#parent.#post(column, bytes, baselineBytes)
+    this.#parent.#post(column, bytes)
     if (wasEmpty === this.isEmpty) return
     const parts = (this.#parent.#parts ??= new Set())
     if (wasEmpty) parts.add(this)

@@ -3,9 +3,9 @@
 /** One reading of the process. */
 export interface MemorySample {
   readonly nowMs: number
-  /** Its own pages and their page tables. The kernel can reclaim mapped files, so they do not count. */
+  /** The process's own pages and page tables. The kernel can reclaim mapped files, so they do not count. */
   readonly residentBytes: number
-  /** The kernel's buffers for its sockets, or 0 if they cannot be read. */
+  /** The kernel's buffers for the process's sockets, or 0 if they cannot be read. */
   readonly socketBytes: number
   /** The objects in V8's heap, dead or alive, and the pages that hold them. */
   readonly heapBytes: number
@@ -15,27 +15,30 @@ export interface MemorySample {
 
 /** The ledger's totals. */
 export interface ClientUse {
-  /** The open connections, and the charges for them alone. */
   readonly connections: number
-  readonly connectionBytes: number
   readonly heldBytes: number
   readonly drainingBytes: number
   readonly expectedBytes: number
 }
 
-/** A `full` collection is incremental. A `trim` blocks, and returns the heap's free pages to the system. */
-export type Collection = 'scavenge' | 'full' | 'trim'
+/**
+ * - `scavenge`: collects the young generation
+ * - `full`: collects the whole heap, incrementally
+ * - `release`: does the same, and then returns the allocator's free pages to the kernel
+ * - `shrink`: returns the heap's free pages too, but blocks the thread
+ */
+export type Collection = 'scavenge' | 'full' | 'release' | 'shrink'
 
 export interface GovernedProcess {
   /** Unless `isExact`, the kernel's figures may be a little old. */
   sample(isExact: boolean): MemorySample
   /** Returns the bytes that the kernel has yet to deliver, by a socket's inode. It is empty outside Linux. */
   sendQueues(): Promise<Map<number, number>>
-  /** A scavenge and a trim are done on return, and a full collection when the promise resolves. */
+  /** A scavenge is done on return, and any other collection when the promise resolves. */
   collect(collection: Collection): Promise<unknown>
   /** Sets by how much V8 lets its heap grow before it collects (with 0, V8 decides), and whether it compacts. */
   tuneHeap(growingPercent: number, compacts: boolean): void
-  /** Frees the thread's garbage and blocks it, unless clients wait for it. */
+  /** Frees a worker thread's garbage, and blocks that thread. On the main thread it does nothing. */
   rest(ms: number): void
   /** Calls back after `ms`, or in the next turn for 0. It does not keep the process alive. */
   schedule(callback: () => void, ms: number): void

@@ -5,6 +5,7 @@ import { open } from 'node:fs/promises'
 import { getHeapStatistics, setFlagsFromString } from 'node:v8'
 import { measureMemory, runInNewContext } from 'node:vm'
 import { isMainThread } from 'node:worker_threads'
+import { trimAllocator } from './allocator.ts'
 import { PROGRAM_BYTES, type MemoryBudget } from './budget.ts'
 import { socketCounter, type SocketCounter } from './container-limit.ts'
 import { MemoryGovernor } from './governor.ts'
@@ -17,9 +18,15 @@ const RESIDENT_KIB = /RssAnon:\s*(\d+) kB(?:.*?VmPTE:\s*(\d+) kB)?/s
 const SEND_QUEUE = / (?!0{8})(\w{8}):\w{8} \w\w:\w{8} \w{8} +\d+ +\d+ (\d+)/
 /** The kernel returns at most this much of its files in one read. */
 const PAGE_BYTES = 4096
-/** Each costs the kernel some ten microseconds, and a sample may be taken in every turn. */
+/**
+ * An inexact sample reuses the kernel's figures for this long. Reading one takes some ten
+ * microseconds, and a sample may be taken in every turn.
+ */
 const KERNEL_AGE_MS = { resident: 25, sockets: 1000 }
-/** With a smaller heap and fewer buffers, full collections are too short and rare for `#countBuffersWithHeap` to matter. */
+/**
+ * `#countBuffersWithHeap` runs once the heap or its buffers reach this size. Below it, full
+ * collections are too short and rare to matter.
+ */
 const SMALL_BYTES = 48 * 1024 * 1024
 /**
  * The slab from which Node cuts small buffers. A short record or response that waits in a queue keeps
@@ -44,7 +51,7 @@ class Sampler implements GovernedProcess {
   readonly #sockets: KernelFigure | undefined
   readonly #gc = exposedCollector()
   #tuning = { percent: 0, isCompacting: false }
-  /** Only Node 24 needs the flag, and only once. */
+  /** Whether `#countBuffersWithHeap` has yet to run. Only Node 24 needs it. */
   #needsBufferFlag = isMainThread && process.versions.node.startsWith('24.')
 
   constructor(sockets?: SocketCounter) {
@@ -72,13 +79,17 @@ class Sampler implements GovernedProcess {
 
   readonly sendQueues = readSendQueues
 
-  async collect(collection: Collection): Promise<unknown> {
-    // Node 24 keeps the heap's free pages through every other collection.
-    if (collection === 'trim') return this.#gc({ type: 'major', flavor: 'last-resort' })
-    // No client waits for another thread, and marking there would lag behind its buffers.
-    if (collection === 'full' && !isMainThread) return this.#gc({ type: 'major' })
-    this.#gc({ type: 'minor' })
-    return collection === 'full' ? collectIncrementally() : undefined
+  async collect(collection: Collection): Promise<void> {
+    if (collection === 'scavenge') return this.#gc({ type: 'minor' })
+    // Node 24 keeps the heap's free pages through every other kind of collection.
+    if (collection === 'shrink') this.#gc({ type: 'major', flavor: 'last-resort' })
+    // No client waits for a worker thread, and incremental marking would lag behind its buffers.
+    else if (!isMainThread) this.#gc({ type: 'major' })
+    else {
+      this.#gc({ type: 'minor' })
+      await collectIncrementally()
+    }
+    if (collection !== 'full' && isMainThread) trimAllocator()
   }
 
   tuneHeap(growingPercent: number, compacts: boolean): void {
@@ -113,7 +124,10 @@ class Sampler implements GovernedProcess {
   }
 }
 
-/** The tables list every socket of the network namespace. They can take megabytes, so they are read by line. */
+/**
+ * Returns the unsent bytes of each socket, by inode. The kernel's tables list every socket of the
+ * network namespace and can take megabytes, so they are read by line.
+ */
 export async function readSendQueues(): Promise<Map<number, number>> {
   const queues = new Map<number, number>()
   const read = async (name: string): Promise<void> => {
@@ -131,7 +145,7 @@ const TEXT = Buffer.alloc(PAGE_BYTES)
 
 /** A number in one of the kernel's files, or 0 without that file. */
 class KernelFigure {
-  /** It stays open, because clients may use up the file descriptors. */
+  /** The file stays open, because clients may use up the file descriptors. */
   readonly #file: number | undefined
   readonly #parse: (text: string) => number
   #value = 0
@@ -164,7 +178,7 @@ function exposedCollector(): Collector {
   return gc
 }
 
-/** `gc()` would block for the whole collection. This is Node's only way to start an incremental one. */
+/** Runs a full collection without blocking, as `gc()` would. Node offers no other way to start one. */
 function collectIncrementally(): Promise<unknown> {
   // The warning about an experimental function would end up in the server's log.
   const emitWarning = process.emitWarning.bind(process)

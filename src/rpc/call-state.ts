@@ -161,7 +161,7 @@ export class CallState {
   /** Reserves a positive amount, and releases a negative one. */
   #charge(bytes: number): void {
     this.#chargedBytes += bytes
-    if (countOf(this.method) === 'calls') this.account.callBytes += bytes
+    if (countOf(this.method) !== undefined) this.account.callBytes += bytes
     this.account.adjust('held', bytes)
   }
 

@@ -23,6 +23,7 @@ import { CommitWatch } from './cluster/commit-watch.ts'
 import { isDiskSlow } from './cluster/slow-disk.ts'
 import { FollowerLags } from './monitoring/follower-lag.ts'
 import { KeyMemory } from './cluster/key-memory.ts'
+import { MemoryStop } from './cluster/memory-stop.ts'
 import { Leadership } from './cluster/leadership.ts'
 import { MemberReports } from './cluster/member-reports.ts'
 import { OwnPromotion } from './cluster/own-promotion.ts'
@@ -115,6 +116,7 @@ interface Background extends Core {
   readonly reports: MemberReports
   readonly retention: LogRetention
   readonly keyMemory: KeyMemory
+  readonly memoryStop: MemoryStop
   readonly stateGuard: StateGuard
   readonly commitWatch: CommitWatch
   readonly leadership: Leadership
@@ -192,6 +194,7 @@ function buildCore({ storage, member, options, onCommit, overdueMs }: PartsInput
         figures.noteSync(seconds)
       },
       overdueMs,
+      isPaused: () => accounts.governor.keys.isPaused,
       callCount: () => operations.calls,
       timeMs: () => time.nowMs(),
     },
@@ -352,6 +355,8 @@ function buildBackground(core: Core, { storage, member, options, jobs }: PartsIn
   const leaseLoop = buildLeaseLoop(core, peers, options)
   const leaseClients = leaseLoop.clients
   const keyMemory = buildKeyMemory(core, options)
+  const isConnected = (id: string): boolean => peers.activeSinceMs(id) !== undefined
+  const memoryStop = new MemoryStop({ ...core, governor: core.accounts.governor, isConnected })
   const reports = new MemberReports({
     ...options,
     ...core,
@@ -377,7 +382,7 @@ function buildBackground(core: Core, { storage, member, options, jobs }: PartsIn
   const leadership = buildLeadership({ ...core, peers, stateGuard, commitWatch }, options)
   const cluster = { reports, removal, peers, stateGuard, commitWatch, leadership, startup }
   const background = { upkeep, retention, leaseLoop, committed, autoCompactor }
-  return { ...core, ...cluster, ...background, confirmations, keyMemory }
+  return { ...core, ...cluster, ...background, confirmations, keyMemory, memoryStop }
 }
 
 export function buildParts(input: PartsInput): ServerParts {

@@ -292,6 +292,7 @@ export class MemberServer {
     parts.removal.tick()
     if (!this.#isCaughtUp) return
     parts.keyMemory.tick(afterMs)
+    parts.memoryStop.tick()
     parts.promotion?.tick()
   }
 

@@ -52,6 +52,7 @@ test.each([
     { level: 'bad', text: 'noLeader', values: { reachable: 1, count: 3, needed: 2 } },
   ],
   ['b', { leader: '' }, { level: 'bad', text: 'electing' }],
+  ['b', { alarms: ['NOSPACE'], hasMemoryStop: true }, { level: 'bad', text: 'memoryStop' }],
   ['b', { alarms: ['NOSPACE'] }, { level: 'bad', text: 'noSpace' }],
   ['', { alarms: ['NOSPACE', 'CORRUPT'], leader: '' }, { level: 'bad', text: 'corrupt' }],
   ['', { alarms: ['CORRUPT'], isFenced: true }, { level: 'bad', text: 'fenced' }],

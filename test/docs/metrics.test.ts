@@ -16,6 +16,7 @@ import { DnsCounts } from '../../src/discovery/dns/dns-counts.ts'
 import { ProcessMetrics } from '../../src/server/monitoring/process-metrics.ts'
 import { HostWatch } from '../../src/server/monitoring/host-watch.ts'
 import { PeerMetrics } from '../../src/server/monitoring/peer-metrics.ts'
+import { ClientAccounts } from '../../src/memory/client-accounts.ts'
 import { memoryBudgetOf } from '../../src/memory/budget.ts'
 import { ResponsePool } from '../../src/rpc/pools/response-pool.ts'
 import {
@@ -56,7 +57,10 @@ new HostWatch({
   clock: view.clock,
   logger: recordingLogger(),
 }).register(registry)
-registerAccountGauges(registry, unlimitedGovernor())
+registerAccountGauges(
+  registry,
+  new ClientAccounts(unlimitedGovernor(), { nowMs: () => 0 }, recordingLogger()),
+)
 registerLoadGauges(
   registry,
   memoryBudgetOf(0),

@@ -80,7 +80,8 @@ test('however a leak is spread, others keep all that they have, and can connect 
     kind: fc.constantFrom('streams', 'connections'),
     hosts: fc.constantFrom(1, 3, 300, 9000),
     instances: fc.integer({ min: 1, max: 200 }),
-    steadyCount: fc.integer({ min: 1, max: 200 }),
+    // A larger application at one address would be over its own share.
+    steadyCount: fc.integer({ min: 1, max: 150 }),
     garbageSteps: fc.array(fc.double({ min: 0, max: 0.6, noNaN: true }), {
       minLength: 3,
       maxLength: 3,
@@ -109,23 +110,85 @@ test('however a leak is spread, others keep all that they have, and can connect 
   )
 })
 
-test('a flood of handshakes takes nothing from the reserve', () => {
+test("a flood of handshakes takes nobody's share", () => {
   connectMany(1000, 'batch', (i) => `host ${i}`)
-  for (let i = 0; i < 100; i++) accounts.open(`host ${i}`, 'tls')
+  for (let i = 0; i < 80; i++) accounts.open(`host ${i}`, 'tls')
   expect(admits(connect('root', 'laptop'), WATCH)).toBe(true)
 })
 
-test('one application may use all the memory above the shortage', () => {
-  const only = connect('only', 'one')!
-  leakStreams([only])
-  expect(only.balance.allocatedBytes / STEP).toBeCloseTo(4.25, 1)
+test.each([
+  [1, 3 / 4],
+  [1000, 7 / 8],
+])('an application at %d addresses takes %d of the free memory', (hosts, share) => {
+  const [first] = connectMany(1000, 'only', (i) => `host ${i % hosts}`)
+  expect(first!.client.application.balance.allocatedBytes / STEP).toBeCloseTo(6 * share, 1)
 })
 
-test('applications that hold a little each never take the last step', () => {
+test('applications that hold a little each stop before the member is full', () => {
   for (let i = 0; i < 2000; i++) connect(`node ${i}`, `host ${i}`)
   member.governor.onAllocated(Infinity)
-  expect(member.governor.freeBytes / STEP).toBeCloseTo(1, 1)
+  expect(member.governor.freeBytes / STEP).toBeCloseTo(0, 1)
   expect(connect('root', 'laptop')).toBeUndefined()
+})
+
+test('beside a leak, a hundred instances of another application can move over, and restart', () => {
+  leakStreams([connect('batch', 'batch')!])
+  for (const _ of ['fail-over', 'restart']) {
+    const moved = connectMany(100, 'shop', () => 'shop').filter((one) => admits(one, RANGE))
+    expect(moved).toHaveLength(100)
+    for (const account of moved) accounts.close(account)
+  }
+})
+
+test('after any series of loads has ended, clients are admitted as before it', async () => {
+  const load = fc.record({
+    name: fc.constantFrom('', 'batch', 'shop'),
+    hosts: fc.constantFrom(1, 300),
+    instances: fc.integer({ min: 1, max: 700 }),
+    workSteps: fc.nat(8),
+    otherSteps: fc.nat(8),
+  })
+  const capacity = (): number => {
+    const all = connectMany(700, 'shop', () => 'shop')
+    for (const account of all) accounts.close(account)
+    member.governor.onAllocated(Infinity)
+    return all.length
+  }
+  await fc.assert(
+    fc.asyncProperty(fc.array(load, { maxLength: 3 }), async (loads) => {
+      start()
+      const before = capacity()
+      for (const { name, hosts, instances, workSteps, otherSteps } of loads) {
+        const all = connectMany(instances, name, (i) => `host ${i % hosts}`)
+        all[0]?.reserve('work', workSteps * STEP)
+        member.freeBytes -= otherSteps * STEP
+        await pass(4 * TICK_MS)
+        member.freeBytes += otherSteps * STEP
+        all[0]?.release('work', workSteps * STEP)
+        for (const account of all) accounts.close(account)
+      }
+      member.governor.onAllocated(Infinity)
+      expect(capacity()).toBe(before)
+    }),
+    { numRuns: 15 },
+  )
+})
+
+describe('connections without a name', () => {
+  test('make room for a login if they have made no call, and do not take it back', () => {
+    const unused = connectMany(1000, '', (i) => `host ${i % 50}`)
+    const root = connect('', 'laptop')!
+    expect([admits(root, RANGE), accounts.identify(root, 'root')]).toEqual([true, true])
+    expect(disconnected.map((one) => unused.includes(one))).toEqual([true])
+    connectMany(10, '', () => disconnected.at(-1)!.client.host)
+    expect(disconnected.length).toBeLessThanOrEqual(3)
+  })
+
+  test('stay once they have made a call', () => {
+    for (const account of connectMany(1000, '', (i) => `host ${i % 50}`)) account.mayCall('calls')
+    disconnected = []
+    expect([connect('', 'laptop'), disconnected]).toEqual([undefined, []])
+  })
 })
 
 test.each(['batch', ''])(
@@ -137,34 +200,53 @@ test.each(['batch', ''])(
   },
 )
 
-test('a leak on one connection leaves the others of its name and address alone', () => {
-  leakStreams([connect('shop', 'shop')!])
-  expect(admits(connect('shop', 'shop'), WATCH)).toBe(true)
-})
-
 test('a leak may grow again once memory is free, and is no longer reported', async () => {
   const leaker = connect('batch', 'batch')!
   leakStreams([leaker])
   member.freeBytes += 5 * STEP
   await pass(TICK_MS)
-  expect([admits(leaker, WATCH), accounts.refused]).toEqual([true, undefined])
+  expect([admits(leaker, WATCH), accounts.unrationedBytes]).toEqual([true, 0])
+  await pass(10_000)
+  expect(accounts.refused).toBeUndefined()
+  expect(accounts.unrationedBytes / STEP).toBeCloseTo((3 / 4) * 5, 1)
 })
 
 describe('an established connection of an application that is refused', () => {
   let established: ConnectionAccount
-  let watch: CallState
+  let watches: CallState[]
   beforeEach(() => {
     established = connect('batch', 'first')!
-    watch = begin(established, WATCH) as CallState
+    watches = Array.from({ length: 50 }, () => begin(established, WATCH) as CallState)
     connectMany(1000, 'batch', (i) => `host ${i}`)
-    // Other applications then take so much of the reserve that none is left for it.
+    // Other applications then take some of the room, so the application is well over its share.
     connectMany(10, 'shop', () => 'shop')
   })
 
-  test('may replace a stream, but not add one', () => {
-    expect(begin(established, WATCH)).toBe(STATUS.UNAVAILABLE)
-    watch.finish(STATUS.OK)
-    expect(admits(established, WATCH)).toBe(true)
+  test('may regain its streams, whatever calls it has in flight, but add only one', () => {
+    for (const watch of watches) watch.finish(STATUS.OK)
+    for (const method of [RANGE, RANGE, KEEP_ALIVE]) begin(established, method)
+    const regained = Array.from({ length: 60 }, () => admits(established, WATCH))
+    expect(regained.filter(Boolean)).toHaveLength(51)
+  })
+
+  test.each([
+    [-0.5, true],
+    [-1.5, false],
+  ])('regains a stream with %d steps free: %s', (steps, isAdmitted) => {
+    watches[0]!.finish(STATUS.OK)
+    member.countsCharges = false
+    member.setFree(steps * STEP)
+    expect(admits(established, WATCH)).toBe(isAdmitted)
+  })
+
+  test('may regain the calls that it once had in flight', () => {
+    start()
+    const busy = connect('batch', 'first')!
+    const burst = (count: number) => Array.from({ length: count }, () => begin(busy, RANGE))
+    for (const call of burst(100)) (call as CallState).finish(STATUS.OK)
+    connectMany(1000, 'batch', (i) => `host ${i}`)
+    connectMany(10, 'shop', () => 'shop')
+    expect(burst(110).filter((call) => call instanceof CallState)).toHaveLength(101)
   })
 
   test.each([
@@ -175,11 +257,14 @@ describe('an established connection of an application that is refused', () => {
     expect(calls.filter((call) => typeof call === 'number')).toEqual([code])
   })
 
-  test('survives its first login, unlike a new connection', () => {
+  test('survives its first login, unlike a new connection', async () => {
     start()
     const idle = connect('', 'first')!
+    await pass(11_000)
     connectMany(1000, 'batch', (i) => `host ${i}`)
-    const logins = [idle, connect('', 'late')!].map((one) => accounts.identify(one, 'batch'))
+    const logins = [idle, connect('', 'late')!].map(
+      (one) => admits(one, RANGE) && accounts.identify(one, 'batch'),
+    )
     expect(logins).toEqual([true, false])
   })
 })
@@ -214,13 +299,13 @@ test('waiting work resumes once, when there is room', async () => {
   expect(resumed).toBe(1)
 })
 
-test('without a process, one client may use the limit, whatever the budget', () => {
+test('without a process, one client gets its share of the limit, whatever the budget', () => {
   const limits = { limitBytes: 32 * STEP, heapLimitBytes: Infinity, garbageBytes: 0, workBytes: 1 }
   const clock = { nowMs: () => 0 }
   accounts = new ClientAccounts(new MemoryGovernor(limits, clock), clock, logger)
   const only = connect('only', 'one')!
   leakStreams([only])
-  expect(only.balance.allocatedBytes / STEP).toBeCloseTo(30.25, 1)
+  expect(only.balance.allocatedBytes / STEP).toBeCloseTo(24, 1)
 })
 
 describe('when something else takes the memory', () => {
@@ -230,9 +315,9 @@ describe('when something else takes the memory', () => {
     expect([member.collections > 0, disconnected]).toEqual([true, []])
   })
 
-  test('the leak loses connections, although others are larger and newer, and stays refused', async () => {
+  test('the leak loses connections, although others are newer', async () => {
     const leakers = connectMany(100, 'batch', (i) => `host ${i}`)
-    connectMany(250, 'shop', () => 'shop')
+    connectMany(150, 'shop', () => 'shop')
     leakStreams(leakers)
     connect('shop', 'shop')
     member.freeBytes -= 1.6 * STEP
@@ -240,10 +325,9 @@ describe('when something else takes the memory', () => {
     expect(new Set(disconnected.map(({ client }) => client.application.name))).toEqual(
       new Set(['batch']),
     )
-    expect(connect('batch', 'host 0')).toBeUndefined()
   })
 
-  test('the newest connections go if nobody has grown, after two collections', async () => {
+  test('the newest connections of an application go, after two collections', async () => {
     const all = connectMany(400, 'shop', (i) => `host ${i}`)
     member.freeBytes -= 2.7 * STEP
     await pass(TICK_MS)
@@ -276,6 +360,37 @@ describe('when something else takes the memory', () => {
     writer!.release('work', STEP / 2)
     await pass(5000)
     expect(disconnected.length).toBe(58)
+  })
+})
+
+describe('when keys grow', () => {
+  async function grow(steps: number): Promise<void> {
+    let bytes = 0
+    await pass(64 * TICK_MS, () => {
+      member.governor.onKeys((bytes += (steps * STEP) / 64), TICK_MS)
+      member.freeBytes -= (steps * STEP) / 64
+    })
+  }
+
+  test('an application that is over its share loses its newest connections', async () => {
+    connectMany(30, 'shop', () => 'shop')
+    const leaked = connectMany(1000, 'batch', (i) => `host ${i}`)
+    await grow(2)
+    expect(disconnected.length * 72 * 1024).toBeGreaterThan(1.5 * STEP)
+    expect(disconnected).toEqual(leaked.toReversed().slice(0, disconnected.length))
+    expect(member.governor.keys.isStopped).toBe(false)
+  })
+
+  test('nobody loses a connection while a step is left', async () => {
+    connectMany(1000, 'batch', () => 'batch')
+    await grow(0.4)
+    expect(disconnected).toEqual([])
+  })
+
+  test('a small application stays, even when the writes stop', async () => {
+    connectMany(100, 'shop', () => 'shop')
+    await grow(6)
+    expect([disconnected, member.governor.keys.isStopped]).toEqual([[], true])
   })
 })
 
@@ -338,17 +453,17 @@ test.each([
 })
 
 const mayLease = (client: AccountClient): boolean =>
-  accounts.mayLease(client, member.governor.total.bytesOf('leases'), 750 * 2400)
+  accounts.mayLease(client, 750 * 2400 - member.governor.total.bytesOf('leases'))
 
 test("a leak of leases stops only that application's grants", () => {
   const [leak, shop] = [connect('batch', 'batch')!.client, connect('shop', 'shop')!.client]
   const warn = vi.spyOn(logger, 'warn')
-  for (let i = 0; i < 1500; i++) shop.countLease(1)
+  for (let i = 0; i < 400; i++) shop.countLease(1)
   while (mayLease(leak)) leak.countLease(1)
-  expect([leak.leases, mayLease(shop)]).toEqual([701, true])
+  expect([leak.leases, mayLease(shop)]).toEqual([1500, true])
   expect(warn.mock.lastCall).toMatchObject([
     expect.stringContaining('leases'),
-    { client: 'batch', leases: 701 },
+    { client: 'batch', leases: 1500 },
   ])
 })
 
@@ -357,20 +472,10 @@ test('beside a leak of leases under the same name, a client may replace its own'
   const shop = connect('', 'shop')!.client
   while (leaks.some(mayLease)) leaks.filter(mayLease).forEach((one) => one.countLease(1))
   // Other members have granted some more.
-  const isGranted = (): boolean => accounts.mayLease(shop, 750 * 2390, 750 * 2400)
+  const isGranted = (): boolean => accounts.mayLease(shop, 750 * 10)
   expect(isGranted()).toBe(true)
   shop.countLease(1)
   expect(isGranted()).toBe(false)
   shop.countLease(-1)
   expect(isGranted()).toBe(true)
-})
-
-test('no memory is reported as unrationed until a shortage ends', () => {
-  connect('shop', 'shop')!.reserve('held', STEP)
-  member.countsCharges = false
-  const steps = [1, 2.5, 3.5].map((freeSteps) => {
-    member.setFree(freeSteps * STEP)
-    return Math.max(0, member.governor.unrationedBytes / STEP)
-  })
-  expect(steps).toEqual([0, 0, 1.5])
 })

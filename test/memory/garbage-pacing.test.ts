@@ -13,7 +13,7 @@ function run(
   { boundMib = 96, limitMib = 16_000, heapMib = 16, kept = 0, semiMib = 128 } = {},
 ) {
   const pacer = new GarbagePacing({ garbageBytes: boundMib * MIB, limitBytes: limitMib * MIB })
-  const seen = { looks: 0, scavenge: 0, full: 0, trim: 0, peakMib: 0 }
+  const seen = { looks: 0, scavenge: 0, full: 0, peakMib: 0 }
   let [young, old, dueMs] = [0, 0, 0]
   for (let ms = 0; ms < 60_000; ms += 4) {
     young += mibPerSecond / 250

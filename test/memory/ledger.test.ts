@@ -42,13 +42,3 @@ test('a charge that bypasses the connections breaks the sums', () => {
   names[0]!.reserve('held', 1)
   expect(() => total.assertSums()).toThrow('the sum of its parts')
 })
-
-test('only the growth of a connection counts as growth where it moves', () => {
-  const { total, names, connections } = newTree()
-  connections[0]!.reserve('held', 100)
-  total.markBaseline('held')
-  connections[0]!.reserve('held', 7)
-  connections[0]!.moveTo(names[1]!)
-  expect([total, ...names].map((one) => one.growthOf('held'))).toEqual([7, 0, 7])
-  expect(connections[0]!.growthAlongPath('held')).toBe(14)
-})

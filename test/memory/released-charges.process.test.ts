@@ -281,9 +281,9 @@ describe('HTTP/1 releases', () => {
   )
 
   test('a long poll whose watch is refused, which fails with the reason', async () => {
-    // The connection and the stream are admitted, and then the watch is not.
+    // The stream is admitted, and then the watch is not.
     const mayGrow = vi.spyOn(ConnectionAccount.prototype, 'mayGrow')
-    mayGrow.mockReturnValueOnce(true).mockReturnValueOnce(true).mockReturnValueOnce(false)
+    mayGrow.mockReturnValueOnce(true).mockReturnValueOnce(false)
     const status = await statusOf({ path: '/kv/k?revision=2&wait=10m' })
     mayGrow.mockRestore()
     expect(status).toBe(503)

@@ -3,9 +3,9 @@
 import { afterAll, afterEach, describe, expect, test, vi } from 'vitest'
 import { Dialler } from '../../src/client/dial.ts'
 import type { DialOptions } from '../../src/client/dial-options.ts'
+import type { ConnectionAccount } from '../../src/memory/connection-account.ts'
 import { defineUnary } from '../../src/rpc/engine.ts'
 import { NativeEngine } from '../../src/rpc/native/native-engine.ts'
-import { unlimitedAccount } from '../../src/rpc/socket-accounts.ts'
 import { STATUS } from '../../src/rpc/status.ts'
 import { FakeProcess } from '../memory/doubles.ts'
 import { CertificateFolder } from '../support/certificates.ts'
@@ -21,7 +21,7 @@ let harness: EngineHarness
 let member: FakeProcess
 afterEach(() => harness.stop())
 
-/** Starts a member that is short of memory, and whose reserve is used up. */
+/** Starts a member on which the client's application is over its share. */
 async function start(tls?: CertificateFolder): Promise<void> {
   member = new FakeProcess(10 * STEP, { limitBytes: 32 * STEP })
   const { governor } = member
@@ -33,10 +33,11 @@ async function start(tls?: CertificateFolder): Promise<void> {
     {},
     tls,
   )
-  const other = unlimitedAccount(governor)
-  other.reserve('held', 5 * STEP)
+  const leak = harness.accounts.open('leak', 'plain') as ConnectionAccount
+  harness.accounts.admit(leak, tls === undefined ? '' : 'client')
+  leak.mayCall('calls')
+  leak.reserve('held', 8 * STEP)
   member.setFree(STEP)
-  other.reserve('held', STEP)
 }
 
 async function dial(scheme: string): Promise<void> {

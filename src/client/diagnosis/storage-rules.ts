@@ -3,6 +3,7 @@
 import { grouped, keysText } from '../../base/amounts.ts'
 import { AlarmType } from '../../codec/generated/etcdserverpb.ts'
 import { isFence, SUPERSEDED_FENCE } from '../fence.ts'
+import { isMemoryStop, ownerOfStop } from '../memory-stop.ts'
 import { COMPACTION_CAUTION } from '../no-room.ts'
 import { SLOW_SYNC_MS, type ClusterFacts, type MetricFacts } from './facts.ts'
 import { critical, eachServer, listed, memberName, warning, type Verdict } from './verdict.ts'
@@ -20,8 +21,7 @@ const SEE_DU = '"quorate du" shows which folders take the space.'
 const FREE_KEY_MEMORY =
   'Give the member more memory, or free some: delete the keys and revoke the leases that you do ' +
   `not need, and drop old versions with "quorate compaction --physical REVISION" (${COMPACTION_CAUTION}). ` +
-  'The first lines of its log say what limits that memory, and "quorate du" counts the keys of each folder. ' +
-  'If the log names a higher limit, clients have taken the rest: stop any that leak, and restart the member.'
+  'The first lines of its log say what limits that memory, and "quorate du" counts the keys of each folder.'
 
 export const disk = eachServer(({ metrics }, name) => {
   if (!metrics.ok) return metrics.reason
@@ -137,7 +137,10 @@ export function alarms(facts: ClusterFacts): Verdict[] {
   const fences = facts.alarms.value.filter(
     ({ name, memberId }) => name === 'CORRUPT' && isFence(memberId, AlarmType.CORRUPT),
   )
-  const active = facts.alarms.value.filter((alarm) => !fences.includes(alarm))
+  const stops = facts.alarms.value.filter(
+    ({ name, memberId }) => name === 'NOSPACE' && isMemoryStop(memberId, AlarmType.NOSPACE),
+  )
+  const active = facts.alarms.value.filter((alarm) => ![...fences, ...stops].includes(alarm))
   const fenced = new Set(
     fences.map(({ memberId }) => (memberId === SUPERSEDED_FENCE ? SUPERSEDED : FENCED)),
   )
@@ -147,7 +150,17 @@ export function alarms(facts: ClusterFacts): Verdict[] {
       .map(({ memberId }) => memberName(facts, memberId) ?? `member ${memberId}`)
     return critical(`The ${alarm} alarm is active for ${listed(names)}.`, adviceFor(alarm, facts))
   })
-  return [...fenced, ...others]
+  return [...fenced, ...stops.map(({ memberId }) => memoryStop(facts, memberId)), ...others]
+}
+
+function memoryStop(facts: ClusterFacts, alarmId: string): Verdict {
+  const id = ownerOfStop(alarmId, facts.members.ok ? facts.members.value : [])?.id
+  const name = id === undefined ? 'A member' : (memberName(facts, id) ?? `Member ${id}`)
+  return critical(
+    `${name} has run out of memory, and has stopped the writes that need space.`,
+    'They resume by themselves once it has room. If this lasts, give it more memory, or delete ' +
+      `keys and run "quorate compaction --physical REVISION" (${COMPACTION_CAUTION}).`,
+  )
 }
 
 /** The quota and the memory for keys raise the same alarm. */

@@ -5,6 +5,7 @@ import type { AuthStore } from '../../auth/auth-store.ts'
 import type { Identity } from '../../auth/identity.ts'
 import { BEHIND_MS } from '../../client/diagnosis/facts.ts'
 import { isFence } from '../../client/fence.ts'
+import { isMemoryStop } from '../../client/memory-stop.ts'
 import { AlarmType } from '../../codec/generated/etcdserverpb.ts'
 import type { MemberReport } from '../../codec/generated/quoratepb.ts'
 import { NO_MEMBER, type MemberId } from '../../raft/types.ts'
@@ -50,6 +51,7 @@ export async function viewMember(
     isBackupFailing:
       led?.jobs.some(({ name, failingMs }) => name === 'backup' && failingMs > 0) ?? false,
     isFenced: alarms.list().some(({ memberId: id, type }) => isFence(id, type)),
+    hasMemoryStop: alarms.list().some(({ memberId: id, type }) => isMemoryStop(id, type)),
     members: membership.members.toSorted(byName).map(({ id, name, clientUrls, isLearner }) => ({
       id,
       name,

@@ -44,7 +44,7 @@ export async function clientApi(
   const responsePool = new ResponsePool(governor, config.memory, logger)
   const uploadPool = new UploadPool(governor, (path, call) => server.requireLogin(path, call))
   const pools = { responsePool, uploadPool }
-  registerAccountGauges(server.metrics.registry, governor)
+  registerAccountGauges(server.metrics.registry, accounts)
   registerLoadGauges(server.metrics.registry, config.memory, responsePool, server.view.reads)
   const profiles = diagnostics?.profiles?.(server, new LocalKeys(methods, logger, responsePool))
   const answered = newHttp(server, methods, profiles, pools, config, surroundings, log)

@@ -428,7 +428,8 @@ export class Session implements FrameListener, Http2StreamHost, CallHost, Contro
   hold(bytes: number): boolean {
     const { account } = this
     account.adjust('held', bytes)
-    return account.hasFewCalls || account.isRefused || !account.governor.isFull || account.mayGrow()
+    if (account.hasFewCalls || account.isRefused || !account.governor.isFull) return true
+    return account.mayCall('calls')
   }
 
   // ControlHost

@@ -87,7 +87,7 @@ function shortagesOf(clients: readonly ClientUse[], accounts: ClientAccounts): S
     const client = findClientOrName(clients, matches)
     if (client !== undefined) shortages.push({ resource, client, member: '' })
   }
-  if (governor.isTight) {
+  if (governor.isTight || refused !== undefined) {
     // Size says little about the cause once an application is refused. Keys may be the cause too.
     const { balance = governor.total, name } = refused?.application ?? {}
     const bytesMin = Math.max(balance.allocatedBytes / 2, governor.stepBytes)

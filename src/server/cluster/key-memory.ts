@@ -1,6 +1,6 @@
 /**
  * Keeps keys and leases from filling the heap, which would abort all members at once. Beyond their
- * limit, the member raises the NOSPACE alarm, as at the quota.
+ * fixed limit, the member raises the NOSPACE alarm, as at the quota.
  *
  * The index counts its own memory. Leases count generously, but only up to the size
  * of the whole heap. Deletions take memory too, until they are compacted, and may exceed the limit by an
@@ -21,7 +21,7 @@ export interface KeyMemoryPorts {
   readonly applier: Pick<Applier, 'store' | 'leases' | 'alarms'>
   readonly heap: HeapUsage
   readonly raiseAlarm: () => Promise<unknown>
-  readonly accounts: Pick<ClientAccounts, 'governor' | 'refused' | 'mayLease'>
+  readonly accounts: Pick<ClientAccounts, 'governor' | 'mayLease'>
 }
 
 /** A lease takes these bytes for each of its keys, and may hold a copy of the key. */
@@ -39,6 +39,8 @@ const KEPT_SHARE = 1 / 7
 const REOPENED_SHARE = 1 / 32
 
 export class KeyMemory {
+  /** The limit that keys and leases share, as the log and the manual give it. */
+  readonly limitBytes: number
   readonly #keyBytes: number
   readonly #ports: KeyMemoryPorts
   #isRaising = false
@@ -50,34 +52,33 @@ export class KeyMemory {
   constructor(ports: KeyMemoryPorts, keyBytes: number) {
     this.#ports = ports
     this.#keyBytes = keyBytes
-  }
-
-  /** The limit that keys and leases share. Leases are rationed below it. */
-  get limitBytes(): number {
-    return Math.min(this.#fixedLimit(0), this.#realLimit)
+    this.limitBytes = Math.min(
+      keyBytes,
+      keyBytesInHeap(ports.heap.limitBytes, Number.MAX_SAFE_INTEGER),
+    )
   }
 
   /** Once the keys are full, the alarm refuses a lease instead. */
   mayLease(client: AccountClient): boolean {
     if (this.isFull) return true
-    return this.#ports.accounts.mayLease(client, this.#estimate + this.#adjustment, this.limitBytes)
+    const { accounts } = this.#ports
+    const roomBytes = this.#fixedLimit(0) - this.#estimate - this.#adjustment
+    return accounts.mayLease(client, Math.min(roomBytes, accounts.governor.keyRoomBytes))
   }
 
   get advice(): string {
-    const { advice } = this.#ports.heap
-    if (this.#realLimit >= this.#fixedLimit(0)) return advice
-    return `stop the clients that hold its memory and restart it, or ${advice}`
+    return this.#ports.heap.advice
   }
 
+  /** The part of `limitBytes` that is taken. Many short keys take more than their size, for the gaps between them. */
   get bytes(): number {
-    return Math.max(0, this.#usedBytes + this.#adjustment)
+    return (Math.max(0, this.#usedBytes + this.#adjustment) * this.limitBytes) / this.#fixedLimit(0)
   }
 
   get isFull(): boolean {
     this.#noteCompaction()
-    const estimate = this.#estimate + this.#adjustment
-    const fixedLimit = this.#fixedLimit(this.#leaseBytes)
-    return estimate >= this.#realLimit || (estimate >= fixedLimit && this.bytes >= fixedLimit)
+    const roomBytes = this.#alarmBytes - this.#adjustment
+    return this.#estimate >= roomBytes && this.#usedBytes >= roomBytes
   }
 
   /** Like `deletableKeys >= keyCount`, by the estimate alone, which is cheap enough for every write. */
@@ -104,9 +105,7 @@ export class KeyMemory {
   /** A member with less memory than the others may get all its writes through them. */
   tick(afterMs: number): void {
     const { applier, raiseAlarm, accounts } = this.#ports
-    const bytes = this.#estimate + this.#adjustment - this.#leaseBytes
-    const refusedBytes = accounts.refused?.application.balance.bytesOf('held') ?? 0
-    accounts.governor.onKeys({ bytes, leases: applier.leases.size, refusedBytes }, afterMs)
+    accounts.governor.onKeys(this.#estimate, afterMs)
     this.#noteCompaction()
     const hasGrown = this.#estimate > this.#lastEstimate
     this.#lastEstimate = this.#estimate
@@ -136,7 +135,7 @@ export class KeyMemory {
 
   /** Only V8's heap counts leases here, so that their leak raises no alarm while the keys fit. */
   get #alarmBytes(): number {
-    return Math.min(this.#fixedLimit(this.#leaseBytes), this.#realLimit)
+    return this.#fixedLimit(this.#leaseBytes)
   }
 
   #fixedLimit(exemptBytes: number): number {
@@ -147,17 +146,15 @@ export class KeyMemory {
     )
   }
 
-  /** The memory that the process really has for the estimate. */
-  get #realLimit(): number {
-    return Math.floor(this.#ports.accounts.governor.keyLimitBytes) + this.#leaseBytes
-  }
-
   get #leaseBytes(): number {
     return this.#ports.applier.leases.size * LEASE_BYTES
   }
 
+  /** A deletion adds its tombstones at once, so it must also fit into the memory that is really free. */
   #deletableBeside(usedBytes: number): number {
-    return Math.floor((this.#alarmBytes * (1 + DELETION_SHARE) - usedBytes) / TOMBSTONE_BYTES)
+    const realBytes = this.#estimate + Math.max(0, this.#ports.accounts.governor.keyRoomBytes)
+    const limitBytes = Math.min(this.#alarmBytes, realBytes) * (1 + DELETION_SHARE)
+    return Math.floor((limitBytes - usedBytes) / TOMBSTONE_BYTES)
   }
 
   /** The tombstones of a large deletion reach the heap only while its records are written. */

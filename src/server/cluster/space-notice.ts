@@ -1,6 +1,7 @@
-/** Logs when the cluster starts and stops rejecting writes because of the space quota. */
+/** Logs when the cluster starts and stops rejecting writes for lack of space, and why. */
 
 import type { Logger } from '../../base/ports.ts'
+import { isMemoryStop, ownerOfStop } from '../../client/memory-stop.ts'
 import { COMPACTION_CAUTION } from '../../client/no-room.ts'
 import { AlarmType } from '../../codec/generated/etcdserverpb.ts'
 import type { Alarm } from '../apply/alarms.ts'
@@ -12,11 +13,14 @@ const QUOTA_EXHAUSTED =
 const memoryFull = (advice: string): string =>
   'keys and leases fill the memory of this member: all members reject writes that need space. Delete ' +
   `some and compact (${COMPACTION_CAUTION}), or ${advice}, then run "etcdctl alarm disarm"`
+const MEMORY_STOP =
+  'a member has run out of memory: all members reject writes that need space, until it has room ' +
+  'again. If that lasts, give it more memory, or delete keys and compact'
 
 export class SpaceNotice {
   readonly #logger: Logger
   readonly #memory: Pick<KeyMemory, 'isFull' | 'advice'> | undefined
-  #isFull = false
+  #cause: 'none' | 'lasting' | 'passing' = 'none'
 
   constructor(logger: Logger, memory?: Pick<KeyMemory, 'isFull' | 'advice'>) {
     this.#memory = memory
@@ -24,14 +28,19 @@ export class SpaceNotice {
   }
 
   /** Logs only on a change, because every rejected write raises the alarm again. */
-  onAlarms(alarms: readonly Alarm[]): void {
-    const raised = alarms.find(({ type }) => type === AlarmType.NOSPACE)
-    if ((raised !== undefined) === this.#isFull) return
-    this.#isFull = raised !== undefined
-    if (raised === undefined) this.#logger.info('writes that need space are accepted again')
-    else {
+  onAlarms(alarms: readonly Alarm[], members: readonly { id: string; name: string }[] = []): void {
+    const raised = alarms.filter(({ type }) => type === AlarmType.NOSPACE)
+    const lasting = raised.find(({ memberId, type }) => !isMemoryStop(memberId, type))
+    const [first] = raised
+    const cause = lasting !== undefined ? 'lasting' : first !== undefined ? 'passing' : 'none'
+    if (cause === this.#cause) return
+    this.#cause = cause
+    if (lasting !== undefined) {
       const text = this.#memory?.isFull ? memoryFull(this.#memory.advice) : QUOTA_EXHAUSTED
-      this.#logger.warn(text, { 'raised-by': raised.memberId })
-    }
+      this.#logger.warn(text, { 'raised-by': lasting.memberId })
+    } else if (first !== undefined) {
+      const { id = first.memberId, name = '' } = ownerOfStop(first.memberId, members) ?? {}
+      this.#logger.warn(MEMORY_STOP, { 'raised-by': id, name })
+    } else this.#logger.info('writes that need space are accepted again')
   }
 }

@@ -80,7 +80,7 @@ export class StateGuard {
     if (!this.#watchesAlarms) return
     const alarms = this.#ports.applier.alarms.list()
     this.#quarantine.onAlarms(alarms)
-    this.#spaceNotice.onAlarms(alarms)
+    this.#spaceNotice.onAlarms(alarms, this.#ports.applier.membership.members)
   }
 
   /** Called after entries were applied. */

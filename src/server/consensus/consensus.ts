@@ -17,10 +17,10 @@ import { firstRequestId, Proposer, type ProposalSink } from './proposer.ts'
 import { RaftNode } from './raft-node.ts'
 import { ReadIndex, type ReadIndexSource } from './read-index.ts'
 import { ResponseHeaders } from './response-header.ts'
-import { StateBacklog } from './state-backlog.ts'
+import { StateBacklog, type StateBacklogPorts } from './state-backlog.ts'
 import { TimeoutCause } from './timeout-cause.ts'
 
-export interface ConsensusPorts {
+export interface ConsensusPorts extends Pick<StateBacklogPorts, 'isPaused'> {
   readonly raw: RawNode
   readonly log: RaftLogStore
   readonly applier: Applier
@@ -66,9 +66,9 @@ export class Consensus {
 
   constructor(ports: ConsensusPorts, options: ConsensusOptions) {
     const { clusterId, memberId, clock, requestTimeoutMs, electionTimeoutMs } = options
-    const { raw, state, applier, activeSinceMs } = ports
+    const { raw, applier, activeSinceMs } = ports
     const unappliedBytes = (): number => raw.unappliedBytes
-    const backlog = new StateBacklog({ state, unappliedBytes, logger: options.logger }, options)
+    const backlog = new StateBacklog({ ...ports, unappliedBytes, logger: options.logger }, options)
     const raftNode = new RaftNode(raw, ports.log, { ...options, ...ports, backlog })
     this.backlog = backlog
     this.#ports = ports

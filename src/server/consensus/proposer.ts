@@ -72,7 +72,7 @@ export interface ProposalSink extends WriteLoad {
   /** Whether there is a target, and it shows signs of life. */
   readonly isReachable: boolean
   readonly term: number
-  /** False while the state disk has too much left to write. */
+  /** False while the state disk has too much left to write, or writes wait for memory. */
   hasRoomFor(bytes: number): boolean
 }
 

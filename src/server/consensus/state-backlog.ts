@@ -24,6 +24,8 @@ export interface StateBacklogPorts {
   readonly state: Pick<StateStore, 'pendingBytes' | 'flush'>
   /** The payload of the entries in the log that are not applied yet. */
   readonly unappliedBytes: () => number
+  /** Whether writes must wait, because they add keys too fast for the memory that is left. */
+  readonly isPaused?: () => boolean
   readonly logger: Logger
 }
 
@@ -73,6 +75,7 @@ export class StateBacklog {
   }
 
   hasRoomFor(bytes: number): boolean {
+    if (this.#ports.isPaused?.() === true) return false
     return this.room + reserveFor(bytes, 'unwritten', this.#limit) > 0
   }
 

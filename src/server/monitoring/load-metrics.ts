@@ -4,7 +4,7 @@ import type { Registry } from 'prom-client'
 import type { MemoryBudget } from '../../memory/budget.ts'
 import type { ResponsePool } from '../../rpc/pools/response-pool.ts'
 import { registerGauge } from './plain-metric.ts'
-import type { MemoryGovernor } from '../../memory/governor.ts'
+import type { ClientAccounts } from '../../memory/client-accounts.ts'
 
 export function registerLoadGauges(
   registry: Registry,
@@ -45,22 +45,22 @@ export function registerKeyMemory(
   registerGauge(
     registry,
     'quorate_key_memory_limit_bytes',
-    'The memory for keys and leases. Near it, leases are refused, and keys that fill it raise the NOSPACE alarm.',
+    'The fixed limit for keys and leases. Keys that reach it raise the NOSPACE alarm.',
     () => keys.limitBytes,
   )
 }
 
-export function registerAccountGauges(registry: Registry, governor: MemoryGovernor): void {
+export function registerAccountGauges(registry: Registry, accounts: ClientAccounts): void {
   registerGauge(
     registry,
     'quorate_client_memory_bytes',
     'An estimate of the memory that clients make this member hold.',
-    () => governor.total.allocatedBytes,
+    () => accounts.governor.total.allocatedBytes,
   )
   registerGauge(
     registry,
     'quorate_client_memory_free_bytes',
-    'The memory that is left before this member refuses clients that grow.',
-    () => Math.max(0, Math.round(governor.unrationedBytes)),
+    'The memory that the largest client may add before this member refuses it.',
+    () => Math.max(0, Math.round(accounts.unrationedBytes)),
   )
 }

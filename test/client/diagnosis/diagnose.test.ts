@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest'
 import { backupSummaryText } from '../../../src/client/diagnosis/backup-summary.ts'
+import { memoryStopOf } from '../../../src/client/memory-stop.ts'
 import { diagnose, type Check } from '../../../src/client/diagnosis/diagnose.ts'
 import { TIMED_OUT } from '../../../src/client/diagnosis/facts.ts'
 import type * as facts from '../../../src/client/diagnosis/facts.ts'
@@ -208,6 +209,19 @@ test.for([
   },
 )
 
+test('names the member that has stopped the writes for lack of memory', () => {
+  const facts = cluster({})
+  const [member] = facts.members.ok ? facts.members.value : []
+  const alarms = ok([{ memberId: memoryStopOf(member!.id), name: 'NOSPACE' }])
+  const findings = diagnose({ ...facts, alarms }).findings.filter(({ check }) => check === 'alarms')
+  expect(findings).toMatchObject([
+    {
+      problem: `${member!.name} has run out of memory, and has stopped the writes that need space.`,
+      advice: expect.stringContaining('resume by themselves'),
+    },
+  ])
+})
+
 test.for([
   ['etcd', {}, undefined],
   ['members without the flag', { isQuorate: true }, { state: 'none' }],
@@ -354,9 +368,4 @@ test.each([
   expect(textOf(DOWN)).toContain('Replace a member')
   expect(textOf(full)).not.toContain('Replace a member')
   expect(textOf(full)).toContain('It is running')
-})
-
-test('the advice for full key memory covers a limit that has fallen', () => {
-  const facts = cluster({ metrics: { keyMemoryBytes: GIB, keyMemoryLimitBytes: GIB } })
-  expect(diagnose(facts).findings[0]?.advice).toContain('restart the member')
 })

@@ -101,7 +101,7 @@ test('names the application that is refused, although another is larger', () => 
   connect('shop').reserve('held', 9 * STEP)
   const instances = ['a', 'b', 'c'].map(connect)
   for (const account of instances) accounts.identify(account, 'batch')
-  member.setFree(1.5 * STEP)
+  member.setFree(STEP / 4)
   for (const account of instances) account.reserve('held', STEP)
   expect(instances[0]!.mayGrow()).toBe(false)
   const [{ client } = {}] = reportClients(accounts).shortages

@@ -1,11 +1,12 @@
 /** The memory of keys and leases, in whole clusters. */
 
 import { describe, expect, test, vi } from 'vitest'
+import { memoryStopOf } from '../../../src/client/memory-stop.ts'
 import { AlarmRequest_AlarmAction, AlarmType } from '../../../src/codec/generated/etcdserverpb.ts'
 import { memoryBudgetOf } from '../../../src/memory/budget.ts'
 import type { Applier } from '../../../src/server/apply/applier.ts'
 import { FakeProcess } from '../../memory/doubles.ts'
-import { GuardedServer } from '../services/auth/support/identities.ts'
+import { GuardedServer, PASSWORDS } from '../services/auth/support/identities.ts'
 import { compact, contents, grant, put, remove } from '../support/client.ts'
 import type { Message } from '../../support/clients/grpc-client.ts'
 import type { ConnectionAccount } from '../../../src/memory/connection-account.ts'
@@ -56,36 +57,93 @@ describe('the memory of keys and leases', () => {
 
   describe('in a process that is short of memory', () => {
     const options = { memory: { ...MEMORY, keyBytes: 100_000, limitBytes: 320_000 } }
+    const alarmsOf = (member: TestMember): string[] =>
+      member.server.view.applier.alarms.list().map(({ memberId }) => memberId)
 
-    /** Stores keys up to this share of their limit, and then takes too much memory. */
-    async function start(percent: number) {
-      const process = new FakeProcess(200_000, options.memory)
-      const { governor } = process
-      const cluster = await TestCluster.start({ size: 1, options: { ...options, governor } })
-      const member = await cluster.leader()
-      await cluster.run(put(member, 'k'.repeat(percent * 1000), ''))
-      process.setFree(-10_000)
-      await cluster.advance(5000)
-      return { cluster, member, process }
+    /** Starts three members, and takes all the memory of one follower. */
+    async function start() {
+      const logger = recordingLogger()
+      const cluster = await TestCluster.start({ options: { ...options, logger } })
+      const [short] = (await cluster.followers()) as [TestMember]
+      const restart = async (freeBytes: number): Promise<FakeProcess> => {
+        if (short.isRunning) await short.stop()
+        const process = new FakeProcess(freeBytes, options.memory)
+        Object.assign(short.options, { governor: process.governor })
+        await cluster.restart(short)
+        await cluster.advance(3000)
+        return process
+      }
+      const process = await restart(-10_000)
+      return { cluster, leader: await cluster.leader(), short, process, restart, logger }
     }
 
-    test.each([85, 10])(
-      'refuses keys that grow from %d percent, until the memory is back',
-      async (percent) => {
-        const { cluster, member, process } = await start(percent)
-        await cluster.run(put(member, longKey(1), ''))
-        expect(await cluster.refusal(put(member, 'one more'))).toContain(NO_SPACE)
-        process.setFree(100_000)
-        await cluster.advance(3000)
-        expect(member.server.isKeyMemoryFull).toBe(false)
-      },
-    )
+    /** Also adds a key, so that the follower stops the writes. */
+    async function startStopped() {
+      const started = await start()
+      const { cluster, leader, short } = started
+      await cluster.run(put(leader, longKey(1), ''))
+      await cluster.advance(1000)
+      expect(alarmsOf(leader)).toEqual([memoryStopOf(short.id)])
+      expect(await cluster.refusal(put(leader, 'one more'))).toContain(NO_SPACE)
+      return started
+    }
 
-    test('raises no alarm for keys that hardly grow', async () => {
-      const { cluster, member } = await start(85)
-      for (let n = 0; n < 5; n++) await cluster.run(put(member, 'one more'))
+    test('stops nobody while keys hardly grow', async () => {
+      const { cluster, leader, short } = await start()
+      for (let n = 0; n < 5; n++) await cluster.run(put(short, 'one more'))
       await cluster.advance(5000)
-      expect(member.server.view.applier.alarms.list()).toEqual([])
+      expect(alarmsOf(leader)).toEqual([])
+    })
+
+    test('stops the writes if keys grow, and resumes them once the memory is back', async () => {
+      const { cluster, leader, process, logger } = await startStopped()
+      expect(logger.messages.join()).toContain('a member has run out of memory')
+      process.setFree(100_000)
+      await cluster.advance(500)
+      await cluster.run(put(leader, 'one more'))
+    })
+
+    test('keeps its stop across a restart, unless that has made room', async () => {
+      const { leader, short, restart } = await startStopped()
+      await restart(-10_000)
+      expect(alarmsOf(leader)).toEqual([memoryStopOf(short.id)])
+      await restart(100_000)
+      expect(alarmsOf(leader)).toEqual([])
+    })
+
+    test('lets the leader end the stop of a member that is down', async () => {
+      const { cluster, leader, short } = await startStopped()
+      await short.stop()
+      await cluster.advance(1000)
+      await cluster.run(put(leader, 'one more'))
+    })
+
+    test('never clears an alarm with another cause, and renews a stop that is disarmed', async () => {
+      const { cluster, leader, short, process } = await startStopped()
+      const change = async (action: AlarmRequest_AlarmAction, memberId: string): Promise<void> => {
+        const request = { action, memberId, alarm: AlarmType.NOSPACE }
+        await cluster.run(leader.test.call('Maintenance.Alarm', request))
+        await cluster.advance(1000)
+      }
+      await change(AlarmRequest_AlarmAction.DEACTIVATE, memoryStopOf(short.id))
+      expect(alarmsOf(leader)).toEqual([memoryStopOf(short.id)])
+      await change(AlarmRequest_AlarmAction.ACTIVATE, short.id)
+      process.setFree(100_000)
+      await cluster.advance(1000)
+      expect(alarmsOf(leader)).toEqual([short.id])
+    })
+
+    test.each([
+      [5000, true],
+      [50_000, false],
+    ])('with %d bytes free, makes a fast writer wait: %s', async (freeBytes, waits) => {
+      const { cluster, short, process } = await start()
+      process.setFree(freeBytes)
+      await cluster.run(put(short, longKey(1), ''))
+      await cluster.advance(100)
+      const sinceMs = cluster.wallMs()
+      await cluster.run(put(short, 'one more'))
+      expect(cluster.wallMs() - sinceMs >= 300).toBe(waits)
     })
   })
 
@@ -179,11 +237,44 @@ describe('the memory of keys and leases', () => {
         { id: 0n, ttl: 60 },
         { ...CONTEXT, account: account as ConnectionAccount },
       )
-    for (let n = 0; n < 25; n++) await cluster.run(grantTo(leak))
+    for (let n = 0; n < 20; n++) await cluster.run(grantTo(leak))
     expect(await cluster.refusal(grantTo(leak))).toContain('this client keeps adding leases')
     await cluster.run(grantTo(other))
     await fill(cluster, member)
     expect(await cluster.refusal(grantTo(other))).toContain(NO_SPACE)
+  })
+
+  test("a login names its connection, and fails if that user's application is refused", async () => {
+    const cluster = await TestCluster.start({ size: 1, options: { passwords: PASSWORDS } })
+    const member = await cluster.leader()
+    const { accounts } = member.server
+    const call = (name: string, request: object, account?: ConnectionAccount) =>
+      cluster.run(member.test.call(name, request, { ...CONTEXT, account }))
+    for (const name of ['root', 'batch'])
+      await call('Auth.UserAdd', { name, password: name, hashedPassword: '' })
+    await call('Auth.UserGrantRole', { user: 'root', role: 'root' })
+    await call('Auth.AuthEnable', {})
+    const logIn = async (name: string): Promise<ConnectionAccount> => {
+      const account = accounts.open('host', 'plain') as ConnectionAccount
+      account.onUser = (user) => accounts.identify(account, user)
+      await call('Auth.Authenticate', { name, password: name }, account)
+      return account
+    }
+    const leak = await logIn('batch')
+    leak.reserve('held', 0.8 * accounts.governor.roomBytes)
+    await expect(logIn('batch')).rejects.toThrow('short of memory')
+    expect((await logIn('root')).client.application.name).toBe('root')
+  })
+
+  test('reports the same limit, however many keys there are and whoever holds the memory', async () => {
+    const { governor } = new FakeProcess(-10_000, { limitBytes: 320_000 })
+    const cluster = await TestCluster.start({ size: 1, options: { memory, governor } })
+    const member = await cluster.leader()
+    for (let n = 0; n < 10; n++) await cluster.run(put(member, `key ${n}`))
+    await cluster.advance(2000)
+    expect(await member.server.metrics.registry.metrics()).toMatch(
+      /^quorate_key_memory_limit_bytes 20000$/m,
+    )
   })
 
   test('accepts a lease while the whole heap is smaller than the estimate', async () => {

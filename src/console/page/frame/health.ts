@@ -38,7 +38,8 @@ export function nameOf({ members }: MemberResponse, id: string): string {
 }
 
 /** Returns the reason why writes are refused, if they are. */
-function refusalOf({ leader, alarms, members, isFenced }: MemberResponse): Health | undefined {
+function refusalOf(response: MemberResponse): Health | undefined {
+  const { leader, alarms, members, isFenced, hasMemoryStop } = response
   if (isFenced) return { level: 'bad', text: 'fenced' }
   if (alarms.includes('CORRUPT')) return { level: 'bad', text: 'corrupt' }
   if (leader === '') {
@@ -48,6 +49,7 @@ function refusalOf({ leader, alarms, members, isFenced }: MemberResponse): Healt
     if (reachable >= needed) return { level: 'bad', text: 'electing' }
     return { level: 'bad', text: 'noLeader', values: { reachable, count: voters.length, needed } }
   }
+  if (hasMemoryStop === true) return { level: 'bad', text: 'memoryStop' }
   return alarms.includes('NOSPACE') ? { level: 'bad', text: 'noSpace' } : undefined
 }
 

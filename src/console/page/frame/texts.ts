@@ -26,6 +26,10 @@ export const t = translator({
     'Members disagree about the data (CORRUPT alarm). Requests are rejected until the alarm is cleared.',
     '成员之间数据不一致（CORRUPT 警报）：清除之前不提供服务。',
   ],
+  memoryStop: [
+    'A member has run out of memory, so writes are rejected. They resume once it has room.',
+    '有成员内存耗尽：写入被拒绝。该成员有空间后，写入将自动恢复。',
+  ],
   noSpace: [
     'The database is full (NOSPACE alarm), so writes are rejected. Compact (not beyond a revision that you may still revert to), defragment, then disarm the alarm.',
     '数据库已满（NOSPACE 警报）：写入被拒绝。请压缩（不要超过仍需还原到的修订版本）、整理碎片，然后解除警报。',

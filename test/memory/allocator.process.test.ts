@@ -1,0 +1,42 @@
+import { once } from 'node:events'
+import { readFileSync } from 'node:fs'
+import { connect, type ClientHttp2Session } from 'node:http2'
+import { afterAll, expect, onTestFinished, test } from 'vitest'
+import { CertificateFolder } from '../support/certificates.ts'
+import { freePort } from '../support/processes/free-port.ts'
+import { TestBed } from '../support/processes/test-bed.ts'
+import { until } from '../support/until.ts'
+
+const bed = new TestBed()
+afterAll(() => bed.cleanUp())
+
+test.runIf(process.platform === 'linux')(
+  'a member returns the memory of closed connections to the kernel',
+  async () => {
+    const certificates = new CertificateFolder()
+    onTestFinished(() => certificates.remove())
+    const url = `https://127.0.0.1:${await freePort()}`
+    const { child } = await bed.startQuorate({
+      args: [
+        `--listen-client-urls=${url}`,
+        `--advertise-client-urls=${url}`,
+        `--cert-file=${certificates.certFile}`,
+        `--key-file=${certificates.keyFile}`,
+      ],
+    })
+    const residentMib = (): number =>
+      Number(/RssAnon:\s+(\d+)/.exec(readFileSync(`/proc/${child.pid}/status`, 'latin1'))?.[1]) /
+      1024
+    const sessions: ClientHttp2Session[] = []
+    onTestFinished(() => sessions.forEach((session) => session.destroy()))
+    for (let i = 0; i < 600; i++) {
+      sessions.push(connect(url, { ca: certificates.authority.cert }).on('error', () => undefined))
+      await once(sessions[i]!, 'remoteSettings')
+    }
+    const peakMib = residentMib()
+    // Every fiftieth connection stays, so that glibc cannot return the top of its heap by itself.
+    for (const session of sessions.filter((_, i) => i % 50 !== 49)) session.destroy()
+    await until('less memory', () => residentMib() < peakMib - 15)
+    expect(residentMib()).toBeLessThan(peakMib - 15)
+  },
+)
