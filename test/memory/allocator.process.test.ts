@@ -1,6 +1,7 @@
 import { once } from 'node:events'
 import { readFileSync } from 'node:fs'
 import { connect, type ClientHttp2Session } from 'node:http2'
+import { createSecureContext } from 'node:tls'
 import { afterAll, expect, onTestFinished, test } from 'vitest'
 import { CertificateFolder } from '../support/certificates.ts'
 import { freePort } from '../support/processes/free-port.ts'
@@ -27,11 +28,15 @@ test.runIf(process.platform === 'linux')(
     const residentMib = (): number =>
       Number(/RssAnon:\s+(\d+)/.exec(readFileSync(`/proc/${child.pid}/status`, 'latin1'))?.[1]) /
       1024
+    const secureContext = createSecureContext({ ca: certificates.authority.cert })
     const sessions: ClientHttp2Session[] = []
     onTestFinished(() => sessions.forEach((session) => session.destroy()))
-    for (let i = 0; i < 600; i++) {
-      sessions.push(connect(url, { ca: certificates.authority.cert }).on('error', () => undefined))
-      await once(sessions[i]!, 'remoteSettings')
+    const open = (): ClientHttp2Session =>
+      connect(url, { secureContext }).on('error', () => undefined)
+    while (sessions.length < 600) {
+      const batch = Array.from({ length: 20 }, open)
+      sessions.push(...batch)
+      await Promise.all(batch.map((session) => once(session, 'remoteSettings')))
     }
     const peakMib = residentMib()
     // Every fiftieth connection stays, so that glibc cannot return the top of its heap by itself.

@@ -38,7 +38,7 @@ func fillKeys(setup *clientv3.Client) {
 	}
 }
 
-// reportFill names each member's limit, which falls if its process lacks the memory.
+// reportFill names each member's limit for keys, and how much of it is taken.
 func reportFill() {
 	text := "ran without the fill: the server reports no memory limit for keys"
 	var shares []string
