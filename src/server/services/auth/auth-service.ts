@@ -5,7 +5,7 @@ import type { Permission } from '../../../auth/auth-state.ts'
 import { ROOT_ROLE, type AuthStore } from '../../../auth/auth-store.ts'
 import { EMPTY_KEY, ZERO_KEY } from '../../../base/key.ts'
 import type { Store } from '../../../mvcc/store.ts'
-import { BUSY } from '../../../rpc/memory-errors.ts'
+import { refusalOf } from '../../../rpc/memory-errors.ts'
 import { STATUS, StatusError } from '../../../rpc/status.ts'
 import {
   AuthService as Rpc,
@@ -104,7 +104,7 @@ export class AuthService {
       const token = await logIn(this.#parts, request, call)
       // etcd's clients close all their connections when a login fails, so a leak of them ends here.
       call.account?.onUser?.(request.name)
-      if (call.account?.isRefused === true) throw BUSY
+      if (call.account?.isRefused === true) throw refusalOf({ kind: 'unary' }, call)
       audit.onLogin(request.name, call.peerAddress, undefined)
       return { header: this.#header(), token }
     } catch (error) {
