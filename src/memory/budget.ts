@@ -111,6 +111,13 @@ function divide(totalBytes: number, source: 'setting' | 'container' | 'machine')
     logCacheBytes: 128 * KIB,
     /** Entries that one follower has not acknowledged. They reuse the share of the log that a start loads. */
     inflightBytes: shares.checkpointBytes,
+    /**
+     * The events on their way to a backup that catches up with a watch, which reuse the share of its
+     * tail. They are copied several times, and a small member has no room for that beside full keys.
+     */
+    backupWindowBytes: isTight
+      ? Math.max(shares.backupTailBytes >> 2, 256 * KIB)
+      : shares.backupTailBytes,
     // The following figures are limits rather than shares, so they may overlap.
     /** Clients leave this much unused, so that a new leader can update its followers and its backup. */
     marginBytesMin: 20 * MIB,

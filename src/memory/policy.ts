@@ -40,6 +40,8 @@ const URGENT_PAUSE_MS = 100
 const IDLE_PAUSE_FACTOR = 10
 /** Once clients have released this much, the member returns it to the kernel even without a shortage. */
 const RELEASED_BYTES_MIN = 4 * MIB
+/** The backup's thread rests once fewer steps than this are free, and for `msMax` once none is. */
+const REST = { steps: 2, msMax: 500 }
 /** One collection misses the objects that die while it runs. */
 const COLLECTIONS_BEFORE_SHEDDING = 2
 
@@ -155,7 +157,14 @@ export class MemoryPolicy {
     const quarter = this.stepBytes / 4
     const allBytes = Math.min(use.drainingBytes + this.#socketBytes, 2 * quarter)
     const ownBytes = Math.min(nameBytes, quarter) + Math.min(addressBytes, quarter)
-    return this.freeBytes(use) - use.expectedBytes - allBytes - ownBytes
+    // The minimum that `freeBytes` grants comes out of the margin, where garbage must not pile up.
+    const awaitsCollection = this.#free.forKeys < 0 && this.mayHaveGarbage
+    return (
+      (awaitsCollection ? this.#free.forKeys : this.freeBytes(use)) -
+      use.expectedBytes -
+      allBytes -
+      ownBytes
+    )
   }
 
   /**
@@ -201,7 +210,8 @@ export class MemoryPolicy {
    * backup copies, so the backup waits for memory in this way, as other work does in its queue.
    */
   get restMs(): number {
-    return this.#free.forKeys < (TIGHT_STEPS - 1) * this.stepBytes ? URGENT_PAUSE_MS : 0
+    const lackingShare = 1 - this.#free.forKeys / (REST.steps * this.stepBytes)
+    return REST.msMax * Math.min(Math.max(lackingShare, 0), 1)
   }
 
   /** Returns whether the member is still full, and must close connections. Take a sample first. */

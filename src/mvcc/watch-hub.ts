@@ -241,7 +241,7 @@ export class WatchHub {
       this.#starving.delete(watcher)
       watcher.state = 'feeding'
     }
-    const batchBytes = Math.floor(this.#limits.recentBytes / 2)
+    const batchBytes = Math.floor((this.#limits.recentBytes / 2) * (this.#memory.cacheShare ?? 1))
     this.#round = new CatchUpRound(this.#store, this.#recent, batchBytes, members, {
       first: lead.next,
       last,

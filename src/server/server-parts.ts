@@ -138,7 +138,8 @@ function requestTimeoutOf({ electionTimeoutMs }: MemberOptions): number {
 }
 
 function watchLimitsOf({ memory, watchLimits }: MemberOptions): WatchLimits {
-  return watchLimits ?? { ...WATCH_LIMITS, recentBytes: memory.recentBytes }
+  const gatheringBytes = Math.min(WATCH_LIMITS.gatheringBytes, memory.backupWindowBytes)
+  return watchLimits ?? { ...WATCH_LIMITS, recentBytes: memory.recentBytes, gatheringBytes }
 }
 
 function buildAccounts({ memory, heap = UNKNOWN_HEAP, clock, logger, governor }: MemberOptions) {

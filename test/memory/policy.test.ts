@@ -136,6 +136,21 @@ test.each([
   expect(shareLeft(row.address, row.name, 80)).toBe(row.left)
 })
 
+test.each([
+  [228, 22],
+  [236, -4],
+])(
+  'beside full keys, garbage makes work wait only beyond the limit: at %d MiB',
+  (resident, room) => {
+    const subject = new Subject().at({ resident: 220, held: 1 })
+    subject.collection()
+    const { policy, use } = subject.at({ resident, held: 1 })
+    expect(policy.roomForWork(use, 0, 0) / MIB).toBe(room)
+    subject.collect()
+    expect(policy.roomForWork(use, 0, 0) / MIB).toBe(22)
+  },
+)
+
 test('caches shrink at three steps, and grow again above six', () => {
   const subject = new Subject()
   const shares = [4, 3, 6, 7].map(
@@ -230,5 +245,5 @@ describe('a collection', () => {
 
 test("the backup's thread rests only while memory is short", () => {
   const restMs = (resident: number): number => new Subject().at({ resident, held: 0 }).policy.restMs
-  expect([restMs(215), restMs(217)]).toEqual([0, 100])
+  expect([215, 224, 232, 250].map(restMs)).toEqual([0, 250, 500, 500])
 })

@@ -67,9 +67,7 @@ async function serve(data: ThreadData): Promise<void> {
       : await openBackupStore(location, options)
   const client = new EtcdClient({
     ...localClientOptions((port) => parentPort?.postMessage(port, [port])),
-    // A lagging backup reads from a watch instead of the revision tail, so the watch can use the
-    // tail's memory budget.
-    windowBytes: memory.backupTailBytes,
+    windowBytes: memory.backupWindowBytes,
   })
   const backup = new MemberBackup({
     settings: { ...settings, fileBytes: memory.backupFileBytes },
