@@ -5,26 +5,19 @@
 
 import { createRequire } from 'node:module'
 
-interface Koffi {
-  load(library: string): { func(prototype: string): (keptBytes: number) => number }
-}
+type Trim = (keptBytes: number) => number
+type Koffi = { load(library: string): { func(prototype: string): Trim } }
 
-let mallocTrim: ((keptBytes: number) => number) | undefined
+let mallocTrim: Trim | undefined
 
-/**
- * Returns false without glibc, or without the optional package `koffi`. The first call loads that
- * package, so a member that always has memory to spare never pays for it.
- */
-export function trimAllocator(): boolean {
-  if (process.platform !== 'linux') return false
+/** The first call loads the package `koffi`, so a member with memory to spare never pays for it. */
+export function trimAllocator(): void {
+  if (process.platform !== 'linux') return
   try {
-    mallocTrim ??= (createRequire(import.meta.url)('koffi') as Koffi)
-      .load('libc.so.6')
-      .func('int malloc_trim(size_t)')
+    const koffi = createRequire(import.meta.url)('koffi') as Koffi
+    mallocTrim ??= koffi.load('libc.so.6').func('int malloc_trim(size_t)')
+    mallocTrim(0)
   } catch {
-    // The next call tries again, because the process may only have lacked a file descriptor.
-    return false
+    // The optional package or glibc is missing, or only a file descriptor. The next call tries again.
   }
-  mallocTrim(0)
-  return true
 }

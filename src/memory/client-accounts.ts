@@ -59,25 +59,13 @@ export class ClientAccounts {
     this.governor = governor
     this.clients = new ClientTable(clock, governor.total)
     this.#warnings = new CountedWarnings(logger, clock, WARNING_INTERVAL_MS)
-    governor.onExhausted = (cause) => {
-      const { roomBytes } = governor
-      const isOverShare = ({ client }: ConnectionAccount): boolean =>
-        client.shareLeft('held', roomBytes) <= 0
-      this.#shed(this.#inOrderOfShedding().filter((one) => cause === 'full' || isOverShare(one)))
-    }
+    governor.onExhausted = (cause) => this.#shed(this.#toShedFor(cause))
   }
 
-  /** The client that was refused last, as long as it is over its share or keeps being refused. */
+  /** The client that was refused last, if that was in the last ten seconds. */
   get refused(): AccountClient | undefined {
-    return this.#refused?.client
-  }
-
-  /** The bytes that the largest client may add before it is refused. */
-  get unrationedBytes(): number {
-    if (this.#refused !== undefined) return 0
-    const { roomBytes } = this.governor
-    const left = this.clients.list().map((client) => client.shareLeft('held', roomBytes))
-    return left.reduce((a, b) => Math.min(a, b), roomBytes)
+    const { client, atMs = 0 } = this.#refused ?? {}
+    return this.governor.runMs - atMs <= WARNING_INTERVAL_MS ? client : undefined
   }
 
   /** Opens the account of a connection whose name is not known yet. Pass it to `admit` and `close`. */
@@ -87,10 +75,11 @@ export class ClientAccounts {
   ): ConnectionAccount | ConnectionRefusal {
     if (this.#open.size >= this.maxConnections && !this.#mayReplace(host)) return 'max-connections'
     if (this.governor.freeBytes < 0) return 'memory'
-    const account = new ConnectionAccount(this.governor, this.clients.enter('', host))
+    const bytes = CONNECTION_BYTES[transport]
+    const account = new ConnectionAccount(this.governor, this.clients.enter('', host), bytes)
     account.balance.count('connections', 1)
-    this.#open.set(account, { charge: 'work', bytes: CONNECTION_BYTES[transport] })
-    account.reserve('work', CONNECTION_BYTES[transport])
+    this.#open.set(account, { charge: 'work', bytes })
+    account.reserve('work', bytes)
     account.onRefused = this.#onRefused
     return account
   }
@@ -124,13 +113,12 @@ export class ClientAccounts {
     const isEstablished = account.hasCalled && this.governor.runMs - account.openedMs > NEW_MS
     account.isRefused ||= !isEstablished && !this.#makeRoomFor(account)
     if (account.isRefused) recharge(account, own, 'work')
-    else account.onAdmitted()
     return !account.isRefused
   }
 
   /** Whether a client may be granted a lease, if keys and leases have `roomBytes` left. */
   mayLease(client: AccountClient, roomBytes: number): boolean {
-    if (client.mayLease(roomBytes)) return true
+    if (client.leases < client.leasesMax || client.shareLeft('leases', roomBytes) > 0) return true
     const leases = groupOf(client).balance.bytesOf('leases') / LEASE_BYTES
     this.#warnings.warn('leases', 'memory is short: refusing a client that keeps adding leases', {
       client: client.application.name,
@@ -161,9 +149,6 @@ export class ClientAccounts {
     const { governor } = this
     governor.tick(afterMs)
     this.clients.tick(this.collectTraffic)
-    const refused = this.#refused
-    const isOld = refused !== undefined && governor.runMs - refused.atMs > WARNING_INTERVAL_MS
-    if (isOld && refused.client.shareLeft('held', governor.roomBytes) > 0) this.#refused = undefined
     if (!governor.isWorkWaiting || governor.spareBytes >= 0) return
     if (governor.runMs < this.#stallCheckDueMs) return
     this.#stallCheckDueMs = Infinity
@@ -227,18 +212,20 @@ export class ClientAccounts {
   }
 
   /**
-   * Sorts the connections by the size of their application, then by their own, and then the newest
+   * Lists the connections that may be closed: all in a full member, and else those over their share.
+   * They are sorted by the size of their application, then by their own, and then the newest
    * first. Sizes count in eighths of a step, so a steady client whose calls pile up while the
    * cluster stalls does not move to the front.
    */
-  #inOrderOfShedding(): ConnectionAccount[] {
-    const unitsOf = ({ balance }: Application | ConnectionAccount): number =>
-      Math.floor((8 * balance.allocatedBytes) / this.governor.stepBytes)
+  #toShedFor(cause: 'full' | 'keys'): ConnectionAccount[] {
+    const { roomBytes, stepBytes } = this.governor
+    const units = ({ balance }: Application | ConnectionAccount): number =>
+      Math.floor((8 * balance.allocatedBytes) / stepBytes)
     return [...this.#open.keys()]
+      .filter(({ client }) => cause === 'full' || client.shareLeft('held', roomBytes) <= 0)
       .reverse()
       .sort(
-        (a, b) =>
-          unitsOf(b.client.application) - unitsOf(a.client.application) || unitsOf(b) - unitsOf(a),
+        (a, b) => units(b.client.application) - units(a.client.application) || units(b) - units(a),
       )
   }
 

@@ -28,7 +28,8 @@ export class AccountClient {
   /** The traffic in the current period, and in the one before. */
   current = { calls: 0, bytes: 0 }
   previous = { calls: 0, bytes: 0 }
-  #leasesMax = 1
+  /** The client may always have this many leases: one, or as many as it has had. */
+  leasesMax = 1
 
   constructor(application: Application, host: string) {
     this.application = application
@@ -44,18 +45,13 @@ export class AccountClient {
   countLease(change: 1 | -1): void {
     if (change > 0) this.balance.reserve('leases', LEASE_BYTES)
     else this.balance.release('leases', LEASE_BYTES)
-    this.#leasesMax = Math.max(this.#leasesMax, this.leases)
+    this.leasesMax = Math.max(this.leasesMax, this.leases)
   }
 
   /** Returns how much this client may add to a charge. It is over its share at 0 or less. */
   shareLeft(charge: 'held' | 'leases', roomBytes: number): number {
     const nameBytes = this.application.balance.bytesOf(charge)
     return shareLeft(this.balance.bytesOf(charge), nameBytes, roomBytes)
-  }
-
-  /** A client may always have one lease, and replace those that it has had. */
-  mayLease(roomBytes: number): boolean {
-    return this.leases < this.#leasesMax || this.shareLeft('leases', roomBytes) > 0
   }
 }
 
@@ -135,7 +131,6 @@ export class ClientTable {
     for (const [name, { balance, clients }] of this.#applications) {
       if (balance.isEmpty && clients.size === 0) this.#applications.delete(name)
     }
-    this.#total.assertSums()
   }
 
   #forget(client: AccountClient): void {

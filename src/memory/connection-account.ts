@@ -52,10 +52,12 @@ export class ConnectionAccount {
   /** The bytes that the kernel had yet to deliver, when the member last asked. */
   queuedBytes = 0
   /** The most that the connection was admitted to hold, in calls and in all else. */
-  readonly #admittedBytes = { calls: 0, lasting: 0 }
+  readonly #admittedBytes: { calls: number; lasting: number }
   #progress = { atMs: 0, deliveredBytes: 0 }
 
-  constructor(governor: MemoryGovernor, client: AccountClient) {
+  /** `ownBytes` is the cost of the connection itself. */
+  constructor(governor: MemoryGovernor, client: AccountClient, ownBytes = 0) {
+    this.#admittedBytes = { calls: 0, lasting: ownBytes }
     this.governor = governor
     this.openedMs = governor.runMs
     this.client = client
@@ -116,7 +118,7 @@ export class ConnectionAccount {
   /** Whether the connection may open a stream or a watch. Reserve its memory first, if that is known. */
   mayGrow(): boolean {
     this.hasCalled = true
-    return this.#mayHold('lasting', this.#lastingBytes)
+    return this.#mayHold('lasting', this.balance.bytesOf('held') - this.callBytes)
   }
 
   /** Like `mayGrow`, for a call that is already counted and charged. */
@@ -124,11 +126,6 @@ export class ConnectionAccount {
     this.hasCalled = true
     if (this.counts[kind] <= FREE_CALLS) return !this.isRefused
     return this.#mayHold('calls', this.callBytes)
-  }
-
-  /** Lets the connection keep what it holds, and regain that later. */
-  onAdmitted(): void {
-    this.#admittedBytes.lasting = Math.max(this.#admittedBytes.lasting, this.#lastingBytes)
   }
 
   /** Whether new work may start. If not, it waits in `retry`. */
@@ -159,11 +156,6 @@ export class ConnectionAccount {
     if (bytes <= admitted[part] + SLACK_BYTES && roomBytes > -stepBytes) return true
     this.onRefused?.(this.client)
     return false
-  }
-
-  /** The memory of the connection itself, and of its streams and watches. */
-  get #lastingBytes(): number {
-    return this.balance.bytesOf('held') - this.callBytes
   }
 
   get #hasTransfer(): boolean {

@@ -1,7 +1,7 @@
 /** Feeds the policy with samples and the ledger's totals, and carries out its decisions. */
 
 import type { Clock } from '../base/ports.ts'
-import { KeyGrowth, type Rooms } from './key-growth.ts'
+import { KeyGrowth } from './key-growth.ts'
 import { Balance, type Charge } from './ledger.ts'
 import { MemoryPolicy, type MemoryLimits } from './policy.ts'
 import type { ClientUse, Collection, GovernedProcess } from './sample.ts'
@@ -13,6 +13,8 @@ import type { ClientUse, Collection, GovernedProcess } from './sample.ts'
 const SAMPLE = { freeShare: 1 / 64, bytesMin: 64 * 1024 }
 /** An engine passes this much to a socket before it waits for the kernel. */
 const COPIED_BYTES_MAX = 256 * 1024
+/** While memory is tight, the record cache keeps this share of its budget. That frees about a step. */
+const TIGHT_CACHE_SHARE = 1 / 4
 
 export class MemoryGovernor implements ClientUse {
   readonly total = new Balance()
@@ -86,7 +88,7 @@ export class MemoryGovernor implements ClientUse {
 
   /** Infinity without a process. It may be a tick old, so that every write can afford to ask. */
   get keyRoomBytes(): number {
-    return this.#policy.keyRoomBytes(this)
+    return this.#policy.rooms(this).forKeys
   }
 
   get isFull(): boolean {
@@ -98,7 +100,7 @@ export class MemoryGovernor implements ClientUse {
   }
 
   get cacheShare(): number {
-    return this.#policy.cacheShare
+    return this.#policy.isTight ? TIGHT_CACHE_SHARE : 1
   }
 
   get mayHaveGarbage(): boolean {
@@ -146,7 +148,7 @@ export class MemoryGovernor implements ClientUse {
 
   /** Reports the size of the keys and leases, once in each tick. */
   onKeys(bytes: number, afterMs: number): void {
-    this.keys.tick(bytes, this.#rooms, afterMs)
+    this.keys.tick(bytes, this.#policy.rooms(this), afterMs)
   }
 
   async sendQueues(): Promise<ReadonlyMap<number, number>> {
@@ -168,10 +170,6 @@ export class MemoryGovernor implements ClientUse {
       this.#resume()
       this.#collect()
     }
-  }
-
-  get #rooms(): Rooms {
-    return { forClients: this.#policy.roomBytes(this), forKeys: this.keyRoomBytes }
   }
 
   /** The policy, after a new sample if the last one is stale. */
@@ -223,7 +221,7 @@ export class MemoryGovernor implements ClientUse {
   #onCollected(collection: Collection): void {
     this.#resume()
     const isFull = this.#policy.onCollected(collection, this.#clock.nowMs(), this)
-    const needsRoom = collection !== 'full' && this.keys.onCollected(this.#rooms)
+    const needsRoom = collection !== 'full' && this.keys.onCollected(this.#policy.rooms(this))
     if (isFull || needsRoom) this.onExhausted?.(isFull ? 'full' : 'keys')
   }
 }

@@ -23,6 +23,11 @@ export interface Rooms {
 }
 
 export class KeyGrowth {
+  /**
+   * Whether the cluster must refuse writes that need space. A member sets it to take over a stop from
+   * before its restart, and the next tick ends that if keys have room.
+   */
+  isStopped = false
   readonly #stepBytes: number
   #keyBytes = Infinity
   /** The size of the keys when clients last had a step of room, and when keys last had any. */
@@ -31,7 +36,6 @@ export class KeyGrowth {
   #debtMs = 0
   /** For how long writes have been waiting, or 0 if they need not. */
   #pausedMs = 0
-  #isStopped = false
 
   constructor(stepBytes: number) {
     this.#stepBytes = stepBytes
@@ -42,14 +46,9 @@ export class KeyGrowth {
     return this.#pausedMs > 0
   }
 
-  /** Whether the cluster must refuse writes that need space. */
-  get isStopped(): boolean {
-    return this.#isStopped
-  }
-
   /** Whether writes will stop, unless the next collection makes room. */
   get isOverdrawn(): boolean {
-    return !this.#isStopped && this.#hasGrownSince(this.#before.overdraft)
+    return !this.isStopped && this.#hasGrownSince(this.#before.overdraft)
   }
 
   /** `keyBytes` includes the leases. `afterMs` is the time since the previous tick. */
@@ -59,7 +58,7 @@ export class KeyGrowth {
     const grownBytes = Math.max(0, keyBytes - this.#keyBytes)
     this.#keyBytes = keyBytes
     this.#onRooms(rooms)
-    if (forKeys >= this.#stepBytes || this.#isStopped) this.#debtMs = 0
+    if (forKeys >= this.#stepBytes || this.isStopped) this.#debtMs = 0
     else {
       const perSecond = Math.max(forKeys * SLOWED.roomShare, this.#stepBytes * SLOWED.stepsMin)
       const debtMs = this.#debtMs + (1000 * grownBytes) / perSecond - afterMs
@@ -76,16 +75,11 @@ export class KeyGrowth {
    */
   onCollected(rooms: Rooms): boolean {
     this.#onRooms(rooms)
-    this.#isStopped ||= this.isOverdrawn
-    assert(!this.#isStopped || rooms.forKeys < 0, 'writes stop only while keys have no room')
+    this.isStopped ||= this.isOverdrawn
+    assert(!this.isStopped || rooms.forKeys < 0, 'writes stop only while keys have no room')
     if (!this.#hasGrownSince(this.#before.crowding)) return false
     this.#before.crowding = this.#keyBytes
     return true
-  }
-
-  /** Takes over a stop from before this member's restart. The next tick ends it if keys have room. */
-  resumeStop(): void {
-    this.#isStopped = true
   }
 
   #onRooms({ forClients, forKeys }: Rooms): void {
@@ -93,7 +87,7 @@ export class KeyGrowth {
     const keyBytes = this.#keyBytes
     before.crowding = forClients >= this.#stepBytes ? keyBytes : Math.min(before.crowding, keyBytes)
     before.overdraft = forKeys >= 0 ? keyBytes : Math.min(before.overdraft, keyBytes)
-    if (forKeys >= 0) this.#isStopped = false
+    if (forKeys >= 0) this.isStopped = false
   }
 
   #hasGrownSince(earlierBytes: number): boolean {

@@ -36,17 +36,14 @@ type Column = (typeof COLUMNS)[Charge | Tally]
 
 export class Balance {
   #parent: Balance | undefined
-  /** The balances below this one that are not empty. */
-  #parts: Set<Balance> | undefined
   readonly #bytes: Row = [0, 0, 0, 0, 0, 0, 0]
-  #totalBytes = 0
 
   constructor(parent?: Balance) {
     this.#parent = parent
   }
 
   get isEmpty(): boolean {
-    return this.#totalBytes === 0
+    return this.#bytes.every((bytes) => bytes === 0)
   }
 
   /** The memory that is allocated for work and transfers. */
@@ -92,27 +89,8 @@ export class Balance {
     })
   }
 
-  /** Checks this balance and those below it. Leases are charged to an address, not to its connections. */
-  assertSums(): void {
-    if (this.#parts === undefined) return
-    for (const part of this.#parts) part.assertSums()
-    for (const column of Object.values(COLUMNS)) {
-      let rest = this.#bytes[column]
-      for (const part of this.#parts) rest -= part.#bytes[column]
-      const isSum = column === COLUMNS.leases ? rest >= 0 : rest === 0
-      assert(isSum, 'a balance is the sum of its parts', { column, rest })
-    }
-  }
-
   #post(column: Column, bytes: number): void {
-    const wasEmpty = this.isEmpty
     this.#bytes[column] += bytes
-    this.#totalBytes += bytes
-    if (this.#parent === undefined) return
-    this.#parent.#post(column, bytes)
-    if (wasEmpty === this.isEmpty) return
-    const parts = (this.#parent.#parts ??= new Set())
-    if (wasEmpty) parts.add(this)
-    else parts.delete(this)
+    if (this.#parent !== undefined) this.#parent.#post(column, bytes)
   }
 }

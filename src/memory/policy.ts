@@ -5,6 +5,7 @@
 
 import { assert } from '../base/assert.ts'
 import { GarbagePacing } from './garbage-pacing.ts'
+import type { Rooms } from './key-growth.ts'
 import type { ClientUse, Collection, MemorySample } from './sample.ts'
 
 const MIB = 1024 * 1024
@@ -24,8 +25,6 @@ const MARGIN_STEPS = 3
  * The cache may grow again at twice as many.
  */
 const TIGHT_STEPS = 3
-/** While memory is tight, the record cache keeps this share of its budget. That frees about a step. */
-const TIGHT_CACHE_SHARE = 1 / 4
 /** An address, and a name, may grow while it holds less than this many times the free room. */
 const SHARES = { address: 3, name: 7 }
 /** V8 aborts a heap that is fuller than this, once its collections take most of the time. */
@@ -77,19 +76,17 @@ export function shareLeft(addressBytes: number, nameBytes: number, roomBytes: nu
 }
 
 export class MemoryPolicy {
+  isTight = false
   readonly stepBytes: number
   readonly pacing: GarbagePacing
   readonly #limits: MemoryLimits
-  /** The part of `marginBytesMin` that `MARGIN_STEPS` does not cover. */
-  readonly #extraMarginBytes: number
   /** The bytes that clients, and that keys, can safely add, by the latest sample. */
   #free = { forClients: Infinity, forKeys: Infinity }
   #socketBytes = 0
-  #isTight = false
   /** The free and the charged memory together. It falls when garbage or keys take memory. */
   #capacityBytes = 0
   /** The highest capacity and `held` charges since the last collection. */
-  #peak = { capacityBytes: 0, heldBytes: 0 }
+  #peak = { capacityBytes: -Infinity, heldBytes: 0 }
   /** V8 leaves its free pages out of the heap's size, so they show only as a drop from this peak. */
   #heapPeakBytes = 0
   #collectingSinceMs: number | undefined
@@ -100,21 +97,20 @@ export class MemoryPolicy {
   constructor(limits: MemoryLimits) {
     this.#limits = limits
     this.stepBytes = Math.min(limits.limitBytes, limits.heapLimitBytes) / STEPS
-    const marginBytes = (limits.limitBytes * MARGIN_STEPS) / STEPS
-    this.#extraMarginBytes = Math.max(0, (limits.marginBytesMin ?? 0) - marginBytes)
     this.pacing = new GarbagePacing(limits)
   }
 
   onSample(sample: MemorySample, use: ClientUse): void {
     const { residentBytes, socketBytes, heapBytes, heapPageBytes } = sample
-    const { limitBytes, heapLimitBytes } = this.#limits
-    const kernelBytes = socketBytes + use.connections * SOCKET_KERNEL_BYTES
-    const forKeys = limitBytes * (1 - MARGIN_STEPS / STEPS) - residentBytes - kernelBytes
+    const { limitBytes, heapLimitBytes, marginBytesMin = 0 } = this.#limits
+    const unusedBytes =
+      limitBytes - residentBytes - socketBytes - use.connections * SOCKET_KERNEL_BYTES
+    const forKeys = unusedBytes - (limitBytes * MARGIN_STEPS) / STEPS
     const inHeap = heapLimitBytes * USABLE_HEAP_SHARE - heapBytes
     assert(!Number.isNaN(forKeys + inHeap), 'a sample consists of numbers')
     this.#heapPeakBytes = Math.max(this.#heapPeakBytes, heapPageBytes)
     this.#socketBytes = socketBytes
-    this.#free = { forClients: Math.min(forKeys - this.#extraMarginBytes, inHeap), forKeys }
+    this.#free = { forClients: Math.min(forKeys, unusedBytes - marginBytesMin, inHeap), forKeys }
     this.#onFree(use)
   }
 
@@ -144,9 +140,10 @@ export class MemoryPolicy {
     return this.freeBytes(use) + Math.min(drainingBytes, this.stepBytes)
   }
 
-  /** Returns the memory that keys can still take. It includes all work, since that will pass. */
-  keyRoomBytes({ drainingBytes }: ClientUse): number {
-    return this.#free.forKeys + drainingBytes + this.#socketBytes
+  /** Returns the room for growth, and that for keys, which includes all work because that will pass. */
+  rooms(use: ClientUse): Rooms {
+    const forKeys = this.#free.forKeys + use.drainingBytes + this.#socketBytes
+    return { forClients: this.roomBytes(use), forKeys }
   }
 
   /**
@@ -178,15 +175,6 @@ export class MemoryPolicy {
   }
 
   // Caches and collections
-
-  get isTight(): boolean {
-    return this.#isTight
-  }
-
-  /** The share of its budget that the record cache may use. */
-  get cacheShare(): number {
-    return this.#isTight ? TIGHT_CACHE_SHARE : 1
-  }
 
   /** Memory that is neither free nor charged may be garbage, for which no client should pay. */
   get mayHaveGarbage(): boolean {
@@ -228,15 +216,15 @@ export class MemoryPolicy {
       this.#heapPeakBytes = 0
     }
     this.#peak = { capacityBytes: this.#capacityBytes, heldBytes: use.heldBytes }
-    if (this.roomBytes(use) >= 0 || ++this.#failedCollections < COLLECTIONS_BEFORE_SHEDDING)
-      return false
-    this.#failedCollections = 0
-    return true
+    this.#failedCollections = this.roomBytes(use) < 0 ? this.#failedCollections + 1 : 0
+    return (
+      this.#failedCollections > 0 && this.#failedCollections % COLLECTIONS_BEFORE_SHEDDING === 0
+    )
   }
 
   #onFree(use: ClientUse): void {
     this.#capacityBytes = this.#free.forClients + use.heldBytes + use.drainingBytes
-    this.#isTight = this.freeBytes(use) <= (this.#isTight ? 2 : 1) * TIGHT_STEPS * this.stepBytes
+    this.isTight = this.freeBytes(use) <= (this.isTight ? 2 : 1) * TIGHT_STEPS * this.stepBytes
     if (this.roomBytes(use) >= 0) this.#failedCollections = 0
   }
 

@@ -10,6 +10,7 @@ import { MemoryGovernor } from '../../src/memory/governor.ts'
 import { CALL_BYTES, CallState } from '../../src/rpc/call-state.ts'
 import { defineBidi, defineUnary, type Method } from '../../src/rpc/engine.ts'
 import { STATUS, type StatusError } from '../../src/rpc/status.ts'
+import { unrationedBytes } from '../../src/server/monitoring/load-metrics.ts'
 import { recordingLogger, TEXT_CODEC } from '../rpc/engine-harness.ts'
 import { FakeProcess } from './doubles.ts'
 
@@ -205,10 +206,10 @@ test('a leak may grow again once memory is free, and is no longer reported', asy
   leakStreams([leaker])
   member.freeBytes += 5 * STEP
   await pass(TICK_MS)
-  expect([admits(leaker, WATCH), accounts.unrationedBytes]).toEqual([true, 0])
+  expect([admits(leaker, WATCH), unrationedBytes(accounts)]).toEqual([true, 0])
   await pass(10_000)
   expect(accounts.refused).toBeUndefined()
-  expect(accounts.unrationedBytes / STEP).toBeCloseTo((3 / 4) * 5, 1)
+  expect(unrationedBytes(accounts) / STEP).toBeCloseTo((3 / 4) * 5, 1)
 })
 
 describe('an established connection of an application that is refused', () => {

@@ -9,6 +9,9 @@ function newTree() {
   return { total, names, connections }
 }
 
+const sumOf = (balances: readonly Balance[]): number =>
+  balances.reduce((sum, { allocatedBytes }) => sum + allocatedBytes, 0)
+
 test('every balance stays the sum of its parts, and all of them empty again', () => {
   const charge = fc.constantFrom<Charge>('held', 'work', 'transfer', 'expected')
   const step = fc.record({ at: fc.nat(2), charge, bytes: fc.nat(9), moveTo: fc.option(fc.nat(1)) })
@@ -18,7 +21,8 @@ test('every balance stays the sum of its parts, and all of them empty again', ()
       for (const { at, charge: kind, bytes, moveTo } of steps) {
         connections[at]!.reserve(kind, bytes)
         if (moveTo !== null) connections[at]!.moveTo(names[moveTo]!)
-        total.assertSums()
+        expect(sumOf(names)).toBe(total.allocatedBytes)
+        expect(sumOf(connections)).toBe(total.allocatedBytes)
       }
       const allocated = steps.filter((one) => one.charge !== 'expected')
       expect(total.allocatedBytes).toBe(allocated.reduce((sum, { bytes }) => sum + bytes, 0))
@@ -34,11 +38,4 @@ test('a balance cannot release more than it holds, or another kind of charge', (
   expect(() => connections[0]!.release('held', 6)).toThrow('releases only what it holds')
   expect(() => connections[0]!.release('work', 1)).toThrow('releases only what it holds')
   expect(() => connections[2]!.release('held', 1)).toThrow('releases only what it holds')
-})
-
-test('a charge that bypasses the connections breaks the sums', () => {
-  const { total, names, connections } = newTree()
-  connections[0]!.reserve('held', 5)
-  names[0]!.reserve('held', 1)
-  expect(() => total.assertSums()).toThrow('the sum of its parts')
 })

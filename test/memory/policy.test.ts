@@ -79,7 +79,7 @@ test.each<[string, State, number[]]>([
     policy.freeBytes(use),
     policy.roomBytes(use),
     policy.roomForWork(use, 0, 0),
-    policy.keyRoomBytes(use),
+    policy.rooms(use).forKeys,
   ]
   expect(rooms.map((bytes) => bytes / MIB)).toEqual(expected)
 })
@@ -89,7 +89,7 @@ test('the rooms depend on the latest sample alone', () => {
   const state = fc.record({ resident: mib, sockets: mib, pages: mib, held: mib, draining: mib })
   const roomsOf = ({ policy, use }: Subject): number[] => [
     policy.roomBytes(use),
-    policy.keyRoomBytes(use),
+    policy.rooms(use).forKeys,
     policy.spareBytes(use),
   ]
   fc.assert(
@@ -151,12 +151,10 @@ test.each([
   },
 )
 
-test('caches shrink at three steps, and grow again above six', () => {
+test('memory is tight from three free steps on, until more than six are free', () => {
   const subject = new Subject()
-  const shares = [4, 3, 6, 7].map(
-    (steps) => subject.at({ resident: 232 - 8 * steps }).policy.cacheShare,
-  )
-  expect(shares).toEqual([1, 1 / 4, 1 / 4, 1])
+  const seen = [4, 3, 6, 7].map((steps) => subject.at({ resident: 232 - 8 * steps }).policy.isTight)
+  expect(seen).toEqual([false, true, true, false])
 })
 
 describe('a collection', () => {

@@ -40,7 +40,7 @@ export class MemoryStop {
     const { applier, governor } = this.#ports
     const alarms = applier.alarms.list(AlarmType.NOSPACE)
     if (!this.#hasStarted && alarms.some(({ memberId }) => memberId === this.#ownId))
-      governor.keys.resumeStop()
+      governor.keys.isStopped = true
     this.#hasStarted = true
     if (this.#isProposing) return
     if (governor.keys.isStopped && alarms.length === 0)

@@ -61,6 +61,14 @@ export function registerAccountGauges(registry: Registry, accounts: ClientAccoun
     registry,
     'quorate_client_memory_free_bytes',
     'The memory that the largest client may add before this member refuses it.',
-    () => Math.max(0, Math.round(accounts.unrationedBytes)),
+    () => Math.max(0, Math.round(unrationedBytes(accounts))),
   )
+}
+
+/** Returns the bytes that the largest client may add before it is refused. */
+export function unrationedBytes({ refused, governor, clients }: ClientAccounts): number {
+  if (refused !== undefined) return 0
+  const { roomBytes } = governor
+  const left = clients.list().map((client) => client.shareLeft('held', roomBytes))
+  return left.reduce((a, b) => Math.min(a, b), roomBytes)
 }
