@@ -53,6 +53,8 @@ export class ClientAccounts {
    */
   #shedBalances: Balance[] = []
   #refused: { readonly client: AccountClient; readonly atMs: number } | undefined
+  /** The addresses that have lost their only nameless connection in the last `NEW_MS`, and when. */
+  readonly #replacedMs = new Map<string, number>()
   #stallCheckDueMs = 0
 
   constructor(governor: MemoryGovernor, clock: Clock, logger: Logger) {
@@ -176,29 +178,36 @@ export class ClientAccounts {
   }
 
   /** Returns whether a new connection is within its client's share, or has replaced an unused one. */
-  #makeRoomFor(account: ConnectionAccount): boolean {
-    const { client } = account
+  #makeRoomFor({ client }: ConnectionAccount): boolean {
     if (client.shareLeft('held', this.governor.roomBytes) > 0) return true
-    const unused = client.application.name === '' ? this.#unusedBeside(client) : undefined
-    if (unused === undefined) this.#onRefused(client)
-    else this.#disconnect(unused)
-    return unused !== undefined
+    if (client.application.name === '' && this.#replaceUnused(client)) return true
+    this.#onRefused(client)
+    return false
   }
 
   /**
-   * Finds a connection without a name that has made no call, at the address with the most connections.
-   * Such connections must not keep a user from logging in. That address must have more than the
-   * newcomer's, or the two would replace each other forever.
+   * Closes a nameless connection that has made no call, so that it keeps nobody from logging in. gRPC
+   * reconnects at once, and that must not go on forever. So the connection is from a larger address
+   * than the newcomer's, or else is the only one of its address, which then has to wait.
    */
-  #unusedBeside(newcomer: AccountClient): ConnectionAccount | undefined {
-    let found: ConnectionAccount | undefined
-    for (const [account, { charge }] of this.#open) {
-      const { client, hasCalled } = account
-      if (hasCalled || charge !== 'held' || client.application !== newcomer.application) continue
-      const mostBytes = (found?.client ?? newcomer).balance.bytesOf('held')
-      if (client.balance.bytesOf('held') > mostBytes) found = account
-    }
-    return found
+  #replaceUnused(newcomer: AccountClient): boolean {
+    const { runMs } = this.governor
+    for (const [host, atMs] of this.#replacedMs)
+      if (runMs - atMs > NEW_MS) this.#replacedMs.delete(host)
+    if (this.#replacedMs.has(newcomer.host)) return false
+    const countOf = ({ balance }: AccountClient): number => balance.countOf('connections')
+    const unused = [...this.#open].flatMap(([one, { charge }]) =>
+      charge === 'held' && !one.hasCalled && one.client.application === newcomer.application
+        ? one
+        : [],
+    )
+    const found =
+      unused.find(({ client }) => countOf(client) > countOf(newcomer)) ??
+      unused.find(({ client }) => countOf(client) === 1 && client !== newcomer)
+    if (found === undefined) return false
+    if (countOf(found.client) === 1) this.#replacedMs.set(found.client.host, runMs)
+    this.#disconnect(found)
+    return true
   }
 
   #majority(): AccountClient | Application | undefined {

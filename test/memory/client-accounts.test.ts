@@ -176,17 +176,24 @@ test('after any series of loads has ended, clients are admitted as before it', a
 })
 
 describe('connections without a name', () => {
-  test('make room for a login if they have made no call, and do not take it back', () => {
-    const unused = connectMany(1000, '', (i) => `host ${i % 50}`)
-    const root = connect('', 'laptop')!
-    expect([admits(root, RANGE), accounts.identify(root, 'root')]).toEqual([true, true])
-    expect(disconnected.map((one) => unused.includes(one))).toEqual([true])
-    connectMany(10, '', () => disconnected.at(-1)!.client.host)
-    expect(disconnected.length).toBeLessThanOrEqual(3)
-  })
+  test.each([50, 1000])(
+    'from %d addresses make room for a login if they have made no call',
+    async (hosts) => {
+      connectMany(1000, '', (i) => `host ${i % hosts}`)
+      await pass(11_000)
+      disconnected = []
+      const root = connect('', 'laptop')!
+      expect([admits(root, RANGE), accounts.identify(root, 'root')]).toEqual([true, true])
+      expect(disconnected).toHaveLength(1)
+      // Each client that has lost its connection comes back at once, until one is refused.
+      let returns = 0
+      while (returns < 100 && connect('', disconnected.at(-1)!.client.host)) returns++
+      expect(returns).toBeLessThan(100)
+    },
+  )
 
   test('stay once they have made a call', () => {
-    for (const account of connectMany(1000, '', (i) => `host ${i % 50}`)) account.mayCall('calls')
+    for (let i = 0; i < 1000; i++) connect('', `host ${i}`)?.mayCall('calls')
     disconnected = []
     expect([connect('', 'laptop'), disconnected]).toEqual([undefined, []])
   })

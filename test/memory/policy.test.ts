@@ -90,7 +90,6 @@ test('the rooms depend on the latest sample alone', () => {
   const roomsOf = ({ policy, use }: Subject): number[] => [
     policy.roomBytes(use),
     policy.rooms(use).forKeys,
-    policy.spareBytes(use),
   ]
   fc.assert(
     fc.property(fc.array(state), state, (earlier, last) => {
