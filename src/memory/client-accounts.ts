@@ -201,9 +201,11 @@ export class ClientAccounts {
         ? one
         : [],
     )
+    // A lone connection goes only if most are alone, as in a fleet. Otherwise it may be about to log in.
+    const lone = unused.filter(({ client }) => countOf(client) === 1 && client !== newcomer)
     const found =
       unused.find(({ client }) => countOf(client) > countOf(newcomer)) ??
-      unused.find(({ client }) => countOf(client) === 1 && client !== newcomer)
+      (2 * lone.length > unused.length ? lone[0] : undefined)
     if (found === undefined) return false
     if (countOf(found.client) === 1) this.#replacedMs.set(found.client.host, runMs)
     this.#disconnect(found)

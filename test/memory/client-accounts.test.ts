@@ -192,6 +192,13 @@ describe('connections without a name', () => {
     },
   )
 
+  test('of a leak do not replace one that is about to log in', () => {
+    connectMany(1000, '', (i) => `host ${i % 50}`)
+    const root = connect('', 'laptop')
+    connectMany(200, '', (i) => `host ${i % 50}`)
+    expect([root === undefined, disconnected.includes(root!)]).toEqual([false, false])
+  })
+
   test('stay once they have made a call', () => {
     for (let i = 0; i < 1000; i++) connect('', `host ${i}`)?.mayCall('calls')
     disconnected = []
