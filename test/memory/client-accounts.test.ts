@@ -192,7 +192,7 @@ describe('connections without a name', () => {
     },
   )
 
-  test('of a leak do not replace one that is about to log in', () => {
+  test('do not replace one that is about to log in', () => {
     connectMany(1000, '', (i) => `host ${i % 50}`)
     const root = connect('', 'laptop')
     connectMany(200, '', (i) => `host ${i % 50}`)
