@@ -428,8 +428,7 @@ export class Session implements FrameListener, Http2StreamHost, CallHost, Contro
   hold(bytes: number): boolean {
     const { account } = this
     account.adjust('held', bytes)
-    if (account.hasFewCalls || account.isRefused || !account.governor.isFull) return true
-    return account.mayCall('calls')
+    return account.hasFewCalls || account.isRefused || !account.governor.isFull || account.mayGrow()
   }
 
   // ControlHost
