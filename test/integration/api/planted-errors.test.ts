@@ -3,6 +3,7 @@
 import { createSocket } from 'node:dgram'
 import { once } from 'node:events'
 import { connect, type Socket } from 'node:net'
+import { text } from 'node:stream/consumers'
 import { encode, streamEncode } from 'dns-packet'
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest'
 import { FLAG } from '../../../src/rpc/native/protocol.ts'
@@ -102,10 +103,14 @@ describe.each(Object.entries(CASES))('with the %s engine', (engine, cases) => {
     member = await bed.startQuorate({ args, env: plants.env })
   })
 
-  /** Closes its connection, so that each scrape finds the same charge for itself. */
+  /**
+   * Waits until the member has closed the connection. So each scrape finds the same charge for
+   * itself, and none of its callbacks is left to meet the next planted exception.
+   */
   async function metric(name: string): Promise<number> {
-    const answer = await fetch(`${member.clientUrl}/metrics`, { headers: { connection: 'close' } })
-    return Number(new RegExp(`^${name} (\\d+)`, 'm').exec(await answer.text())?.[1])
+    const socket = connect(Number(new URL(member.clientUrl).port), '127.0.0.1')
+    socket.write('GET /metrics HTTP/1.0\r\n\r\n')
+    return Number(new RegExp(`^${name} (\\d+)`, 'm').exec(await text(socket))?.[1])
   }
 
   function send(request: Buffer | string, port = Number(new URL(member.clientUrl).port)): Socket {
