@@ -32,6 +32,7 @@ export interface TailCalls {
   takeTail(id: number): Tail
   stamps(id: number, first: number, last: number): StampRun[]
   closeTail(id: number): void
+  currentRevision(): number
 }
 
 type TailState = Pick<AppliedState, 'store' | 'stamps' | 'leases'>
@@ -68,6 +69,10 @@ export class RevisionTails implements TailCalls {
 
   closeTail(id: number): void {
     this.#tails.delete(id)
+  }
+
+  currentRevision(): number {
+    return this.#state.store.currentRevision
   }
 
   /** Drops the tails of a thread that has ended. */

@@ -45,6 +45,7 @@ export function memberCalls(parts: MemberCallParts): MemberCalls {
     takeTail: (id) => tails.takeTail(id),
     stamps: (id, first, last) => tails.stamps(id, first, last),
     closeTail: (id) => tails.closeTail(id),
+    currentRevision: () => tails.currentRevision(),
     facts: () => factsOf(parts),
     confirmedFacts: async () =>
       (await server.view.readIndex.wait()) === 'ready' ? factsOf(parts) : undefined,

@@ -115,6 +115,16 @@ test('the feed gives what a watch gives, with times, across sweeps and overflows
   expect(await step(large)).toBe(3)
   for (const key of ['next', 'last']) expect(await step(() => put(key))).toBe(3)
 
+  // A feed that is catching up must learn of later writes, or the backup would report no lag.
+  await large()
+  const lagging = feed({ revision: 1 }, { signal: stop.signal })[Symbol.asyncIterator]()
+  await lagging.next()
+  await put('later')
+  const batch = (await lagging.next()).value as SourceBatch
+  expect(batch.revision).toBeLessThan(batch.sourceRevision)
+  expect(batch.sourceRevision).toBe(applier.store.currentRevision)
+
+  await own?.catchUp()
   await watched?.catchUp()
   const timeOf = (at: number) => applier.stamps.timeOf(2 + at) ?? 'no time'
   expect(own?.seen).toEqual(watched?.seen.map((one, at) => ({ ...one, timeMs: timeOf(at) })))
