@@ -35,8 +35,11 @@ const SOCKET_KERNEL_BYTES = 4096
 const SHRINK = { heapBytesMax: 128 * MIB, freeShareMin: 1 / 4, timeShareMax: 1 / 50 }
 /** Collections for a shortage pause for as long as they took, and for at least this long. */
 const URGENT_PAUSE_MS = 100
-/** Collections that no work waits for pause ten times as long. */
-const IDLE_PAUSE_FACTOR = 10
+/**
+ * Collections that no work waits for pause this many times as long. Those for released memory are
+ * rarer, because a busy member releases memory all the time, and takes it again at once.
+ */
+const PAUSE_FACTOR = { stopped: 10, released: 50 }
 /** Once clients have released this much, the member returns it to the kernel even without a shortage. */
 const RELEASED_BYTES_MIN = 4 * MIB
 /** The backup's thread rests once fewer steps than this are free, and for `msMax` once none is. */
@@ -91,7 +94,12 @@ export class MemoryPolicy {
   #heapPeakBytes = 0
   #collectingSinceMs: number | undefined
   /** The earliest time for the next collection of each kind. */
-  readonly #dueMs = { urgent: -Infinity, idle: -Infinity, shrink: -Infinity }
+  readonly #dueMs = {
+    urgent: -Infinity,
+    stopped: -Infinity,
+    released: -Infinity,
+    shrink: -Infinity,
+  }
   #failedCollections = 0
 
   constructor(limits: MemoryLimits) {
@@ -210,7 +218,8 @@ export class MemoryPolicy {
     this.#collectingSinceMs = undefined
     this.#dueMs.urgent = nowMs + pauseMs
     if (collection === 'full') return false
-    this.#dueMs.idle = nowMs + IDLE_PAUSE_FACTOR * pauseMs
+    this.#dueMs.stopped = nowMs + PAUSE_FACTOR.stopped * pauseMs
+    this.#dueMs.released = nowMs + PAUSE_FACTOR.released * pauseMs
     if (collection === 'shrink') {
       this.#dueMs.shrink = nowMs + tookMs / SHRINK.timeShareMax
       this.#heapPeakBytes = 0
@@ -244,7 +253,9 @@ export class MemoryPolicy {
     // A collection takes time in proportion to the heap, so a large heap waits for a larger gain.
     const releasedBytes = this.#peak.heldBytes - use.heldBytes
     const isWanted = isStopped || releasedBytes >= Math.max(RELEASED_BYTES_MIN, heapBytes / 8)
-    return isWanted && nowMs >= this.#dueMs.idle ? 'release' : undefined
+    return isWanted && nowMs >= this.#dueMs[isStopped ? 'stopped' : 'released']
+      ? 'release'
+      : undefined
   }
 
   /** While writes are stopped, a smaller gain is worth a longer pause. */

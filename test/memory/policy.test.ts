@@ -205,6 +205,15 @@ describe('a collection', () => {
     expect(seen).toEqual(['release', undefined, 'release'])
   })
 
+  test('returns released memory a fiftieth of the time while clients come and go', () => {
+    const subject = new Subject()
+    const seen = [0, 5099, 5100].map((nowMs) => {
+      subject.at({ resident: 150, nowMs }).collection()
+      return subject.at({ resident: 150, held: 40, nowMs }).collect()
+    })
+    expect(seen).toEqual(['release', undefined, 'release'])
+  })
+
   test('leads to a disconnect only if two in a row leave the memory full', () => {
     const subject = new Subject()
     const verdicts = [234, 220, 234, 234, 234].map((resident, second) => {
