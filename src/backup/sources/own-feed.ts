@@ -52,7 +52,7 @@ async function* followOnce(
     const last = Math.min(batch.revision, tailStart)
     const revisions = batch.revisions.filter(({ revision }) => revision <= last)
     const stamps = first ? await tails.stamps(id, first.revision, last) : []
-    // The headers of a watch that is catching up do not show how far the member has moved on.
+    // The batch may have waited in a buffer, so its header does not show where the member is now.
     const sourceRevision = await tails.currentRevision()
     yield { ...batch, revision: last, sourceRevision, revisions, stamps }
     if (last === tailStart) break

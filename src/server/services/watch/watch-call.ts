@@ -64,6 +64,7 @@ export class WatchCall {
   #isBlocked = false
   #isClosed = false
   #wantsProgress = false
+  readonly #gathers: boolean
   #gathering: NodeJS.Timeout | undefined
   readonly #client: ClientCall
   /** Permissions have changed since the watches were last checked. */
@@ -88,9 +89,9 @@ export class WatchCall {
       clearTimeout(this.#gathering)
       this.#gathering = setTimeout(wake, GATHER_MS)
     }
-    const gathers = client.metadata('quorate-gather') === 'true'
+    this.#gathers = client.metadata('quorate-gather') === 'true'
     const { account } = client
-    this.stream = gathers
+    this.stream = this.#gathers
       ? parts.hub.open(wakeLater, wake, account)
       : parts.hub.open(wake, undefined, account)
     // A half-close ends nothing: the client has no more requests, but keeps listening.
@@ -192,7 +193,7 @@ export class WatchCall {
 
   #sendNext(): void {
     if (!this.#maySend()) return this.#awaitMemory()
-    const output = this.stream.take()
+    let output = this.stream.take()
     if (output === undefined) return
     if (output.type === 'revoked') this.#revoked.delete(output.watchId)
     else if (this.#isRevoked(output)) {
@@ -203,6 +204,9 @@ export class WatchCall {
     if (output.type === 'events') {
       this.#parts.onSentEvents(output.events.length)
       if (output.shared !== undefined) this.#client.account?.governor.onSharedSent(output.bytes)
+      // A backup measures its lag by the header, so it gets the current revision, as from etcd.
+      // Other clients get that of the last event, because some of them resume from the header.
+      if (this.#gathers) output = { ...output, revision: this.#parts.hub.revision }
     }
     let hasRoom = true
     for (const message of this.#parts.responses.encode(output)) hasRoom = this.#engine.send(message)

@@ -454,6 +454,22 @@ describe.each([
     expect(valuesOf(client.take()).map(({ length }) => length)).toEqual([1, kibibytes * 1024])
   })
 
+  test("gets the member's revision in each header, unlike other clients", async () => {
+    const setting = new Setting()
+    const clients = [{ 'quorate-gather': 'true' }, {}].map(
+      (one) => new Client(setting.service, one),
+    )
+    for (const client of clients) client.create(range)
+    for (const value of ['1', '2', '3']) setting.put(value.repeat(20_000))
+    vi.advanceTimersByTime(100)
+    await turns(3)
+    const headers = clients.map((client) => client.take().map(({ header }) => header?.revision))
+    expect(headers).toEqual([
+      [1, 4, 4, 4],
+      [1, 2, 3, 4],
+    ])
+  })
+
   test('leaves no timer behind', async () => {
     const client = await receivedAfter('1')
     // Earlier test files of this process may have set timers in the meantime.
