@@ -42,7 +42,7 @@ export class StateGuard {
     const { memberId } = raftNode
     this.#ports = ports
     this.#quarantine = new Quarantine({ memberId, logger })
-    this.#spaceNotice = new SpaceNotice(logger, ports.keyMemory)
+    this.#spaceNotice = new SpaceNotice({ memberId, logger, keyMemory: ports.keyMemory })
     this.#check = new CorruptionCheck(stateHash, {
       memberId,
       logger,

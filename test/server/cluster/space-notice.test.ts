@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest'
 import { AlarmRequest_AlarmAction, AlarmType } from '../../../src/codec/generated/etcdserverpb.ts'
+import { SpaceNotice } from '../../../src/server/cluster/space-notice.ts'
 import { MEMBER_ID } from '../support/member.ts'
 import { TestServer } from '../support/test-server.ts'
 import { recordingLogger } from '../support/doubles.ts'
@@ -21,4 +22,15 @@ test('logs once that space has run out, and once that writes are accepted again'
   }
   await server.call('Maintenance.Alarm', disarm)
   expect(told()).toBe(2)
+})
+
+test.each([
+  ['its own alarm on the quota', 'n1', false, /^the space quota is exhausted: /],
+  ['any alarm on its keys, if they are full', 'n2', true, /^keys and leases fill the memory/],
+  ["another member's alarm on neither", 'n2', false, /quota is exhausted, or keys .* doctor/],
+])('a member blames %s', (_, raisedBy, isFull, text) => {
+  const logger = recordingLogger()
+  const notice = new SpaceNotice({ memberId: 'n1', logger, keyMemory: { isFull, advice: '' } })
+  notice.onAlarms([{ memberId: raisedBy, type: AlarmType.NOSPACE }], [])
+  expect(logger.messages).toEqual([expect.stringMatching(text)])
 })
