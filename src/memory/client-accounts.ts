@@ -28,15 +28,6 @@ const HANDSHAKES_BEYOND_LIMIT = 32
 
 export type ConnectionRefusal = 'memory' | 'max-connections'
 
-/**
- * A connection's fixed cost. It counts as `work` until the connection is admitted, so that a flood
- * of handshakes takes nobody's share.
- */
-interface OwnCharge {
-  charge: Charge
-  readonly bytes: number
-}
-
 export class ClientAccounts {
   readonly governor: MemoryGovernor
   readonly clients: ClientTable
@@ -45,8 +36,11 @@ export class ClientAccounts {
   /** Called for each established connection that is closed for lack of memory. */
   onDisconnected: ((client: AccountClient) => void) | undefined
   readonly #warnings: CountedWarnings
-  /** The open connections, oldest first, with the charge for each. */
-  readonly #open = new Map<ConnectionAccount, OwnCharge>()
+  /**
+   * The open connections, oldest first, and how the cost of each is charged. It counts as `work` until
+   * the connection is admitted, so that a flood of handshakes takes nobody's share.
+   */
+  readonly #open = new Map<ConnectionAccount, Charge>()
   /**
    * The balances of connections that were closed for memory. Their proposals outlast them, and
    * closing more connections would not release those sooner.
@@ -79,9 +73,8 @@ export class ClientAccounts {
     if (this.governor.freeBytes < 0) return 'memory'
     const bytes = CONNECTION_BYTES[transport]
     const account = new ConnectionAccount(this.governor, this.clients.enter('', host), bytes)
-    account.balance.count('connections', 1)
-    this.#open.set(account, { charge: 'work', bytes })
-    account.reserve('work', bytes)
+    account.balance.adjust('connections', 1)
+    this.#charge(account, 'work')
     account.onRefused = this.#onRefused
     return account
   }
@@ -104,39 +97,33 @@ export class ClientAccounts {
 
   /** Moves a connection to the application of this name. Returns false if that has no room for it. */
   identify(account: ConnectionAccount, name: string): boolean {
-    const own = this.#open.get(account)
-    if (own === undefined) return true
+    const charge = this.#open.get(account)
     const former = account.client
-    if (own.charge === 'held' && former.application.name === name) return true
-    recharge(account, own, 'held')
+    if (charge === undefined || (charge === 'held' && former.application.name === name)) return true
+    this.#charge(account, 'held')
     account.client = this.clients.enter(name, former.host)
     if (account.client !== former) account.balance.moveTo(account.client.balance)
     this.clients.departIfEmpty(former)
     const isEstablished = account.hasCalled && this.governor.runMs - account.openedMs > NEW_MS
     account.isRefused ||= !isEstablished && !this.#makeRoomFor(account)
-    if (account.isRefused) recharge(account, own, 'work')
+    if (account.isRefused) this.#charge(account, 'work')
     return !account.isRefused
   }
 
   /** Whether a client may be granted a lease, if keys and leases have `roomBytes` left. */
   mayLease(client: AccountClient, roomBytes: number): boolean {
     if (client.leases < client.leasesMax || client.shareLeft('leases', roomBytes) > 0) return true
-    const leases = groupOf(client).balance.bytesOf('leases') / LEASE_BYTES
-    this.#warnings.warn('leases', 'memory is short: refusing a client that keeps adding leases', {
-      client: client.application.name,
-      'remote-host': client.host,
-      leases,
-    })
+    this.#warn('leases', 'refusing a client that keeps adding leases', client)
     return false
   }
 
   /** Releases a connection's own charge. A second call does nothing. */
   close(account: ConnectionAccount): void {
-    const own = this.#open.get(account)
-    if (own === undefined) return
+    const charge = this.#open.get(account)
+    if (charge === undefined) return
     this.#open.delete(account)
-    account.balance.count('connections', -1)
-    account.release(own.charge, own.bytes)
+    account.balance.adjust('connections', -1)
+    account.release(charge, account.ownBytes)
     account.passOnTraffic()
     this.clients.departIfEmpty(account.client)
   }
@@ -151,10 +138,18 @@ export class ClientAccounts {
     const { governor } = this
     governor.tick(afterMs)
     this.clients.tick(this.collectTraffic)
+    if (governor.keys.isPaused) this.#warnings.warn('slow', 'memory is short: slowing the writers')
     if (!governor.isWorkWaiting || governor.spareBytes >= 0) return
     if (governor.runMs < this.#stallCheckDueMs) return
     this.#stallCheckDueMs = Infinity
     void governor.sendQueues().then((queues) => this.#shedStalled(queues))
+  }
+
+  #charge(account: ConnectionAccount, charge: Charge): void {
+    const former = this.#open.get(account)
+    if (former !== undefined) account.release(former, account.ownBytes)
+    this.#open.set(account, charge)
+    account.reserve(charge, account.ownBytes)
   }
 
   #shedStalled(queues: ReadonlyMap<number | undefined, number>): void {
@@ -167,12 +162,18 @@ export class ClientAccounts {
   }
 
   readonly #onRefused = (client: AccountClient): void => {
-    const { balance } = groupOf(client)
     this.#refused = { client, atMs: this.governor.runMs }
-    this.#warnings.warn('short', 'memory is short: refusing a client that keeps growing', {
+    this.#warn('short', 'refusing a client that keeps growing', client)
+  }
+
+  /** Logs the holdings of the client's application, or of its address if it has no name. */
+  #warn(key: string, event: string, client: AccountClient): void {
+    const { balance } = client.application.name === '' ? client : client.application
+    this.#warnings.warn(key, `memory is short: ${event}`, {
       client: client.application.name,
       'remote-host': client.host,
       connections: balance.countOf('connections'),
+      leases: balance.bytesOf('leases') / LEASE_BYTES,
       bytes: balance.allocatedBytes,
     })
   }
@@ -196,11 +197,9 @@ export class ClientAccounts {
       if (runMs - atMs > NEW_MS) this.#replacedMs.delete(host)
     if (this.#replacedMs.has(newcomer.host)) return false
     const countOf = ({ balance }: AccountClient): number => balance.countOf('connections')
-    const unused = [...this.#open].flatMap(([one, { charge }]) =>
-      charge === 'held' && !one.hasCalled && one.client.application === newcomer.application
-        ? one
-        : [],
-    )
+    const unused = [...this.#open.keys()]
+      .filter((one) => one.client.application === newcomer.application)
+      .filter((one) => !one.hasCalled && this.#open.get(one) === 'held')
     // A lone connection goes only if most are alone, as in a fleet. Otherwise it may be about to log in.
     const lone = unused.filter(({ client }) => countOf(client) === 1 && client !== newcomer)
     const found =
@@ -262,17 +261,6 @@ export class ClientAccounts {
   }
 }
 
-/** Returns what the log reports on: a client's application, or its address if it has no name. */
-function groupOf(client: AccountClient): Application | AccountClient {
-  return client.application.name === '' ? client : client.application
-}
-
 function sizeOf({ balance, queuedBytes }: ConnectionAccount): number {
   return balance.allocatedBytes + queuedBytes
-}
-
-function recharge(account: ConnectionAccount, own: OwnCharge, charge: Charge): void {
-  account.reserve(charge, own.bytes)
-  account.release(own.charge, own.bytes)
-  own.charge = charge
 }

@@ -43,8 +43,7 @@ export class AccountClient {
   }
 
   countLease(change: 1 | -1): void {
-    if (change > 0) this.balance.reserve('leases', LEASE_BYTES)
-    else this.balance.release('leases', LEASE_BYTES)
+    this.balance.adjust('leases', change * LEASE_BYTES)
     this.leasesMax = Math.max(this.leasesMax, this.leases)
   }
 

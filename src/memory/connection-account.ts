@@ -51,12 +51,14 @@ export class ConnectionAccount {
   socket: SocketProbe | undefined
   /** The bytes that the kernel had yet to deliver, when the member last asked. */
   queuedBytes = 0
+  /** The cost of the connection itself, without its calls and watches. */
+  readonly ownBytes: number
   /** The most that the connection was admitted to hold, in calls and in all else. */
   readonly #admittedBytes: { calls: number; lasting: number }
   #progress = { atMs: 0, deliveredBytes: 0 }
 
-  /** `ownBytes` is the cost of the connection itself. */
   constructor(governor: MemoryGovernor, client: AccountClient, ownBytes = 0) {
+    this.ownBytes = ownBytes
     this.#admittedBytes = { calls: 0, lasting: ownBytes }
     this.governor = governor
     this.openedMs = governor.runMs
@@ -95,7 +97,7 @@ export class ConnectionAccount {
 
   /** `change` is 1 for a new watch, and -1 for one that ends. */
   countWatch(bytes: number, change: 1 | -1): void {
-    this.balance.count('watches', change)
+    this.balance.adjust('watches', change)
     this.adjust('held', change * bytes)
   }
 

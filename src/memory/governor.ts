@@ -129,9 +129,8 @@ export class MemoryGovernor implements ClientUse {
 
   /** Reserves a positive amount in a balance, and releases a negative one. */
   adjust(balance: Balance, charge: Charge, bytes: number): void {
-    if (bytes < 0) return balance.release(charge, -bytes)
-    balance.reserve(charge, bytes)
-    if (charge !== 'expected') this.onAllocated(bytes)
+    balance.adjust(charge, bytes)
+    if (bytes > 0 && charge !== 'expected') this.onAllocated(bytes)
   }
 
   adjustShared(bytes: number): void {

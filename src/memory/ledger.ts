@@ -64,19 +64,11 @@ export class Balance {
     return this.#bytes[COLUMNS[tally]]
   }
 
-  count(tally: Tally, change: 1 | -1): void {
-    failStop('the ledger', () => this.#post(COLUMNS[tally], change))
-  }
-
-  reserve(charge: Charge, bytes: number): void {
-    assert(bytes >= 0, 'a reservation is not negative')
-    failStop('the ledger', () => this.#post(COLUMNS[charge], bytes))
-  }
-
-  release(charge: Charge, bytes: number): void {
-    const column = COLUMNS[charge]
-    assert(bytes >= 0 && bytes <= this.#bytes[column], 'a balance releases only what it holds')
-    failStop('the ledger', () => this.#post(column, -bytes))
+  /** Adds a positive amount, or releases a negative one, here and in every balance above. */
+  adjust(kind: Charge | Tally, amount: number): void {
+    const column = COLUMNS[kind]
+    assert(this.#bytes[column] + amount >= 0, 'a balance releases only what it holds')
+    failStop('the ledger', () => this.#post(column, amount))
   }
 
   /** Moves this balance, with its charges, below another one. */

@@ -494,3 +494,16 @@ test('beside a leak of leases under the same name, a client may replace its own'
   shop.countLease(-1)
   expect(isGranted()).toBe(true)
 })
+
+test('logs that writers are slowed, but only if keys grow during the shortage', () => {
+  const warn = vi.spyOn(logger, 'warn').mockClear()
+  const tickWithKeys = (bytes: number): void => {
+    member.governor.onKeys(bytes, TICK_MS)
+    accounts.tick(TICK_MS)
+  }
+  member.setFree(STEP / 2)
+  for (const bytes of [STEP, STEP]) tickWithKeys(bytes)
+  expect(warn).not.toHaveBeenCalled()
+  tickWithKeys(2 * STEP)
+  expect(warn.mock.lastCall?.[0]).toBe('memory is short: slowing the writers')
+})

@@ -19,14 +19,14 @@ test('every balance stays the sum of its parts, and all of them empty again', ()
     fc.property(fc.array(step), (steps) => {
       const { total, names, connections } = newTree()
       for (const { at, charge: kind, bytes, moveTo } of steps) {
-        connections[at]!.reserve(kind, bytes)
+        connections[at]!.adjust(kind, bytes)
         if (moveTo !== null) connections[at]!.moveTo(names[moveTo]!)
         expect(sumOf(names)).toBe(total.allocatedBytes)
         expect(sumOf(connections)).toBe(total.allocatedBytes)
       }
       const allocated = steps.filter((one) => one.charge !== 'expected')
       expect(total.allocatedBytes).toBe(allocated.reduce((sum, { bytes }) => sum + bytes, 0))
-      for (const { at, charge: kind, bytes } of steps) connections[at]!.release(kind, bytes)
+      for (const { at, charge: kind, bytes } of steps) connections[at]!.adjust(kind, -bytes)
       expect([total, ...names].every(({ isEmpty }) => isEmpty)).toBe(true)
     }),
   )
@@ -34,8 +34,8 @@ test('every balance stays the sum of its parts, and all of them empty again', ()
 
 test('a balance cannot release more than it holds, or another kind of charge', () => {
   const { connections } = newTree()
-  connections[0]!.reserve('held', 5)
-  expect(() => connections[0]!.release('held', 6)).toThrow('releases only what it holds')
-  expect(() => connections[0]!.release('work', 1)).toThrow('releases only what it holds')
-  expect(() => connections[2]!.release('held', 1)).toThrow('releases only what it holds')
+  connections[0]!.adjust('held', 5)
+  expect(() => connections[0]!.adjust('held', -6)).toThrow('releases only what it holds')
+  expect(() => connections[0]!.adjust('work', -1)).toThrow('releases only what it holds')
+  expect(() => connections[2]!.adjust('held', -1)).toThrow('releases only what it holds')
 })
