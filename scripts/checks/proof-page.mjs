@@ -18,11 +18,10 @@ export function writeProofPage(rows, leftOut, build, isFull) {
     )
   const page = readFileSync(join(ROOT, PAGE), 'utf8')
   if (!GENERATED.test(page)) throw new Error(`${PAGE} lacks the comments around its results`)
-  const cells = rows.map((row) => [row.title, resultText(row)])
+  const retried = ({ verdict, failures }) =>
+    verdict === 'passed' && failures > 0 ? ` (try ${failures + 1})` : ''
+  const cells = rows.map((row) => [row.title, resultText(row) + retried(row)])
   const blocks = [originOf(rows, build, command), table(['step', 'result'], cells)]
-  const repeated = rows.filter(({ verdict, failures }) => verdict === 'passed' && failures > 0)
-  if (repeated.length > 0)
-    blocks.push(`These steps failed before they passed: ${titles(repeated)}.`)
   if (leftOut.length > 0) blocks.push(`These need \`--full\`, and did not run: ${titles(leftOut)}.`)
   writeFileSync(
     join(ROOT, PAGE),

@@ -14,7 +14,7 @@ export class ClosedConnections<Limit extends string = string> {
   readonly #counts: Map<string, number>
   readonly #warnings: CountedWarnings
 
-  /** `reasons` has a short explanation for each limit, keyed by its name in docs/limits.md. */
+  /** `reasons` has a short explanation for each limit, keyed by its name in the manual. */
   constructor(reasons: Readonly<Record<Limit, string>>, logger: Logger, clock: Clock) {
     this.#reasons = reasons
     this.#counts = new Map(Object.keys(reasons).map((limit) => [limit, 0]))

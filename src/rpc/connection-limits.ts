@@ -1,5 +1,6 @@
 /**
- * The limits that close a client connection when exceeded. docs/limits.md lists their values.
+ * The limits that close a client connection when exceeded. docs/limits.md and
+ * docs/internals/bounds.md list their values.
  *
  * Each limit must lie above what real clients do with their default settings:
  * - Handshakes: grpc-go gives up by itself after 20 s, and Go's HTTP client after 10 s of TLS.

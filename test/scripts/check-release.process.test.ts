@@ -120,10 +120,8 @@ describe.skipIf(isMissing(AS_ROOT))(suiteName('the checks before a release', AS_
     check(['a'])
     expect(check(['--write-proof'])).toMatchObject({ status: 0, calls: [] })
     expect(read(PROOF)).toContain(`
-| first  | 2 of 2 scenarios passed         |
+| first  | 2 of 2 scenarios passed (try 2) |
 | second | FAILED: 2 of 2 scenarios passed |
-
-These steps failed before they passed: first.
 
 These need \`--full\`, and did not run: third.
 `)

@@ -62,7 +62,10 @@ describeInKubernetes('the chart in an outage', [], (namespaceFor) => {
       'database space exceeded',
     )
     await expect(run('quorate doctor')).rejects.toThrow('The NOSPACE alarm is active')
-    await run(stepsOf('The quota is full', 'compaction'))
+    const compact = stepsOf('The quota is full', 'compaction')
+    await expect(run(compact), 'the block is harmless as it stands').rejects.toThrow('REVISION')
+    const [revision = ''] = /\d+/.exec(await run(stepsOf('The quota is full', 'status'))) ?? []
+    await run(compact.replace('REVISION', revision))
     expect(await run(`${put}; quorate alarm list`)).toBe('OK\n')
     expect(await shop.commonData()).toContain(BLUE)
   })
