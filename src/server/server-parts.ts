@@ -157,7 +157,8 @@ function buildAccounts({ memory, heap = UNKNOWN_HEAP, clock, logger, governor }:
 }
 
 function buildCore({ storage, member, options, onCommit, overdueMs }: PartsInput): Core {
-  const { clock, wallMs, logger, transport } = options
+  const { clock, wallMs, logger, random, transport, memory, heap } = options
+  const { heartbeatIntervalMs, electionTimeoutMs, maxRequestBytes } = options
   const { store, leases, checkpoint } = member
   const { clusterId, memberId } = checkpoint
   const { log, state } = storage
@@ -199,7 +200,19 @@ function buildCore({ storage, member, options, onCommit, overdueMs }: PartsInput
       callCount: () => operations.calls,
       timeMs: () => time.nowMs(),
     },
-    { ...options, clusterId, memberId, requestTimeoutMs: requestTimeoutOf(options) },
+    {
+      clusterId,
+      memberId,
+      heartbeatIntervalMs,
+      electionTimeoutMs,
+      requestTimeoutMs: requestTimeoutOf(options),
+      maxRequestBytes,
+      memory,
+      heap,
+      clock,
+      random,
+      logger,
+    },
   )
   const { raftNode, proposer, readIndex, backlog } = consensus
   const elections = new ElectionLog({
@@ -291,16 +304,16 @@ function buildKeyMemory(
 }
 
 function buildLeadership(
-  parts: Core & Pick<Background, 'peers' | 'stateGuard' | 'commitWatch'>,
+  { applier, raftNode, backlog }: Core,
+  { peers, stateGuard, commitWatch }: Pick<Background, 'peers' | 'stateGuard' | 'commitWatch'>,
   { clock, logger, electionTimeoutMs }: MemberOptions,
 ): Leadership {
-  const { applier, raftNode, peers, stateGuard, commitWatch } = parts
   return new Leadership({
     raftNode,
     detectors: {
       'its disk stalls': () => raftNode.isStalled,
       'its state is corrupt': () => stateGuard.refusal() !== undefined,
-      'its disk cannot keep up': () => isDiskSlow(parts, electionTimeoutMs),
+      'its disk cannot keep up': () => isDiskSlow({ raftNode, backlog, peers }, electionTimeoutMs),
       'its entries are lost': () => commitWatch.isStuck,
     },
     appliedTerm: () => applier.appliedTerm,
@@ -312,24 +325,57 @@ function buildLeadership(
   })
 }
 
-function buildBackground(core: Core, { storage, member, options, jobs }: PartsInput): Background {
-  const { applier, metrics } = core
-  const { clock, logger, transport } = options
+function buildStartup(
+  { applier, raftNode, proposer }: Core,
+  peers: Peers,
+  { member, options }: PartsInput,
+): Startup {
+  const { clock, logger, name, advertiseClientUrls, onForeign, quorumAdvice } = options
+  const { heartbeatIntervalMs, electionTimeoutMs, initialElectionTickAdvance } = options
+  return new Startup(
+    { applier, raftNode, proposer, peers, clock, logger },
+    {
+      name,
+      advertiseClientUrls,
+      heartbeatIntervalMs,
+      electionTimeoutMs,
+      initialElectionTickAdvance,
+      replayTo: member.lastIndex,
+      onForeign,
+      quorumAdvice,
+    },
+  )
+}
+
+function buildBackground(core: Core, input: PartsInput): Background {
+  const { storage, member, options, jobs } = input
+  const { accounts, applier, raftNode, proposer, state, reads, time, watchHub } = core
+  const { metrics, slowRequests } = core
+  const { clock, logger, transport, memory, electionTimeoutMs, quotaBackendBytes } = options
   const { checkpoint, founders, savedRecords } = member
   const { memberId, clusterId, joinedPeers = [] } = checkpoint
-  const calls = new PeerCalls(transport, REQUEST_BASE_TIMEOUT_MS + options.electionTimeoutMs)
+  const calls = new PeerCalls(transport, REQUEST_BASE_TIMEOUT_MS + electionTimeoutMs)
   const appliedIndex = (): number => applier.appliedIndex
   const confirmations = new ChangeConfirmations({ memberId, appliedIndex, calls, clock })
   const { membership } = applier
   const endRequests = (): void => core.consensus.endRequests()
-  const removal = new Removal({ ...options, memberId, membership, confirmations, endRequests })
-  const ports = { ...core, clock, logger }
+  const removal = new Removal({
+    memberId,
+    membership,
+    confirmations,
+    endRequests,
+    onRemoved: options.onRemoved,
+    clock,
+    logger,
+  })
   const lags = new FollowerLags(clock, (id) => transport.activeSinceMs(id) !== undefined)
   registerFollowerLags(metrics.registry, lags, membership)
-  const retention = new LogRetention({ ...core, log: storage.log, lags }, options)
+  const retention = new LogRetention({ raftNode, log: storage.log, state, lags }, options)
   const upkeep = new Upkeep(
     {
-      ...core,
+      applier,
+      state,
+      watchHub,
       metrics: metrics.disk,
       retention,
       savedRecords,
@@ -338,7 +384,13 @@ function buildBackground(core: Core, { storage, member, options, jobs }: PartsIn
     options,
   )
   const peers = new Peers({
-    ...ports,
+    applier,
+    raftNode,
+    state,
+    reads,
+    time,
+    clock,
+    logger,
     memberId,
     clusterId,
     transport,
@@ -346,7 +398,7 @@ function buildBackground(core: Core, { storage, member, options, jobs }: PartsIn
     heap: options.heap,
     joinedPeers,
     founders,
-    hub: core.watchHub,
+    hub: watchHub,
     measureSnapshot: measureSeconds(clock, metrics.disk.snapshot),
     measureReceivedSync: measureSeconds(clock, metrics.disk.receivedSync),
     pauseBackground: () => upkeep.pause(),
@@ -357,33 +409,82 @@ function buildBackground(core: Core, { storage, member, options, jobs }: PartsIn
   const leaseClients = leaseLoop.clients
   const keyMemory = buildKeyMemory(core, options)
   const isConnected = (id: string): boolean => peers.activeSinceMs(id) !== undefined
-  const memoryStop = new MemoryStop({ ...core, governor: core.accounts.governor, isConnected })
+  const memoryStop = new MemoryStop({
+    applier,
+    raftNode,
+    proposer,
+    governor: accounts.governor,
+    isConnected,
+  })
   const reports = new MemberReports({
-    ...options,
-    ...core,
+    accounts,
+    applier,
+    raftNode,
+    state,
+    watchHub,
+    metrics,
+    memory,
+    quotaBackendBytes,
+    clock,
     peers,
     lags,
     leaseClients,
     jobs,
     keyMemory,
   })
-  const stateGuard = new StateGuard({ ...ports, peers, keyMemory })
+  const stateGuard = new StateGuard({
+    applier,
+    raftNode,
+    proposer,
+    peers,
+    keyMemory,
+    clock,
+    logger,
+  })
   const committed = new CommittedEntries({
-    ...ports,
+    applier,
+    raftNode,
+    proposer,
+    metrics,
+    slowRequests,
+    clock,
     snapshotter: upkeep.snapshotter,
     onAlarms: () => stateGuard.onAlarms(),
   })
-  const startup = new Startup({ ...ports, peers }, { ...options, replayTo: member.lastIndex })
+  const startup = buildStartup(core, peers, input)
   const autoCompactor = buildAutoCompactor(core, options)
-  const commitWatch = new CommitWatch({
-    ...core,
-    calls,
-    electionTimeoutMs: options.electionTimeoutMs,
-  })
-  const leadership = buildLeadership({ ...core, peers, stateGuard, commitWatch }, options)
+  const commitWatch = new CommitWatch({ raftNode, calls, electionTimeoutMs })
+  const leadership = buildLeadership(core, { peers, stateGuard, commitWatch }, options)
   const cluster = { reports, removal, peers, stateGuard, commitWatch, leadership, startup }
   const background = { upkeep, retention, leaseLoop, committed, autoCompactor }
   return { ...core, ...cluster, ...background, confirmations, keyMemory, memoryStop }
+}
+
+function observeParts(
+  parts: Background,
+  watch: ClientServices['watch'],
+  { quotaBackendBytes, peerLocalAddress, ownPeerUrls }: MemberOptions,
+): void {
+  const { applier, raftNode, proposer, readIndex, leaseLoop, state, reads, peers } = parts
+  const { watchHub, operations, consensus, metrics } = parts
+  metrics.observe({
+    applier,
+    raftNode,
+    proposer,
+    readIndex,
+    leaseLoop,
+    state,
+    reads,
+    peers,
+    watchHub,
+    watch,
+    operations,
+    identity: consensus.headers,
+    putBytes: () => operations.putBytes,
+    quotaBackendBytes,
+    peerLocalAddress,
+    ownPeerUrls,
+  })
 }
 
 export function buildParts(input: PartsInput): ServerParts {
@@ -454,9 +555,6 @@ export function buildParts(input: PartsInput): ServerParts {
     'Whether this member has --auto-compaction-retention.',
     () => Number(options.autoCompaction !== undefined),
   )
-  const putBytes = (): number => operations.putBytes
-  const { peerLocalAddress, ownPeerUrls } = options
-  const settings = { quotaBackendBytes, peerLocalAddress, ownPeerUrls }
-  metrics.observe({ ...parts, ...settings, identity: consensus.headers, putBytes, watch })
+  observeParts(parts, watch, options)
   return { ...parts, services, readmission, promotion, guard }
 }

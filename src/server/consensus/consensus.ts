@@ -40,7 +40,7 @@ export interface ConsensusPorts extends Pick<StateBacklogPorts, 'isPaused'> {
 }
 
 export interface ConsensusOptions {
-  readonly heap?: HeapUsage
+  readonly heap?: HeapUsage | undefined
   readonly clusterId: string
   readonly memberId: MemberId
   readonly heartbeatIntervalMs: number
@@ -66,10 +66,19 @@ export class Consensus {
 
   constructor(ports: ConsensusPorts, options: ConsensusOptions) {
     const { clusterId, memberId, clock, requestTimeoutMs, electionTimeoutMs } = options
-    const { raw, applier, activeSinceMs } = ports
+    const { heartbeatIntervalMs, logger } = options
+    const { raw, applier, state, activeSinceMs, isPaused, onSynced, callCount } = ports
     const unappliedBytes = (): number => raw.unappliedBytes
-    const backlog = new StateBacklog({ ...ports, unappliedBytes, logger: options.logger }, options)
-    const raftNode = new RaftNode(raw, ports.log, { ...options, ...ports, backlog })
+    const backlog = new StateBacklog({ state, unappliedBytes, isPaused, logger }, options)
+    const raftNode = new RaftNode(raw, ports.log, {
+      backlog,
+      onSynced,
+      callCount,
+      heartbeatIntervalMs,
+      electionTimeoutMs,
+      clock,
+      logger,
+    })
     this.backlog = backlog
     this.#ports = ports
     this.#pauseRecovery = new PauseRecovery(options.clock, ports.overdueMs)

@@ -25,7 +25,7 @@ export interface StateBacklogPorts {
   /** The payload of the entries in the log that are not applied yet. */
   readonly unappliedBytes: () => number
   /** Whether writes must wait, because they add keys too fast for the memory that is left. */
-  readonly isPaused?: () => boolean
+  readonly isPaused?: (() => boolean) | undefined
   readonly logger: Logger
 }
 

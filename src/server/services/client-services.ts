@@ -107,31 +107,52 @@ export class ClientServices {
   readonly #history: HistoryService
 
   constructor(parts: ServiceParts, options: MemberOptions, requestTimeoutMs: number) {
-    const { auth, leases } = parts.applier
+    const { applier, proposer, readIndex, reads, headers, time } = parts
+    const { schemas, quotas, spaceGuard, keyMemory, reports } = parts
+    const { maxRequestBytes, clock, logger } = options
+    const { auth, leases } = applier
     const audit = new AuditLog(options.auditLogger)
     const access = new KeyAccess(auth, leases, (call, error) =>
       audit.onFailure(WATCH_PATH, call, etcdError(error)),
     )
     this.access = access
     this.watch = newWatch(parts, options, access)
-    this.authentication = newAuthentication({ ...parts, audit }, options, this.watch)
+    this.authentication = newAuthentication(parts, options, audit, this.watch)
     const schemaGuard = (this.#schemaGuard = new SchemaGuard(
-      { ...parts, access, logger: options.logger },
+      { applier, schemas, access, reads, readIndex, logger },
       options.memory.schemaHeapBytes,
     ))
-    const { maxRequestBytes, clock } = options
-    this.settings = new SettingsService({ ...parts, access, schemaGuard, maxRequestBytes })
-    this.usage = new UsageService({ ...parts, access, clock, settings: this.settings })
-    parts.reports.watchesOf = (key, revision) => this.watch.watchesOf(key, revision)
-    this.#kv = newKv({ ...parts, schemaGuard }, options, access)
+    this.settings = new SettingsService({
+      applier,
+      schemas,
+      schemaGuard,
+      quotas,
+      spaceGuard,
+      access,
+      reports,
+      readIndex,
+      reads,
+      maxRequestBytes,
+    })
+    this.usage = new UsageService({
+      applier,
+      quotas,
+      access,
+      readIndex,
+      reads,
+      clock,
+      settings: this.settings,
+    })
+    reports.watchesOf = (key, revision) => this.watch.watchesOf(key, revision)
+    this.#kv = newKv(parts, options, access, schemaGuard)
     this.#lease = newLease(parts, options, access)
     this.#recipes = newRecipes(parts, options, this.#kv, this.#lease, access)
-    this.clients = new ClientListService(parts)
+    this.clients = new ClientListService({ applier, reports, keyMemory })
     this.cluster = newCluster(parts, options, requestTimeoutMs)
     const noteRole = async (): Promise<void> => this.noteRole?.()
     this.#maintenance = newMaintenance(parts, options, noteRole)
-    this.standby = new StandbyService({ ...parts, noteRole })
-    this.#history = new HistoryService({ ...parts, access })
+    this.standby = new StandbyService({ applier, proposer, readIndex, spaceGuard, time, noteRole })
+    this.#history = new HistoryService({ applier, time, readIndex, reads, headers, access })
   }
 
   methods(): ServiceMethod[] {
@@ -176,17 +197,24 @@ export class ClientServices {
 }
 
 function newAuthentication(
-  parts: ServiceParts & { readonly audit: AuditLog },
+  { applier, proposer, headers, readIndex, replayTo }: ServiceParts,
   options: MemberOptions,
+  audit: AuditLog,
   watch: WatchService,
 ): Authentication {
-  const { applier } = parts
   const { auth, store } = applier
   const ports = {
+    auth,
+    store,
+    proposer,
+    headers,
+    readIndex,
+    audit,
+    replayTo,
     appliedIndex: () => applier.appliedIndex,
     onPermissionsChanged: () => watch.onPermissionsChanged(),
   }
-  return new Authentication({ ...parts, auth, store, ...ports }, options)
+  return new Authentication(ports, options)
 }
 
 function newWatch(
@@ -203,12 +231,14 @@ function newWatch(
 }
 
 function newKv(
-  parts: ServiceParts & { readonly schemaGuard: SchemaGuard },
+  parts: ServiceParts,
   { maxTxnOps, maxRequestBytes, clock, manyKeys = MANY_KEYS }: MemberOptions,
   access: KeyAccess,
+  schemaGuard: SchemaGuard,
 ): KvService {
-  const { metrics, slowRequests } = parts
-  const { store, alarms } = parts.applier
+  const { applier, proposer, readIndex, reads, headers, compactor } = parts
+  const { quotas, spaceGuard, keyMemory, operations, metrics, slowRequests } = parts
+  const { store, alarms } = applier
   const onRange: OnRange = (request, { count }, waitedMs, workMs, caller) => {
     metrics.range.observe(workMs / 1000)
     const tookMs = waitedMs + workMs
@@ -219,21 +249,33 @@ function newKv(
     caller.onStages?.(stages, clock.nowMs())
     if (isSlow) slowRequests.onRange(request, count, tookMs, stages, caller)
   }
-  const quotaGuard = new QuotaGuard({ ...parts, access })
+  const quotaGuard = new QuotaGuard({ applier, quotas, access, reads, readIndex })
+  const forReads = { store, alarms, readIndex, headers, operations, reads, access, clock, onRange }
   return new KvService(
-    { ...parts, store, alarms, access, clock, onRange, quotaGuard },
+    { ...forReads, proposer, compactor, spaceGuard, schemaGuard, quotaGuard, keyMemory },
     { maxTxnOps, maxRequestBytes, manyKeys },
   )
 }
 
 function newLease(
-  parts: ServiceParts,
+  { applier, proposer, headers, leaseLoop: loop, spaceGuard, keyMemory }: ServiceParts,
   { startWallMs }: MemberOptions,
   access: KeyAccess,
 ): LeaseService {
-  const { store, leases, standby } = parts.applier
-  const ids = new LeaseIds(parts.headers.memberId, startWallMs)
-  return new LeaseService({ ...parts, store, leases, standby, ids, loop: parts.leaseLoop, access })
+  const { store, leases, standby } = applier
+  const ids = new LeaseIds(headers.memberId, startWallMs)
+  return new LeaseService({
+    store,
+    leases,
+    standby,
+    ids,
+    loop,
+    proposer,
+    spaceGuard,
+    keyMemory,
+    headers,
+    access,
+  })
 }
 
 function newRecipes(
@@ -262,10 +304,15 @@ function newCluster(
   options: MemberOptions,
   timeoutMs: number,
 ): ClusterService {
-  const { raftNode, peers, metrics } = parts
+  const { raftNode, peers, metrics, reconfiguration, confirmations } = parts
+  const { proposer, readIndex, headers } = parts
   const { clock, logger, wallMs, maxLearners, heartbeatIntervalMs } = options
   const ports = {
-    ...parts,
+    reconfiguration,
+    confirmations,
+    proposer,
+    readIndex,
+    headers,
     logger,
     clock,
     wallMs,
@@ -286,10 +333,21 @@ function newMaintenance(
   options: MemberOptions,
   noteRole: () => Promise<void>,
 ): MaintenanceService {
-  const { leadership, metrics } = parts
+  const { applier, raftNode, proposer, readIndex, reads, state, headers } = parts
+  const { retention, compactor, sweepsFinished, standbyHealth, leadership, metrics } = parts
   const { quotaBackendBytes, logger, clock } = options
   return new MaintenanceService({
-    ...parts,
+    applier,
+    raftNode,
+    proposer,
+    readIndex,
+    reads,
+    state,
+    headers,
+    retention,
+    compactor,
+    sweepsFinished,
+    standbyHealth,
     logger,
     quotaBackendBytes,
     noteRole,

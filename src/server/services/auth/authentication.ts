@@ -39,7 +39,7 @@ export class Authentication {
   readonly #service: AuthService
 
   constructor(parts: AuthenticationParts, options: MemberOptions) {
-    const { auth, audit } = parts
+    const { auth, audit, store, proposer, headers, readIndex } = parts
     const { clock, wallMs, auth: settings = DEFAULT_AUTH_SETTINGS } = options
     this.#parts = parts
     this.#passwords = options.passwords ?? new PasswordThreads(settings.bcryptCost)
@@ -57,7 +57,17 @@ export class Authentication {
     this.#guard = new AccessGuard(auth, audit)
     const passwords = this.#passwords
     const passwordCheck = new PasswordCheck(passwords, new LoginAttempts(clock), delay)
-    this.#service = new AuthService({ ...parts, tokens, passwords, passwordCheck })
+    this.#service = new AuthService({
+      auth,
+      audit,
+      store,
+      proposer,
+      headers,
+      readIndex,
+      tokens,
+      passwords,
+      passwordCheck,
+    })
     this.#listen(auth)
   }
 

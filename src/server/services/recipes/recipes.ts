@@ -26,9 +26,10 @@ export class Recipes {
   constructor(parts: RecipeParts) {
     this.#places = new QueuePlaces(parts)
     this.#queue = new KeyQueue(parts, this.#places)
-    const shared = { ...parts, places: this.#places, queue: this.#queue }
+    const { kv, lease, headers, access, hub } = parts
+    const shared = { kv, lease, headers, access, places: this.#places, queue: this.#queue }
     this.#lock = new LockService(shared)
-    this.#election = new ElectionService(shared)
+    this.#election = new ElectionService({ ...shared, hub })
   }
 
   /** The number of Lock and Campaign calls that are waiting. */
