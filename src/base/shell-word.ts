@@ -2,5 +2,9 @@
 
 /** The text must be printable. */
 export function shellWord(text: string): string {
-  return /^[\w/.,:@%+=-]+$/.test(text) ? text : `'${text.replaceAll("'", "'\\''")}'`
+  return /^[\w/.,:@%+=-]+$/.test(text) ? text : singleQuoted(text)
+}
+
+export function singleQuoted(text: string): string {
+  return `'${text.replaceAll("'", "'\\''")}'`
 }

@@ -104,7 +104,7 @@ export class DatabaseReader {
     const buckets = new Map<string, Bucket>()
     for (const items of this.#walk({ root: this.meta.root, inline: undefined })) {
       for (const { key, value, isBucket, valueStart } of items) {
-        const name = textOf(key)
+        const name = decodeLatin1(key)
         if (!isBucket || value.length < BUCKET_BYTES) fail(`its entry ${name} is not a bucket`)
         const root = readUint64Le(viewOf(value), 0)
         const inline = { start: valueStart + BUCKET_BYTES, end: valueStart + value.length }
@@ -277,7 +277,7 @@ function fail(phrase: string): never {
   throw new DamagedDatabaseError(phrase)
 }
 
-function textOf(bytes: Uint8Array): string {
+function decodeLatin1(bytes: Uint8Array): string {
   return String.fromCharCode(...bytes)
 }
 

@@ -92,7 +92,7 @@ export function readConfigFile(name: string, content: string | Buffer): ConfigFi
       warnings.push(`unknown key ${shownKey} in ${name} is ignored${hint(section, key)}`)
       continue
     }
-    const text = textOf(flag, value)
+    const text = flagValue(flag, value)
     if (text === undefined) {
       return { ok: false, message: `invalid value for ${shownKey} in ${name}: expected plain text` }
     }
@@ -192,13 +192,13 @@ function hint(section: string | undefined, key: string): string {
 }
 
 /** Converts a value to command-line text. Returns null if it is absent, undefined if invalid. */
-function textOf(flag: string, value: unknown): string | null | undefined {
+function flagValue(flag: string, value: unknown): string | null | undefined {
   if (value === null) return null
   if (value instanceof Written) return valueText(flag, value)
   if (!Array.isArray(value)) return undefined
   // An empty list counts as absent. Other lists are joined with commas.
   if (value.length === 0) return null
-  const parts = value.map((part) => textOf(flag, part))
+  const parts = value.map((part) => flagValue(flag, part))
   return parts.includes(undefined) ? undefined : parts.join(',')
 }
 

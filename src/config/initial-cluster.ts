@@ -26,13 +26,13 @@ export type InitialCluster =
       readonly members: readonly InitialMember[]
       readonly given: boolean
       /** A mismatch that is an error unless the URLs resolve to the same addresses. */
-      readonly doubt?: UrlDoubt
+      readonly mismatch?: UrlMismatch
     }
   /** Explains why a new data directory cannot start from it. */
   | { readonly ok: false; readonly message: string }
 
 /** This member's URLs in the list differ from those that it advertises. */
-export interface UrlDoubt {
+export interface UrlMismatch {
   readonly listed: readonly string[]
   readonly advertised: readonly string[]
   readonly message: string
@@ -94,10 +94,12 @@ function checkMembers(
   if (new Set(urls).size < urls.length) {
     return { ok: false, message: `initial cluster ${showMembers(members)} has duplicate url` }
   }
-  const doubt = doubtAbout(self, settings)
-  if (doubt === undefined) return { ok: true, members, given }
-  const mayLeadThere = [...doubt.listed, ...doubt.advertised].some(hasName)
-  return mayLeadThere ? { ok: true, members, given, doubt } : { ok: false, message: doubt.message }
+  const mismatch = mismatchOf(self, settings)
+  if (mismatch === undefined) return { ok: true, members, given }
+  const mayResolveAlike = [...mismatch.listed, ...mismatch.advertised].some(hasName)
+  return mayResolveAlike
+    ? { ok: true, members, given, mismatch }
+    : { ok: false, message: mismatch.message }
 }
 
 export type ParsedMembers =
@@ -124,10 +126,10 @@ export function parseMembers(text: string): ParsedMembers {
 }
 
 /** A joining member's URLs are compared with the cluster's records instead of the flag. */
-function doubtAbout(
+function mismatchOf(
   self: InitialMember,
   { state, advertisedPeerUrls }: InitialSettings,
-): UrlDoubt | undefined {
+): UrlMismatch | undefined {
   const message = state === 'new' ? findMismatch(self, advertisedPeerUrls) : undefined
   if (message === undefined) return undefined
   return {

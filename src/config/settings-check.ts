@@ -103,27 +103,29 @@ export function checkClientUrls({ texts, fromFile: inFile }: Given, warnings: st
 
 /** Returns warnings about values that are accepted but may be unintended. */
 export function warningsAbout(settings: Settings): readonly string[] {
-  const doubts: string[] = []
+  const warnings: string[] = []
   const quota = settings['quota-backend-bytes']
   if (quota > RECOMMENDED_QUOTA_BYTES) {
-    doubts.push(`quota-backend-bytes ${quota} exceeds the recommended ${RECOMMENDED_QUOTA_BYTES}`)
+    warnings.push(`quota-backend-bytes ${quota} exceeds the recommended ${RECOMMENDED_QUOTA_BYTES}`)
   }
   if (settings['unsafe-no-fsync']) {
-    doubts.push(
+    warnings.push(
       'unsafe-no-fsync: a crash of the machine loses writes, and the member may not start again',
     )
   }
   if (settings['backup-key-file'] !== '' && settings['backup-to'] === '')
-    doubts.push('--backup-key-file has no effect without --backup-to')
+    warnings.push('--backup-key-file has no effect without --backup-to')
   const requestBytes = settings['max-request-bytes']
   if (requestBytes > MAX_REQUEST_BYTES) {
-    doubts.push(`max-request-bytes ${requestBytes} is lowered to the maximum, ${MAX_REQUEST_BYTES}`)
+    warnings.push(
+      `max-request-bytes ${requestBytes} is lowered to the maximum, ${MAX_REQUEST_BYTES}`,
+    )
   } else if (requestBytes > RECOMMENDED_REQUEST_BYTES) {
-    doubts.push(
+    warnings.push(
       `max-request-bytes ${requestBytes} exceeds the recommended ${RECOMMENDED_REQUEST_BYTES}`,
     )
   }
   const missing = settings['cipher-suites'].filter((name) => opensslCipher(name) === '')
-  if (missing.length > 0) doubts.push(`ignoring unsupported cipher suites: ${missing.join(', ')}`)
-  return doubts
+  if (missing.length > 0) warnings.push(`ignoring unsupported cipher suites: ${missing.join(', ')}`)
+  return warnings
 }

@@ -68,7 +68,7 @@ export function parseOptions(options: ServerOptions, defaults: Defaults): Parsed
     if (!isFlagName(flag) || option.includes('-')) {
       throw new StartError('ERR_OPTION', `unknown option ${option}`)
     }
-    if (value !== undefined) texts.set(flag, { value: textOf(value), label: option })
+    if (value !== undefined) texts.set(flag, { value: flagValue(value), label: option })
   }
   const url = clientUrlOf(host, port, texts)
   const listened = texts.get('listen-client-urls')?.value ?? url
@@ -81,6 +81,6 @@ export function parseOptions(options: ServerOptions, defaults: Defaults): Parsed
   return parsed
 }
 
-function textOf(value: string | number | boolean | readonly string[]): string {
+function flagValue(value: string | number | boolean | readonly string[]): string {
   return typeof value === 'object' ? value.join(',') : String(value)
 }

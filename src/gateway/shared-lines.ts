@@ -14,9 +14,11 @@ export function sharedLine(
   toJson: (bytes: Uint8Array) => string,
   onCopied: (bytes: number) => void,
 ): Buffer {
-  return textOf(body, head.join(), () => {
+  return cachedText(body, head.join(), () => {
     const start = Buffer.from(`{"result":${toJson(head).slice(0, -1)},`)
-    const rest = textOf(body, 'body', () => new TextEncoder().encode(`${toJson(body).slice(1)}}\n`))
+    const rest = cachedText(body, 'body', () =>
+      new TextEncoder().encode(`${toJson(body).slice(1)}}\n`),
+    )
     const line = Buffer.allocUnsafeSlow(start.length + rest.length)
     line.set(start)
     line.set(rest, start.length)
@@ -26,7 +28,7 @@ export function sharedLine(
 }
 
 /** `make` must return a view of a whole buffer. */
-function textOf(body: Uint8Array, kind: string, make: () => Uint8Array): Buffer {
+function cachedText(body: Uint8Array, kind: string, make: () => Uint8Array): Buffer {
   const texts = TEXTS.get(body.buffer) ?? new Map<string, WeakRef<ArrayBufferLike>>()
   TEXTS.set(body.buffer, texts)
   const name = `${body.byteOffset} ${body.length} ${kind}`

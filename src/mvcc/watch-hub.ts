@@ -202,7 +202,7 @@ export class WatchHub {
   endDeferred(): void {
     const deferred = this.#deferred
     this.#deferred = undefined
-    for (const watcher of deferred?.end() ?? []) this.#file(watcher)
+    for (const watcher of deferred?.end() ?? []) this.#classify(watcher)
   }
 
   /**
@@ -214,16 +214,16 @@ export class WatchHub {
   onAdopted(): void {
     const { currentRevision } = this.#store
     assert(currentRevision >= this.#revision, 'an adopted state is not older')
-    const filed = [...this.#syncedWatchers, ...this.#starving]
-    for (const watcher of filed) {
-      this.#unfile(watcher)
+    const attached = [...this.#syncedWatchers, ...this.#starving]
+    for (const watcher of attached) {
+      this.#detach(watcher)
       // No watcher counts as synced with the new state until its position has been checked.
       watcher.state = 'starving'
     }
     this.#revision = currentRevision
     this.#recent = this.#emptyRecent(this.#revision)
     // Output for one watcher may cause its stream to cancel another.
-    for (const watcher of filed) if (watcher.state === 'starving') this.#file(watcher)
+    for (const watcher of attached) if (watcher.state === 'starving') this.#classify(watcher)
   }
 
   /**
@@ -253,7 +253,7 @@ export class WatchHub {
   endRound(round: CatchUpRound): void {
     if (this.#round !== round) return
     this.#round = undefined
-    for (const watcher of round.end()) this.#file(watcher)
+    for (const watcher of round.end()) this.#classify(watcher)
   }
 
   /** Defers the synced watchers of keys that the sweep deletes, and the others of their streams. */
@@ -267,7 +267,7 @@ export class WatchHub {
       watcher.stream.stall(watcher),
     )
     for (const watcher of watchers) {
-      this.#unfile(watcher)
+      this.#detach(watcher)
       watcher.state = 'deferred'
       this.#deferred.add(watcher)
     }
@@ -316,18 +316,18 @@ export class WatchHub {
 
   #admit(watcher: Watcher): void {
     this.#watcherCount++
-    this.#file(watcher)
+    this.#classify(watcher)
   }
 
   #resume(stream: WatchStream, watchers: readonly Watcher[]): void {
     this.#pace.onDrained(stream, watchers)
     for (const watcher of this.#refill.run(stream, watchers)) {
-      if (this.#round?.join(watcher) !== true) this.#file(watcher)
+      if (this.#round?.join(watcher) !== true) this.#classify(watcher)
     }
   }
 
   /** Sets the watcher's state from its position: cancelled as compacted, synced or starving. */
-  #file(watcher: Watcher): void {
+  #classify(watcher: Watcher): void {
     if (watcher.next < this.#store.compactedRevision) {
       watcher.state = 'starving'
       watcher.stream.endCompacted(watcher, this.#store.compactedRevision)
@@ -345,7 +345,7 @@ export class WatchHub {
     }
   }
 
-  #unfile(watcher: Watcher): void {
+  #detach(watcher: Watcher): void {
     switch (watcher.state) {
       case 'synced':
         this.#synced.delete(watcher)
@@ -367,14 +367,14 @@ export class WatchHub {
   }
 
   #remove(watcher: Watcher): void {
-    this.#unfile(watcher)
+    this.#detach(watcher)
     watcher.state = 'ended'
     this.#watcherCount--
   }
 
   /** Called during a commit, so the watcher resumes at the revision that did not fit. */
   #fallBehind(watcher: Watcher): void {
-    this.#unfile(watcher)
+    this.#detach(watcher)
     watcher.stream.stall(watcher)
   }
 

@@ -43,7 +43,7 @@ import {
   UNFINISHED,
 } from './member-folder.ts'
 import { ownerFor } from './ownership.ts'
-import { isWithin, realPathOf, statOf, textOf, unlessAbsent } from './paths.ts'
+import { isWithin, realPathOf, statOf, readIfPresent, unlessAbsent } from './paths.ts'
 import { hasState } from './state/state-directory.ts'
 import type { StorePaths } from './stores.ts'
 
@@ -226,7 +226,7 @@ async function checkMember(
     )
   }
   if ((await statOf(join(member, FORMAT_FILE))) === undefined) await finishCreation(member)
-  const format = await textOf(join(member, FORMAT_FILE))
+  const format = await readIfPresent(join(member, FORMAT_FILE))
   if (format !== undefined && format !== FORMAT && FORMATS.test(format)) {
     return foreign(
       `data directory ${root} belongs to another version: its format is "${format.trim()}"`,

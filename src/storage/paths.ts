@@ -8,7 +8,7 @@ export function namesIn(folder: string): Promise<string[] | undefined> {
   return readdir(folder).catch(unlessAbsent)
 }
 
-export function textOf(file: string): Promise<string | undefined> {
+export function readIfPresent(file: string): Promise<string | undefined> {
   return readFile(file, 'utf8').catch(unlessAbsent)
 }
 

@@ -19,7 +19,7 @@ const HEADERS = /^(?:[^\r\n]*:[^\r\n]*(?:\r\n?|\n)[ \t]*)+/
 const LINE_LENGTH = 64
 
 export function pemBlocks(file: string | Buffer): readonly PemBlock[] {
-  return [...textOf(file).matchAll(BLOCK)].map(([, label = '', body = '']) => {
+  return [...decodeFile(file).matchAll(BLOCK)].map(([, label = '', body = '']) => {
     const trimmed = body.trim()
     const headers = HEADERS.exec(trimmed)?.[0] ?? ''
     const base64 = trimmed.slice(headers.length).replaceAll(/\s/g, '')
@@ -34,7 +34,7 @@ export function pemBlocks(file: string | Buffer): readonly PemBlock[] {
 }
 
 /** PowerShell writes UTF-16 by default. */
-function textOf(file: string | Buffer): string {
+function decodeFile(file: string | Buffer): string {
   if (typeof file === 'string') return file
   const isUtf16 = file[0] === 0xff && file[1] === 0xfe
   return file.toString(isUtf16 ? 'utf16le' : 'latin1')

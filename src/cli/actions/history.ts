@@ -128,8 +128,8 @@ function needsDiff(change: pb.Change, flags: DiffFlags): boolean {
 /** Whether the row of an update may leave out a difference between two texts. */
 function hidesChange({ value, previous }: pb.Change): boolean {
   if (value === undefined || previous === undefined) return false
-  const old = textOf(previous)
-  const now = textOf(value)
+  const old = decodeIfText(previous)
+  const now = decodeIfText(value)
   if (old === undefined || now === undefined) return false
   const isLong = Math.max(value.totalBytes, previous.totalBytes) > PREVIEW_BYTES
   return isLong || differsAfter(old, now, excerptStart(old, now) + SHOWN_LENGTH)
@@ -172,7 +172,7 @@ function changeText({ value, previous, version, origin }: pb.Change): string {
     return previous === undefined ? verb : `${verb}, was ${valueText(previous)}`
   }
   if (previous === undefined) return `${version === 1 ? 'created' : 'set to'} ${valueText(value)}`
-  const start = excerptStart(textOf(previous) ?? '', textOf(value) ?? '')
+  const start = excerptStart(decodeIfText(previous) ?? '', decodeIfText(value) ?? '')
   return `${valueText(previous, start)} → ${valueText(value, start)}`
 }
 
@@ -185,7 +185,7 @@ function excerptStart(old: string, now: string): number {
 
 /** Shows the part of a value from the character `start` on, and its size if that is not all. */
 function valueText(value: pb.Value, start = 0): string {
-  const text = textOf(value)
+  const text = decodeIfText(value)
   if (text === undefined) return `(binary, ${sizeText(value.totalBytes)})`
   if (start === 0 && text.length <= SHOWN_LENGTH) return word(text)
   const end = start + SHOWN_LENGTH
@@ -196,7 +196,7 @@ function valueText(value: pb.Value, start = 0): string {
 }
 
 /** Returns undefined for a binary value. */
-function textOf({ data, totalBytes }: pb.Value): string | undefined {
+function decodeIfText({ data, totalBytes }: pb.Value): string | undefined {
   // The server may have cut the value inside a character.
   const cuts = data.length < totalBytes ? [0, 1, 2, 3] : [0]
   const whole = cuts.map((cut) => data.subarray(0, data.length - cut)).find((part) => isUtf8(part))

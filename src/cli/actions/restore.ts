@@ -26,7 +26,7 @@ import type { StoreOptions } from '../../backup/stores/backup-store.ts'
 import type { Action, Invocation } from '../command-spec.ts'
 import { print, warn } from '../output.ts'
 import { Progress } from '../progress.ts'
-import { shellWord } from '../revert/revert-text.ts'
+import { shellBytes } from '../revert/revert-text.ts'
 import { showTime, warnIfBeforeFirstWrite } from '../time-argument.ts'
 import { storeOptionsOf } from './store-options.ts'
 
@@ -219,7 +219,7 @@ function showOthers(state: readonly string[], destination: Destination, flags: F
       '--initial-cluster-token': flags.initialClusterToken,
     })
     const words = ['quorate', 'restore', ...state, ...wordsOf(own)]
-    warn(`for ${visible(name)}, run:\n  ${words.map(shellWord).join(' ')}`)
+    warn(`for ${visible(name)}, run:\n  ${words.map(shellBytes).join(' ')}`)
   }
   const { dataDir } = flags
   if (others.length > 0 && dataDir !== undefined && withName(dataDir, flags.name, '') === dataDir)
@@ -253,12 +253,12 @@ async function destinationOf(flags: Flags): Promise<Destination | string> {
   const settings = { name, state: 'new', advertisedPeerUrls: urls.urls } as const
   const cluster = readInitialCluster(initialCluster, '--initial-cluster', settings)
   if (!cluster.ok) return cluster.message
-  const { doubt } = cluster
+  const { mismatch } = cluster
   if (
-    doubt !== undefined &&
-    !(await resolveToSameAddresses(doubt.listed, doubt.advertised, lookUpHost))
+    mismatch !== undefined &&
+    !(await resolveToSameAddresses(mismatch.listed, mismatch.advertised, lookUpHost))
   ) {
-    return doubt.message
+    return mismatch.message
   }
   const others = cluster.members.filter((member) => member.name !== name)
   const isFirstMember = flags.firstMember === true

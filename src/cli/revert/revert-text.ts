@@ -1,5 +1,6 @@
 /** The preview of `revert`, `diff` and `apply`: one row for each key, and a diff if that is too little. */
 
+import { singleQuoted } from '../../base/shell-word.ts'
 import { grouped, keysText } from '../../base/amounts.ts'
 import type { Key } from '../../base/key.ts'
 import type { Difference } from '../../client/revert/differences.ts'
@@ -63,10 +64,10 @@ export function keyText(key: Key): string {
   return `${isPlain ? text : quoted}${key.length > KEY_BYTES ? '…' : ''}`
 }
 
-/** Quotes a word so that a shell passes on exactly its bytes. */
-export function shellWord(text: string): string {
+/** Quotes a key so that a shell passes on exactly its bytes, even those that cannot be printed. */
+export function shellBytes(text: string): string {
   if (/^[\w/.,:@%+-]+$/.test(text)) return text
-  if (/^[\p{L}\p{M}\p{N}\p{P}\p{S} ]*$/u.test(text)) return `'${text.replaceAll("'", "'\\''")}'`
+  if (/^[\p{L}\p{M}\p{N}\p{P}\p{S} ]*$/u.test(text)) return singleQuoted(text)
   const escape = (character: string): string =>
     bytesOfText(character).toString('hex').replaceAll(/../g, '\\x$&')
   return `$'${text.replaceAll(/[^\w/.-]/gu, escape)}'`

@@ -24,7 +24,7 @@ import type { Invocation } from '../command-spec.ts'
 import { print, warn } from '../output.ts'
 import { Progress } from '../progress.ts'
 import { withWarnings } from './check-warnings.ts'
-import { shellWord } from './revert-text.ts'
+import { shellBytes } from './revert-text.ts'
 import { roomWarnings } from './room-warnings.ts'
 import { SHOWN, Tally } from './tally.ts'
 
@@ -210,5 +210,5 @@ export function revertLine(
     ...(isGiven('user') && options.user ? ['--user', options.user.name] : []),
   ]
   const all = key.startsWith('-') ? [...words, '--', key] : [key, ...words]
-  return `quorate revert ${all.map(shellWord).join(' ')}`
+  return `quorate revert ${all.map(shellBytes).join(' ')}`
 }

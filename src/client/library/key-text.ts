@@ -32,7 +32,7 @@ function bytesOfCharacter(character: string): string {
   return keyFromText(character)
 }
 
-export function textOf(key: Key): string {
+export function decodeKey(key: Key): string {
   const whole = Buffer.from(key, 'latin1')
   if (isUtf8(whole)) return whole.toString()
   return key.replace(SEQUENCE, (sequence) => {
@@ -44,5 +44,5 @@ export function textOf(key: Key): string {
 
 /** Gives all spellings of a key one form, which the caller cannot change afterwards. */
 export function asText(given: AnyKey, subject?: string): string {
-  return textOf(keyOf(given, subject))
+  return decodeKey(keyOf(given, subject))
 }

@@ -4,7 +4,7 @@ import { EMPTY_KEY, keyToBytes, ZERO_KEY, type Key } from '../../base/key.ts'
 import { decodeKeyValue, encodeKeyValue } from '../../codec/generated/mvccpb.ts'
 import type { AnyKey } from '../cluster-address.ts'
 import { wirePrefix, type WireRange } from '../key-pages.ts'
-import { asText, keyOf, textOf } from './key-text.ts'
+import { asText, keyOf, decodeKey } from './key-text.ts'
 import type { ListOptions, NamedKey } from './types.ts'
 
 export class Namespace {
@@ -20,7 +20,7 @@ export class Namespace {
 
   named(key: Key): NamedKey {
     const own = key.slice(this.prefix.length) as Key
-    return { key: textOf(own), keyBytes: keyToBytes(own) }
+    return { key: decodeKey(own), keyBytes: keyToBytes(own) }
   }
 
   range(given: AnyKey, isPrefix = false): { key: Key; rangeEnd?: Key } {

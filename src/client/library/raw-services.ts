@@ -10,7 +10,7 @@ import { REPEATABLE } from '../retry-policy.ts'
 import { onAbort } from '../signals.ts'
 import type { ClientMethod } from '../stubs.ts'
 import { clientErrorOf } from './failures.ts'
-import { keyOf, textOf } from './key-text.ts'
+import { keyOf, decodeKey } from './key-text.ts'
 import { storedKeyOf } from './messages.ts'
 import { Namespace } from './namespace.ts'
 import { checked, warningOfExtras } from './option-check.ts'
@@ -101,7 +101,7 @@ function checkKept(path: string, given: unknown, sent: unknown): void {
 }
 
 function resultOf(name: string, value: unknown): unknown {
-  if (KEY_FIELDS.includes(name) || name === 'keys') return textOf(value as Key)
+  if (KEY_FIELDS.includes(name) || name === 'keys') return decodeKey(value as Key)
   if (!RECORD_FIELDS.includes(name)) return value
   return storedKeyOf(new Namespace(), decodeKeyValue(value as Uint8Array))
 }

@@ -9,7 +9,7 @@ import type { AnyKey } from '../cluster-address.ts'
 import { EtcdClient } from '../etcd-client.ts'
 import { wirePrefix } from '../key-pages.ts'
 import type { EntryOptions } from '../library/entry-options.ts'
-import { textOf } from '../library/key-text.ts'
+import { decodeKey } from '../library/key-text.ts'
 import { ONE_SERVER, RetryPauses } from '../retry-pauses.ts'
 import { isTemporary } from '../retry-policy.ts'
 import { cancelReasonOf, watchOnce } from '../watch.ts'
@@ -42,7 +42,7 @@ export class ConfigFollower<Value> {
     { options, connection, names }: EntryOptions<ConfigOptions<Value, AnyKey>>,
   ) {
     this.#folders = folders.map((folder) => names.key(folder))
-    this.#label = this.#folders.map(textOf).join(' + ')
+    this.#label = this.#folders.map(decodeKey).join(' + ')
     this.#options = options
     this.#client = new EtcdClient(connection)
     this.#guard = new SetbackGuard(this.#client, this.#folders)
@@ -162,7 +162,8 @@ export class ConfigFollower<Value> {
     }
     if (previous !== undefined) return
     for (const [i, folder] of this.#folders.entries()) {
-      if (next.layers[i]?.length === 0) this.#report('the folder has no settings', textOf(folder))
+      if (next.layers[i]?.length === 0)
+        this.#report('the folder has no settings', decodeKey(folder))
     }
   }
 

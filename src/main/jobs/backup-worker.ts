@@ -21,7 +21,7 @@ import type { BackupSettings } from '../../config/backup-settings.ts'
 import type { MemoryBudget } from '../../memory/budget.ts'
 import { MemberBackup } from '../../recovery/jobs/member-backup.ts'
 import type { MemberCalls } from '../../recovery/ports.ts'
-import { textOf } from '../../storage/paths.ts'
+import { readIfPresent } from '../../storage/paths.ts'
 import { governProcess } from '../../memory/sampler.ts'
 
 /** Limits the files of a repository that hold no revisions. A member's note has under a kilobyte for each member. */
@@ -76,7 +76,7 @@ async function serve(data: ThreadData): Promise<void> {
     clock: SYSTEM_CLOCK,
     source: remoteSource(client, NO_PROGRESS, BLOCKING_CALLS),
     member: callsOver<MemberCalls>(data.memberPort),
-    readMemory: async () => data.memoryPath && textOf(data.memoryPath),
+    readMemory: async () => data.memoryPath && readIfPresent(data.memoryPath),
   })
   answerCalls(data.backupPort, backup)
 }

@@ -12,7 +12,7 @@ import { reasonOf } from '../../base/reason.ts'
 import type { BackupSettings } from '../../config/backup-settings.ts'
 import type { Survivor } from '../../server/bootstrap/forced-cluster.ts'
 import { MEMBER } from '../../storage/member-folder.ts'
-import { textOf } from '../../storage/paths.ts'
+import { readIfPresent } from '../../storage/paths.ts'
 import { MEMORY_FILE, rememberedRepositoryId } from '../repository/old-memory.ts'
 import { commandText, locationKeyOf } from '../repository/repository-texts.ts'
 import { restoreFlagsOf, type StartSettings } from '../restore/restore-flags.ts'
@@ -40,7 +40,7 @@ export function survivorPorts(
   return {
     openStore: (onListed) =>
       openBackupStore(repository.location, { ...repository, needsCipherThread: true, onListed }),
-    readMemory: async () => memberFolder && textOf(join(memberFolder, MEMORY_FILE)),
+    readMemory: async () => memberFolder && readIfPresent(join(memberFolder, MEMORY_FILE)),
   }
 }
 

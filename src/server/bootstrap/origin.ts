@@ -168,12 +168,12 @@ function bootstrappedMessage(id: MemberId): string {
 
 /** Returns an error message if this member's advertised URLs differ from those in the list. */
 export async function advertisingProblem(
-  { doubt }: Extract<InitialCluster, { ok: true }>,
+  { mismatch }: Extract<InitialCluster, { ok: true }>,
   resolve: ResolveHost,
 ): Promise<string | undefined> {
-  if (doubt === undefined) return undefined
-  const isSame = await resolveToSameAddresses(doubt.listed, doubt.advertised, resolve)
-  return isSame ? undefined : doubt.message
+  if (mismatch === undefined) return undefined
+  const isSame = await resolveToSameAddresses(mismatch.listed, mismatch.advertised, resolve)
+  return isSame ? undefined : mismatch.message
 }
 
 /** `initialCluster` must list every member of the cluster by its peer URLs. */

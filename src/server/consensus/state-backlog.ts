@@ -31,7 +31,7 @@ export interface StateBacklogPorts {
 
 export interface StateBacklogOptions {
   readonly electionTimeoutMs: number
-  readonly heap?: Pick<HeapUsage, 'limitBytes' | 'usedBytes'>
+  readonly heap?: Pick<HeapUsage, 'limitBytes' | 'usedBytes'> | undefined
   readonly memory: Pick<MemoryBudget, 'unwrittenBytes' | 'uncommittedBytes'>
 }
 

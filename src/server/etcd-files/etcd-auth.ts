@@ -49,8 +49,8 @@ export function readAuth(
 function readUser(bytes: Uint8Array, credentialRevision: number): UserState {
   const { name, password, roles, options } = decodeUser(bytes)
   return {
-    name: textOf(name),
-    passwordHash: textOf(password),
+    name: decodeUtf8(name),
+    passwordHash: decodeUtf8(password),
     noPassword: options?.noPassword === true,
     roles,
     credentialRevision,
@@ -60,10 +60,10 @@ function readUser(bytes: Uint8Array, credentialRevision: number): UserState {
 function readRole(bytes: Uint8Array): RoleState {
   const { name, keyPermission } = decodeRole(bytes)
   const permissions = keyPermission.flatMap((permission) => permissionOf(permission) ?? [])
-  return { name: textOf(name), permissions }
+  return { name: decodeUtf8(name), permissions }
 }
 
-function textOf(bytes: Uint8Array): string {
+function decodeUtf8(bytes: Uint8Array): string {
   return Buffer.from(bytes).toString()
 }
 

@@ -49,7 +49,7 @@ export async function readEtcdState(database: DatabaseReader, add: AddHistory): 
   if (!database.bucketNames.includes(KEY_BUCKET)) {
     throw new EtcdStateError('it is not an etcd database: it has no bucket "key"')
   }
-  const meta = new Map(all(database, 'meta').map(({ key, value }) => [textOf(key), value]))
+  const meta = new Map(all(database, 'meta').map(({ key, value }) => [decodeLatin1(key), value]))
   const scheduled = markOf(meta.get('scheduledCompactRev'))
   const finishedCompactRevision = markOf(meta.get('finishedCompactRev'))
   const compactedRevision = Math.max(scheduled, finishedCompactRevision)
@@ -128,7 +128,7 @@ function markOf(value: Uint8Array | undefined): number {
 
 /** Returns the last log entry that a database contains, or 0 if it does not record one. */
 export function consistentIndexOf(database: DatabaseReader): number {
-  const found = all(database, 'meta').find(({ key }) => textOf(key) === 'consistent_index')
+  const found = all(database, 'meta').find(({ key }) => decodeLatin1(key) === 'consistent_index')
   return numberOf(found?.value)
 }
 
@@ -136,6 +136,6 @@ function numberOf(value: Uint8Array | undefined): number {
   return value?.length === 8 ? Number(Buffer.from(value).readBigUInt64BE()) : 0
 }
 
-function textOf(bytes: Uint8Array): string {
+function decodeLatin1(bytes: Uint8Array): string {
   return Buffer.from(bytes).toString('latin1')
 }

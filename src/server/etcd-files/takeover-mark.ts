@@ -10,7 +10,7 @@ import { join } from 'node:path'
 import { crc32 } from 'node:zlib'
 import { DamagedDatabaseError, DatabaseReader } from '../../bbolt/database-reader.ts'
 import { TAKEN_OVER_FILE } from '../../storage/member-folder.ts'
-import { statOf, textOf } from '../../storage/paths.ts'
+import { statOf, readIfPresent } from '../../storage/paths.ts'
 import { writeDurably } from '../../durable/durable-file.ts'
 import { readPieces } from '../../storage/whole-file.ts'
 import { SnapshotFile } from './snapshot-file.ts'
@@ -33,8 +33,8 @@ export async function isSourceOf(member: string, etcdMember: string): Promise<bo
   const transaction = (await statOf(path)) && transactionOf(path)
   // A missing or damaged database cannot be meant to replace the member.
   if (transaction === undefined) return true
-  if (transaction !== (await textOf(join(member, TAKEN_OVER_FILE)))) return false
-  const [checksum, time] = (await textOf(join(member, CHECKSUM_FILE)))?.split(' ') ?? []
+  if (transaction !== (await readIfPresent(join(member, TAKEN_OVER_FILE)))) return false
+  const [checksum, time] = (await readIfPresent(join(member, CHECKSUM_FILE)))?.split(' ') ?? []
   // Releases up to 0.3.0 recorded no checksum.
   if (checksum === undefined) await markTakeover(member, etcdMember)
   else if (time !== (await timeOf(path))) return checksum === (await checksumOf(path))

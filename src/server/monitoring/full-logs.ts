@@ -31,7 +31,7 @@ export class FullLogs {
     this.#rotation = rotation
     this.#bytes = sizeOf(path)
     this.#tidying = Promise.resolve()
-    this.#startTidying()
+    void this.tidy()
   }
 
   /** Call before writing a line. Returns true if the file was rotated and must be reopened. */
@@ -46,7 +46,7 @@ export class FullLogs {
       // Keep writing to this file, and retry after another `maxBytes`.
       return !existsSync(this.#path)
     }
-    this.#startTidying()
+    void this.tidy()
     return true
   }
 
@@ -56,14 +56,10 @@ export class FullLogs {
     this.#bytes = sizeOf(this.#path)
   }
 
-  /** Resolves when pending compression and pruning have finished. */
-  tidied(): Promise<void> {
-    return this.#tidying
-  }
-
-  #startTidying(): void {
+  /** Compresses and prunes the full logs, after any earlier such run has finished. */
+  tidy(): Promise<void> {
     // Failures are retried at the next rotation.
-    this.#tidying = this.#tidying.then(() => this.#tidy()).catch(() => undefined)
+    return (this.#tidying = this.#tidying.then(() => this.#tidy()).catch(() => undefined))
   }
 
   #freeName(): string {

@@ -12,7 +12,7 @@ import { randomUUID } from 'node:crypto'
 import { join } from 'node:path'
 
 import { writeDurably } from '../../durable/durable-file.ts'
-import { textOf } from '../paths.ts'
+import { readIfPresent } from '../paths.ts'
 
 export const MEMBER_PAIRING = 'log-pairing'
 export const LOG_PAIRING = 'pairing'
@@ -26,7 +26,7 @@ export interface Pairing {
 
 export async function readPairing(member: string, log: string): Promise<Pairing> {
   const { token, lastMember } = await markOf(log)
-  const accepted = (await textOf(join(member, MEMBER_PAIRING))) ?? NO_TOKEN
+  const accepted = (await readIfPresent(join(member, MEMBER_PAIRING))) ?? NO_TOKEN
   return { isMatch: accepted.trimEnd().split('\n').includes(token), lastMember }
 }
 
@@ -40,7 +40,7 @@ export async function renewPairing(member: string, log: string): Promise<void> {
 }
 
 async function markOf(log: string): Promise<{ token: string; lastMember: string | undefined }> {
-  const text = (await textOf(join(log, LOG_PAIRING))) ?? ''
+  const text = (await readIfPresent(join(log, LOG_PAIRING))) ?? ''
   const [, token = NO_TOKEN, lastMember] = /^([^\n]+)\n(.+)\n$/s.exec(text) ?? []
   return { token, lastMember }
 }

@@ -6,7 +6,7 @@ import { Readable } from 'node:stream'
 import { afterAll, beforeAll, describe, expect, onTestFinished, test, vi } from 'vitest'
 import { Input } from '../../../src/cli/input.ts'
 import { bytesOfText } from '../../../src/cli/raw-text.ts'
-import { shellWord } from '../../../src/cli/revert/revert-text.ts'
+import { shellBytes } from '../../../src/cli/revert/revert-text.ts'
 import { CallError } from '../../../src/client/client-call.ts'
 import { RemoteKeys } from '../../../src/client/revert/remote-keys.ts'
 import { startCluster, startServer, type Server, type ServerOptions } from '../../../src/embed.ts'
@@ -214,7 +214,7 @@ test('bounds its output, and escapes bytes that would control the terminal', asy
 
 test('quotes any key so that a shell passes it on unchanged', () => {
   const words = ['', 'a b', "it's", '$(x)`y`!*', '~', '=x', '配置', 'a\n\x1b\\\udcff1']
-  const printed = execFileSync('bash', ['-c', `printf '%s\\0' ${words.map(shellWord).join(' ')}`])
+  const printed = execFileSync('bash', ['-c', `printf '%s\\0' ${words.map(shellBytes).join(' ')}`])
   expect(printed).toEqual(bytesOfText(words.map((word) => `${word}\0`).join('')))
 })
 

@@ -1,7 +1,7 @@
 import { strictEqual } from 'node:assert'
 import { expect, test } from 'vitest'
 import { keyFromText, type Key } from '../../../src/base/key.ts'
-import { keyOf, textOf } from '../../../src/client/library/key-text.ts'
+import { keyOf, decodeKey } from '../../../src/client/library/key-text.ts'
 import { captureWarnings } from './support.ts'
 
 test('turns overlong, truncated and surrogate sequences into text and back', () => {
@@ -9,14 +9,14 @@ test('turns overlong, truncated and surrogate sequences into text and back', () 
   let keys = ['']
   for (let length = 1; length <= 4; length++) {
     keys = keys.flatMap((key) => bytes.map((byte) => key + byte))
-    for (const key of keys) strictEqual(keyOf(textOf(key as Key)), key)
+    for (const key of keys) strictEqual(keyOf(decodeKey(key as Key)), key)
   }
 })
 
 test('keeps the text around a binary byte readable', () => {
   const text = '\ufeffé\ufffd💩'
   const key = `${keyFromText(text)}\xe2${keyFromText(text)}` as Key
-  expect([textOf(key), keyOf(textOf(key))]).toEqual([`${text}\udce2${text}`, key])
+  expect([decodeKey(key), keyOf(decodeKey(key))]).toEqual([`${text}\udce2${text}`, key])
 })
 
 test('takes half a surrogate pair for a byte if it can be one, and otherwise warns', () => {

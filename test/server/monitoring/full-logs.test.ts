@@ -127,7 +127,7 @@ describe('rotation', () => {
   afterEach(() => void vi.useRealTimers())
 
   const kept = async (rotation: Partial<LogRotation>): Promise<string[]> => {
-    await new FullLogs(path(), { ...ROTATION, ...rotation }).tidied()
+    await new FullLogs(path(), { ...ROTATION, ...rotation }).tidy()
     return readdirSync(folder)
       .filter((name) => name.startsWith('n1-2'))
       .toSorted()
@@ -170,7 +170,7 @@ describe.skipIf(process.platform === 'win32')('a log that a shipper may read', (
 
   it('keeps its mode and owners through rotation and compression', async () => {
     write(40)
-    await new FullLogs(path(), { ...ROTATION, isCompressed: true }).tidied()
+    await new FullLogs(path(), { ...ROTATION, isCompressed: true }).tidy()
     const names = readdirSync(folder)
     expect(names.filter((name) => name.endsWith('.gz')).length).toBeGreaterThan(1)
     for (const name of names) expect(accessOf(name)).toEqual(shared)

@@ -7,10 +7,10 @@ export const WATCH_MUTANTS: readonly Mutant[] = [
     name: 'watch-goes-back',
     bug: 'a snapshot rewinds a watch to the revision at which it caught up (etcd #15271)',
     file: 'mvcc/watch-hub.ts',
-    was: `      this.#unfile(watcher)
+    was: `      this.#detach(watcher)
       watcher.state = 'starving'`,
     is: `      const { next: $next } = watcher
-      this.#unfile(watcher)
+      this.#detach(watcher)
       watcher.next = $next
       watcher.state = 'starving'`,
   },
@@ -18,11 +18,11 @@ export const WATCH_MUTANTS: readonly Mutant[] = [
     name: 'deaf-after-snapshot',
     bug: 'watches miss the changes in a snapshot (etcd #9086)',
     file: 'mvcc/watch-hub.ts',
-    was: "    for (const watcher of filed) if (watcher.state === 'starving') this.#file(watcher)",
-    is: `    for (const watcher of filed) {
+    was: "    for (const watcher of attached) if (watcher.state === 'starving') this.#classify(watcher)",
+    is: `    for (const watcher of attached) {
       if (watcher.state !== 'starving') continue
       watcher.next = Math.max(watcher.next, currentRevision + 1)
-      this.#file(watcher)
+      this.#classify(watcher)
     }`,
     uses: ['assert(currentRevision >= this.#revision'],
   },
@@ -30,10 +30,10 @@ export const WATCH_MUTANTS: readonly Mutant[] = [
     name: 'no-future-at-snapshot',
     bug: 'a snapshot crashes the process if a watch starts at a future revision (etcd #9775)',
     file: 'mvcc/watch-hub.ts',
-    was: `      this.#unfile(watcher)
+    was: `      this.#detach(watcher)
       watcher.state = 'starving'`,
     is: `      assert(watcher.next <= this.#revision + 1, 'a watch does not begin in the future')
-      this.#unfile(watcher)
+      this.#detach(watcher)
       watcher.state = 'starving'`,
     uses: ['assert(currentRevision >= this.#revision'],
   },
@@ -42,9 +42,9 @@ export const WATCH_MUTANTS: readonly Mutant[] = [
     profile: 'snapshots',
     bug: 'a snapshot makes a watch from a future revision start too early (etcd #20221)',
     file: 'mvcc/watch-hub.ts',
-    was: `      this.#unfile(watcher)
+    was: `      this.#detach(watcher)
       watcher.state = 'starving'`,
-    is: `      this.#unfile(watcher)
+    is: `      this.#detach(watcher)
       watcher.next = Math.min(watcher.next, currentRevision + 1)
       watcher.state = 'starving'`,
     uses: ['assert(currentRevision >= this.#revision'],

@@ -39,7 +39,8 @@ export function checkValues({ schemas, values }: CheckTask): ValueCheckResult {
     const quoted = JSON.stringify(name)
     let subject = `the schema ${quoted} is invalid`
     try {
-      if (indexes === undefined) result.warnings.push(...schemaWarnings(name, textOf(value)))
+      if (indexes === undefined)
+        result.warnings.push(...schemaWarnings(name, decodeStrictUtf8(value)))
       for (const { pattern, text } of indexes?.flatMap((index) => schemas[index] ?? []) ?? []) {
         const validate = validatorOf(text)
         if (validate === undefined) continue
@@ -82,9 +83,9 @@ function validatorOf(text: string): ValidateFunction | undefined {
 /** Throws for a syntax error. Without an extension, the value is text if the schema asks for that. */
 function admits(validate: ValidateFunction, name: string, value: Uint8Array): boolean {
   const syntax = namedSyntax(name)
-  if (syntax !== undefined) return validate(parseDocument(textOf(value), syntax))
+  if (syntax !== undefined) return validate(parseDocument(decodeStrictUtf8(value), syntax))
   // A program would get the byte order mark, or the quotes of a JSON string, so they count.
-  const text = textOf(value, true)
+  const text = decodeStrictUtf8(value, true)
   let data: unknown
   let syntaxError: string | undefined
   try {
@@ -102,7 +103,7 @@ function admits(validate: ValidateFunction, name: string, value: Uint8Array): bo
 /** Whether a value passes only as a number or a boolean, and has the line break of `echo`, or a blank. */
 function isPadded(validate: ValidateFunction, name: string, value: Uint8Array): boolean {
   if (value.length > LITERAL_BYTES_MAX || namedSyntax(name)) return false
-  const text = textOf(value)
+  const text = decodeStrictUtf8(value)
   return text !== text.trim() && literalOf(text) !== undefined && !validate(text)
 }
 
@@ -115,7 +116,7 @@ function compile(text: string): CompiledSchema {
   return result
 }
 
-function textOf(value: Uint8Array, ignoreBOM = false): string {
+function decodeStrictUtf8(value: Uint8Array, ignoreBOM = false): string {
   try {
     return new TextDecoder('utf-8', { fatal: true, ignoreBOM }).decode(value)
   } catch {
