@@ -44,6 +44,14 @@ function simulated(seed) {
         summary: summaries.tests,
       },
     ],
+    'newest-node': [
+      {
+        title: 'quick tests on Node 26',
+        script: 'test:newest',
+        minutes: 3,
+        summary: summaries.tests,
+      },
+    ],
     simulator: [
       {
         title: "the simulator's profiles",

@@ -7,6 +7,8 @@ export const SHIPPED_NODE = nodeOf(
   readFileSync(new URL('../node-version', import.meta.url), 'utf8').trim(),
 )
 export const OLDEST_NODE = nodeOf('20.19.0')
+/** The active LTS line. */
+export const NEWEST_NODE = nodeOf('26.15.1')
 
 function nodeOf(version) {
   const system = `${process.platform}-${process.arch}`

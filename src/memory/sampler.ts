@@ -51,8 +51,8 @@ class Sampler implements GovernedProcess {
   readonly #sockets: KernelFigure | undefined
   readonly #gc = exposedCollector()
   #tuning = { percent: 0, isCompacting: false }
-  /** Whether `#countBuffersWithHeap` has yet to run. Only Node 24 needs it. */
-  #needsBufferFlag = isMainThread && process.versions.node.startsWith('24.')
+  /** Whether `#countBuffersWithHeap` has yet to run. Only Node 24 to 26 are known to have its flag. */
+  #needsBufferFlag = isMainThread && /^2[456]\./.test(process.versions.node)
 
   constructor(sockets?: SocketCounter) {
     // The compiled code is saved at the exit, and the next start accepts it only with the same flags.
@@ -114,7 +114,7 @@ class Sampler implements GovernedProcess {
   }
 
   /**
-   * Node 24 starts a full GC for every 64 MiB of buffers, whatever the heap's size, and then marks for
+   * V8 starts a full GC for every 64 MiB of buffers, whatever the heap's size, and then marks for
    * some milliseconds with each new buffer. That stalls a heap of a gigabyte for most of a second,
    * and takes a sixth of the CPU time of large puts.
    */
