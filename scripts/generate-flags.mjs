@@ -6,13 +6,11 @@
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
+import { importSource, withCodeSpans } from './reference-pages.mjs'
 
 const ROOT = fileURLToPath(new URL('..', import.meta.url))
 const PAGE = join(ROOT, 'docs', 'configuration.md')
 const MARKER = '<!-- `npm run generate` writes the rest of this page from src/config/flags. -->'
-
-/** A flag, or a word with a character that Markdown may interpret, without trailing punctuation. */
-const CODE = /(?<=^| )(?:--\S*?|\S*?[*_/=]\S*?)(?=[,;]?(?: |$))/g
 
 /** Returns `page` with a new reference after its marker. */
 export function withFlagReference(page, groups) {
@@ -29,18 +27,10 @@ function lineOf([name, flag]) {
   const usage = isSwitch ? `--${name}` : `--${name} <${flag.placeholder}>`
   const shown = flag.shownDefault ?? flag.default
   const suffix = ['', 'none', 'false'].includes(shown) ? '' : ` (default: \`${shown}\`)`
-  return `- \`${usage}\`: ${flag.description.replace(CODE, '`$&`')}${suffix}\n`
-}
-
-/** Bundles the tables in memory, because Node 20 cannot import TypeScript. */
-async function loadFlagGroups() {
-  const { build } = await import('rolldown')
-  const input = join(ROOT, 'src', 'config', 'flags.ts')
-  const { output } = await build({ input, platform: 'node', write: false })
-  const { FLAG_GROUPS } = await import(`data:text/javascript,${encodeURIComponent(output[0].code)}`)
-  return FLAG_GROUPS
+  return `- \`${usage}\`: ${withCodeSpans(flag.description)}${suffix}\n`
 }
 
 if (process.argv[1] === fileURLToPath(import.meta.url)) {
-  writeFileSync(PAGE, withFlagReference(readFileSync(PAGE, 'utf8'), await loadFlagGroups()))
+  const { FLAG_GROUPS } = await importSource('src/config/flags.ts')
+  writeFileSync(PAGE, withFlagReference(readFileSync(PAGE, 'utf8'), FLAG_GROUPS))
 }
