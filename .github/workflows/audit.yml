@@ -22,3 +22,5 @@ jobs:
           node-version: '24'
       # The bundled packages are devDependencies.
       - run: npm audit --include=dev --package-lock-only
+      - run: npm audit --include=dev --package-lock-only
+        working-directory: site
