@@ -9,15 +9,29 @@ export const SEARCH = {
     detailedView: true,
     miniSearch: {
       options: { processTerm },
-      searchOptions: { boostDocument, fuzzy: (term) => (term.length > 5 ? 0.2 : false) },
+      searchOptions: {
+        boostDocument,
+        tokenize: wordsOfQuestion,
+        fuzzy: (term) => (term.length > 5 ? 0.2 : false),
+      },
     },
   },
+}
+
+/** Adds the manual's terms to the words that a newcomer is likely to use. */
+function wordsOfQuestion(question) {
+  return question
+    .replace(/\bback up\b/gi, 'backup')
+    .replace(/\b(https|ssl)\b/gi, 'tls')
+    .replace(/\b(nodes?|servers)\b/gi, '$& member')
+    .replace(/\bmonitor(ing)?\b/gi, '$& metrics')
+    .split(/[\s\p{P}]+/u)
 }
 
 /** Drops the filler words of a question, and lets "leases" match "lease". */
 function processTerm(term) {
   const filler =
-    /^(a|an|and|are|can|do|does|for|from|happens|how|i|if|in|is|it|me|my|of|on|should|the|to|what|when|where|which|why|with)$/
+    /^(a|an|and|are|can|do|does|for|from|happens|how|i|if|in|is|it|me|my|need|of|on|should|the|to|what|when|where|which|why|with)$/
   const word = term.toLowerCase()
   return filler.test(word) ? null : word.replace(/(?<=.{3}[^s])s$/, '')
 }

@@ -10,7 +10,10 @@ export const COPY_COMMANDS_ONLY = {
     if (line.startsWith('$ ')) {
       node.children[0].children[0].value = node.children[0].children[0].value.slice(1)
       node.children.unshift(ignored('$'))
-    } else if (!lines[number - 2]?.endsWith('\\')) {
+    } else if (lines[number - 2]?.endsWith('\\')) {
+      // Shiki would color the rest of a long command like output.
+      for (const word of node.children) delete word.properties.style
+    } else {
       this.addClassToHast(node, 'vp-copy-ignore')
     }
   },
