@@ -1,6 +1,6 @@
 /**
  * `npm run site`: builds the manual as a static site in site/dist, and fails on a broken link.
- * `npm run site -- preview` then serves it, and `npm run site -- dev` follows your edits.
+ * `npm run site -- preview` then serves it.
  *
  * The site has its own packages, which only this script installs.
  */

@@ -12,7 +12,7 @@ export const COPY_COMMANDS_ONLY = {
       node.children.unshift(ignored('$'))
     } else if (lines[number - 2]?.endsWith('\\')) {
       // Shiki would color the rest of a long command like output.
-      for (const word of node.children) delete word.properties.style
+      for (const word of node.children) word.properties.style = 'color: var(--vp-c-text-1)'
     } else {
       this.addClassToHast(node, 'vp-copy-ignore')
     }
