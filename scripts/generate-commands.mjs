@@ -8,7 +8,8 @@ import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { EXAMPLES } from './command-examples.mjs'
 import { importSource, withCodeSpans } from './reference-pages.mjs'
-import { ROOT } from './setup.mjs'
+
+const ROOT = fileURLToPath(new URL('..', import.meta.url))
 
 const INTRODUCTION = `# Command reference
 

@@ -1,7 +1,9 @@
 /** Helpers for the scripts that generate reference pages from the tables behind `--help`. */
 
 import { join } from 'node:path'
-import { ROOT } from './setup.mjs'
+import { fileURLToPath } from 'node:url'
+
+const ROOT = fileURLToPath(new URL('..', import.meta.url))
 
 /** A flag, or a word with a character that Markdown may interpret, without its punctuation. */
 const CODE = /(?<=^|[\s("])(?![("])(?:--\S*?|\S*?[*_/=<>]\S*?)(?=[)"]?[,;:.]?\)?(?:\s|$))/g
