@@ -4,7 +4,7 @@ import type { Clock } from '../base/ports.ts'
 import { KeyGrowth } from './key-growth.ts'
 import { Balance, type Charge } from './ledger.ts'
 import { MemoryPolicy, type MemoryLimits } from './policy.ts'
-import type { ClientUse, Collection, GovernedProcess } from './sample.ts'
+import type { ClientUse, Collection, GovernedProcess, MemorySample } from './sample.ts'
 
 /**
  * The process is sampled once new charges add up to this share of the free memory. The share is
@@ -180,8 +180,20 @@ export class MemoryGovernor implements ClientUse {
   #sample(): void {
     const policy = this.#policy
     if (this.#process === undefined) policy.onCharges(this)
-    else policy.onSample(this.#process.sample(true), this)
+    else this.#measure(this.#process, true)
     this.#bytesUntilSample = Math.max(policy.freeBytes(this) * SAMPLE.freeShare, SAMPLE.bytesMin)
+  }
+
+  /** Gives the policy a sample. This also runs within a turn, which may allocate a whole margin. */
+  #measure(process: GovernedProcess, isExact: boolean): MemorySample {
+    let sample = process.sample(isExact)
+    this.#policy.onSample(sample, this)
+    if (!this.#policy.needsRescue) return sample
+    void process.collect('shrink')
+    sample = process.sample(true)
+    this.#policy.onSample(sample, this)
+    this.#policy.onRescued()
+    return sample
   }
 
   /** Takes a sample, and lets the waiting work try in its order of arrival. */
@@ -206,8 +218,7 @@ export class MemoryGovernor implements ClientUse {
       if (this.isFull) this.onExhausted?.('full')
       return
     }
-    const sample = process.sample(false)
-    this.#policy.onSample(sample, this)
+    const sample = this.#measure(process, false)
     const { isOverdrawn, isStopped } = this.keys
     const demand = { isWorkWaiting: this.isWorkWaiting, isOverdrawn, isStopped }
     const collection = this.#policy.collectionFor(sample, this, demand)

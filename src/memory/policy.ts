@@ -86,6 +86,8 @@ export class MemoryPolicy {
   /** The bytes that clients, and that keys, can safely add, by the latest sample. */
   #free = { forClients: Infinity, forKeys: Infinity }
   #socketBytes = 0
+  /** Whether the process has used up a part of even the smallest margin. */
+  #isNearKill = false
   /** The free and the charged memory together. It falls when garbage or keys take memory. */
   #capacityBytes = 0
   /** The highest capacity and `held` charges since the last collection. */
@@ -118,6 +120,7 @@ export class MemoryPolicy {
     assert(!Number.isNaN(forKeys + inHeap), 'a sample consists of numbers')
     this.#heapPeakBytes = Math.max(this.#heapPeakBytes, heapPageBytes)
     this.#socketBytes = socketBytes
+    this.#isNearKill = forKeys < 0 && unusedBytes < marginBytesMin
     this.#free = { forClients: Math.min(forKeys, unusedBytes - marginBytesMin, inHeap), forKeys }
     this.#onFree(use)
   }
@@ -187,6 +190,20 @@ export class MemoryPolicy {
   /** Memory that is neither free nor charged may be garbage, for which no client should pay. */
   get mayHaveGarbage(): boolean {
     return this.#capacityBytes < this.#peak.capacityBytes - this.stepBytes / 2
+  }
+
+  /**
+   * Whether a `shrink` must run at once, because garbage may soon get the process killed. An
+   * incremental collection would come too late: a busy member allocates 20 MiB while it runs.
+   */
+  get needsRescue(): boolean {
+    return this.#isNearKill && this.mayHaveGarbage
+  }
+
+  /** Call this after that `shrink`, and after a new sample. */
+  onRescued(): void {
+    this.#peak.capacityBytes = this.#capacityBytes
+    this.#heapPeakBytes = 0
   }
 
   /** Returns the collection to start. Report the end of any but a scavenge to `onCollected`. */

@@ -507,3 +507,21 @@ test('logs that writers are slowed, but only if keys grow during the shortage', 
   tickWithKeys(2 * STEP)
   expect(warn.mock.lastCall?.[0]).toBe('memory is short: slowing the writers')
 })
+
+test('near its limit, a member collects garbage within a turn, but only once if that frees nothing', () => {
+  const limits = { limitBytes: 32 * STEP, marginBytesMin: 2.5 * STEP }
+  const process = new FakeProcess(STEP / 4, limits)
+  const freeAfterAllocating = (): number => {
+    process.governor.onAllocated(Infinity)
+    void process.governor.freeBytes
+    return process.governor.keyRoomBytes
+  }
+  process.garbageBytes = STEP
+  expect([freeAfterAllocating(), process.collections]).toEqual([STEP / 4, 1])
+  process.freeBytes = -STEP
+  expect([freeAfterAllocating(), freeAfterAllocating(), process.collections]).toEqual([
+    -STEP,
+    -STEP,
+    2,
+  ])
+})

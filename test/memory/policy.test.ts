@@ -253,3 +253,14 @@ test("the backup's thread rests only while memory is short", () => {
   const restMs = (resident: number): number => new Subject().at({ resident, held: 0 }).policy.restMs
   expect([215, 224, 232, 250].map(restMs)).toEqual([0, 250, 500, 500])
 })
+
+test.each([
+  ['garbage within 20 MiB of the limit', 256, 230, 238, true],
+  ['garbage while more is left', 256, 226, 234, false],
+  ['a steady size within 20 MiB of the limit', 256, 237, 238, false],
+  ['garbage in a small member that is not full', 128, 108, 114, false],
+])('decides on a blocking collection for %s', (_, limit, before, after, expected) => {
+  const subject = new Subject(Infinity, limit).at({ resident: before })
+  subject.collect()
+  expect(subject.at({ resident: after }).policy.needsRescue).toBe(expected)
+})
