@@ -16,8 +16,15 @@ export type { AnyKey, ClientTlsOptions } from './client/cluster-address.ts'
 export type * from './client/library/types.ts'
 export { watchConfig } from './client/settings/watch-config.ts'
 export type { ConfigOptions, ConfigSchema, WatchedConfig } from './client/settings/config-types.ts'
-export { registerService, watchService } from './discovery/client/services.ts'
+export {
+  disableService,
+  enableService,
+  registerService,
+  watchService,
+} from './discovery/client/services.ts'
 export type {
+  DisableOptions,
+  InstanceOptions,
   RegisteredService,
   ServiceConnection,
   ServiceInstance,

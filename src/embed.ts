@@ -18,8 +18,15 @@ export { StartError, type StartErrorCode } from './embed/start-error.ts'
 export type { FlagOptions, ServerOptions } from './embed/options.ts'
 export { watchConfig } from './client/settings/watch-config.ts'
 export type { ConfigOptions, ConfigSchema, WatchedConfig } from './client/settings/config-types.ts'
-export { registerService, watchService } from './discovery/client/services.ts'
+export {
+  disableService,
+  enableService,
+  registerService,
+  watchService,
+} from './discovery/client/services.ts'
 export type {
+  DisableOptions,
+  InstanceOptions,
   RegisteredService,
   ServiceConnection,
   ServiceInstance,

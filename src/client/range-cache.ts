@@ -55,6 +55,10 @@ export class RangeCache<Value extends object> {
     return this.#copies.map(({ values }) => [...values.values()])
   }
 
+  get(key: Key): Value | undefined {
+    return this.#copies.find(({ values }) => values.has(key))?.values.get(key)
+  }
+
   /** Reads all ranges at `revision`, in pages. */
   async load(revision: number): Promise<void> {
     const loads = this.#copies.map(async (copy) => {

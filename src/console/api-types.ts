@@ -412,6 +412,8 @@ export interface ServicesResponse {
   readonly more: boolean
   /** Instances that are out of DNS because their health check is failing. */
   readonly failing: readonly ServiceState[]
+  /** Instances that are out of rotation, whatever their health. Absent if there are none. */
+  readonly disabled?: readonly ServiceState[] | undefined
   /** Recently removed instances that have not returned, newest first. */
   readonly removed: readonly ServiceState[]
   /** Other data centres whose services are copied here. */
@@ -427,6 +429,9 @@ export interface ServiceState {
   /** The DNS name, including its zone. */
   readonly service: string
   readonly id: string
+  /** The key that takes it out of rotation. */
+  readonly markKey: string
+  /** Empty if it is disabled and no longer registered. */
   readonly host: string
   /** 0 for none. */
   readonly port: number
@@ -436,6 +441,7 @@ export interface ServiceState {
   readonly time: number | null
   /** The TTL of its lease; null if it has none. */
   readonly leaseSeconds: number | null
+  readonly disabled?: { readonly by: string; readonly reason: string; readonly since: string }
   /** The latest result of its health check. */
   readonly check?: {
     readonly status: 'passing' | 'critical'

@@ -3,15 +3,17 @@
  * unknown in this data centre are looked up in the copies of others, nearest first.
  */
 
-import { keyFromText, keyToBytes } from '../base/key.ts'
+import { keyFromText, keyToBytes, type Key } from '../base/key.ts'
 import { prefixRange, type KeyRange } from '../base/key-range.ts'
 import type { Logger } from '../base/ports.ts'
 import type { LeaseTable } from '../lease/lease-table.ts'
-import { decodeKeyValue } from '../mvcc/kv.ts'
+import { decodeKeyValue, type KeyValue } from '../mvcc/kv.ts'
+import type { Revision } from '../mvcc/revision.ts'
 import type { Store } from '../mvcc/store.ts'
 import type { MemberView } from '../server/member-view.ts'
 import { countChanges } from './change-count.ts'
 import { Datacenters } from './datacenters.ts'
+import { markKeyOf, readMark } from './disabled-marks.ts'
 import { isBelow, joinNames, keyOfName, splitName, zoneOf } from './dns-name.ts'
 import { readEntry, readFields, type ServiceEntry } from './service-entry.ts'
 import { homeKey, keyIn } from './service-keys.ts'
@@ -180,22 +182,50 @@ export class ServiceDirectory {
     isWanted: (key: string) => boolean,
   ): readonly ServiceEntry[] | undefined {
     if (this.#readsLeft <= 0) return undefined
-    const { store } = this.#state
     const entries: ServiceEntry[] = []
     let hasKeys = false
-    for (const { modRevision } of store.cursor(range, store.currentRevision).next(ENTRIES_MAX)) {
-      const record = store.record(modRevision)
-      this.#readsLeft -= Math.ceil(record.length / ENTRY_BYTES)
-      const { key: storedKey, value, lease } = decodeKeyValue(record)
+    for (const { key: storedKey, value, lease } of this.#inRotation(range)) {
       const key = homeKey(Buffer.from(keyToBytes(storedKey)).toString())
       if (!isWanted(key)) continue
       hasKeys = true
       const entry = readEntry(key, readFields(value), this.#ttlOf(lease, datacenter))
       if (entry === undefined) this.#report(keyIn(datacenter, key))
       else entries.push(this.#named(entry, datacenter))
-      if (this.#readsLeft <= 0) break
     }
     return hasKeys ? entries : undefined
+  }
+
+  /**
+   * Yields the records of a range, without marks and disabled entries. A name that has only those
+   * does not exist, so another data centre answers for it.
+   */
+  *#inRotation(range: KeyRange): Generator<KeyValue, void> {
+    const { store } = this.#state
+    const cursor = store.cursor(range, store.currentRevision)
+    for (let left = ENTRIES_MAX; left > 0;) {
+      const versions = cursor.next(left)
+      if (versions.length === 0) return
+      for (const { modRevision } of versions) {
+        if (this.#readsLeft <= 0) return
+        const record = this.#record(modRevision)
+        if (readMark(record) || this.#isDisabled(record.key)) continue
+        left--
+        yield record
+      }
+    }
+  }
+
+  #isDisabled(key: Key): boolean {
+    const { store } = this.#state
+    const range = { type: 'point', key: markKeyOf(key) } as const
+    const [version] = store.cursor(range, store.currentRevision).next(1)
+    return version !== undefined && readMark(this.#record(version.modRevision)) !== undefined
+  }
+
+  #record(revision: Revision): KeyValue {
+    const record = this.#state.store.record(revision)
+    this.#readsLeft -= Math.ceil(record.length / ENTRY_BYTES)
+    return decodeKeyValue(record)
   }
 
   #report(storedKey: string): void {

@@ -28,6 +28,9 @@ export interface ServiceInstance extends Tagged {
   readonly notInDns?: true | undefined
 }
 
+/** The fields that an instance's key determines. */
+export type InstanceName = Pick<ServiceInstance, 'service' | 'id' | 'datacenter' | 'notInDns'>
+
 /** The fields that a registration writes. */
 export type InstanceFields = Pick<ServiceInstance, 'host' | 'port' | 'weight' | 'tags' | 'meta'>
 
@@ -94,13 +97,32 @@ export function addressOf({ host, port }: Pick<ServiceInstance, 'host' | 'port'>
 }
 
 /** Returns undefined if the record is not an instance of a service in the zone. */
-export function instanceOf(record: Uint8Array, givenZone: string): ServiceInstance | undefined {
+export function instanceOf(record: Uint8Array, zone: string): ServiceInstance | undefined {
   const { key, value } = decodeKeyValue(record)
-  const storedKey = Buffer.from(keyToBytes(key)).toString()
+  const name = nameOfInstance(key, zone)
+  const fields = readFields(value)
+  const entry = readEntry(homeKey(textOf(key)), fields, undefined)
+  if (name === undefined || entry === undefined || entry.host === '') return undefined
+  const { service, id, ...rest } = name
+  const { host, port, priority } = entry
+  return {
+    service,
+    id,
+    host,
+    port,
+    priority,
+    ...(entry.weight !== 0 && { weight: entry.weight }),
+    ...(entry.text !== '' && { text: entry.text }),
+    ...readTags(fields.get('tags'), Object.fromEntries(membersOf(fields.get('meta')))),
+    ...rest,
+  }
+}
+
+/** Returns undefined if the key is not that of an instance of a service in the zone. */
+export function nameOfInstance(key: Key, givenZone: string): InstanceName | undefined {
+  const storedKey = textOf(key)
   const datacenter = datacenterOfKey(storedKey)
   const text = homeKey(storedKey)
-  const fields = readFields(value)
-  const entry = readEntry(text, fields, undefined)
   const zone = readHostName(givenZone) ?? givenZone
   const [id = '', ...labels] = text
     .split('/')
@@ -111,21 +133,17 @@ export function instanceOf(record: Uint8Array, givenZone: string): ServiceInstan
   if (name === undefined) return undefined
   // DNS never finds a key with capitals, spaces or dots in a path segment.
   const isInDns = readHostName(name) === name && text.startsWith(`${keyOfName(name)}/`)
-  if (entry === undefined || entry.host === '' || name === zone || !isBelow(name, zone))
-    return undefined
-  const { host, port, priority } = entry
-  const serviceName = zone === '' ? name : name.slice(0, -zone.length - 1)
-  if (NO_SERVICE.test(serviceName)) return undefined
+  if (name === zone || !isBelow(name, zone)) return undefined
+  const service = zone === '' ? name : name.slice(0, -zone.length - 1)
+  if (NO_SERVICE.test(service)) return undefined
   return {
-    service: serviceName,
+    service,
     id: id.toLowerCase(),
-    host,
-    port,
-    priority,
-    ...(entry.weight !== 0 && { weight: entry.weight }),
-    ...(entry.text !== '' && { text: entry.text }),
-    ...readTags(fields.get('tags'), Object.fromEntries(membersOf(fields.get('meta')))),
     ...(datacenter !== undefined && { datacenter }),
     ...(!isInDns && { notInDns: true }),
   }
+}
+
+function textOf(key: Key): string {
+  return Buffer.from(keyToBytes(key)).toString()
 }

@@ -2,8 +2,9 @@
  * The keys of a service instance:
  *
  *     /skydns/local/skydns/web/one                       the record that DNS and other programs read
+ *     /skydns/local/skydns/web/one.disabled              its mark, while it is out of rotation
  *     quorate/checks/local/skydns/web/one                its check result, kept while it is unlisted
- *     quorate/services/dc2/local/skydns/web/one          copies of both keys, for an instance in
+ *     quorate/services/dc2/local/skydns/web/one          copies of these keys, for an instance in
  *     quorate/service-checks/dc2/local/skydns/web/one    data centre dc2
  */
 
@@ -17,6 +18,11 @@ export function checkKeyOf(key: string): string {
   const datacenter = datacenterOfKey(key)
   const path = homeKey(key).slice(HOME.length)
   return datacenter === undefined ? CHECKS + path.slice(1) : COPIED_CHECKS + datacenter + path
+}
+
+/** The inverse of `checkKeyOf`. */
+export function checkedKey(checkKey: string): string {
+  return keyIn(datacenterOfKey(checkKey), homeKey(checkKey))
 }
 
 /** Maps a key below /skydns to the local key of its copy. Undefined means this data centre. */

@@ -1,20 +1,25 @@
 /** Lists service instances for clients: from this data centre, another one, or all. */
 
-import { keyFromText, ZERO_KEY } from '../base/key.ts'
+import { keyFromText, ZERO_KEY, type Key } from '../base/key.ts'
 import { endOfPrefix } from '../base/key-range.ts'
+import type { WireRange } from '../client/key-pages.ts'
+import type { Namespace } from '../client/library/namespace.ts'
 import type { RangeRequestInput, RangeResponse } from '../codec/generated/etcdserverpb.ts'
 import { decodeKeyValue } from '../codec/generated/mvccpb.ts'
 import { STATUS } from '../rpc/status.ts'
 import { readCheck, type CheckResult } from './check-results.ts'
 import { ALL_DATACENTERS, datacentersIn, POSITION_PREFIX, type Datacenter } from './datacenters.ts'
-import { joinNames } from './dns-name.ts'
+import { markedKey, readMark, type DisabledMark } from './disabled-marks.ts'
 import {
   instanceOf,
+  nameOfInstance,
   rangeOfChecks,
   rangeOfScope,
+  type InstanceName,
   type ServiceInstance,
   type ServiceScope,
 } from './service-instance.ts'
+import { checkedKey } from './service-keys.ts'
 import { havingTags, type Tagged } from './service-tags.ts'
 
 /** Reads with the caller's permissions. */
@@ -27,10 +32,24 @@ export interface ServiceListing {
   readonly instances: readonly CheckedInstance[]
   /** Instances that are unlisted because their check fails. */
   readonly failing: readonly CheckedInstance[]
+  /** Instances that are out of rotation, whatever their health. Absent if there are none. */
+  readonly disabled?: readonly DisabledInstance[]
 }
 
 export interface CheckedInstance extends ServiceInstance {
   readonly check?: CheckResult
+}
+
+/** It has only a name and a mark if the instance is not registered. */
+export type DisabledInstance = InstanceName &
+  Partial<CheckedInstance> & { readonly disabled: DisabledMark }
+
+/** The instances of one scope, by the keys of their entries. Each is in one of the maps. */
+export interface ScopeContents {
+  readonly revision: number
+  readonly instances: ReadonlyMap<Key, CheckedInstance>
+  readonly failing: ReadonlyMap<Key, CheckedInstance>
+  readonly disabled: ReadonlyMap<Key, DisabledInstance>
 }
 
 /** No services are copied from that data centre. */
@@ -42,6 +61,14 @@ export class UnknownDatacenterError extends Error {
 export interface FoundScopes {
   readonly scopes: readonly ServiceScope[]
   readonly datacenters?: readonly Datacenter[]
+}
+
+/** Reads the keys of a namespace as if they were all keys. */
+export function readerIn(kv: { readonly range: ReadRange }, names: Namespace): ReadRange {
+  return async (request) => {
+    const response = await kv.range({ ...request, ...names.enclose(request as WireRange) })
+    return { ...response, kvs: response.kvs.map((record) => names.strip(record)) }
+  }
 }
 
 /** `isOwn` is called for a data centre name that matches no copy. */
@@ -76,58 +103,71 @@ export async function listServices(
   { scopes, datacenters }: FoundScopes,
   wanted: Tagged,
 ): Promise<ServiceListing> {
-  let revision = 0
-  const instances: CheckedInstance[] = []
-  const failing: CheckedInstance[] = []
-  for (const scope of scopes) {
-    // Read every scope at the same revision, so that a watch can continue from it.
-    const { header, kvs } = await read({ ...rangeOfScope(scope), revision })
-    revision ||= header?.revision ?? 0
-    const found = kvs.flatMap((record) => instanceOf(record, scope.zone) ?? [])
-    const checked = await readChecked(read, scope, revision)
-    const checks = new Map(checked.map((one) => [nameOf(one), one.check]))
-    for (const one of found) {
-      const check = checks.get(nameOf(one))
-      instances.push(check === undefined ? one : { ...one, check })
-      checks.delete(nameOf(one))
-    }
-    failing.push(...checked.filter((one) => checks.has(nameOf(one)) && isCritical(one)))
-  }
+  const all: ScopeContents[] = []
+  // Read every scope at the same revision, so that a watch can continue from it.
+  for (const scope of scopes) all.push(await readScope(read, scope, all[0]?.revision))
   const isWanted = havingTags(wanted)
+  const disabled = all.flatMap((one) => [...one.disabled.values()]).filter(isWanted)
   return {
-    revision,
+    revision: all[0]?.revision ?? 0,
     ...(datacenters && { datacenters }),
-    instances: instances.filter(isWanted),
-    failing: failing.filter(isWanted),
+    instances: all.flatMap((one) => [...one.instances.values()]).filter(isWanted),
+    failing: all.flatMap((one) => [...one.failing.values()]).filter(isWanted),
+    ...(disabled.length > 0 && { disabled }),
   }
 }
 
-/** Returns every instance that has a check result. */
+/** Reads at the newest revision if `at` is 0. */
+export async function readScope(
+  read: ReadRange,
+  scope: ServiceScope,
+  at = 0,
+): Promise<ScopeContents> {
+  const { header, kvs } = await read({ ...rangeOfScope(scope), revision: at })
+  const revision = at || (header?.revision ?? 0)
+  const checked = new Map(await readChecked(read, scope, revision))
+  const instances = new Map<Key, CheckedInstance>()
+  const failing = new Map([...checked].filter(([, one]) => one.check?.status === 'critical'))
+  const disabled = new Map<Key, DisabledInstance>()
+  // Records come in key order, so an entry comes before its mark.
+  for (const record of kvs) {
+    const decoded = decodeKeyValue(record)
+    const mark = readMark(decoded)
+    const key = mark ? markedKey(decoded.key) : decoded.key
+    if (mark) {
+      const marked = instances.get(key) ?? failing.get(key) ?? nameOfInstance(key, scope.zone)
+      if (marked) disabled.set(key, { ...marked, disabled: mark })
+      instances.delete(key)
+    } else {
+      const instance = instanceOf(record, scope.zone)
+      if (instance === undefined) continue
+      const check = checked.get(key)?.check
+      instances.set(key, check ? { ...instance, check } : instance)
+    }
+    failing.delete(key)
+  }
+  return { revision, instances, failing, disabled }
+}
+
+/** Returns every instance that has a check result, with the key of its entry. */
 async function readChecked(
   read: ReadRange,
   scope: ServiceScope,
   revision: number,
-): Promise<readonly CheckedInstance[]> {
+): Promise<[Key, CheckedInstance][]> {
   const { kvs } = await read({ ...rangeOfChecks(scope), revision }).catch((error: unknown) => {
     // A user who may read services but not checks sees the instances without their results.
     if (isDenied(error)) return { kvs: [] }
     throw error
   })
-  return kvs.flatMap((record) => {
+  return kvs.flatMap((record): [Key, CheckedInstance][] => {
+    const { key, value } = decodeKeyValue(record)
     const instance = instanceOf(record, scope.zone)
-    const check = readCheck(decodeKeyValue(record).value)
-    return instance === undefined || check === undefined ? [] : [{ ...instance, check }]
+    const check = readCheck(value)
+    return instance && check ? [[checkedKey(key) as Key, { ...instance, check }]] : []
   })
 }
 
 function isDenied(error: unknown): boolean {
   return error instanceof Error && 'code' in error && error.code === STATUS.PERMISSION_DENIED
-}
-
-function isCritical({ check }: CheckedInstance): boolean {
-  return check?.status === 'critical'
-}
-
-function nameOf({ service, id }: ServiceInstance): string {
-  return joinNames(id, service)
 }

@@ -111,8 +111,9 @@ export class ServiceLists {
     if (query.has('revision')) {
       await this.#keys.changed(found.scopes.map(rangeOfScope), waitOf(query), request, response)
     }
-    const { failing, ...listing } = await listServices(read, found, wanted)
-    return query.has('passing') ? listing : { ...listing, failing }
+    const listing = await listServices(read, found, wanted)
+    const { failing: _failing, disabled: _disabled, ...passing } = listing
+    return query.has('passing') ? passing : listing
   }
 
   #replyTo(request: HttpRequest, thrown: unknown): HttpReply {

@@ -113,9 +113,52 @@ describe.skipIf(isMissing(chromium))(suiteName('the console', chromium), () => {
     await person.close()
   })
 
+  test('disables an instance with a reason, warns of the last one, and removes a mark', async () => {
+    const folder = '/skydns/switched/web'
+    await client.put(`${folder}/a`, '{"host":"10.0.0.1","tags":["eu"]}')
+    await client.put(`${folder}/b`, '{"host":"10.0.0.2"}')
+    await client.put(`${folder}/gone.disabled`, '{"by":"ops"}')
+    const healthy = async (): Promise<string[]> => {
+      const response = await fetch(`${server.clientUrl}/services?zone=switched`)
+      const { instances } = (await response.json()) as { instances: { id: string }[] }
+      return instances.map(({ id }) => id)
+    }
+    const person = await browser.open(server.clientUrl, '#services?domain=switched&tag=eu')
+    const dialog = person.page.getByRole('dialog')
+    const switchOf = (id: string): Locator =>
+      person.page.getByRole('switch', { name: `web.switched/${id} ` })
+
+    await switchOf('a').click()
+    await person.field('Reason (optional)').fill('<b>leaks</b>')
+    // The filter hides b, which is healthy.
+    expect(await dialog.getByText('last healthy').count()).toBe(0)
+    await dialog.getByRole('button', { name: 'Disable' }).click()
+    await person.sees('disabled by console: <b>leaks</b>')
+    expect(await switchOf('a').isChecked()).toBe(false)
+    expect(await healthy()).toEqual(['b'])
+
+    await person.field('Tags and metadata').fill('')
+    await person.sees('1 passing 2 disabled')
+    await person.isAccessible()
+    await switchOf('b').click()
+    await person.sees('This is the last healthy instance of web.switched.')
+    await person.button('Cancel').click()
+
+    await person.sees('not registered')
+    for (const id of ['gone', 'a']) {
+      await switchOf(id).click()
+      await dialog.getByRole('button', { name: 'Enable' }).click()
+    }
+    await person.sees('2 passing')
+    expect(await switchOf('gone').count()).toBe(0)
+    expect(await healthy()).toEqual(['a', 'b'])
+    await person.close()
+  })
+
   test('offers no editing controls when read-only', async () => {
     const readOnly = await bed.startQuorate({ args: ['--console', 'read-only'] })
     await new JsonClient(readOnly.clientUrl).put('/a', 'one')
+    await new JsonClient(readOnly.clientUrl).put('/skydns/a/web/1', '{"host":"10.0.0.1"}')
     const person = await browser.open(readOnly.clientUrl, '#keys?key=/a', { locale: 'zh-CN' })
     await person.sees('one')
     await person.sees('只读')
@@ -123,6 +166,9 @@ describe.skipIf(isMissing(chromium))(suiteName('the console', chromium), () => {
     await person.sees('read-only')
     for (const name of ['Edit', 'Delete']) expect(await person.button(name).count()).toBe(0)
     expect(await person.link('New key').count()).toBe(0)
+    await person.goTo('#services')
+    await person.sees('10.0.0.1')
+    expect(await person.page.getByRole('switch').count()).toBe(0)
     await person.close()
   })
 })

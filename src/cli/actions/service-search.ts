@@ -6,12 +6,14 @@ import type { CacheChange } from '../../client/range-cache.ts'
 import { Retries } from '../../client/retries.ts'
 import { visible, visibleName } from '../../config/texts.ts'
 import { isBehind } from '../../discovery/datacenters.ts'
+import type { DisabledMark } from '../../discovery/disabled-marks.ts'
 import { joinNames } from '../../discovery/dns-name.ts'
 import { addressOf, type ServiceInstance } from '../../discovery/service-instance.ts'
 import {
   findScopes,
   listServices,
   type CheckedInstance,
+  type DisabledInstance,
   type FoundScopes,
 } from '../../discovery/service-listing.ts'
 import { havingTags, parseTags, type Tagged } from '../../discovery/service-tags.ts'
@@ -32,7 +34,11 @@ type Search = Invocation<[name?: string], SearchFlags>
 export async function list(search: Search): Promise<void> {
   const wanted = parseTags(search.flags.tag, search.flags.meta)
   const found = await scopesOf(search)
-  const { instances, failing } = await listServices(search.client.kv.range, found, wanted)
+  const {
+    instances,
+    failing,
+    disabled = [],
+  } = await listServices(search.client.kv.range, found, wanted)
   const lines = (some: readonly CheckedInstance[]): string[] =>
     some.map((one) => lineOf(one, search.flags) + checkText(one))
   if (search.flags.writeOut === 'json') print([jsonLine(instances)])
@@ -40,8 +46,9 @@ export async function list(search: Search): Promise<void> {
   else print(lines(instances))
   reportLag(found)
   reportHidden(instances)
-  // Failing instances go to stderr, so that scripts do not send traffic to them.
+  // Failing and disabled instances go to stderr, so that scripts do not send traffic to them.
   lines(failing).forEach(warn)
+  for (const one of disabled) warn(disabledLine(one, search.flags))
 }
 
 export async function watch(search: Search): Promise<never> {
@@ -68,10 +75,12 @@ export async function watch(search: Search): Promise<never> {
   const retries = new Retries(client, { onBreak: reportBreak })
   for (let isFirst = true; ; isFirst = false) {
     try {
-      if (!isFirst) for await (const { changes } of cache.recover()) changes.forEach(show)
+      if (!isFirst)
+        for await (const { changes } of cache.recover())
+          cache.instanceChanges(changes).forEach(show)
       for await (const { changes } of cache.follow()) {
         retries.reset()
-        changes.forEach(show)
+        cache.instanceChanges(changes).forEach(show)
       }
     } catch (error) {
       await retries.pauseAfter(error)
@@ -103,13 +112,32 @@ function reportHidden(instances: readonly ServiceInstance[]): void {
 }
 
 /** `  passing since 2026-01-31 12:00:00: HTTP status 200` */
-function checkText({ check }: CheckedInstance): string {
+function checkText({ check }: Pick<CheckedInstance, 'check'>): string {
   if (check === undefined) return ''
   const { status, since, output } = check
   const time = localTime(Date.parse(since))
-  // The output comes from another program, so strip control characters.
-  const text = output.replaceAll(/\p{Cc}+/gu, ' ')
-  return `  ${status} since ${time}${text === '' ? '' : `: ${text}`}`
+  return `  ${status} since ${time}${remark(output)}`
+}
+
+/** `web/one 10.0.0.1:80  disabled by ops since 2026-01-31 12:00:00: debugging` */
+function disabledLine(instance: DisabledInstance, flags: Search['flags']): string {
+  const { service, datacenter, id, host, port = 0, disabled } = instance
+  const start =
+    host === undefined
+      ? visible(`${joinNames(service, datacenter)}/${id} (not registered)`)
+      : lineOf({ ...instance, host, port }, flags)
+  return `${start}  ${markText(disabled)}${checkText(instance)}`
+}
+
+function markText({ by, since, reason }: DisabledMark): string {
+  const timeMs = Date.parse(since)
+  const time = Number.isNaN(timeMs) ? '' : ` since ${localTime(timeMs)}`
+  return `disabled${by && ` by ${visible(by)}`}${time}${remark(reason)}`
+}
+
+/** The text comes from another program, so its control characters are stripped. */
+function remark(text: string): string {
+  return text && `: ${text.replaceAll(/\p{Cc}+/gu, ' ')}`
 }
 
 /** A filter shows the tags in a pipe too, because a script that uses one expects them. */

@@ -13,9 +13,16 @@ import {
 
 const programs = () => import('../actions/service-programs.ts')
 const search = () => import('../actions/service-search.ts')
+const rotation = () => import('../actions/service-rotation.ts')
 
 const TEN_SECONDS = { parse: parseTimeout, default: 10_000, shownDefault: '10s' }
 const ONCE = { parse: parseWholeNumber, default: 1 }
+
+const ZONE: FlagSpec = {
+  syntax: '--zone <name>',
+  help: 'DNS zone of the service',
+  default: DEFAULT_ZONE,
+}
 
 const INSTANCE_FLAGS: readonly FlagSpec[] = [
   {
@@ -37,7 +44,7 @@ const INSTANCE_FLAGS: readonly FlagSpec[] = [
     syntax: '--id <text>',
     help: 'instance id, unique within the service (default: host name and port)',
   },
-  { syntax: '--zone <name>', help: 'DNS zone of the service', default: DEFAULT_ZONE },
+  ZONE,
   {
     syntax: '--weight <number>',
     help: 'share of traffic relative to other instances (default, and for 0: 100)',
@@ -94,6 +101,11 @@ const SEARCH = {
   formats: ['simple', 'json'],
   isExtension: true,
 } as const
+const SWITCH = {
+  args: [{ syntax: '<name/id>', help: 'the instance, as service list prints it: web/one' }],
+  formats: [],
+  isExtension: true,
+}
 
 export const SERVICE: GroupSpec = {
   summary: 'Register services and find them',
@@ -101,6 +113,8 @@ export const SERVICE: GroupSpec = {
 quorate service register --name db --port 5432 --check tcp://127.0.0.1:5432
 quorate service list [NAME]
 quorate service watch [NAME]
+quorate service disable NAME/ID [--reason TEXT]
+quorate service enable NAME/ID
 
 Each has --help.
 `,
@@ -137,6 +151,29 @@ Each has --help.
       ...SEARCH,
       summary: 'Prints the instances, then each one that is added or removed',
       load: async () => (await search()).watch,
+    },
+    disable: {
+      ...SWITCH,
+      summary: 'Takes an instance out of rotation, without stopping it',
+      details:
+        'The instance leaves DNS and the lists of healthy instances at once. It stays out until ' +
+        'you run service enable, even if it restarts. service list shows who disabled it and why.',
+      flags: [
+        { syntax: '--reason <text>', help: 'why it is disabled; lists and the console show this' },
+        {
+          syntax: '--force',
+          help: 'disable it even if it is the last healthy instance, or is not registered yet',
+        },
+        ZONE,
+      ],
+      load: async () => (await rotation()).disable,
+    },
+    enable: {
+      ...SWITCH,
+      summary: 'Puts a disabled instance back into rotation',
+      details: 'It also removes the mark of a disabled instance that is no longer registered.',
+      flags: [ZONE],
+      load: async () => (await rotation()).enable,
     },
   },
 }

@@ -1,23 +1,28 @@
-/** Lists the service instances that DNS serves, and the failing and recently removed ones. */
+/** Lists the service instances that DNS serves, and the failing, disabled and recently removed ones. */
 
 import type { ServiceState, ServicesResponse } from '../api-types.ts'
 import { endOfPrefix, prefixRange, rangeEnd, rangeStart } from '../../base/key-range.ts'
 import type { Key } from '../../base/key.ts'
 import type { LeaseTable } from '../../lease/lease-table.ts'
+import type { KeyVersion } from '../../mvcc/key-index.ts'
 import { decodeKeyValue, leaseOf, type EncodedKeyValue } from '../../mvcc/kv.ts'
 import type { Store } from '../../mvcc/store.ts'
 import type { Yield } from '../../server/reads/sliced-reads.ts'
 import { readCheck, type CheckResult } from '../../discovery/check-results.ts'
 import type { Datacenter } from '../../discovery/datacenters.ts'
-import { SERVICE_PREFIX } from '../../discovery/dns-name.ts'
-import { instanceOf, type ServiceInstance } from '../../discovery/service-instance.ts'
 import {
-  checkKeyOf,
-  COPIES,
-  datacenterOfKey,
-  homeKey,
-  keyIn,
-} from '../../discovery/service-keys.ts'
+  markedKey,
+  markKeyOf,
+  readMark,
+  type DisabledMark,
+} from '../../discovery/disabled-marks.ts'
+import { SERVICE_PREFIX } from '../../discovery/dns-name.ts'
+import {
+  instanceOf,
+  nameOfInstance,
+  type ServiceInstance,
+} from '../../discovery/service-instance.ts'
+import { checkedKey, checkKeyOf, COPIES } from '../../discovery/service-keys.ts'
 import type { RevisionTimes } from './key-history.ts'
 import { base64 } from './prefix.ts'
 import type { ResponseRoom } from './response-room.ts'
@@ -58,41 +63,48 @@ export async function viewServices(
   const revision = store.currentRevision
   const removed = removedBelow(ports, prefix)
   const instances: ServiceState[] = []
+  const disabled: ServiceState[] = []
+  const isFull = (): boolean => instances.length + disabled.length >= INSTANCES
   const end = endOfPrefix(prefix)
   let start: Key | undefined = prefix
-  while (start !== undefined && instances.length < INSTANCES) {
+  while (start !== undefined && !isFull()) {
     const versions = store.versionsAt(start, end, store.currentRevision, SLICE_RECORDS)
     start = undefined
     let bytes = 0
     for (const { key, modRevision, createRevision } of versions) {
       const record = store.record(modRevision)
-      instances.push(...stateIn(ports, key, record, createRevision))
+      const mark = readMark(decodeKeyValue(record))
+      if (mark) disabled.push(...disabledState(ports, markedKey(key), mark))
+      else if (!isDisabled(store, key))
+        instances.push(...stateIn(ports, key, record, createRevision))
       bytes += record.length
       start = `${key}\0` as Key
-      if (bytes >= SLICE_BYTES || instances.length === INSTANCES) break
+      if (bytes >= SLICE_BYTES || isFull()) break
     }
     if (start !== undefined) await yieldTurn()
   }
   const more =
     start !== undefined && store.versionsAt(start, end, store.currentRevision, 1).length > 0
   const failing = ports.showsChecks ? await failingBelow(ports, prefix, yieldTurn) : []
-  const failingKeys = new Set(failing.map(({ key }) => key))
+  const shownKeys = new Set([...failing, ...disabled].map(({ key }) => key))
   return {
     revision,
     instances,
     more,
     failing,
-    removed: removed.filter(({ key }) => !failingKeys.has(key)),
+    ...(disabled.length > 0 && { disabled }),
+    removed: removed.filter(({ key }) => !shownKeys.has(key)),
     datacenters: ports.datacenters.map(({ name, lagSeconds }) => ({ name, lagSeconds })),
   }
 }
 
 /** Returns the unregistered instances whose health check is critical. */
 async function failingBelow(
-  { store, room }: ServiceViewPorts,
+  ports: ServiceViewPorts,
   prefix: Key,
   yieldTurn: Yield,
 ): Promise<ServiceState[]> {
+  const { store } = ports
   const failing: ServiceState[] = []
   const range = prefixRange(checkKeyOf(prefix) as Key)
   let start = rangeStart(range)
@@ -104,13 +116,9 @@ async function failingBelow(
       const record = store.record(modRevision)
       // Most checks pass, and need not be decoded.
       if (!Buffer.from(record.buffer, record.byteOffset, record.length).includes(CRITICAL)) continue
-      const key = keyIn(datacenterOfKey(checkKey), homeKey(checkKey)) as Key
-      const check = readCheck(decodeKeyValue(record).value)
-      const instance = instanceOf(record, '')
-      if (check?.status !== 'critical' || instance === undefined || exists(store, key)) continue
-      room.take(record.length)
-      const time = Date.parse(check.since) || null
-      failing.push({ ...shownFields(key, instance), time, leaseSeconds: null, check })
+      const key = checkedKey(checkKey) as Key
+      if (versionOf(store, key) || isDisabled(store, key)) continue
+      failing.push(...failingState(ports, key, record))
       if (failing.length === INSTANCES) return failing
     }
     if (versions.length < SLICE_RECORDS) break
@@ -119,15 +127,59 @@ async function failingBelow(
   return failing
 }
 
-function exists(store: Store, key: Key): boolean {
-  return store.versionsAt(key, `${key}\0` as Key, store.currentRevision, 1).length > 0
+/** Returns an empty list unless the record is a critical check result. */
+function failingState(
+  { room }: ServiceViewPorts,
+  key: Key,
+  record: EncodedKeyValue,
+): ServiceState[] {
+  const check = readCheck(decodeKeyValue(record).value)
+  const instance = instanceOf(record, '')
+  if (check?.status !== 'critical' || instance === undefined) return []
+  room.take(record.length)
+  const time = Date.parse(check.since) || null
+  return [{ ...shownFields(key, instance), time, leaseSeconds: null, check }]
 }
 
-function checkOf({ store, showsChecks }: ServiceViewPorts, key: Key): CheckResult | undefined {
-  if (!showsChecks) return undefined
-  const checkKey = checkKeyOf(key) as Key
-  const [version] = store.versionsAt(checkKey, `${checkKey}\0` as Key, store.currentRevision, 1)
-  return version && readCheck(decodeKeyValue(store.record(version.modRevision)).value)
+/** Describes the instance at `key`, which may be healthy, failing or gone. */
+function disabledState(ports: ServiceViewPorts, key: Key, disabled: DisabledMark): ServiceState[] {
+  const name = nameOfInstance(key, '')
+  if (name === undefined) return []
+  const { store, room } = ports
+  room.take(key.length + JSON.stringify(disabled).length)
+  const entry = versionOf(store, key)
+  const check = checkRecord(ports, key)
+  const [state] = entry
+    ? stateIn(ports, key, store.record(entry.modRevision), entry.createRevision)
+    : ((check && failingState(ports, key, check)) ?? [])
+  const gone = { ...shownFields(key, { ...name, host: '', port: 0 }), leaseSeconds: null }
+  return [{ ...(state ?? gone), time: Date.parse(disabled.since) || null, disabled }]
+}
+
+function versionOf(store: Store, key: Key): KeyVersion | undefined {
+  return store.versionsAt(key, `${key}\0` as Key, store.currentRevision, 1)[0]
+}
+
+function recordOf(store: Store, key: Key): EncodedKeyValue | undefined {
+  const version = versionOf(store, key)
+  return version && store.record(version.modRevision)
+}
+
+function isDisabled(store: Store, key: Key): boolean {
+  const record = recordOf(store, markKeyOf(key))
+  return record !== undefined && readMark(decodeKeyValue(record)) !== undefined
+}
+
+function checkRecord(
+  { store, showsChecks }: ServiceViewPorts,
+  key: Key,
+): EncodedKeyValue | undefined {
+  return showsChecks ? recordOf(store, checkKeyOf(key) as Key) : undefined
+}
+
+function checkOf(ports: ServiceViewPorts, key: Key): CheckResult | undefined {
+  const record = checkRecord(ports, key)
+  return record && readCheck(decodeKeyValue(record).value)
 }
 
 /** Newest first. */
@@ -164,5 +216,5 @@ function shownFields(
   key: Key,
   { service, id, host, port, tags, meta }: ServiceInstance,
 ): Omit<ServiceState, 'time' | 'leaseSeconds'> {
-  return { key: base64(key), service, id, host, port, tags, meta }
+  return { key: base64(key), markKey: base64(markKeyOf(key)), service, id, host, port, tags, meta }
 }

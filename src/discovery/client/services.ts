@@ -1,4 +1,4 @@
-/** The service discovery API: register a service, and watch others. */
+/** The service discovery API: register a service, watch others, and disable an instance. */
 
 import { hostname } from 'node:os'
 import { setTimeout as elapse } from 'node:timers/promises'
@@ -7,10 +7,10 @@ import type { AnyKey, SharedOptions } from '../../client/cluster-address.ts'
 import { STATUS } from '../../rpc/status.ts'
 import { CallError } from '../../client/client-call.ts'
 import { EtcdClient } from '../../client/etcd-client.ts'
-import type { WireRange } from '../../client/key-pages.ts'
 import { entryOptions, type EntryOptions } from '../../client/library/entry-options.ts'
+import { clientErrorOf } from '../../client/library/failures.ts'
 import { wholeNumber } from '../../client/library/messages.ts'
-import { warnIn, warnOfExtra } from '../../client/library/option-check.ts'
+import { refuse, switchOf, warnIn, warnOfExtra } from '../../client/library/option-check.ts'
 import type { KeyIn, KeyUse } from '../../client/library/types.ts'
 import { isRefusal } from '../../client/refusals.ts'
 import { ONE_SERVER, RetryPauses } from '../../client/retry-pauses.ts'
@@ -20,10 +20,11 @@ import { HealthMonitor } from './health-monitor.ts'
 import { localAddress } from './local-address.ts'
 import { isOwnDatacenter } from './own-datacenter.ts'
 import { Registration } from './registration.ts'
+import { operatorName, Rotation } from './rotation.ts'
 import { DEFAULT_ZONE } from '../../config/default-zone.ts'
 import { keyOfInstance, type ServiceInstance } from '../service-instance.ts'
 import { isHost } from '../dns-name.ts'
-import { findScopes, UnknownDatacenterError, type ReadRange } from '../service-listing.ts'
+import { findScopes, readerIn, UnknownDatacenterError } from '../service-listing.ts'
 import { checkedTags, havingTags, type Tagged } from '../service-tags.ts'
 import { ServiceCache } from './service-cache.ts'
 
@@ -65,6 +66,20 @@ interface ServiceQuery<Key> extends ServiceConnection<Key>, Tagged {
   readonly name: string
   /** Another data centre, or `all`: nearest first. */
   readonly datacenter?: string | undefined
+}
+
+/** One instance of a service. */
+export interface InstanceOptions<Key = string> extends ServiceConnection<Key> {
+  readonly name: string
+  /** As it was registered, or as `watchService` yields it. */
+  readonly id: string
+}
+
+export interface DisableOptions<Key = string> extends InstanceOptions<Key> {
+  /** Shown with the instance. At most 500 characters. */
+  readonly reason?: string | undefined
+  /** Also disables the last healthy instance of the service, or one that is not registered. */
+  readonly force?: boolean | undefined
 }
 
 export interface RegisteredService {
@@ -161,6 +176,46 @@ function checkOfFunction(check: () => void | Promise<void>): HealthCheck {
 }
 
 /**
+ * Takes an instance out of DNS and out of all lists of healthy instances, until `enableService`.
+ * That outlasts the instance's restarts. Without `force`, it throws `ERR_REFUSED` for the last
+ * healthy instance, and for one that is not registered.
+ */
+export async function disableService<Use extends KeyUse = KeyUse<AnyKey>>(
+  given: DisableOptions<KeyIn<Use>>,
+): Promise<void> {
+  const entry = entryOptions(given, ['name', 'id', 'zone', 'reason', 'force'], refuse)
+  const { reason = '', force } = entry.options
+  const by = operatorName(entry.connection)
+  const disabling = { by, reason, isForced: switchOf('force', force), forceHint: 'set "force"' }
+  await withRotation(entry, (rotation) => rotation.disable(disabling))
+}
+
+/** Puts an instance back into rotation. Resolves with whether it was disabled. */
+export async function enableService<Use extends KeyUse = KeyUse<AnyKey>>(
+  given: InstanceOptions<KeyIn<Use>>,
+): Promise<boolean> {
+  const entry = entryOptions(given, ['name', 'id', 'zone'], refuse)
+  return withRotation(entry, (rotation) => rotation.enable())
+}
+
+async function withRotation<Result>(
+  { options, connection, names }: EntryOptions<InstanceOptions<AnyKey>>,
+  change: (rotation: Rotation) => Promise<Result>,
+): Promise<Result> {
+  const { name: service, id, zone = DEFAULT_ZONE } = options
+  if (typeof service !== 'string' || typeof id !== 'string')
+    throw new TypeError('the options "name" and "id" must be strings')
+  const client = new EtcdClient(connection)
+  try {
+    return await change(new Rotation(client.kv, { service, id, zone }, names))
+  } catch (error) {
+    throw error instanceof CallError ? clientErrorOf(error) : error
+  } finally {
+    await client.close()
+  }
+}
+
+/**
  * Yields the instances of a service now and after each change. Reconnects automatically, and throws
  * if permission is denied. Leave the loop with `break`.
  */
@@ -180,10 +235,7 @@ async function* instanceLists(
   const { name: service, zone = DEFAULT_ZONE, datacenter } = options
   const isWanted = havingTags(checkedTags(options))
   const client = new EtcdClient(connection)
-  const read: ReadRange = async (request) => {
-    const response = await client.kv.range({ ...request, ...names.enclose(request as WireRange) })
-    return { ...response, kvs: response.kvs.map((record) => names.strip(record)) }
-  }
+  const read = readerIn(client.kv, names)
   const pauses = new RetryPauses(ONE_SERVER, { firstMs: RETRY_MS, steadyMs: Infinity })
   let last = ''
   try {

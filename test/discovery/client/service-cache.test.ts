@@ -7,7 +7,9 @@ const SCOPE = { service: 'web', zone: 'z' }
 const entry = (port: number): string => JSON.stringify({ host: 'h', port })
 
 async function next(source: ReturnType<ServiceCache['follow']>): Promise<string[] | undefined> {
-  return (await source.next()).value?.changes.map(({ type, value }) => `${type} ${value.port}`)
+  return (await source.next()).value?.changes.map(
+    ({ type, value }) => `${type} ${value.instance?.port}`,
+  )
 }
 
 test('replays what it has missed, even a deletion at the revision of a compaction', async () => {
@@ -48,4 +50,24 @@ test('aligns its scopes after a revision that changes two data centres', async (
   await next(cache.follow())
   await cache.align()
   expect(cache.instances).toMatchObject([{ port: 2 }])
+})
+
+test('never reports an instance that arrives together with its mark', async () => {
+  await using server = await startServer()
+  const { endpoints } = server
+  const db = await open({ endpoints, namespace: '/skydns/z/web/' })
+  const cache = new ServiceCache(operator({ endpoints }), [SCOPE])
+  await cache.align()
+  const updates = cache.follow()
+  const reported = async () => cache.instanceChanges((await updates.next()).value?.changes ?? [])
+  await db.txn({
+    success: [
+      { put: 'a', value: entry(1) },
+      { put: 'a.disabled', value: '{}' },
+    ],
+  })
+  expect(await reported()).toEqual([])
+  await db.txn({ success: [{ delete: 'a.disabled' }, { put: 'a', value: entry(2) }] })
+  expect(await reported()).toMatchObject([{ type: 'added', value: { port: 2 } }])
+  await updates.return()
 })

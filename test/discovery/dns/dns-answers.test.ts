@@ -94,6 +94,15 @@ function shown(answers: readonly Answer[] = []): string[] {
 }
 
 describe('names', () => {
+  test('disabled instances do not count against the 500 entries of an answer', async () => {
+    for (let i = 0; i < 300; i++) {
+      await put(`local/skydns/fleet/a${i}`, '{"host":"10.0.4.1"}')
+      await put(`local/skydns/fleet/a${i}.disabled`, '{}')
+    }
+    await put('local/skydns/fleet/z', '{"host":"10.0.4.2"}')
+    expect(shown(ask('fleet.skydns.local').answers)).toEqual(['fleet.skydns.local A 10.0.4.2'])
+  })
+
   test.each<[string, RecordType, string[]]>([
     ['plain.test', 'A', ['plain.test A 1.1.1.1', 'plain.test A 1.1.1.2']],
     ['skydns.local', 'A', ['skydns.local A 10.0.0.80']],
@@ -331,6 +340,20 @@ describe('other data centres', () => {
     const value = Buffer.from(JSON.stringify({ host, port: 1 }))
     await call('KV.Put', { key: Buffer.from(`quorate/services/${path}`), value })
   }
+
+  test('another data centre answers for a name whose instances are all disabled', async () => {
+    await putPositionKey('far', wallMs, 80)
+    await put('local/skydns/off/1', '{"host":"10.0.3.1"}')
+    await copy('far/local/skydns/off/1', '10.9.3.1')
+    wallMs += 1000
+    const answers = (): string[] => shown(ask('off.skydns.local').answers)
+    expect(answers()).toEqual(['off.skydns.local A 10.0.3.1'])
+    await put('local/skydns/off/1.disabled', '{}')
+    expect(answers()).toEqual(['off.skydns.local A 10.9.3.1'])
+    const key = Buffer.from('quorate/services/far/local/skydns/off/1.disabled')
+    await call('KV.Put', { key, value: Buffer.from('{}') })
+    for (const name of ['off', '1.off']) expect(ask(`${name}.skydns.local`).rcode).toBe('NXDOMAIN')
+  })
 
   test('remote services have qualified names and are the fallback for missing local ones', async () => {
     for (const [name, lagMs, roundTripMs] of [

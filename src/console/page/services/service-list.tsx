@@ -6,6 +6,7 @@ import { fromBase64, shown } from '../bytes.ts'
 import { linkTo } from '../route.ts'
 import { dateText, elapsedText } from '../time-text.ts'
 import { Ago } from '../ui/time.tsx'
+import { maySwitch, RotationSwitch } from './rotation-switch.tsx'
 import { tagsOf } from './tags.ts'
 import { t } from './texts.ts'
 
@@ -13,18 +14,27 @@ interface ServiceListProps {
   readonly response: ServicesResponse
   readonly isCopy: boolean
   readonly isFiltered: boolean
+  readonly isLast: (instance: ServiceState) => boolean
 }
 
-/** Services with failing instances come first, and start open. A filter opens all that match. */
-export function ServiceList({ response, isCopy, isFiltered }: ServiceListProps): JSX.Element {
-  const services = new Map<string, { passing: ServiceState[]; failing: ServiceState[] }>()
+type Service = Record<'passing' | 'failing' | 'disabled', ServiceState[]>
+
+/** Services with failing or disabled instances come first, and start open. A filter opens all that match. */
+export function ServiceList({
+  response,
+  isCopy,
+  isFiltered,
+  isLast,
+}: ServiceListProps): JSX.Element {
+  const services = new Map<string, Service>()
   const lists = [
     ['failing', response.failing],
+    ['disabled', response.disabled ?? []],
     ['passing', response.instances],
   ] as const
   for (const [state, instances] of lists) {
     for (const instance of instances) {
-      const service = services.get(instance.service) ?? { passing: [], failing: [] }
+      const service = services.get(instance.service) ?? { passing: [], failing: [], disabled: [] }
       service[state].push(instance)
       services.set(instance.service, service)
     }
@@ -33,8 +43,11 @@ export function ServiceList({ response, isCopy, isFiltered }: ServiceListProps):
     return <p class="empty quiet">{t(isFiltered ? 'noTagged' : 'noServices')}</p>
   return (
     <div class="service-list">
-      {[...services].map(([name, { passing, failing }]) => (
-        <details key={name} open={isFiltered || failing.length > 0 || services.size === 1}>
+      {[...services].map(([name, { passing, failing, disabled }]) => (
+        <details
+          key={name}
+          open={isFiltered || failing.length + disabled.length > 0 || services.size === 1}
+        >
           <summary>
             <span class="code">{name}</span>{' '}
             <span class={passing.length > 0 ? 'badge good' : 'badge bad'}>
@@ -42,10 +55,14 @@ export function ServiceList({ response, isCopy, isFiltered }: ServiceListProps):
             </span>{' '}
             {failing.length > 0 && (
               <span class="badge bad">{t('failingCount', { count: failing.length })}</span>
+            )}{' '}
+            {disabled.length > 0 && (
+              <span class="badge warn">{t('disabledCount', { count: disabled.length })}</span>
             )}
           </summary>
           <Instances
-            instances={[...failing, ...passing]}
+            instances={[...failing, ...disabled, ...passing]}
+            isLast={isCopy ? undefined : isLast}
             since={isCopy ? 'copiedSince' : 'listedSince'}
           />
         </details>
@@ -58,13 +75,18 @@ interface InstancesProps {
   readonly instances: readonly ServiceState[]
   /** The heading of the time column. */
   readonly since: 'listedSince' | 'copiedSince' | 'removedAt'
+  /** Without it, the rows have no switches. */
+  readonly isLast?: ServiceListProps['isLast'] | undefined
 }
 
-export function Instances({ instances, since }: InstancesProps): JSX.Element {
+export function Instances({ instances, since, isLast }: InstancesProps): JSX.Element {
   // Copied instances have no lease, and have a check result only if those are copied too.
   const isCopy = since === 'copiedSince'
-  const hasState = isCopy ? instances.some(({ check }) => check) : since !== 'removedAt'
+  const hasState = isCopy
+    ? instances.some(({ check, disabled }) => check ?? disabled)
+    : since !== 'removedAt'
   const hasTags = instances.some(({ tags, meta }) => tags ?? meta)
+  const hasSwitches = isLast !== undefined && instances.some(maySwitch)
   return (
     <table class="cards services">
       <thead>
@@ -75,6 +97,7 @@ export function Instances({ instances, since }: InstancesProps): JSX.Element {
           {hasTags && <th>{t('tags')}</th>}
           <th>{t(since)}</th>
           {hasState && <th>{t('state')}</th>}
+          {hasSwitches && <th>{t('enabled')}</th>}
         </tr>
       </thead>
       <tbody>
@@ -100,7 +123,15 @@ export function Instances({ instances, since }: InstancesProps): JSX.Element {
               <Ago time={instance.time} />
             </td>
             {hasState && (
-              <td class="wide">{(!isCopy || instance.check) && <State instance={instance} />}</td>
+              <td class="wide">
+                {instance.disabled && <Mark {...instance.disabled} />}
+                {(!isCopy || instance.check) && <State instance={instance} />}
+              </td>
+            )}
+            {hasSwitches && (
+              <td class="switch" data-label={t('enabled')}>
+                {maySwitch(instance) && <RotationSwitch instance={instance} isLast={isLast} />}
+              </td>
             )}
           </tr>
         ))}
@@ -109,9 +140,20 @@ export function Instances({ instances, since }: InstancesProps): JSX.Element {
   )
 }
 
+/** Shows who has disabled an instance, and why. */
+function Mark({ by, reason }: NonNullable<ServiceState['disabled']>): JSX.Element {
+  return (
+    <div class="mark">
+      <span class="badge warn">{t('isDisabled')}</span>{' '}
+      {[by && t('disabledBy', { by }), reason].filter((text) => text !== '').join(': ')}
+    </div>
+  )
+}
+
 /** Shows the latest check result or, without a check, the instance's lease. */
 function State({ instance }: { readonly instance: ServiceState }): JSX.Element {
-  const { leaseSeconds, check } = instance
+  const { leaseSeconds, check, host } = instance
+  if (host === '') return <span class="quiet">{t('notRegistered')}</span>
   if (check !== undefined) {
     const isPassing = check.status === 'passing'
     return (

@@ -1,9 +1,9 @@
-/** Shows the services in DNS: registered, failing and recently removed instances. */
+/** Shows the services in DNS: registered, failing, disabled and recently removed instances. */
 
 import { useSignal, type ReadonlySignal, type Signal } from '@preact/signals'
 import type { JSX } from 'preact'
 import { useEffect } from 'preact/hooks'
-import type { ServicesResponse, ServicesRequest } from '../../api-types.ts'
+import type { ServicesResponse, ServicesRequest, ServiceState } from '../../api-types.ts'
 import { fromText, shown, toBase64, type Bytes } from '../bytes.ts'
 import { followKeys } from '../follow.ts'
 import type { Polled } from '../polled.ts'
@@ -108,18 +108,35 @@ interface ServicesProps {
 }
 
 function Services({ folder, filter, isCopy, datacenters }: ServicesProps): JSX.Element {
-  const polled = useServices(folder).value
+  const latest = useServices(folder)
+  const polled = latest.value
   const { response } = polled
   useEffect(() => {
     if (response !== undefined) datacenters.value = response.datacenters
   }, [response])
+  // It ignores the filter, which may hide other healthy instances.
+  const isLast = ({ service, key }: ServiceState): boolean => {
+    const healthy = latest.value.response?.instances.filter((one) => one.service === service)
+    return healthy?.length === 1 && healthy[0]?.key === key
+  }
   const matching = response && filtered(response, filter)
   return (
     <>
       <PollStatus of={polled} />
-      {matching && <ServiceList response={matching} isCopy={isCopy} isFiltered={filter !== ''} />}
+      {matching && (
+        <ServiceList
+          response={matching}
+          isCopy={isCopy}
+          isFiltered={filter !== ''}
+          isLast={isLast}
+        />
+      )}
       {response?.more === true && (
-        <p class="quiet">{t('servicesShown', { count: response.instances.length })}</p>
+        <p class="quiet">
+          {t('servicesShown', {
+            count: response.instances.length + (response.disabled?.length ?? 0),
+          })}
+        </p>
       )}
       {matching !== undefined && matching.removed.length > 0 && (
         <section>

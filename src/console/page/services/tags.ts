@@ -20,6 +20,7 @@ export function filtered(response: ServicesResponse, filter: string): ServicesRe
     ...response,
     instances: response.instances.filter(isWanted),
     failing: response.failing.filter(isWanted),
+    disabled: response.disabled?.filter(isWanted),
     removed: response.removed.filter(isWanted),
   }
 }

@@ -1,0 +1,226 @@
+/** A disabled instance leaves every list of healthy instances, and stays out until it is enabled. */
+
+import { Resolver } from 'node:dns/promises'
+import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest'
+import {
+  disableService,
+  enableService,
+  registerService,
+  watchService,
+} from '../../../src/client.ts'
+import { Rotation } from '../../../src/discovery/client/rotation.ts'
+import type { ServiceListing } from '../../../src/discovery/service-listing.ts'
+import { runInProcess } from '../../cli/in-process.ts'
+import { codeOf, open, operator, ttl } from '../../client/library/support.ts'
+import { PATIENCE_MS, PATIENT_FLAGS } from '../../support/patience.ts'
+import { freePort } from '../../support/processes/free-port.ts'
+import { TestBed, type RunningServer } from '../../support/processes/test-bed.ts'
+
+const bed = new TestBed()
+const resolver = new Resolver({ timeout: 5000 })
+let server: RunningServer
+let cluster: { endpoints: string; timeoutMs: number }
+beforeAll(async () => {
+  const dns = await freePort()
+  server = await bed.startQuorate({ args: [`--listen-dns-urls=dns://127.0.0.1:${dns}`] })
+  cluster = { endpoints: server.endpoint, timeoutMs: PATIENCE_MS }
+  resolver.setServers([`127.0.0.1:${dns}`])
+})
+afterAll(() => bed.cleanUp())
+
+async function quorate(...words: string[]) {
+  const ended = await runInProcess([...words, '--endpoints', server.endpoint, ...PATIENT_FLAGS])
+  return { ...ended, stdout: String(ended.stdout) }
+}
+
+/** The instance's id is its port. */
+async function register(name: string, port: number, more = {}) {
+  const instance = { name, id: String(port), host: '10.0.0.1', port, ttl }
+  const registered = await registerService({ ...cluster, ...instance, ...more })
+  onTestFinished(() => registered.close())
+  return registered
+}
+
+/** Its first check passes, because a program gets some seconds to start before it counts as failing. */
+async function registerFailing(name: string, port: number): Promise<{ isWell: boolean }> {
+  const health = { isWell: true }
+  const check = (): void => {
+    if (!health.isWell) throw new Error('ill')
+  }
+  await register(name, port, { check, checkInterval: 20 })
+  health.isWell = false
+  await expect.poll(async () => portsOf((await get(`?name=${name}`)).failing)).toEqual([port])
+  return health
+}
+
+async function get<Body = ServiceListing>(path: string): Promise<Body> {
+  return (await (await fetch(`${server.clientUrl}/services${path}`)).json()) as Body
+}
+
+const portsOf = (all: readonly { port: number }[]): number[] =>
+  all.map(({ port }) => port).toSorted((a, b) => a - b)
+
+async function expectEverywhere(name: string, ports: number[]): Promise<void> {
+  const targets = await get<{ targets: string[] }[]>(`/prometheus?name=${name}`)
+  const listed = await quorate('service', 'list', name, '-w', 'json')
+  const watch = watchService({ ...cluster, name })
+  const found = {
+    dns: portsOf(await resolver.resolveSrv(`${name}.skydns.local`).catch(() => [])),
+    http: portsOf((await get(`?name=${name}`)).instances),
+    prometheus: targets.map((one) => Number(one.targets[0]?.split(':')[1])),
+    list: portsOf(JSON.parse(listed.stdout) as { port: number }[]),
+    node: portsOf((await watch.next()).value ?? []),
+  }
+  await watch.return()
+  expect(found).toEqual({ dns: ports, http: ports, prometheus: ports, list: ports, node: ports })
+}
+
+describe('a disabled instance', () => {
+  test('leaves every reader, outlasts its restart, and returns when it is enabled', async () => {
+    const first = await register('web', 1)
+    await register('web', 2)
+    await expectEverywhere('web', [1, 2])
+    const disabled = await quorate('service', 'disable', 'web/1', '--reason', 'a\nleak')
+    expect(disabled).toEqual({ code: 0, stdout: 'web/1 is disabled\n', stderr: '' })
+    await expectEverywhere('web', [2])
+    const { stdout, stderr } = await quorate('service', 'list', 'web')
+    expect(stdout).toBe('web/2 10.0.0.1:2\n')
+    expect(stderr).toMatch(/^web\/1 10.0.0.1:1 {2}disabled by \S+ since [-\d]+ [:\d]+: a leak\n$/)
+    expect(await get('?name=web&passing')).not.toHaveProperty('disabled')
+
+    await first.close()
+    const flags = ['--name=web', '--id=1', '--port=1', '--host=10.0.0.1', `--ttl=${ttl}`]
+    const again = bed.spawnQuorate([
+      'service',
+      'register',
+      '--endpoints',
+      server.endpoint,
+      ...flags,
+    ])
+    await again.waitForOutput(/web\/1 is disabled, so clients do not find it/)
+    await expectEverywhere('web', [2])
+
+    expect((await quorate('service', 'enable', 'web/1')).stdout).toBe('web/1 is enabled\n')
+    await expectEverywhere('web', [1, 2])
+    expect((await quorate('service', 'enable', 'web/1')).stdout).toBe('web/1 was not disabled\n')
+    expect(Object.keys(await get('?name=web'))).toEqual(['revision', 'instances', 'failing'])
+  })
+
+  test('is reported to running watches and to a long poll', async () => {
+    for (const port of [1, 2]) await register('db', port)
+    const command = bed.spawnQuorate(['service', 'watch', 'db', '--endpoints', server.endpoint])
+    await command.waitForOutput(/db\/2/)
+    const watch = watchService({ ...cluster, name: 'db' })
+    await watch.next()
+    const poll = get(`?name=db&revision=${(await get('?name=db')).revision}&wait=10m`)
+    const one = { ...cluster, name: 'db', id: '1' }
+    await disableService(one)
+    expect(portsOf((await poll).instances)).toEqual([2])
+    expect(portsOf((await watch.next()).value ?? [])).toEqual([2])
+    await disableService({ ...one, reason: 'a new reason is no change' })
+    expect(await enableService(one)).toBe(true)
+    expect(portsOf((await watch.next()).value ?? [])).toEqual([1, 2])
+    await watch.return()
+    await expect
+      .poll(() => String(command.stdout).replaceAll(/ 10\S+\n/g, ','))
+      .toBe('+ db/1,+ db/2,- db/1,+ db/1,')
+  })
+
+  test('stays out while its check fails and passes, and shows the result', async () => {
+    const health = await registerFailing('checked', 1)
+    await disableService({ ...cluster, name: 'checked', id: '1', reason: 'why' })
+    expect(await get('?name=checked')).toMatchObject({
+      failing: [],
+      disabled: [{ port: 1, check: { output: 'ill' }, disabled: { reason: 'why' } }],
+    })
+    health.isWell = true
+    await expect
+      .poll(async () => (await get('?name=checked')).disabled?.[0]?.check?.status)
+      .toBe('passing')
+    await expectEverywhere('checked', [])
+  })
+
+  test('is listed after it is gone, until its mark is removed', async () => {
+    expect(await quorate('service', 'disable', 'next/a.b')).toMatchObject({
+      code: 1,
+      stderr: expect.stringContaining('next/a.b is not registered') as string,
+    })
+    await quorate('service', 'disable', 'next/a.b', '--force')
+    const canary = await register('next', 1, { id: 'a.b' })
+    await expectEverywhere('next', [])
+    await canary.close()
+    const { stderr } = await quorate('service', 'list', 'next')
+    expect(stderr).toMatch(/^next\/a-b \(not registered\) {2}disabled by /)
+    expect((await quorate('service', 'enable', 'next/a-b')).code).toBe(0)
+    expect((await quorate('service', 'list', 'next')).stderr).toBe('')
+    expect((await quorate('service', 'enable', 'next/a-b')).code).toBe(1)
+  })
+
+  test('may have a key that another program wrote, or be in a namespace', async () => {
+    const options = { ...cluster, namespace: 'stage/', name: 'raw' }
+    const db = await open({ ...cluster, namespace: 'stage//skydns/local/skydns/raw/' })
+    await db.put('Büro:80', '{"host":"h","port":1}')
+    await db.put('b', '{"host":"h","port":2}')
+    await db.put('b.disabled', '{"host":"h","port":3}')
+    await disableService({ ...options, id: 'büro:80' })
+    expect(await codeOf(disableService({ ...options, id: 'b' }))).toBe('ERR_CONFLICT')
+    const watch = watchService(options)
+    expect(portsOf((await watch.next()).value ?? [])).toEqual([2, 3])
+    await watch.return()
+  })
+})
+
+describe('the last healthy instance', () => {
+  test('is disabled only by force', async () => {
+    await register('last', 1)
+    await registerFailing('last', 2)
+    await register('below.last', 3)
+    const warning = 'last/1 is the last healthy instance of last'
+    const refused = await quorate('service', 'disable', 'last/1')
+    expect(refused.code).toBe(1)
+    expect(refused.stderr).toContain(`${warning}; to disable it anyway, pass --force`)
+    expect(await codeOf(disableService({ ...cluster, name: 'last', id: '1' }))).toBe('ERR_REFUSED')
+    await expectEverywhere('last', [1, 3])
+    const forced = await quorate('service', 'disable', 'last/1', '--force')
+    expect(forced).toMatchObject({ code: 0, stderr: `quorate: warning: ${warning}\n` })
+    await expectEverywhere('last', [3])
+  })
+
+  test('stays when two callers disable the last two at once', async () => {
+    for (const port of [1, 2]) await register('pair', port)
+    const { kv } = operator(cluster)
+    const overtaken: typeof kv = {
+      ...kv,
+      txn: async (request) => {
+        await disableService({ ...cluster, name: 'pair', id: '2' })
+        return kv.txn(request)
+      },
+    }
+    const rotation = new Rotation(overtaken, { service: 'pair', id: '1', zone: 'skydns.local' })
+    const disabling = { by: '', reason: '', isForced: false, forceHint: '' }
+    await expect(rotation.disable(disabling)).rejects.toThrow('the last healthy instance')
+    await expectEverywhere('pair', [1])
+  })
+})
+
+test('write access to a service’s folder is what disabling needs, and the mark names the user', async () => {
+  for (const name of ['own', 'other']) await register(name, 1)
+  for (const line of [
+    'user add root:pw',
+    'user grant-role root root',
+    'user add team:pw',
+    'role add team',
+    'role grant-permission team readwrite /skydns/local/skydns/own/ --prefix',
+    'role grant-permission team read /skydns/local/skydns/other/ --prefix',
+    'user grant-role team team',
+    'auth enable',
+  ]) {
+    expect((await quorate(...line.split(' '))).code, line).toBe(0)
+  }
+  onTestFinished(async () => void (await quorate('auth', 'disable', '--user=root:pw')))
+  const team = { ...cluster, user: { name: 'team', password: 'pw' }, id: '1', force: true }
+  expect(await codeOf(disableService({ ...team, name: 'other' }))).toBe('ERR_DENIED')
+  await disableService({ ...team, name: 'own' })
+  const { stderr } = await quorate('service', 'list', 'own', '--user=team:pw')
+  expect(stderr).toContain('disabled by team since')
+})
