@@ -3,6 +3,7 @@
 import { ROOT_CONTEXT, trace, TraceFlags, type Context } from '@opentelemetry/api'
 import { parseTraceParent, TraceState } from '@opentelemetry/core'
 import type { Clock, Random } from '../base/ports.ts'
+import { TokenBucket } from '../base/token-bucket.ts'
 import type { CallContext } from '../rpc/engine.ts'
 import { BEHIND } from './span-queue.ts'
 
@@ -23,12 +24,13 @@ export interface SamplerPorts {
 export class CallSampler {
   readonly #ratePerMillion: number
   readonly #ports: SamplerPorts
-  #tokens = BURST_TRACES
-  #filledMs = 0
+  readonly #bucket: TokenBucket
 
   constructor(ratePerMillion: number, ports: SamplerPorts) {
     this.#ratePerMillion = ratePerMillion
     this.#ports = ports
+    const rate = { burst: BURST_TRACES, perSecond: TRACES_PER_SECOND }
+    this.#bucket = new TokenBucket(rate, () => ports.clock.nowMs())
   }
 
   /** Returns the parent for the call's span, or undefined if the call is not to be traced. */
@@ -47,14 +49,9 @@ export class CallSampler {
 
   /** Counts a call, or a message of a traced stream, against the limits. */
   admit(): boolean {
-    const { clock, queue, onDropped } = this.#ports
-    const nowMs = clock.nowMs()
-    const earned = ((nowMs - this.#filledMs) * TRACES_PER_SECOND) / 1000
-    this.#tokens = Math.min(this.#tokens + earned, BURST_TRACES)
-    this.#filledMs = nowMs
-    const isAdmitted = this.#tokens >= 1 && !queue.isFull
-    if (isAdmitted) this.#tokens--
-    else onDropped(queue.isFull ? BEHIND : TOO_MANY)
+    const { queue, onDropped } = this.#ports
+    const isAdmitted = !queue.isFull && this.#bucket.take()
+    if (!isAdmitted) onDropped(queue.isFull ? BEHIND : TOO_MANY)
     return isAdmitted
   }
 }

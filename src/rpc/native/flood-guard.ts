@@ -7,10 +7,10 @@
  * client that empties one is disconnected.
  */
 
-interface Budget {
+import { TokenBucket, type Rate } from '../../base/token-bucket.ts'
+
+interface Budget extends Rate {
   readonly perResponseFrame: number
-  readonly burst: number
-  readonly perSecond: number
 }
 
 const BUDGETS = {
@@ -33,8 +33,7 @@ export type FloodKind = keyof typeof BUDGETS
 interface Bucket {
   /** Frames that were covered by responses. */
   covered: number
-  tokens: number
-  filledMs: number
+  readonly tokens: TokenBucket
 }
 
 export class FloodGuard {
@@ -53,29 +52,15 @@ export class FloodGuard {
       bucket.covered++
       return true
     }
-    if (bucket.tokens < 1) fill(bucket, budget, this.#nowMs())
-    if (bucket.tokens < 1) return false
-    bucket.tokens--
-    return true
-  }
-
-  /** Allows one extra frame that the server itself caused. */
-  excuse(kind: FloodKind): void {
-    this.#bucketOf(kind).covered--
+    return bucket.tokens.take()
   }
 
   #bucketOf(kind: FloodKind): Bucket {
     let bucket = this.#buckets.get(kind)
     if (bucket === undefined) {
-      bucket = { covered: 0, tokens: BUDGETS[kind].burst, filledMs: this.#nowMs() }
+      bucket = { covered: 0, tokens: new TokenBucket(BUDGETS[kind], this.#nowMs) }
       this.#buckets.set(kind, bucket)
     }
     return bucket
   }
-}
-
-function fill(bucket: Bucket, budget: Budget, nowMs: number): void {
-  const gained = ((nowMs - bucket.filledMs) / 1000) * budget.perSecond
-  bucket.tokens = Math.min(budget.burst, bucket.tokens + gained)
-  bucket.filledMs = nowMs
 }
