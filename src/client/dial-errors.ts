@@ -19,6 +19,14 @@ function settingNames(flagNames: DialOptions['flagNames'] = GLOBAL_FLAGS): Setti
   if (flagNames === 'library') {
     return { ca: 'tls.ca', cert: 'tls.cert', key: 'tls.key' }
   }
+  if (flagNames === 'collector') {
+    const start = 'OTEL_EXPORTER_OTLP_'
+    return {
+      ca: `${start}CERTIFICATE`,
+      cert: `${start}CLIENT_CERTIFICATE`,
+      key: `${start}CLIENT_KEY`,
+    }
+  }
   const { prefix } = flagNames
   return { ca: `${prefix}cacert`, cert: `${prefix}cert`, key: `${prefix}key` }
 }
@@ -32,7 +40,7 @@ export class DialError extends Error {
     const advice =
       typeof flagNames === 'string' ? ' at the endpoints' : `; name one with ${flagNames.endpoints}`
     // A member that refuses a connection has answered, and the endpoints are right.
-    const isWhole = flagNames === 'check' || reason.includes(REFUSED)
+    const isWhole = flagNames === 'check' || flagNames === 'collector' || reason.includes(REFUSED)
     super(isWhole ? reason : `no server answers${advice} (${reason})`)
     this.reason = reason
   }

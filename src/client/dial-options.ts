@@ -17,8 +17,8 @@ export interface DialOptions {
   readonly windowBytes?: number
   /** Replaces the socket, for a server in the same process. */
   readonly connection?: () => Duplex
-  /** Defaults to the global flags of the commands. A library has options instead, and a health check has neither. */
-  readonly flagNames?: FlagNames | 'library' | 'check'
+  /** Defaults to the global flags of the commands. A library has options instead, a collector of traces has variables, and a health check has none of these. */
+  readonly flagNames?: FlagNames | 'library' | 'collector' | 'check'
 }
 
 /** The names of the flags that error messages tell the user to check. */

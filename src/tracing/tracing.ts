@@ -4,22 +4,19 @@
  *     call ─► sampler ─► trace ─► OpenTelemetry's SDK ─► queue ─► OTLP over gRPC
  */
 
-import { ProtobufTraceSerializer } from '@opentelemetry/otlp-transformer'
-import { resourceFromAttributes } from '@opentelemetry/resources'
+import { detectResources, envDetector, resourceFromAttributes } from '@opentelemetry/resources'
 import { TracerProvider } from '@opentelemetry/sdk-trace'
 import type { ServerUrl } from '../base/address.ts'
 import { CountedWarnings } from '../base/counted-warnings.ts'
 import type { Clock, Logger, Random } from '../base/ports.ts'
-import { EtcdClient } from '../client/etcd-client.ts'
-import { SINGLE_ATTEMPT } from '../client/retry-policy.ts'
+import { reasonOf } from '../base/reason.ts'
 import type { TracingSettings } from '../config/tracing-settings.ts'
 import type { Method } from '../rpc/engine.ts'
 import { CallSampler } from './call-sampler.ts'
+import { senderTo } from './collector.ts'
 import { SpanQueue, type ExportPorts } from './span-queue.ts'
 import { tracedMethod } from './traced-method.ts'
 
-const EXPORT_PATH = '/opentelemetry.proto.collector.trace.v1.TraceService/Export'
-const EXPORT_TIMEOUT_MS = 30_000
 const WARNING_INTERVAL_MS = 60_000
 
 export interface TracingPorts {
@@ -29,40 +26,45 @@ export interface TracingPorts {
   readonly url: ServerUrl | undefined
 }
 
-export function withTracing(
+/** Returns a function that adds tracing to methods, or undefined if spans cannot be sent. */
+export async function startTracing(
+  settings: TracingSettings,
+  ports: TracingPorts,
+): Promise<((methods: readonly Method[]) => Method[]) | undefined> {
+  const { logger } = ports
+  try {
+    const send = await senderTo(settings.address, logger)
+    logger.info('tracing is on', { collector: settings.address })
+    return (methods) => withTracing(methods, send, settings, ports)
+  } catch (error) {
+    logger.warn('tracing is off, because a TLS file in OTEL_EXPORTER_OTLP_* cannot be used', {
+      reason: reasonOf(error),
+    })
+    return undefined
+  }
+}
+
+function withTracing(
   methods: readonly Method[],
+  send: ExportPorts['send'],
   { address, serviceName, instanceId, ratePerMillion }: TracingSettings,
   { clock, random, logger, url }: TracingPorts,
 ): Method[] {
   const warnings = new CountedWarnings(logger, clock, WARNING_INTERVAL_MS)
   const onDropped = (reason: string): void =>
     warnings.warn('traces', 'traces were dropped', { collector: address, reason })
-  const queue = new SpanQueue({ send: senderTo(address), onDropped })
-  const resource = resourceFromAttributes({
+  const queue = new SpanQueue({ send, onDropped })
+  const own = resourceFromAttributes({
     'service.name': serviceName,
     ...(instanceId !== '' && { 'service.instance.id': instanceId }),
   })
+  // As in etcd, the flags override OTEL_RESOURCE_ATTRIBUTES and OTEL_SERVICE_NAME.
+  const resource = detectResources({ detectors: [envDetector] }).merge(own)
   const tracer = new TracerProvider({ resource, spanProcessors: [queue] }).getTracer('quorate')
   const sampler = new CallSampler(ratePerMillion, { clock, random, queue, onDropped })
   const serverAttributes = { 'server.address': url?.path ?? url?.host, 'server.port': url?.port }
   const ports = { tracer, clock, originMs, serverAttributes }
   return methods.map((method) => tracedMethod(method, sampler, ports))
-}
-
-/** Uses our own gRPC client, because the SDK's exporter would load grpc-js. */
-function senderTo(address: string): ExportPorts['send'] {
-  const client = new EtcdClient({
-    endpoints: [address],
-    tls: undefined,
-    user: undefined,
-    dialTimeoutMs: EXPORT_TIMEOUT_MS,
-    callTimeoutMs: EXPORT_TIMEOUT_MS,
-    flagNames: 'library',
-  })
-  return (spans) => {
-    const request = ProtobufTraceSerializer.serializeRequest(spans) ?? new Uint8Array()
-    return client.call(EXPORT_PATH, request, SINGLE_ATTEMPT)
-  }
 }
 
 /** `Date.now` is too coarse for a span, so it counts only if the system's clock has been set. */

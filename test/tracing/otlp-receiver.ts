@@ -44,11 +44,14 @@ export class OtlpReceiver {
   /** While it is true, requests get no response. */
   hangs = false
   address = ''
+  /** The headers of the latest request. */
+  headers: Message = {}
   readonly #server = new grpc.Server()
 
-  async listen(): Promise<this> {
+  async listen(credentials = grpc.ServerCredentials.createInsecure()): Promise<this> {
     const same = (bytes: Buffer): Buffer => bytes
-    const receive: grpc.handleUnaryCall<Buffer, Buffer> = ({ request }, respond) => {
+    const receive: grpc.handleUnaryCall<Buffer, Buffer> = ({ request, metadata }, respond) => {
+      this.headers = metadata.getMap()
       this.requests.push(request)
       this.spans.push(...spansIn(request))
       if (!this.hangs) respond(null, Buffer.alloc(0))
@@ -56,7 +59,7 @@ export class OtlpReceiver {
     const path = '/opentelemetry.proto.collector.trace.v1.TraceService/Export'
     this.#server.register(path, receive, same, same, 'unary')
     const bind = promisify(this.#server.bindAsync.bind(this.#server))
-    const bound = await bind('127.0.0.1:0', grpc.ServerCredentials.createInsecure())
+    const bound = await bind('127.0.0.1:0', credentials)
     this.address = `127.0.0.1:${bound}`
     return this
   }

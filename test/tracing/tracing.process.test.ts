@@ -1,5 +1,7 @@
 import { randomBytes } from 'node:crypto'
+import { ServerCredentials } from '@grpc/grpc-js'
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest'
+import { CertificateFolder } from '../support/certificates.ts'
 import { GrpcClient } from '../support/clients/grpc-client.ts'
 import { TestBed, type RunningServer } from '../support/processes/test-bed.ts'
 import { findEtcd, isMissing, need, programOf, suiteName } from '../support/programs/programs.ts'
@@ -20,8 +22,8 @@ function flagsFor({ address }: OtlpReceiver, ...more: string[]): string[] {
   return ['--enable-distributed-tracing', `--distributed-tracing-address=${address}`, ...more]
 }
 
-async function newReceiver(): Promise<OtlpReceiver> {
-  const receiver = await new OtlpReceiver().listen()
+async function newReceiver(credentials?: ServerCredentials): Promise<OtlpReceiver> {
+  const receiver = await new OtlpReceiver().listen(credentials)
   onTestFinished(() => receiver.close())
   return receiver
 }
@@ -110,8 +112,57 @@ test('a member with a hung collector serves every call, logs its drops, and stop
   }
   await server.child.waitForOutput(/traces were dropped/)
   expect(await server.stop()).toMatchObject({ code: 0 })
+  expect(server.child.output).not.toContain('ignoring')
   // A test cannot last for as many minutes.
   expect(server.child.output.match(/traces were dropped/g)?.length).toBeLessThan(10)
+})
+
+describe('OpenTelemetry’s variables', () => {
+  const files = new CertificateFolder()
+  afterAll(() => files.remove())
+  const TLS = {
+    OTEL_EXPORTER_OTLP_CERTIFICATE: files.caFile,
+    OTEL_EXPORTER_OTLP_TRACES_CLIENT_CERTIFICATE: files.certFile,
+    OTEL_EXPORTER_OTLP_CLIENT_KEY: files.keyFile,
+  }
+
+  /** It wants a client certificate. */
+  function newSecureReceiver(): Promise<OtlpReceiver> {
+    const { authority, server } = files
+    const own = { cert_chain: Buffer.from(server.cert), private_key: Buffer.from(server.key) }
+    return newReceiver(ServerCredentials.createSsl(Buffer.from(authority.cert), [own], true))
+  }
+
+  test('set TLS, headers and attributes, but not the address', async () => {
+    const [receiver, other] = [await newSecureReceiver(), await newSecureReceiver()]
+    const env = {
+      ...TLS,
+      OTEL_EXPORTER_OTLP_ENDPOINT: `https://${other.address}`,
+      OTEL_EXPORTER_OTLP_HEADERS: 'Authorization=Bearer%20secret,team=a',
+      OTEL_EXPORTER_OTLP_TRACES_HEADERS: 'team=b',
+      OTEL_RESOURCE_ATTRIBUTES: 'region=eu,service.name=other',
+    }
+    const server = await bed.startQuorate({ args: flagsFor(receiver), env })
+    const { id, traceparent } = newParent()
+    await connect(server).ok('KV.Put', { key }, { metadata: { traceparent } })
+    const [span] = await receiver.trace(id)
+    expect(span?.resource).toEqual({ region: 'eu', 'service.name': 'etcd' })
+    expect(receiver.headers).toMatchObject({ authorization: 'Bearer secret', team: 'b' })
+    expect(other.requests).toEqual([])
+    expect(server.child.output).toContain('ignoring OTEL_EXPORTER_OTLP_ENDPOINT')
+    expect(server.child.output).toContain('tracing is on')
+    expect(server.child.output).not.toContain('secret')
+  })
+
+  test.each([
+    ['a missing CA', { OTEL_EXPORTER_OTLP_CERTIFICATE: `${files.caFile}.missing` }],
+    ['a key that is none', { ...TLS, OTEL_EXPORTER_OTLP_CLIENT_KEY: files.caFile }],
+  ])('%s turns tracing off, and the member serves', async (_, env) => {
+    const server = await bed.startQuorate({ args: flagsFor(await newReceiver(), ALL), env })
+    await connect(server).ok('KV.Put', { key })
+    expect(server.child.output).toContain('tracing is off')
+    expect(server.child.output).not.toContain('tracing is on')
+  })
 })
 
 describe.skipIf(isMissing(isRecent))(suiteName('beside etcd', isRecent), () => {

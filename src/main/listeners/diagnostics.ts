@@ -9,7 +9,7 @@ import type { MemberServer } from '../../server/server.ts'
 import type { Surroundings } from '../surroundings.ts'
 
 export interface Diagnostics {
-  traced?: (methods: readonly Method[]) => Method[]
+  traced?: ((methods: readonly Method[]) => Method[]) | undefined
   profiles?: (server: MemberServer, calls: LocalKeys) => ProfileRoutes
 }
 
@@ -24,14 +24,15 @@ export async function loadDiagnostics(
     return loaded
   }
   if (tracing !== undefined) {
-    const { withTracing } = await import('../../tracing/tracing.ts')
-    loaded.traced = (methods) => withTracing(methods, tracing, { clock, random, logger, url })
+    const { startTracing } = await import('../../tracing/tracing.ts')
+    loaded.traced = await startTracing(tracing, { clock, random, logger, url })
   }
   if (enablePprof) {
     const { V8Profiler } = await import('../../profiling/v8-profiler.ts')
     const { ProfileRoutes: Routes } = await import('../../profiling/profile-routes.ts')
     const parts = { profiler: await V8Profiler.start(), electionTimeoutMs, logger }
     loaded.profiles = (server, calls) => new Routes({ ...parts, server, calls })
+    logger.info('profiling is on', { path: '/debug/pprof/' })
   }
   return loaded
 }

@@ -1,0 +1,62 @@
+/**
+ * The connection to the collector. OpenTelemetry's code reads the OTEL_EXPORTER_OTLP_* variables,
+ * but our own gRPC client sends the spans, because the SDK's exporter would load grpc-js. The
+ * reader is that of the HTTP exporter, which has the same variables and needs no grpc-js either.
+ */
+
+import type { AgentOptions } from 'node:https'
+import { diag, DiagLogLevel } from '@opentelemetry/api'
+import { convertLegacyHttpOptions } from '@opentelemetry/otlp-exporter-base/node-http'
+import { ProtobufTraceSerializer } from '@opentelemetry/otlp-transformer'
+import type { Logger } from '../base/ports.ts'
+import { optionsOfAddress } from '../client/address-options.ts'
+import { EtcdClient } from '../client/etcd-client.ts'
+import { LONGEST_TIMER_MS } from '../client/locks/alarm-clock.ts'
+import type { ExportPorts } from './span-queue.ts'
+
+const EXPORT_PATH = '/opentelemetry.proto.collector.trace.v1.TraceService/Export'
+
+/** The reader returns this address if no variable has one. */
+const DEFAULT_URL = 'http://localhost:4318/'
+/** The reader only warns about a file that it cannot read, and we would then send without TLS. */
+const UNREADABLE_FILE = /^Failed to read/
+
+/** Connects with the first export. Throws if a TLS file is unreadable or invalid. */
+export async function senderTo(address: string, logger: Logger): Promise<ExportPorts['send']> {
+  const { headers, agentFactory, timeoutMillis } = readVariables(logger)
+  const agent: object = await agentFactory('https:')
+  const { ca, cert, key } = (agent as { readonly options: AgentOptions }).options
+  // As in etcd, any of the files turns TLS on.
+  const tls = (ca ?? cert ?? key) === undefined ? undefined : { ca, cert, key }
+  const timeoutMs = Math.min(Math.ceil(timeoutMillis), LONGEST_TIMER_MS)
+  const client = new EtcdClient({
+    ...optionsOfAddress({ endpoints: [address], tls }),
+    dialTimeoutMs: timeoutMs,
+    flagNames: 'collector',
+  })
+  const metadata = await headers()
+  return async (spans) => {
+    const request = ProtobufTraceSerializer.serializeRequest(spans) ?? new Uint8Array()
+    return (await client.open(EXPORT_PATH, timeoutMs, metadata)).exchange(request)
+  }
+}
+
+function readVariables(logger: Logger): ReturnType<typeof convertLegacyHttpOptions> {
+  const problems: string[] = []
+  const note = (text: string): void => void problems.push(text)
+  diag.setLogger(
+    { error: note, warn: note, info: note, debug: note, verbose: note },
+    DiagLogLevel.WARN,
+  )
+  const configuration = convertLegacyHttpOptions({}, 'TRACES', '', {})
+  diag.disable()
+  for (const problem of problems) {
+    if (UNREADABLE_FILE.test(problem)) throw new Error(problem)
+    logger.warn('ignoring an OpenTelemetry variable', { problem })
+  }
+  // As in etcd, only the flag names the collector. A variable may be meant for another program.
+  if (configuration.url !== DEFAULT_URL) {
+    logger.warn('ignoring OTEL_EXPORTER_OTLP_ENDPOINT; use --distributed-tracing-address')
+  }
+  return configuration
+}
