@@ -24,6 +24,7 @@ import { basename, join, relative } from 'node:path'
 import { rolldown } from 'rolldown'
 import { writeClientPackage } from './client-package.mjs'
 import { bundleConsole } from './console.mjs'
+import { functionTable } from './function-table.mjs'
 import { writeInventory } from './sbom.mjs'
 import { ROOT } from './setup.mjs'
 import { writeTypes } from './types.mjs'
@@ -57,6 +58,14 @@ const CHUNKS = [
   { name: 'client', test: /\/src\/client\/(etcd-client|no-room)\.ts$/ },
   { name: 'cli', test: /\/src\/cli\/(dispatch|actions\/keys)\.ts$/ },
   { name: 'aws-sdk', test: /\/node_modules\/@(aws|aws-sdk|smithy)\// },
+]
+/** js-yaml defines all its schemas when it loads. The client's bundle drops the unused ones. */
+const YAML_DEFINITIONS = [
+  'defineScalarTag',
+  'defineSequenceTag',
+  'defineMappingTag',
+  'Schema',
+  'YAML11_SCHEMA',
 ]
 
 const parts = process.argv.slice(2)
@@ -124,8 +133,12 @@ async function bundle() {
     },
   })
   await program.close()
-  for (const { type, fileName, code } of output) {
-    if (type === 'chunk') writeFileSync(join(OUTPUT, fileName), oneByteCode(code))
+  for (const chunk of output.filter(({ type }) => type === 'chunk')) {
+    const path = join(OUTPUT, chunk.fileName)
+    writeFileSync(path, oneByteCode(chunk.code))
+    if (chunk.map && chunk.fileName.startsWith('server/')) {
+      writeFileSync(`${path}.functions`, functionTable(chunk))
+    }
   }
   return [...output, ...(await bundleClient())]
 }
@@ -140,7 +153,7 @@ async function bundleClient() {
     input: 'src/client.ts',
     platform: 'node',
     // Some files that the client shares with the server import prom-client, which it does not use.
-    treeshake: { moduleSideEffects: false },
+    treeshake: { moduleSideEffects: false, manualPureFunctions: YAML_DEFINITIONS },
     plugins: [{ name: 'client-codecs', transform: smallerCodecs }],
   })
   // Short local names make it smaller, and functions and classes keep theirs for stack traces.

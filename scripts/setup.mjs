@@ -26,9 +26,15 @@ export const SERVER = join(DIST, 'server', 'index.js')
 const [MAJOR, MINOR] = process.versions.node.split('.').map(Number)
 const MAX_SHOWN_LINES = 20
 const PROGRESS_INTERVAL_MS = 5000
-const BUNDLERS = ['bundle', 'client-package', 'console', 'licenses', 'sbom', 'types'].map(
-  (name) => `scripts/${name}.mjs`,
-)
+const BUNDLERS = [
+  'bundle',
+  'client-package',
+  'console',
+  'function-table',
+  'licenses',
+  'sbom',
+  'types',
+].map((name) => `scripts/${name}.mjs`)
 const BUILD_FILES = [
   'package.json',
   'package-lock.json',

@@ -1,4 +1,4 @@
-/** Serves /debug/pprof/profile and /debug/pprof/heap. Only --enable-pprof loads this folder. */
+/** Serves CPU and heap profiles under /debug/pprof/. Only --enable-pprof loads this folder. */
 
 import { promisify } from 'node:util'
 import { gzip } from 'node:zlib'
@@ -19,6 +19,8 @@ import { failClient, reportBug } from '../rpc/client-boundary.ts'
 
 const CPU_PATH = '/debug/pprof/profile'
 const HEAP_PATH = '/debug/pprof/heap'
+/** Continuous profilers ask for the heap at this path. In Go, too, both have the same samples. */
+const ALLOCS_PATH = '/debug/pprof/allocs'
 const DEFAULT_SECONDS = 30
 /** V8 keeps every sample until the profile ends. */
 const SECONDS_MAX = 60
@@ -47,7 +49,8 @@ export interface ProfileParts {
 export class ProfileRoutes {
   readonly #parts: ProfileParts
   readonly #permission: UnaryMethod
-  #isRunning = false
+  /** A continuous profiler always has a CPU profile running, and reads the heap during it. */
+  readonly #running = new Set<'CPU' | 'heap'>()
 
   constructor(parts: ProfileParts) {
     this.#parts = parts
@@ -66,12 +69,13 @@ export class ProfileRoutes {
 
   async #answer(path: string, request: HttpRequest, response: HttpResponse): Promise<HttpReply> {
     const { server, calls, profiler } = this.#parts
-    if (path !== CPU_PATH && path !== HEAP_PATH) {
+    const isHeap = path === HEAP_PATH || path === ALLOCS_PATH
+    if (path !== CPU_PATH && !isHeap) {
       return refusal(404, `unknown profile; use ${CPU_PATH} or ${HEAP_PATH}`)
     }
     if (request.method !== 'GET') return refusal(405, 'Method Not Allowed')
     await calls.call(this.#permission, EMPTY, request, response)
-    if (path === HEAP_PATH) return this.#run(() => profiler.heap())
+    if (isHeap) return this.#run('heap', () => profiler.heap())
     const { searchParams } = readTarget(request.target)
     const seconds = Number(searchParams.get('seconds') ?? DEFAULT_SECONDS)
     if (!(seconds >= 1 && seconds <= SECONDS_MAX)) {
@@ -79,17 +83,19 @@ export class ProfileRoutes {
     }
     const isOver = (): boolean =>
       server.isDraining || response.isGone || request.input?.readableEnded === true
-    return this.#run(() => profiler.cpu(() => wait(seconds * 1000, isOver)))
+    return this.#run('CPU', () => profiler.cpu(() => wait(seconds * 1000, isOver)))
   }
 
-  async #run(profile: () => Promise<Uint8Array>): Promise<HttpReply> {
-    if (this.#isRunning) return refusal(409, 'another profile is running; retry when it has ended')
+  async #run(kind: 'CPU' | 'heap', profile: () => Promise<Uint8Array>): Promise<HttpReply> {
+    if (this.#running.has(kind)) {
+      return refusal(409, `another ${kind} profile is running; retry when it has ended`)
+    }
     if (this.#risksElection()) return refusal(503, ELECTION_RISK)
-    this.#isRunning = true
+    this.#running.add(kind)
     try {
       return { status: 200, headers: HEADERS, body: await promisify(gzip)(await profile()) }
     } finally {
-      this.#isRunning = false
+      this.#running.delete(kind)
     }
   }
 

@@ -3,6 +3,7 @@
 import { Session } from 'node:inspector/promises'
 import { getHeapStatistics } from 'node:v8'
 import { cpuPprof, heapPprof } from './pprof.ts'
+import { SourceNames } from './source-names.ts'
 
 /** Both are Go's defaults. */
 const CPU_INTERVAL_MICROS = 10_000
@@ -12,6 +13,7 @@ const PAUSE_MS_PER_MIB = 3
 
 export class V8Profiler {
   readonly #session = new Session()
+  readonly #names = new SourceNames()
 
   /** Heap profiles show only the objects that are allocated after this. */
   static async start(): Promise<V8Profiler> {
@@ -34,13 +36,14 @@ export class V8Profiler {
       await this.#session.post('Profiler.setSamplingInterval', { interval: CPU_INTERVAL_MICROS })
       await this.#session.post('Profiler.start')
       await wait()
-      return cpuPprof((await this.#session.post('Profiler.stop')).profile)
+      return await cpuPprof((await this.#session.post('Profiler.stop')).profile, this.#names)
     } finally {
       await this.#session.post('Profiler.disable')
     }
   }
 
   async heap(): Promise<Uint8Array> {
-    return heapPprof((await this.#session.post('HeapProfiler.getSamplingProfile')).profile)
+    const { profile } = await this.#session.post('HeapProfiler.getSamplingProfile')
+    return heapPprof(profile, this.#names, HEAP_INTERVAL_BYTES)
   }
 }

@@ -43,15 +43,28 @@ test.each([
   expect(await get(name, method).status).toBe(status)
 })
 
-test('runs one profile at a time, for as long as it was asked', async () => {
+test('runs one CPU profile at a time, for as long as it was asked', async () => {
   const { get, heap } = await start()
   const first = get('profile?seconds=2')
-  expect(await get('heap').status).toBe(409)
+  expect(await get('profile').status).toBe(409)
   await vi.advanceTimersByTimeAsync(1999)
   expect(heap).not.toHaveBeenCalled()
   await vi.advanceTimersByTimeAsync(1)
   expect(await first.status).toBe(200)
   expect(await get('heap').status).toBe(200)
+})
+
+test('serves one heap profile at a time, even during a CPU profile', async () => {
+  const { get, heap } = await start()
+  const cpu = get('profile?seconds=1')
+  const held = deferred<Uint8Array<ArrayBuffer>>()
+  heap.mockReturnValueOnce(held.promise)
+  const first = get('allocs')
+  expect(await get('heap').status).toBe(409)
+  held.resolve(new Uint8Array())
+  expect(await first.status).toBe(200)
+  await vi.advanceTimersByTimeAsync(1000)
+  expect(await cpu.status).toBe(200)
 })
 
 test('runs another profile after one has failed', async () => {

@@ -1,3 +1,4 @@
+import { readFileSync } from 'node:fs'
 import { gunzipSync } from 'node:zlib'
 import { Profile } from 'pprof-format'
 import { afterAll, beforeAll, expect, test } from 'vitest'
@@ -31,17 +32,44 @@ async function addKeys(): Promise<void> {
     await client.ok('KV.Txn', { success: Array.from({ length: 100 }, put) })
 }
 
-test.each([
-  ['profile?seconds=1', 'cpu'],
-  ['heap', 'inuse_space'],
-])("%s names the member's functions", async (name, type) => {
+/** Returns the profile's type as Parca and Pyroscope write it, and the names of its rows. */
+function contentsOf({ body }: { body: ArrayBuffer }) {
+  const { sampleType, periodType, location, stringTable, ...rest } = Profile.decode(
+    gunzipSync(body),
+  )
+  const text = (index: unknown): string => stringTable.strings[Number(index)]!
+  const types = [...sampleType, periodType!].flatMap(({ type, unit }) => [text(type), text(unit)])
+  // Alloy merges the stacks whose addresses are equal.
+  expect(new Set(location.map(({ address }) => address)).size).toBe(location.length)
+  return { type: types.join(':'), names: rest.function.map(({ name }) => text(name)) }
+}
+
+// Parca and Alloy ask for these two paths, each in a loop of its own.
+test('a continuous profiler gets both kinds at once, with rows that name our sources', async () => {
+  const METHOD = /^([A-Z]\w+)\.(?!constructor)(#?[a-z]\w+) (src\/[\w/-]+\.ts):(\d+)$/
   // The profilers sample, so the load continues until they have seen it.
-  const strings = await until('a function of ours', async () => {
-    const [{ body }] = await Promise.all([get(name), addKeys()])
-    const found = Profile.decode(gunzipSync(body)).stringTable.strings
-    return found.some((text) => /^apply\w* [\w-]+\.js:\d+$/.test(text)) && found
+  const profiles = await until('a method of ours in both', async () => {
+    const cpu = get('profile?seconds=1')
+    await addKeys()
+    const both = await Promise.all([cpu, get('allocs')])
+    expect(both.map(({ status }) => status)).toEqual([200, 200])
+    const contents = both.map(contentsOf)
+    return contents.every(({ names }) => names.some((name) => METHOD.test(name))) && contents
   })
-  expect(strings).toContain(type)
+  expect(profiles.map(({ type }) => type)).toEqual([
+    'cpu:nanoseconds:cpu:nanoseconds',
+    'inuse_space:bytes:space:bytes',
+  ])
+  const rows = profiles.flatMap(({ names }) => names.map((name) => METHOD.exec(name)))
+  for (const [row, owner, method, file, line] of rows.filter((one) => one !== null)) {
+    const lines = readFileSync(new URL(`../../${file}`, import.meta.url), 'utf8').split('\n')
+    expect(lines.slice(0, Number(line)).join('\n'), row).toContain(`class ${owner}`)
+    // A wrapped statement may start a few lines above its function.
+    expect(lines.slice(Math.max(0, Number(line) - 3), Number(line)).join('\n'), row).toContain(
+      method,
+    )
+  }
+  expect(server.child.output).toContain('profiling is on')
 })
 
 test('a member without the flag has no profiles', async () => {
