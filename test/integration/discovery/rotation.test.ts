@@ -106,7 +106,7 @@ describe('a disabled instance', () => {
     expect(Object.keys(await get('?name=web'))).toEqual(['revision', 'instances', 'failing'])
   })
 
-  test('is reported to running watches and to a long poll', async () => {
+  test('wakes running watches and a long poll', async () => {
     for (const port of [1, 2]) await register('db', port)
     const command = bed.spawnQuorate(['service', 'watch', 'db', '--endpoints', server.endpoint])
     await command.waitForOutput(/db\/2/)
@@ -140,7 +140,7 @@ describe('a disabled instance', () => {
     await expectEverywhere('checked', [])
   })
 
-  test('is listed after it is gone, until its mark is removed', async () => {
+  test('stays visible after it is gone, until its mark is removed', async () => {
     expect(await quorate('service', 'disable', 'next/a.b')).toMatchObject({
       code: 1,
       stderr: expect.stringContaining('next/a.b is not registered') as string,
@@ -171,7 +171,7 @@ describe('a disabled instance', () => {
 })
 
 describe('the last healthy instance', () => {
-  test('is disabled only by force', async () => {
+  test('needs --force to be disabled', async () => {
     await register('last', 1)
     await registerFailing('last', 2)
     await register('below.last', 3)

@@ -129,7 +129,7 @@ export function Instances({ instances, since, isLast }: InstancesProps): JSX.Ele
               </td>
             )}
             {hasSwitches && (
-              <td class="switch" data-label={t('enabled')}>
+              <td data-label={t('enabled')}>
                 {maySwitch(instance) && <RotationSwitch instance={instance} isLast={isLast} />}
               </td>
             )}

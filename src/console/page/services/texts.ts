@@ -39,7 +39,7 @@ export const t = translator({
     '实例继续运行，但会从 DNS 和健康实例列表中移除。即使重启，也要重新启用后才会恢复。',
   ],
   lastHealthy: [
-    'This is the last healthy instance of {service}. Clients will find none in this data centre.',
+    'This is the last healthy instance of {service}. Clients will find none in this data center.',
     '这是 {service} 最后一个健康实例。停用后，客户端在本数据中心将找不到任何实例。',
   ],
   reason: ['Reason (optional)', '原因（可选）'],
