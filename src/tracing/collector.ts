@@ -21,6 +21,9 @@ const DEFAULT_URL = 'http://localhost:4318/'
 /** The reader only warns about a file that it cannot read, and we would then send without TLS. */
 const UNREADABLE_FILE = /^Failed to read/
 
+// oxlint-disable-next-line typescript/no-deprecated -- see readVariables
+type Configuration = ReturnType<typeof convertLegacyHttpOptions>
+
 /** Connects with the first export. Throws if a TLS file is unreadable or invalid. */
 export async function senderTo(address: string, logger: Logger): Promise<ExportPorts['send']> {
   const { headers, agentFactory, timeoutMillis } = readVariables(logger)
@@ -41,13 +44,15 @@ export async function senderTo(address: string, logger: Logger): Promise<ExportP
   }
 }
 
-function readVariables(logger: Logger): ReturnType<typeof convertLegacyHttpOptions> {
+function readVariables(logger: Logger): Configuration {
   const problems: string[] = []
   const note = (text: string): void => void problems.push(text)
   diag.setLogger(
     { error: note, warn: note, info: note, debug: note, verbose: note },
     DiagLogLevel.WARN,
   )
+  // The SDK's own exporters call it, and the package exports no other reader of these variables.
+  // oxlint-disable-next-line typescript/no-deprecated
   const configuration = convertLegacyHttpOptions({}, 'TRACES', '', {})
   diag.disable()
   for (const problem of problems) {

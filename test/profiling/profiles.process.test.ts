@@ -32,16 +32,18 @@ async function addKeys(): Promise<void> {
     await client.ok('KV.Txn', { success: Array.from({ length: 100 }, put) })
 }
 
-/** Returns the profile's type as Parca and Pyroscope write it, and the names of its rows. */
+/** Returns the profile's type as Parca and Pyroscope write it, and its rows' names and addresses. */
 function contentsOf({ body }: { body: ArrayBuffer }) {
   const { sampleType, periodType, location, stringTable, ...rest } = Profile.decode(
     gunzipSync(body),
   )
   const text = (index: unknown): string => stringTable.strings[Number(index)]!
   const types = [...sampleType, periodType!].flatMap(({ type, unit }) => [text(type), text(unit)])
-  // Alloy merges the stacks whose addresses are equal.
-  expect(new Set(location.map(({ address }) => address)).size).toBe(location.length)
-  return { type: types.join(':'), names: rest.function.map(({ name }) => text(name)) }
+  return {
+    addresses: location.map(({ address }) => address),
+    type: types.join(':'),
+    names: rest.function.map(({ name }) => text(name)),
+  }
 }
 
 // Parca and Alloy ask for these two paths, each in a loop of its own.
@@ -60,6 +62,8 @@ test('a continuous profiler gets both kinds at once, with rows that name our sou
     'cpu:nanoseconds:cpu:nanoseconds',
     'inuse_space:bytes:space:bytes',
   ])
+  // Alloy merges the stacks whose addresses are equal.
+  for (const { addresses } of profiles) expect(new Set(addresses).size).toBe(addresses.length)
   const rows = profiles.flatMap(({ names }) => names.map((name) => METHOD.exec(name)))
   for (const [row, owner, method, file, line] of rows.filter((one) => one !== null)) {
     const lines = readFileSync(new URL(`../../${file}`, import.meta.url), 'utf8').split('\n')

@@ -55,7 +55,8 @@ export function ServiceList({
             </span>{' '}
             {failing.length > 0 && (
               <span class="badge bad">{t('failingCount', { count: failing.length })}</span>
-            )}{' '}
+            )}
+            {failing.length > 0 && disabled.length > 0 && ' '}
             {disabled.length > 0 && (
               <span class="badge warn">{t('disabledCount', { count: disabled.length })}</span>
             )}
