@@ -39,6 +39,8 @@ export const EXAMPLES = [
   'quorate service register --name db --port 5432 --check tcp://127.0.0.1:5432',
   'quorate service list web',
   'quorate service watch web',
+  'quorate service disable web/one --reason debugging',
+  'quorate service enable web/one',
 
   'quorate status --cluster -w table',
   'quorate health --cluster',
