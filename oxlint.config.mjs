@@ -181,6 +181,8 @@ export default {
     'import/no-self-import': 'error',
     'unicorn/no-instanceof-array': 'error',
     'unicorn/no-useless-spread': 'off',
+    // It rejects `() => void count++`, which keeps a callback from returning the number.
+    'typescript/no-meaningless-void-operator': 'off',
   },
   overrides: [
     ...LAYERS.flat().map(layerRule),
