@@ -24,7 +24,7 @@ import { STATUS } from '../../rpc/status.ts'
 import { activeAlarms, alarmName } from '../actions/maintenance.ts'
 import { textOfKey } from '../raw-text.ts'
 import { readCertificates, usesTls } from './certificates.ts'
-import { metricFacts } from './metric-facts.ts'
+import { metricFacts } from '../../client/diagnosis/metric-facts.ts'
 import { withMove } from './peer-urls.ts'
 import { readShortages } from './shortages.ts'
 

@@ -1,7 +1,7 @@
 /** Picks the doctor's facts from a page of Prometheus metrics. */
 
-import { SLOW_SYNC_MS, type MetricFacts } from '../../client/diagnosis/facts.ts'
-import { followerFacts, memberIdIn, peerFacts } from '../../client/diagnosis/peer-metrics.ts'
+import { SLOW_SYNC_MS, type MetricFacts } from './facts.ts'
+import { followerFacts, memberIdIn, peerFacts } from './peer-metrics.ts'
 
 const SYNCS = 'etcd_disk_wal_fsync_duration_seconds'
 const PEER_URLS = /^quorate_peer_url_info\{url="([^"]+)"\}/gm
