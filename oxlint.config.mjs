@@ -45,7 +45,7 @@ const draw = (layers) => layers.map((layer) => layer.join(' | ')).join(' <- ')
 const ORDER = `Imports run one way: ${draw(LAYERS)}.`
 const SERVER_ORDER = `${ORDER} Inside src/server: ${draw(SERVER_LAYERS)}.`
 const BROWSER =
-  'src/console/page runs in a browser: it calls the server and imports only src/transfer, amounts.ts and peer-metrics.ts.'
+  'src/console/page runs in a browser: it calls the server and imports only src/transfer, amounts.ts, peer-metrics.ts and thresholds.ts.'
 
 /** Globals that pure code must not use, grouped by reason. */
 const IMPURE_GLOBALS = {
@@ -202,6 +202,7 @@ export default {
           '!**/base/amounts.ts',
           '!**/diagnosis/',
           '!**/diagnosis/peer-metrics.ts',
+          '!**/diagnosis/thresholds.ts',
         ],
         BROWSER,
       ),

@@ -1,5 +1,6 @@
 # Alerts for Prometheus (rule_files). They expect one scrape job per cluster, with "quorate" in its
 # name and every member as a target. "runbook" names the section of the manual that says what to do.
+# The thresholds are those of "quorate doctor" and the console.
 
 groups:
   - name: quorate
@@ -65,7 +66,7 @@ groups:
       - alert: QuorateMemberBehind
         expr: >-
           avg by (job, server_id, name) (avg_over_time(quorate_follower_gaining[5m]))
-          and on (job, server_id) quorate_follower_behind_seconds > 10
+          and on (job, server_id) quorate_follower_behind_seconds >= 10
         for: 5m
         labels: { severity: warning }
         annotations:
@@ -115,21 +116,22 @@ groups:
           summary: '{{ $labels.instance }} cannot load the TLS files of its {{ $labels.port }} port, and uses earlier ones'
           runbook: docs/outages.md#expired-certificates
 
-      # A CPU limit also delays syncs and round trips.
       - alert: QuorateSlowDisk
         expr: >-
-          histogram_quantile(0.99, rate(etcd_disk_wal_fsync_duration_seconds_bucket[5m])) > 0.1
-          unless on (job, instance) max_over_time(quorate_cpu_throttled_ratio[5m]) >= 0.25
+          quorate_disk_recent_slow_syncs{job=~".*quorate.*"} >= 5
+          and quorate_disk_recent_slow_syncs > 0.01 * quorate_disk_recent_syncs
         for: 10m
         labels: { severity: warning }
         annotations:
-          summary: 'the disk of {{ $labels.instance }} takes {{ $value | humanizeDuration }} for a sync'
+          summary: 'the disk of {{ $labels.instance }} took over 128 ms for {{ $value }} syncs in 5 minutes'
           runbook: docs/outages.md#the-cluster-is-slow
 
+      # A member that lacks CPU time also answers late.
       - alert: QuorateSlowNetwork
         expr: >-
-          histogram_quantile(0.99, rate(etcd_network_peer_round_trip_time_seconds_bucket[5m])) > 0.15
-          unless on (job) max_over_time(quorate_cpu_throttled_ratio[5m]) >= 0.25
+          quorate_peer_round_trip_seconds{job=~".*quorate.*"}
+          > on (job, instance) group_left quorate_peer_round_trip_limit_seconds
+          unless on (job) (quorate_cpu_throttled_ratio >= 0.25 or quorate_stalled_ratio >= 0.5)
         for: 10m
         labels: { severity: warning }
         annotations:
@@ -145,7 +147,15 @@ groups:
           runbook: docs/outages.md#the-quota-is-full
 
       - alert: QuorateSpaceLow
-        expr: etcd_mvcc_db_total_size_in_use_in_bytes / (etcd_server_quota_backend_bytes > 0) > 0.9
+        expr: etcd_mvcc_db_total_size_in_use_in_bytes / (etcd_server_quota_backend_bytes > 0) >= 0.8
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: '{{ $labels.instance }} has used {{ $value | humanizePercentage }} of its quota'
+          runbook: docs/outages.md#the-quota-is-full
+
+      - alert: QuorateSpaceLow
+        expr: etcd_mvcc_db_total_size_in_use_in_bytes / (etcd_server_quota_backend_bytes > 0) >= 0.95
         for: 10m
         labels: { severity: critical }
         annotations:
@@ -153,7 +163,15 @@ groups:
           runbook: docs/outages.md#the-quota-is-full
 
       - alert: QuorateKeyMemoryLow
-        expr: quorate_key_memory_bytes / quorate_key_memory_limit_bytes > 0.8
+        expr: quorate_key_memory_bytes / quorate_key_memory_limit_bytes >= 0.8
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: '{{ $labels.instance }} has used {{ $value | humanizePercentage }} of its memory for keys and leases'
+          runbook: docs/outages.md#keys-fill-the-memory
+
+      - alert: QuorateKeyMemoryLow
+        expr: quorate_key_memory_bytes / quorate_key_memory_limit_bytes >= 0.95
         for: 10m
         labels: { severity: critical }
         annotations:
@@ -178,14 +196,22 @@ groups:
           summary: '{{ $labels.instance }} is short of memory, and refuses clients that grow'
           runbook: docs/outages.md#a-member-runs-out-of-memory
 
+      - alert: QuorateClientLeak
+        expr: quantile_over_time(0.5, quorate_client_shortage[5m]) == 1
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: '{{ $labels.instance }} is short of {{ $labels.resource }}, and one client holds most; "quorate doctor" names it'
+          runbook: docs/outages.md#the-cluster-is-slow
+
       - alert: QuorateOverloaded
         expr: >-
-          nodejs_eventloop_lag_p99_seconds > 0.1 and on (job, instance) etcd_server_id
+          quorate_stalled_ratio{job=~".*quorate.*"} >= 0.5
           unless on (job, instance) quorate_cpu_throttled_ratio >= 0.25
         for: 5m
         labels: { severity: warning }
         annotations:
-          summary: '{{ $labels.instance }} needs more CPU time than one core has'
+          summary: '{{ $labels.instance }} stalls in {{ $value | humanizePercentage }} of its seconds, for lack of CPU time'
           runbook: docs/outages.md#the-cluster-is-slow
 
       - alert: QuorateOpenFiles
@@ -197,7 +223,9 @@ groups:
           runbook: docs/outages.md#the-cluster-is-slow
 
       - alert: QuorateConnectionsRefused
-        expr: increase(quorate_connections_closed_total{job=~".*quorate.*", limit=~"(max|peer)-connections"}[10m]) > 0
+        expr: >-
+          label_replace(quorate_recent_refused_connections{job=~".*quorate.*"} > 0, "limit", "max-connections", "", "")
+          or increase(quorate_connections_closed_total{job=~".*quorate.*", limit="peer-connections"}[5m]) > 0
         labels: { severity: warning }
         annotations:
           summary: '{{ $labels.instance }} refuses connections at its limit {{ $labels.limit }}'

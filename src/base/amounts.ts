@@ -1,6 +1,7 @@
 /** Formats counts, sizes and durations for people. */
 
 const UNITS = ['B', 'kB', 'MB', 'GB', 'TB', 'PB']
+const BINARY_UNITS = ['B', 'KiB', 'MiB', 'GiB', 'TiB', 'PiB']
 
 /** Uses powers of 1,000 and at least two digits: 1.5 kB, 20 kB. */
 export function sizeText(bytes: number): string {
@@ -9,6 +10,13 @@ export function sizeText(bytes: number): string {
   const value = Math.round((bytes / 1000 ** power) * 10) / 10
   const whole = value % 1 === 0.5 ? 2 * Math.round(value / 2) : Math.round(value)
   return `${power > 0 && value < 10 ? value.toFixed(1) : whole} ${UNITS[power]}`
+}
+
+/** Uses powers of 1,024, as a member's limits do in its flags and its log: 1.5 GiB, 512 MiB. */
+export function binarySizeText(bytes: number): string {
+  const power = Math.floor(Math.log2(Math.max(bytes, 1)) / 10)
+  const value = bytes / 1024 ** power
+  return `${value < 10 ? Number(value.toFixed(2)) : Math.round(value)} ${BINARY_UNITS[power]}`
 }
 
 /** `1 key`, `2 keys`. */

@@ -285,12 +285,20 @@ export interface Second {
 export interface MemoryResponse {
   readonly time: number
   /** By id. A member is absent if it does not respond, or runs release 0.9.0 or an older one. */
-  readonly members: Readonly<Record<string, MemberMemory | undefined>>
+  readonly members: Readonly<Record<string, RecordedMemory | undefined>>
+}
+
+export interface RecordedMemory extends MemberMemory {
+  /** The last five minutes, oldest first. Empty unless the request has `withHistory`. */
+  readonly history: readonly MemberMemory[]
 }
 
 export interface MemberMemory {
+  /** The time since it was measured. */
+  readonly ageMs: number
   readonly limitBytes: number
   readonly usedBytes: number
+  readonly programBytes: number
   readonly keyBytes: number
   readonly clientBytes: number
   readonly cacheBytes: number
@@ -299,6 +307,7 @@ export interface MemberMemory {
 
 /** The results of the checks of `quorate doctor`. Their sentences are English. */
 export interface DiagnosisResponse {
+  readonly health: 'healthy' | 'unknown' | Finding['severity']
   /** Critical findings come first. */
   readonly findings: readonly Finding[]
   readonly unchecked: readonly {
@@ -319,12 +328,14 @@ export interface DiagnosisResponse {
 export interface Finding {
   readonly check:
     | ('reachability' | 'identity' | 'leader' | 'voters' | 'lag' | 'versions' | 'standby')
-    | ('files' | 'cpu' | 'space')
+    | ('files' | 'cpu' | 'space' | 'network')
     | ('alarms' | 'quota' | 'folders' | 'compaction' | 'disk' | 'jobs' | 'schemas')
     | ('clients' | 'certificates' | 'access')
   readonly severity: 'warning' | 'critical'
   readonly problem: string
   readonly advice: string
+  /** The prefix whose sizes explain the problem. Empty for all keys. */
+  readonly folder?: string
 }
 
 export interface LocksRequest {
@@ -474,14 +485,18 @@ export interface ClientFigures {
   readonly bytesPerSecond: number
 }
 
-/** The latest slow requests, newest first. */
+/** The latest slow requests of all members, newest first. */
 export interface SlowResponse {
   /** Behind a load balancer, each response may come from another member. */
   readonly memberId: string
   readonly calls: readonly SlowCall[]
+  /** The members that did not report. */
+  readonly missing: readonly string[]
 }
 
 export interface SlowCall {
+  /** The name of the member that served it. */
+  readonly member: string
   /** When it finished, as Unix time in milliseconds. */
   readonly time: number
   readonly tookMs: number

@@ -1,6 +1,7 @@
 /** Connects a member's watch of its machine to its storage, its sockets and its process. */
 
 import type { Logger } from '../base/ports.ts'
+import type { Config } from '../config/config.ts'
 import type { Transport } from '../peer/ports.ts'
 import type { OpenedStorage } from '../server/bootstrap/bootstrap.ts'
 import { CpuThrottling } from '../server/monitoring/cpu-throttling.ts'
@@ -19,8 +20,9 @@ export interface WatchedParts {
 }
 
 export function watchHost(
-  { server: { metrics }, storage: { log, paths }, peers, sockets }: WatchedParts,
+  { server: { metrics, view }, storage: { log, paths }, peers, sockets }: WatchedParts,
   { ownsProcess, clock }: Pick<Surroundings, 'ownsProcess' | 'clock'>,
+  { heartbeatIntervalMs }: Pick<Config, 'heartbeatIntervalMs'>,
   logger: Logger,
 ): void {
   const files = paths && new LostFiles(paths)
@@ -31,6 +33,13 @@ export function watchHost(
   metrics.host = new HostWatch({
     cpu: ownsProcess && process.platform === 'linux' ? new CpuThrottling() : undefined,
     syncs: () => metrics.disk.syncs,
+    refused: () => metrics.closedConnections.refused,
+    roundTripsMs: () =>
+      view.applier.membership.members.flatMap(({ id }) => {
+        const ms = view.peers.roundTripMs(id)
+        return ms === undefined ? [] : [[id, ms] as const]
+      }),
+    heartbeatIntervalMs,
     diskSpace: () => log.diskSpace(),
     lostFiles: async () => (await files?.search()) ?? [],
     tls,

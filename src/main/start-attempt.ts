@@ -230,7 +230,7 @@ export class StartAttempt {
     if (!listening.ok) return listening
     const { sockets } = listening
     this.#closers.push(() => sockets.close(0))
-    watchHost({ server, storage, peers, sockets }, this.#surroundings, log.logger('server'))
+    watchHost({ server, storage, peers, sockets }, this.#surroundings, config, log.logger('server'))
     let dns: DnsSockets | undefined
     if (config.listenDnsUrls.length > 0) {
       const { DnsSockets: Dns } = await import('./listeners/dns-sockets.ts')

@@ -267,7 +267,7 @@ export class MemberServer {
     const { clock, ageClock, pause } = this.#options
     const parts = this.#parts
     this.metrics.process?.onTick(lateMs)
-    this.metrics.host?.tick()
+    this.metrics.host?.tick(lateMs)
     for (const job of this.jobs) job.tick()
     if (pause?.allowsTick() === false) return parts.leaseLoop.skipTick(afterMs, lateMs)
     parts.consensus.tick(afterMs, lateMs)
@@ -353,7 +353,7 @@ export class MemberServer {
         compareState: (point) => stateGuard.compare(point),
         wallMs: this.#options.wallMs,
         intake: () => this.#intake(),
-        report: (request) => this.#parts.reports.own(request),
+        report: (request) => this.#parts.reports.answer(request),
         readmit: (request) => readmission.readmit(request),
       },
       () => startup.onForeign(),

@@ -38,7 +38,7 @@ describe.skipIf(isMissing(chromium))(suiteName('members in the console', chromiu
   test('the overview shows the memory of every member', async () => {
     const person = await browser.open(leaderUrl, '#overview')
     await person.page
-      .getByText(/^\d+ MB of .+ memory$/)
+      .getByText(/^\d+ MiB of .+ memory$/)
       .nth(2)
       .waitFor()
     await person.close()

@@ -159,7 +159,7 @@ describe.skipIf(isMissing(chromium))(suiteName('a tour of the console', chromium
   test('explains on the first page why writes wait', async () => {
     cluster.partition([leader], [served], [other])
     await openFirstPage()
-    await person.sees(/No leader: writes are blocked. 1 of 3 members/)
+    await person.sees(/No leader is known to .* There is no connection to/)
     await person.page.screenshot({ path: join(SCREENSHOTS, 'no-leader.png') })
     await person.isAccessible()
   })

@@ -1,7 +1,7 @@
 /** Quotas, memory, clients and slow requests in the console of one member with logins on. */
 
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
-import type { MemoryResponse } from '../../src/console/api-types.ts'
+import type { DiagnosisResponse, MemoryResponse } from '../../src/console/api-types.ts'
 import { TestBed } from '../support/processes/test-bed.ts'
 import { findChromium, isMissing, suiteName } from '../support/programs/programs.ts'
 import { base64, JsonClient } from './json-client.ts'
@@ -10,14 +10,15 @@ import { TestBrowser, type TestPage } from './test-page.ts'
 const chromium = findChromium()
 const bed = new TestBed()
 let url: string
+let root: JsonClient
 let ann: JsonClient
 
 beforeAll(async () => {
-  const limits = ['--memory-limit=500000000', '--quota-backend-bytes=1000000']
+  const limits = ['--memory-limit=512MiB', '--quota-backend-bytes=1000000']
   // Every write is slow.
   const args = [...limits, '--bcrypt-cost=4', '--warning-unary-request-duration=1us']
   url = (await bed.startQuorate({ args })).clientUrl
-  const root = new JsonClient(url)
+  root = new JsonClient(url)
   await root.put('/large', 'x'.repeat(850_000))
   await root.put('/shop/<b>/1', 'apples')
   await root.putAll([
@@ -26,6 +27,7 @@ beforeAll(async () => {
     ['quorate/quotas//vault/', '{"bytes":5000}'],
   ])
   await root.enableAuth('/shop/', '/shop0')
+  await root.logIn('root', 'root')
   ann = new JsonClient(url)
   await ann.logIn('ann', 'ann')
 })
@@ -43,13 +45,25 @@ test('a user sees only the quotas of folders that they may read as a whole', asy
 
 test("the parts of a member's memory add up to its process", async () => {
   const { members } = (await ann.call('ui/api/memory', {})) as MemoryResponse
-  const { usedBytes, keyBytes, clientBytes, cacheBytes, otherBytes } = Object.values(members)[0]!
-  expect(Math.min(keyBytes, clientBytes, otherBytes)).toBeGreaterThan(0)
-  expect(keyBytes + clientBytes + cacheBytes + otherBytes).toBe(usedBytes)
+  const { usedBytes, programBytes, keyBytes, clientBytes, cacheBytes, otherBytes } =
+    Object.values(members)[0]!
+  expect(Math.min(keyBytes, clientBytes, programBytes)).toBeGreaterThan(0)
+  expect(programBytes + keyBytes + clientBytes + cacheBytes + otherBytes).toBe(usedBytes)
+})
+
+test('a member records its memory without an open console', async () => {
+  const { members } = (await ann.call('ui/api/memory', { withHistory: true })) as MemoryResponse
+  expect(Object.values(members)[0]?.history[0]).toMatchObject({ limitBytes: 512 * 2 ** 20 })
+})
+
+test('a user who is not root learns that a folder is full, but not its name', async () => {
+  const { findings } = (await ann.call('ui/api/diagnosis', {})) as DiagnosisResponse
+  const problems = findings.filter(({ check }) => check === 'folders').map(({ problem }) => problem)
+  expect(problems).toEqual(['A folder uses 100% of its quota.'])
 })
 
 test('a finding has the same units as the rest of the overview', async () => {
-  expect(JSON.stringify(await ann.call('ui/api/diagnosis', {}))).toContain('its quota of 1.0 MB')
+  expect(JSON.stringify(await ann.call('ui/api/diagnosis', {}))).toContain('its quota of 977 KiB')
 })
 
 describe.skipIf(isMissing(chromium))(suiteName('usage in the console', chromium), () => {
@@ -87,6 +101,32 @@ describe.skipIf(isMissing(chromium))(suiteName('usage in the console', chromium)
   test('History names a quota by its folder', async () => {
     await person.goTo('#history?since=all')
     await person.link('Quota of /vault/').waitFor()
+    await person.page.locator('ins', { hasText: /^5\.0 kB$/ }).waitFor()
+  })
+
+  test('the bar shows the first finding, and a finding links to the sizes', async () => {
+    const { page } = person
+    await person.goTo('#overview')
+    await page
+      .locator('.status.warn', { hasText: /of its quota of 977 KiB\. 1 more problem/ })
+      .waitFor()
+    await person.isAccessible()
+    await page.locator('.finding', { hasText: 'The folder' }).getByRole('link').click()
+    await page.getByRole('row', { name: /^1 / }).waitFor()
+    expect(new URLSearchParams(new URL(page.url()).hash.slice(6)).get('folder')).toBe('/shop/<b>/')
+  })
+
+  test("a slow page of a list links to its folder, and counts only the page's keys", async () => {
+    for (const key of ['/shop/a', '/shop/b', '/shop/c']) await root.put(key, '')
+    const range = { key: base64('/shop/a\0'), range_end: base64('/shop0'), limit: 1 }
+    await ann.call('v3/kv/range', range)
+    await person.goTo('#slow?sort=took')
+    await person.field('Filter by member, client, request or key').fill('ANN range')
+    const row = person.page.getByRole('row', {
+      name: /range \/shop\/ after \/shop\/a 1 key, 1 more in the range$/,
+    })
+    expect(await row.getByRole('link').getAttribute('href')).toBe('#keys?folder=%2Fshop%2F')
+    expect(await person.page.locator('.slow tbody tr').count()).toBe(1)
   })
 
   test('a slow request shows its client and size, below a legend', async () => {
@@ -99,7 +139,7 @@ describe.skipIf(isMissing(chromium))(suiteName('usage in the console', chromium)
 
   test('Metrics charts the memory, and shows its limit', async () => {
     await person.goTo('#metrics')
-    await person.sees(/^\d+ MB of 500 MB memory$/)
+    await person.sees(/^\d+ MiB of 512 MiB memory$/)
     await person.page.locator('.memory canvas').waitFor()
   })
 

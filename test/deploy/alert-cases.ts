@@ -1,6 +1,9 @@
-/** Failures and their lookalikes as Prometheus sees them, each with exactly the alerts that fire. */
+/**
+ * Failures and their lookalikes as Prometheus sees them, each with exactly the alerts that fire. The
+ * cases on both sides of doctor's thresholds hold the alerts to the same values.
+ */
 
-import { SHORT_OF_CPU_SHARE } from '../../src/client/diagnosis/facts.ts'
+import * as doctor from '../../src/client/diagnosis/thresholds.ts'
 
 /** Values by series, in promtool's notation, with one sample a minute. */
 export type Series = Readonly<Record<string, string>>
@@ -11,6 +14,8 @@ export interface AlertCase {
   readonly series: Series
   /** Without the prefix "Quorate". */
   readonly fires: readonly string[]
+  /** If set, these are the severities of the alerts that fire. */
+  readonly severities?: readonly string[]
   /** When the alerts are read. Defaults to an hour. */
   readonly minutes?: number
 }
@@ -44,12 +49,6 @@ const neverScheduled = (...pods: number[]): Series =>
   Object.assign({}, ...pods.map((pod) => member(pod, () => '_')))
 const down = (pod: number): Series => ({ ...gone(pod), [ofPod('up', pod)]: dying })
 const noLeader = (pod: number): Series => ({ [ofPod('etcd_server_has_leader', pod)]: dying })
-
-/** All observations lie between the two bounds. */
-function histogram(name: string, low: number, high: number): Series {
-  const bucket = (bound: number | string): string => ofPod(`${name}_bucket`, 0, `, le="${bound}"`)
-  return { [bucket(low)]: steady(0), [bucket(high)]: rising(60), [bucket('+Inf')]: rising(60) }
-}
 
 const LAST_SUCCESS = 'quorate_backup_last_success_timestamp_seconds'
 const FAILURES = 'quorate_backup_failures_total'
@@ -90,9 +89,40 @@ function limit(alert: string, bad: number, good: number, of: (n: number) => Seri
   return [when(`${alert} at ${bad}`, of(bad), alert), when(`${alert} at ${good}`, of(good))]
 }
 
+/** The alert must fire at this value, and not just below it. */
+const atLeast = (alert: string, value: number, of: (n: number) => Series): AlertCase[] =>
+  limit(alert, value, 0.999 * value, of)
+/** The alert must fire just above this value, and not at it. */
+const above = (alert: string, value: number, of: (n: number) => Series): AlertCase[] =>
+  limit(alert, 1.001 * value, value, of)
+
+/** The alert warns, and turns critical, where doctor does. `of` gets the used share. */
+function fullness(alert: string, of: (share: number) => Series): AlertCase[] {
+  const at = (share: number, ...severities: string[]): AlertCase => ({
+    ...when(`${alert} at ${share}`, of(share), alert),
+    severities,
+  })
+  return [
+    ...atLeast(alert, doctor.QUOTA_WARNING, of),
+    at(0.999 * doctor.QUOTA_CRITICAL, 'warning'),
+    at(doctor.QUOTA_CRITICAL, 'warning', 'critical'),
+  ]
+}
+
 const gauge = (name: string) => (value: number) => ({ [ofPod(name)]: steady(value) })
 
 const THROTTLED = 'quorate_cpu_throttled_ratio'
+const STALLED = 'quorate_stalled_ratio'
+const NOTICE_DAYS = doctor.CERTIFICATE_NOTICE_DAYS
+
+const syncs = (slow: number, count: number): Series => ({
+  ...gauge('quorate_disk_recent_slow_syncs')(slow),
+  ...gauge('quorate_disk_recent_syncs')(count),
+})
+const roundTrip = (seconds: number): Series => ({
+  [ofPod('quorate_peer_round_trip_seconds', 1, ', To="2"')]: steady(seconds),
+  [ofPod('quorate_peer_round_trip_limit_seconds', 1)]: steady(0.15),
+})
 
 /** A case starts at day 0. */
 function certificate(role: string, fromDay: number, toDay: number): Series {
@@ -104,9 +134,10 @@ function certificate(role: string, fromDay: number, toDay: number): Series {
 const MEMBER_CASES: readonly AlertCase[] = [
   when('a healthy cluster', {}),
   ...limit('ConnectionsRefused', 1, 0, (step) => ({
-    [ofPod('quorate_connections_closed_total', 0, ', limit="max-connections"')]: rising(step, 5),
+    [ofPod('quorate_connections_closed_total', 0, ', limit="peer-connections"')]: rising(step, 5),
     [ofPod('quorate_connections_closed_total', 0, ', limit="idle-timeout"')]: rising(1),
   })),
+  ...limit('ConnectionsRefused', 2, 0, gauge('quorate_recent_refused_connections')),
   when('a member that is down', down(0), 'MemberDown'),
   when('a member that restarts', { [ofPod('up')]: '1x58 0 0 1' }),
   when('a pod that is gone', gone(0), 'MemberMissing'),
@@ -129,20 +160,20 @@ const MEMBER_CASES: readonly AlertCase[] = [
   ...limit('LeaderChanges', 1, 0.1, (step) => ({
     [ofPod('etcd_server_leader_changes_seen_total')]: rising(step),
   })),
-  ...limit('MemberBehind', 600, 2, (seconds) => ({
+  ...atLeast('MemberBehind', doctor.BEHIND_MS / 1000, (seconds) => ({
     [ofPod('quorate_follower_behind_seconds', 0, ', server_id="2", name="n2"')]: steady(seconds),
     [ofPod('quorate_follower_gaining', 0, ', server_id="2", name="n2"')]: steady(0),
   })),
-  ...limit('ShortOfCpu', SHORT_OF_CPU_SHARE, SHORT_OF_CPU_SHARE - 0.01, gauge(THROTTLED)),
+  ...atLeast('ShortOfCpu', doctor.SHORT_OF_CPU_SHARE, gauge(THROTTLED)),
   when(
-    'a CPU limit that delays syncs, round trips and the event loop',
-    {
-      ...gauge(THROTTLED)(0.5),
-      ...histogram('etcd_disk_wal_fsync_duration_seconds', 0.2, 0.4),
-      ...histogram('etcd_network_peer_round_trip_time_seconds', 0.2, 0.4),
-      ...gauge('nodejs_eventloop_lag_p99_seconds')(0.2),
-    },
+    'a CPU limit that delays round trips and the event loop',
+    { ...gauge(THROTTLED)(doctor.SHORT_OF_CPU_SHARE), ...gauge(STALLED)(1), ...roundTrip(0.4) },
     'ShortOfCpu',
+  ),
+  when(
+    'an overload that delays round trips',
+    { ...gauge(STALLED)(doctor.OVERLOADED_SHARE), ...roundTrip(0.4) },
+    'Overloaded',
   ),
   ...limit('LostFile', 1, 0, gauge('quorate_lost_files')),
   ...limit('DiskLow', 99, 100, (bytes) => ({
@@ -150,35 +181,49 @@ const MEMBER_CASES: readonly AlertCase[] = [
     ...gauge('quorate_disk_reserve_bytes')(100),
   })),
   ...limit('CertificateReloadFailed', 1, 0, gauge('quorate_tls_reload_failed')),
-  ...limit('CertificateExpiring', 29, 31, (days) => certificate('own', days - 365, days)),
-  ...limit('CertificateExpiring', 1, 2, (days) => certificate('own', days - 6, days)),
+  ...limit('CertificateExpiring', NOTICE_DAYS, NOTICE_DAYS + 0.1, (days) =>
+    certificate('own', days - 365, days),
+  ),
+  ...limit(
+    'CertificateExpiring',
+    100 * doctor.CERTIFICATE_NOTICE_SHARE,
+    100 * doctor.CERTIFICATE_NOTICE_SHARE + 0.1,
+    (days) => certificate('own', days - 100, days),
+  ),
   when('a certificate that has expired', certificate('own', -365, -1), 'CertificateExpiring'),
   when('a retired CA', certificate('trusted', -365, -1)),
-  ...limit('SlowDisk', 0.2, 0.02, (s) =>
-    histogram('etcd_disk_wal_fsync_duration_seconds', s, 2 * s),
-  ),
-  ...limit('SlowNetwork', 0.2, 0.02, (s) =>
-    histogram('etcd_network_peer_round_trip_time_seconds', s, 2 * s),
-  ),
-  ...limit('FolderQuotaLow', 0.8, 0.79, (share) => ({
+  ...atLeast('SlowDisk', doctor.MIN_SLOW_SYNCS, (slow) => syncs(slow, 10)),
+  ...above('SlowDisk', doctor.MAX_SLOW_SHARE, (share) => syncs(1000 * share, 1000)),
+  ...above('SlowNetwork', 0.15, roundTrip),
+  ...atLeast('FolderQuotaLow', doctor.QUOTA_WARNING, (share) => ({
     [ofPod('quorate_folder_quota_used_ratio', 0, ', resource="bytes"')]: steady(share),
   })),
-  ...limit('SpaceLow', 100, -1, (quota) => ({
-    [ofPod('etcd_mvcc_db_total_size_in_use_in_bytes')]: steady(95),
-    [ofPod('etcd_server_quota_backend_bytes')]: steady(quota),
+  ...fullness('SpaceLow', (share) => ({
+    ...gauge('etcd_mvcc_db_total_size_in_use_in_bytes')(share),
+    ...gauge('etcd_server_quota_backend_bytes')(1),
   })),
-  ...limit('KeyMemoryLow', 85, 75, (bytes) => ({
-    ...gauge('quorate_key_memory_bytes')(bytes),
-    ...gauge('quorate_key_memory_limit_bytes')(100),
+  when('no quota', {
+    ...gauge('etcd_mvcc_db_total_size_in_use_in_bytes')(95),
+    ...gauge('etcd_server_quota_backend_bytes')(-1),
+  }),
+  ...fullness('KeyMemoryLow', (share) => ({
+    ...gauge('quorate_key_memory_bytes')(share),
+    ...gauge('quorate_key_memory_limit_bytes')(1),
   })),
   ...limit('Alarm', 1, 0, (value) => ({
     [ofPod('etcd_debugging_server_alarms', 0, ', alarm_type="CORRUPT"')]: steady(value),
   })),
-  ...limit('MemoryLow', 10, 20, (bytes) => ({
-    ...gauge('quorate_client_memory_free_bytes')(bytes),
-    ...gauge('quorate_memory_budget_bytes')(512),
-  })),
-  ...limit('Overloaded', 0.2, 0.02, gauge('nodejs_eventloop_lag_p99_seconds')),
+  ...limit(
+    'MemoryLow',
+    0.999 * doctor.MIN_FREE_MEMORY_SHARE,
+    doctor.MIN_FREE_MEMORY_SHARE,
+    (bytes) => ({
+      ...gauge('quorate_client_memory_free_bytes')(bytes),
+      ...gauge('quorate_memory_budget_bytes')(1),
+    }),
+  ),
+  ...limit('ClientLeak', 1, 0, gauge('quorate_client_shortage')),
+  ...atLeast('Overloaded', doctor.OVERLOADED_SHARE, gauge(STALLED)),
   ...limit('OpenFiles', 90, 50, (used) => ({
     ...gauge('os_fd_used')(used),
     ...gauge('os_fd_limit')(100),
@@ -190,7 +235,7 @@ const BACKUP_CASES: readonly AlertCase[] = [
   ...limit('BackupHole', 1, 0, gauge('quorate_backup_holes')),
   ...limit('BackupContested', 1, 0, gauge('quorate_backup_contested')),
   ...limit('BackupNotRestorable', 0, 1, gauge('quorate_backup_restorable')),
-  ...limit('BackupBehind', 120, 5, gauge(LAG)),
+  ...above('BackupBehind', doctor.MAX_BACKUP_LAG_SECONDS, gauge(LAG)),
   when(
     'a continuous backup command that has exited',
     { [ofStandby('up')]: dying, [ofStandby(LAG)]: vanishing(1) },
@@ -237,7 +282,7 @@ const BACKUP_CASES: readonly AlertCase[] = [
 
 const STANDBY_CASES: readonly AlertCase[] = [
   when('a standby command that follows', STANDBY_COMMAND),
-  ...limit('StandbyBehind', 120, 5, gauge('quorate_standby_lag_seconds')),
+  ...above('StandbyBehind', doctor.MAX_STANDBY_LAG_SECONDS, gauge('quorate_standby_lag_seconds')),
   ...limit('StandbyBehind', 5000, 500, (lag) => ({
     ...gauge('quorate_standby_lag_revisions')(lag),
     ...gauge('quorate_standby_compaction_margin_revisions')(100),

@@ -15,10 +15,15 @@ type Rules = Pick<Manifest['spec'], 'groups'>
 const [plain] = yamlOf<Rules>('prometheus/alerts.yaml') as [Rules]
 const names = plain.groups.flatMap(({ rules }) => rules.map(({ alert }) => alert))
 
-function promtoolTestOf({ name, series, fires, minutes = 60 }: AlertCase): object {
+function promtoolTestOf({ name, series, fires, severities, minutes = 60 }: AlertCase): object {
   const inputs = Object.entries({ ...HEALTHY, ...series })
   const firing = fires.map((alert) => ({ labels: `{alertname="Quorate${alert}"}`, value: 1 }))
-  const expr = 'group by (alertname) (ALERTS{alertstate="firing"})'
+  const check = (label: string, samples: object[]) => ({
+    expr: `group by (${label}) (ALERTS{alertstate="firing"})`,
+    eval_time: `${minutes}m`,
+    exp_samples: samples,
+  })
+  const levels = severities?.map((one) => ({ labels: `{severity="${one}"}`, value: 1 }))
   return {
     name,
     interval: '1m',
@@ -26,7 +31,7 @@ function promtoolTestOf({ name, series, fires, minutes = 60 }: AlertCase): objec
       series: labels,
       values: values.replace(LONG, String(minutes)),
     })),
-    promql_expr_test: [{ expr, eval_time: `${minutes}m`, exp_samples: firing }],
+    promql_expr_test: [check('alertname', firing), ...(levels ? [check('severity', levels)] : [])],
   }
 }
 

@@ -22,6 +22,7 @@ import { ResponsePool } from '../../src/rpc/pools/response-pool.ts'
 import {
   registerAccountGauges,
   registerLoadGauges,
+  registerShortages,
 } from '../../src/server/monitoring/load-metrics.ts'
 import { recordingLogger } from '../server/support/doubles.ts'
 import { newMemoryServer } from '../support/members/memory-server.ts'
@@ -51,6 +52,9 @@ registerBackupRisks(registry, () => ({
 new HostWatch({
   cpu: undefined,
   syncs: () => view.metrics.disk.syncs,
+  refused: () => 0,
+  roundTripsMs: () => [],
+  heartbeatIntervalMs: 100,
   diskSpace: async () => undefined,
   lostFiles: async () => [],
   tls: () => new Map(),
@@ -61,6 +65,7 @@ registerAccountGauges(
   registry,
   new ClientAccounts(unlimitedGovernor(), { nowMs: () => 0 }, recordingLogger()),
 )
+registerShortages(registry, () => ({}))
 registerLoadGauges(
   registry,
   memoryBudgetOf(0),

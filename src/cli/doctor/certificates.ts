@@ -37,7 +37,6 @@ function factsOf(certificate: PeerCertificate, role: CertificateFacts['role']): 
   return {
     role,
     name: String(certificate.subject?.CN ?? ''),
-    fingerprint: certificate.fingerprint256,
     validFromMs: Date.parse(certificate.valid_from),
     validToMs: Date.parse(certificate.valid_to),
   }

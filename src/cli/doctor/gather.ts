@@ -10,6 +10,7 @@ import {
   type StatusFacts,
 } from '../../client/diagnosis/facts.ts'
 import { hasLeader } from '../../client/diagnosis/member-rules.ts'
+import { shortageFacts } from '../../client/diagnosis/shortages.ts'
 import { connectionReason, DialError } from '../../client/dial-errors.ts'
 import { withClient, withEndpoint } from '../../client/endpoints.ts'
 import type { ClientOptions } from '../../client/etcd-client.ts'
@@ -18,15 +19,16 @@ import { ANOTHER_SERVER, answerOf, type IdentifiedResponse } from '../../client/
 import { isRefusal } from '../../client/refusals.ts'
 import { findInvalidSchemas } from '../../client/schema-check.ts'
 import { standbyPhaseOf } from '../../client/standby-phase.ts'
+import { ClientsService } from '../../codec/generated/clientspb.ts'
 import type * as pb from '../../codec/generated/etcdserverpb.ts'
 import { UsageService } from '../../codec/generated/usagepb.ts'
+import { visibleName } from '../../config/texts.ts'
 import { STATUS } from '../../rpc/status.ts'
 import { activeAlarms, alarmName } from '../actions/maintenance.ts'
 import { textOfKey } from '../raw-text.ts'
 import { readCertificates, usesTls } from './certificates.ts'
 import { metricFacts } from '../../client/diagnosis/metric-facts.ts'
 import { withMove } from './peer-urls.ts'
-import { readShortages } from './shortages.ts'
 
 type Status = StatusFacts & { readonly memberId: string; readonly committedIndex: number }
 type Server = ServerFacts & { readonly status: Seen<Status> }
@@ -244,7 +246,10 @@ async function readClients(servers: readonly Server[], options: ClientOptions) {
   if (able.length === 0) return undefined
   return fromAny(able, options, async (reachable) => {
     try {
-      return await withClient(reachable, readShortages)
+      const list = await withClient(reachable, (client) =>
+        client.service(ClientsService).list({ limit: 1 }),
+      )
+      return shortageFacts(list, visibleName)
     } catch (error) {
       if (hasCode(error, STATUS.UNIMPLEMENTED)) return { found: [], missing: [] }
       throw error
@@ -255,7 +260,8 @@ async function readClients(servers: readonly Server[], options: ClientOptions) {
 /** The list needs root, so it is not requested if the metrics show that there is no quota. */
 async function readFolderQuotas(servers: readonly Server[], options: ClientOptions) {
   const able = servers.filter(
-    ({ responds, metrics }) => responds && (!metrics.ok || metrics.value.hasFolderQuotas === true),
+    ({ responds, metrics }) =>
+      responds && (!metrics.ok || metrics.value.folderQuotaShare !== undefined),
   )
   if (able.length === 0) return undefined
   return fromAny(able, options, async (reachable) => {

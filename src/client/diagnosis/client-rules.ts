@@ -1,28 +1,44 @@
 /** The rule about clients that hold most of a resource that is running short. */
 
 import { grouped, sizeText } from '../../base/amounts.ts'
-import type { ClusterFacts, ShortageFacts } from './facts.ts'
+import type { ClusterFacts, MetricFacts, ShortageFacts } from './facts.ts'
+import { MIN_FREE_MEMORY_SHARE } from './thresholds.ts'
 import { serverName, warning, type Problem, type Verdict } from './verdict.ts'
 
 export function clients(facts: ClusterFacts): Verdict[] {
   return [...culprits(facts), ...unexplained(facts)]
 }
 
-/** A member can also run short because of its keys, or of many small clients. */
-function unexplained(facts: ClusterFacts): Verdict[] {
+/**
+ * Reports the shortages for which no client is named. Only root may list the clients, and a member
+ * can also run short because of its keys, or of many small clients.
+ */
+function unexplained(facts: ClusterFacts): Problem[] {
   const found = facts.shortages?.ok === true ? facts.shortages.value.found : []
-  return facts.servers
-    .filter(({ metrics }) => metrics.ok && metrics.value.freeClientBytes === 0)
-    .map((server) => serverName(facts, server))
-    .filter(
-      (name) => !found.some(({ resource, member }) => resource === 'memory' && member === name),
-    )
-    .map((name) =>
-      warning(
-        `${name} is short of memory, and refuses clients that grow.`,
-        'Run "quorate clients" and "quorate du" to see what takes it, or give the members more memory.',
-      ),
-    )
+  return facts.servers.flatMap((server) => {
+    const name = serverName(facts, server)
+    return (server.metrics.ok ? shortResourcesOf(server.metrics.value) : [])
+      .filter(
+        (short) => !found.some(({ resource, member }) => resource === short && member === name),
+      )
+      .map((resource) =>
+        resource === 'memory'
+          ? warning(
+              `${name} is short of memory, and refuses clients that grow.`,
+              'Run "quorate clients" and "quorate du" to see what takes it, or give the members more memory.',
+            )
+          : warning(
+              `${name} is near its limit of connections, and one client has most of them.`,
+              'Run "quorate clients" as root to find it. Stop it if it has a leak, or else raise --max-connections.',
+            ),
+      )
+  })
+}
+
+function shortResourcesOf(metrics: MetricFacts): string[] {
+  const { shortResources = [], freeClientBytes = Infinity, memoryBudgetBytes = 1 } = metrics
+  const isFull = freeClientBytes < MIN_FREE_MEMORY_SHARE * memoryBudgetBytes
+  return [...new Set([...(isFull ? ['memory'] : []), ...shortResources])]
 }
 
 function culprits({ shortages }: ClusterFacts): Verdict[] {

@@ -4,18 +4,19 @@ import { backupSummary, type BackupSummary } from './backup-summary.ts'
 import { clients } from './client-rules.ts'
 import type { ClusterFacts } from './facts.ts'
 import { folders } from './folder-rules.ts'
-import { cpu, files, space } from './host-rules.ts'
+import { cpu, files, network, space } from './host-rules.ts'
 import { jobs } from './job-rules.ts'
 import { identity, lag, leader, reachability, standby, versions, voters } from './member-rules.ts'
 import { access, certificates } from './security-rules.ts'
 import { alarms, compaction, disk, quota, schemas } from './storage-rules.ts'
 import type { Gap, Problem } from './verdict.ts'
 
-/** Scripts rely on these names. Causes come before the checks that would show their effects. */
+/** Scripts rely on these names. */
 const RULES = {
   files,
   cpu,
   space,
+  network,
   reachability,
   identity,
   leader,
@@ -37,10 +38,13 @@ const RULES = {
 
 export type Check = keyof typeof RULES
 
+/** These checks find causes. Others, such as `lag`, may only show their effects. */
+const CAUSES: readonly Check[] = ['files', 'cpu', 'space', 'network', 'clients', 'disk']
+
 export interface Diagnosis {
   /** `unknown` if nothing was found, but no server reported its status either. */
   readonly health: 'healthy' | 'unknown' | Problem['severity']
-  /** Critical findings come first. */
+  /** Critical findings come first, and causes before their effects. */
   readonly findings: readonly (Problem & { readonly check: Check })[]
   readonly unchecked: readonly (Gap & { readonly check: Check })[]
   readonly backup: BackupSummary | undefined
@@ -50,7 +54,8 @@ export function diagnose(facts: ClusterFacts): Diagnosis {
   const verdicts = Object.entries(RULES).flatMap(([check, rule]) =>
     rule(facts).map((verdict) => ({ check: check as Check, ...verdict })),
   )
-  const problems = verdicts.filter((one) => 'severity' in one)
+  const rank = ({ check }: { check: Check }): number => (CAUSES.includes(check) ? 0 : 1)
+  const problems = verdicts.filter((one) => 'severity' in one).sort((a, b) => rank(a) - rank(b))
   const findings = (['critical', 'warning'] as const).flatMap((level) =>
     problems.filter(({ severity }) => severity === level),
   )

@@ -31,8 +31,6 @@ export interface ClusterFacts {
   readonly folderQuotas?: Seen<readonly FolderQuotaFacts[]> | undefined
   /** Whether authentication is on. Undefined where that is not checked. */
   readonly requiresLogin?: Seen<boolean> | undefined
-  /** Formats a member's limits, which are otherwise in MiB or GiB. */
-  readonly limitText?: (bytes: number) => string
 }
 
 export interface MemberFacts {
@@ -90,7 +88,11 @@ export interface MetricFacts {
   readonly quotaBytes: number | undefined
   /** Undefined for etcd, and up to 0.8.0. Those do not list their clients either. */
   readonly freeClientBytes?: number | undefined
-  readonly hasFolderQuotas?: boolean
+  readonly memoryBudgetBytes?: number | undefined
+  /** The resources that run short because of one client: `memory` or `connections`. */
+  readonly shortResources?: readonly string[]
+  /** The used share of the fullest folder's quota. Undefined if no folder has a quota. */
+  readonly folderQuotaShare?: number | undefined
   /** Undefined for etcd, and up to 0.5.0. */
   readonly keyMemoryBytes?: number | undefined
   readonly keyMemoryLimitBytes?: number | undefined
@@ -102,8 +104,8 @@ export interface MetricFacts {
   readonly sharedCaNameCount?: number | undefined
   /** Undefined unless it is a standby whose follower reports. */
   readonly standbyLagSeconds?: number | undefined
-  /** The log's syncs since the server started, and how many took longer than SLOW_SYNC_MS. */
-  readonly syncs: { readonly count: number; readonly slow: number } | undefined
+  /** The log's syncs since the server started. */
+  readonly syncs: SyncCounts | undefined
   /** Undefined for etcd, and up to 0.10.0. */
   readonly host?: HostFacts | undefined
   readonly jobs?: readonly JobFacts[]
@@ -124,17 +126,30 @@ export interface MetricFacts {
 
 /** The state of a member's machine, as that member sees it. */
 export interface HostFacts {
-  readonly throttledPercent: number
+  readonly throttledShare: number
+  readonly stalledShare: number
+  /** The syncs of the last RECENT_MINUTES, except those that a lack of CPU time may have delayed. */
+  readonly syncs: SyncCounts
+  /** Client connections that were refused at the limit in the last RECENT_MINUTES. */
+  readonly refusedConnections: number
+  /** The usual time to each connected member. */
+  readonly roundTrips: readonly { readonly memberId: string; readonly ms: number }[]
+  readonly maxRoundTripMs: number
   /** Both are 0 if the file system does not report them. */
   readonly diskFreeBytes: number
   readonly diskReserveBytes: number
   readonly lostFiles: number
+  /** The certificates in use. `port` is `client` or `peer`. */
+  readonly certificates: readonly (CertificateFacts & { readonly port: string })[]
   /** `client` or `peer`, if the TLS files of that port cannot be loaded. */
   readonly staleTlsPorts: readonly string[]
 }
 
-/** A member is short of CPU time if its limit throttles it in this share of the periods. */
-export const SHORT_OF_CPU_SHARE = 0.25
+export interface SyncCounts {
+  readonly count: number
+  /** The syncs that took longer than SLOW_SYNC_MS. */
+  readonly slow: number
+}
 
 export interface ClientFacts {
   readonly found: readonly ShortageFacts[]
@@ -173,9 +188,6 @@ export interface FollowerFacts {
   readonly isGaining: boolean
 }
 
-/** A member that has not been level for this long counts as behind, however few entries it lacks. */
-export const BEHIND_MS = 10_000
-
 export interface BackupFacts {
   readonly lagSeconds: number
   /** Undefined until the leader has checked. */
@@ -192,9 +204,6 @@ export interface JobFacts {
   readonly problem?: string
 }
 
-/** The histogram bucket nearest to the default heartbeat interval of 100 ms. */
-export const SLOW_SYNC_MS = 128
-
 export interface PortCertificates {
   readonly url: string
   /** The server's chain, and the client certificate that was used for it. */
@@ -202,9 +211,8 @@ export interface PortCertificates {
 }
 
 export interface CertificateFacts {
-  readonly role: 'server' | 'CA' | 'client'
+  readonly role: 'server' | 'CA' | 'trusted CA' | 'client'
   readonly name: string
-  readonly fingerprint: string
   readonly validFromMs: number
   readonly validToMs: number
 }

@@ -4,14 +4,23 @@ import { keysText, sizeText } from '../../base/amounts.ts'
 import { quotedPrefix, usedShare } from '../../base/quota-keys.ts'
 import { COMPACTION_CAUTION, RAISE_FOLDER_QUOTA } from '../no-room.ts'
 import type { ClusterFacts, FolderQuotaFacts } from './facts.ts'
-import { warning, type Verdict } from './verdict.ts'
-
-const WARNING_SHARE = 0.8
+import { QUOTA_WARNING } from './thresholds.ts'
+import { aboutFolder, warning, type Verdict } from './verdict.ts'
 
 /** A full folder is never critical, because the rest of the cluster goes on. */
-export function folders({ folderQuotas }: ClusterFacts): Verdict[] {
+export function folders({ folderQuotas, servers }: ClusterFacts): Verdict[] {
   if (folderQuotas === undefined) return []
-  return folderQuotas.ok ? folderQuotas.value.flatMap(judge) : [{ reason: folderQuotas.reason }]
+  if (folderQuotas.ok) return folderQuotas.value.flatMap(judge)
+  // Only root may list the quotas, but the metrics show everybody how full the fullest one is.
+  const shares = servers.map(({ metrics }) => (metrics.ok && metrics.value.folderQuotaShare) || 0)
+  const share = Math.max(0, ...shares)
+  if (share < QUOTA_WARNING) return [{ reason: folderQuotas.reason }]
+  return [
+    warning(
+      `A folder uses ${Math.floor(100 * share)}% of its quota.`,
+      'Puts beyond it fail. Log in as root to see which folder it is.',
+    ),
+  ]
 }
 
 function judge({
@@ -28,13 +37,12 @@ function judge({
     return [warning(`The quota of ${name} is ignored: ${problem}.`, advice)]
   }
   const check = (share: number, limit: string, remedy: string): Verdict[] => {
-    if (share < WARNING_SHARE) return []
-    return [
-      warning(
-        `The folder ${name} uses ${Math.floor(100 * share)}% of its quota of ${limit}.`,
-        `Puts beyond it fail. "quorate du" with that prefix shows what fills it. ${remedy}, or ${RAISE_FOLDER_QUOTA}.`,
-      ),
-    ]
+    if (share < QUOTA_WARNING) return []
+    const nearlyFull = warning(
+      `The folder ${name} uses ${Math.floor(100 * share)}% of its quota of ${limit}.`,
+      `Puts beyond it fail. "quorate du" with that prefix shows what fills it. ${remedy}, or ${RAISE_FOLDER_QUOTA}.`,
+    )
+    return [aboutFolder(key, nearlyFull)]
   }
   const isCounting = maxBytes >= 0 && usedBytes < 0
   return [

@@ -1,16 +1,56 @@
 /** The rules about what a member sees of its machine. etcd and releases up to 0.10.0 report none of it. */
 
-import { counted, sizeText } from '../../base/amounts.ts'
-import { SHORT_OF_CPU_SHARE, type ClusterFacts, type HostFacts } from './facts.ts'
-import { critical, listed, serverName, warning, type Problem, type Rule } from './verdict.ts'
+import { counted, grouped, sizeText } from '../../base/amounts.ts'
+import type { ClusterFacts, HostFacts, ServerFacts } from './facts.ts'
+import { OVERLOADED_SHARE, SHORT_OF_CPU_SHARE, STALL_MS } from './thresholds.ts'
+import {
+  critical,
+  listed,
+  memberName,
+  serverName,
+  warning,
+  type Problem,
+  type Rule,
+} from './verdict.ts'
 
-export const cpu = eachHost(({ throttledPercent }, name) => {
-  if (throttledPercent < 100 * SHORT_OF_CPU_SHARE) return undefined
+export const cpu = eachHost(({ throttledShare, stalledShare }, name) => {
+  if (throttledShare >= SHORT_OF_CPU_SHARE) {
+    return warning(
+      `${name} is short of CPU time: its CPU limit has throttled it in ${Math.floor(100 * throttledShare)}% of the last half minute's periods.`,
+      'Remove that limit, or raise it: resources.limits.cpu in Kubernetes, --cpus in Docker, CPUQuota in systemd.',
+    )
+  }
+  if (stalledShare < OVERLOADED_SHARE) return undefined
   return warning(
-    `${name} is short of CPU time: its CPU limit has throttled it in ${throttledPercent}% of the last half minute's periods.`,
-    'Remove that limit, or raise it: resources.limits.cpu in Kubernetes, --cpus in Docker, CPUQuota in systemd.',
+    `${name} is overloaded: it has stalled for ${STALL_MS} ms or more in ${Math.floor(100 * stalledShare)}% of the last 30 seconds.`,
+    'Check whether other programs take its CPU time. Otherwise look for large requests in its log, and for busy clients with "quorate clients".',
   )
 })
+
+/** A member that lacks CPU time also answers late, so the network is judged only without one. */
+export function network(facts: ClusterFacts): Problem[] {
+  if (cpu(facts).length > 0) return []
+  const slowMs = new Map<string, number>()
+  for (const server of facts.servers) {
+    const { roundTrips = [], maxRoundTripMs = 0 } = hostOf(server) ?? {}
+    for (const { memberId, ms } of roundTrips.filter((one) => one.ms > maxRoundTripMs)) {
+      const ends = [serverName(facts, server), memberName(facts, memberId) ?? `member ${memberId}`]
+      const link = listed(ends.toSorted())
+      slowMs.set(link, Math.max(ms, slowMs.get(link) ?? 0))
+    }
+  }
+  if (slowMs.size === 0) return []
+  const links = [...slowMs]
+    .toSorted(([a], [b]) => (a < b ? -1 : 1))
+    .map(([link, ms]) => `${grouped(Math.round(ms))} ms between ${link}`)
+  return [
+    warning(
+      `The network is slow: a round trip takes ${links.join('; ')}.`,
+      'That delays writes, and can cause elections. Repair the link. If the members are that far apart, ' +
+        'raise --heartbeat-interval to the round trip, and --election-timeout to ten times that, on all members.',
+    ),
+  ]
+}
 
 export const files = eachHost(({ lostFiles }, name) => {
   if (lostFiles === 0) return undefined
@@ -37,10 +77,14 @@ export const tlsReloads = eachHost(({ staleTlsPorts }, name) => {
   )
 })
 
+export function hostOf({ metrics }: ServerFacts): HostFacts | undefined {
+  return metrics.ok ? metrics.value.host : undefined
+}
+
 function eachHost(judge: (host: HostFacts, name: string) => Problem | undefined): Rule {
   return (facts: ClusterFacts) =>
     facts.servers.flatMap((server) => {
-      const host = server.metrics.ok ? server.metrics.value.host : undefined
+      const host = hostOf(server)
       return (host && judge(host, serverName(facts, server))) ?? []
     })
 }

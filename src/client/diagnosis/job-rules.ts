@@ -1,7 +1,8 @@
 /** The rules about the jobs that members run by themselves, such as the one of --backup-to. */
 
-import type { ClusterFacts, JobFacts } from './facts.ts'
+import type { BackupFacts, ClusterFacts, JobFacts } from './facts.ts'
 import { differentKeys, missingKeys } from './key-rules.ts'
+import { MAX_BACKUP_LAG_SECONDS } from './thresholds.ts'
 import { critical, listed, serverName, warning, type Verdict } from './verdict.ts'
 
 /** A job that fails for less time may only be waiting for a remote server to restart. */
@@ -34,6 +35,7 @@ export function jobs(facts: ClusterFacts): Verdict[] {
   const keyedMembers = writers.filter(({ hasBackupKey }) => hasBackupKey)
   return [
     ...failures,
+    ...(failures.length > 0 ? [] : members.flatMap(({ name, backup }) => lagOf(name, backup))),
     ...uneven(
       members,
       writers,
@@ -48,6 +50,16 @@ export function jobs(facts: ClusterFacts): Verdict[] {
     ),
     ...differentKeys(facts),
     ...missingKeys(facts),
+  ]
+}
+
+function lagOf(member: string, backup: BackupFacts | undefined): Verdict[] {
+  if (backup === undefined || backup.lagSeconds <= MAX_BACKUP_LAG_SECONDS) return []
+  return [
+    warning(
+      `The backup of ${member} is ${Math.round(backup.lagSeconds)} s behind.`,
+      'A restore would lack the newer writes. It catches up by itself after a burst of writes. Otherwise check the speed of its repository, and read its log.',
+    ),
   ]
 }
 

@@ -3,7 +3,6 @@
 import { grouped } from '../../base/amounts.ts'
 import { isRefusal } from '../refusals.ts'
 import {
-  BEHIND_MS,
   REFUSED,
   TIMED_OUT,
   type ClusterFacts,
@@ -11,6 +10,8 @@ import {
   type MemberFacts,
   type ServerFacts,
 } from './facts.ts'
+import { hostOf } from './host-rules.ts'
+import { BEHIND_MS, MAX_LAG_ENTRIES, RECENT_MINUTES } from './thresholds.ts'
 import {
   critical,
   eachServer,
@@ -21,9 +22,6 @@ import {
   type Problem,
   type Verdict,
 } from './verdict.ts'
-
-/** etcd's members start to refuse writes when they are 5,000 entries behind their own log. */
-const MAX_LAG_ENTRIES = 1000
 
 export function voters(facts: ClusterFacts): Verdict[] {
   const { members } = facts
@@ -90,11 +88,13 @@ function adviceFor(reason: string, isAnyUp: boolean): string {
 }
 
 function refusals(facts: ClusterFacts, server: ServerFacts): Verdict[] {
-  const count = (server.metrics.ok ? server.metrics.value.refusedConnections : undefined) ?? 0
+  const recent = hostOf(server)?.refusedConnections
+  const count = recent ?? (server.metrics.ok ? server.metrics.value.refusedConnections : 0) ?? 0
   if (count === 0) return []
+  const period = recent === undefined ? 'since it started' : `in the last ${RECENT_MINUTES} minutes`
   return [
     warning(
-      `${serverName(facts, server)} has reached its limit of client connections, and has refused ${grouped(count)} since it started.`,
+      `${serverName(facts, server)} has reached its limit of client connections, and has refused ${grouped(count)} ${period}.`,
       'Raise --max-connections or its limit of open files, or find a leak with "quorate clients".',
     ),
   ]

@@ -1,15 +1,28 @@
 /** Picks the doctor's facts from a page of Prometheus metrics. */
 
-import { SLOW_SYNC_MS, type MetricFacts } from './facts.ts'
-import { followerFacts, memberIdIn, peerFacts } from './peer-metrics.ts'
+import type { HostFacts, MetricFacts } from './facts.ts'
+import { followerFacts, memberIdIn, peerFacts, samplesOf } from './peer-metrics.ts'
+import { SLOW_SYNC_MS } from './thresholds.ts'
 
 const SYNCS = 'etcd_disk_wal_fsync_duration_seconds'
 const PEER_URLS = /^quorate_peer_url_info\{url="([^"]+)"\}/gm
 const JOBS = /^quorate_job_failing_seconds\{name="([\w-]+)"\} (\S+)/gm
 const MISSING_KEYS = /^quorate_backup_missing_key_timestamp_seconds\{key="(\w+)"\} (\d{1,12})/gm
-const STALE_TLS = /^quorate_tls_reload_failed\{port="(\w+)"\} 1$/gm
+const ROLES = { own: 'server', issuer: 'CA', trusted: 'trusted CA' } as const
+const ETCD_METRICS = [
+  SYNCS,
+  'etcd_server_id',
+  'etcd_server_has_leader',
+  'etcd_server_quota_backend_bytes',
+  'etcd_debugging_mvcc_compact_revision',
+]
 
 type ValueOf = (series: string) => number | undefined
+
+/** Whether `metricFacts` may need this metric of a current member. */
+export function isDiagnostic(metric: string): boolean {
+  return metric.startsWith('quorate_') || ETCD_METRICS.includes(metric)
+}
 
 export function metricFacts(page: string): MetricFacts & { readonly memberId: string | undefined } {
   const lines = page.split('\n')
@@ -25,6 +38,9 @@ export function metricFacts(page: string): MetricFacts & { readonly memberId: st
   const restorable = valueOf('quorate_backup_restorable')
   const isRestorable = restorable === undefined ? undefined : restorable === 1
   const isEncrypted = valueOf('quorate_backup_encrypted') === 1
+  const folderShares = samplesOf(page, 'quorate_folder_quota_used_ratio').map(({ value }) =>
+    Number(value),
+  )
   return {
     memberId: memberIdIn(page),
     isQuorate: /^quorate_/m.test(page),
@@ -35,7 +51,9 @@ export function metricFacts(page: string): MetricFacts & { readonly memberId: st
     refusedConnections: valueOf('quorate_connections_closed_total{limit="max-connections"}'),
     quotaBytes: valueOf('etcd_server_quota_backend_bytes'),
     freeClientBytes: valueOf('quorate_client_memory_free_bytes'),
-    hasFolderQuotas: /^quorate_folder_quota_used_ratio/m.test(page),
+    memoryBudgetBytes: valueOf('quorate_memory_budget_bytes'),
+    shortResources: raisedIn(page, 'quorate_client_shortage', 'resource'),
+    folderQuotaShare: folderShares.length === 0 ? undefined : Math.max(...folderShares),
     keyMemoryBytes: valueOf('quorate_key_memory_bytes'),
     keyMemoryLimitBytes: valueOf('quorate_key_memory_limit_bytes'),
     compactedRevision: valueOf('etcd_debugging_mvcc_compact_revision'),
@@ -59,23 +77,52 @@ export function metricFacts(page: string): MetricFacts & { readonly memberId: st
   }
 }
 
-/** etcd's histogram also has the syncs that a CPU limit has delayed, so it is the second choice. */
 function syncsIn(valueOf: ValueOf): MetricFacts['syncs'] {
-  const own = valueOf('quorate_disk_syncs_total')
-  if (own !== undefined) return { count: own, slow: valueOf('quorate_disk_slow_syncs_total') ?? 0 }
   const count = valueOf(`${SYNCS}_count`)
   const fast = valueOf(`${SYNCS}_bucket{le="${SLOW_SYNC_MS / 1000}"}`)
   return count === undefined || fast === undefined ? undefined : { count, slow: count - fast }
 }
 
-function hostIn(page: string, valueOf: ValueOf): MetricFacts['host'] {
+function hostIn(page: string, valueOf: ValueOf): HostFacts | undefined {
   const throttledShare = valueOf('quorate_cpu_throttled_ratio')
   if (throttledShare === undefined) return undefined
+  const numberOf = (series: string): number => valueOf(series) ?? 0
   return {
-    throttledPercent: Math.floor(100 * throttledShare),
-    diskFreeBytes: valueOf('quorate_disk_free_bytes') ?? 0,
-    diskReserveBytes: valueOf('quorate_disk_reserve_bytes') ?? 0,
-    lostFiles: valueOf('quorate_lost_files') ?? 0,
-    staleTlsPorts: [...page.matchAll(STALE_TLS)].map(([, port = '']) => port),
+    throttledShare,
+    stalledShare: numberOf('quorate_stalled_ratio'),
+    syncs: {
+      count: numberOf('quorate_disk_recent_syncs'),
+      slow: numberOf('quorate_disk_recent_slow_syncs'),
+    },
+    refusedConnections: numberOf('quorate_recent_refused_connections'),
+    roundTrips: samplesOf(page, 'quorate_peer_round_trip_seconds').map(({ To = '', value }) => ({
+      memberId: To.padStart(16, '0'),
+      ms: 1000 * Number(value),
+    })),
+    maxRoundTripMs: 1000 * numberOf('quorate_peer_round_trip_limit_seconds'),
+    diskFreeBytes: numberOf('quorate_disk_free_bytes'),
+    diskReserveBytes: numberOf('quorate_disk_reserve_bytes'),
+    lostFiles: numberOf('quorate_lost_files'),
+    certificates: certificatesIn(page),
+    staleTlsPorts: raisedIn(page, 'quorate_tls_reload_failed', 'port'),
   }
+}
+
+/** Both metrics list the certificates in the same order. */
+function certificatesIn(page: string): HostFacts['certificates'] {
+  const starts = samplesOf(page, 'quorate_tls_certificate_start_timestamp_seconds')
+  return samplesOf(page, 'quorate_tls_certificate_expiry_timestamp_seconds').map(
+    ({ port = '', role, subject = '', value }, i) => ({
+      port,
+      role: ROLES[role as keyof typeof ROLES] ?? 'CA',
+      name: subject.replaceAll(/\\(["\\])/g, '$1'),
+      validFromMs: 1000 * Number(starts[i]?.['value']),
+      validToMs: 1000 * Number(value),
+    }),
+  )
+}
+
+/** Returns one label of each sample whose value is 1. */
+function raisedIn(page: string, metric: string, label: string): string[] {
+  return samplesOf(page, metric).flatMap((one) => (one['value'] === '1' && one[label]) || [])
 }

@@ -56,7 +56,7 @@ function missingById(page: string): string[] {
 }
 
 /** Returns the labels of each sample, and its `value`. */
-function samplesOf(page: string, metric: string): Sample[] {
+export function samplesOf(page: string, metric: string): Sample[] {
   const lines = page.matchAll(new RegExp(`^${metric}\\{(.*)\\} (\\S+)$`, 'gm'))
   return [...lines].map(([, labels = '', value]) => {
     const pairs = [...labels.matchAll(/(\w+)="((?:[^"\\]|\\.)*)"/g)]

@@ -3,28 +3,29 @@
 import { NAMESAKE_EFFECT, NAMESAKE_REMEDY, namesakeProblem } from '../../tls/trust-lists.ts'
 import { placeOf } from '../endpoint-address.ts'
 import type { CertificateFacts, ClusterFacts } from './facts.ts'
-import { tlsReloads } from './host-rules.ts'
-import { critical, eachServer, listed, warning, type Verdict } from './verdict.ts'
+import { hostOf, tlsReloads } from './host-rules.ts'
+import { CERTIFICATE_NOTICE_DAYS, CERTIFICATE_NOTICE_SHARE } from './thresholds.ts'
+import { critical, eachServer, listed, serverName, warning, type Verdict } from './verdict.ts'
 
-const DAY_MS = 24 * 60 * 60 * 1000
-const NOTICE_MS = 30 * DAY_MS
-/** Tools renew short-lived certificates with a third of their life left, so warn only after that. */
-const NOTICE_SHARE = 0.2
+const NOTICE_MS = CERTIFICATE_NOTICE_DAYS * 24 * 60 * 60 * 1000
+
+interface Sighting {
+  readonly certificate: CertificateFacts
+  readonly place: string
+}
 
 export function certificates(facts: ClusterFacts): Verdict[] {
   const { certificates: ports, nowMs } = facts
-  const gaps: Verdict[] = []
-  const found = new Map<string, { certificate: CertificateFacts; urls: string[] }>()
-  for (const { url, certificates: seen } of ports) {
-    if (!seen.ok) gaps.push({ subject: url, reason: seen.reason })
-    for (const certificate of seen.ok ? seen.value : []) {
-      const urls = found.get(certificate.fingerprint)?.urls ?? []
-      found.set(certificate.fingerprint, { certificate, urls: [...new Set([...urls, url])] })
-    }
-  }
-  const problems = [...found.values()].flatMap(({ certificate, urls }) => {
+  const gaps = ports.flatMap(({ url, certificates: seen }) =>
+    seen.ok ? [] : { subject: url, reason: seen.reason },
+  )
+  const presented = ports.flatMap(({ url, certificates: seen }) =>
+    (seen.ok ? seen.value : []).map((certificate) => ({ certificate, place: url })),
+  )
+  const found = new Map([...byCertificate(reported(facts)), ...byCertificate(presented)])
+  const problems = [...found.values()].flatMap(({ certificate, places }) => {
     const { role, name, validFromMs, validToMs } = certificate
-    const place = role === 'client' ? 'in --cert' : `of ${listed(urls)}`
+    const place = role === 'client' ? 'in --cert' : `of ${listed(places)}`
     const subject = `The ${role} certificate ${name === '' ? '' : `"${name}" `}${place}`
     const advice = 'Connections fail with an expired certificate. Issue and install a new one.'
     if (nowMs > validToMs) return critical(`${subject} expired on ${timeText(validToMs)}.`, advice)
@@ -32,11 +33,29 @@ export function certificates(facts: ClusterFacts): Verdict[] {
       const problem = `${subject} is not valid until ${timeText(validFromMs)}.`
       return critical(problem, 'Check the clocks of this machine and of the issuer.')
     }
-    const noticeMs = Math.min(NOTICE_MS, (validToMs - validFromMs) * NOTICE_SHARE)
+    const noticeMs = Math.min(NOTICE_MS, (validToMs - validFromMs) * CERTIFICATE_NOTICE_SHARE)
     if (validToMs - nowMs > noticeMs) return []
     return warning(`${subject} expires on ${timeText(validToMs)}.`, advice)
   })
   return [...tlsReloads(facts), ...problems, ...namesakes(facts), ...gaps]
+}
+
+/** Returns the certificates that the members say they use. A CA file may list retired CAs. */
+function reported(facts: ClusterFacts): Sighting[] {
+  return facts.servers.flatMap((server) =>
+    (hostOf(server)?.certificates ?? [])
+      .filter(({ role, validToMs }) => role !== 'trusted CA' || validToMs >= facts.nowMs)
+      .map((certificate) => ({ certificate, place: serverName(facts, server) })),
+  )
+}
+
+function byCertificate(sightings: readonly Sighting[]) {
+  const found = new Map<string, { certificate: CertificateFacts; places: string[] }>()
+  for (const { certificate, place } of sightings) {
+    const id = `${certificate.validFromMs} ${certificate.validToMs} ${certificate.name}`
+    found.set(id, { certificate, places: [...new Set([...(found.get(id)?.places ?? []), place])] })
+  }
+  return found
 }
 
 /** A server that refuses us shows no metrics, and then our own file is the best guess at its file. */

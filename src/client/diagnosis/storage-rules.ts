@@ -1,19 +1,31 @@
 /** The rules about disks, space and alarms. */
 
-import { grouped, keysText } from '../../base/amounts.ts'
+import { binarySizeText, grouped, keysText } from '../../base/amounts.ts'
+import { EMPTY_KEY } from '../../base/key.ts'
 import { AlarmType } from '../../codec/generated/etcdserverpb.ts'
 import { isFence, SUPERSEDED_FENCE } from '../fence.ts'
 import { isMemoryStop, ownerOfStop } from '../memory-stop.ts'
 import { COMPACTION_CAUTION } from '../no-room.ts'
-import { SLOW_SYNC_MS, type ClusterFacts, type MetricFacts } from './facts.ts'
-import { critical, eachServer, listed, memberName, warning, type Verdict } from './verdict.ts'
+import type { ClusterFacts, MetricFacts } from './facts.ts'
+import {
+  MAX_SLOW_SHARE,
+  MIN_SLOW_SYNCS,
+  QUOTA_CRITICAL,
+  QUOTA_WARNING,
+  RECENT_MINUTES,
+  SLOW_SYNC_MS,
+} from './thresholds.ts'
+import {
+  aboutFolder,
+  critical,
+  eachServer,
+  listed,
+  memberName,
+  warning,
+  type Verdict,
+} from './verdict.ts'
 
-/** Fewer slow syncs than this may be a single stall, such as one at startup. */
-const MIN_SLOW_SYNCS = 5
-const MAX_SLOW_SHARE = 0.01
 const MIN_SYNCS = 20
-const QUOTA_WARNING = 0.8
-const QUOTA_CRITICAL = 0.95
 /** The revisions that may be kept before any compaction, and since the last one. */
 const MAX_UNCOMPACTED = 10_000
 const MAX_HISTORY = 1_000_000
@@ -25,21 +37,22 @@ const FREE_KEY_MEMORY =
 
 export const disk = eachServer(({ metrics }, name) => {
   if (!metrics.ok) return metrics.reason
-  if (metrics.value.syncs === undefined) return 'the metrics have no sync times'
-  const { count, slow } = metrics.value.syncs
+  const { syncs, host } = metrics.value
+  if (syncs === undefined) return 'the metrics have no sync times'
+  const { count, slow } = host?.syncs ?? syncs
   if (slow < MIN_SLOW_SYNCS || slow <= count * MAX_SLOW_SHARE) {
-    return count < MIN_SYNCS ? 'too few writes since the start' : undefined
+    return syncs.count < MIN_SYNCS ? 'too few writes since the start' : undefined
   }
+  const period = host ? `in the last ${RECENT_MINUTES} minutes` : 'since its start'
   return warning(
-    `${name} has been slow to sync its log: ${grouped(slow)} of ${grouped(count)} syncs since its ` +
-      `start took over ${SLOW_SYNC_MS} ms.`,
-    'Slow syncs delay writes and can cause elections. Unless the machine is short of CPU, give the log an SSD of its own (--wal-dir).',
+    `${name} has been slow to sync its log: ${grouped(slow)} of ${grouped(count)} syncs ${period} took over ${SLOW_SYNC_MS} ms.`,
+    'Slow syncs delay writes and can cause elections. Unless the machine is short of CPU, give the log an SSD of its own: ' +
+      'stop the member, move member/log there, and leave a symbolic link in its place.',
   )
 })
 
-export const quota = eachServer(({ status, metrics }, name, { limitText = binarySizeText }) => {
-  if (metrics.ok && isKeyMemoryLow(metrics.value))
-    return keyMemoryProblem(metrics.value, name, limitText)
+export const quota = eachServer(({ status, metrics }, name) => {
+  if (metrics.ok && isKeyMemoryLow(metrics.value)) return keyMemoryProblem(metrics.value, name)
   if (!status.ok) return status.reason
   const { fileBytes, usedBytes } = status.value
   const limit = status.value.quotaBytes || (metrics.ok ? metrics.value.quotaBytes : undefined)
@@ -52,13 +65,14 @@ export const quota = eachServer(({ status, metrics }, name, { limitText = binary
     return metrics.ok || fileBytes < limit * QUOTA_WARNING ? undefined : metrics.reason
   }
   const defrag = metrics.ok && !isEtcd ? '' : ' and then "quorate defrag"'
-  return (bytes < limit * QUOTA_CRITICAL ? warning : critical)(
-    `${name} uses ${Math.floor((100 * bytes) / limit)}% of its quota of ${limitText(limit)}.`,
+  const problem = (bytes < limit * QUOTA_CRITICAL ? warning : critical)(
+    `${name} uses ${Math.floor((100 * bytes) / limit)}% of its quota of ${binarySizeText(limit)}.`,
     `Writes fail at 100%. Run "quorate compaction REVISION" (${COMPACTION_CAUTION})${defrag}, or raise --quota-backend-bytes.${isEtcd ? '' : ` ${SEE_DU}`}`,
   )
+  return aboutFolder(EMPTY_KEY, problem)
 })
 
-function isKeyMemoryLow({
+export function isKeyMemoryLow({
   keyMemoryBytes = 0,
   keyMemoryLimitBytes = Infinity,
 }: MetricFacts): boolean {
@@ -68,20 +82,15 @@ function isKeyMemoryLow({
 function keyMemoryProblem(
   { keyMemoryBytes: bytes = 0, keyMemoryLimitBytes: limit = Infinity }: MetricFacts,
   name: string,
-  limitText: (bytes: number) => string,
 ) {
-  return (bytes < limit * QUOTA_CRITICAL ? warning : critical)(
-    `${name} uses ${Math.floor((100 * bytes) / limit)}% of its ${limitText(limit)} of memory for keys and leases.`,
+  const problem = (bytes < limit * QUOTA_CRITICAL ? warning : critical)(
+    `${name} uses ${Math.floor((100 * bytes) / limit)}% of its ${binarySizeText(limit)} of memory for keys and leases.`,
     `Writes fail at 100%. ${FREE_KEY_MEMORY}`,
   )
+  return aboutFolder(EMPTY_KEY, problem)
 }
 
-function binarySizeText(bytes: number): string {
-  const [unit, size] = bytes < 2 ** 30 ? ['MiB', bytes / 2 ** 20] : ['GiB', bytes / 2 ** 30]
-  return `${Number(size.toFixed(2))} ${unit}`
-}
-
-/** A client may compact too, so this judges the history rather than the settings. */
+/** A client may compact too, so without automatic compaction this judges the history. */
 export function compaction({ servers }: ClusterFacts): Verdict[] {
   const histories = servers.flatMap(({ status, metrics }) => {
     const compacted = metrics.ok ? metrics.value.compactedRevision : undefined
@@ -95,6 +104,7 @@ export function compaction({ servers }: ClusterFacts): Verdict[] {
     return [{ reason: isUp ? reason : 'no response' }]
   }
   if (newest.standby === 'following') return [{ reason: 'a standby compacts when its source does' }]
+  if (servers.every(({ metrics }) => metrics.ok && metrics.value.hasAutoCompaction)) return []
   const { revision, compacted } = newest
   const advice =
     'History grows until it fills the quota. Unless a client compacts it, as Kubernetes does, ' +

@@ -1,5 +1,6 @@
 /** The results of a rule, and the helpers that rules share. */
 
+import type { ByteString } from '../../base/byte-string.ts'
 import type { ClusterFacts, ServerFacts } from './facts.ts'
 
 export interface Problem {
@@ -7,6 +8,8 @@ export interface Problem {
   /** States only what was observed. */
   readonly problem: string
   readonly advice: string
+  /** The prefix, in base64, whose sizes explain the problem. Empty for all keys. */
+  readonly folder?: string
 }
 
 /** A check that could not be made, for one server or for the whole cluster. */
@@ -24,6 +27,10 @@ export function warning(problem: string, advice: string): Problem {
 
 export function critical(problem: string, advice: string): Problem {
   return { severity: 'critical', problem, advice }
+}
+
+export function aboutFolder(prefix: ByteString, problem: Problem): Problem {
+  return { ...problem, folder: btoa(prefix) }
 }
 
 /** Builds a rule that judges each server. `judge` returns a string if it cannot: the reason. */

@@ -2557,6 +2557,9 @@ export interface ReportRequest {
   readonly keyRevision: number
   readonly withClients: boolean
   readonly withMemory: boolean
+  readonly withMemoryHistory: boolean
+  readonly withMetrics: boolean
+  readonly withSlowRequests: boolean
 }
 
 export interface ReportRequestInput {
@@ -2565,6 +2568,9 @@ export interface ReportRequestInput {
   keyRevision?: number | undefined
   withClients?: boolean | undefined
   withMemory?: boolean | undefined
+  withMemoryHistory?: boolean | undefined
+  withMetrics?: boolean | undefined
+  withSlowRequests?: boolean | undefined
 }
 
 export function readReportRequest(reader: Reader): ReportRequest {
@@ -2573,6 +2579,9 @@ export function readReportRequest(reader: Reader): ReportRequest {
   let keyRevision = 0
   let withClients = false
   let withMemory = false
+  let withMemoryHistory = false
+  let withMetrics = false
+  let withSlowRequests = false
   while (reader.pos < reader.end) {
     const tag = reader.tag()
     switch (tag) {
@@ -2594,15 +2603,42 @@ export function readReportRequest(reader: Reader): ReportRequest {
       case 0x28:
         withMemory = reader.bool()
         break
+      case 0x30:
+        withMemoryHistory = reader.bool()
+        break
+      case 0x38:
+        withMetrics = reader.bool()
+        break
+      case 0x40:
+        withSlowRequests = reader.bool()
+        break
       default:
         reader.skip(tag)
     }
   }
-  return { leases, key, keyRevision, withClients, withMemory }
+  return {
+    leases,
+    key,
+    keyRevision,
+    withClients,
+    withMemory,
+    withMemoryHistory,
+    withMetrics,
+    withSlowRequests,
+  }
 }
 
 export function sizeOfReportRequest(message: ReportRequestInput): number {
-  const { leases, key, keyRevision, withClients, withMemory } = message
+  const {
+    leases,
+    key,
+    keyRevision,
+    withClients,
+    withMemory,
+    withMemoryHistory,
+    withMetrics,
+    withSlowRequests,
+  } = message
   let size = 0
   if (leases !== undefined) {
     for (const value of leases) size += 1 + sizeOfDelimited(sizeOfGrantedLease(value))
@@ -2619,6 +2655,15 @@ export function sizeOfReportRequest(message: ReportRequestInput): number {
   if (withMemory === true) {
     size += 1 + 1
   }
+  if (withMemoryHistory === true) {
+    size += 1 + 1
+  }
+  if (withMetrics === true) {
+    size += 1 + 1
+  }
+  if (withSlowRequests === true) {
+    size += 1 + 1
+  }
   return size
 }
 
@@ -2627,8 +2672,29 @@ export function writeReportRequest(
   end: number,
   message: ReportRequestInput,
 ): number {
-  const { leases, key, keyRevision, withClients, withMemory } = message
+  const {
+    leases,
+    key,
+    keyRevision,
+    withClients,
+    withMemory,
+    withMemoryHistory,
+    withMetrics,
+    withSlowRequests,
+  } = message
   let pos = end
+  if (withSlowRequests === true) {
+    buffer[--pos] = 1
+    buffer[--pos] = 0x40
+  }
+  if (withMetrics === true) {
+    buffer[--pos] = 1
+    buffer[--pos] = 0x38
+  }
+  if (withMemoryHistory === true) {
+    buffer[--pos] = 1
+    buffer[--pos] = 0x30
+  }
   if (withMemory === true) {
     buffer[--pos] = 1
     buffer[--pos] = 0x28
@@ -2754,7 +2820,9 @@ export interface MemberReport {
   readonly watches: readonly KeyWatch[]
   readonly watchCount: number
   readonly memory: MemoryReport | undefined
-  readonly host: HostReport | undefined
+  readonly memoryHistory: readonly MemoryReport[]
+  readonly metrics: string
+  readonly slowRequests: string
 }
 
 export interface MemberReportInput {
@@ -2778,7 +2846,9 @@ export interface MemberReportInput {
   watches?: readonly KeyWatchInput[] | undefined
   watchCount?: number | undefined
   memory?: MemoryReportInput | undefined
-  host?: HostReportInput | undefined
+  memoryHistory?: readonly MemoryReportInput[] | undefined
+  metrics?: string | undefined
+  slowRequests?: string | undefined
 }
 
 export function readMemberReport(reader: Reader): MemberReport {
@@ -2802,7 +2872,9 @@ export function readMemberReport(reader: Reader): MemberReport {
   const watches: KeyWatch[] = []
   let watchCount = 0
   let memory: MemoryReport | undefined
-  let host: HostReport | undefined
+  const memoryHistory: MemoryReport[] = []
+  let metrics = ''
+  let slowRequests = ''
   while (reader.pos < reader.end) {
     const tag = reader.tag()
     switch (tag) {
@@ -2889,10 +2961,16 @@ export function readMemberReport(reader: Reader): MemberReport {
       }
       case 0xc2: {
         const outer = reader.enter()
-        host = readHostReport(reader)
+        memoryHistory.push(readMemoryReport(reader))
         reader.leave(outer)
         break
       }
+      case 0xca:
+        metrics = reader.string()
+        break
+      case 0xd2:
+        slowRequests = reader.string()
+        break
       default:
         reader.skip(tag)
     }
@@ -2918,7 +2996,9 @@ export function readMemberReport(reader: Reader): MemberReport {
     watches,
     watchCount,
     memory,
-    host,
+    memoryHistory,
+    metrics,
+    slowRequests,
   }
 }
 
@@ -2944,7 +3024,9 @@ export function sizeOfMemberReport(message: MemberReportInput): number {
     watches,
     watchCount,
     memory,
-    host,
+    memoryHistory,
+    metrics,
+    slowRequests,
   } = message
   let size = 0
   if (release !== undefined && release.length !== 0) {
@@ -3007,8 +3089,14 @@ export function sizeOfMemberReport(message: MemberReportInput): number {
   if (memory !== undefined) {
     size += 2 + sizeOfDelimited(sizeOfMemoryReport(memory))
   }
-  if (host !== undefined) {
-    size += 2 + sizeOfDelimited(sizeOfHostReport(host))
+  if (memoryHistory !== undefined) {
+    for (const value of memoryHistory) size += 2 + sizeOfDelimited(sizeOfMemoryReport(value))
+  }
+  if (metrics !== undefined && metrics.length !== 0) {
+    size += 2 + sizeOfString(metrics)
+  }
+  if (slowRequests !== undefined && slowRequests.length !== 0) {
+    size += 2 + sizeOfString(slowRequests)
   }
   return size
 }
@@ -3035,15 +3123,30 @@ export function writeMemberReport(buffer: Buffer, end: number, message: MemberRe
     watches,
     watchCount,
     memory,
-    host,
+    memoryHistory,
+    metrics,
+    slowRequests,
   } = message
   let pos = end
-  if (host !== undefined) {
-    {
-      const start = writeHostReport(buffer, pos, host)
-      pos = writeLength(buffer, start, pos - start)
-      buffer[--pos] = 0x01
-      buffer[--pos] = 0xc2
+  if (slowRequests !== undefined && slowRequests.length !== 0) {
+    pos = writeString(buffer, pos, slowRequests)
+    buffer[--pos] = 0x01
+    buffer[--pos] = 0xd2
+  }
+  if (metrics !== undefined && metrics.length !== 0) {
+    pos = writeString(buffer, pos, metrics)
+    buffer[--pos] = 0x01
+    buffer[--pos] = 0xca
+  }
+  if (memoryHistory !== undefined) {
+    for (let i = memoryHistory.length - 1; i >= 0; i--) {
+      const value = memoryHistory[i]!
+      {
+        const start = writeMemoryReport(buffer, pos, value)
+        pos = writeLength(buffer, start, pos - start)
+        buffer[--pos] = 0x01
+        buffer[--pos] = 0xc2
+      }
     }
   }
   if (memory !== undefined) {
@@ -3177,119 +3280,14 @@ export function encodeMemberReport(message: MemberReportInput): Uint8Array {
   return finish(buffer, writeMemberReport(buffer, size, message))
 }
 
-export interface HostReport {
-  readonly throttledPercent: number
-  readonly diskFreeBytes: number
-  readonly diskReserveBytes: number
-  readonly lostFiles: number
-  readonly staleTlsPorts: readonly string[]
-}
-
-export interface HostReportInput {
-  throttledPercent?: number | undefined
-  diskFreeBytes?: number | undefined
-  diskReserveBytes?: number | undefined
-  lostFiles?: number | undefined
-  staleTlsPorts?: readonly string[] | undefined
-}
-
-export function readHostReport(reader: Reader): HostReport {
-  let throttledPercent = 0
-  let diskFreeBytes = 0
-  let diskReserveBytes = 0
-  let lostFiles = 0
-  const staleTlsPorts: string[] = []
-  while (reader.pos < reader.end) {
-    const tag = reader.tag()
-    switch (tag) {
-      case 0x08:
-        throttledPercent = reader.uint32()
-        break
-      case 0x10:
-        diskFreeBytes = reader.uint64()
-        break
-      case 0x18:
-        diskReserveBytes = reader.uint64()
-        break
-      case 0x20:
-        lostFiles = reader.uint32()
-        break
-      case 0x2a:
-        staleTlsPorts.push(reader.string())
-        break
-      default:
-        reader.skip(tag)
-    }
-  }
-  return { throttledPercent, diskFreeBytes, diskReserveBytes, lostFiles, staleTlsPorts }
-}
-
-export function sizeOfHostReport(message: HostReportInput): number {
-  const { throttledPercent, diskFreeBytes, diskReserveBytes, lostFiles, staleTlsPorts } = message
-  let size = 0
-  if (throttledPercent !== undefined && throttledPercent !== 0) {
-    size += 1 + sizeOfInt(throttledPercent)
-  }
-  if (diskFreeBytes !== undefined && diskFreeBytes !== 0) {
-    size += 1 + sizeOfInt(diskFreeBytes)
-  }
-  if (diskReserveBytes !== undefined && diskReserveBytes !== 0) {
-    size += 1 + sizeOfInt(diskReserveBytes)
-  }
-  if (lostFiles !== undefined && lostFiles !== 0) {
-    size += 1 + sizeOfInt(lostFiles)
-  }
-  if (staleTlsPorts !== undefined) {
-    for (const value of staleTlsPorts) size += 1 + sizeOfString(value)
-  }
-  return size
-}
-
-export function writeHostReport(buffer: Buffer, end: number, message: HostReportInput): number {
-  const { throttledPercent, diskFreeBytes, diskReserveBytes, lostFiles, staleTlsPorts } = message
-  let pos = end
-  if (staleTlsPorts !== undefined) {
-    for (let i = staleTlsPorts.length - 1; i >= 0; i--) {
-      const value = staleTlsPorts[i]!
-      pos = writeString(buffer, pos, value)
-      buffer[--pos] = 0x2a
-    }
-  }
-  if (lostFiles !== undefined && lostFiles !== 0) {
-    pos = writeInt(buffer, pos, lostFiles)
-    buffer[--pos] = 0x20
-  }
-  if (diskReserveBytes !== undefined && diskReserveBytes !== 0) {
-    pos = writeInt(buffer, pos, diskReserveBytes)
-    buffer[--pos] = 0x18
-  }
-  if (diskFreeBytes !== undefined && diskFreeBytes !== 0) {
-    pos = writeInt(buffer, pos, diskFreeBytes)
-    buffer[--pos] = 0x10
-  }
-  if (throttledPercent !== undefined && throttledPercent !== 0) {
-    pos = writeInt(buffer, pos, throttledPercent)
-    buffer[--pos] = 0x08
-  }
-  return pos
-}
-
-export function decodeHostReport(bytes: Uint8Array): HostReport {
-  return readHostReport(new Reader(bytes, LOG_NESTING_MAX))
-}
-
-export function encodeHostReport(message: HostReportInput): Uint8Array {
-  const size = sizeOfHostReport(message)
-  const buffer = Buffer.allocUnsafe(size)
-  return finish(buffer, writeHostReport(buffer, size, message))
-}
-
 export interface MemoryReport {
   readonly limitBytes: number
   readonly processBytes: number
   readonly keyBytes: number
   readonly clientBytes: number
   readonly cacheBytes: number
+  readonly programBytes: number
+  readonly ageMs: number
 }
 
 export interface MemoryReportInput {
@@ -3298,6 +3296,8 @@ export interface MemoryReportInput {
   keyBytes?: number | undefined
   clientBytes?: number | undefined
   cacheBytes?: number | undefined
+  programBytes?: number | undefined
+  ageMs?: number | undefined
 }
 
 export function readMemoryReport(reader: Reader): MemoryReport {
@@ -3306,6 +3306,8 @@ export function readMemoryReport(reader: Reader): MemoryReport {
   let keyBytes = 0
   let clientBytes = 0
   let cacheBytes = 0
+  let programBytes = 0
+  let ageMs = 0
   while (reader.pos < reader.end) {
     const tag = reader.tag()
     switch (tag) {
@@ -3324,15 +3326,22 @@ export function readMemoryReport(reader: Reader): MemoryReport {
       case 0x28:
         cacheBytes = reader.uint64()
         break
+      case 0x30:
+        programBytes = reader.uint64()
+        break
+      case 0x38:
+        ageMs = reader.uint64()
+        break
       default:
         reader.skip(tag)
     }
   }
-  return { limitBytes, processBytes, keyBytes, clientBytes, cacheBytes }
+  return { limitBytes, processBytes, keyBytes, clientBytes, cacheBytes, programBytes, ageMs }
 }
 
 export function sizeOfMemoryReport(message: MemoryReportInput): number {
-  const { limitBytes, processBytes, keyBytes, clientBytes, cacheBytes } = message
+  const { limitBytes, processBytes, keyBytes, clientBytes, cacheBytes, programBytes, ageMs } =
+    message
   let size = 0
   if (limitBytes !== undefined && limitBytes !== 0) {
     size += 1 + sizeOfInt(limitBytes)
@@ -3349,12 +3358,27 @@ export function sizeOfMemoryReport(message: MemoryReportInput): number {
   if (cacheBytes !== undefined && cacheBytes !== 0) {
     size += 1 + sizeOfInt(cacheBytes)
   }
+  if (programBytes !== undefined && programBytes !== 0) {
+    size += 1 + sizeOfInt(programBytes)
+  }
+  if (ageMs !== undefined && ageMs !== 0) {
+    size += 1 + sizeOfInt(ageMs)
+  }
   return size
 }
 
 export function writeMemoryReport(buffer: Buffer, end: number, message: MemoryReportInput): number {
-  const { limitBytes, processBytes, keyBytes, clientBytes, cacheBytes } = message
+  const { limitBytes, processBytes, keyBytes, clientBytes, cacheBytes, programBytes, ageMs } =
+    message
   let pos = end
+  if (ageMs !== undefined && ageMs !== 0) {
+    pos = writeInt(buffer, pos, ageMs)
+    buffer[--pos] = 0x38
+  }
+  if (programBytes !== undefined && programBytes !== 0) {
+    pos = writeInt(buffer, pos, programBytes)
+    buffer[--pos] = 0x30
+  }
   if (cacheBytes !== undefined && cacheBytes !== 0) {
     pos = writeInt(buffer, pos, cacheBytes)
     buffer[--pos] = 0x28

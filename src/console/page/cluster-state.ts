@@ -11,8 +11,8 @@ const POLL_MS = 1000
 const HIDDEN_POLL_MS = 60_000
 /** A member that hangs, or whose machine is gone, never closes the connection. */
 const TIMEOUT_MS = 6000
-/** The health summary looks at the last minute. */
-const REQUEST: MemberRequest = { seconds: 60 }
+/** Only the charts need the past seconds, and they ask for them themselves. */
+const REQUEST: MemberRequest = { seconds: 1 }
 
 /** The latest response, which is kept while the member is not responding. */
 export const member = signal<MemberResponse | undefined>(undefined)
@@ -39,6 +39,11 @@ export const writeBlocker = computed(() => {
   if (!hasLeader.value) return t('noLeaderWarning')
   return isStandby.value ? t('standbyWarning') : undefined
 })
+
+/** Returns the member's name, or its id if it has no name yet. */
+export function nameOf({ members }: MemberResponse, id: string): string {
+  return members.find((member) => member.id === id)?.name || id
+}
 
 let clockOffsetMs = 0
 

@@ -2,7 +2,7 @@
 
 import { signal } from '@preact/signals'
 
-export { sizeText } from '../../base/amounts.ts'
+export { binarySizeText, sizeText } from '../../base/amounts.ts'
 
 export type Language = 'en' | 'zh'
 

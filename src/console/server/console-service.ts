@@ -17,7 +17,8 @@ import type { MemberView } from '../../server/member-view.ts'
 import { unary, type ServiceMethod } from '../../server/services/rpc.ts'
 import type { KeySchemasResponse, WatchersResponse } from '../api-types.ts'
 import { viewDeletion } from './deletion-view.ts'
-import { viewDiagnosis, type Listening } from './diagnosis-view.ts'
+import { DiagnosisView } from './diagnosis-view.ts'
+import type { Listening } from './server-facts.ts'
 import { summarizeChanges } from './changes/change-summary.ts'
 import { folderPage } from './folder-page.ts'
 import { keyHistory } from './key-history.ts'
@@ -68,6 +69,7 @@ export class ConsoleService {
   methods(): ServiceMethod[] {
     const { applier, clock, access, datacenters, settings } = this.#ports
     const { store, leases, stamps } = applier
+    const diagnosis = new DiagnosisView(this.#ports)
     return [
       this.#list('/quorate.Keys/folder', folderPage),
       this.#list('/quorate.Keys/search', (keys, request, yieldTurn, room) =>
@@ -124,13 +126,13 @@ export class ConsoleService {
         return { watches: rows, count, missing: missing.map(({ name }) => name) }
       }),
       own('/quorate.Keys/deletion', (request, call) => viewDeletion(this.#ports, request, call)),
-      own('/quorate.Member/diagnosis', (_request, call) =>
-        viewDiagnosis(this.#ports, this.#ports.listening, call),
-      ),
+      own('/quorate.Member/diagnosis', (_request, call) => diagnosis.view(call)),
       own('/quorate.Member/member', (request, call) =>
         viewMember(this.#ports, call, request.limit('seconds', SECONDS_MAX, SECONDS_MAX)),
       ),
-      own('/quorate.Member/memory', () => viewMemory(this.#ports)),
+      own('/quorate.Member/memory', (request) =>
+        viewMemory(this.#ports, request.flag('withHistory')),
+      ),
       own('/quorate.Member/clients', (request) => viewClients(this.#ports, request)),
       own('/quorate.Member/slow', () => viewSlow(this.#ports)),
     ]

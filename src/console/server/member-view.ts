@@ -3,7 +3,7 @@
 import type { CallerState, MemberResponse, MemberState } from '../api-types.ts'
 import type { AuthStore } from '../../auth/auth-store.ts'
 import type { Identity } from '../../auth/identity.ts'
-import { BEHIND_MS } from '../../client/diagnosis/facts.ts'
+import { BEHIND_MS } from '../../client/diagnosis/thresholds.ts'
 import { isFence } from '../../client/fence.ts'
 import { isMemoryStop } from '../../client/memory-stop.ts'
 import { AlarmType } from '../../codec/generated/etcdserverpb.ts'

@@ -1,24 +1,28 @@
-/** Lists slow requests, and where their time went. */
+/** Lists the slow requests of all members, and where their time went. */
 
-import type { SlowResponse } from '../api-types.ts'
-import type { Clock } from '../../base/ports.ts'
 import type { MemberView } from '../../server/member-view.ts'
-import type { SlowRequests } from '../../server/monitoring/slow-requests.ts'
+import type { SlowRequest } from '../../server/monitoring/slow-requests.ts'
+import type { SlowResponse } from '../api-types.ts'
 
-export interface SlowViewPorts {
-  readonly slowRequests: Pick<SlowRequests, 'last'>
-  readonly raftNode: MemberView['raftNode']
-  readonly clock: Clock
-  readonly wallMs: () => number
-}
-
-export function viewSlow({ slowRequests, raftNode, clock, wallMs }: SlowViewPorts): SlowResponse {
-  const startMs = wallMs() - clock.nowMs()
-  const calls = slowRequests.last.map(({ atMs, tookMs, about, stages }) => ({
-    time: startMs + atMs,
-    tookMs,
-    about,
-    stages,
-  }))
-  return { memberId: raftNode.status().id, calls }
+export async function viewSlow(view: MemberView): Promise<SlowResponse> {
+  const { applier, raftNode, reports, wallMs } = view
+  const members = await Promise.all(
+    applier.membership.members.map(async ({ id, name }) => {
+      const json = (await reports.with(id, 'withSlowRequests'))?.slowRequests
+      const member = name || id
+      const nowMs = wallMs()
+      const requests = json ? (JSON.parse(json) as SlowRequest[]) : undefined
+      const calls = requests?.map(({ ageMs, ...call }) => ({
+        ...call,
+        member,
+        time: nowMs - ageMs,
+      }))
+      return { member, calls }
+    }),
+  )
+  return {
+    memberId: raftNode.status().id,
+    calls: members.flatMap(({ calls }) => calls ?? []).sort((a, b) => b.time - a.time),
+    missing: members.flatMap(({ member, calls }) => (calls ? [] : member)),
+  }
 }

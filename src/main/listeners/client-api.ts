@@ -21,7 +21,12 @@ import { ServiceLists } from '../../discovery/service-lists.ts'
 import { ConsoleService } from '../../console/server/console-service.ts'
 import { Datacenters } from '../../discovery/datacenters.ts'
 import { HttpApi } from '../../gateway/http-api.ts'
-import { registerAccountGauges, registerLoadGauges } from '../../server/monitoring/load-metrics.ts'
+import { shortResources } from '../../server/cluster/client-report.ts'
+import {
+  registerAccountGauges,
+  registerLoadGauges,
+  registerShortages,
+} from '../../server/monitoring/load-metrics.ts'
 import type { Log } from '../../server/monitoring/logger.ts'
 import type { MemberServer } from '../../server/server.ts'
 import type { Surroundings } from '../surroundings.ts'
@@ -45,6 +50,7 @@ export async function clientApi(
   const uploadPool = new UploadPool(governor, (path, call) => server.requireLogin(path, call))
   const pools = { responsePool, uploadPool }
   registerAccountGauges(server.metrics.registry, accounts)
+  registerShortages(server.metrics.registry, () => shortResources(accounts))
   registerLoadGauges(server.metrics.registry, config.memory, responsePool, server.view.reads)
   const profiles = diagnostics?.profiles?.(server, new LocalKeys(methods, logger, responsePool))
   const answered = newHttp(server, methods, profiles, pools, config, surroundings, log)

@@ -38,6 +38,18 @@ export function reportClients(accounts: ClientAccounts): ClientList {
   }
 }
 
+/** Returns the resources that run short because of one client. It is cheap while none is short. */
+export function shortResources(
+  accounts: ClientAccounts,
+): Record<'memory' | 'connections', boolean> {
+  const mayBeShort = isShortOfMemory(accounts) || isShortOfConnections(accounts)
+  const found = (mayBeShort ? reportClients(accounts).shortages : []).map((one) => one.resource)
+  return {
+    memory: found.includes(Resource.MEMORY),
+    connections: found.includes(Resource.CONNECTIONS),
+  }
+}
+
 function largestFirst(a: ClientUse, b: ClientUse): number {
   return b.memoryBytes - a.memoryBytes || b.bytesPerSecond - a.bytesPerSecond
 }
@@ -81,13 +93,13 @@ function useOf(client: AccountClient, seconds: number): ClientUse {
 }
 
 function shortagesOf(clients: readonly ClientUse[], accounts: ClientAccounts): Shortage[] {
-  const { governor, refused, maxConnections } = accounts
+  const { governor, refused } = accounts
   const shortages: Shortage[] = []
   const add = (resource: Shortage['resource'], matches: (use: ClientUse) => boolean): void => {
     const client = findClientOrName(clients, matches)
     if (client !== undefined) shortages.push({ resource, client, member: '' })
   }
-  if (governor.isTight || refused !== undefined) {
+  if (isShortOfMemory(accounts)) {
     // Size says little about the cause once an application is refused. Keys may be the cause too.
     const { balance = governor.total, name } = refused?.application ?? {}
     const bytesMin = Math.max(balance.allocatedBytes / 2, governor.stepBytes)
@@ -98,7 +110,15 @@ function shortagesOf(clients: readonly ClientUse[], accounts: ClientAccounts): S
         (name === undefined || use.name === name.slice(0, NAME_LENGTH_MAX)),
     )
   }
-  if (governor.connections >= SHORT_SHARE * maxConnections)
+  if (isShortOfConnections(accounts))
     add(Resource.CONNECTIONS, ({ connections }) => connections > governor.connections / 2)
   return shortages
+}
+
+function isShortOfMemory({ governor, refused }: ClientAccounts): boolean {
+  return governor.isTight || refused !== undefined
+}
+
+function isShortOfConnections({ governor, maxConnections }: ClientAccounts): boolean {
+  return governor.connections >= SHORT_SHARE * maxConnections
 }

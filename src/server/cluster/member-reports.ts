@@ -9,7 +9,6 @@ import type {
   BackupReport,
   HolderReport,
   MemberReport,
-  MemoryReport,
   ReportRequest,
 } from '../../codec/generated/quoratepb.ts'
 import type { KeyWatch } from '../../codec/generated/settingspb.ts'
@@ -22,6 +21,8 @@ import { NO_MEMBER, type MemberId } from '../../raft/types.ts'
 import type { StateStore } from '../../storage/ports.ts'
 import type { Applier } from '../apply/applier.ts'
 import type { RaftNode } from '../consensus/raft-node.ts'
+import { MemoryHistory, type MemoryParts } from '../monitoring/memory-history.ts'
+import type { SlowRequests } from '../monitoring/slow-requests.ts'
 import type { Metrics } from '../monitoring/metrics.ts'
 import type { Supervisor } from '../supervisor.ts'
 import type { FollowerLags } from '../monitoring/follower-lag.ts'
@@ -41,6 +42,7 @@ export interface MemberReportsPorts {
   readonly peers: Peers
   readonly lags: FollowerLags
   readonly metrics: Metrics
+  readonly slowRequests: Pick<SlowRequests, 'last'>
   readonly leaseClients: LeaseClients
   readonly jobs: readonly Supervisor[]
   readonly clock: Clock
@@ -48,8 +50,19 @@ export interface MemberReportsPorts {
   readonly quotaBackendBytes: number
 }
 
+/** The parts of a report that cost time or space, and are sent only on request. */
+export type ReportExtra = Extract<keyof ReportRequest, `with${string}`>
+
 const NO_KEY = { key: EMPTY_KEY, keyRevision: 0 }
-const PLAIN: ReportRequest = { ...NO_KEY, leases: [], withClients: false, withMemory: false }
+const PLAIN: ReportRequest = {
+  ...NO_KEY,
+  leases: [],
+  withClients: false,
+  withMemory: false,
+  withMemoryHistory: false,
+  withMetrics: false,
+  withSlowRequests: false,
+}
 const WATCHES_MAX = 1000
 
 export class MemberReports {
@@ -58,12 +71,14 @@ export class MemberReports {
   /** The jobs of --backup-to set this. */
   backupOf: () => BackupReport | undefined = () => undefined
   readonly #ports: MemberReportsPorts
+  readonly #memory: MemoryHistory
   /** When each unreachable member was first found unreachable, on the monotonic clock. */
   #absentSinceMs: ReadonlyMap<MemberId, number> = new Map()
   #release: string | undefined
 
   constructor(ports: MemberReportsPorts) {
     this.#ports = ports
+    this.#memory = new MemoryHistory(() => this.#memoryParts(), ports.clock)
   }
 
   /** Returns undefined if the member does not respond quickly, or is version 0.2.0 or older. */
@@ -80,13 +95,13 @@ export class MemberReports {
     return this.#ask(id, { ...PLAIN, withClients: true })
   }
 
-  withMemory(id: MemberId): Promise<MemberReport | undefined> {
-    return this.#ask(id, { ...PLAIN, withMemory: true })
+  with(id: MemberId, ...extras: ReportExtra[]): Promise<MemberReport | undefined> {
+    return this.#ask(id, { ...PLAIN, ...Object.fromEntries(extras.map((name) => [name, true])) })
   }
 
   async #ask(id: MemberId, request: ReportRequest): Promise<MemberReport | undefined> {
     const { raftNode, peers } = this.#ports
-    if (id === raftNode.memberId) return this.own(request)
+    if (id === raftNode.memberId) return this.answer(request)
     return peers.activeSinceMs(id) === undefined ? undefined : peers.calls.report(id, request)
   }
 
@@ -95,11 +110,13 @@ export class MemberReports {
     return this.#ports.peers.calls.isWithoutReports(id)
   }
 
-  own({ leases, key, keyRevision, withClients, withMemory }: ReportRequest): MemberReport {
+  async answer(request: ReportRequest): Promise<MemberReport> {
+    const { leases, key, keyRevision } = request
+    const page = request.withMetrics ? await this.#ports.metrics.diagnosticPage() : ''
     const watches = key === '' ? [] : this.watchesOf(key, keyRevision)
     const { applier, raftNode, state, peers, lags, metrics, quotaBackendBytes } = this.#ports
     const { leader, commit, progress } = raftNode.status()
-    const syncs = metrics.host?.syncs ?? metrics.disk.syncs
+    const { syncs } = metrics.disk
     return {
       release: (this.#release ??= packageVersion()),
       hasLeader: leader !== NO_MEMBER,
@@ -126,9 +143,11 @@ export class MemberReports {
       holders: leases.flatMap(({ lease, grantIndex }) => this.#clientOf(lease, grantIndex)),
       jobs: this.#ports.jobs.map(({ report }) => report),
       backup: this.backupOf(),
-      host: metrics.host?.report,
-      clients: withClients ? reportClients(this.#ports.accounts) : undefined,
-      memory: withMemory ? this.#memory() : undefined,
+      metrics: page,
+      clients: request.withClients ? reportClients(this.#ports.accounts) : undefined,
+      memory: request.withMemory ? this.#memory.measure() : undefined,
+      memoryHistory: request.withMemoryHistory ? this.#memory.past : [],
+      slowRequests: request.withSlowRequests ? JSON.stringify(this.#ports.slowRequests.last) : '',
     }
   }
 
@@ -139,6 +158,7 @@ export class MemberReports {
   }
 
   tick(): void {
+    this.#memory.tick()
     const { applier, raftNode, peers, clock } = this.#ports
     const absent = applier.membership.members.filter(
       ({ id }) => id !== raftNode.memberId && peers.activeSinceMs(id) === undefined,
@@ -149,7 +169,7 @@ export class MemberReports {
     )
   }
 
-  #memory(): MemoryReport {
+  #memoryParts(): MemoryParts {
     const { accounts, applier, keyMemory, memory, watchHub } = this.#ports
     return {
       limitBytes: memory.limitBytes,

@@ -41,7 +41,7 @@ export interface PeerHandlers {
   readonly compareState: (asked: StatePoint) => Promise<HashVerdict>
   readonly wallMs: () => number
   readonly intake: () => Intake
-  readonly report: (request: ReportRequest) => MemberReport
+  readonly report: (request: ReportRequest) => Promise<MemberReport>
   /** Called by a process that has lost its data and is no longer a member. */
   readonly readmit: (request: ReadmissionQuestion) => Promise<NewcomerAnswer>
 }
@@ -208,7 +208,7 @@ export async function handlePeerCall(
         value: { timeMs: Math.floor(answers.wallMs()), auth: true, intake: answers.intake() },
       })
     case 'report':
-      return answered({ case: 'report', value: answers.report(request.value) })
+      return answered({ case: 'report', value: await answers.report(request.value) })
     case undefined:
       throw new Error('a member sent a request that this version does not know')
   }

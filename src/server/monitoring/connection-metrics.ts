@@ -41,6 +41,11 @@ export class ConnectionMetrics {
     this.#sources.push(source)
   }
 
+  /** The client connections that were refused at --max-connections since the start. */
+  get refused(): number {
+    return this.#sums().get('max-connections') ?? 0
+  }
+
   #sums(): Map<string, number> {
     const sums = new Map<string, number>()
     for (const { counts } of this.#sources) {

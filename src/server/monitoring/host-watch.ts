@@ -1,28 +1,43 @@
 /**
- * Watches what only a member can see of its machine: a CPU limit, the disk's free space, its own
- * files, and its certificates. The metrics and the member's report show the same figures, so that
- * doctor, the console and the alerts judge the same facts.
+ * Watches what only a member can see of its machine: its CPU time, its disk, its links, its files and
+ * its certificates. It exports them as gauges of the recent past, and doctor, the console and the
+ * alerts all judge those gauges.
  */
 
 import type { Registry } from 'prom-client'
 import type { Clock, Logger } from '../../base/ports.ts'
-import { SHORT_OF_CPU_SHARE } from '../../client/diagnosis/facts.ts'
-import type { HostReport } from '../../codec/generated/quoratepb.ts'
+import type { SyncCounts } from '../../client/diagnosis/facts.ts'
+import {
+  RECENT_MINUTES,
+  ROUND_TRIP_HEARTBEATS,
+  SHORT_OF_CPU_SHARE,
+  SLOW_SYNC_MS,
+  STALL_MS,
+} from '../../client/diagnosis/thresholds.ts'
+import type { MemberId } from '../../raft/types.ts'
 import type { DiskSpace } from '../../storage/free-space.ts'
 import type { TlsStatus } from '../../tls/renewed-files.ts'
+import { shortId } from '../short-id.ts'
 import type { CpuThrottling } from './cpu-throttling.ts'
-import { registerCounter, registerGauge, registerSamples } from './plain-metric.ts'
+import { registerGauge, registerSamples } from './plain-metric.ts'
+import { RoundTrips } from './round-trips.ts'
 import { registerTlsMetrics } from './tls-metrics.ts'
 
-const CPU_INTERVAL_MS = 1000
+const SAMPLE_INTERVAL_MS = 1000
 const DISK_INTERVAL_MS = 5000
+const SECONDS_MAX = 60 * RECENT_MINUTES
+const STALL_SECONDS = 30
+const NO_SYNCS = { count: 0, slow: 0 }
 const LOST_FILE =
   'a file of the data directory was deleted, and this member will not start again: save a ' +
   'snapshot now, stop whatever deletes files there, and replace this member'
 
-export interface SyncCounts {
-  readonly count: number
-  readonly slow: number
+interface Second {
+  readonly hasStalled: boolean
+  /** Zero if the member lacked CPU time, because a sync also takes long if its thread may not run. */
+  readonly syncs: SyncCounts
+  /** The total at the start of the second. */
+  readonly refusedBefore: number
 }
 
 export interface HostPorts {
@@ -30,6 +45,11 @@ export interface HostPorts {
   readonly cpu: Pick<CpuThrottling, 'sample' | 'share'> | undefined
   /** The log's syncs since the start. */
   readonly syncs: () => SyncCounts
+  /** The client connections that were refused since the start. */
+  readonly refused: () => number
+  /** The latest round trip to each connected member. */
+  readonly roundTripsMs: () => readonly (readonly [MemberId, number])[]
+  readonly heartbeatIntervalMs: number
   readonly diskSpace: () => Promise<DiskSpace | undefined>
   readonly lostFiles: () => Promise<readonly string[]>
   /** Has an entry for each kind of port that uses TLS. */
@@ -40,9 +60,13 @@ export interface HostPorts {
 
 export class HostWatch {
   readonly #ports: HostPorts
-  readonly #dueMs = { cpu: -Infinity, disk: -Infinity }
-  /** All syncs at the last sample, and those among them that say something about the disk. */
-  #syncs = { seen: { count: 0, slow: 0 }, judged: { count: 0, slow: 0 } }
+  readonly #dueMs = { sample: -Infinity, disk: -Infinity }
+  readonly #roundTrips = new RoundTrips()
+  /** Oldest first. */
+  readonly #seconds: Second[] = []
+  /** The totals at the end of the last second. */
+  #totals = { count: 0, slow: 0, refused: 0 }
+  #hasStalled = false
   #space: DiskSpace | undefined
   #lostFiles: readonly string[] = []
 
@@ -54,48 +78,65 @@ export class HostWatch {
     return this.#throttledShare >= SHORT_OF_CPU_SHARE
   }
 
-  /** A sync also takes long if its thread may not run, so this leaves out the throttled seconds. */
-  get syncs(): SyncCounts {
-    this.#sampleCpu()
-    return this.#syncs.judged
-  }
-
-  get report(): HostReport {
-    const tls = [...this.#ports.tls()]
-    return {
-      throttledPercent: Math.floor(100 * this.#throttledShare),
-      diskFreeBytes: this.#space?.freeBytes ?? 0,
-      diskReserveBytes: Math.floor(this.#space?.keptBytes ?? 0),
-      lostFiles: this.#lostFiles.length,
-      staleTlsPorts: tls.filter(([, { hasFailed }]) => hasFailed).map(([port]) => port),
-    }
-  }
-
-  tick(): void {
+  /** `lateMs` is the delay of this tick. */
+  tick(lateMs: number): void {
     const nowMs = this.#ports.clock.nowMs()
-    if (nowMs >= this.#dueMs.cpu) this.#sampleCpu()
+    this.#hasStalled ||= lateMs >= STALL_MS
+    if (nowMs >= this.#dueMs.sample) this.#endSecond(nowMs)
     if (nowMs >= this.#dueMs.disk) void this.#checkDisk()
   }
 
   register(registry: Registry): void {
+    const { refused, heartbeatIntervalMs, tls } = this.#ports
     const gauge = (name: string, help: string, value: () => number): void =>
       registerGauge(registry, name, help, value)
     const ofSpace = (name: string, help: string, field: keyof DiskSpace): void =>
       registerSamples(registry, 'gauge', name, help, () =>
         this.#space === undefined ? [] : [{ labels: {}, value: Math.floor(this.#space[field]) }],
       )
-    const syncs = 'Syncs of the log, without the seconds in which a CPU limit throttled the member.'
+    const syncs = (field: keyof SyncCounts) => (): number =>
+      this.#seconds.reduce((sum, second) => sum + second.syncs[field], 0)
     gauge(
       'quorate_cpu_throttled_ratio',
       'The share of the periods of the last 30 seconds in which a CPU limit throttled the member.',
       () => this.#throttledShare,
     )
-    registerCounter(registry, 'quorate_disk_syncs_total', syncs, () => this.syncs.count)
-    registerCounter(
+    gauge(
+      'quorate_stalled_ratio',
+      `The share of the last ${STALL_SECONDS} seconds in which the member stalled for ${STALL_MS} ms or more.`,
+      () =>
+        this.#seconds.slice(-STALL_SECONDS).filter((one) => one.hasStalled).length / STALL_SECONDS,
+    )
+    gauge(
+      'quorate_disk_recent_syncs',
+      `The log's syncs in the last ${RECENT_MINUTES} minutes, without the seconds in which the member was throttled or stalled.`,
+      syncs('count'),
+    )
+    gauge(
+      'quorate_disk_recent_slow_syncs',
+      `The recent syncs that took over ${SLOW_SYNC_MS} ms.`,
+      syncs('slow'),
+    )
+    gauge(
+      'quorate_recent_refused_connections',
+      `Client connections that were refused at --max-connections in the last ${RECENT_MINUTES} minutes.`,
+      () => refused() - (this.#seconds[0]?.refusedBefore ?? 0),
+    )
+    registerSamples(
       registry,
-      'quorate_disk_slow_syncs_total',
-      'Those of quorate_disk_syncs_total that took over 128 ms.',
-      () => this.#syncs.judged.slow,
+      'gauge',
+      'quorate_peer_round_trip_seconds',
+      'The median of the latest round trips to a connected member.',
+      () =>
+        this.#roundTrips.medians.map(([id, ms]) => ({
+          labels: { To: shortId(id) },
+          value: ms / 1000,
+        })),
+    )
+    gauge(
+      'quorate_peer_round_trip_limit_seconds',
+      'The longest round trip that suits --heartbeat-interval.',
+      () => (ROUND_TRIP_HEARTBEATS * heartbeatIntervalMs) / 1000,
     )
     ofSpace('quorate_disk_free_bytes', "The free space on the log's disk.", 'freeBytes')
     ofSpace('quorate_disk_reserve_bytes', 'The least space that should stay free.', 'keptBytes')
@@ -104,24 +145,29 @@ export class HostWatch {
       'Files that the next start needs, and that were deleted from the data directory.',
       () => this.#lostFiles.length,
     )
-    registerTlsMetrics(registry, this.#ports.tls)
+    registerTlsMetrics(registry, tls)
   }
 
   get #throttledShare(): number {
     return this.#ports.cpu?.share ?? 0
   }
 
-  #sampleCpu(): void {
-    const nowMs = this.#ports.clock.nowMs()
-    const wasThrottled = this.#ports.cpu?.sample(nowMs) === true
-    const { seen, judged } = this.#syncs
-    const now = this.#ports.syncs()
-    const added = {
-      count: judged.count + now.count - seen.count,
-      slow: judged.slow + now.slow - seen.slow,
-    }
-    this.#syncs = { seen: now, judged: wasThrottled ? judged : added }
-    this.#dueMs.cpu = nowMs + CPU_INTERVAL_MS
+  #endSecond(nowMs: number): void {
+    const { cpu, syncs, refused, roundTripsMs } = this.#ports
+    const lackedCpu = cpu?.sample(nowMs) === true || this.#hasStalled
+    const before = this.#totals
+    const now = (this.#totals = { ...syncs(), refused: refused() })
+    this.#seconds.push({
+      hasStalled: this.#hasStalled,
+      syncs: lackedCpu
+        ? NO_SYNCS
+        : { count: now.count - before.count, slow: now.slow - before.slow },
+      refusedBefore: before.refused,
+    })
+    if (this.#seconds.length > SECONDS_MAX) this.#seconds.shift()
+    this.#roundTrips.sample(roundTripsMs())
+    this.#hasStalled = false
+    this.#dueMs.sample = nowMs + SAMPLE_INTERVAL_MS
   }
 
   /** Runs one check at a time, so a disk that hangs takes only one thread of the pool. */

@@ -3,7 +3,7 @@
 import type { Registry } from 'prom-client'
 import type { MemoryBudget } from '../../memory/budget.ts'
 import type { ResponsePool } from '../../rpc/pools/response-pool.ts'
-import { registerGauge } from './plain-metric.ts'
+import { registerGauge, registerSamples } from './plain-metric.ts'
 import type { ClientAccounts } from '../../memory/client-accounts.ts'
 
 export function registerLoadGauges(
@@ -62,6 +62,13 @@ export function registerAccountGauges(registry: Registry, accounts: ClientAccoun
     'quorate_client_memory_free_bytes',
     'The memory that the largest client may add before this member refuses it.',
     () => Math.max(0, Math.round(unrationedBytes(accounts))),
+  )
+}
+
+export function registerShortages(registry: Registry, short: () => Record<string, boolean>): void {
+  const help = '1 while a resource is running short, and one client holds most of it.'
+  registerSamples(registry, 'gauge', 'quorate_client_shortage', help, () =>
+    Object.entries(short()).map(([resource, is]) => ({ labels: { resource }, value: Number(is) })),
   )
 }
 

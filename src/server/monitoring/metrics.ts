@@ -10,6 +10,7 @@ import { CallMetrics } from './call-metrics.ts'
 import { ConnectionMetrics } from './connection-metrics.ts'
 import { DiskMetrics } from './disk-metrics.ts'
 import { exponentialBounds, Histogram, HistogramFamily } from './histogram.ts'
+import { isDiagnostic } from '../../client/diagnosis/metric-facts.ts'
 import type { HostWatch } from './host-watch.ts'
 import type { MetricSources } from './metric-sources.ts'
 import { metricText, type MetricValues } from './metric-text.ts'
@@ -126,6 +127,16 @@ export class Metrics {
       'The total number of failed health checks',
       () => this.#healthFailures,
     )
+  }
+
+  /** Returns the part of the metrics page that the diagnosis reads. */
+  async diagnosticPage(): Promise<string> {
+    const names = this.registry
+      .getMetricsAsArray()
+      .map(({ name }) => name)
+      .filter(isDiagnostic)
+    const texts = names.map((name) => this.registry.getSingleMetricAsString(name))
+    return (await Promise.all(texts)).join('\n').replaceAll(/^#.*\n?/gm, '')
   }
 
   /** Registers the values that are read during a scrape. Call once at startup. */

@@ -22,8 +22,8 @@ export interface SlowLimits {
 }
 
 export interface SlowRequest {
-  /** When it finished, on the monotonic clock. */
-  readonly atMs: number
+  /** The time since it finished. */
+  readonly ageMs: number
   readonly tookMs: number
   /** The log fields that describe it. */
   readonly about: LogFields
@@ -46,7 +46,7 @@ export class SlowRequests {
   readonly #clock: Clock
   readonly #warnings: CountedWarnings
   readonly #isShortOfCpu: () => boolean
-  readonly #last: SlowRequest[] = []
+  readonly #last: (Omit<SlowRequest, 'ageMs'> & { readonly atMs: number })[] = []
   #timeoutsInTick = 0
   #writesInTick = 0
   #lastFields: LogFields = {}
@@ -65,7 +65,8 @@ export class SlowRequests {
 
   /** Newest first. */
   get last(): readonly SlowRequest[] {
-    return this.#last.toReversed()
+    const nowMs = this.#clock.nowMs()
+    return this.#last.map(({ atMs, ...rest }) => ({ ...rest, ageMs: nowMs - atMs })).reverse()
   }
 
   isSlow(tookMs: number, workMs: number): boolean {
@@ -96,15 +97,17 @@ export class SlowRequests {
     this.#keep(tookMs, about, { [isHeld ? 'no-leader-ms' : 'majority-ms']: tookMs })
   }
 
-  /** `count` is the number of keys in the range. */
+  /** `count` is the number of keys in the range. A page of a list returns only the first ones. */
   onRange(
-    { key, rangeEnd }: RangeRequest,
+    { key, rangeEnd, limit, countOnly }: RangeRequest,
     count: number,
     tookMs: number,
     stages: Stages,
     caller: Caller,
   ): void {
-    const about = { request: 'range', ...rangeFields(key, rangeEnd), keys: count }
+    const isPage = limit > 0 && limit < count && !countOnly
+    const counts = isPage ? { keys: limit, 'more-keys': count - limit } : { keys: count }
+    const about = { request: 'range', ...rangeFields(key, rangeEnd), ...counts }
     this.#warn(tookMs, { ...about, ...clientFields(caller) }, stages)
   }
 

@@ -29,3 +29,17 @@ test.each([
     )
   },
 )
+
+test.each([
+  [{ freeClientBytes: 16, memoryBudgetBytes: 512 }, []],
+  [{ freeClientBytes: 15, memoryBudgetBytes: 512 }, ['n1 is short of memory']],
+  [{ shortResources: ['connections'] }, ['n1 is near its limit of connections']],
+])('without the list of clients, the metrics %j give %j', (value, texts) => {
+  const facts = {
+    members: { ok: true, value: [{ id: '1', name: 'n1' }] },
+    servers: [{ memberId: '1', metrics: { ok: true, value } }],
+  }
+  expect(clients(facts as unknown as ClusterFacts)).toMatchObject(
+    texts.map((text) => ({ problem: expect.stringContaining(text) })),
+  )
+})

@@ -55,7 +55,7 @@ function cluster(...changes: Change[]): facts.ClusterFacts {
 
 function withCertificate(fromDay: number, toDay: number): facts.ClusterFacts {
   const validity = { validFromMs: fromDay * DAY_MS, validToMs: toDay * DAY_MS }
-  const certificates = ok([{ role: 'server', name: 'db', fingerprint: 'f', ...validity } as const])
+  const certificates = ok([{ role: 'server', name: 'db', ...validity } as const])
   return { ...cluster({}), certificates: ['a:1', 'b:1'].map((url) => ({ url, certificates })) }
 }
 
@@ -368,4 +368,53 @@ test.each([
   expect(textOf(DOWN)).toContain('Replace a member')
   expect(textOf(full)).not.toContain('Replace a member')
   expect(textOf(full)).toContain('It is running')
+})
+
+const HOST: facts.HostFacts = {
+  ...{ throttledShare: 0, stalledShare: 0, syncs: { count: 100, slow: 0 }, refusedConnections: 0 },
+  ...{ roundTrips: [], maxRoundTripMs: 150, diskFreeBytes: 0, diskReserveBytes: 0, lostFiles: 0 },
+  ...{ certificates: [], staleTlsPorts: [] },
+}
+const onHost = (fields: Partial<facts.HostFacts>, more = {}): Change => ({
+  metrics: { host: { ...HOST, ...fields }, ...more },
+})
+const linkTo2 = (ms: number) => onHost({ roundTrips: [{ memberId: '02', ms }] })
+const using = (role: facts.CertificateFacts['role'], toDay: number) =>
+  onHost({
+    certificates: [
+      { port: 'peer', role, name: 'ca', validFromMs: -365 * DAY_MS, validToMs: toDay * DAY_MS },
+    ],
+  })
+const lagging = (lagSeconds: number): Change => ({
+  metrics: { backup: { lagSeconds, isRestorable: true } },
+})
+const PAST_TROUBLE = { syncs: { count: 100, slow: 50 }, refusedConnections: 9 }
+const COMPACTING = {
+  status: { revision: 2e6 },
+  metrics: { compactedRevision: -1, hasAutoCompaction: true },
+}
+
+test.for<[string, Check[], Change[]]>([
+  ['a round trip at its limit', [], [linkTo2(150), {}, {}]],
+  ['a round trip above its limit', ['network'], [linkTo2(151), {}, {}]],
+  [
+    'a slow answer of an overloaded member',
+    ['cpu'],
+    [linkTo2(400), onHost({ stalledShare: 0.5 }), {}],
+  ],
+  ['a few stalls', [], [onHost({ stalledShare: 0.49 })]],
+  [
+    'a slow disk, and the lag that it causes',
+    ['disk', 'lag'],
+    [leading(10_000, false), onHost({ syncs: { count: 9, slow: 5 } }), {}],
+  ],
+  ['slow syncs and refusals that are long past', [], [onHost({}, PAST_TROUBLE)]],
+  ['recent refusals', ['reachability'], [onHost({ refusedConnections: 1 })]],
+  ['a trusted CA that expires soon', ['certificates'], [using('trusted CA', 5)]],
+  ['a retired CA', [], [using('trusted CA', -5)]],
+  ['a backup that is a minute behind', [], [lagging(60)]],
+  ['a backup that is further behind', ['jobs'], [lagging(61)]],
+  ['a long history that waits for its automatic compaction', [], [COMPACTING]],
+])('%s gives the findings %j', ([, checks, changes]) => {
+  expect(diagnose(cluster(...changes)).findings.map(({ check }) => check)).toEqual(checks)
 })

@@ -13,3 +13,17 @@ test.each([
   const facts = { folderQuotas: { ok: true, value: [{ ...QUOTA, ...fields }] } }
   expect(folders(facts as unknown as ClusterFacts)).toMatchObject(verdicts)
 })
+
+test.each([
+  [0.79, [{ reason: 'not root' }]],
+  [0.8, [{ problem: 'A folder uses 80% of its quota.' }]],
+])(
+  'a user who may not list the quotas learns of a share of %d as %j',
+  (folderQuotaShare, verdicts) => {
+    const facts = {
+      folderQuotas: { ok: false, reason: 'not root' },
+      servers: [{ metrics: { ok: true, value: { folderQuotaShare } } }],
+    }
+    expect(folders(facts as unknown as ClusterFacts)).toMatchObject(verdicts)
+  },
+)

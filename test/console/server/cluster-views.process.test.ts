@@ -136,7 +136,9 @@ test('a follower reports how far a lost member is behind, and the checks name it
   await expect
     .poll(() => stateOf(other), PATIENT)
     .toMatchObject({ lag: 3, absentTime: expect.any(Number) })
-  expect(await problems()).toEqual([expect.stringMatching(`^${other.name} .* cannot be reached`)])
+  await expect
+    .poll(problems, PATIENT)
+    .toEqual([expect.stringMatching(`^${other.name} .* cannot be reached`)])
 })
 
 test('a write that times out without a leader is listed among the slow requests', async () => {
@@ -144,9 +146,11 @@ test('a write that times out without a leader is listed among the slow requests'
   await Promise.all([other.kill(), leader.kill()])
   await expect.poll(() => client.call('ui/api/member', {}), PATIENT).toMatchObject({ leader: '' })
   await expect(client.put('/too/late', '')).rejects.toThrow(/deadline|timed out/)
-  const { calls, memberId } = (await client.call('ui/api/slow', {})) as SlowResponse
+  const { calls, memberId, missing } = (await client.call('ui/api/slow', {})) as SlowResponse
   expect(await client.call('ui/api/member', {})).toMatchObject({ memberId })
+  expect(missing.toSorted()).toEqual([leader.name, other.name].toSorted())
   expect(calls[0]).toMatchObject({
+    member: viewer.name,
     about: { request: 'put', key: '/too/late', error: expect.any(String) },
     stages: { 'no-leader-ms': expect.any(Number) },
   })

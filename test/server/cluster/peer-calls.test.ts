@@ -57,6 +57,9 @@ describe('a peer call', () => {
         keyRevision: 0,
         withClients: false,
         withMemory: false,
+        withMemoryHistory: false,
+        withMetrics: false,
+        withSlowRequests: false,
       }),
     ).toBeUndefined()
     const verdicts = [older, silent, current].map((calls) => calls.isWithoutReports(MEMBER))

@@ -1,4 +1,6 @@
+import { Registry } from 'prom-client'
 import { expect, test } from 'vitest'
+import { metricFacts } from '../../../src/client/diagnosis/metric-facts.ts'
 import { CpuThrottling } from '../../../src/server/monitoring/cpu-throttling.ts'
 import { HostWatch } from '../../../src/server/monitoring/host-watch.ts'
 import { recordingLogger } from '../support/doubles.ts'
@@ -11,7 +13,7 @@ const LAYOUTS = {
 
 /** A member whose every second has ten periods, and one slow sync. */
 function watched([membership, folder]: readonly [string, string]) {
-  const counts = { seconds: 0, throttled: 1000 }
+  const counts = { seconds: 0, throttled: 1000, refused: 0, roundTripMs: 1 }
   const read = (path: string): string => {
     if (path === '/proc/self/cgroup') return membership
     const stat = `nr_periods ${5000 + 10 * counts.seconds}\nnr_throttled ${counts.throttled}\n`
@@ -20,39 +22,83 @@ function watched([membership, folder]: readonly [string, string]) {
   const watch = new HostWatch({
     cpu: new CpuThrottling(read),
     syncs: () => ({ count: counts.seconds, slow: counts.seconds }),
+    refused: () => counts.refused,
+    roundTripsMs: () => [['00000000000000a1', counts.roundTripMs]],
+    heartbeatIntervalMs: 100,
     diskSpace: async () => undefined,
     lostFiles: async () => [],
     tls: () => new Map(),
     clock: { nowMs: () => 1000 * counts.seconds },
     logger: recordingLogger(),
   })
-  watch.tick()
-  const run = (seconds: number, throttledPeriods: number): void => {
+  const registry = new Registry()
+  watch.register(registry)
+  const host = async () =>
+    metricFacts(`etcd_server_has_leader 1\n${await registry.metrics()}`).host!
+  watch.tick(0)
+  const run = (seconds: number, throttledPeriods = 0, lateMs = 0): void => {
     for (let second = 0; second < seconds; second++) {
       counts.seconds++
       counts.throttled += throttledPeriods
-      watch.tick()
+      watch.tick(lateMs)
     }
   }
-  return { watch, run }
+  return { watch, run, host, counts }
 }
 
-test.each(Object.entries(LAYOUTS))('a limit on %s counts only while it throttles', (_, layout) => {
-  const { watch, run } = watched(layout)
-  run(4, 5)
-  expect(watch.isShortOfCpu, 'after too few periods').toBe(false)
-  run(1, 5)
-  expect([watch.isShortOfCpu, watch.report.throttledPercent]).toEqual([true, 50])
-  run(30, 0)
-  expect([watch.isShortOfCpu, watch.report.throttledPercent]).toEqual([false, 0])
-  run(30, 2)
-  expect([watch.isShortOfCpu, watch.report.throttledPercent]).toEqual([false, 20])
+test.each(Object.entries(LAYOUTS))(
+  'a limit on %s counts only while it throttles',
+  async (_, layout) => {
+    const { watch, run, host } = watched(layout)
+    run(4, 5)
+    expect(watch.isShortOfCpu, 'after too few periods').toBe(false)
+    run(1, 5)
+    expect([watch.isShortOfCpu, (await host()).throttledShare]).toEqual([true, 0.5])
+    run(30, 0)
+    expect([watch.isShortOfCpu, (await host()).throttledShare]).toEqual([false, 0])
+    run(30, 2)
+    expect([watch.isShortOfCpu, (await host()).throttledShare]).toEqual([false, 0.2])
+  },
+)
+
+const ROOT = LAYOUTS["a container's root"]
+
+test('only the syncs of seconds without throttling or a stall count against the disk', async () => {
+  const { run, host } = watched(ROOT)
+  run(3)
+  run(10, 1)
+  run(10, 0, 100)
+  run(2, 0, 99)
+  expect((await host()).syncs).toEqual({ count: 5, slow: 5 })
 })
 
-test('only the syncs of seconds without throttling count against the disk', () => {
-  const { watch, run } = watched(LAYOUTS["a container's root"])
-  run(3, 0)
-  run(10, 1)
-  run(2, 0)
-  expect(watch.syncs).toEqual({ count: 5, slow: 5 })
+test('slow syncs and refused connections are forgotten after five minutes', async () => {
+  const { run, host, counts } = watched(ROOT)
+  counts.refused = 3
+  run(1)
+  run(299, 1)
+  expect(await host()).toMatchObject({ syncs: { slow: 1 }, refusedConnections: 3 })
+  run(1, 1)
+  expect(await host()).toMatchObject({ syncs: { slow: 0 }, refusedConnections: 0 })
+})
+
+test('one long stall counts as one of the last 30 seconds', async () => {
+  const { run, host } = watched(ROOT)
+  run(1, 0, 60_000)
+  expect((await host()).stalledShare).toBe(1 / 30)
+  run(14, 0, 100)
+  expect((await host()).stalledShare).toBe(0.5)
+  run(30)
+  expect((await host()).stalledShare).toBe(0)
+})
+
+test('a round trip counts once most of the latest pings take that long', async () => {
+  const { run, host, counts } = watched(ROOT)
+  expect((await host()).roundTrips).toEqual([])
+  run(20)
+  counts.roundTripMs = 400
+  run(5)
+  expect((await host()).roundTrips).toEqual([{ memberId: '00000000000000a1', ms: 1 }])
+  run(1)
+  expect(await host()).toMatchObject({ roundTrips: [{ ms: 400 }], maxRoundTripMs: 150 })
 })

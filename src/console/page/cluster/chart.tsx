@@ -46,8 +46,10 @@ export function Chart({ title, help, format, values, times }: ChartProps): JSX.E
 interface CanvasProps extends Pick<ChartProps, 'format' | 'times'> {
   readonly label: string
   readonly series: Plots.PlotSeries
-  /** The class that colours each series, if there are several. */
+  /** The class that colors each series, if there are several. `limit` is a line, and the others are areas. */
   readonly layers?: readonly string[]
+  /** The highest value to make room for, if the values are bytes. */
+  readonly topBytes?: number
   /** Receives the index of the time under the pointer. */
   readonly pointed: Signal<number | undefined>
 }
@@ -58,6 +60,7 @@ export function Canvas({
   times,
   series,
   layers,
+  topBytes,
   pointed,
 }: CanvasProps): JSX.Element {
   const box = useRef<HTMLDivElement>(null)
@@ -72,7 +75,7 @@ export function Canvas({
     plot.value = created
     return () => created?.destroy()
   }, [library.value, isDark.value, language.value])
-  useEffect(() => plot.value?.show(times, series), [plot.value, times])
+  useEffect(() => plot.value?.show(times, series, topBytes), [plot.value, times])
 
   return (
     <>

@@ -1,43 +1,44 @@
 /** Shows each member's memory against its limit, divided into its parts. */
 
-import { signal, useSignal, useSignalEffect } from '@preact/signals'
+import { useSignal } from '@preact/signals'
 import type { JSX } from 'preact'
-import type { MemberMemory, MemberState, MemoryResponse } from '../../api-types.ts'
+import type { MemberMemory, MemoryResponse, RecordedMemory } from '../../api-types.ts'
 import { member } from '../cluster-state.ts'
-import { sizeText } from '../language.ts'
+import { binarySizeText } from '../language.ts'
 import { usePolled, type Polled } from '../polled.ts'
 import { PollStatus } from '../ui/poll-status.tsx'
 import { Clock } from '../ui/time.tsx'
 import { Canvas } from './chart.tsx'
-import { withSample } from './memory-history.ts'
 import { t } from './texts.ts'
 
 const POLL_MS = 2000
-/** Each is also the name of a text, and of a colour in cluster.css. */
-const PARTS = ['keyBytes', 'clientBytes', 'cacheBytes', 'otherBytes'] as const
+/** From the bottom up. Each is also the name of a text, and of a color in cluster.css. */
+const PARTS = ['programBytes', 'keyBytes', 'clientBytes', 'cacheBytes', 'otherBytes'] as const
+/** A limit that is over this many times the use is left off the chart, which it would flatten. */
+const HEADROOM_MAX = 10
 
-const history = signal<readonly MemoryResponse[]>([])
-
-/** Polls the members, and records their responses for the charts. */
-export function useMemory(): Polled<MemoryResponse> {
-  const polled = usePolled<MemoryResponse>('api/memory', POLL_MS)
-  useSignalEffect(() => {
-    const { response } = polled.value
-    if (response !== undefined) history.value = withSample(history.peek(), response)
-  })
-  return polled.value
+export function useMemory(withHistory = false): Polled<MemoryResponse> {
+  return usePolled<MemoryResponse>('api/memory', POLL_MS, { withHistory }).value
 }
 
 export function Memory({ hasCharts = false }: { readonly hasCharts?: boolean }): JSX.Element {
-  const polled = useMemory()
+  const polled = useMemory(hasCharts)
+  const { response } = polled
+  const topBytes = response && hasCharts ? topOf(response) : undefined
   return (
     <section>
       <h2>{t('memoryBytes')}</h2>
       <PollStatus of={polled} />
       <div class="members">
-        {history.value.length > 0 &&
-          member.value?.members.map((one) => (
-            <Card key={one.id} state={one} hasChart={hasCharts} />
+        {response &&
+          member.value?.members.map(({ id, name }) => (
+            <Card
+              key={id}
+              name={name || id}
+              memory={response.members[id]}
+              time={response.time}
+              topBytes={topBytes}
+            />
           ))}
       </div>
       {hasCharts && <p class="quiet">{t('memoryHelp')}</p>}
@@ -45,32 +46,44 @@ export function Memory({ hasCharts = false }: { readonly hasCharts?: boolean }):
   )
 }
 
-interface CardProps {
-  readonly state: MemberState
-  readonly hasChart: boolean
+/** Returns the top of the scale that all charts share. */
+function topOf({ members }: MemoryResponse): number {
+  const samples = Object.values(members).flatMap((one) => (one ? [...one.history, one] : []))
+  const peak = Math.max(1, ...samples.map(({ usedBytes }) => usedBytes))
+  const limits = samples.map(({ limitBytes }) => limitBytes)
+  return Math.max(peak, ...limits.filter((limit) => limit <= HEADROOM_MAX * peak))
 }
 
-function Card({ state: { id, name }, hasChart }: CardProps): JSX.Element {
+interface CardProps {
+  readonly name: string
+  readonly memory: RecordedMemory | undefined
+  readonly time: number
+  /** Undefined for a card without a chart. */
+  readonly topBytes: number | undefined
+}
+
+function Card({ name, memory, time, topBytes }: CardProps): JSX.Element {
   const pointed = useSignal<number | undefined>(undefined)
-  const sample = history.value.find(({ members }, i) => i === pointed.value && id in members)
-  const memory = (sample ?? history.value.at(-1))?.members[id]
+  const samples = memory ? [...memory.history, memory] : []
+  const sample = pointed.value === undefined ? undefined : samples[pointed.value]
   return (
     <div class="card chart memory">
       <div class="heading">
-        <h3>{name || id}</h3>
-        {sample && <Clock time={sample.time} withSeconds />}
+        <h3>{name}</h3>
+        {sample && <Clock time={time - sample.ageMs} withSeconds />}
       </div>
-      {hasChart && history.value.some(({ members }) => id in members) && (
+      {memory && topBytes !== undefined && (
         <Canvas
-          label={t('memoryOf', { name: name || id })}
-          format={sizeText}
-          times={history.value.map(({ time }) => time)}
-          series={stacked(id)}
-          layers={PARTS.toReversed()}
+          label={t('memoryOf', { name })}
+          format={binarySizeText}
+          times={samples.map(({ ageMs }) => time - ageMs)}
+          series={[...stacked(samples), samples.map(({ limitBytes }) => limitBytes)]}
+          layers={[...PARTS.toReversed(), 'limit']}
+          topBytes={topBytes}
           pointed={pointed}
         />
       )}
-      {memory ? <Parts memory={memory} /> : <p class="quiet">{t('noMemory')}</p>}
+      {memory ? <Parts memory={sample ?? memory} /> : <p class="quiet">{t('noMemory')}</p>}
     </div>
   )
 }
@@ -91,7 +104,7 @@ function Parts({ memory }: { readonly memory: MemberMemory }): JSX.Element {
       <ul class="legend">
         {PARTS.map((part) => (
           <li key={part} class={part}>
-            {t(part)} {sizeText(memory[part])}
+            {t(part)} {binarySizeText(memory[part])}
           </li>
         ))}
       </ul>
@@ -100,14 +113,12 @@ function Parts({ memory }: { readonly memory: MemberMemory }): JSX.Element {
 }
 
 export function memoryText({ usedBytes, limitBytes }: MemberMemory): string {
-  return t('memoryUse', { used: sizeText(usedBytes), limit: sizeText(limitBytes) })
+  return t('memoryUse', { used: binarySizeText(usedBytes), limit: binarySizeText(limitBytes) })
 }
 
 /** Returns the upper edge of each part, the highest first, so that the lower ones cover it. */
-function stacked(id: string): (number | null)[][] {
+function stacked(samples: readonly MemberMemory[]): number[][] {
   return PARTS.map((_part, i) =>
-    history.value.map(({ members: { [id]: memory } }) =>
-      memory ? PARTS.slice(0, i + 1).reduce((sum, part) => sum + memory[part], 0) : null,
-    ),
+    samples.map((memory) => PARTS.slice(0, i + 1).reduce((sum, part) => sum + memory[part], 0)),
   ).toReversed()
 }

@@ -2,7 +2,7 @@
 
 import type { JSX } from 'preact'
 import type { MemberResponse } from '../../api-types.ts'
-import { nameOf } from '../frame/health.ts'
+import { nameOf } from '../cluster-state.ts'
 import { number } from '../language.ts'
 import { isAdministrator } from '../own-permissions.ts'
 import { usePolled } from '../polled.ts'

@@ -4,13 +4,14 @@ import uPlot from 'uplot'
 
 const SPAN_MS = 300_000
 const MINUTE_MS = 60_000
+/** Steps that give round labels in KiB, MiB and GiB. */
+const BYTE_STEPS = Array.from({ length: 44 }, (_, power) => 2 ** power)
 
-/** Null leaves a gap. */
-export type PlotSeries = readonly (readonly (number | null)[])[]
+export type PlotSeries = readonly (readonly number[])[]
 
 export interface Plot {
   /** Times are Unix milliseconds. */
-  show(times: readonly number[], series: PlotSeries): void
+  show(times: readonly number[], series: PlotSeries, topBytes?: number): void
   destroy(): void
 }
 
@@ -23,10 +24,13 @@ export function createPlot(
   // A canvas does not understand CSS variables, so cluster.css resolves them on the box and its children.
   const { color, borderTopColor, outlineColor, textDecorationColor, fontFamily } =
     getComputedStyle(box)
-  const layers = [...box.children].map((layer) => ({
-    fill: getComputedStyle(layer).color,
-    width: 0,
-  }))
+  const layers = [...box.children].map((layer) => {
+    const own = getComputedStyle(layer).color
+    return layer.matches('.limit')
+      ? { stroke: own, width: 1.5, dash: [5, 4] }
+      : { fill: own, width: 0 }
+  })
+  let top: number | undefined
   const styles =
     layers.length > 0 ? layers : [{ stroke: outlineColor, fill: textDecorationColor, width: 1.5 }]
   const axis = {
@@ -47,11 +51,20 @@ export function createPlot(
     cursor: { y: false, drag: { x: false, y: false }, sync: { key: 'member' } },
     scales: {
       x: { range: (_plot, _first, last) => [last - SPAN_MS, last] },
-      y: { range: (_plot, _min, max) => uPlot.rangeNum(0, Math.max(max, 2), 0.1, true) },
+      y: {
+        range: (_plot, _min, max) =>
+          top === undefined ? uPlot.rangeNum(0, Math.max(max, 2), 0.1, true) : [0, 1.1 * top],
+      },
     },
     axes: [
       { ...axis, size: 24, incrs: [MINUTE_MS, 2 * MINUTE_MS], space: 40, values: '{HH}:{mm}' },
-      { ...axis, size: 64, space: 28, values: (_plot, ticks) => ticks.map(format) },
+      {
+        ...axis,
+        ...(layers.length > 0 && { incrs: BYTE_STEPS }),
+        size: 64,
+        space: layers.length > 0 ? 20 : 28,
+        values: (_plot, ticks) => ticks.map(format),
+      },
     ],
     series: [{}, ...styles.map((style) => ({ ...style, points: { show: false } }))],
     hooks: { setCursor: [({ cursor }) => onPoint(cursor.idx ?? undefined)] },
@@ -60,7 +73,10 @@ export function createPlot(
   const observer = new ResizeObserver(() => plot.setSize(size()))
   observer.observe(box)
   return {
-    show: (times, series) => plot.setData([[...times], ...series.map((values) => [...values])]),
+    show: (times, series, topBytes) => {
+      top = topBytes
+      plot.setData([[...times], ...series.map((values) => [...values])])
+    },
     destroy: () => {
       observer.disconnect()
       plot.destroy()

@@ -8,8 +8,7 @@ import type {
   ShownSnapshot,
 } from '../../api-types.ts'
 import { ConsoleLink } from '../ui/console-link.tsx'
-import { nameOf } from '../frame/health.ts'
-import { member } from '../cluster-state.ts'
+import { member, nameOf } from '../cluster-state.ts'
 import { durationText } from '../time-text.ts'
 import { Page } from '../ui/page.tsx'
 import { Clock } from '../ui/time.tsx'

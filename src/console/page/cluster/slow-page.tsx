@@ -1,21 +1,24 @@
 /** Shows slow and failed requests, and where each one spent its time. */
 
+import { useSignal } from '@preact/signals'
 import type { JSX } from 'preact'
 import type { SlowResponse, SlowCall } from '../../api-types.ts'
-import { member } from '../cluster-state.ts'
-import { nameOf } from '../frame/health.ts'
+import { NO_BYTES, shown } from '../bytes.ts'
+import { folderLink, parentOf } from '../keys/address.ts'
 import { sizeText } from '../language.ts'
 import { isAdministrator } from '../own-permissions.ts'
 import { usePolled } from '../polled.ts'
-import { linkTo } from '../route.ts'
+import { linkTo, parameter, setParameters } from '../route.ts'
 import { keyCount } from '../texts.ts'
 import { durationText } from '../time-text.ts'
 import { Page } from '../ui/page.tsx'
 import { PollStatus } from '../ui/poll-status.tsx'
 import { Clock } from '../ui/time.tsx'
+import { slowKeys } from './slow-keys.ts'
 import { t } from './texts.ts'
 
 const POLL_MS = 2000
+const FIRST_ROWS = 50
 /** In the order that a request passes them, keyed by their names in the log. */
 const STAGES = {
   'no-leader-ms': 'noLeaderStage',
@@ -30,8 +33,19 @@ const STAGES = {
 } as const
 
 export function SlowPage(): JSX.Element {
+  const filter = (
+    <input
+      type="search"
+      class="slow-filter"
+      aria-label={t('findRequest')}
+      placeholder={t('findRequest')}
+      spellcheck={false}
+      value={parameter('q') ?? ''}
+      onInput={(event) => setParameters({ q: event.currentTarget.value || undefined })}
+    />
+  )
   return (
-    <Page title={t('slow')}>
+    <Page title={t('slow')} controls={isAdministrator.value && filter}>
       {isAdministrator.value ? <Calls /> : <p class="scope">{t('slowHidden')}</p>}
     </Page>
   )
@@ -39,32 +53,70 @@ export function SlowPage(): JSX.Element {
 
 function Calls(): JSX.Element {
   const polled = usePolled<SlowResponse>('api/slow', POLL_MS).value
-  const calls = polled.response?.calls
-  const id = polled.response?.memberId
-  const name = id && member.value ? nameOf(member.value, id) : '…'
+  const { calls, missing = [] } = polled.response ?? {}
+  const words = (parameter('q') ?? '').toLowerCase().split(/\s+/)
+  const found = calls?.filter((call) => words.every((word) => searchText(call).includes(word)))
   return (
     <>
-      <p class="quiet">{t('slowHelp', { name })}</p>
+      <p class="quiet">{t('slowHelp')}</p>
       <PollStatus of={polled} />
-      {calls?.length === 0 && <p class="empty quiet">{t('nothingSlow')}</p>}
-      {calls !== undefined && calls.length > 0 && <Legend />}
-      {calls !== undefined && calls.length > 0 && (
-        <table class="cards slow">
-          <thead>
-            <tr>
-              <th>{t('time')}</th>
-              <th class="number">{t('took')}</th>
-              <th>{t('spent')}</th>
-              <th>{t('client')}</th>
-              <th>{t('request')}</th>
-            </tr>
-          </thead>
-          <tbody>
-            {calls.map((call, i) => (
-              <Call key={`${call.time} ${i}`} call={call} />
+      {missing.length > 0 && (
+        <p class="warning">{t('slowMissing', { names: missing.join(', ') })}</p>
+      )}
+      {found?.length === 0 && (
+        <p class="empty quiet">{t(calls?.length === 0 ? 'nothingSlow' : 'nothingFound')}</p>
+      )}
+      {found !== undefined && found.length > 0 && <Table calls={found} />}
+    </>
+  )
+}
+
+function searchText({ member, about }: SlowCall): string {
+  return [member, ...Object.values(about).filter((value) => typeof value === 'string')]
+    .join(' ')
+    .toLowerCase()
+}
+
+function Table({ calls }: { readonly calls: readonly SlowCall[] }): JSX.Element {
+  const showsAll = useSignal(false)
+  const sort = parameter('sort') === 'took' ? 'took' : 'time'
+  const sorted = sort === 'took' ? calls.toSorted((a, b) => b.tookMs - a.tookMs) : calls
+  const rows = showsAll.value ? sorted : sorted.slice(0, FIRST_ROWS)
+  return (
+    <>
+      <Legend />
+      <table class="cards slow">
+        <thead>
+          <tr>
+            {(['time', 'took'] as const).map((field) => (
+              <th
+                key={field}
+                class={field === 'took' ? 'number' : undefined}
+                aria-sort={field === sort ? 'descending' : undefined}
+              >
+                <button type="button" class="link" onClick={() => setParameters({ sort: field })}>
+                  {t(field)}
+                </button>
+              </th>
             ))}
-          </tbody>
-        </table>
+            <th>{t('member')}</th>
+            <th>{t('spent')}</th>
+            <th>{t('client')}</th>
+            <th>{t('request')}</th>
+          </tr>
+        </thead>
+        <tbody>
+          {rows.map((call, i) => (
+            <Call key={i} call={call} />
+          ))}
+        </tbody>
+      </table>
+      {rows.length < calls.length && (
+        <p>
+          <button type="button" onClick={() => (showsAll.value = true)}>
+            {t('showAllRequests', { count: calls.length })}
+          </button>
+        </p>
       )}
     </>
   )
@@ -82,8 +134,9 @@ function Legend(): JSX.Element {
   )
 }
 
-function Call({ call: { about, time, tookMs, stages } }: { readonly call: SlowCall }): JSX.Element {
-  const { request, key, error, client, 'remote-host': address, ...rest } = about
+function Call({ call }: { readonly call: SlowCall }): JSX.Element {
+  const { about, time, tookMs, stages, member } = call
+  const { request, key, 'range-end': end, error, client, 'remote-host': address, ...rest } = about
   const more = Object.entries(rest).map(([name, value]) => detailText(name, value))
   return (
     <tr>
@@ -91,6 +144,7 @@ function Call({ call: { about, time, tookMs, stages } }: { readonly call: SlowCa
         <Clock time={time} withSeconds />
       </td>
       <td class="number">{durationText(tookMs)}</td>
+      <td>{member}</td>
       <td class="wide">
         <Stages stages={stages} />
       </td>
@@ -104,14 +158,26 @@ function Call({ call: { about, time, tookMs, stages } }: { readonly call: SlowCa
           </span>
         )}{' '}
         <span class="code">{String(request)}</span>{' '}
-        {typeof key === 'string' && (
-          <a class="code" href={linkTo('keys', { key })}>
-            {key}
-          </a>
-        )}{' '}
+        {typeof key === 'string' && <Keys start={key} end={typeof end === 'string' ? end : ''} />}{' '}
         <span class="quiet">{more.join(', ')}</span>
       </td>
     </tr>
+  )
+}
+
+function Keys({ start, end }: { readonly start: string; readonly end: string }): JSX.Element {
+  const { place, bounds } = slowKeys(start, end)
+  // The Keys page lists whole folders, so a prefix that ends within a name gets its parent.
+  const folder = place?.name.endsWith('/') ? place.name : parentOf(place?.name ?? NO_BYTES)
+  return (
+    <span class="code">
+      {place && (
+        <a href={place.isFolder ? folderLink(folder) : linkTo('keys', { key: shown(place.name) })}>
+          {shown(place.name) || t('allKeys')}
+        </a>
+      )}
+      {bounds.map(([kind, key]) => ` ${t(kind, { key: shown(key) })}`)}
+    </span>
   )
 }
 
@@ -119,7 +185,7 @@ function detailText(name: string, value: unknown): string {
   if (name === 'bytes') return sizeText(Number(value))
   if (name === 'keys') return keyCount(Number(value))
   if (name === 'operations') return t('operations', { count: Number(value) })
-  return name === 'range-end' ? t('upTo', { key: String(value) }) : `${name} ${String(value)}`
+  return name === 'more-keys' ? t('moreKeys', { count: Number(value) }) : `${name} ${String(value)}`
 }
 
 /** A bar of all stages, and the name of the longest. */

@@ -4,7 +4,9 @@ import type { ComponentChildren, JSX } from 'preact'
 import type { Deletion, KeyChange } from '../../changes-types.ts'
 import type { Excerpt } from '../../revert-types.ts'
 import { fromBase64, NO_BYTES, shown, type Bytes } from '../bytes.ts'
+import { sizeText } from '../language.ts'
 import { linkTo } from '../route.ts'
+import { keyCount } from '../texts.ts'
 import { KeyName } from '../ui/key-name.tsx'
 import { Secret } from '../ui/secret.tsx'
 import { Clock } from '../ui/time.tsx'
@@ -97,7 +99,9 @@ function Line({ name, time, users, note, action, children }: LineProps): JSX.Ele
 
 function Values({ change }: { readonly change: KeyChange }): JSX.Element {
   const { before, after, version, isExpiry, skipsStart } = change
+  const isQuota = fromBase64(change.key).startsWith(QUOTA_PREFIX)
   const text = (excerpt: Excerpt): string =>
+    (isQuota && quotaText(excerpt)) ||
     `${skipsStart ? '…' : ''}${excerptText(excerpt, SHOWN_BYTES)}`
   const kind = version === 0 ? 'deletedAt' : version === 1 ? 'createdAt' : 'changedAt'
   const isUpdate = before !== null && after !== null
@@ -111,4 +115,18 @@ function Values({ change }: { readonly change: KeyChange }): JSX.Element {
       </Secret>
     </>
   )
+}
+
+/** Returns the limits of a quota, such as `100 keys, 5.0 MB`, or undefined if the value is no quota. */
+function quotaText({ value }: Excerpt): string | undefined {
+  try {
+    const limits = Object.entries(JSON.parse(fromBase64(value)) as object)
+    const texts = limits.map(([unit, limit]: [string, unknown]) => {
+      if (typeof limit !== 'number') return undefined
+      return unit === 'keys' ? keyCount(limit) : unit === 'bytes' ? sizeText(limit) : undefined
+    })
+    return texts.includes(undefined) ? undefined : texts.join(', ')
+  } catch {
+    return undefined
+  }
 }

@@ -1,6 +1,7 @@
 /** Shows the quotas that limit a folder, and their use. */
 
 import type { JSX } from 'preact'
+import { QUOTA_WARNING } from '../../../client/diagnosis/thresholds.ts'
 import type { FolderLimit, QuotasResponse } from '../../api-types.ts'
 import { fromBase64, shown, type Bytes } from '../bytes.ts'
 import { sizeText } from '../language.ts'
@@ -9,8 +10,6 @@ import { sizesLink } from './address.ts'
 import { t } from './texts.ts'
 
 const POLL_MS = 3000
-/** The doctor warns from here on. */
-const WARNING_PERCENT = 80
 
 interface LimitsProps {
   readonly limits: readonly FolderLimit[]
@@ -58,5 +57,5 @@ function amountText({ unit, used, max, percent }: FolderLimit): string {
 }
 
 function levelOf(percent: number): string {
-  return percent >= 100 ? 'bad' : percent >= WARNING_PERCENT ? 'warn' : 'good'
+  return percent >= 100 ? 'bad' : percent >= 100 * QUOTA_WARNING ? 'warn' : 'good'
 }

@@ -2,15 +2,15 @@
 
 import type { JSX } from 'preact'
 import { member } from '../cluster-state.ts'
-import { sizeText } from '../language.ts'
+import { binarySizeText } from '../language.ts'
 import { keyCount } from '../texts.ts'
 import { t } from './texts.ts'
 
 export function Database(): JSX.Element | null {
   if (member.value === undefined) return null
   const { usedBytes, quotaBytes, revision } = member.value
-  const used = sizeText(usedBytes)
-  const quota = sizeText(quotaBytes)
+  const used = binarySizeText(usedBytes)
+  const quota = binarySizeText(quotaBytes)
   return (
     <p class="database quiet">
       <span>{keyCount(member.value.keyCount)}</span>

@@ -1,25 +1,19 @@
 /** Shows what the checks of `quorate doctor` find. */
 
 import type { JSX } from 'preact'
-import { useEffect } from 'preact/hooks'
-import { useComputed } from '@preact/signals'
 import type { DiagnosisResponse, Finding } from '../../api-types.ts'
-import { member } from '../cluster-state.ts'
-import { healthOf } from '../frame/health.ts'
+import { fromBase64 } from '../bytes.ts'
+import { diagnosis } from '../diagnosis.ts'
+import { sizesLink } from '../keys/address.ts'
 import { language } from '../language.ts'
-import { pollNow, usePolled } from '../polled.ts'
+import { isAdministrator, mayReadPrefix } from '../own-permissions.ts'
+import { linkTo } from '../route.ts'
 import { PollStatus } from '../ui/poll-status.tsx'
 import { t } from './texts.ts'
 
-const POLL_MS = 10_000
-
 export function Findings(): JSX.Element {
-  const polled = usePolled<DiagnosisResponse>('api/diagnosis', POLL_MS).value
-  // The findings must not contradict the health sentence, which is polled more often.
-  const health = useComputed(() => member.value && healthOf(member.value).text)
-  useEffect(() => health.subscribe(pollNow), [])
+  const polled = diagnosis.value
   const { findings = [], unchecked = [], backup } = polled.response ?? {}
-  const isWell = useComputed(() => member.value && healthOf(member.value).level === 'good').value
   return (
     <>
       <PollStatus of={polled} />
@@ -27,7 +21,7 @@ export function Findings(): JSX.Element {
       {findings.map((finding) => (
         <Row key={finding.problem} finding={finding} />
       ))}
-      {polled.response && (isWell === true || findings.length > 0) && (
+      {polled.response && (
         <details class="unchecked quiet">
           <summary>
             {t(findings.length === 0 ? 'noFindings' : 'findings', { count: findings.length })}
@@ -68,17 +62,35 @@ function Backup({
   )
 }
 
-/** The server's sentences are English, so Chinese gets a summary of the check before them. */
+/** The server's sentences are English, so Chinese gets a summary of the check. */
+export function findingText({ check, problem }: Finding): string {
+  return language.value === 'en' ? problem : t(`${check}Finding`)
+}
+
 function Row({ finding }: { readonly finding: Finding }): JSX.Element {
-  const { check, severity, problem, advice } = finding
-  const isEnglish = language.value === 'en'
+  const { severity, problem, advice } = finding
   return (
     <div class="finding">
       <span class={`badge ${severity === 'critical' ? 'bad' : 'warn'}`}>{t(severity)}</span>
-      <p>{isEnglish ? problem : t(`${check}Finding`)}</p>
+      <p>
+        {findingText(finding)} <Details finding={finding} />
+      </p>
       <p class="quiet" lang="en">
-        {isEnglish ? advice : `${problem} ${advice}`}
+        {language.value === 'en' ? advice : `${problem} ${advice}`}
       </p>
     </div>
   )
+}
+
+/** Links to the page that shows the cause, if the user may see it. */
+function Details({
+  finding: { check, folder },
+}: {
+  readonly finding: Finding
+}): JSX.Element | null {
+  if (folder !== undefined && mayReadPrefix(fromBase64(folder)))
+    return <a href={sizesLink(fromBase64(folder))}>{t('showSizes')}</a>
+  if (check === 'clients' && isAdministrator.value)
+    return <a href={linkTo('clients')}>{t('showClients')}</a>
+  return null
 }

@@ -1,10 +1,10 @@
 /** The members, with their roles, their memory, and how far each is behind the leader. */
 
 import type { JSX } from 'preact'
+import { MAX_LAG_ENTRIES } from '../../../client/diagnosis/thresholds.ts'
 import type { MemberMemory, MemberResponse, MemberState } from '../../api-types.ts'
 import { member, now } from '../cluster-state.ts'
 import { memoryText, useMemory } from '../cluster/memory.tsx'
-import { isBehind } from '../frame/health.ts'
 import { clockText, durationText } from '../time-text.ts'
 import { ConsoleLink } from '../ui/console-link.tsx'
 import { Time } from '../ui/time.tsx'
@@ -31,7 +31,7 @@ interface MemberProps {
 
 function Member({ state, response: { memberId, leader }, memory }: MemberProps): JSX.Element {
   const { id, name, clientUrls, isLearner, isReachable, absentTime, roundTripMs, lag } = state
-  const isLagging = isBehind(state)
+  const isLagging = state.trend !== undefined || (lag ?? 0) > MAX_LAG_ENTRIES
   const address = clientUrls[0]?.replace(/^https?:\/\//, '') ?? ''
   const role = id === leader ? 'leader' : isLearner ? 'learner' : 'follower'
   return (

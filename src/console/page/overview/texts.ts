@@ -39,9 +39,11 @@ export const t = translator({
   findings: ['{count} {count|problem|problems} found.', '检查发现 {count} 个问题。'],
   unchecked: ['{count} {count|check|checks} could not be made.', '有 {count} 项无法检查。'],
   checks: [
-    'These are the checks of “quorate doctor”: members, leader, lag, versions, alarms, quota, compaction, disks, jobs, certificates and access.',
-    '这些是 “quorate doctor” 的检查项：成员、领导者、落后程度、版本、警报、配额、压缩、磁盘、后台任务、证书和访问控制。',
+    'These are the checks of “quorate doctor”: members, leader, lag, versions, alarms, quotas, compaction, CPU, disks, network, clients, jobs, certificates and access.',
+    '这些是 “quorate doctor” 的检查项：成员、领导者、落后程度、版本、警报、配额、压缩、CPU、磁盘、网络、客户端、后台任务、证书和访问控制。',
   ],
+  showSizes: ['Show sizes', '查看占用空间'],
+  showClients: ['Show clients', '查看客户端'],
   reachabilityFinding: [
     'A member is unreachable.',
     '有成员无法连接。请检查它是否在运行，以及网络是否通畅。',
@@ -61,7 +63,7 @@ export const t = translator({
   ],
   clientsFinding: ['A client holds too much.', '有客户端占用了过多资源。'],
   versionsFinding: ['The versions differ.', '成员的版本不一致。请逐个完成升级。'],
-  alarmsFinding: ['An alarm is active.', '有警报尚未解除。'],
+  alarmsFinding: ['An alarm is active.', '有警报尚未解除，写入被拒绝。'],
   quotaFinding: [
     'The quota is nearly used.',
     '配额即将用完，用完后写入会失败。请压缩历史（不要超过仍需还原到的修订版本）或提高配额。',
@@ -80,9 +82,10 @@ export const t = translator({
     '有成员的数据文件已被删除。请运行 quorate doctor 查看处理办法。',
   ],
   cpuFinding: [
-    'A CPU limit slows a member down.',
-    '有成员受到 CPU 限额的限制，请求因此变慢。请提高或取消该限额。',
+    'A member is short of CPU time.',
+    '有成员受到 CPU 限额的限制或负载过高，请求因此变慢。',
   ],
+  networkFinding: ['The network is slow.', '成员之间的网络缓慢，会拖慢写入并可能引发选举。'],
   spaceFinding: ['A disk is nearly full.', '有成员的磁盘即将写满。请释放空间或扩容。'],
   jobsFinding: [
     'A background job needs attention.',

@@ -1,5 +1,6 @@
 /** Summarizes what changed below a prefix in a period: one line for each key, grouped by folder. */
 
+import { QUOTA_PREFIX } from '../../../base/quota-keys.ts'
 import { keyRange, prefixRange, type KeyRange } from '../../../base/key-range.ts'
 import { ZERO_KEY, type Key } from '../../../base/key.ts'
 import { RevisionAtResponse_Result as Result } from '../../../codec/generated/historypb.ts'
@@ -156,7 +157,9 @@ class Summary {
     const earlier = previous && store.recordOnce(previous)
     const before = earlier && valueOf(earlier)
     const after = record && valueOf(record)
-    const offset = before && after ? excerptStart(before, after) : 0
+    // The page parses a quota, so it needs the whole value.
+    const offset =
+      before && after && !key.startsWith(QUOTA_PREFIX) ? excerptStart(before, after) : 0
     const newest = record ?? earlier
     this.#sliceBytes += KEY_BYTES + (before?.length ?? 0) + (after?.length ?? 0)
     return {

@@ -1,0 +1,104 @@
+/** Turns a member's report into the facts that `quorate doctor` would gather from that member. */
+
+import {
+  TIMED_OUT,
+  type BackupFacts,
+  type MetricFacts,
+  type Seen,
+  type ServerFacts,
+} from '../../client/diagnosis/facts.ts'
+import { metricFacts } from '../../client/diagnosis/metric-facts.ts'
+import {
+  BackupReport_Restorability as Restorability,
+  type MemberReport,
+} from '../../codec/generated/quoratepb.ts'
+import type { Config } from '../../config/config.ts'
+import { exposedUrls } from '../../config/exposure.ts'
+import { ETCD_VERSION } from '../../config/version.ts'
+import type { ClusterMember } from '../../server/apply/membership.ts'
+import type { MemberView } from '../../server/member-view.ts'
+
+export type Listening = Pick<
+  Config,
+  'listenClientUrls' | 'clientTls' | 'listenPeerUrls' | 'peerTls'
+>
+
+const OWN_ONLY = 'only its own console and "quorate doctor" can check this'
+const OLDER = 'its version does not report to other members'
+
+export async function serverFacts(
+  view: MemberView,
+  { id, clientUrls }: ClusterMember,
+  listening: Listening,
+): Promise<ServerFacts> {
+  const { applier, raftNode, reports, peers } = view
+  const { enabled } = applier.auth
+  const isOwn = id === raftNode.status().id
+  const [exposed] = isOwn ? exposedUrls({ ...listening, listenPeerUrls: [] }, enabled) : []
+  const common = {
+    endpoint: exposed ?? clientUrls[0] ?? id,
+    memberId: id,
+    admitsAnyone: isOwn || enabled ? seen(exposed !== undefined) : unseen(OWN_ONLY),
+  }
+  const report = await reports.with(id, 'withMetrics')
+  if (report !== undefined) return { ...common, responds: true, ...reportedFacts(report, view) }
+  if (await reports.isOlder(id)) {
+    const unknown = { hasLeader: undefined, quotaBytes: undefined, compactedRevision: undefined }
+    const metrics = seen({ ...unknown, isQuorate: true, syncs: undefined })
+    return { ...common, responds: true, status: unseen(OLDER), metrics }
+  }
+  const silence = unseen(peers.activeSinceMs(id) === undefined ? 'no connection' : TIMED_OUT)
+  return { ...common, responds: false, status: silence, metrics: silence }
+}
+
+function reportedFacts(
+  report: MemberReport,
+  { applier, standbyHealth: { figures } }: MemberView,
+): Pick<ServerFacts, 'status' | 'metrics'> {
+  const { state, isFollowing } = applier.standby
+  // Members talk only to their own cluster, and Quorate's quota counts only the bytes in use.
+  const given = { clusterId: '', version: ETCD_VERSION, fileBytes: report.usedBytes }
+  return {
+    status: seen({
+      ...report,
+      ...given,
+      standby: state && (isFollowing ? 'following' : 'holding-leases'),
+      standbyProblem: figures?.problem,
+    }),
+    // Only the report has the reason why a job fails.
+    metrics: seen(
+      report.metrics === ''
+        ? olderFacts(report)
+        : { ...metricFacts(report.metrics), jobs: report.jobs },
+    ),
+  }
+}
+
+/** Releases up to 0.10.0 do not send their metrics. */
+function olderFacts(report: MemberReport): MetricFacts {
+  return {
+    ...report,
+    isQuorate: true,
+    followers: report.progress,
+    syncs: { count: report.syncs, slow: report.slowSyncs },
+    backup: backupFacts(report),
+    isContested: report.backup?.isContested ?? false,
+  }
+}
+
+function backupFacts({ backup, jobs }: MemberReport): BackupFacts | undefined {
+  const isWriter = jobs.some(({ name, isDue }) => name === 'backup' && isDue)
+  if (backup === undefined || !isWriter) return undefined
+  const { lagMs, restorability } = backup
+  const isKnown = restorability !== Restorability.UNKNOWN
+  const isRestorable = isKnown ? restorability === Restorability.RESTORABLE : undefined
+  return { lagSeconds: lagMs / 1000, isRestorable }
+}
+
+export function seen<Value>(value: Value): Seen<Value> {
+  return { ok: true, value }
+}
+
+export function unseen(reason: string): Seen<never> {
+  return { ok: false, reason }
+}
