@@ -32,6 +32,7 @@ export function watchHost(
   }
   metrics.host = new HostWatch({
     cpu: ownsProcess && process.platform === 'linux' ? new CpuThrottling() : undefined,
+    ownsProcess,
     syncs: () => metrics.disk.syncs,
     refused: () => metrics.closedConnections.refused,
     roundTripsMs: () =>

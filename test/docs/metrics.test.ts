@@ -51,6 +51,7 @@ registerBackupRisks(registry, () => ({
 }))
 new HostWatch({
   cpu: undefined,
+  ownsProcess: false,
   syncs: () => view.metrics.disk.syncs,
   refused: () => 0,
   roundTripsMs: () => [],

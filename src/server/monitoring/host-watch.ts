@@ -43,6 +43,8 @@ interface Second {
 export interface HostPorts {
   /** Undefined in an embedded server, whose process is not its own. */
   readonly cpu: Pick<CpuThrottling, 'sample' | 'share'> | undefined
+  /** False in an embedded server, whose stalls may be those of the program around it. */
+  readonly ownsProcess: boolean
   /** The log's syncs since the start. */
   readonly syncs: () => SyncCounts
   /** The client connections that were refused since the start. */
@@ -158,7 +160,7 @@ export class HostWatch {
     const before = this.#totals
     const now = (this.#totals = { ...syncs(), refused: refused() })
     this.#seconds.push({
-      hasStalled: this.#hasStalled,
+      hasStalled: this.#hasStalled && this.#ports.ownsProcess,
       syncs: lackedCpu
         ? NO_SYNCS
         : { count: now.count - before.count, slow: now.slow - before.slow },

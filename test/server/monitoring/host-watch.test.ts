@@ -12,7 +12,7 @@ const LAYOUTS = {
 } as const
 
 /** A member whose every second has ten periods, and one slow sync. */
-function watched([membership, folder]: readonly [string, string]) {
+function watched([membership, folder]: readonly [string, string], ownsProcess = true) {
   const counts = { seconds: 0, throttled: 1000, refused: 0, roundTripMs: 1 }
   const read = (path: string): string => {
     if (path === '/proc/self/cgroup') return membership
@@ -21,6 +21,7 @@ function watched([membership, folder]: readonly [string, string]) {
   }
   const watch = new HostWatch({
     cpu: new CpuThrottling(read),
+    ownsProcess,
     syncs: () => ({ count: counts.seconds, slow: counts.seconds }),
     refused: () => counts.refused,
     roundTripsMs: () => [['00000000000000a1', counts.roundTripMs]],
@@ -90,6 +91,12 @@ test('one long stall counts as one of the last 30 seconds', async () => {
   expect((await host()).stalledShare).toBe(0.5)
   run(30)
   expect((await host()).stalledShare).toBe(0)
+})
+
+test('an embedded server is not blamed for the stalls of its program', async () => {
+  const { run, host } = watched(ROOT, false)
+  run(30, 0, 500)
+  expect(await host()).toMatchObject({ stalledShare: 0, syncs: { slow: 0 } })
 })
 
 test('a round trip counts once most of the latest pings take that long', async () => {
