@@ -48,14 +48,20 @@ export function signedBy(
   authority: Certificate,
   name: string,
   hosts: readonly string[] = ['localhost', '127.0.0.1'],
+  validity: Pick<AuthorityOptions, 'days'> = {},
 ): Certificate {
   const altNames = hosts.map((host) =>
     isIP(host) === 0 ? { type: 2, value: host } : { type: 7, ip: host },
   )
-  return newCertificate(name, authority, [
-    { name: 'extKeyUsage', serverAuth: true, clientAuth: true },
-    ...(hosts.length === 0 ? [] : [{ name: 'subjectAltName', altNames }]),
-  ])
+  return newCertificate(
+    name,
+    authority,
+    [
+      { name: 'extKeyUsage', serverAuth: true, clientAuth: true },
+      ...(hosts.length === 0 ? [] : [{ name: 'subjectAltName', altNames }]),
+    ],
+    validity,
+  )
 }
 
 /** Returns a DER list that revokes these certificates. It is unsigned: etcd does not check. */

@@ -1,120 +1,133 @@
-/** Plants one cause at a time under a real member. Doctor must name it and nothing else, until its advice is followed. */
+/**
+ * Plants one cause at a time in a real cluster. Doctor, the console and the alerts must report it and
+ * nothing else, until doctor's advice is followed. The slower cases are in the long tier.
+ */
 
 import { execFileSync } from 'node:child_process'
-import { rmSync, statfsSync, writeFileSync } from 'node:fs'
+import { once } from 'node:events'
+import { renameSync, rmSync, statfsSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { afterAll, expect, onTestFinished, test } from 'vitest'
-import { Cgroups } from '../../../bench/storm/cgroup.ts'
-import { Cleanup } from '../../../bench/storm/cleanup.ts'
-import type { Diagnosis } from '../../../src/client/diagnosis/diagnose.ts'
-import { CertificateFolder, signedBy } from '../../support/certificates.ts'
-import { PATIENT_FLAGS } from '../../support/patience.ts'
-import { freePort } from '../../support/processes/free-port.ts'
-import { TestBed, type RunningServer } from '../../support/processes/test-bed.ts'
+import { connect } from 'node:tls'
+import { afterAll, describe, expect, onTestFinished, test } from 'vitest'
+import { signedBy } from '../../support/certificates.ts'
+import { TestBed } from '../../support/processes/test-bed.ts'
+import { isMissing, suiteName } from '../../support/programs/programs.ts'
 import { mountTmpfs } from '../../support/storage/tmpfs.ts'
 import { untilEventually } from '../../support/until.ts'
-import { runInProcess } from '../in-process.ts'
+import { ObservedCluster, PATIENT } from './observed-cluster.ts'
+import { PROMETHEUS } from './quick-prometheus.ts'
 
 const bed = new TestBed()
 afterAll(() => bed.cleanUp())
 
-/** Waits until doctor and the console report exactly these checks. */
-async function untilFound({ endpoint, clientUrl }: RunningServer, ...checks: string[]) {
-  const checksOf = ({ findings }: Pick<Diagnosis, 'findings'>) => findings.map(({ check }) => check)
-  await untilEventually(`the findings are [${checks.join()}]`, async () => {
-    const { stdout } = await runInProcess([
-      'doctor',
-      '-wjson',
-      `--endpoints=${endpoint}`,
-      ...PATIENT_FLAGS,
-    ])
-    expect(checksOf(JSON.parse(String(stdout)))).toEqual(checks)
-    const answer = await fetch(`${clientUrl}/ui/api/diagnosis`, { method: 'POST', body: '{}' })
-    expect(checksOf((await answer.json()) as Diagnosis)).toEqual(checks)
-    return true
+describe.skipIf(isMissing(PROMETHEUS))(suiteName('the diagnosis', PROMETHEUS), () => {
+  test('finds a cleanup of *.log while a snapshot can still be saved', async (test) => {
+    const site = await ObservedCluster.start(bed, test)
+    const { cluster, patient } = site
+    execFileSync('find', [patient.dataDirectory, '-name', '*.log', '-empty', '-delete'])
+    await site.untilFound('files', /^m3 has lost \d+ files? /, 'QuorateLostFile')
+    await patient.waitForOutput(/will not start again.*member\/log\/\d+\.log/)
+    await site.quorate('snapshot', 'save', join(bed.temporaryDirectory(), 'saved.db'))
+    await cluster.remove((await patient.status()).id, patient)
+    await patient.kill9()
+    await cluster.add()
+    await site.untilHealthy()
   })
-}
 
-async function put({ clientUrl }: RunningServer): Promise<void> {
-  const body = JSON.stringify({ key: btoa('k'), value: btoa('x'.repeat(1000)) })
-  await (await fetch(`${clientUrl}/v3/kv/put`, { method: 'POST', body })).arrayBuffer()
-}
-
-test('a cleanup of *.log is found while a snapshot can still be saved', async () => {
-  const member = await bed.startQuorate()
-  await put(member)
-  await untilFound(member)
-  execFileSync('find', [member.dataDirectory, '-name', '*.log', '-empty', '-delete'])
-  await untilFound(member, 'files')
-  await member.child.waitForOutput(/will not start again.*member\/log\/\d+\.log/)
-  const file = join(bed.temporaryDirectory(), 'saved.db')
-  const saved = await runInProcess([
-    'snapshot',
-    'save',
-    file,
-    `--endpoints=${member.endpoint}`,
-    ...PATIENT_FLAGS,
-  ])
-  expect(saved.code, saved.stderr).toBe(0)
-})
-
-test('a disk that fills up is found before the member fails', async ({ skip }) => {
-  const disk = await mountTmpfs('64m')
-  if (typeof disk === 'string') return skip(disk)
-  const member = await bed.startQuorate({ dataDirectory: join(disk.path, 'data') })
-  onTestFinished(async () => void (await member.kill9()))
-  const { bavail, bsize } = statfsSync(disk.path)
-  writeFileSync(join(disk.path, 'other'), Buffer.alloc(bavail * bsize - 4e6))
-  await untilFound(member, 'space')
-  rmSync(join(disk.path, 'other'))
-  await untilFound(member)
-})
-
-test('a certificate whose key does not match is found without any handshake', async () => {
-  const files = new CertificateFolder()
-  onTestFinished(() => files.remove())
-  const member = await bed.startQuorate({
-    args: [
-      `--listen-peer-urls=https://127.0.0.1:${await freePort()}`,
-      `--peer-cert-file=${files.certFile}`,
-      `--peer-key-file=${files.keyFile}`,
-    ],
+  test('finds a disk that fills up before the member fails', async (test) => {
+    const disk = await mountTmpfs('64m')
+    if (typeof disk === 'string') return test.skip(disk)
+    const site = await ObservedCluster.start(bed, test, {
+      dataDirectoryOf: (name) =>
+        join(name === PATIENT ? disk.path : bed.temporaryDirectory(), name),
+    })
+    const { bavail, bsize } = statfsSync(disk.path)
+    writeFileSync(join(disk.path, 'other'), Buffer.alloc(bavail * bsize - 4e6))
+    await site.untilFound('space', /^The disk of m3 has only/, 'QuorateDiskLow')
+    rmSync(join(disk.path, 'other'))
+    await site.untilHealthy()
   })
-  const renewed = signedBy(files.authority, 'renewed')
-  files.write('server.pem', renewed.cert)
-  await untilFound(member, 'certificates')
-  const expiry =
-    /^quorate_tls_certificate_expiry_timestamp_seconds\{port="peer",role="own",subject="(\w+)".*\} \d{10}$/m
-  const inUse = async () =>
-    expiry.exec(await (await fetch(`${member.clientUrl}/metrics`)).text())?.[1]
-  expect(await inUse()).toBe('server')
-  files.write('server-key.pem', renewed.key)
-  await untilFound(member)
-  expect(await inUse()).toBe('renewed')
+
+  test('finds a certificate that expires soon, and then a renewal that lacks its key', async (test) => {
+    const site = await ObservedCluster.start(bed, test)
+    const { authority } = site.files
+    site.install(signedBy(authority, 'old', undefined, { days: [-360, 5] }))
+    await site.untilFound(
+      'certificates',
+      /certificate "old" of .* expires on/,
+      'QuorateCertificateExpiring',
+    )
+    site.install(signedBy(authority, 'renewed'))
+    await site.untilHealthy()
+
+    const { cert, key } = signedBy(authority, 'next')
+    site.install({ cert })
+    await site.untilFound(
+      'certificates',
+      /^m3 cannot load its TLS files/,
+      'QuorateCertificateReloadFailed',
+    )
+    site.install({ key })
+    await site.untilHealthy()
+    const own = 'quorate_tls_certificate_expiry_timestamp_seconds{role="own"}'
+    expect(await site.prometheus.labels(own, 'subject')).toEqual(['m1', 'm2', 'next'])
+  })
+
+  test('finds a full folder, then a leak of connections, and then a failing backup', async (test) => {
+    const repository = join(bed.temporaryDirectory(), 'backup')
+    const args = ['--max-connections=100', `--backup-to=${repository}`]
+    const site = await ObservedCluster.start(bed, test, { args })
+    await site.quorate('quota', 'set', '/jobs/', '--keys=2')
+    for (const key of ['/jobs/1', '/jobs/2']) await site.quorate('put', key, 'x')
+    await site.untilFound('folders', /^The folder "\/jobs\/" uses 100%/, 'QuorateFolderQuotaLow')
+    await site.quorate('del', '/jobs/1')
+    await site.untilHealthy()
+
+    const sockets = await leakConnections(site, 82)
+    await site.untilFound(
+      'clients',
+      /^m3 is near its limit .* at 127\.0\.0\.4 has 82/,
+      'QuorateClientLeak',
+    )
+    for (const socket of sockets) socket.destroy()
+    await site.untilHealthy()
+
+    await untilEventually(
+      'a backup',
+      async () => (await site.console()).backup?.state === 'restorable',
+    )
+    renameSync(repository, `${repository}.moved`)
+    writeFileSync(repository, 'a file in the way')
+    await site.quorate('put', 'unsaved', 'x')
+    await site.untilFound(
+      'jobs',
+      /^The backup job of m\d has been failing/,
+      'QuorateBackupFailing',
+      'QuorateBackupNotRestorable',
+      'QuorateBackupBehind',
+    )
+    rmSync(repository)
+    renameSync(`${repository}.moved`, repository)
+    await site.untilHealthy()
+  })
 })
 
-test('a CPU limit is blamed for slow requests, and the disk is not', async ({ skip }) => {
-  const cleanup = new Cleanup()
-  onTestFinished(() => cleanup.run())
-  const groups = new Cgroups(cleanup)
-  try {
-    groups.limitCpu(50)
-  } catch (error) {
-    return skip(`cannot create a control group: ${String(error)}`)
+async function leakConnections({ patient, files }: ObservedCluster, count: number) {
+  const port = Number(new URL(patient.clientUrl).port)
+  const options = {
+    host: '127.0.0.1',
+    port,
+    localAddress: '127.0.0.4',
+    ca: files.authority.cert,
+    ...files.client,
   }
-  const member = await bed.startQuorate({ args: ['--warning-unary-request-duration=20ms'] })
-  onTestFinished(async () => void (await member.kill9()))
-  groups.add(member.child.pid)
-  let isLoaded = true
-  const writers = Array.from({ length: 8 }, async () => {
-    // oxlint-disable-next-line no-unmodified-loop-condition -- The test ends the load.
-    while (isLoaded) await put(member)
-  })
-  try {
-    await untilFound(member, 'cpu')
-    await member.child.waitForOutput(/took too long.*cpu-limit-ms/)
-  } finally {
-    isLoaded = false
-    await Promise.allSettled(writers)
+  const sockets: ReturnType<typeof connect>[] = []
+  onTestFinished(() => sockets.forEach((socket) => socket.destroy()))
+  while (sockets.length < count) {
+    const socket = connect(options).on('error', () => undefined)
+    sockets.push(socket)
+    socket.write('GET /version HTTP/1.1\r\nHost: localhost\r\n\r\n')
+    await once(socket, 'data')
   }
-})
+  return sockets
+}

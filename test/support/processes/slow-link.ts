@@ -8,11 +8,12 @@ const BURST_MS = 20
 
 export class SlowLink {
   bytesPerSecond = Infinity
-  readonly #delayMs: number
+  /** A shorter delay reorders the bytes in flight, so close the connections after such a change. */
+  delayMs: number
   readonly #freeAtMs = { there: 0, back: 0 }
 
   constructor(delayMs = 0) {
-    this.#delayMs = delayMs
+    this.delayMs = delayMs
   }
 
   /** Timers of one duration fire in order, so the bytes stay in order, and the end comes last. */
@@ -22,11 +23,11 @@ export class SlowLink {
       const freeAtMs = startMs + (1000 * piece.length) / this.bytesPerSecond
       this.#freeAtMs[direction] = freeAtMs
       const takeNext = () => after(freeAtMs - performance.now(), done)
-      if (this.#delayMs === 0) return void socket.write(piece, takeNext)
-      after(this.#delayMs, () => socket.write(piece))
+      if (this.delayMs === 0) return void socket.write(piece, takeNext)
+      after(this.delayMs, () => socket.write(piece))
       takeNext()
     }
-    const close = () => after(this.#delayMs, () => socket.destroySoon())
+    const close = () => after(this.delayMs, () => socket.destroySoon())
     return new Writable({ write, highWaterMark: 0 }).once('close', close)
   }
 }
