@@ -72,7 +72,7 @@ function Card({ name, memory, time, topBytes }: CardProps): JSX.Element {
         <h3>{name}</h3>
         {sample && <Clock time={time - sample.ageMs} withSeconds />}
       </div>
-      {memory && topBytes !== undefined && (
+      {samples.length > 1 && topBytes !== undefined && (
         <Canvas
           label={t('memoryOf', { name })}
           format={binarySizeText}
