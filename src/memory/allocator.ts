@@ -10,7 +10,10 @@ type Koffi = { load(library: string): { func(prototype: string): Trim } }
 
 let mallocTrim: Trim | undefined
 
-/** The first call loads the package `koffi`, so a member with memory to spare never pays for it. */
+/**
+ * Calls glibc's `malloc_trim`. The package `koffi` is loaded on the first call, so a member that
+ * never trims does not spend memory on it.
+ */
 export function trimAllocator(): void {
   if (process.platform !== 'linux') return
   try {
@@ -18,6 +21,7 @@ export function trimAllocator(): void {
     mallocTrim ??= koffi.load('libc.so.6').func('int malloc_trim(size_t)')
     mallocTrim(0)
   } catch {
-    // The optional package or glibc is missing, or only a file descriptor. The next call tries again.
+    // Either koffi (an optional package) or glibc is missing, or the process has run out of file
+    // descriptors. The next call tries again.
   }
 }

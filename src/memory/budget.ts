@@ -1,5 +1,6 @@
 /**
- * Divides a member's memory. The first three parts fit into the limit together, even when all are full:
+ * Divides a member's memory. The first three parts fit into the limit together, even when all are
+ * full:
  *
  *     | program | storage, replication and backup | keys and leases | record cache and clients |
  *
@@ -28,20 +29,30 @@ export const PROGRAM_BYTES = 64 * MIB
 /** The memory of one lease, as measured on a leader. */
 export const LEASE_BYTES = 750
 /**
- * The part of a budget that is not divided: the program, and a margin for connections, the allocator
- * and the kernel's cache of files.
+ * The part of a budget that is not divided: the program, and a margin for connections, the
+ * allocator and the kernel's cache of files.
  */
 const FIXED_BYTES = PROGRAM_BYTES + 32 * MIB
-/** The index of LevelDB's largest table, which has 16 MiB and about 30 bytes for each block of 4 KiB. */
+/**
+ * The index of LevelDB's largest table, which has 16 MiB and about 30 bytes for each block of 4
+ * KiB.
+ */
 const TABLE_INDEX_BYTES = 128 * KIB
 /** The smallest write buffer, which is LevelDB's default. */
 const WRITE_BUFFER_BYTES_MIN = 4 * MIB
-/** A store at its quota should have this many tables: about half of the 1,000 that LevelDB maps into memory. */
+/**
+ * The number of tables to aim for in a store at its quota. It is about half of the 1,000 tables
+ * that LevelDB maps into memory.
+ */
 const FULL_STORE_TABLES = 512
 
 export type MemoryBudget = Readonly<ReturnType<typeof divide>>
 
-/** Without a setting, the budget is the container's limit, or else the machine's memory. */
+/**
+ * Returns the member's budget. `settingBytes` is the configured budget, and `limitSettingBytes` the
+ * configured limit; 0 means not set. The limit is the lowest of its setting, the container's limit
+ * and the machine's memory. The budget defaults to that limit.
+ */
 export function memoryBudgetOf(
   settingBytes: number,
   limitSettingBytes = 0,
@@ -54,7 +65,8 @@ export function memoryBudgetOf(
       : divide(machineBytes, 'machine')
   const isLower = limitSettingBytes > 0 && limitSettingBytes < seen.totalBytes
   const real = isLower ? divide(limitSettingBytes, 'setting') : seen
-  // The budget's setting sizes caches and queues. Keys may still take the memory that is really there.
+  // The budget's setting sizes caches and queues. Keys may still take the memory that is really
+  // there.
   const { keyBytes, keySource, limitBytes } = real
   if (settingBytes === 0) return real
   return { ...divide(settingBytes, 'setting'), keyBytes, keySource, limitBytes }
@@ -65,7 +77,10 @@ function divide(totalBytes: number, source: 'setting' | 'container' | 'machine')
   const roomBytes = budgetBytes - FIXED_BYTES
   const isTight = budgetBytes <= TIGHT_BYTES
   let sharedBytes = 0
-  /** Returns `parts` 64ths of the room, up to `max`. `count` says how many such buffers can be full at once. */
+  /**
+   * Returns `parts` 64ths of the room, up to `max`. `count` says how many such buffers can be full
+   * at once.
+   */
   const share = (parts: number, max: number, count = 1): number => {
     const bytes = Math.min(Math.floor((roomBytes * parts) / 64), max)
     sharedBytes += count * bytes
@@ -80,7 +95,7 @@ function divide(totalBytes: number, source: 'setting' | 'container' | 'machine')
     extraOpenTables: Math.floor(share(1, 2 * GIB) / TABLE_INDEX_BYTES),
     /** The newest revisions, for watchers that are a little behind. */
     recentBytes: share(1, 8 * MIB),
-    /** The log between two checkpoints. A start loads twice this much. */
+    /** The size of the log that triggers a checkpoint. A starting member loads twice this much. */
     checkpointBytes: share(2, 64 * MIB),
     /** Entries that the leader has accepted and not yet committed. */
     uncommittedBytes: share(2, GIB),
@@ -94,7 +109,10 @@ function divide(totalBytes: number, source: 'setting' | 'container' | 'machine')
     recordCacheBytes: share(3, 128 * MIB, 0),
     /** Objects and buffers that wait for the garbage collector. */
     garbageBytes: share(6, 160 * MIB, 0),
-    /** Responses, events and uploads. Beyond this, each connection gets one at a time. */
+    /**
+     * The budget for responses, events and uploads in flight. Their queues get shorter as it is
+     * used up, but each connection can still make progress.
+     */
     workBytes: share(16, 8 * GIB, 0),
   }
   const freeBytes = budgetBytes - PROGRAM_BYTES
@@ -105,21 +123,27 @@ function divide(totalBytes: number, source: 'setting' | 'container' | 'machine')
     totalBytes,
     source,
     /**
-     * The applied entries that stay in memory. Followers rarely need them, and in a larger cache they
-     * would outlive two scavenges.
+     * The size of the cache of applied log entries. It is small because followers rarely need them,
+     * and entries that survive two scavenges move to V8's old generation.
      */
     logCacheBytes: 128 * KIB,
-    /** Entries that one follower has not acknowledged. They reuse the share of the log that a start loads. */
+    /**
+     * The limit for entries that one follower has not acknowledged yet. They need no share of their
+     * own: they use the room that the log needs only during a start.
+     */
     inflightBytes: shares.checkpointBytes,
     /**
-     * The events on their way to a backup that catches up with a watch, which reuse the share of its
-     * tail. They are copied several times, and a small member has no room for that beside full keys.
+     * The limit for events in flight to a backup that is catching up through a watch. They use the
+     * room of `backupTailBytes`. A small member allows fewer, because each event is copied several
+     * times, and the copies would not fit once the keys are at their limit.
      */
     backupWindowBytes: isTight
       ? Math.max(shares.backupTailBytes >> 2, 256 * KIB)
       : shares.backupTailBytes,
     // The following figures are limits rather than shares, so they may overlap.
-    /** Clients leave this much unused, so that a new leader can update its followers and its backup. */
+    /**
+     * Clients leave this much unused, so that a new leader can update its followers and its backup.
+     */
     marginBytesMin: 20 * MIB,
     /** The limit for the key index and the leases. Keys that reach it raise the NOSPACE alarm. */
     keyBytes,
@@ -135,7 +159,10 @@ function divide(totalBytes: number, source: 'setting' | 'container' | 'machine')
   }
 }
 
-/** Sizes LevelDB's write buffer. Each full buffer becomes a table, so only a large store needs a large one. */
+/**
+ * Sizes LevelDB's write buffer. Each full buffer becomes a table, so only a large store needs a
+ * large one.
+ */
 export function writeBufferFor(quotaBytes: number, maxBytes: number): number {
   const wanted = Math.max(WRITE_BUFFER_BYTES_MIN, Math.floor(quotaBytes / FULL_STORE_TABLES))
   return Math.min(wanted, maxBytes)

@@ -8,16 +8,24 @@ import { ConnectionAccount } from './connection-account.ts'
 import type { MemoryGovernor } from './governor.ts'
 import type { Balance, Charge } from './ledger.ts'
 
-/** The memory of an idle connection. The figure for TLS is measured, and the other is an estimate. */
+/**
+ * The memory of an idle connection. The figure for TLS is measured, and the other is an estimate.
+ */
 const CONNECTION_BYTES = { plain: 12 * 1024, tls: 72 * 1024 }
 /**
  * A connection without progress for this long is stalled. TCP retransmits five times in that time,
  * so a brief loss of packets is no stall.
  */
 const STALL_MS = 10_000
-/** The time between two searches for stalled connections. Closing one frees memory only after a collection. */
+/**
+ * The time between two searches for stalled connections. Searching more often would close too many,
+ * because a closed connection's memory is freed only by the next collection.
+ */
 const STALL_CHECK_MS = 1000
-/** A connection that is older than this is established, and is not refused when its user turns up. */
+/**
+ * A connection that has made a call and is older than this counts as established. It is not refused
+ * for memory when a user later logs in on it.
+ */
 const NEW_MS = 10_000
 const WARNING_INTERVAL_MS = 10_000
 /**
@@ -37,17 +45,21 @@ export class ClientAccounts {
   onDisconnected: ((client: AccountClient) => void) | undefined
   readonly #warnings: CountedWarnings
   /**
-   * The open connections, oldest first, and how the cost of each is charged. It counts as `work` until
-   * the connection is admitted, so that a flood of handshakes takes nobody's share.
+   * The open connections, oldest first, and how the cost of each is charged. It counts as `work`
+   * until the connection is admitted, so that a flood of handshakes takes nobody's share.
    */
   readonly #open = new Map<ConnectionAccount, Charge>()
   /**
-   * The balances of connections that were closed for memory. Their proposals outlast them, and
-   * closing more connections would not release those sooner.
+   * The balances of connections that were closed to free memory. Their proposals may still be in
+   * flight. `#shed` counts that memory as about to be freed, because closing more connections would
+   * not free it any sooner.
    */
   #shedBalances: Balance[] = []
   #refused: { readonly client: AccountClient; readonly atMs: number } | undefined
-  /** The addresses that have lost their only nameless connection in the last `NEW_MS`, and when. */
+  /**
+   * The addresses whose only nameless connection was closed to make room for another, and when. For
+   * `NEW_MS` after that, such an address may not replace a connection in turn.
+   */
   readonly #replacedMs = new Map<string, number>()
   #stallCheckDueMs = 0
 
@@ -64,7 +76,9 @@ export class ClientAccounts {
     return this.governor.runMs - atMs <= WARNING_INTERVAL_MS ? client : undefined
   }
 
-  /** Opens the account of a connection whose name is not known yet. Pass it to `admit` and `close`. */
+  /**
+   * Opens the account of a connection whose name is not known yet. Pass it to `admit` and `close`.
+   */
   open(
     host: string,
     transport: keyof typeof CONNECTION_BYTES,
@@ -80,8 +94,10 @@ export class ClientAccounts {
   }
 
   /**
-   * Admits a connection once its certificate is known. The caller closes a refused one. At the limit of
-   * connections it replaces the newest one of a majority, so that a leak locks nobody else out.
+   * Admits a connection once its certificate is known, or returns why it is refused; the caller
+   * then closes it. At the connection limit, if another client or application holds most
+   * connections, its newest one is closed to make room. That way, a client that leaks connections
+   * locks nobody else out.
    */
   admit(account: ConnectionAccount, name: string): ConnectionRefusal | undefined {
     if (!this.identify(account, name)) return 'memory'
@@ -95,7 +111,9 @@ export class ClientAccounts {
     return undefined
   }
 
-  /** Moves a connection to the application of this name. Returns false if that has no room for it. */
+  /**
+   * Moves a connection to the application of this name. Returns false if that has no room for it.
+   */
   identify(account: ConnectionAccount, name: string): boolean {
     const charge = this.#open.get(account)
     const former = account.client
@@ -178,7 +196,9 @@ export class ClientAccounts {
     })
   }
 
-  /** Returns whether a new connection is within its client's share, or has replaced an unused one. */
+  /**
+   * Returns whether a new connection is within its client's share, or has replaced an unused one.
+   */
   #makeRoomFor({ client }: ConnectionAccount): boolean {
     if (client.shareLeft('held', this.governor.roomBytes) > 0) return true
     if (client.application.name === '' && this.#replaceUnused(client)) return true
@@ -187,9 +207,12 @@ export class ClientAccounts {
   }
 
   /**
-   * Closes a nameless connection that has made no call, so that it keeps nobody from logging in. gRPC
-   * reconnects at once, and that must not go on forever. So the connection is from a larger address
-   * than the newcomer's, or else is the only one of its address, which then has to wait.
+   * Makes room for a newcomer that may want to log in, by closing a nameless connection that has
+   * made no call. Returns whether it found one.
+   *
+   * gRPC clients reconnect at once, so two of them could replace each other forever. To prevent
+   * that, the closed connection must be from an address with more connections than the newcomer's.
+   * Or it must be the only one of its address, which then may not replace another for `NEW_MS`.
    */
   #replaceUnused(newcomer: AccountClient): boolean {
     const { runMs } = this.governor
@@ -200,7 +223,8 @@ export class ClientAccounts {
     const unused = [...this.#open.keys()]
       .filter((one) => one.client.application === newcomer.application)
       .filter((one) => !one.hasCalled && this.#open.get(one) === 'held')
-    // A lone connection goes only if most are alone, as in a fleet. Otherwise it may be about to log in.
+    // An address's only connection may be about to log in. It is closed only if most unused
+    // connections are alone at their address, as in a fleet with one client on each host.
     const lone = unused.filter(({ client }) => countOf(client) === 1 && client !== newcomer)
     const found =
       unused.find(({ client }) => countOf(client) > countOf(newcomer)) ??
@@ -222,10 +246,11 @@ export class ClientAccounts {
   }
 
   /**
-   * Lists the connections that may be closed: all in a full member, and else those over their share.
-   * They are sorted by the size of their application, then by their own, and then the newest
-   * first. Sizes count in eighths of a step, so a steady client whose calls pile up while the
-   * cluster stalls does not move to the front.
+   * Lists the connections that may be closed, in the order in which to close them. In a full member
+   * that is all of them; when keys need room, it is those over their share. The largest application
+   * comes first, then the largest connection, then the newest. Sizes are rounded down to eighths of
+   * a step, so a steady client whose calls pile up while the cluster stalls does not move to the
+   * front.
    */
   #toShedFor(cause: 'full' | 'keys'): ConnectionAccount[] {
     const { roomBytes, stepBytes } = this.governor

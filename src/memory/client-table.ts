@@ -1,4 +1,7 @@
-/** The clients that a member knows, by name and address: those that hold memory, and some that have left. */
+/**
+ * The clients that a member knows, by name and address: those that hold memory, and some that have
+ * left.
+ */
 
 import type { Clock } from '../base/ports.ts'
 import { LEASE_BYTES } from './budget.ts'
@@ -10,10 +13,15 @@ import { shareLeft } from './policy.ts'
  * and still leak leases or keep a member busy.
  */
 export const DEPARTED_MAX = 1000
-/** Traffic is counted in periods of this length. A rate covers the current one and the one before. */
+/**
+ * Traffic is counted in periods of this length. A rate covers the current one and the one before.
+ */
 export const PERIOD_MS = 5000
 
-/** The clients of one user or certificate name, by address. Those without a name have the empty one. */
+/**
+ * All clients with one user or certificate name, keyed by address. Clients without a name form one
+ * application, whose name is empty.
+ */
 export interface Application {
   readonly name: string
   readonly balance: Balance
@@ -28,7 +36,10 @@ export class AccountClient {
   /** The traffic in the current period, and in the one before. */
   current = { calls: 0, bytes: 0 }
   previous = { calls: 0, bytes: 0 }
-  /** The client may always have this many leases: one, or as many as it has had. */
+  /**
+   * The most leases that the client has had at once, and at least 1. It may return to this number
+   * even when it is over its share.
+   */
   leasesMax = 1
 
   constructor(application: Application, host: string) {
@@ -88,8 +99,8 @@ export class ClientTable {
   }
 
   /**
-   * Marks a client as departed once it has no connection and holds nothing. Its abandoned calls
-   * count too, so it gains nothing by reconnecting.
+   * Marks a client as departed once it has no connection and holds no memory. Calls that it has
+   * abandoned still count as its memory, so it cannot reset its share by reconnecting.
    */
   departIfEmpty(client: AccountClient): void {
     const { balance, leases, current, previous } = client
@@ -110,7 +121,8 @@ export class ClientTable {
   }
 
   list(): AccountClient[] {
-    // A departure may evict a later client, which a copy of the table would bring back.
+    // Iterate over the live maps, not a copy. `departIfEmpty` may evict a client that comes later
+    // in the loop, and visiting that client would mark it as departed again.
     for (const { clients } of this.#applications.values()) {
       for (const client of clients.values()) this.departIfEmpty(client)
     }

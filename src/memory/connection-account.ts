@@ -1,21 +1,29 @@
-/** One connection's memory and progress. A charge can outlast the connection, as a proposal does. */
+/**
+ * One connection's memory and progress. A charge can outlast the connection, as a proposal does.
+ */
 
 import type { AccountClient } from './client-table.ts'
 import type { MemoryGovernor } from './governor.ts'
 import { Balance, type Charge } from './ledger.ts'
 
-/** A connection may always have this many calls in flight, and as many streams that renew leases. */
+/**
+ * A connection may always have this many calls in flight, and as many streams that renew leases.
+ */
 const FREE_CALLS = 16
 /**
- * A connection may hold this much more than it has had. That covers a first stream and its watch,
- * which a client that has just been admitted could not get from another member.
+ * A connection whose client is over its share may still exceed its own earlier peak by this much.
+ * That is enough for a first stream and its watch. A client that has just been admitted stays on
+ * this member, so it could not get them from another one.
  */
 const SLACK_BYTES = 4096
-/** A smaller transfer never counts as stalled. The events of a watcher that keeps up are one. */
+/**
+ * A connection with less than this in transfer never counts as stalled. A watcher that keeps up
+ * with its events stays below it.
+ */
 const TRANSFER_BYTES_MIN = 4096
 /**
- * A client makes progress by taking this much of its output. Pings and renewals go on while its
- * other streams are stuck, but need minutes to add up to this.
+ * A client must receive this much for it to count as progress. A client with stuck streams still
+ * receives replies to pings and lease renewals, but those take minutes to add up to this.
  */
 const PROGRESS_BYTES = 16 * 1024
 
@@ -38,13 +46,16 @@ export class ConnectionAccount {
   readonly counts = { calls: 0, renewals: 0 }
   /** The part of the `held` bytes that those calls and streams, and their requests, take. */
   callBytes = 0
-  /** The traffic that `client` has yet to get. The first call comes before the user is known. */
+  /**
+   * The traffic that has not been added to the counters of `client` yet. It is counted here first,
+   * because the first call arrives before its user is known.
+   */
   readonly traffic = { calls: 0, bytes: 0 }
   /** Whether the connection was refused. All its calls fail until it is closed. */
   isRefused = false
   /** Closes the connection. An engine may replace this with a way that reports the reason. */
   disconnect: () => void = () => undefined
-  /** Takes the first user who logs in or calls on this connection. */
+  /** Called with the name of the first user who logs in or makes a call on this connection. */
   onUser: ((name: string) => void) | undefined
   /** Called when the connection may not grow. */
   onRefused: ((client: AccountClient) => void) | undefined
@@ -53,7 +64,10 @@ export class ConnectionAccount {
   queuedBytes = 0
   /** The cost of the connection itself, without its calls and watches. */
   readonly ownBytes: number
-  /** The most that the connection was admitted to hold, in calls and in all else. */
+  /**
+   * The connection's peak sizes while its client was within its share: `calls` for calls in flight,
+   * and `lasting` for everything else that it holds.
+   */
   readonly #admittedBytes: { calls: number; lasting: number }
   #progress = { atMs: 0, deliveredBytes: 0 }
 
@@ -71,7 +85,10 @@ export class ConnectionAccount {
     return this.counts.calls <= FREE_CALLS
   }
 
-  /** The time for which the client has neither read nor sent what it should. The socket is checked only here. */
+  /**
+   * How long the connection's pending transfers have made no progress, or 0 if it has none. Reading
+   * this also checks the socket for progress, which nothing else does.
+   */
   get stalledMs(): number {
     if (!this.#hasTransfer && this.queuedBytes < TRANSFER_BYTES_MIN) return 0
     const deliveredBytes = (this.socket?.takenBytes() ?? 0) - this.queuedBytes
@@ -117,7 +134,10 @@ export class ConnectionAccount {
     this.traffic.calls = this.traffic.bytes = 0
   }
 
-  /** Whether the connection may open a stream or a watch. Reserve its memory first, if that is known. */
+  /**
+   * Whether the connection may open a stream or a watch. Reserve its memory first, if that is
+   * known.
+   */
   mayGrow(): boolean {
     this.hasCalled = true
     return this.#mayHold('lasting', this.balance.bytesOf('held') - this.callBytes)
@@ -136,7 +156,9 @@ export class ConnectionAccount {
     return this.governor.hasRoom(bytes, application.balance, balance)
   }
 
-  /** Admitted work may take a quarter of a step more, so that it can finish and release its memory. */
+  /**
+   * Admitted work may take a quarter of a step more, so that it can finish and release its memory.
+   */
   hasRoomToFinish(bytes = 0): boolean {
     return this.hasRoom(bytes - this.governor.stepBytes / 4)
   }
@@ -145,7 +167,10 @@ export class ConnectionAccount {
     this.governor.retry(attempt)
   }
 
-  /** A connection grows within its client's share. Beyond that, it only regains what it has had. */
+  /**
+   * Whether the connection may hold `bytes` in this part. It grows freely while its client is
+   * within its share. Beyond that, it may only return to its earlier peak.
+   */
   #mayHold(part: 'calls' | 'lasting', bytes: number): boolean {
     if (this.isRefused) return false
     const { roomBytes, stepBytes } = this.governor
@@ -154,7 +179,8 @@ export class ConnectionAccount {
       admitted[part] = Math.max(admitted[part], bytes)
       return true
     }
-    // The connections may have had their peaks at different times, so not all of them need fit.
+    // Connections reach their peaks at different times, and all the peaks together may not fit. So
+    // even an earlier peak is refused once the member is a full step short.
     if (bytes <= admitted[part] + SLACK_BYTES && roomBytes > -stepBytes) return true
     this.onRefused?.(this.client)
     return false

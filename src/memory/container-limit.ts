@@ -1,6 +1,6 @@
 /**
- * Finds the memory limit of this process in Linux's control groups. `process.constrainedMemory` reads
- * only the process's own group, and also reports soft limits and `ulimit -d`.
+ * Finds the memory limit of this process in Linux's control groups. `process.constrainedMemory`
+ * reads only the process's own group, and also reports soft limits and `ulimit -d`.
  */
 
 import { readFileSync } from 'node:fs'
@@ -37,7 +37,10 @@ export function containerLimitBytes(read = readOrEmpty): number {
   return Math.min(...found.map((text) => Number(text) || Infinity))
 }
 
-/** Returns the counter of the process's own group, if it has one. */
+/**
+ * Returns the socket counter of the process's own group, or else that of the nearest group above it
+ * that has one.
+ */
 export function socketCounter(read = readOrEmpty): SocketCounter | undefined {
   const { sockets, folders } = ownGroups(read)
   return folders
@@ -51,8 +54,8 @@ function ownGroups(read: typeof readOrEmpty) {
 }
 
 /**
- * Lists the folders of the process's group for a controller, and of the groups above it. A container
- * may see its own group at the root, and none of the others.
+ * Lists the folders of the process's group for a controller, and of the groups above it. A
+ * container may see its own group at the root, and none of the others.
  */
 export function groupFolders(controller: 'memory' | 'cpu', read = readOrEmpty): string[] {
   const groups = [...read('/proc/self/cgroup').matchAll(/^\d+:([^:]*):(\/.*)$/gm)]

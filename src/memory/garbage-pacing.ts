@@ -6,13 +6,13 @@
  *     floor ────── old garbage ────── base ────── young garbage ────── bytes in use
  *     after the last full GC          after the last scavenge
  *
- * Young garbage forces a scavenge, and old garbage a full GC. Under a light load, a few MiB of garbage
- * are enough. Under a heavy one, collections would then take too much time, so each kind of garbage
- * may take half of the `BOUND`.
+ * Young garbage forces a scavenge, and old garbage a full GC. Under a light load, a few MiB of
+ * garbage trigger a collection (see `EARLY`). Under a heavy load that would take too much time, so
+ * each kind of garbage may grow to half of the `BOUND`.
  *
  * V8 starts its own full GC when the heap and its buffers have grown by some percent. We raise that
- * percentage for a small, busy heap, which V8 would collect every few seconds. We lower it for a heap
- * that is large or has little memory to spare.
+ * percentage for a small, busy heap, which V8 would collect every few seconds. We lower it for a
+ * heap that is large or has little memory to spare.
  *
  * A forced collection makes V8 finish any marking in one pause, which takes seconds in a heap of a
  * gigabyte. So a large heap gets no forced collections while there is memory to spare, unless it is
@@ -23,17 +23,25 @@ import { TIGHT_BYTES, type MemoryBudget } from './budget.ts'
 import type { MemorySample } from './sample.ts'
 
 const MIB = 1024 * 1024
-/** A heap is large from this size on. At a millisecond for each MiB, marking it outlasts a heartbeat. */
+/**
+ * A heap is large from this size on. At a millisecond for each MiB, marking it outlasts a
+ * heartbeat.
+ */
 const LARGE_HEAP_BYTES = 128 * MIB
-/** A process with this much to spare can afford V8's dead buffers, the heap's growth, and LevelDB. */
+/**
+ * A process with this much to spare can afford V8's dead buffers, the heap's growth, and LevelDB.
+ */
 const SPARE_BYTES = 192 * MIB
 /** The bound for all garbage is at most this share of the unused memory, which clients need too. */
 const BOUND = { spareShare: 1 / 8, bytesMin: 3 * MIB }
-/** The least growth between two of V8's full collections. With less, they would run back to back. */
+/**
+ * The least growth between two of V8's full collections. With less, they would run back to back.
+ */
 const GROWING_PERCENT_MIN = 6
 /**
- * Below the bound, a collection needs this much garbage, and this long since the previous one. A scavenge delays
- * calls for 2 ms, and a full GC for 100 ms, so together they stay near 1% of the time.
+ * Before garbage reaches its bound, a collection runs only if there are `bytes` of garbage and
+ * `afterMs` have passed since the last one of its kind. A scavenge delays calls for 2 ms, and a
+ * full GC for 100 ms, so together they take about 1% of the time.
  */
 const EARLY = {
   scavenge: { bytes: 4 * MIB, afterMs: 200 },
@@ -42,13 +50,14 @@ const EARLY = {
 /** The pause between two samples. It adapts so that the heap changes by about `bytes` in it. */
 const PAUSE = { minMs: 8, maxMs: 1000, bytes: MIB }
 /**
- * With less than `spareBytes` unused, a burst could overrun the limit during a long pause. So after a
- * change of less than `bytes`, the next sample waits only for the next turn of the event loop.
+ * With less than `spareBytes` unused, a burst could overrun the limit during a long pause, so the
+ * pause is only `PAUSE.minMs`. If the heap has changed by less than `bytes`, the member is idle and
+ * sets no timer. It takes the next sample as soon as anything wakes the event loop.
  */
 const NARROW = { spareBytes: 256 * MIB, bytes: 16 * 1024 }
 /**
- * A member is busy once it has allocated `bytes` in each of `count` periods. That is about 70 puts a
- * second, for longer than a start takes.
+ * A member is busy once it has allocated `bytes` in each of `count` periods. That is about 70 puts
+ * a second, for longer than a start takes.
  */
 const BUSY = { bytes: MIB, periodMs: 500, count: 5 }
 
@@ -58,7 +67,10 @@ type Budget = Pick<MemoryBudget, 'garbageBytes' | 'limitBytes'>
 export class GarbagePacing {
   /** The value for V8's `--heap-growing-percent`. With 0, V8 decides. */
   growingPercent = 0
-  /** Whether V8 should compact its heap. That saves a sixth of it with long keys, and lengthens full collections. */
+  /**
+   * Whether V8 should compact its heap. That saves a sixth of it with long keys, and lengthens full
+   * collections.
+   */
   compacts = false
   /** The time until the next sample, or 0 for the next turn. */
   pauseMs = PAUSE.minMs
@@ -105,7 +117,10 @@ export class GarbagePacing {
     return Math.min(Math.max(pauseMs, PAUSE.minMs), PAUSE.maxMs)
   }
 
-  /** A full GC takes time in proportion to the heap, so it also waits for `worthBytes` of old garbage. */
+  /**
+   * Returns the collection that is due with `bytes` in use. A full GC takes time in proportion to
+   * the heap, so it also waits until there are `worthBytes` of old garbage.
+   */
   #collectionAt(
     bytes: number,
     nowMs: number,
@@ -128,7 +143,10 @@ export class GarbagePacing {
     return 'full'
   }
 
-  /** Counts an allocation. Returns true at the end of each period, once the member has ever been busy. */
+  /**
+   * Counts an allocation. Returns true at the end of each period, once the member has ever been
+   * busy.
+   */
   #hasBeenBusy(allocatedBytes: number, nowMs: number): boolean {
     this.#period.bytes += allocatedBytes
     if (nowMs - this.#period.sinceMs < BUSY.periodMs) return false

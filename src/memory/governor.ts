@@ -11,17 +11,27 @@ import type { ClientUse, Collection, GovernedProcess, MemorySample } from './sam
  * small, because a charge is an estimate and may be far too low.
  */
 const SAMPLE = { freeShare: 1 / 64, bytesMin: 64 * 1024 }
-/** An engine passes this much to a socket before it waits for the kernel. */
+/**
+ * The most that one copy of a shared event counts for. A gRPC engine writes this much to a socket,
+ * and then waits for the kernel.
+ */
 const COPIED_BYTES_MAX = 256 * 1024
-/** While memory is tight, the record cache keeps this share of its budget. That frees about a step. */
+/**
+ * While memory is tight, the record cache keeps this share of its budget. That frees about a step.
+ */
 const TIGHT_CACHE_SHARE = 1 / 4
 
 export class MemoryGovernor implements ClientUse {
   readonly total = new Balance()
   readonly keys: KeyGrowth
-  /** The sum of the ticks' planned intervals. It leaves out pauses, which are no client's fault. */
+  /**
+   * A clock that advances by each tick's planned interval. It leaves out the time in which the
+   * process was paused, so that a client is not blamed for that time.
+   */
   runMs = 0
-  /** Called when connections must be closed, because the member stays full or its keys need room. */
+  /**
+   * Called when connections must be closed, because the member stays full or its keys need room.
+   */
   onExhausted: ((cause: 'full' | 'keys') => void) | undefined
   readonly #policy: MemoryPolicy
   readonly #clock: Clock
@@ -86,7 +96,10 @@ export class MemoryGovernor implements ClientUse {
     return this.#current.roomBytes(this)
   }
 
-  /** Infinity without a process. It may be a tick old, so that every write can afford to ask. */
+  /**
+   * The room for keys, or Infinity without a process. Reading it never takes a new sample, so it is
+   * cheap enough for every write, but may be slightly stale.
+   */
   get keyRoomBytes(): number {
     return this.#policy.rooms(this).forKeys
   }
@@ -122,7 +135,7 @@ export class MemoryGovernor implements ClientUse {
 
   // Events
 
-  /** Brings the next sample closer. */
+  /** Counts newly allocated bytes. Once they add up to enough, the next decision takes a sample. */
   onAllocated(bytes: number): void {
     this.#bytesUntilSample -= bytes
   }
@@ -138,8 +151,8 @@ export class MemoryGovernor implements ClientUse {
   }
 
   /**
-   * Expects one client's copy of a shared event. The copy reaches the kernel's buffer over several
-   * turns, so a sample would show it too late.
+   * Counts one client's copy of a shared event as `expected` memory, for this tick and the next.
+   * The copy reaches the kernel's buffer over several turns, so a sample would show it too late.
    */
   onSharedSent(bytes: number): void {
     this.#copiedBytes.current += Math.min(bytes, COPIED_BYTES_MAX)
@@ -184,7 +197,10 @@ export class MemoryGovernor implements ClientUse {
     this.#bytesUntilSample = Math.max(policy.freeBytes(this) * SAMPLE.freeShare, SAMPLE.bytesMin)
   }
 
-  /** Gives the policy a sample. This also runs within a turn, which may allocate a whole margin. */
+  /**
+   * Gives the policy a sample, and runs a blocking `shrink` if the process is about to be killed.
+   * That cannot wait for the next tick, because a single turn may allocate the whole margin.
+   */
   #measure(process: GovernedProcess, isExact: boolean): MemorySample {
     let sample = process.sample(isExact)
     this.#policy.onSample(sample, this)

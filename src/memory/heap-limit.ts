@@ -8,7 +8,9 @@ import { getHeapStatistics } from 'node:v8'
 import { resourceLimits } from 'node:worker_threads'
 
 const MIB = 1024 * 1024
-/** The largest young generation. It is Node 24's default on a large machine: three spaces of 64 MiB. */
+/**
+ * The largest young generation. It is Node 24's default on a large machine: three spaces of 64 MiB.
+ */
 const YOUNG_MIB_MAX = 192
 
 export interface HeapFacts {
@@ -37,7 +39,8 @@ function expectedMib({ totalMib, flags, memoryMib, workerMib }: HeapFacts): numb
     return Number([...found].at(-1)?.[1] ?? 0)
   }
   const askedMib = (flag('old-space-size-percentage') * memoryMib) / 100 || flag('old-space-size')
-  // A process manager may set NODE_OPTIONS after the start, without any effect.
+  // Ignore a size that the heap cannot have. A process manager may set NODE_OPTIONS after Node has
+  // started, when the variable no longer has any effect.
   if (askedMib > 0 && askedMib < totalMib) return askedMib
   const semiMib = flag('semi-space-size')
   if (semiMib > 0) return totalMib - 3 * 2 ** Math.ceil(Math.log2(semiMib))

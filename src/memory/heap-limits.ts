@@ -2,19 +2,27 @@
 
 const MIB = 1024 * 1024
 
-/** New keys may take this share of the heap beyond the program's part. A collection needs the rest. */
+/**
+ * New keys may take this share of the heap beyond the program's part. A collection needs the rest.
+ */
 const ACCEPTED = { programBytes: 24 * MIB, share: 0.8 }
-/** Stored keys may take more at a start, because earlier releases accepted keys until the heap was full. */
+/**
+ * The higher limit for stored keys that a member loads at startup. Earlier releases accepted keys
+ * until the heap was full, and their data must still open.
+ */
 const LOADED = { programBytes: 18 * MIB, share: 0.95 }
 /**
- * V8 also aborts once a heap is 80% full, if collections then take most of the time. Their time grows
- * with the number of objects, so each key or lease keeps some of the heap free.
+ * V8 also aborts once a heap is 80% full, if collections then take most of the time. Their time
+ * grows with the number of objects, so each key or lease keeps some of the heap free.
  */
 const GC_RESERVE = { bytesEach: 64, shareMax: 0.15 }
 /** The average gap that a small object leaves in the heap's pages. */
 const GAP_BYTES_EACH = 20
 
-/** Returns the part of `keyBytes` that `keyCount` keys can fill, given the gaps between them. */
+/**
+ * Returns how much of a limit of `keyBytes` is usable by `keyCount` keys. The rest is lost to the
+ * gaps between them in the heap's pages.
+ */
 export function keyBytesInMemory(keyBytes: number, keyCount: number): number {
   return Math.floor(keyBytes - Math.min(keyCount * GAP_BYTES_EACH, keyBytes * GC_RESERVE.shareMax))
 }

@@ -1,6 +1,7 @@
 /**
  * The part of the policy that reacts when keys grow into the last of the real memory, before they
- * reach their fixed limit. It is pure. Only growth has an effect, so a passing shortage stops nobody.
+ * reach their fixed limit. It is pure. Only growth has an effect, so a passing shortage stops
+ * nobody.
  *
  *     clients have less than a step    an application over its share loses connections
  *     keys have less than a step       writers are slowed
@@ -9,7 +10,10 @@
 
 import { assert } from '../base/assert.ts'
 
-/** Keys must grow by this many steps during a shortage before anybody pays for it. */
+/**
+ * Keys may grow by this many steps during a shortage before connections are closed or writes are
+ * stopped.
+ */
 const GRACE_STEPS = 1 / 4
 /** In one second, slowed writers may add this share of the room, and at least this many steps. */
 const SLOWED = { roomShare: 1 / 4, stepsMin: 1 / 32 }
@@ -24,13 +28,16 @@ export interface Rooms {
 
 export class KeyGrowth {
   /**
-   * Whether the cluster must refuse writes that need space. A member sets it to take over a stop from
-   * before its restart, and the next tick ends that if keys have room.
+   * Whether the cluster must refuse writes that need space. A restarted member sets this if its own
+   * memory stop is still in effect. The next tick clears it if keys have room.
    */
   isStopped = false
   readonly #stepBytes: number
   #keyBytes = Infinity
-  /** The size of the keys when clients last had a step of room, and when keys last had any. */
+  /**
+   * The size of the keys before each kind of shortage began. `crowding` begins when clients have
+   * less than a step of room, and `overdraft` when keys have no room at all.
+   */
   readonly #before = { crowding: Infinity, overdraft: Infinity }
   /** The time that slowed writers owe for the keys that they have added. */
   #debtMs = 0
@@ -64,7 +71,8 @@ export class KeyGrowth {
       const debtMs = this.#debtMs + (1000 * grownBytes) / perSecond - afterMs
       this.#debtMs = Math.min(Math.max(debtMs, 0), PAUSE_MS_MAX)
     }
-    // Keys also grow through other members, so the debt alone might never let a write pass.
+    // A pause ends after `PAUSE_MS_MAX` even if debt remains. Writes through other members add to
+    // the debt too, so it might never be paid off.
     const mustWait = this.#debtMs >= afterMs && this.#pausedMs < PAUSE_MS_MAX
     this.#pausedMs = mustWait ? this.#pausedMs + afterMs : 0
   }

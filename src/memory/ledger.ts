@@ -1,5 +1,6 @@
 /**
- * The ledger of what clients make a member hold. It is a tree of balances, and each is the sum of those below it:
+ * The ledger of what clients make a member hold. It is a tree of balances, and each is the sum of
+ * those below it:
  *
  *     member ─┬─ name ─┬─ address ─┬─ connection
  *             └─ …     └─ …        └─ …
@@ -10,11 +11,13 @@
 import { assert, failStop } from '../base/assert.ts'
 
 /**
- * - `held`: stays as long as the client wants: connections, calls, streams and watches
- * - `work`: drains once the member gets to it: queued events, running reads and writes
- * - `transfer`: drains once the client gets to it: unread responses, and requests that are arriving
- * - `expected`: what admitted work has yet to allocate, so that no sample shows it
- * - `leases`: counts toward the limit for keys
+ * The kinds of memory that a client is charged for:
+ *
+ * - `held`: connections, calls, streams and watches, which stay as long as the client wants
+ * - `work`: queued events and running reads and writes, which drain at the member's pace
+ * - `transfer`: unread responses and partly received requests, which drain at the client's pace
+ * - `expected`: memory that admitted work has yet to allocate, and that no sample shows yet
+ * - `leases`: the client's leases, which count toward the limit for keys
  */
 export type Charge = 'held' | 'work' | 'transfer' | 'expected' | 'leases'
 /** The things that a balance counts, besides its bytes. */
@@ -30,7 +33,9 @@ const COLUMNS = {
   watches: 6,
 } as const
 
-/** A balance's figures. An array is faster than an object, and every call is charged several times. */
+/**
+ * A balance's figures. An array is faster than an object, and every call is charged several times.
+ */
 type Row = [number, number, number, number, number, number, number]
 type Column = (typeof COLUMNS)[Charge | Tally]
 

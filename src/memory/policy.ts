@@ -11,8 +11,9 @@ import type { ClientUse, Collection, MemorySample } from './sample.ts'
 const MIB = 1024 * 1024
 
 /**
- * The policy counts memory in steps of 1/32 of the limit. At the smallest limit a step is 4 MiB,
- * which is about the garbage between two samples.
+ * The policy counts memory in steps. A step is 1/32 of the memory limit, or of V8's heap limit if
+ * that is lower. At the smallest limit a step is 4 MiB, which is about the garbage that builds up
+ * between two samples.
  */
 const STEPS = 32
 /**
@@ -21,30 +22,49 @@ const STEPS = 32
  */
 const MARGIN_STEPS = 3
 /**
- * Memory is tight with this many free steps: garbage is collected, and the record cache shrinks.
- * The cache may grow again at twice as many.
+ * Memory becomes tight when this many steps or fewer are free: garbage is then collected, and the
+ * record cache shrinks. It stays tight until more than twice as many are free.
  */
 const TIGHT_STEPS = 3
-/** An address, and a name, may grow while it holds less than this many times the free room. */
+/**
+ * The clients at one address, and all clients with one user or certificate name, may grow while
+ * they hold less than this many times the room that is still free.
+ */
 const SHARES = { address: 3, name: 7 }
 /** V8 aborts a heap that is fuller than this, once its collections take most of the time. */
 const USABLE_HEAP_SHARE = 0.85
 /** The kernel's structures for an idle socket, as measured. */
 const SOCKET_KERNEL_BYTES = 4096
-/** A `shrink` blocks for up to 5 ms for each MiB of the heap, so it must be worth the pause, and rare. */
+/**
+ * The conditions for a `shrink`: a small heap, enough free pages in it, and a cap on the share of
+ * time spent shrinking. A `shrink` blocks the thread for up to 5 ms for each MiB of the heap.
+ */
 const SHRINK = { heapBytesMax: 128 * MIB, freeShareMin: 1 / 4, timeShareMax: 1 / 50 }
-/** Collections for a shortage pause for as long as they took, and for at least this long. */
+/**
+ * The shortest wait between two collections during a shortage. After a collection that took longer
+ * than this, the wait is as long as that collection.
+ */
 const URGENT_PAUSE_MS = 100
 /**
- * Collections that no work waits for pause this many times as long. Those for released memory are
- * rarer, because a busy member releases memory all the time, and takes it again at once.
+ * Multiplies that wait for less urgent collections: `stopped` while writes are stopped, and
+ * `released` after clients have released memory. The second factor is larger, because a busy member
+ * releases memory all the time, and reuses it at once.
  */
 const PAUSE_FACTOR = { stopped: 10, released: 50 }
-/** Once clients have released this much, the member returns it to the kernel even without a shortage. */
+/**
+ * Once clients have released this much, the member returns it to the kernel even without a
+ * shortage.
+ */
 const RELEASED_BYTES_MIN = 4 * MIB
-/** The backup's thread rests once fewer steps than this are free, and for `msMax` once none is. */
+/**
+ * The backup's thread starts to pause when fewer than `steps` are free. The pause grows as memory
+ * runs out, and reaches `msMax` when nothing is free.
+ */
 const REST = { steps: 2, msMax: 500 }
-/** One collection misses the objects that die while it runs. */
+/**
+ * Connections are closed only after this many collections in a row have left the member full. One
+ * is not enough, because it misses the objects that die while it runs.
+ */
 const COLLECTIONS_BEFORE_SHEDDING = 2
 
 export interface MemoryLimits {
@@ -69,8 +89,9 @@ export interface Demand {
 }
 
 /**
- * The one rule by which clients share memory: returns how much a client may add, if its address and
- * its name hold these bytes. A leak takes at most 3/4 of the room from one address, and 7/8 from many.
+ * Returns how many bytes a client may add, given the bytes that its address and its name already
+ * hold. This is the only rule by which clients share memory. A client that leaks can take at most
+ * 3/4 of the room from one address, and 7/8 from many addresses.
  */
 export function shareLeft(addressBytes: number, nameBytes: number, roomBytes: number): number {
   assert(addressBytes >= 0 && addressBytes <= nameBytes, 'an address is a part of its name')
@@ -86,13 +107,19 @@ export class MemoryPolicy {
   /** The bytes that clients, and that keys, can safely add, by the latest sample. */
   #free = { forClients: Infinity, forKeys: Infinity }
   #socketBytes = 0
-  /** Whether the process has used up a part of even the smallest margin. */
+  /**
+   * Whether the process is close to being killed: its unused memory is below both `MARGIN_STEPS`
+   * and `marginBytesMin`.
+   */
   #isNearKill = false
   /** The free and the charged memory together. It falls when garbage or keys take memory. */
   #capacityBytes = 0
   /** The highest capacity and `held` charges since the last collection. */
   #peak = { capacityBytes: -Infinity, heldBytes: 0 }
-  /** V8 leaves its free pages out of the heap's size, so they show only as a drop from this peak. */
+  /**
+   * The largest size of the heap's pages since the last `shrink`. V8 does not report the free pages
+   * that it keeps, so we estimate them as the drop from this peak.
+   */
   #heapPeakBytes = 0
   #collectingSinceMs: number | undefined
   /** The earliest time for the next collection of each kind. */
@@ -143,29 +170,36 @@ export class MemoryPolicy {
   }
 
   /**
-   * Returns the room for growth, which is negative in a full member. It includes up to a step of
-   * work, because work drains by itself and should cause waits rather than refusals.
+   * Returns the room for clients to grow, which is negative in a full member. Up to a step of the
+   * work in flight counts as room, because work drains by itself. It should make clients wait, and
+   * not get them refused.
    */
   roomBytes(use: ClientUse): number {
     const drainingBytes = Math.max(0, use.drainingBytes - use.expectedBytes) + this.#socketBytes
     return this.freeBytes(use) + Math.min(drainingBytes, this.stepBytes)
   }
 
-  /** Returns the room for growth, and that for keys, which includes all work because that will pass. */
+  /**
+   * Returns the room for clients and the room for keys. All work in flight counts as room for keys,
+   * because its memory will be released.
+   */
   rooms(use: ClientUse): Rooms {
     const forKeys = this.#free.forKeys + use.drainingBytes + this.#socketBytes
     return { forClients: this.roomBytes(use), forKeys }
   }
 
   /**
-   * Returns the bytes that new work may take. The work of all clients holds back up to half a step, and
-   * that of its own name and address a quarter each, which leaves that room to the others.
+   * Returns the bytes that a client's new work may take. `nameBytes` and `addressBytes` are the
+   * work in flight for its name and its address. Each reduces the result by up to a quarter of a
+   * step, so a busy client waits before the others do. The work of all clients reduces it by up to
+   * half a step.
    */
   roomForWork(use: ClientUse, nameBytes: number, addressBytes: number): number {
     const quarter = this.stepBytes / 4
     const allBytes = Math.min(use.drainingBytes + this.#socketBytes, 2 * quarter)
     const ownBytes = Math.min(nameBytes, quarter) + Math.min(addressBytes, quarter)
-    // The minimum that `freeBytes` grants comes out of the margin, where garbage must not pile up.
+    // `freeBytes` grants a minimum even inside the margin. Work may not use that minimum while
+    // there may be garbage to collect, or more garbage would pile up in the margin.
     const awaitsCollection = this.#free.forKeys < 0 && this.mayHaveGarbage
     return (
       (awaitsCollection ? this.#free.forKeys : this.freeBytes(use)) -
@@ -176,8 +210,8 @@ export class MemoryPolicy {
   }
 
   /**
-   * Returns the room for queues. A queue grows only while it holds less than some part of this, so
-   * the queues need no shares of their own, and none can starve the others.
+   * Returns the room for queues. Each queue grows only while it holds less than a fraction of this
+   * figure, so no queue needs a fixed budget, and none can starve the others.
    */
   spareBytes(use: ClientUse): number {
     const { workBytes } = this.#limits
@@ -187,7 +221,10 @@ export class MemoryPolicy {
 
   // Caches and collections
 
-  /** Memory that is neither free nor charged may be garbage, for which no client should pay. */
+  /**
+   * Whether a collection may free memory: the memory that is neither free nor charged has grown by
+   * over half a step since the last one. No client should be penalized for garbage.
+   */
   get mayHaveGarbage(): boolean {
     return this.#capacityBytes < this.#peak.capacityBytes - this.stepBytes / 2
   }
@@ -200,7 +237,7 @@ export class MemoryPolicy {
     return this.#isNearKill && this.mayHaveGarbage
   }
 
-  /** Call this after that `shrink`, and after a new sample. */
+  /** Call this after the `shrink` that `needsRescue` asked for, once a new sample is taken. */
   onRescued(): void {
     this.#peak.capacityBytes = this.#capacityBytes
     this.#heapPeakBytes = 0
@@ -219,15 +256,18 @@ export class MemoryPolicy {
   }
 
   /**
-   * The pause of the backup's thread after each of its collections. The ledger does not see what a
-   * backup copies, so the backup waits for memory in this way, as other work does in its queue.
+   * How long the backup's thread pauses after each of its collections. The ledger does not track
+   * what a backup copies, so this pause is the backup's only backpressure when memory is short.
    */
   get restMs(): number {
     const lackingShare = 1 - this.#free.forKeys / (REST.steps * this.stepBytes)
     return REST.msMax * Math.min(Math.max(lackingShare, 0), 1)
   }
 
-  /** Returns whether the member is still full, and must close connections. Take a sample first. */
+  /**
+   * Records the end of a collection; take a sample first. Returns whether connections must be
+   * closed, because repeated collections have left the member full.
+   */
   onCollected(collection: Collection, nowMs: number, use: ClientUse): boolean {
     assert(this.#collectingSinceMs !== undefined, 'only a collection that has started can end')
     const tookMs = nowMs - this.#collectingSinceMs
@@ -275,7 +315,10 @@ export class MemoryPolicy {
       : undefined
   }
 
-  /** While writes are stopped, a smaller gain is worth a longer pause. */
+  /**
+   * Whether the heap keeps enough free pages to justify a blocking `shrink`. While writes are
+   * stopped, a quarter of a step is enough, however large the heap is.
+   */
   #isWorthShrinking({ heapPageBytes }: MemorySample, isStopped: boolean): boolean {
     const keptBytes = this.#heapPeakBytes - heapPageBytes
     if (isStopped) return keptBytes > this.stepBytes / 4

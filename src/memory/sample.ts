@@ -3,11 +3,17 @@
 /** One reading of the process. */
 export interface MemorySample {
   readonly nowMs: number
-  /** The process's own pages and page tables. The kernel can reclaim mapped files, so they do not count. */
+  /**
+   * The process's own pages and page tables. The kernel can reclaim mapped files, so they do not
+   * count.
+   */
   readonly residentBytes: number
   /** The kernel's buffers for the process's sockets, or 0 if they cannot be read. */
   readonly socketBytes: number
-  /** The objects in V8's heap, dead or alive, and the pages that hold them. */
+  /**
+   * `heapBytes` counts the objects in V8's heap, dead or alive. `heapPageBytes` counts the pages
+   * that hold them.
+   */
   readonly heapBytes: number
   readonly heapPageBytes: number
   readonly bufferBytes: number
@@ -32,13 +38,21 @@ export type Collection = 'scavenge' | 'full' | 'release' | 'shrink'
 export interface GovernedProcess {
   /** Unless `isExact`, the kernel's figures may be a little old. */
   sample(isExact: boolean): MemorySample
-  /** Returns the bytes that the kernel has yet to deliver, by a socket's inode. It is empty outside Linux. */
+  /**
+   * Returns the bytes that the kernel has yet to deliver, by a socket's inode. It is empty outside
+   * Linux.
+   */
   sendQueues(): Promise<Map<number, number>>
   /** A scavenge is done on return, and any other collection when the promise resolves. */
   collect(collection: Collection): Promise<unknown>
-  /** Sets by how much V8 lets its heap grow before it collects (with 0, V8 decides), and whether it compacts. */
+  /**
+   * Sets the percentage by which V8 lets its heap grow between full collections, and whether it
+   * compacts the heap. With 0 percent, V8 decides.
+   */
   tuneHeap(growingPercent: number, compacts: boolean): void
-  /** Frees a worker thread's garbage, and blocks that thread. On the main thread it does nothing. */
+  /**
+   * Frees a worker thread's garbage, and blocks that thread. On the main thread it does nothing.
+   */
   rest(ms: number): void
   /** Calls back after `ms`, or in the next turn for 0. It does not keep the process alive. */
   schedule(callback: () => void, ms: number): void

@@ -12,7 +12,10 @@ import { MemoryGovernor } from './governor.ts'
 import { heapLimitBytes } from './heap-limit.ts'
 import type { Collection, GovernedProcess, MemorySample } from './sample.ts'
 
-/** Page tables count toward a container's limit, and V8's scattered pages need 4% of their size. */
+/**
+ * Captures the process's anonymous memory and its page tables. Page tables count toward a
+ * container's limit, and add 4% because V8's pages are scattered.
+ */
 const RESIDENT_KIB = /RssAnon:\s*(\d+) kB(?:.*?VmPTE:\s*(\d+) kB)?/s
 /** Matches a socket whose send queue is not empty, and captures its size and the inode. */
 const SEND_QUEUE = / (?!0{8})(\w{8}):\w{8} \w\w:\w{8} \w{8} +\d+ +\d+ (\d+)/
@@ -29,15 +32,19 @@ const KERNEL_AGE_MS = { resident: 25, sockets: 1000 }
  */
 const SMALL_BYTES = 48 * 1024 * 1024
 /**
- * The slab from which Node cuts small buffers. A short record or response that waits in a queue keeps
- * its whole slab alive, and newer Node releases would make that 64 KiB.
+ * The size of the slabs from which Node allocates small buffers. A short record or response that
+ * waits in a queue keeps its whole slab alive, so we avoid the 64 KiB slabs of newer Node releases.
  */
 const BUFFER_POOL_BYTES = 8 * 1024
 
-/** Governs the calling thread from now on. It sets flags of the whole process, so an embedded server does not call it. */
+/**
+ * Governs the calling thread from now on. It sets flags of the whole process, so an embedded server
+ * does not call it.
+ */
 export function governProcess(budget: MemoryBudget): MemoryGovernor {
   Buffer.poolSize = BUFFER_POOL_BYTES
-  // Without a container's limit, the control group may be that of other programs too.
+  // Count socket buffers only in a container with a limit. Elsewhere, the control group may include
+  // the sockets of other programs.
   const sockets = isMainThread && budget.keySource === 'container' ? socketCounter() : undefined
   const limits = { ...budget, heapLimitBytes: heapLimitBytes() }
   return new MemoryGovernor(limits, { nowMs: () => performance.now() }, new Sampler(sockets))
@@ -51,11 +58,14 @@ class Sampler implements GovernedProcess {
   readonly #sockets: KernelFigure | undefined
   readonly #gc = exposedCollector()
   #tuning = { percent: 0, isCompacting: false }
-  /** Whether `#countBuffersWithHeap` has yet to run. Only Node 24 to 26 are known to have its flag. */
+  /**
+   * Whether `#countBuffersWithHeap` has yet to run. Only Node 24 to 26 are known to have its flag.
+   */
   #needsBufferFlag = isMainThread && /^2[456]\./.test(process.versions.node)
 
   constructor(sockets?: SocketCounter) {
-    // The compiled code is saved at the exit, and the next start accepts it only with the same flags.
+    // Reset V8's flags before the compile cache is saved at exit. The next start accepts that cache
+    // only if it was saved with the same flags.
     process.prependOnceListener('exit', () => this.tuneHeap(0, false))
     this.#sockets =
       sockets &&
@@ -102,21 +112,24 @@ class Sampler implements GovernedProcess {
 
   rest(ms: number): void {
     if (isMainThread || ms === 0) return
-    // Buffers that have outlived a scavenge would stay for the whole pause.
+    // Run a full GC first, or dead buffers that have survived a scavenge would stay in memory for
+    // the whole pause.
     this.#gc({ type: 'major' })
     Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, ms)
   }
 
   schedule(callback: () => void, ms: number): void {
-    // An immediate without a reference never wakes an idle thread.
+    // An unref'd immediate does not wake an idle thread. It runs in the next turn that something
+    // else causes, so a pause of 0 does not spin.
     if (ms === 0) setImmediate(callback).unref()
     else setTimeout(callback, ms).unref()
   }
 
   /**
-   * V8 starts a full GC for every 64 MiB of buffers, whatever the heap's size, and then marks for
-   * some milliseconds with each new buffer. That stalls a heap of a gigabyte for most of a second,
-   * and takes a sixth of the CPU time of large puts.
+   * Makes V8 count buffers toward the same limit as the heap. Otherwise V8 starts a full GC for
+   * every 64 MiB of buffers, whatever the heap's size, and then marks for some milliseconds with
+   * each new buffer. That stalls a heap of a gigabyte for most of a second, and takes a sixth of
+   * the CPU time of large puts.
    */
   #countBuffersWithHeap(): void {
     this.#needsBufferFlag = false
@@ -178,7 +191,10 @@ function exposedCollector(): Collector {
   return gc
 }
 
-/** Runs a full collection without blocking, as `gc()` would. Node offers no other way to start one. */
+/**
+ * Runs a full collection incrementally, whereas `gc()` blocks the thread. The collection is a side
+ * effect of `measureMemory`, because Node offers no other way to start one.
+ */
 function collectIncrementally(): Promise<unknown> {
   // The warning about an experimental function would end up in the server's log.
   const emitWarning = process.emitWarning.bind(process)
