@@ -3,9 +3,9 @@
 import { FairQueue } from '../../base/fair-queue.ts'
 import type { ConnectionAccount } from '../../memory/connection-account.ts'
 
-/** This many small responses are built at once, and as many large ones. */
+/** The number of responses that each lane builds at once. Small and large ones have a lane each. */
 export const PLACES = 8
-/** Half of them, so that one connection leaves places to the others. */
+/** One connection may use half of a lane's places, so that other connections still find one. */
 const PLACES_PER_CONNECTION = 4
 
 export interface PooledCall {
@@ -24,7 +24,10 @@ export class PoolReader {
   readonly held = { count: 0, bytes: 0 }
   /** Its writes that are running, with their estimates. */
   readonly writing = { count: 0, bytes: 0 }
-  /** The assumed size of its next write's response. At first it allows 64 concurrent writes. */
+  /**
+   * The assumed size of the response to this connection's next write. The initial value lets 64
+   * writes run at once within the default read-ahead limit.
+   */
   estimateBytes = 1024 * 1024
 
   constructor(account: ConnectionAccount) {
@@ -41,10 +44,13 @@ export interface PoolClaim {
   state: ClaimState
   /** The bytes that it holds, or that it waits for. */
   bytes: number
-  /** The part of them that it has read. */
+  /** The size of the response that the call has built so far. */
   builtBytes: number
   promisedBytes: number
-  /** Whether it was let in as the only large read, although its forecast does not fit. */
+  /**
+   * Whether the read was admitted although its forecast size does not fit. That happens only while
+   * no other large read is being built.
+   */
   ignoresForecast: boolean
   /** Set while it is queued or building. */
   lane: PoolLane | undefined

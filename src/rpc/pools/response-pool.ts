@@ -1,20 +1,22 @@
 /**
- * Admits the large responses of all clients. Its one rule: a
- * read that finds no room is thrown away, and runs again from the start once there is room. So a
- * read never waits halfway, and a waiting call holds nothing but its request.
+ * Limits the memory that the large responses of all clients take. A read that finds no room is
+ * discarded, and runs again from the start once there is room. So a read never waits halfway, and a
+ * waiting call holds nothing but its request.
  *
  *     new ───────────────► building ──► unread ──► ended
  *      │                    │    ▲
  *      └──► refused ◄───────┘    │
  *              └──► queued ──────┘
  *
- * - Small and large responses have separate queues and places, and a full pool still leaves each
- *   connection some small ones. So a small read never waits for another connection's large one.
- * - A write cannot run twice. One that returns records waits before it runs, and only for its own
- *   connection. Its response is assumed to be as large as the recent ones.
- * - A connection that takes no bytes for a while loses its responses, if the pool is full and
- *   another connection cannot be let in. A slow one only looks like that, because the kernel takes
- *   its bytes megabytes at a time, so it gets a minute while the others are served.
+ * - Small and large responses have separate queues and concurrency limits ("places"). Even a full
+ *   pool lets each connection hold some small responses, so a small read never waits for another
+ *   connection's large one.
+ * - A write cannot run twice, so a write that returns records waits before it runs. It waits only
+ *   while its own connection has other responses pending. Its response is assumed to be as large as
+ *   that connection's recent ones.
+ * - A connection that reads nothing for 5 s loses its responses, if the pool is full and another
+ *   connection is waiting. A slow client can look stalled too, because the kernel accepts its bytes
+ *   megabytes at a time. So it gets a minute, as long as no other connection is waiting.
  */
 
 import { sizeText } from '../../base/amounts.ts'
@@ -38,9 +40,15 @@ const MIB = 1024 * 1024
 
 /** A finished response below this size needs a claim only when very many are pending. */
 export const COUNTED_RESPONSE_BYTES = 64 * 1024
-/** The limit of a small response, and what a connection may hold of them in a full pool. */
+/**
+ * A response up to this size is small. Even in a full pool, a connection may start a small response
+ * while it holds less than this.
+ */
 const SMALL_BYTES = 2 * MIB
-/** A connection may hold this many whatever their size, so one huge response blocks no other. */
+/**
+ * A connection may hold this many responses even beyond its read-ahead limit, so that one huge
+ * response does not block its other calls.
+ */
 const RESPONSES_MIN = 8
 
 /** A reservation exceeds the forecast, because a read that outgrows it may have to start over. */
@@ -48,18 +56,27 @@ const FORECAST_MARGIN = 1.125
 /** A reservation grows geometrically, so that a read starts over only a few times. */
 const GROWTH_MIN = 1.5
 
-/** It allows a connection 256 concurrent writes once their responses have been small. */
+/**
+ * The lowest estimate for a write's response. It lets a connection whose responses have been small
+ * run 256 writes at once.
+ */
 const MIN_ESTIMATE_BYTES = MIB / 4
 /** The estimate shrinks by this factor with every smaller response. */
 const ESTIMATE_DECAY = 0.95
 
-/** A stalled client loses its responses after the first time if others wait, and after the second if not. */
+/**
+ * In a full pool, a stalled client's responses are dropped after `STALL_MS` if another connection
+ * is waiting. If others only hold responses in the pool, they are dropped after `PATIENT_MS`.
+ */
 export const STALL_MS = 5000
 const PATIENT_MS = 60_000
 /** A tenth of `STALL_MS`. */
 const STALL_CHECK_MS = 500
 
-/** Enough to saturate any link. Building more for one connection gains nothing. */
+/**
+ * The limit for the pending responses of one connection. It is enough to saturate any link, so
+ * building more would gain nothing.
+ */
 const READ_AHEAD_BYTES = 64 * MIB
 
 const CHARGES = { building: 'work', unread: 'transfer' } as const
@@ -69,7 +86,10 @@ export interface PoolLimits {
   readonly readAheadBytes?: number
 }
 
-/** Unwinds a refused read. No client sees it, so one instance saves a stack trace for each. */
+/**
+ * Thrown to abort a read that found no room. No client sees it, so all reads share one instance,
+ * which saves capturing a stack trace for each.
+ */
 const NO_ROOM = new StatusError(STATUS.UNAVAILABLE, 'there is no room for the response')
 
 export class ResponsePool {
@@ -91,7 +111,10 @@ export class ResponsePool {
     this.#logger = logger
   }
 
-  /** Returns a pool for an engine that shares none. It has only the limits of each connection. */
+  /**
+   * Returns a pool for an engine that was not given a shared one. It has no total limit, and
+   * enforces only the limits for each connection.
+   */
   static unlimited(logger: Logger): ResponsePool {
     return new ResponsePool(unlimitedGovernor(), { longestResponseBytes: Infinity }, logger)
   }
@@ -127,8 +150,9 @@ export class ResponsePool {
   }
 
   /**
-   * Makes room for a read that has `bytes` so far, and expects `expectedBytes` in the end. Throws a
-   * StatusError if there is none. Pass the call's failure to `postpone` in any case.
+   * Reserves room for a read that has built `bytes` so far, and expects `expectedBytes` in the end.
+   * Throws a StatusError if there is no room. Whenever the call fails, for any reason, call
+   * `postpone` to find out whether it will run again.
    */
   reserve(claim: PoolClaim, bytes: number, expectedBytes: number): void {
     const { state } = claim
@@ -153,7 +177,10 @@ export class ResponsePool {
     throw NO_ROOM
   }
 
-  /** Returns true if the call failed only for lack of room. `onAdmitted` is then called later. */
+  /**
+   * Queues a failed call if it failed only for lack of room, and returns whether it did so. The
+   * call's `onAdmitted` then runs once there is room.
+   */
   postpone(claim: PoolClaim): boolean {
     if (claim.state !== 'refused') return false
     this.#enqueue(claim, this.#laneOf(claim))
@@ -194,7 +221,10 @@ export class ResponsePool {
     return true
   }
 
-  /** Counts a response that a route has made from its admitted reads, until the claim ends. */
+  /**
+   * Counts a response that an HTTP route has built from reads that were already admitted. It is
+   * never refused, and counts until the claim ends.
+   */
   adopt(call: PooledCall, account: ConnectionAccount, bytes: number): PoolClaim {
     const claim = this.open(call, account)
     claim.bytes = bytes
@@ -226,7 +256,10 @@ export class ResponsePool {
     return bytes <= SMALL_BYTES ? this.#small : this.#large
   }
 
-  /** The response's own size does not count, so one that is larger than the pool gets its turn. */
+  /**
+   * Whether the connection may start another response in this lane. The new response's size is
+   * ignored, so that one that is larger than the whole pool still gets its turn.
+   */
   #hasRoom(lane: PoolLane, { held }: PoolReader): boolean {
     if (this.#isFull) return lane === this.#small && held.bytes < SMALL_BYTES
     return held.count < RESPONSES_MIN || held.bytes < this.#limits.readAheadBytes
@@ -244,7 +277,10 @@ export class ResponsePool {
     return count < RESPONSES_MIN || held.bytes + writing.bytes < this.#limits.readAheadBytes
   }
 
-  /** Runs after every release, so nothing that is still queued could run, and nobody overtakes it. */
+  /**
+   * Starts every queued call that now fits. It runs after each release, so a call stays queued only
+   * while it cannot run, and a new call cannot take room that it was waiting for.
+   */
   #admit(): void {
     while (this.#writes.queue.size > 0) {
       const claim = this.#writes.queue.take((reader) => this.#mayWrite(reader))
@@ -351,9 +387,11 @@ export class ResponsePool {
   }
 
   /**
-   * A slow client may keep the pool full for any time, so each check lets one more large read in. The
-   * total stays within the size that a single response may have. A forecast can be far too high. So if
-   * no other large read is running, one starts despite its forecast, and fails only if the memory really runs out.
+   * Admits one more large read on each stall check, because a slow client can keep the pool full
+   * indefinitely. The pool's total must stay within `longestResponseBytes`.
+   *
+   * A forecast can be far too high. So if the pool is not full and no other large read is running,
+   * a read starts even if its forecast does not fit. It fails only if memory really runs out.
    */
   #admitOneLarge(): void {
     const lane = this.#large

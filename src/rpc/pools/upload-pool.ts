@@ -1,12 +1,12 @@
 /**
- * Admits the large requests of all clients. Without room, an upload waits in its client's memory, because
- * its stream gets no flow-control credit. Other calls on the same connection go on.
+ * Admits the large requests of all clients. Without room, an upload waits in its client's memory,
+ * because its stream gets no flow-control credit. Other calls on the same connection go on.
  *
  *     login ─► waiting ─► receiving ─┬─► running ─► ended
  *                                    └─► complete ─┘ (only a write, while there is no room for its copies)
  *
- * A connection's first write waits only for real memory. So a client that stalls in the middle of its
- * uploads slows other writers down, but cannot stop them.
+ * A connection's first write waits only for real memory. So a client that stalls in the middle of
+ * its uploads slows other writers down, but cannot stop them.
  */
 
 import { FairQueue } from '../../base/fair-queue.ts'
@@ -16,19 +16,28 @@ import type { CallContext } from '../call-context.ts'
 
 /** A request up to this size never waits. */
 export const SMALL_REQUEST_BYTES = 4 * 1024
-/** A request that may be larger needs a login before it is read. No call that works without one comes near it. */
+/**
+ * A request that may exceed this size is read only after its caller's login has been checked. The
+ * requests that work without a login are all far smaller.
+ */
 const ANONYMOUS_BYTES_MAX = 64 * 1024
 
-/** More would only wait for replication, and time out there. */
+/**
+ * Limits the total size of admitted writes, as a share of the spare memory and in bytes. Further
+ * writes would only queue up for replication, and time out there.
+ */
 const RUNNING = { spareShare: 1 / 16, bytesMax: 32 * 1024 * 1024 }
 /** A write is copied into a proposal, messages to two other members, the log and a record. */
 const COPIES = 5
 
-/** Returns undefined if the caller may go on. Otherwise the promise decides, and rejects with a StatusError. */
+/**
+ * Returns undefined if the caller may go on. Otherwise the promise decides, and rejects with a
+ * StatusError.
+ */
 export type LoginCheck = (path: string, call: CallContext) => Promise<void> | undefined
 
 export interface Uploader {
-  /** The upload has had to wait, and may now go on. It must not enter or leave the pool. */
+  /** Called when an upload that had to wait may continue. It must not call `enter` or `leave`. */
   onUploadResumed(): void
   onUploadRefused(thrown: unknown): void
 }
@@ -38,7 +47,10 @@ export interface Upload {
   readonly uploader: Uploader
   /** The announced size. */
   readonly bytes: number
-  /** Whether it is a put or a transaction. A campaign, for one, could keep its room for days. */
+  /**
+   * Whether the request is a put or a transaction. Only these hold their room while they run,
+   * because other calls can last too long: a campaign may wait for days.
+   */
   readonly isWrite: boolean
   stage: 'login' | 'waiting' | 'receiving' | 'complete' | 'running' | 'ended'
   receivedBytes: number
@@ -47,7 +59,10 @@ export interface Upload {
 export class UploadPool {
   readonly #governor: MemoryGovernor
   readonly #checkLogin: LoginCheck | undefined
-  /** Other requests have a queue of their own, so that they do not wait behind their connection's writes. */
+  /**
+   * Other requests have a queue of their own, so that they do not wait behind their connection's
+   * writes.
+   */
   readonly #waitingWrites = new FairQueue<ConnectionAccount, Upload>()
   readonly #waitingOthers = new FairQueue<ConnectionAccount, Upload>()
   readonly #complete = new FairQueue<ConnectionAccount, Upload>()
@@ -61,7 +76,10 @@ export class UploadPool {
     this.#checkLogin = checkLogin
   }
 
-  /** The bytes up to which a connection may have several writes admitted. */
+  /**
+   * The limit for the admitted writes of all connections together. Beyond it, a connection may have
+   * only one write admitted at a time.
+   */
   get maxBytes(): number {
     return Math.min(this.#governor.spareBytes * RUNNING.spareShare, RUNNING.bytesMax)
   }
@@ -85,7 +103,10 @@ export class UploadPool {
     return upload
   }
 
-  /** `bytes` of the request have arrived so far. Returns false unless they count here. */
+  /**
+   * Records that `bytes` of the request have arrived so far. Returns whether the pool has charged
+   * them, which it does only in the stage 'receiving'.
+   */
   onReceived(upload: Upload, bytes: number): boolean {
     if (upload.stage !== 'receiving') return false
     this.#charge(upload, -1)
@@ -94,7 +115,10 @@ export class UploadPool {
     return true
   }
 
-  /** Returns whether a write whose request is complete may run. If not, call again when it is resumed. */
+  /**
+   * Returns whether a write whose request is complete may run. If not, call again when it is
+   * resumed.
+   */
   run(upload: Upload): boolean {
     if (upload.stage !== 'receiving') return upload.stage === 'running'
     const mayRun = !this.#complete.has(upload.account) && this.#mayRun(upload.account, upload)
@@ -102,7 +126,7 @@ export class UploadPool {
     return mayRun
   }
 
-  /** It may be called again. */
+  /** Ends an upload and frees its room. A second call does nothing. */
   leave(upload: Upload): void {
     const hasFreedRoom = isAdmitted(upload)
     this.#move(upload, 'ended')
@@ -118,13 +142,19 @@ export class UploadPool {
     return mayReceive
   }
 
-  /** The only upload may exceed the room, or it could wait forever. */
+  /**
+   * Whether an upload may start receiving. If no other upload is admitted, its size is ignored,
+   * because one that is larger than the room would otherwise wait forever.
+   */
   readonly #mayReceive = (account: ConnectionAccount, { isWrite, bytes }: Upload): boolean =>
     isWrite && (this.#admitted.get(account) ?? 0) > 0
       ? this.#admittedBytes < this.maxBytes
       : account.hasRoom(this.#counts.admitted === 0 ? 0 : bytes)
 
-  /** One write always runs, or a memory full of complete ones would stay so. */
+  /**
+   * Whether a fully received write may run. One write may always run, because otherwise received
+   * writes could fill the memory and never drain.
+   */
   readonly #mayRun = (account: ConnectionAccount, { bytes }: Upload): boolean =>
     this.#counts.running === 0 || account.hasRoomToFinish(COPIES * bytes)
 
@@ -158,7 +188,10 @@ export class UploadPool {
     return stage === 'complete' ? this.#complete : undefined
   }
 
-  /** Releasing a transfer counts as progress, so every received chunk does. */
+  /**
+   * Adds (1) or removes (-1) the charges for the upload's current stage. The account treats a
+   * released `transfer` charge as progress, so each received chunk resets its stall timer.
+   */
   #charge(upload: Upload, sign: 1 | -1): void {
     if (!isAdmitted(upload)) return
     const { account, stage, isWrite, bytes, receivedBytes } = upload
