@@ -1,4 +1,6 @@
-/** Chooses the calls to trace. It runs before the SDK, so that all other calls cost next to nothing. */
+/**
+ * Chooses the calls to trace. It runs before the SDK, so that all other calls cost next to nothing.
+ */
 
 import { ROOT_CONTEXT, trace, TraceFlags, type Context } from '@opentelemetry/api'
 import { parseTraceParent, TraceState } from '@opentelemetry/core'
@@ -7,7 +9,10 @@ import { TokenBucket } from '../base/token-bucket.ts'
 import type { CallContext } from '../rpc/engine.ts'
 import { BEHIND } from './span-queue.ts'
 
-/** Any client can ask for a trace, which costs several times as much as a put. */
+/**
+ * Limits the rate of traces, because any client can ask for one, and a trace costs several times as
+ * much as a put.
+ */
 const TRACES_PER_SECOND = 1000
 export const BURST_TRACES = 250
 const TOO_MANY = `over ${TRACES_PER_SECOND} calls a second are sampled`

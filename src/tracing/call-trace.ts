@@ -34,7 +34,9 @@ export class CallTrace {
   readonly #ports: TracePorts
   readonly #method: Method
   readonly #call: CallContext
-  /** All spans share it, so that they nest exactly. */
+  /**
+   * The clock's origin, read once so that all spans of the call use the same one and nest exactly.
+   */
   readonly #originMs: number
   readonly #span: Span
   #operation: Span | undefined
@@ -52,14 +54,17 @@ export class CallTrace {
     call.account?.reserve('held', TRACE_BYTES)
   }
 
-  /** For the only request of a call. */
+  /** Starts the operation's span for a call with a single request. See `onMessage` for streams. */
   onRequest(request: unknown): void {
     const operation = operationOf(this.#method, request)
     this.#operation = operation && this.#startChild(operation, this.#now())
     this.#call.onStages = (stages, endMs) => this.#addStages(stages, this.#originMs + endMs)
   }
 
-  /** A message's span ends at once, because one stream may have any number of watches. */
+  /**
+   * Records one message of a request stream. Its span ends at once, because a stream may carry any
+   * number of watches, and open spans would pile up.
+   */
   onMessage(request: unknown): void {
     const operation = operationOf(this.#method, request)
     if (operation !== undefined) this.#startChild(operation, this.#now()).end(this.#now())
@@ -75,19 +80,20 @@ export class CallTrace {
     else this.end(STATUS.UNKNOWN)
   }
 
-  /** Only the first call counts. */
+  /** Ends the call's spans. Calling this method again does nothing. */
   end(handlerCode: StatusCode, message = ''): void {
     if (this.#isEnded) return
     this.#isEnded = true
     const code = this.#call.cancelled ? cancellationOf(this.#call) : handlerCode
     this.#span.setAttributes({ 'rpc.response.status_code': STATUS_NAMES[code] })
     if (SERVER_FAULTS.includes(code)) {
-      // Other messages, such as a schema's, may quote a value.
+      // Export only fixed error texts. Others, such as a schema violation, may quote a user's
+      // value.
       const shown = isFixedText(message) ? message : ''
       this.#span.setStatus({ code: SpanStatusCode.ERROR, message: shown })
     }
     const endTime = this.#now()
-    // A write's stages are reported just after its response.
+    // End the spans in a microtask, because a write reports its stages just after its response.
     queueMicrotask(() => {
       this.#call.onStages = undefined
       this.#call.account?.release('held', TRACE_BYTES)

@@ -1,7 +1,7 @@
 /**
- * The connection to the collector. OpenTelemetry's code reads the OTEL_EXPORTER_OTLP_* variables,
- * but our own gRPC client sends the spans, because the SDK's exporter would load grpc-js. The
- * reader is that of the HTTP exporter, which has the same variables and needs no grpc-js either.
+ * The connection to the collector. Our own gRPC client sends the spans, because the SDK's gRPC
+ * exporter would load grpc-js. The OTEL_EXPORTER_OTLP_* variables are parsed by the configuration
+ * reader of the SDK's HTTP exporter, which takes the same variables and needs no grpc-js.
  */
 
 import type { AgentOptions } from 'node:https'
@@ -18,13 +18,19 @@ const EXPORT_PATH = '/opentelemetry.proto.collector.trace.v1.TraceService/Export
 
 /** The reader returns this address if no variable has one. */
 const DEFAULT_URL = 'http://localhost:4318/'
-/** The reader only warns about a file that it cannot read, and we would then send without TLS. */
+/**
+ * Matches the reader's warning about a TLS file that it cannot read. We treat that as an error,
+ * because the spans would otherwise be sent without TLS.
+ */
 const UNREADABLE_FILE = /^Failed to read/
 
 // oxlint-disable-next-line typescript/no-deprecated -- see readVariables
 type Configuration = ReturnType<typeof convertLegacyHttpOptions>
 
-/** Connects with the first export. Throws if a TLS file is unreadable or invalid. */
+/**
+ * Returns a function that sends spans to the collector. It does not connect until the first export.
+ * Throws if a TLS file is unreadable or invalid.
+ */
 export async function senderTo(address: string, logger: Logger): Promise<ExportPorts['send']> {
   const { headers, agentFactory, timeoutMillis } = readVariables(logger)
   const agent: object = await agentFactory('https:')
@@ -51,7 +57,8 @@ function readVariables(logger: Logger): Configuration {
     { error: note, warn: note, info: note, debug: note, verbose: note },
     DiagLogLevel.WARN,
   )
-  // The SDK's own exporters call it, and the package exports no other reader of these variables.
+  // This function is deprecated, but the SDK's own exporters still call it, and the package exports
+  // no other reader of these variables.
   // oxlint-disable-next-line typescript/no-deprecated
   const configuration = convertLegacyHttpOptions({}, 'TRACES', '', {})
   diag.disable()

@@ -1,4 +1,7 @@
-/** The names and attributes of etcd's spans for requests. No other part of a request gets into a span. */
+/**
+ * The names and attributes of etcd's spans for requests. No other part of a request gets into a
+ * span.
+ */
 
 import type { Attributes } from '@opentelemetry/api'
 import * as pb from '../codec/generated/etcdserverpb.ts'
@@ -47,7 +50,10 @@ export function operationOf(method: Method, request: unknown): TracedOperation |
   return DESCRIBERS[method.path]?.(request as never, method)
 }
 
-/** The server usually chooses a lease's id. */
+/**
+ * Returns the span attributes that come from a response. The only one is a granted lease's id,
+ * which the request usually leaves to the server.
+ */
 export function responseAttributes({ path }: Method, response: unknown): Attributes {
   if (path !== '/etcdserverpb.Lease/LeaseGrant') return {}
   return { id: exact((response as pb.LeaseGrantResponse).id) }

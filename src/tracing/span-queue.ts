@@ -1,6 +1,6 @@
 /**
- * Holds finished spans, and exports one batch at a time. The SDK's own queue drops spans silently, and
- * only after they are built. This one reports that it is full, so that no further trace starts.
+ * Holds finished spans, and exports one batch at a time. The SDK's own queue drops spans silently,
+ * and only after they are built. This one reports that it is full, so that no further trace starts.
  */
 
 import type { ReadableSpan, SpanProcessor } from '@opentelemetry/sdk-trace'
@@ -8,14 +8,20 @@ import { reasonOf } from '../base/reason.ts'
 
 /** A span takes about 1 kB. */
 export const SPANS_MAX = 2048
-/** The rest of the queue is for the traces that have started. */
+/**
+ * No new trace starts once the queue holds this many spans. The remaining room is for the spans of
+ * traces that have already started.
+ */
 const FULL_SPANS = 1536
 /** A batch is encoded in one turn. */
 const BATCH_SPANS = 256
 /** The wait for a batch to fill. */
 const FILL_MS = 200
 const RETRY_MS = 1000
-/** Spans wait for a collector that restarts. After this many failures in a row, each batch gets one try. */
+/**
+ * A failed batch is retried, so that spans survive a restart of the collector. After this many
+ * failures in a row, each batch is dropped on its first failure, until an export succeeds.
+ */
 const TRIES_MAX = 30
 
 export const BEHIND = 'the collector does not keep up'

@@ -67,7 +67,11 @@ function withTracing(
   return methods.map((method) => tracedMethod(method, sampler, ports))
 }
 
-/** `Date.now` is too coarse for a span, so it counts only if the system's clock has been set. */
+/**
+ * Returns the Unix time at which `performance.now()` was 0. That is normally `timeOrigin`, because
+ * `Date.now` is too coarse for spans. If the system clock has changed since the process started,
+ * the origin is derived from `Date.now` instead.
+ */
 function originMs(): number {
   const coarseMs = Date.now() - performance.now()
   return Math.abs(coarseMs - performance.timeOrigin) < 2 ? performance.timeOrigin : coarseMs
