@@ -16,7 +16,10 @@ const FIRST_TURN_MAX = 2 ** 24
 export class AnswerTurns {
   /** The number of different answers. */
   count = 1
-  /** Starts at random, because some resolvers never send the same bytes twice. */
+  /**
+   * The position in the rotation. It starts at random, because some resolvers never send the same
+   * bytes twice. Each of their questions gets a new rotation, and would always see the same order.
+   */
   turn = Math.floor(Math.random() * FIRST_TURN_MAX)
   readonly #answers = new Map<number, Buffer>()
 

@@ -1,9 +1,11 @@
 /**
  * Chooses and orders the records of one reply, so that every instance gets traffic. Clients use the
- * first record, so the records rotate. The forwarders supply the addresses of hosts outside our
- * zones. Without them, only a CNAME can lead to such a host, and a reply has room for one: these
- * hosts then take turns with each other, and no turn may be cached. For a caching resolver, which
- * can follow a CNAME, they also take turns with the addresses.
+ * first record, so the records rotate from one reply (a "turn") to the next.
+ *
+ * The addresses of hosts outside our zones come from the forwarders. Without forwarders, only a
+ * CNAME can point to such a host, and a reply can hold only one. These hosts then take turns, with
+ * a TTL of 0 so that no resolver caches one turn. For a caching resolver, which can follow a CNAME,
+ * they also take turns with the addresses in our zones.
  */
 
 import type { Answer, RecordType } from 'dns-packet'
@@ -33,7 +35,10 @@ export function needsLookUp({ outside, outsideTarget }: ZoneAnswer, type: Record
   return outside.length > 0 || (outsideTarget !== undefined && type !== 'CNAME')
 }
 
-/** Like `recordsInTurn`, with the records of outside hosts, since programs expect addresses. */
+/**
+ * Like `recordsInTurn`, but asks the forwarders for the records of hosts outside our zones, because
+ * programs expect addresses and do not follow a CNAME.
+ */
 export async function lookedUpRecords(
   found: ZoneAnswer,
   turn: number,
@@ -53,11 +58,15 @@ export async function lookedUpRecords(
   )
   const all = recordSets([...records, ...results.flatMap((some) => some ?? [])])
   if (all.length === 0 && results.includes(undefined)) return recordsInTurn(found, turn)
-  // The hosts and a forwarder's records rotate too, which could cancel a rotation by turns.
+  // Rotate by a random amount, not by `turn`. The hosts and the forwarder's records already rotate,
+  // and two regular rotations could cancel each other out.
   return [...aliases, ...rotated(all, Math.floor(Math.random() * all.length))]
 }
 
-/** Cuts records down to what any resolver caches. Their rotation gives the others a turn. */
+/**
+ * Limits the records to a number that every resolver accepts, and keeps those with the best
+ * priority. The records rotate, so others of the same priority appear in later replies.
+ */
 export function cacheable(
   records: readonly Answer[],
   additionals: readonly Answer[],
@@ -74,7 +83,10 @@ function priorityOf(record: Answer): number {
   return record.type === 'SRV' ? (record.data.priority ?? 0) : 0
 }
 
-/** Renames a host's addresses. They last no longer than any record that has led to them. */
+/**
+ * Returns an outside host's addresses under the name that was asked for. Their TTL is the lowest of
+ * all records that led to them.
+ */
 function addressesIn(answers: readonly Answer[], type: RecordType, host: ZoneRecord): ZoneRecord[] {
   const records = answers.filter((one) => one.type !== 'OPT')
   const ttl = Math.min(...[host, ...records].map((one) => one.ttl ?? 0))

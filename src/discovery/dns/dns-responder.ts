@@ -7,8 +7,8 @@
  * With answers cached as bytes, nearly all the CPU time of a UDP answer goes to Node and the
  * kernel: an echo server in Node is hardly faster.
  *
- * The limits of DNS must lie above what resolvers do. Unbound keeps up to 10 connections per
- * thread, and sends up to 200 questions on each. dnsmasq has up to 150 questions in flight. A
+ * Our DNS limits must be higher than what real resolvers need. Unbound keeps up to 10 connections
+ * per thread, and sends up to 200 questions on each. dnsmasq has up to 150 questions in flight. A
  * question has one additional record for EDNS, or two with a signature. glibc and Go wait 5 s
  * before they retry.
  */
@@ -43,7 +43,10 @@ const OPCODE = 0x78
 /** The size limit without EDNS0, and the EDNS0 size that passes through every network. */
 const PLAIN_BYTES = 512
 const ADVERTISED_BYTES = 1232
-/** For clients that ask for more: HAProxy does not retry by TCP, and its manual advises up to this. */
+/**
+ * The largest UDP answer, for clients that advertise a large buffer. HAProxy does not retry by TCP,
+ * and its manual recommends a buffer of up to this size.
+ */
 const UDP_BYTES_MAX = 8192
 const TCP_BYTES_MAX = 65_535
 const RCODE = { formatError: 1, failure: 2, noName: 3, notImplemented: 4, refused: 5 } as const
@@ -93,7 +96,8 @@ export class DnsResponder {
       }
       return forwarder.ask(bytes, transport)
     }
-    // Caching resolvers ask for DNSSEC records. Programs do not, and may want every instance.
+    // The DNSSEC OK bit identifies a caching resolver, whose answers are limited by `cacheable`.
+    // Ordinary programs do not set it, and get every instance.
     const isResolver = edns?.flag_do === true
     const reachesOutside = isResolver || forwarder !== undefined
     const found = this.#answers.answer({ name, zone, type: question.type, reachesOutside })
@@ -170,7 +174,8 @@ class Reply {
     const kept = fitting(answers)
     const isCut = kept.length < answers.length
     const fitted = isCut ? [] : fitting(additionals)
-    // A resolver would take some of a host's addresses for all of them.
+    // Drop all addresses of a host if only some fit, because a resolver would treat the partial
+    // list as complete.
     const incomplete = new Set(additionals.slice(fitted.length).map(({ name }) => name))
     const more = fitted.filter(({ name }) => !incomplete.has(name))
     const cut = isCut ? TRUNCATED_RESPONSE : 0

@@ -98,7 +98,10 @@ export class DnsServer {
     return this.#udp.listen((this.#tcp.address() as AddressInfo).address)
   }
 
-  /** The caller guards the part that runs at once. */
+  /**
+   * Answers one question. The caller's guard catches a synchronous exception, so this method
+   * reports only the failure of an asynchronous answer.
+   */
   #answer(
     message: Buffer,
     transport: 'udp' | 'tcp',

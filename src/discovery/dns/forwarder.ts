@@ -86,7 +86,10 @@ export class Forwarder {
     else this.#logger.info(LOOP_OVER, { forwarder })
   }
 
-  /** Returns the first resolver's answer to `query`, trying each in order. */
+  /**
+   * Tries the resolvers in order, and returns the first answer that arrives, even if it is an
+   * error. Returns SERVFAIL if none answers.
+   */
   async ask(query: Buffer, transport: DnsTransport): Promise<Buffer> {
     if (this.#asked >= QUESTIONS_MAX) return failure(query)
     this.#asked++
@@ -158,7 +161,10 @@ function exchange(
   })
 }
 
-/** A looping question ends this way, once some server reaches its limit. */
+/**
+ * Whether the answer is SERVFAIL or REFUSED. Either may indicate a loop, because a looping question
+ * fails this way once some server reaches its limit.
+ */
 function hasFailed(answer: Buffer): boolean {
   const code = answer.readUInt8(3) & 0x0f
   return code === SERVER_FAILURE || code === REFUSED

@@ -5,7 +5,10 @@ import { readFileSync } from 'node:fs'
 import { isIPv4 } from 'node:net'
 import { networkInterfaces } from 'node:os'
 
-/** Linux treats all of 127.0.0.0/8 as local, but lists only 127.0.0.1. People choose these first. */
+/**
+ * 127.0.0.2 to 127.0.0.9, the extra loopback addresses that people are most likely to use. Linux
+ * treats all of 127.0.0.0/8 as local, but lists only 127.0.0.1.
+ */
 const LOOPBACK_ALIASES = Array.from({ length: 8 }, (_, i) => `127.0.0.${i + 2}`)
 const LOOPBACK_ADDRESSES_MAX = 256
 
@@ -21,7 +24,8 @@ export function localAddresses(port: number): ReadonlySet<string> {
 
 /**
  * The loopback addresses that UDP sockets are connected or bound to at this port. Resolvers connect
- * their socket, so Linux shows the address that a local one has asked: 0200007F:0035 is 127.0.0.2:53.
+ * their socket, so Linux shows the address that a local one has asked: 0200007F:0035 is
+ * 127.0.0.2:53.
  */
 function loopbackInUse(port: number): string[] {
   const pattern = new RegExp(`([0-9A-F]{6}7F):${port.toString(16).padStart(4, '0')} `, 'gi')

@@ -12,7 +12,10 @@ export type HostWithTtl = Pick<ServiceEntry, 'host' | 'kind' | 'ttl'>
 
 /** The longest chain of host names to follow. */
 export const CHAIN_MAX = 8
-/** In these names, a host is the target of a PTR or SRV record. */
+/**
+ * Matches the names of reverse lookups and of RFC 2782 services. An entry's host there is the
+ * target of a PTR or SRV record, so such a name is never an alias.
+ */
 const POINTER_NAME = /(^|\.)(_tcp\.|_udp\.|(in-addr|ip6)\.arpa$)/
 
 /** A zone cannot be an alias, because it has an SOA record. */
@@ -20,7 +23,10 @@ export function mayBeAlias(name: string, zone: string): boolean {
   return name !== zone && !POINTER_NAME.test(name)
 }
 
-/** Returns the host if the entries name one and the same, and have no port and take no mail. */
+/**
+ * Returns the alias target if all entries have the same host name, and none has a port or accepts
+ * mail.
+ */
 export function aliasIn(entries: readonly ServiceEntry[]): HostWithTtl | undefined {
   return entries.some(({ port, isMail }) => port !== 0 || isMail) ? undefined : onlyHost(entries)
 }
@@ -40,7 +46,9 @@ export class NamedHosts {
     this.#directory = directory
   }
 
-  /** Returns the entries that give a name its addresses. A zone may have its own, below apex.dns. */
+  /**
+   * Returns the entries that give a name its addresses. A zone may have its own, below apex.dns.
+   */
   entriesOf(name: string): readonly ServiceEntry[] | undefined {
     const isZone = this.#directory.zoneOf(name) === name
     const apex = isZone ? this.#directory.ownBelow(joinNames('apex.dns', name)) : undefined
@@ -70,7 +78,10 @@ export class NamedHosts {
     return found
   }
 
-  /** Follows the names that stand for one other name, since an SRV or MX target must be no alias. */
+  /**
+   * Follows a chain of aliases in our zones, and returns its last name with the lowest TTL on the
+   * way. The target of an SRV or MX record must not be an alias.
+   */
   canonical(given: string, givenTtl: number): Pick<HostWithTtl, 'host' | 'ttl'> {
     let [host, ttl] = [given, givenTtl]
     for (let depth = 0; depth < CHAIN_MAX && this.#isOurs(host); depth++) {

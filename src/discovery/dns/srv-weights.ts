@@ -1,14 +1,18 @@
 /**
- * Converts the weights of entries to those of SRV records. Equal weights become percentages, as in
- * CoreDNS. Unequal ones cannot: HAProxy divides a weight by 256 and rounds up, so to HAProxy all
- * percentages are the same. It also ignores priorities, so one scale serves the whole answer.
+ * Converts the weights of entries to the weights of SRV records. Equal weights become percentages,
+ * as in CoreDNS. Unequal weights are scaled to steps of 256 instead, because HAProxy divides a
+ * weight by 256 and rounds up, which would make all percentages equal. HAProxy also ignores
+ * priorities, so the whole answer uses one scale.
  */
 
 import type { ServiceEntry } from '../service-entry.ts'
 
 type Weighted = Pick<ServiceEntry, 'weight' | 'priority' | 'kind' | 'host'>
 
-/** Also replaces a weight of 0, which programs written in Go cannot tell from none. */
+/**
+ * The weight of an entry that has none. It also applies to a weight of 0, because programs written
+ * in Go cannot distinguish 0 from a missing weight.
+ */
 const DEFAULT_WEIGHT = 100
 const STEP = 256
 /** The number of steps that fit in 16 bits. */

@@ -1,8 +1,8 @@
 /**
- * The UDP side of a DNS listener. Resolvers drop an answer unless it comes from the address that they
- * asked, and Node cannot tell which address a datagram was sent to. A wildcard listener therefore has
- * a socket for each local address. The wildcard socket only gets datagrams for addresses that have
- * none yet, and each of those starts a scan for new addresses.
+ * The UDP side of a DNS listener. Resolvers drop an answer unless it comes from the address that
+ * they asked, and Node cannot tell which address a datagram was sent to. A wildcard listener
+ * therefore has a socket for each local address. The wildcard socket only gets datagrams for
+ * addresses that have none yet, and each of those starts a scan for new addresses.
  */
 
 import { createSocket, type RemoteInfo, type Socket } from 'node:dgram'
@@ -64,7 +64,9 @@ export class UdpListener {
     await Promise.all(sockets.map((socket) => once(socket.close(), 'close')))
   }
 
-  /** Binds synchronously, because the look-up answers at once. Returns the error code on failure. */
+  /**
+   * Binds synchronously, because the look-up answers at once. Returns the error code on failure.
+   */
   #open(address: string, reuseAddr: boolean): string | undefined {
     let failure: string | undefined
     const family = isIPv4(address) ? 4 : 6
@@ -96,7 +98,11 @@ export class UdpListener {
     return failure
   }
 
-  /** The client probably asked one of the newest addresses, and ignores the other copies. */
+  /**
+   * Answers a question that arrived at the wildcard socket, so its destination is unknown. It was
+   * probably one of the newest addresses, so each of them sends a copy of the answer, as does the
+   * wildcard socket. The client ignores the copies from the wrong addresses.
+   */
   #answerUnknown(
     question: Buffer,
     client: RemoteInfo,
@@ -120,12 +126,18 @@ export class UdpListener {
     this.#parts.answer(question, send, asker)
   }
 
-  /** A forwarded answer may arrive after its address is gone. */
+  /**
+   * Sends an answer from the socket at `from`, if that still exists. The address may have been
+   * removed while a forwarder had the question.
+   */
   #send(from: string, answer: Buffer, { address, port }: RemoteInfo): void {
     this.#sockets.get(from)?.send(answer, port, address)
   }
 
-  /** Returns the addresses that got a socket. One that cannot be bound is tried in the next scan. */
+  /**
+   * Opens a socket for each new local address, and closes those whose address is gone. Returns the
+   * new addresses. An address that cannot be bound is tried again in the next scan.
+   */
   #scan(): string[] {
     let addresses: ReadonlySet<string>
     try {

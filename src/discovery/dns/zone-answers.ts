@@ -26,9 +26,12 @@ export interface ZoneAnswer {
   /** The end of that chain, if it is outside our zones. */
   readonly outsideTarget?: string
   readonly records: readonly ZoneRecord[]
-  /** Hosts outside our zones whose addresses belong among the records, each as a CNAME record. */
+  /**
+   * Hosts outside our zones whose addresses should be added to `records`. Each host is given as a
+   * CNAME record that points to it.
+   */
   readonly outside: readonly StringAnswer[]
-  /** Whether one of those CNAME records may be given instead. */
+  /** Whether the reply may consist of one CNAME record from `outside` instead of addresses. */
   readonly mayBeAlias?: boolean
   /** Addresses of the hosts in the records. */
   readonly additionals: readonly ZoneRecord[]
@@ -61,7 +64,10 @@ const SRV_NAME = /^(?:_([^.]+)\.)?_(?:tcp|udp)(?:\.(.+))?$/
 export class ZoneAnswers {
   readonly #directory: ServiceDirectory
   readonly #hosts: NamedHosts
-  /** Keyed by type and name, because resolvers randomize the case of names in their questions. */
+  /**
+   * The answers, keyed by type and lowercase name. `AnswerCache` is not enough: its key is the
+   * question's bytes, and resolvers randomize the case of names.
+   */
   readonly #cached = new Map<string, ZoneAnswer>()
   #cachedReads = 0
   #cachedVersion = -1
@@ -119,7 +125,11 @@ export class ZoneAnswers {
     return isDeadEnd ? this.#records(question, entries) : followed
   }
 
-  /** A name exists if any below it does, or resolvers that ask label by label would stop at it. */
+  /**
+   * Answers for a name that has no keys. The name may still exist: as a zone, as the parent of one,
+   * or in RFC 2782's form. A parent must not get NXDOMAIN, because resolvers that ask label by
+   * label would stop there.
+   */
   #withoutKeys(question: Question): ZoneAnswer {
     const { name, zone, type } = question
     if (this.#directory.leadsToZone(name)) return EMPTY
@@ -241,7 +251,10 @@ class Targets {
     return target
   }
 
-  /** Adds none if a question of its own would also find addresses outside our zones. */
+  /**
+   * Adds the IPv4 addresses of a host. Adds none if a direct question for that host would also find
+   * addresses outside our zones, because the list would be incomplete.
+   */
   #addAddressesOf(name: string): void {
     this.#names.add(name)
     const hosts = this.#hosts.flattened([{ kind: 'name', host: name, ttl: Infinity }])
