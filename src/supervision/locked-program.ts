@@ -1,6 +1,6 @@
 /**
- * `lock --stop-on-loss`: runs a program that must be gone before its lease can expire. Counting from
- * the last renewal, it gets SIGTERM after 70% of the TTL and SIGKILL after 90%.
+ * `lock --stop-on-loss`: runs a program that must be gone before its lease can expire. Counting
+ * from the last renewal, it gets SIGTERM after 70% of the TTL and SIGKILL after 90%.
  */
 
 import type { KeptLease } from '../client/locks/kept-lease.ts'
@@ -8,7 +8,10 @@ import { onAbort } from '../client/signals.ts'
 import { hidesProcesses } from './process-table.ts'
 import { SupervisedProgram } from './supervised-program.ts'
 
-/** The lease's `trustedShare`. It leaves a renewal time to outlast an election or a frozen member. */
+/**
+ * The share of the TTL after which the program is stopped, passed as the lease's `trustedShare`. It
+ * is large enough for a renewal to succeed despite an election or a frozen member.
+ */
 export const STOP_SHARE = 0.7
 const GRACE_SHARE = 0.2
 /** Allows for clock drift, a late timer, and the time that the kernel takes to end a process. */

@@ -25,7 +25,10 @@ export function sendSignal(target: number, signal: NodeJS.Signals | 0): Delivery
 export class ProcessTree {
   readonly leader: number
   readonly #program: number
-  /** Remembered between scans, because a child cannot be traced once its parent has exited. */
+  /**
+   * The sessions that belong to the tree. They are remembered between scans, because a child can no
+   * longer be found through its parent once that parent has exited.
+   */
   #sessions: Set<number>
   /** Remembered because the kernel may reuse the program's ID. */
   #isProgramGone = false
@@ -45,7 +48,8 @@ export class ProcessTree {
       ({ pid, parent, hasExited }) =>
         !hasExited && (pid === this.#program || (pid !== leader && parent !== leader)),
     )
-    // A mount option can hide other users' processes, so an empty list proves nothing.
+    // The mount option `hidepid` hides other users' processes. So if /proc shows no member of a
+    // group, test with signal 0 whether the group still exists.
     for (const group of [leader, this.#program]) {
       if (table.some((entry) => entry.group === group) || sendSignal(-group, 0) === 'gone') continue
       members.push({ pid: -group, name: 'a process group', group, ignoresSigterm: false })

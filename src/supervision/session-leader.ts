@@ -2,8 +2,8 @@
  * The process that leads a program's session; session.ts starts it. The program cannot be the
  * leader itself, because a leader may call neither setsid nor setpgid.
  *
- * The leader starts the program and reports its exit. If the command dies, as from SIGKILL, the
- * leader kills the program and its children.
+ * The leader starts the program and reports its exit to its own parent, the `quorate` command. If
+ * that command dies, as from SIGKILL, the leader kills the program and its children.
  */
 
 import { setTimeout as sleep } from 'node:timers/promises'
@@ -40,11 +40,15 @@ async function run(launch: Launch): Promise<void> {
   const ended = await program.exit
   runningPid = undefined
   await report({ kind: 'exited', exit: ended })
-  // Without /proc, the command can only ask whether our group is empty, so we must leave the group.
+  // Without /proc, the command detects remaining children by testing whether our process group
+  // still exists. So we exit now, or we would keep the group alive ourselves.
   if (findProcess(process.pid) === undefined) await exit()
 }
 
-/** Forwards a signal that the program has missed, such as one that it has sent to its parent. */
+/**
+ * Forwards a signal that was sent to the leader alone, for example by a program that signals its
+ * parent. A signal to the whole group has reached the program already.
+ */
 async function forward(signal: NodeJS.Signals): Promise<void> {
   if (pendingSignals.has(signal)) return
   pendingSignals.add(signal)

@@ -41,7 +41,8 @@ export async function startInSession(launch: Launch): Promise<ProgramInSession> 
     const tree = new ProcessTree(leader.pid ?? pid, pid)
     const ended = Promise.race([exit, gone]).then((reported) => {
       if (reported !== undefined) return reported
-      // The leader was killed. Nobody could report the program's exit, so the program follows it.
+      // The leader was killed, so nobody is left to report the program's exit. Kill the program
+      // too.
       sendSignal(pid, 'SIGKILL')
       return exitBySignal(constants.signals.SIGKILL)
     })

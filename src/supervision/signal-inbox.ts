@@ -9,7 +9,10 @@ import { FORWARDED_SIGNALS, isStopSignal, SignalWitness } from './signal-witness
 /** One Ctrl-C can arrive twice: from the terminal, and from a parent such as npm. */
 const SAME_SIGNAL_MS = 500
 
-/** A signal goes to this process, to our group as Ctrl-C does, or to all, as from systemd. */
+/**
+ * Where a signal was sent: to this process alone, to our process group (as by Ctrl-C), or to all
+ * processes (as by systemd).
+ */
 export type Audience = 'process' | 'group' | 'all'
 
 /** Delays the first stop signal. A second signal aborts `hurry`. */
@@ -19,7 +22,10 @@ type Recipient = (signal: NodeJS.Signals, audience: Audience) => void
 
 export class SignalInbox {
   readonly #hurry = new AbortController()
-  /** Aborts at the second stop signal, and when the inbox is closed. */
+  /**
+   * Aborts when the inbox is closed. If there is a `beforeStop`, it also aborts at the second stop
+   * signal.
+   */
   readonly hurry: AbortSignal = this.#hurry.signal
   readonly #beforeStop: StopPreparation | undefined
   readonly #groupWitness: SignalWitness | undefined
@@ -48,7 +54,7 @@ export class SignalInbox {
     for (const signal of this.#early) this.#receive(signal)
   }
 
-  /** Ends the witnesses, and gives the signals back to this process. */
+  /** Stops the witnesses, and removes our signal handlers. */
   async close(): Promise<void> {
     this.#recipient = undefined
     this.#hurry.abort()
@@ -61,7 +67,10 @@ export class SignalInbox {
     else void (isStopSignal(signal) ? this.#stop(signal) : this.#deliver(signal))
   }
 
-  /** A signal that is repeated while it is held only shortens the wait. */
+  /**
+   * Delivers a stop signal once `beforeStop` has finished. If the signal is repeated in the
+   * meantime, it aborts `hurry`, and is still delivered only once.
+   */
   async #stop(signal: NodeJS.Signals): Promise<void> {
     const nowMs = MONOTONIC_CLOCK.nowMs()
     if (nowMs - (this.#lastStopMs.get(signal) ?? -Infinity) < SAME_SIGNAL_MS) {
@@ -85,7 +94,8 @@ export class SignalInbox {
   }
 
   async #audienceOf(signal: NodeJS.Signals): Promise<Audience> {
-    // Windows gives Ctrl-C to the whole console. We can only kill, so that waits for a second one.
+    // Windows sends Ctrl-C to the whole console, so the program has the first one already.
+    // Forwarding a signal there kills the program, so we do that only from the second Ctrl-C on.
     if (process.platform === 'win32')
       return signal === 'SIGINT' && this.#interrupts++ === 0 ? 'all' : 'process'
     const [wasForGroup, wasForAll] = await Promise.all([

@@ -73,7 +73,10 @@ export class SignalWitness {
     return this.#exited
   }
 
-  /** A child that has only just failed to start has no ID, and Node would signal our group. */
+  /**
+   * Signals the shell, unless it failed to start. Right after such a failure the child has no ID,
+   * and `kill` would signal our whole process group.
+   */
   #signal(signal: NodeJS.Signals): void {
     if (this.#shell.pid !== undefined) this.#shell.kill(signal)
   }

@@ -89,7 +89,7 @@ export class SupervisedProgram {
     this.wasTerminated = this.#stopAll(graceMs > 0 ? 'SIGTERM' : 'SIGKILL').length > 0
   }
 
-  /** Ends the helper processes, and gives the signals back to this process. */
+  /** Stops the helper processes, and removes our signal handlers. */
   async close(): Promise<void> {
     this.#closed.abort()
     process.off('SIGWINCH', this.#signalGroups).off('SIGTSTP', this.#suspend)
@@ -127,8 +127,8 @@ export class SupervisedProgram {
   }
 
   /**
-   * Returns the process groups that stand in for ours: that of the session leader, and the one that
-   * the program leads if it has called setpgid or setsid, as `timeout` does.
+   * Returns the process groups that get a signal that was sent to our group. One is the session
+   * leader's. The other exists only if the program has called setpgid or setsid, as `timeout` does.
    */
   #groups(): number[] {
     return [this.#program?.tree?.leader, this.#program?.pid].filter((id) => id !== undefined)
@@ -177,7 +177,8 @@ export class SupervisedProgram {
     const tree = this.#program?.tree
     this.#mustSuspend = tree === undefined
     if (tree === undefined) return
-    // The kernel discards SIGTSTP for a group that has no parent in its session.
+    // Send SIGSTOP, not SIGTSTP. The program's group is orphaned (it has no parent in its own
+    // session), and the kernel discards SIGTSTP for such a group.
     tree.signal('SIGSTOP')
     // The leader must stay awake, so that it can kill the program if we are killed.
     sendSignal(tree.leader, 'SIGCONT')
@@ -191,8 +192,8 @@ export class SupervisedProgram {
 
   /**
    * A wrapper such as `npm start` or `sh -c` dies of a stop signal without forwarding it. Its
-   * children then get SIGTERM from us, unless a stop signal has reached them already. A program that
-   * handles the signal is no such wrapper, and may leave processes behind on purpose.
+   * children then get SIGTERM from us, unless a stop signal has reached them already. A program
+   * that handles the signal is no such wrapper, and may leave processes behind on purpose.
    */
   async #cleanUpAfterWrapper({ killedBy }: ProgramExit): Promise<void> {
     if (!this.#stops.has(killedBy) || this.#program?.tree === undefined) return
@@ -200,7 +201,8 @@ export class SupervisedProgram {
     if (wereSpared) this.#stopAll('SIGTERM')
     // We do not wait after SIGINT, because a shell's background jobs ignore that signal.
     else if (!this.#stops.get(constants.signals.SIGTERM)) return
-    // A server may ignore SIGTERM while it shuts down, but one that ignored it before never exits.
+    // Do not wait for a process that already ignored SIGTERM before the first stop signal, because
+    // it will never exit. One that began to ignore it later is probably shutting down.
     const willExit = ({ pid, group, ignoresSigterm }: TreeMember): boolean =>
       (wereSpared || this.#groups().includes(group)) &&
       (!ignoresSigterm || this.#responsive?.has(pid) === true) &&
