@@ -423,6 +423,7 @@ function buildBackground(core: Core, input: PartsInput): Background {
     state,
     watchHub,
     metrics,
+    slowRequests,
     memory,
     quotaBackendBytes,
     clock,
