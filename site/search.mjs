@@ -23,7 +23,8 @@ function wordsOfQuestion(question) {
   return question
     .replace(/\bback up\b/gi, 'backup')
     .replace(/\b(https|ssl)\b/gi, 'tls')
-    .replace(/\b(nodes?|servers)\b/gi, '$& member')
+    .replace(/\b(nodes?|servers?)\b/gi, '$& member')
+    .replace(/\bforgot\b/gi, 'forgotten')
     .replace(/\bmonitor(ing)?\b/gi, '$& metrics')
     .split(/[\s\p{P}]+/u)
 }

@@ -1,4 +1,4 @@
-/** docs/metrics.md lists exactly the metrics that Quorate defines. */
+/** docs/metrics.md lists all of Quorate's own metrics, and no metric that does not exist. */
 
 import { expect, test } from 'vitest'
 import {
@@ -90,8 +90,8 @@ function isOwn(name: string): boolean {
   return OWN.test(name)
 }
 
-test('the metrics page lists every metric', () => {
-  const missing = names.filter((name) => !listed.includes(name))
+test('the metrics page lists every metric that etcd lacks', () => {
+  const missing = names.filter((name) => name.startsWith('quorate_') && !listed.includes(name))
   expect(missing, `add a line for each of these to ${PAGE}`).toEqual([])
 })
 

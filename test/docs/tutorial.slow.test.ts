@@ -20,23 +20,20 @@ async function terminals(): Promise<[Terminal, SecondTerminal]> {
 }
 
 /** Any member may lead, so this replaces the leader's port in the page's output with the real one. */
-async function checkLeader(terminal: Terminal, { command, shown = '' }: Step): Promise<string> {
+async function checkLeader(terminal: Terminal, { command, shown = '' }: Step): Promise<void> {
   const { output } = await terminal.run(command)
   const [port = ''] = /[123]?2379/.exec(output) ?? []
   expect(output).toBe(shown.replace('22379', port))
-  return port
 }
 
 test.skipIf(isMissing(...NEEDS))(suiteName('the tutorial works as printed', ...NEEDS), async () => {
   const [first, second] = await terminals()
-  let leaderPort = ''
   for (const step of stepsOf('docs/tutorial.md')) {
     const { marker, command, shown = '' } = step
     if (marker === 'after-ctrl-c') await second.interrupt()
     if (marker === 'second-terminal') await second.check(step)
     else if (AFTER_A_WAIT.test(command)) await first.waitFor(command, shown)
-    else if (command.startsWith('quorate status')) leaderPort = await checkLeader(first, step)
-    else if (command.startsWith('LEADER=')) await first.run(`LEADER=${leaderPort[0]}`)
+    else if (command.startsWith('quorate status')) await checkLeader(first, step)
     // Bash reports the killed job at a moment of its own choice, unless it is disowned.
     else if (command.startsWith('kill -9'))
       await first.check({

@@ -123,8 +123,8 @@ export function compaction({ servers }: ClusterFacts): Verdict[] {
 
 const ALARM_ADVICE: Readonly<Record<string, string>> = {
   NOSPACE:
-    `Writes that need space fail. Run "quorate compaction REVISION" (${COMPACTION_CAUTION}), ` +
-    '"quorate defrag --cluster" and then "quorate alarm disarm". If current values fill the quota, ' +
+    `Writes that need space fail. Run "quorate compaction --physical REVISION" (${COMPACTION_CAUTION}), ` +
+    'on etcd also "quorate defrag --cluster", and then "quorate alarm disarm". If current values fill the quota, ' +
     'delete keys first, or raise --quota-backend-bytes.',
   CORRUPT:
     "A member's data differs from the others'. Remove that member, add a new one, and then run " +

@@ -9,10 +9,10 @@ import type { KeyMemory } from './key-memory.ts'
 
 const QUOTA_EXHAUSTED =
   'the space quota is exhausted: all members reject writes that need space. Compact the history ' +
-  `(${COMPACTION_CAUTION}) or raise --quota-backend-bytes, then run "etcdctl alarm disarm"`
+  `(${COMPACTION_CAUTION}) or raise --quota-backend-bytes, then run "quorate alarm disarm"`
 const memoryFull = (advice: string): string =>
   'keys and leases fill the memory of this member: all members reject writes that need space. Delete ' +
-  `some and compact (${COMPACTION_CAUTION}), or ${advice}, then run "etcdctl alarm disarm"`
+  `some and compact (${COMPACTION_CAUTION}), or ${advice}, then run "quorate alarm disarm"`
 /** Only the member that raised a lasting alarm knows its cause. */
 const RAISED_ELSEWHERE =
   'the space quota is exhausted, or keys fill the memory of another member: all members reject ' +
